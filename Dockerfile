@@ -1,6 +1,6 @@
-# The image holds the same Debian packages that a server installs. Its arguments are dynakvd's:
+# The image holds the programs of the Debian packages and their libraries. Its arguments are dynakvd's:
 #   docker run -v dynakv-secret:/run/secrets/dynakv -p 6660:6660 dynakv 0.0.0.0:6660
-# README.md shows how to make the secret.
+# compose.yaml shows how to make the secret.
 FROM debian:bookworm-slim AS build
 COPY cmake/install-dependencies.sh /src/cmake/install-dependencies.sh
 RUN /src/cmake/install-dependencies.sh build package && rm -rf /var/lib/apt/lists/*
@@ -10,21 +10,21 @@ RUN cd /src \
     && cmake --build --preset package \
     && cd build/package && cpack && mkdir /packages && mv dynakv-*.deb /packages/
 
-FROM debian:bookworm-slim
+FROM debian:bookworm-slim AS installed
+COPY --from=build /packages /packages
+COPY installer /installer
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends /packages/*.deb busybox \
+    && /installer/container/collect.sh /image
+
+FROM scratch
 LABEL org.opencontainers.image.title="DynaKV" \
       org.opencontainers.image.description="One node of a DynaKV cluster" \
       org.opencontainers.image.licenses="GPL-3.0-or-later"
-# A fixed user id, made before the package would choose one, so that volumes keep their owner
-# from one image to the next. A new volume gets the owner of the directory where it is mounted.
-COPY --from=build /packages /tmp/packages
-RUN groupadd --system --gid 10001 dynakv \
-    && useradd --system --uid 10001 --gid dynakv --home-dir /var/lib/dynakv --no-create-home \
-        --shell /usr/sbin/nologin dynakv \
-    && apt-get update \
-    && apt-get install -y --no-install-recommends /tmp/packages/*.deb \
-    && rm -rf /var/lib/apt/lists/* /tmp/packages /etc/dynakv/cluster.secret \
-    && install -d -m 0700 -o dynakv -g dynakv /run/secrets/dynakv
-ENV DYNAKV_DATA_DIR=/var/lib/dynakv \
+COPY --from=installed /image /
+ENV PATH=/usr/bin \
+    LANG=C.UTF-8 \
+    DYNAKV_DATA_DIR=/var/lib/dynakv \
     DYNAKV_CLUSTER_SECRET_FILE=/run/secrets/dynakv/cluster.secret
 USER 10001:10001
 WORKDIR /var/lib/dynakv

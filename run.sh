@@ -246,7 +246,7 @@ show_seed_commands() {
     echo "  (not executed, so the desktop application has a key to show)"
     echo
     echo "The same with the command line of DynaKV:"
-    echo "\$ export PATH=$build/daemon/cli:\$PATH"
+    echo "\$ export PATH=$build/daemon:$build/daemon/cli:\$PATH"
     PATH=$build/daemon/cli:$PATH
     show_command dynakv put greeting hello
     show_command dynakv get greeting

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Tests DynaKV with the newest supported Qt (6.8) and g++ 14. The script installs Debian 13 into a
-# temporary directory, builds everything there and runs every test. It needs root, about 2 GiB in
-# /var/tmp, and several minutes. build/qt68-ccache keeps the compiler cache for the next run.
+# temporary directory, builds everything there and tests the programs and packages. It needs root, about
+# 2 GiB in /var/tmp, and several minutes. build/qt68-ccache keeps the compiler cache for the next run.
 #
 #   .ci/qt68.sh                    runs every test
 #   .ci/qt68.sh -L unit            passes its arguments to ctest
@@ -72,7 +72,7 @@ git ls-files -z --cached --others --exclude-standard |
     tar --extract --directory="$root/src"
 
 echo "-- install the dependencies"
-inside 'cmake/install-dependencies.sh build run test' >"$work/install.log" 2>&1 || {
+inside 'cmake/install-dependencies.sh build run test package package-checks' >"$work/install.log" 2>&1 || {
     tail -n 40 "$work/install.log"
     echo "qt68: the dependencies could not be installed"
     exit 1
@@ -83,3 +83,5 @@ echo "-- build"
 inside 'cmake --preset release >/dev/null && cmake --build --preset release -j "$1"' "$jobs"
 echo "-- test"
 inside 'ctest --preset release "$@"' -j "$jobs" "$@"
+echo "-- packages"
+inside 'installer/tests/deb_contents.sh build/release && cd build/release && cpack >/dev/null && du -cb ./*.deb'

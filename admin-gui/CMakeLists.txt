@@ -1,4 +1,4 @@
-foreach(folder IN ITEMS models session widgets dialogs views app)
+foreach(folder IN ITEMS models session widgets values dialogs views app)
     add_subdirectory(${folder})
 endforeach()
 

@@ -21,7 +21,7 @@ int main(int argc, char **argv)
     const Options options = parseOptions(argc, argv);
     if (options.exitCode) {
         std::fputs(options.text.constData(), *options.exitCode == 0 ? stdout : stderr);
-        return *options.exitCode;
+        return dynakv::console::finishOutput(*options.exitCode);
     }
     QApplication application(argc, argv);
     QGuiApplication::setApplicationDisplayName(QStringLiteral("DynaKV Admin"));
@@ -29,11 +29,7 @@ int main(int argc, char **argv)
     const Theme::Choice choice = options.theme.value_or(Theme::remembered());
     theme.apply(choice);
     MainWindow window;
-    window.setThemeChoice(choice);
-    QObject::connect(&window, &MainWindow::themeChosen, &theme, [&theme](Theme::Choice chosen) {
-        theme.remember(chosen);
-        theme.apply(chosen);
-    });
+    theme.attach(window);
     if (!options.accessFile.isEmpty())
         window.setAccessFile(options.accessFile);
     if (options.node)

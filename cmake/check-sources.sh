@@ -60,6 +60,13 @@ named_tests_that_do_not_exist() {
         done
 }
 
+# Prints the names that are only in the sources or only in the list of names that log rules accept.
+log_categories_that_differ() {
+    comm -3 <(search 'Q_LOGGING_CATEGORY\(' 'daemon/*.cpp' | sed 's/.*"dynakv\.\(.*\)".*/\1/' | sort -u) \
+        <(sed -n '/kOwnCategories = {/,/};/p' daemon/app/log_rules.cpp | grep -oE '"[a-z.]+"' | tr -d '"' |
+            grep -vxE 'cluster|http|storage' | sort -u)
+}
+
 without_pragma_once() {
     files '*.h' | xargs -0 -r grep -L '^#pragma once$' || true
 }
@@ -113,6 +120,10 @@ rule "project headers are included from the root" \
         "${sources[@]}")"
 rule "no QtConcurrent and no QFuture: the thread sanitizer cannot see through them" \
     "$(search '#include <Q(tConcurrent|Future|Promise)' "${sources[@]}")"
+rule "the HTTP server does not include the rest of the daemon" \
+    "$(search_outside '#include "daemon/' '"daemon/http/' 'daemon/http/*')"
+rule "only one file of the daemon uses QtHttpServer" \
+    "$(search_outside '#include <QHttpServer' '^daemon/http/qt_router.cpp' 'daemon/*')"
 rule "the command line does not include the rest of the daemon" \
     "$(search_outside '#include "daemon/' '"daemon/cli/' 'daemon/cli/*')"
 rule "no nested event loop in a node" \
@@ -121,6 +132,7 @@ rule "no nested event loop in a node" \
 rule "no meaningless names: Manager, Helper, Util" \
     "$(search_outside '\b(class|struct|namespace) +[A-Za-z_]*(Manager|Helper|Util)s?\b' \
         '(class|struct) Q[A-Z]' "${sources[@]}")"
+rule "log rules know each log category" "$(log_categories_that_differ)"
 rule "the tests that docs/testing.md names exist" "$(named_tests_that_do_not_exist)"
 rule "each mutant applies" "$(mutants_that_do_not_apply)"
 

@@ -22,9 +22,17 @@ Groups:
   package         needed by cpack
   package-checks  checks the packages without installing them
   package-test    boots a new Debian in a directory and installs the packages there
+  portable-test   tests the portable archive in other releases of Debian
+  macos-checks    checks the files for macOS without a Mac
+  release         makes the apt repository, the bill of materials and the signatures
   qt68            installs Debian 13 in a directory, to build and test with Qt 6.8
   container-test  builds and tests the container image
+  windows         compiler, icon tools and NSIS, to build the installer for Windows
+  windows-libraries
+                  builds the libraries for it from source packages
+  windows-test    Wine and a virtual display, to test it
   contract        Node.js, for the tools that compare the API document with the daemon
+  examples        Go and Prometheus, to check the clients and the files in deploy/
 TEXT
 }
 
@@ -35,18 +43,25 @@ packages_of() {
         echo "g++ cmake ninja-build ccache pkg-config"
         # The CMake file of Qt HttpServer needs Qt WebSockets, but its package does not depend on it.
         echo "qt6-base-dev qt6-httpserver-dev qt6-websockets-dev qt6-svg-dev|libqt6svg6-dev"
-        echo "qt6-svg-plugins|libqt6svg6"
+        echo "qt6-svg-plugins|libqt6svg6 qt6-image-formats-plugins"
         echo "libabsl-dev libssl-dev libxxhash-dev rapidjson-dev zlib1g-dev"
         ;;
     run) echo "curl" ;;
-    test) echo "curl iproute2 xvfb openbox fonts-dejavu-core nginx haproxy" ;;
+    test) echo "curl iproute2 xvfb openbox fonts-dejavu-core nginx haproxy python3" ;;
     lint) echo "clang clang-tidy clang-format lld shellcheck git patch" ;;
     package) echo "dpkg-dev file git" ;;
-    package-checks) echo "desktop-file-utils appstream lintian man-db shellcheck" ;;
+    package-checks) echo "desktop-file-utils appstream lintian man-db shellcheck rpm" ;;
     package-test) echo "mmdebstrap systemd-container" ;;
+    portable-test) echo "mmdebstrap iproute2 xvfb x11-apps x11-utils imagemagick" ;;
+    macos-checks) echo "librsvg2-bin icnsutils python3 ruby" ;;
+    release) echo "apt-utils gnupg python3" ;;
     qt68) echo "mmdebstrap" ;;
-    container-test) echo "mmdebstrap buildah iproute2 python3 curl" ;;
+    container-test) echo "mmdebstrap buildah iproute2 python3 python3-yaml curl" ;;
+    windows) echo "g++-mingw-w64-x86-64-posix libz-mingw-w64-dev librsvg2-bin icoutils nsis" ;;
+    windows-libraries) echo "dpkg-dev make perl python3 xz-utils" ;;
+    windows-test) echo "wine wine64 xvfb x11-apps x11-utils imagemagick fonts-dejavu-core procps curl" ;;
     contract) echo "nodejs npm" ;;
+    examples) echo "golang-go prometheus openssl python3-setuptools python3-wheel" ;;
     *)
         echo "install-dependencies: unknown group '$1'" >&2
         usage >&2
@@ -98,7 +113,7 @@ update_lists() {
 quieten_services() { # PACKAGE...
     local name
     for name in "$@"; do
-        case "$name" in nginx | haproxy) ;; *) continue ;; esac
+        case "$name" in nginx | haproxy | prometheus) ;; *) continue ;; esac
         if [[ -d /run/systemd/system ]]; then
             as_root systemctl --quiet disable --now "$name.service"
         elif [[ -x "/etc/init.d/$name" ]]; then

@@ -3,6 +3,7 @@ add_subdirectory(store)
 add_subdirectory(storage)
 add_subdirectory(cluster)
 add_subdirectory(http)
+add_subdirectory(rest)
 add_subdirectory(app)
 add_subdirectory(cli)
 

@@ -8,22 +8,14 @@
 
 #include <QCoreApplication>
 
-int main(int argc, char **argv)
-{
-    using namespace dynakv::app;
+namespace dynakv::app {
+namespace {
 
-    keepFilesPrivate();
-    dynakv::console::prepareStreams();
-    // Qt's own event loop instead of GLib's, which looks at every quiet connection in each turn.
-    qputenv("QT_NO_GLIB", "1");
-    const QCoreApplication application(argc, argv);
-    const auto options = parseOptions(dynakv::console::realArguments(argc, argv),
-                                      dynakv::console::realSurroundings());
-    if (!options)
-        return reportFailure({ExitCode::Usage, options.error().message});
-    switch (options->action) {
+int run(const Options &options)
+{
+    switch (options.action) {
     case Action::Run:
-        return runDaemon(*options);
+        return runDaemon(options);
     case Action::Help:
         return printHelp();
     case Action::Version:
@@ -31,15 +23,37 @@ int main(int argc, char **argv)
     case Action::NoListen:
         return printUsageError();
     case Action::Verify:
-        return runVerify(options->file);
+        return runVerify(options.file);
     case Action::Recover:
-        return runRecover(options->file);
+        return runRecover(options.file);
     case Action::Restore:
-        return runRestore(options->file);
+        return runRestore(options.file);
     case Action::SetAside:
-        return runSetAside(options->file);
+        return runSetAside(options.file);
     case Action::Export:
-        return runExport(options->file);
+        return runExport(options.file);
     }
     return static_cast<int>(ExitCode::Usage);
+}
+
+int runProcess(int argc, char **argv)
+{
+    keepFilesPrivate();
+    console::prepareStreams();
+    // Qt's own event loop instead of GLib's, which looks at every quiet connection in each turn.
+    qputenv("QT_NO_GLIB", "1");
+    const QCoreApplication application(argc, argv);
+    const auto options =
+        parseOptions(console::realArguments(argc, argv), console::realSurroundings());
+    if (!options)
+        return reportFailure({ExitCode::Usage, options.error().message});
+    return console::finishOutput(run(*options));
+}
+
+} // namespace
+} // namespace dynakv::app
+
+int main(int argc, char **argv)
+{
+    return dynakv::app::runProgram(dynakv::app::runProcess, argc, argv);
 }

@@ -8,20 +8,6 @@ set(CPACK_PACKAGE_VENDOR "The DynaKV authors")
 set(CPACK_PACKAGE_CONTACT "The DynaKV authors <packages@dynakv.invalid>")
 set(CPACK_RESOURCE_FILE_LICENSE "${CMAKE_SOURCE_DIR}/LICENSE")
 
-# Returns the date of the last commit, so the same sources always give the same packages. Without a git
-# history (an unpacked archive or a container build), it returns the date of the changelog.
-function(dynakv_source_date result)
-    set(seconds "$ENV{SOURCE_DATE_EPOCH}")
-    if(NOT seconds)
-        execute_process(COMMAND git -C "${CMAKE_SOURCE_DIR}" log -1 --format=%ct
-            OUTPUT_VARIABLE seconds OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET RESULT_VARIABLE failed)
-        if(failed OR NOT seconds)
-            file(TIMESTAMP "${CMAKE_SOURCE_DIR}/CHANGELOG.md" seconds "%s" UTC)
-        endif()
-    endif()
-    set(${result} "${seconds}" PARENT_SCOPE)
-endfunction()
-
 # Installs SOURCE as DESTINATION/NAME.gz, compressed as the Debian policy requires.
 function(dynakv_install_gzipped source destination component)
     find_program(GZIP_PROGRAM gzip REQUIRED)
@@ -51,11 +37,15 @@ function(dynakv_install_documents component)
         DESTINATION "${CMAKE_INSTALL_DATADIR}/lintian/overrides" COMPONENT ${component})
 endfunction()
 
-dynakv_source_date(source_date)
-set(ENV{SOURCE_DATE_EPOCH} "${source_date}")
+set(ENV{SOURCE_DATE_EPOCH} "${DYNAKV_SOURCE_DATE}")
+file(WRITE "${CMAKE_BINARY_DIR}/source-date" "${DYNAKV_SOURCE_DATE}") # For the portable archive.
 string(TIMESTAMP DYNAKV_CHANGELOG_DATE "%a, %d %b %Y %H:%M:%S +0000" UTC)
 
-if(UNIX AND NOT APPLE)
+if(WIN32)
+    add_subdirectory(windows)
+elseif(APPLE)
+    add_subdirectory(macos)
+else()
     # Qt's defaults make the programs search for libraries next to them. DynaKV installs none.
     set_target_properties(dynakvd PROPERTIES INSTALL_RPATH "")
     install(TARGETS dynakvd RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}" COMPONENT server)
@@ -129,7 +119,10 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_COMPRESSION_TYPE xz)
 
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME dynakv-server)
-set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "dynakv-client, adduser, init-system-helpers (>= 1.54~)")
+# Qt HTTP Server changes its symbols between minor versions, but keeps the name of its package.
+math(EXPR next_qt "${Qt6_VERSION_MINOR} + 1")
+set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS
+    "dynakv-client, adduser, init-system-helpers (>= 1.54~), libqt6httpserver6 (<< 6.${next_qt})")
 set(CPACK_DEBIAN_SERVER_PACKAGE_SUGGESTS "dynakv-admin, curl")
 set(CPACK_DEBIAN_SERVER_DESCRIPTION "distributed key-value store, server\n\
 One node of a DynaKV cluster. All nodes are equal: each answers the REST API,\n\
@@ -150,13 +143,14 @@ set(CPACK_DEBIAN_ADMIN_PACKAGE_NAME dynakv-admin)
 # The plugins for SVG images and platform themes are loaded at run time, so SHLIBDEPS does not find them.
 # Debian 12 has the first one in libqt6svg6.
 set(CPACK_DEBIAN_ADMIN_PACKAGE_DEPENDS "qt6-svg-plugins | libqt6svg6 (<< 6.5), qt6-qpa-plugins")
-set(CPACK_DEBIAN_ADMIN_PACKAGE_RECOMMENDS "qt6-wayland")
+set(CPACK_DEBIAN_ADMIN_PACKAGE_RECOMMENDS "qt6-wayland, qt6-image-formats-plugins")
 set(CPACK_DEBIAN_ADMIN_PACKAGE_SUGGESTS "dynakv-server")
 set(CPACK_DEBIAN_ADMIN_DESCRIPTION "distributed key-value store, desktop application\n\
 Shows the members of a DynaKV cluster and the keys it holds, and edits their\n\
 values as JSON. It connects to any node and switches to another one if that\n\
 node fails.")
 
+include(linux/rpm/settings.cmake)
 include(CPack)
 cpack_add_component(server DISPLAY_NAME "Server" DESCRIPTION "${CPACK_DEBIAN_SERVER_DESCRIPTION}")
 cpack_add_component(client DISPLAY_NAME "Command line"

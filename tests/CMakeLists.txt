@@ -11,17 +11,17 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND Qt6_VERSION VERSION_GREATER_EQUAL 6.
     # an error of the test.
     target_compile_options(dynakv_test_options INTERFACE -Wno-conversion)
 endif()
-# The product keeps its normal optimization. With -O1, the tests themselves compile 25 % faster. But g++ 13
+# The product keeps its normal optimization. With -Og, the tests themselves compile much faster. But g++ 13
 # and later cannot use the precompiled header then.
 if(NOT MSVC AND NOT (CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13))
-    target_compile_options(dynakv_test_options INTERFACE $<$<CONFIG:Release>:-O1>)
+    target_compile_options(dynakv_test_options INTERFACE $<$<CONFIG:Release>:-Og>)
 endif()
 
 # The folders mirror the sources. Each folder lists its own tests.
 foreach(folder IN ITEMS
         support shared/base shared/security shared/text shared/client shared/console shared/transfer
-        daemon/core daemon/store daemon/storage daemon/cluster daemon/http daemon/app daemon/cli
-        sim integration contract gui bench)
+        daemon/core daemon/store daemon/storage daemon/cluster daemon/http daemon/rest daemon/app daemon/cli
+        sim integration contract examples gui bench)
     if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")
         if(NOT folder STREQUAL "gui" OR DYNAKV_BUILD_ADMIN)
             add_subdirectory(${folder})

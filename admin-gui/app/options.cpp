@@ -2,6 +2,7 @@
 #include "admin-gui/app/options.h"
 
 #include "admin-gui/session/connections.h"
+#include "shared/base/commit.h"
 
 namespace dynakv::admin {
 namespace {
@@ -45,7 +46,9 @@ Options parseOptions(int argc, const char *const *argv)
         if (word == "-h" || word == "--help")
             return {.exitCode = 0, .text = kHelp};
         if (word == "-v" || word == "--version")
-            return {.exitCode = 0, .text = "dynakv-admin " DYNAKV_VERSION "\n"};
+            return {.exitCode = 0,
+                    .text = "dynakv-admin " DYNAKV_VERSION " (commit " +
+                            QByteArray(base::commitId()) + ")\n"};
         constexpr QByteArrayView accessFile = "--access-file";
         if (word == accessFile || word.startsWith("--access-file=")) {
             const bool isSeparate = word == accessFile;

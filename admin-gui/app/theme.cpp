@@ -63,7 +63,8 @@ QString styleSheetOf(const Tokens &colours)
     };
     for (const auto &[name, colour] : names)
         sheet.replace(QLatin1String(name) + QLatin1Char(';'), colour.name() + QLatin1Char(';'));
-    return sheet;
+    const bool hasSvg = QFile::exists(QStringLiteral(":/icons/down.svg"));
+    return sheet.replace(QLatin1String("@picture"), QLatin1String(hasSvg ? "svg" : "png"));
 }
 
 } // namespace
@@ -120,6 +121,21 @@ void Theme::apply(Choice choice)
     setTokens(choice == Choice::Dark || (choice == Choice::System && systemIsDark()));
     m_application.setPalette(paletteOf(tokens()));
     m_application.setStyleSheet(styleSheetOf(tokens()));
+}
+
+void Theme::attach(MainWindow &window)
+{
+    window.setThemeChoice(m_choice);
+    connect(&window, &MainWindow::themeChosen, this, [this](Choice chosen) {
+        remember(chosen);
+        apply(chosen);
+    });
+    connect(&window, &MainWindow::windowRequested, this, [this] {
+        auto *next = new MainWindow;
+        next->setAttribute(Qt::WA_DeleteOnClose);
+        attach(*next);
+        next->show();
+    });
 }
 
 } // namespace dynakv::admin

@@ -23,6 +23,8 @@ public:
     [[nodiscard]] static Choice remembered();
     void remember(Choice choice);
     void apply(Choice choice);
+    /// Lets \a window choose the theme, and open further windows that do the same.
+    void attach(MainWindow &window);
 
 private:
     [[nodiscard]] bool systemIsDark() const;

@@ -1,7 +1,10 @@
 dynakv_library(dynakv_admin_dialogs
     SOURCES
+        command_palette.h command_palette.cpp
+        key_job.h key_job.cpp
         new_key_dialog.h new_key_dialog.cpp
         question_dialog.h question_dialog.cpp
         connection_dialog.h connection_dialog.cpp
         compare_dialog.h compare_dialog.cpp
-    LINK dynakv_admin_widgets dynakv_admin_session dynakv_admin_models Qt6::Widgets)
+        token_dialog.h token_dialog.cpp
+    LINK dynakv_admin_values dynakv_admin_widgets dynakv_admin_session dynakv_admin_models Qt6::Widgets)

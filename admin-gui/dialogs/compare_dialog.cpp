@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/dialogs/compare_dialog.h"
 
-#include "admin-gui/models/json_text.h"
 #include "admin-gui/widgets/parts.h"
 #include "admin-gui/widgets/row_table.h"
 
@@ -66,12 +65,11 @@ private:
 CompareDialog::CompareDialog(const QString &title, const QString &text, const Values &values,
                              QWidget *parent)
     : QDialog(parent)
-    , m_model(values.base, values.theirs, values.mine)
+    , m_model(values.base, values.theirs, values.mine, values.isText)
     , m_table(new RowTable(kRowHeight, this))
     , m_position(named(new QLabel(this), "comparePosition", "muted"))
-    , m_theirs(named(new QPushButton(tr("&Theirs for this one"), this), "compareTheirs"))
+    , m_theirs(named(new QPushButton(tr("S&tored for this one"), this), "compareTheirs"))
     , m_mine(named(new QPushButton(tr("&Mine for this one"), this), "compareMine"))
-    , m_message(named(newHelpLabel({}, this), "compareMessage"))
     , m_save(named(new QPushButton(tr("&Save the green lines"), this), "compareSave", "primary"))
 {
     setObjectName(QStringLiteral("compareDialog"));
@@ -91,7 +89,7 @@ CompareDialog::CompareDialog(const QString &title, const QString &text, const Va
              fillBox(new QHBoxLayout, {}, space::kSmall,
                      {m_theirs, m_mine, spring(), m_position, previous, next}),
              {m_table, 1},
-             fillBox(new QHBoxLayout, {}, space::kSmall, {{m_message, 1}, discard, edit, m_save})});
+             fillBox(new QHBoxLayout, {}, space::kSmall, {spring(), discard, edit, m_save})});
     resize(900, 560);
 
     connect(previous, &QPushButton::clicked, this, [this] { moveByDifferences(-1); });
@@ -171,11 +169,6 @@ void CompareDialog::update()
                                    : tr("Difference %1 of %2").arg(m_difference + 1).arg(count));
     m_theirs->setEnabled(count > 0 && m_model.chosen(m_difference) != Side::Theirs);
     m_mine->setEnabled(count > 0 && m_model.chosen(m_difference) != Side::Mine);
-    const bool isValid = !findJsonFault(m_model.result());
-    m_save->setEnabled(isValid);
-    m_message->setText(isValid ? QString()
-                               : tr("These lines together are not valid JSON. Choose others, or "
-                                    "keep editing."));
 }
 
 void CompareDialog::save()

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "admin-gui/models/comparison_model.h"
+#include "admin-gui/values/comparison_model.h"
 
 #include <QDialog>
 
@@ -17,12 +17,13 @@ class CompareDialog final : public QDialog
 {
     Q_OBJECT
 public:
-    /// Three versions of the value as valid JSON, see ComparisonModel.
+    /// Three versions of the value, see ComparisonModel.
     struct Values
     {
         QByteArray base = {};
         QByteArray theirs = {};
         QByteArray mine = {};
+        bool isText = false;
     };
 
     CompareDialog(const QString &title, const QString &text, const Values &values, QWidget *parent);
@@ -48,7 +49,6 @@ private:
     QLabel *m_position;
     QPushButton *m_theirs;
     QPushButton *m_mine;
-    QLabel *m_message;
     QPushButton *m_save;
     int m_difference = 0; ///< The difference that the buttons change.
 };

@@ -3,25 +3,27 @@
 
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
-#include "admin-gui/models/json_text.h"
-#include "admin-gui/widgets/json_editor.h"
+#include "admin-gui/values/json_editor.h"
+#include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/base/limits.h"
+#include "shared/text/strict_json.h"
 
 #include <QComboBox>
+#include <QFile>
 #include <QLabel>
 #include <QLineEdit>
+#include <QMimeDatabase>
 #include <QPushButton>
-#include <QSpinBox>
 
 namespace dynakv::admin {
 
 NewKeyDialog::NewKeyDialog(const QByteArray &suggestedKey, QWidget *parent)
     : QDialog(parent)
     , m_key(named(new QLineEdit(this), "newKeyName"))
+    , m_kind(named(new QComboBox(this), "newKeyKind"))
     , m_value(named(new JsonEditor(this), "newKeyValue"))
-    , m_ttl(named(new QSpinBox(this), "newKeyTtl"))
-    , m_ttlUnit(named(new QComboBox(this), "newKeyTtlUnit"))
+    , m_ttl(new ExpiryField(this))
     , m_message(named(newHelpLabel({}, this), "newKeyMessage", "muted"))
     , m_create(named(new QPushButton(tr("Create key"), this), "newKeyCreate", "primary"))
     , m_suggested(displayKey(suggestedKey))
@@ -32,28 +34,22 @@ NewKeyDialog::NewKeyDialog(const QByteArray &suggestedKey, QWidget *parent)
     m_key->setAccessibleName(tr("Key"));
     m_key->setPlaceholderText(tr("for example user:42"));
     m_key->setText(m_suggested);
-    m_value->setAccessibleName(tr("Value as JSON"));
+    m_value->setAccessibleName(tr("Value"));
     m_value->setPlainText(QStringLiteral("{\n  \n}"));
     m_value->setMinimumHeight(220);
-    m_ttl->setAccessibleName(tr("Expires after"));
-    m_ttl->setRange(0, 99'999);
-    m_ttl->setPrefix(tr("after "));
-    m_ttl->setSpecialValueText(tr("never"));
-    m_ttlUnit->setAccessibleName(tr("Unit of time"));
-    m_ttlUnit->addItem(tr("seconds"), 1);
-    m_ttlUnit->addItem(tr("minutes"), 60);
-    m_ttlUnit->addItem(tr("hours"), 3600);
-    m_ttlUnit->addItem(tr("days"), 86'400);
+    m_kind->setAccessibleName(tr("Kind of value"));
+    m_kind->addItems({tr("JSON"), tr("Text"), tr("File…")});
     auto *cancel = named(new QPushButton(tr("Cancel"), this), "newKeyCancel");
 
     auto *frame = setRole(new QFrame(this), "input");
-    QLabel *valueLabel = newFieldLabel(tr("&Value (JSON)"), m_value);
+    QLabel *valueLabel = newFieldLabel(tr("&Value"), m_value);
     fillBox(new QVBoxLayout(frame), QMargins() + 1, 0, {m_value});
     fillBox(new QVBoxLayout(this), kDialogMargins, space::kSmall,
-            {newFieldLabel(tr("&Key"), m_key), m_key, gap(space::kSmall), valueLabel,
-             BoxPart(frame, 1), m_message, gap(space::kSmall),
+            {newFieldLabel(tr("&Key"), m_key), m_key, gap(space::kSmall),
+             fillBox(new QHBoxLayout, {}, 0, {valueLabel, spring(), m_kind}), BoxPart(frame, 1),
+             m_message, gap(space::kSmall),
              fillBox(new QHBoxLayout, {}, space::kSmall,
-                     {newFieldLabel(tr("E&xpires"), m_ttl), m_ttl, m_ttlUnit, spring()}),
+                     {newFieldLabel(tr("E&xpires"), m_ttl), m_ttl, spring()}),
              gap(space::kSmall),
              fillBox(new QHBoxLayout, {}, space::kSmall, {spring(), cancel, m_create})});
     resize(560, 460);
@@ -62,8 +58,8 @@ NewKeyDialog::NewKeyDialog(const QByteArray &suggestedKey, QWidget *parent)
     connect(cancel, &QPushButton::clicked, this, &NewKeyDialog::reject);
     connect(m_key, &QLineEdit::textChanged, this, &NewKeyDialog::check);
     connect(m_value, &QPlainTextEdit::textChanged, this, &NewKeyDialog::check);
-    connect(m_ttl, &QSpinBox::valueChanged, this, &NewKeyDialog::check);
-    connect(m_ttlUnit, &QComboBox::currentIndexChanged, this, &NewKeyDialog::check);
+    connect(m_ttl, &QLineEdit::textChanged, this, &NewKeyDialog::check);
+    connect(m_kind, &QComboBox::activated, this, &NewKeyDialog::changeKind);
     // Showing a dialog selects the text in the focused field, so typing would replace the prefix.
     QMetaObject::invokeMethod(m_key, &QLineEdit::deselect, Qt::QueuedConnection);
     m_create->setDefault(true);
@@ -72,9 +68,33 @@ NewKeyDialog::NewKeyDialog(const QByteArray &suggestedKey, QWidget *parent)
     check();
 }
 
-qint64 NewKeyDialog::ttlSeconds() const
+void NewKeyDialog::changeKind()
 {
-    return m_ttl->value() * m_ttlUnit->currentData().toLongLong();
+    m_value->setPlain(m_kind->currentIndex() != Json);
+    m_value->setEnabled(m_kind->currentIndex() != File);
+    m_value->setPlaceholderText({});
+    m_file.reset();
+    if (m_value->document()->isModified())
+        m_value->replaceText(QString::fromUtf8(m_value->json())); // Updates the colours.
+    else
+        m_value->clear();
+    check();
+    if (m_kind->currentIndex() == File)
+        askForFile(this, tr("Take the value from a file"), {},
+                   [this](const QString &path) { readFile(path); });
+}
+
+void NewKeyDialog::readFile(const QString &path)
+{
+    QFile file(path);
+    if (!file.open(QIODevice::ReadOnly))
+        return showFailure(tr("%1 was not read: %2").arg(path, file.errorString()));
+    const QByteArray bytes = file.read(base::limits::kValueBytesMax + 1);
+    if (bytes.size() > base::limits::kValueBytesMax)
+        return showFailure(tr("%1 is larger than a value can be.").arg(path));
+    m_file = {bytes, true, QMimeDatabase().mimeTypeForFileNameAndData(path, bytes).name().toUtf8()};
+    m_value->setPlaceholderText(tr("%1 (%2)").arg(path, displaySize(bytes.size())));
+    check();
 }
 
 QString NewKeyDialog::inputError() const
@@ -89,11 +109,12 @@ QString NewKeyDialog::inputError() const
         return tr("The key has %1 bytes; at most %2 are possible.")
             .arg(key->size())
             .arg(base::limits::kKeyBytesMax);
-    if (const auto fault = findJsonFault(m_value->json()))
-        return tr("Line %1, column %2: %3.").arg(fault->line).arg(fault->column).arg(fault->what);
-    if (ttlSeconds() > base::limits::kTtlMsMax / 1000)
-        return tr("A key can expire after %1 at most.")
-            .arg(displayDuration(base::limits::kTtlMsMax / 1000));
+    if (const auto fault = m_value->fault())
+        return QString::fromUtf8(toText(*fault)) + QLatin1Char('.');
+    if (m_kind->currentIndex() == File && !m_file)
+        return tr("Choose a file.");
+    if (!m_ttl->hasAcceptableInput())
+        return tr("Type a time up to ten years, such as 90s, 15m, 12h or 7d, or “never”.");
     return {};
 }
 
@@ -104,8 +125,10 @@ void NewKeyDialog::check()
     const bool isErrorShown = !why.isEmpty() && (m_wasSubmitted || !m_key->text().isEmpty());
     setRole(m_message, isErrorShown ? "bad" : "muted");
     m_message->setText(isErrorShown ? why
-                                    : tr("Any JSON: an object, a list, text in quotes, a number."));
-    const auto fault = isErrorShown ? findJsonFault(m_value->json()) : std::nullopt;
+                       : m_value->isPlain()
+                           ? QString()
+                           : tr("Any JSON: an object, a list, text in quotes, a number."));
+    const auto fault = isErrorShown ? m_value->fault() : std::nullopt;
     m_value->markFaultyLine(fault ? fault->line : 0);
 }
 
@@ -118,8 +141,11 @@ void NewKeyDialog::submit()
     m_isBusy = true;
     m_create->setEnabled(false);
     m_message->setText(tr("Creating…"));
-    Q_EMIT createRequested(*keyFromDisplay(m_key->text()),
-                           {m_value->json(), false, {}, {}, ttlSeconds()});
+    const QByteArray typed = m_value->json();
+    client::Value value =
+        m_file.value_or(client::Value{m_value->isPlain() ? text::toJsonString(typed) : typed});
+    value.ttlSeconds = m_ttl->seconds();
+    Q_EMIT createRequested(*keyFromDisplay(m_key->text()), value);
 }
 
 void NewKeyDialog::showFailure(const QString &why)

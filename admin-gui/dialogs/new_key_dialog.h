@@ -10,10 +10,10 @@ class QComboBox;
 class QLabel;
 class QLineEdit;
 class QPushButton;
-class QSpinBox;
 
 namespace dynakv::admin {
 
+class ExpiryField;
 class JsonEditor;
 
 /// Lets the user enter a new key and its value. Stays open until the key is created.
@@ -34,16 +34,20 @@ Q_SIGNALS:
     void createRequested(const QByteArray &key, const dynakv::client::Value &value);
 
 private:
+    enum Kind { Json, Text, File }; ///< The entries of m_kind.
+
     void submit();
     void check();
     /// Returns why the input is invalid, or an empty text.
     [[nodiscard]] QString inputError() const;
-    [[nodiscard]] qint64 ttlSeconds() const;
+    void changeKind();
+    void readFile(const QString &path);
 
     QLineEdit *m_key;
+    QComboBox *m_kind;
     JsonEditor *m_value;
-    QSpinBox *m_ttl; ///< 0: never expires.
-    QComboBox *m_ttlUnit;
+    ExpiryField *m_ttl;
+    std::optional<client::Value> m_file;
     QLabel *m_message;
     QPushButton *m_create;
     QString m_suggested;

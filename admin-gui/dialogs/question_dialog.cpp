@@ -5,8 +5,10 @@
 #include "admin-gui/widgets/parts.h"
 
 #include <QDialog>
+#include <QFileDialog>
 #include <QGridLayout>
 #include <QLabel>
+#include <QLineEdit>
 #include <QPushButton>
 
 namespace dynakv::admin {
@@ -39,7 +41,12 @@ void ask(QWidget *parent, const Question &question, std::function<void(int)> ans
         QObject::connect(button, &QPushButton::clicked, dialog,
                          [dialog, i] { dialog->done(i + 1); });
         buttons->addWidget(button);
-        if (i == last) {
+        if (auto *field = qobject_cast<QLineEdit *>(question.input); field && i == 0) {
+            const auto check = [=] { button->setEnabled(field->hasAcceptableInput()); };
+            QObject::connect(field, &QLineEdit::textChanged, button, check);
+            check();
+        }
+        if (i == (question.input ? 0 : last)) {
             button->setDefault(true);
             button->setFocus();
         }
@@ -51,13 +58,34 @@ void ask(QWidget *parent, const Question &question, std::function<void(int)> ans
     layout->addWidget(mark, 0, 0, 2, 1, Qt::AlignTop);
     layout->addWidget(title, 0, 1);
     layout->addWidget(text, 1, 1);
-    layout->setRowMinimumHeight(2, space::kSmall);
-    layout->addLayout(buttons, 3, 0, 1, 2);
+    if (question.input) {
+        layout->addWidget(question.input, 2, 1);
+        question.input->setFocus();
+    }
+    layout->setRowMinimumHeight(3, space::kSmall);
+    layout->addLayout(buttons, 4, 0, 1, 2);
     layout->setSizeConstraint(QLayout::SetFixedSize);
     QObject::connect(dialog, &QDialog::finished, parent,
                      [last, answered = std::move(answered)](int result) {
                          answered(result > 0 ? result - 1 : last);
                      });
+    dialog->open();
+}
+
+void showError(QWidget *parent, const QString &title, const QString &text)
+{
+    ask(parent, {Tone::Bad, title, text, {{QDialog::tr("Close")}}}, [](int) {});
+}
+
+void askForFile(QWidget *parent, const QString &title, const QString &newName,
+                std::function<void(const QString &)> chosen)
+{
+    auto *dialog = new QFileDialog(parent, title);
+    dialog->setAttribute(Qt::WA_DeleteOnClose);
+    dialog->setAcceptMode(newName.isEmpty() ? QFileDialog::AcceptOpen : QFileDialog::AcceptSave);
+    dialog->setFileMode(newName.isEmpty() ? QFileDialog::ExistingFile : QFileDialog::AnyFile);
+    dialog->selectFile(newName);
+    QObject::connect(dialog, &QFileDialog::fileSelected, parent, std::move(chosen));
     dialog->open();
 }
 

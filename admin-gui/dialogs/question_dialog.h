@@ -27,11 +27,19 @@ struct Question
     QString text = {};
     /// The last choice must change nothing, because Escape chooses it.
     std::vector<Choice> choices = {};
+    QWidget *input = nullptr; ///< Shown below the text, with the focus. Enter is the first choice.
 };
 
 /// Shows a question and returns immediately. The buttons are named `choice0`, `choice1` and so on.
 /// The last one has the focus, so that an accidental Enter does no harm. Calls \a answered with the
 /// index of the choice, unless \a parent was deleted.
 void ask(QWidget *parent, const Question &question, std::function<void(int)> answered);
+
+/// Shows why something failed.
+void showError(QWidget *parent, const QString &title, const QString &text);
+
+/// Lets the user choose a file to write, or one to read if \a newName is empty.
+void askForFile(QWidget *parent, const QString &title, const QString &newName,
+                std::function<void(const QString &)> chosen);
 
 } // namespace dynakv::admin

@@ -128,6 +128,23 @@ QString displayCount(qint64 count)
     return QLocale().toString(count);
 }
 
+QString displayCount(qint64 count, const QString &one, const QString &many)
+{
+    return count == 1 ? one : many.arg(displayCount(count));
+}
+
+QString displayKeyCount(qint64 count, bool isEstimated)
+{
+    return displayCount(count, tr("1 key"), isEstimated ? tr("about %1 keys") : tr("%1 keys"));
+}
+
+QString displaySentence(const QByteArray &message)
+{
+    const QString text =
+        QString::fromUtf8(message.isEmpty() || message.endsWith('.') ? message : message + '.');
+    return text.left(1).toUpper() + text.mid(1);
+}
+
 qint64 roundedEstimate(qint64 count)
 {
     qint64 step = 1;

@@ -23,6 +23,12 @@ std::optional<QByteArray> keyFromDisplay(const QString &text);
 /// Returns a size such as `312 B`, `1.2 KB` or `1.0 MB`. A kilobyte has 1024 bytes.
 QString displaySize(qint64 bytes);
 QString displayCount(qint64 count);
+/// Returns \a one for a count of 1, otherwise \a many with the count as `%1`.
+QString displayCount(qint64 count, const QString &one, const QString &many);
+/// Returns `1 key`, `12 keys` or `about 3,000 keys`.
+QString displayKeyCount(qint64 count, bool isEstimated = false);
+/// Returns a message of a node or of the client with a capital letter and a full stop.
+QString displaySentence(const QByteArray &message);
 /// Rounds an estimate to two digits, because more digits would make it look exact.
 qint64 roundedEstimate(qint64 count);
 /// Returns an estimate such as `~340`, `~84 k` or `~1.2 M`.

@@ -57,21 +57,6 @@ QModelIndex FolderModel::indexTowards(const QByteArray &key) const
     return innermost;
 }
 
-QByteArray FolderModel::neighbourOf(const QByteArray &key) const
-{
-    const QModelIndex towards = indexTowards(key);
-    const Folder *folder = &m_root;
-    if (towards.isValid())
-        folder = rowAt(towards)->content ? rowAt(towards)->content.get() : &folderWith(towards);
-    const auto &rows = folder->rows;
-    const auto at = rows.begin() + static_cast<std::ptrdiff_t>(folder->rowFrom(key));
-    const auto isOther = [&key](const FolderRow &row) { return row.key() && row.name() != key; };
-    if (const auto next = std::find_if(at, rows.end(), isOther); next != rows.end())
-        return next->name();
-    const auto before = std::find_if(std::make_reverse_iterator(at), rows.rend(), isOther);
-    return before == rows.rend() ? QByteArray() : before->name();
-}
-
 QString FolderModel::summary() const
 {
     const bool isExact =
@@ -79,11 +64,11 @@ QString FolderModel::summary() const
             return row.folder() && row.folder()->isEstimated;
         });
     if (!isExact)
-        return tr("about %1 keys").arg(displayCount(m_root.keyCount));
+        return displayKeyCount(m_root.keyCount, true);
     qint64 count = 0;
     for (const FolderRow &row : m_root.rows)
         count += row.folder() ? row.folder()->count : 1;
-    return count == 1 ? tr("1 key") : tr("%1 keys").arg(displayCount(count));
+    return displayKeyCount(count);
 }
 
 QModelIndex FolderModel::index(int row, int column, const QModelIndex &parent) const
@@ -155,11 +140,11 @@ void FolderModel::fetchNextPageSoon(const Folder &folder) const
 
 QVariant FolderModel::folderCell(const base::api::PrefixEntry &entry, int role) const
 {
-    const QString count = entry.isEstimated
-                              ? tr("about %1 keys").arg(displayCount(roundedEstimate(entry.count)))
-                          : entry.count == 1 ? tr("1 key")
-                                             : tr("%1 keys").arg(displayCount(entry.count));
+    const qint64 keys = entry.isEstimated ? roundedEstimate(entry.count) : entry.count;
+    const QString count = displayKeyCount(keys, entry.isEstimated);
     switch (role) {
+    case RangeRole:
+        return QVariant::fromValue(KeyRange{entry.prefix, {}, keys, entry.isEstimated});
     case CountRole:
         return entry.isEstimated ? displayEstimate(entry.count) : displayCount(entry.count);
     case Qt::AccessibleTextRole:

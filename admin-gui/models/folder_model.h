@@ -45,7 +45,6 @@ public:
     [[nodiscard]] std::optional<QByteArray> fullFolderAt(const QModelIndex &index) const;
 
     [[nodiscard]] QModelIndex indexTowards(const QByteArray &key) const override;
-    [[nodiscard]] QByteArray neighbourOf(const QByteArray &key) const override;
     [[nodiscard]] bool isPlaceholder(const QModelIndex &) const override { return false; }
     [[nodiscard]] QString summary() const override;
     [[nodiscard]] bool isLoading() const override { return m_root.requests > 0; }

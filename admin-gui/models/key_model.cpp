@@ -30,17 +30,19 @@ void KeyModel::clear()
     m_segments.clear();
     m_fetchQueue.clear();
     m_nextCursor.clear();
-    m_totalEstimate = 0;
+    m_search.clear();
+    m_totalEstimate = m_searched = 0;
     m_isActive = m_isComplete = m_isFetchingNextPage = m_hasNextPageFailed = false;
     reindex();
     endResetModel();
     Q_EMIT progressed();
 }
 
-void KeyModel::setPrefix(const QByteArray &prefix)
+void KeyModel::search(const QByteArray &prefix, const QByteArray &text)
 {
     clear();
     restart(prefix);
+    m_search = text;
     m_isActive = true;
     fetchNextPage();
 }
@@ -59,7 +61,7 @@ void KeyModel::retry()
 bool KeyModel::canFetchMore(const QModelIndex &parent) const
 {
     return !parent.isValid() && m_isActive && !m_isComplete && !m_isFetchingNextPage &&
-           !m_hasNextPageFailed;
+           !m_hasNextPageFailed && (!isSearch() || rowCount() < kHitsMax);
 }
 
 void KeyModel::fetchMore(const QModelIndex &parent)
@@ -74,11 +76,11 @@ void KeyModel::fetchNextPage()
         return;
     m_isFetchingNextPage = true;
     Q_EMIT progressed();
-    fetch({prefix(), {}, m_nextCursor, kPageRows}, [this](const KeyPage *page) {
+    fetch({prefix(), {}, m_nextCursor, kPageRows, {}, m_search}, [this](const KeyPage *page) {
         m_isFetchingNextPage = false;
         m_hasNextPageFailed = !page;
         if (page)
-            appendPage(*page);
+            isSearch() ? appendHits(*page) : appendPage(*page);
         Q_EMIT progressed();
     });
 }
@@ -106,6 +108,38 @@ void KeyModel::appendPage(const KeyPage &page)
     unloadOldSegments();
 }
 
+/// Adds a page of a search. The search pauses each time that it has found kPageRows more keys.
+void KeyModel::appendHits(const KeyPage &page)
+{
+    updateFlags(page);
+    m_totalEstimate = page.totalEstimate;
+    m_searched += page.searched;
+    m_nextCursor = page.next;
+    m_isComplete = page.next.isEmpty();
+    m_segments.resize(1, {.isLoaded = true});
+    reindex();
+    const int before = rowCount();
+    Entries hits = m_segments[0].entries;
+    hits.insert(hits.end(), page.keys.begin(), page.keys.end());
+    merge(0, std::move(hits));
+    if (rowCount() / kPageRows == before / kPageRows)
+        fetchNextPage();
+}
+
+void KeyModel::refreshHit(const QByteArray &key)
+{
+    fetch({key, {}, {}, 1, {}, m_search}, [this, key](const KeyPage *page) {
+        if (!page || (!m_isComplete && rowOf(key) < 0))
+            return;
+        Entries hits = m_segments[0].entries;
+        std::erase_if(hits, [&key](const KeyEntry &each) { return each.key == key; });
+        if (!page->keys.empty() && page->keys[0].key == key)
+            hits.insert(std::ranges::lower_bound(hits, key, {}, &KeyEntry::key), page->keys[0]);
+        merge(0, std::move(hits));
+        Q_EMIT progressed();
+    });
+}
+
 void KeyModel::refreshVisible(const QModelIndexList &rows)
 {
     if (!hasAnswer())
@@ -117,7 +151,7 @@ void KeyModel::refreshVisible(const QModelIndexList &rows)
 
 void KeyModel::refresh(int firstRow, int lastRow)
 {
-    if (m_segments.empty())
+    if (m_segments.empty() || isSearch())
         return;
     const int last = std::clamp(lastRow, 0, std::max(rowCount() - 1, 0));
     const std::size_t end = segmentOfRow(last);
@@ -129,7 +163,7 @@ void KeyModel::refreshAround(const QByteArray &key)
 {
     const std::size_t index = segmentOfKey(key);
     if (index < m_segments.size())
-        fetchSegment(index);
+        isSearch() ? refreshHit(key) : fetchSegment(index);
 }
 
 void KeyModel::fetchSoon(std::size_t index) const
@@ -317,18 +351,6 @@ int KeyModel::rowOf(const QByteArray &key) const
     return m_starts[index] + static_cast<int>(it - entries.begin());
 }
 
-QByteArray KeyModel::neighbourOf(const QByteArray &key) const
-{
-    const std::size_t index = segmentOfKey(key);
-    if (index >= m_segments.size())
-        return {};
-    const Entries &entries = m_segments[index].entries;
-    const auto it = std::ranges::lower_bound(entries, key, {}, &KeyEntry::key);
-    const int row = m_starts[index] + static_cast<int>(it - entries.begin());
-    const QByteArray next = keyAt(keyAt(row) == key ? row + 1 : row);
-    return next.isEmpty() ? keyAt(row - 1) : next;
-}
-
 const KeyEntry *KeyModel::entryAt(int row) const
 {
     const std::size_t index = segmentOfRow(row);
@@ -351,7 +373,11 @@ QString KeyModel::summary() const
 {
     const int shown = rowCount();
     if (m_isComplete)
-        return shown == 1 ? tr("1 key") : tr("%1 keys").arg(displayCount(shown));
+        return displayKeyCount(shown);
+    if (isSearch())
+        return tr("%1 found in %2 of %3")
+            .arg(displayCount(shown), displayCount(m_searched),
+                 displayKeyCount(m_totalEstimate, true));
     return tr("%1 of about %2 keys")
         .arg(displayCount(shown), displayCount(std::max<qint64>(m_totalEstimate, shown)));
 }

@@ -19,11 +19,15 @@ class KeyModel final : public KeyRows
     Q_OBJECT
 public:
     static constexpr int kPageRows = 500;
+    static constexpr int kHitsMax = 50'000;
     static constexpr std::size_t kLoadedSegmentsMax = 12;
 
     explicit KeyModel(KeySource &source, QObject *parent = nullptr);
 
-    void setPrefix(const QByteArray &prefix) override;
+    void setPrefix(const QByteArray &prefix) override { search(prefix, {}); }
+    /// Lists the keys that contain \a text. They are one segment, which is not reloaded as a whole.
+    void search(const QByteArray &prefix, const QByteArray &text);
+    [[nodiscard]] bool isSearch() const { return !m_search.isEmpty(); }
     void clear() override;
     void refreshVisible(const QModelIndexList &rows) override;
     /// Reloads the pages of these rows. The rows stay until the answer arrives.
@@ -35,7 +39,6 @@ public:
     [[nodiscard]] QModelIndex indexTowards(const QByteArray &key) const override;
     /// Returns the row of \a key, or -1 if it is not loaded.
     [[nodiscard]] int rowOf(const QByteArray &key) const;
-    [[nodiscard]] QByteArray neighbourOf(const QByteArray &key) const override;
     /// Returns the key in this row, or an empty text for a placeholder.
     [[nodiscard]] QByteArray keyAt(int row) const;
     [[nodiscard]] bool isPlaceholder(const QModelIndex &index) const override;
@@ -71,6 +74,8 @@ private:
     void fetchQueued();
     void fetchSoon(std::size_t index) const;
     void appendPage(const base::api::KeyPage &page);
+    void appendHits(const base::api::KeyPage &page);
+    void refreshHit(const QByteArray &key);
     void updateSegment(const QByteArray &after, const base::api::KeyPage &page);
     void merge(std::size_t index, Entries fresh);
     void resizeUnloaded(std::size_t index, int rows);
@@ -84,6 +89,8 @@ private:
     std::vector<Segment> m_segments;
     std::vector<int> m_starts; ///< The first row of each segment, and the row count at the end.
     QByteArray m_nextCursor;
+    QByteArray m_search;
+    qint64 m_searched = 0; ///< Keys that the search has read so far.
     bool m_isActive = false;
     bool m_isComplete = false;
     bool m_isFetchingNextPage = false;

@@ -33,7 +33,7 @@ void KeyRows::fetch(const client::ListQuery &query, std::function<void(const Key
                            if (generation != m_generation)
                                return;
                            if (!answer.ok())
-                               Q_EMIT failed(QString::fromUtf8(answer.failure.message));
+                               Q_EMIT failed(displaySentence(answer.failure.message));
                            done(answer.ok() ? &*answer.value : nullptr);
                        });
 }
@@ -76,6 +76,8 @@ QVariant KeyRows::cell(const KeyEntry &entry, int column, int role)
         return column == UpdatedColumn ? displayTime(entry.updatedAtMs) : QVariant();
     case KeyRole:
         return entry.key;
+    case RangeRole:
+        return QVariant::fromValue(KeyRange{entry.key, entry.version});
     case VersionRole:
         return entry.version;
     default:

@@ -13,6 +13,17 @@
 
 namespace dynakv::admin {
 
+/// A key, or all keys of a folder.
+struct KeyRange
+{
+    QByteArray name = {};
+    QByteArray version = {}; ///< The version that the user has seen; empty for a folder.
+    qint64 count = 1;
+    bool isEstimated = false;
+
+    [[nodiscard]] bool isFolder() const { return version.isEmpty(); }
+};
+
 /// The source of the pages in a list of keys. It separates the models from the network.
 class KeySource
 {
@@ -37,6 +48,7 @@ public:
         KeyRole = Qt::UserRole, ///< The whole key, or empty if the row is not a key.
         VersionRole,
         CountRole, ///< The number of keys in a folder, as text.
+        RangeRole, ///< The KeyRange of a key or folder.
     };
 
     /// Starts again with the first keys of \a prefix.
@@ -54,9 +66,7 @@ public:
     [[nodiscard]] virtual QModelIndex indexTowards(const QByteArray &key) const = 0;
     /// Returns the row of \a key, or an invalid index if it is not among the loaded rows.
     [[nodiscard]] QModelIndex indexOf(const QByteArray &key) const;
-    /// Returns the key after \a key, or the one before it if it is the last. Returns nothing if
-    /// there is no other key. \a key itself may have been deleted.
-    [[nodiscard]] virtual QByteArray neighbourOf(const QByteArray &key) const = 0;
+
     /// Returns whether the row stands for a key that is not loaded yet.
     [[nodiscard]] virtual bool isPlaceholder(const QModelIndex &index) const = 0;
     /// Returns the number of keys as a text for the user.

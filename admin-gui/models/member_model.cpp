@@ -38,7 +38,7 @@ QString behind(const MemberStatus &member)
     if (member.isSelf || !member.hintsPending)
         return unknown();
     if (*member.hintsPending > 0)
-        return MemberModel::tr("%1 keys").arg(displayCount(*member.hintsPending));
+        return displayKeyCount(*member.hintsPending);
     const qint64 seconds = member.replicationLagMs.value_or(0) / 1000;
     return seconds > 0 ? displayDuration(seconds) : MemberModel::tr("Nothing");
 }
@@ -59,9 +59,7 @@ bool isFigure(MemberModel::Column column)
 
 qint64 countUp(const std::vector<MemberStatus> &members)
 {
-    return std::ranges::count_if(members, [](const MemberStatus &member) {
-        return member.state == "alive" || member.state == "suspect";
-    });
+    return std::ranges::count(members, "alive", &MemberStatus::state);
 }
 
 qint64 countAll(const std::vector<MemberStatus> &members)

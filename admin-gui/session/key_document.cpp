@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/session/key_document.h"
 
+#include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
+#include "shared/base/api/key_text.h"
 
 #include <QDateTime>
+#include <QJsonDocument>
+#include <QTimer>
 
 #include <algorithm>
 #include <utility>
@@ -14,6 +18,8 @@ namespace {
 constexpr int kNotFound = 404;
 constexpr int kPreconditionFailed = 412;
 constexpr int kUnavailable = 503;
+constexpr int kRetryMs = 500;
+constexpr int kCheckMs = 200; ///< Shortest time between two reads of a key that changes often.
 
 /// Compares two values. Ignores spaces around JSON, because a node does not store them.
 bool isSameContent(const client::Value &one, const client::Value &other)
@@ -43,6 +49,8 @@ KeyDocument::KeyDocument(Session &session, QObject *parent)
     , m_session(session)
 {
     connect(&session, &Session::rightsChanged, this, &KeyDocument::stateChanged);
+    m_checkTimer.setSingleShot(true);
+    connect(&m_checkTimer, &QTimer::timeout, this, &KeyDocument::checkNow);
 }
 
 void KeyDocument::setState(State state)
@@ -60,6 +68,7 @@ void KeyDocument::close()
 {
     ++m_generation;
     m_key.clear();
+    m_watch.reset();
     m_value = {};
     startExpiry(0);
     setState(State::Empty);
@@ -71,6 +80,9 @@ void KeyDocument::open(const QByteArray &key)
         return;
     const quint64 generation = ++m_generation;
     m_key = key;
+    m_isChecking = false;
+    m_watch = std::make_unique<client::Watch>(*m_session.client(), key, false,
+                                              [this](const auto &event) { handleEvent(event); });
     m_value = {};
     setState(State::Loading);
     m_session.client()->get(key, this, [this, generation](const Answer<Value> &answer) {
@@ -85,8 +97,53 @@ void KeyDocument::open(const QByteArray &key)
         }
         m_value = {};
         setState(State::Failed);
-        Q_EMIT loadFailed(QString::fromUtf8(answer.failure.message), answer.hasStatus(kNotFound));
+        Q_EMIT loadFailed(displaySentence(answer.failure.message), answer.hasStatus(kNotFound));
     });
+}
+
+void KeyDocument::handleEvent(const client::Event &event)
+{
+    const QJsonObject data = QJsonDocument::fromJson(event.data).object();
+    const auto key = base::api::takeKey(data);
+    if (event.name == "error" || (key && *key != m_key))
+        return;
+    if (key)
+        m_announced = data[QLatin1String("version")].toString().toUtf8();
+    check(); // Also after a bookmark: the key may have changed before the stream began.
+}
+
+void KeyDocument::check()
+{
+    if (!m_checkTimer.isActive())
+        m_checkTimer.start(kCheckMs);
+}
+
+void KeyDocument::checkNow()
+{
+    if (!isOpen() || !m_session.client())
+        return;
+    if (m_isChecking || isBusy() || m_state == State::Loading)
+        return check();
+    m_isChecking = true;
+    const QByteArray announced = std::exchange(m_announced, {});
+    const auto done = [this, announced, known = m_value.version](const Answer<Value> &found) {
+        m_isChecking = false;
+        // An older version without an event comes from a node that is behind.
+        const bool isCurrent =
+            found.ok() && (found.value->version > known || found.value->version == announced);
+        if (isBusy() || known != m_value.version)
+            check();
+        else if (found.hasStatus(0) || found.hasStatus(kUnavailable))
+            m_checkTimer.start(kRetryMs);
+        else if (isCurrent && m_state == State::Failed)
+            reload();
+        else if (isCurrent && isSameContent(*found.value, m_value))
+            markAsSeen(*found.value, expiryOf(found.value->ttlSeconds));
+        else if (isCurrent || (found.hasStatus(kNotFound) && m_state == State::Ready))
+            Q_EMIT outdated(found.value);
+    };
+    m_session.client()->get(m_key, m_watch.get(), done,
+                            announced.isEmpty() ? m_value.version : QByteArray());
 }
 
 void KeyDocument::startExpiry(qint64 ttlSeconds)
@@ -113,11 +170,14 @@ qint64 KeyDocument::expiresAtMs() const
                                 : QDateTime::currentMSecsSinceEpoch() + m_expiry.remainingTime();
 }
 
-void KeyDocument::save(const Value &value)
+void KeyDocument::save(const Value &value, bool isForced)
 {
     if (!m_session.client() || m_state != State::Ready)
         return;
     m_before = m_value;
+    m_isForced = isForced;
+    m_patience.setRemainingTime(isForced ? 0 : m_patienceMs);
+    m_isUnsure = false;
     setState(State::Saving);
     replace(value, m_value.version);
 }
@@ -147,38 +207,52 @@ void KeyDocument::replace(const Value &value, const QByteArray &version)
             return;
         const QByteArray stored =
             answer.failure.problem.extra.value(QLatin1String("version")).toString().toUtf8();
+        const bool isRefused = answer.hasStatus(kPreconditionFailed);
+        const QByteArray &code = answer.failure.problem.code;
+        const bool isLasting = code == "full" || code == "clock";
+        m_isUnsure |= answer.failure.outcomeUnknown;
         if (answer.ok())
             finishSave(value, answer.value->version);
-        else if (answer.failure.outcomeUnknown || answer.hasStatus(kUnavailable))
-            saveUnconditionally(value, answer.failure, stored);
-        else if (!answer.hasStatus(kPreconditionFailed))
+        else if (m_isUnsure)
+            checkSave(value, version, answer.failure);
+        else if (answer.hasStatus(kUnavailable) && !isLasting && !m_patience.hasExpired())
+            replaceSoon(value, version);
+        else if (code == "not_ready")
+            m_isForced ? put(value) : reportConflict(Conflict::Unchecked);
+        else if (!isRefused)
             reportSaveFailure(answer.failure.message, false);
         else if (!stored.isEmpty() && stored < m_value.version && version == m_value.version)
             replace(value, stored); // The home of the key has not received the read version yet.
         else
-            reportConflict(stored);
+            reportConflict(conflictWith(stored));
     };
     m_session.client()->replace(m_key, version, withTimeLeft(value, m_expiry), this, done);
 }
 
-/// Saves without a condition, because the home of the key did not judge it. Reads the stored value
-/// first to detect conflicts. \a stored is a version that the home reported, or empty.
-void KeyDocument::saveUnconditionally(const Value &value, const Failure &failure,
-                                      const QByteArray &stored)
+void KeyDocument::replaceSoon(const Value &value, const QByteArray &version)
+{
+    QTimer::singleShot(kRetryMs, this, [=, this, generation = m_generation] {
+        if (generation == m_generation && m_session.client())
+            replace(value, version);
+    });
+}
+
+/// An attempt to save \a value may have succeeded without an answer. Reads the stored value to find
+/// out, and tries again if it has not changed.
+void KeyDocument::checkSave(const Value &value, const QByteArray &version, const Failure &failure)
 {
     fetchStored([=, this](const Answer<Value> &found) {
-        if (found.hasStatus(kNotFound)) {
-            reportConflict({});
-        } else if (!found.ok()) {
-            reportSaveFailure(found.failure.message, failure.outcomeUnknown);
-        } else if (std::max(found.value->version, stored) <= m_value.version) {
-            startExpiry(found.value->ttlSeconds);
-            put(value);
-        } else if (failure.outcomeUnknown && isSameContent(*found.value, value)) {
-            finishSave(value, found.value->version); // The first attempt had stored the value.
-        } else {
-            reportConflict(found.value->version);
-        }
+        const bool isOld = found.ok() && found.value->version <= m_value.version;
+        if (found.hasStatus(kNotFound))
+            reportConflict(conflictWith({}));
+        else if (isOld && !m_patience.hasExpired())
+            replaceSoon(value, version);
+        else if (!found.ok() || isOld)
+            reportSaveFailure(failure.message, true);
+        else if (isSameContent(*found.value, value))
+            finishSave(value, found.value->version);
+        else
+            reportConflict(conflictWith(found.value->version));
     });
 }
 
@@ -216,6 +290,7 @@ void KeyDocument::finishSave(const Value &value, const QByteArray &version)
 {
     m_value = value;
     m_value.version = version;
+    m_value.updatedAtMs = QDateTime::currentMSecsSinceEpoch();
     setState(State::Ready);
     const auto before = std::exchange(m_before, std::nullopt);
     Q_EMIT changed(before ? Change{m_key, *before, m_expiry, version} : Change());
@@ -223,18 +298,23 @@ void KeyDocument::finishSave(const Value &value, const QByteArray &version)
 }
 
 /// \a stored is the stored version, or empty if the key does not exist.
-void KeyDocument::reportConflict(const QByteArray &stored)
+KeyDocument::Conflict KeyDocument::conflictWith(const QByteArray &stored) const
+{
+    if (!stored.isEmpty())
+        return Conflict::Changed;
+    return hasExpired() ? Conflict::Expired : Conflict::Deleted;
+}
+
+void KeyDocument::reportConflict(Conflict conflict)
 {
     setState(State::Ready);
-    Q_EMIT conflictFound(!stored.isEmpty() ? Conflict::Changed
-                         : hasExpired()    ? Conflict::Expired
-                                           : Conflict::Deleted);
+    Q_EMIT conflictFound(conflict);
 }
 
 void KeyDocument::reportSaveFailure(const QByteArray &why, bool outcomeUnknown)
 {
     setState(State::Ready);
-    Q_EMIT saveFailed(QString::fromUtf8(why), outcomeUnknown);
+    Q_EMIT saveFailed(displaySentence(why), outcomeUnknown);
 }
 
 /// Reads the stored value before it deletes the key: undo() needs it, and a value that the user has
@@ -246,19 +326,17 @@ void KeyDocument::remove()
     const State before = m_state;
     setState(State::Removing);
     fetchStored([this, before](const Answer<Value> &found) {
-        if (before == State::Ready && found.ok() && m_value.version < found.value->version) {
-            setState(before);
-            Q_EMIT removeRefused();
-            return;
-        }
         const auto done = [this, before, generation = m_generation,
                            value = found.value](const Answer<Receipt> &answer) {
             if (generation != m_generation)
                 return;
             if (!answer.ok()) {
                 setState(before);
-                Q_EMIT removeFailed(QString::fromUtf8(answer.failure.message),
-                                    answer.failure.outcomeUnknown);
+                if (answer.hasStatus(kPreconditionFailed) && !answer.failure.outcomeUnknown)
+                    Q_EMIT removeRefused();
+                else
+                    Q_EMIT removeFailed(displaySentence(answer.failure.message),
+                                        answer.failure.outcomeUnknown);
                 return;
             }
             const QByteArray key = m_key;
@@ -269,7 +347,12 @@ void KeyDocument::remove()
                 Q_EMIT changed({key, *value, expiry, {}});
             Q_EMIT removed(key);
         };
-        m_session.client()->remove(m_key, this, done);
+        if (found.hasStatus(kNotFound))
+            return done({Receipt()});
+        if (!found.ok())
+            return done({{}, found.failure});
+        m_session.client()->remove(m_key, this, done,
+                                   before == State::Ready ? m_value.version : found.value->version);
     });
 }
 
@@ -278,8 +361,8 @@ void KeyDocument::undo(const Change &change)
     if (!m_session.client())
         return;
     const auto done = [this, change](const Answer<Receipt> &answer) {
-        if (answer.failure.outcomeUnknown || answer.hasStatus(kUnavailable))
-            undoUnconditionally(change, answer.failure);
+        if (answer.failure.outcomeUnknown)
+            checkUndo(change, answer.failure);
         else
             reportUndone(change, answer.ok(), answer.hasStatus(kPreconditionFailed),
                          answer.failure);
@@ -291,21 +374,14 @@ void KeyDocument::undo(const Change &change)
         m_session.client()->replace(change.key, change.version, value, this, done);
 }
 
-/// Undoes \a change without a condition, like saveUnconditionally().
-void KeyDocument::undoUnconditionally(const Change &change, const Failure &failure)
+/// It is not known whether \a change was undone. Reads the stored value to find out.
+void KeyDocument::checkUndo(const Change &change, const Failure &failure)
 {
     m_session.client()->get(change.key, this, [=, this](const Answer<Value> &found) {
-        const bool isGone = found.hasStatus(kNotFound);
-        if (!found.ok() && !isGone)
-            return reportUndone(change, false, false, failure);
-        if (found.ok() && isSameContent(*found.value, change.before))
-            return reportUndone(change, true, false, {}); // The first attempt had succeeded.
-        if (isGone ? !change.version.isEmpty() : found.value->version != change.version)
-            return reportUndone(change, false, true, failure);
-        m_session.client()->put(change.key, withTimeLeft(change.before, change.expiry), this,
-                                [this, change](const Answer<Receipt> &answer) {
-                                    reportUndone(change, answer.ok(), false, answer.failure);
-                                });
+        const bool isDone = found.ok() && isSameContent(*found.value, change.before);
+        const QByteArray version = found.ok() ? found.value->version : QByteArray();
+        const bool isKnown = found.ok() || found.hasStatus(kNotFound);
+        reportUndone(change, isDone, isKnown && version != change.version, failure);
     });
 }
 
@@ -315,7 +391,7 @@ void KeyDocument::reportUndone(const Change &change, bool isDone, bool isChanged
     Q_EMIT undone(change.key,
                   isDone      ? QString()
                   : isChanged ? tr("The key was changed again after that.")
-                              : QString::fromUtf8(failure.message),
+                              : displaySentence(failure.message),
                   !isDone && !isChanged);
 }
 

@@ -2,10 +2,13 @@
 #pragma once
 
 #include "shared/client/answer.h"
+#include "shared/client/watch.h"
 
 #include <QDeadlineTimer>
 #include <QObject>
+#include <QTimer>
 
+#include <memory>
 #include <optional>
 
 namespace dynakv::admin {
@@ -20,9 +23,10 @@ class KeyDocument final : public QObject
 public:
     enum class State : quint8 { Empty, Loading, Ready, Saving, Removing, Failed };
     enum class Conflict : quint8 {
-        Changed, ///< A later version is stored.
-        Deleted, ///< Another client deleted the key.
-        Expired, ///< The key reached the end of its time to live.
+        Changed,   ///< A later version is stored.
+        Deleted,   ///< Another client deleted the key.
+        Expired,   ///< The key reached the end of its time to live.
+        Unchecked, ///< Too few nodes answer to know whether there is a conflict. Nothing was saved.
     };
 
     /// A save or a deletion, with the value that the key had before.
@@ -41,11 +45,15 @@ public:
     void close();
     void reload() { open(m_key); }
     /// Saves \a value unless another client changed the key. Then it emits conflictFound().
-    void save(const client::Value &value);
+    /// If too few nodes answer for a while, emits conflictFound() with Unchecked. With \a isForced,
+    /// saves without that check then.
+    void save(const client::Value &value, bool isForced = false);
     /// Saves \a value even if another client changed the key. A stored key keeps its expiry. A
     /// deleted key is created with the time it had left, an expired one with its full time to live.
     void overwrite(const client::Value &value);
     void remove();
+    /// Compares the value with the stored one soon. Emits outdated() if they differ.
+    void check();
     /// Requests the value that is stored now, without changing the document.
     void fetchStored(client::Callback<client::Value> found);
     /// Notes that the user has seen \a stored, so that the next save may replace it. \a expiry is
@@ -55,6 +63,8 @@ public:
     static QDeadlineTimer expiryOf(qint64 ttlSeconds);
     /// Restores the value from before \a change. Does nothing if the key was changed again.
     void undo(const Change &change);
+    /// Sets for how long save() tries again while the cluster cannot judge it.
+    void setPatienceMs(int ms) { m_patienceMs = ms; }
 
     [[nodiscard]] State state() const { return m_state; }
     [[nodiscard]] bool isOpen() const { return !m_key.isEmpty(); }
@@ -75,6 +85,8 @@ public:
 Q_SIGNALS:
     void stateChanged();
     void loaded();
+    /// Another client has written \a stored, or has deleted the key if there is none.
+    void outdated(const std::optional<dynakv::client::Value> &stored);
     void loadFailed(const QString &why, bool isGone);
     void saved(const QByteArray &key);
     /// With \a outcomeUnknown, the new value may have been stored nevertheless.
@@ -91,26 +103,38 @@ Q_SIGNALS:
 
 private:
     void setState(State state);
+    void handleEvent(const client::Event &event);
+    void checkNow();
     void startExpiry(qint64 ttlSeconds);
     [[nodiscard]] bool hasExpired() const;
     void replace(const client::Value &value, const QByteArray &version);
-    void saveUnconditionally(const client::Value &value, const client::Failure &failure,
-                             const QByteArray &stored);
+    void replaceSoon(const client::Value &value, const QByteArray &version);
+    void checkSave(const client::Value &value, const QByteArray &version,
+                   const client::Failure &failure);
     void put(const client::Value &value);
     void finishSave(const client::Value &value, const QByteArray &version);
-    void undoUnconditionally(const Change &change, const client::Failure &failure);
+    void checkUndo(const Change &change, const client::Failure &failure);
     void reportUndone(const Change &change, bool isDone, bool isChanged,
                       const client::Failure &failure);
-    void reportConflict(const QByteArray &stored);
+    [[nodiscard]] Conflict conflictWith(const QByteArray &stored) const;
+    void reportConflict(Conflict conflict);
     void reportSaveFailure(const QByteArray &why, bool outcomeUnknown);
 
     Session &m_session;
+    std::unique_ptr<client::Watch> m_watch;
+    QTimer m_checkTimer;
+    bool m_isChecking = false;
+    QByteArray m_announced; ///< Version in the last event of the key, until it is checked.
     State m_state = State::Empty;
     QByteArray m_key;
     client::Value m_value;
     std::optional<client::Value> m_before; ///< The value that the running save replaces.
     qint64 m_ttlSeconds = 0;
     QDeadlineTimer m_expiry{QDeadlineTimer::Forever}; ///< Expiry of the stored value.
+    int m_patienceMs = 15'000; ///< A cluster needs a few seconds to notice that a node is down.
+    QDeadlineTimer m_patience = {};
+    bool m_isForced = false;
+    bool m_isUnsure = false;  ///< An attempt of the running save may have succeeded.
     quint64 m_generation = 0; ///< Changes when a key opens or closes. Older answers are ignored.
 };
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/session/session.h"
 
+#include "admin-gui/models/display_text.h"
+
 namespace dynakv::admin {
 
 using base::api::ClusterStatus;
@@ -23,9 +25,10 @@ void Session::connectTo(const base::Endpoint &node,
 {
     disconnectFromCluster();
     m_client = std::make_unique<client::RestClient>(std::vector<base::Endpoint>{node});
-    m_tokenRights = credentials ? credentials->rights : security::unlimitedRights();
-    m_rights = m_tokenRights;
-    m_client->setCredentials(std::move(credentials));
+    m_isReadOnly = false;
+    m_credentials.reset();
+    m_tokenRights = m_rights = security::unlimitedRights();
+    renewAccess(std::move(credentials));
     connect(m_client.get(), &client::RestClient::nodeChanged, this,
             [this](const base::Endpoint &from, const base::Endpoint &to, const QByteArray &reason) {
                 Q_EMIT nodeChanged(from, to, QString::fromUtf8(reason));
@@ -34,14 +37,34 @@ void Session::connectTo(const base::Endpoint &node,
     poll();
 }
 
+bool Session::renewAccess(std::shared_ptr<const client::Credentials> credentials)
+{
+    if (!m_client || !credentials || (m_credentials && credentials->token == m_credentials->token))
+        return false;
+    m_credentials = credentials;
+    m_tokenRights = credentials->rights;
+    m_client->setCredentials(std::move(credentials));
+    setReadOnly(m_isReadOnly);
+    return true;
+}
+
 void Session::setReadOnly(bool isOn)
 {
     if (!m_client)
         return;
+    m_isReadOnly = isOn;
     m_client->setReadOnly(isOn);
     m_rights = isOn ? std::make_shared<const security::Rights>(security::readOnly(*m_tokenRights))
                     : m_tokenRights;
     Q_EMIT rightsChanged();
+}
+
+std::unique_ptr<client::RestClient> Session::clientFor(const base::Endpoint &node) const
+{
+    auto client = std::make_unique<client::RestClient>(std::vector{node});
+    client->setCredentials(m_credentials);
+    client->setReadOnly(m_isReadOnly);
+    return client;
 }
 
 void Session::disconnectFromCluster()
@@ -83,16 +106,21 @@ void Session::poll()
 void Session::handleAnswer(const client::Answer<ClusterStatus> &answer)
 {
     m_isPolling = false;
-    const QString why = QString::fromUtf8(answer.failure.message);
+    const QString why = displaySentence(answer.failure.message);
     if (!answer.ok() && m_state == State::Connecting) {
         disconnectFromCluster();
-        Q_EMIT connectFailed(why);
+        const bool isProtected = answer.failure.problem.code == "https_needed";
+        Q_EMIT connectFailed(isProtected ? tr("This cluster is protected. Choose its access file.")
+                                         : why);
         return;
     }
     m_pollTimer.start(m_pollIntervalMs);
     if (!answer.ok()) {
         setState(State::Unreachable);
-        Q_EMIT stillUnreachable(why);
+        if (answer.hasStatus(401))
+            Q_EMIT accessRefused(why);
+        else
+            Q_EMIT stillUnreachable(why);
         return;
     }
     m_status = *answer.value;

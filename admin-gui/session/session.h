@@ -30,9 +30,13 @@ public:
     /// \a credentials are null for a cluster without a secret.
     void connectTo(const base::Endpoint &node,
                    std::shared_ptr<const client::Credentials> credentials = {});
+    /// Uses a renewed access file from now on. Returns false if it has the token that is in use.
+    bool renewAccess(std::shared_ptr<const client::Credentials> credentials);
     void disconnectFromCluster();
     /// Forbids all changes, even if the token allows them.
     void setReadOnly(bool isOn);
+    /// Returns a client with the same rights that asks only \a node.
+    [[nodiscard]] std::unique_ptr<client::RestClient> clientFor(const base::Endpoint &node) const;
     /// Requests the status now instead of at the next interval.
     void pollNow();
     /// Prefers this member for all requests from now on.
@@ -68,6 +72,8 @@ Q_SIGNALS:
     void connectFailed(const QString &why);
     /// A request failed and no node answers. Emitted for each attempt. \a why is the error message.
     void stillUnreachable(const QString &why);
+    /// The same, but the nodes do answer: they do not accept the token any more.
+    void accessRefused(const QString &why);
 
 private:
     void poll();
@@ -77,6 +83,8 @@ private:
     std::unique_ptr<client::RestClient> m_client;
     std::shared_ptr<const security::Rights> m_rights = security::unlimitedRights();
     std::shared_ptr<const security::Rights> m_tokenRights = m_rights;
+    std::shared_ptr<const client::Credentials> m_credentials;
+    bool m_isReadOnly = false;
     State m_state = State::Idle;
     base::api::ClusterStatus m_status;
     QTimer m_pollTimer;

@@ -2,12 +2,15 @@
 #include "admin-gui/views/browser_page.h"
 
 #include "admin-gui/dialogs/new_key_dialog.h"
+#include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
+#include "admin-gui/views/key_actions.h"
 #include "admin-gui/views/key_panel.h"
 #include "admin-gui/views/value_panel.h"
 #include "admin-gui/widgets/parts.h"
 
+#include <QMenu>
 #include <QSplitter>
 
 namespace dynakv::admin {
@@ -20,6 +23,8 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     , m_document(session)
     , m_keys(new KeyPanel(session, this))
     , m_value(new ValuePanel(m_document, this))
+    , m_actions(new KeyActions(session, this))
+    , m_menu(named(new QMenu(tr("&Selection"), this), "selectionMenu"))
 {
     auto *splitter = named(new QSplitter(Qt::Horizontal, this), "browserSplitter");
     splitter->setChildrenCollapsible(false);
@@ -40,12 +45,19 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     // Queued, because a click makes the row the current one before it selects the row.
     connect(m_keys, &KeyPanel::keyChosen, this, &BrowserPage::openKey, Qt::QueuedConnection);
     connect(m_keys, &KeyPanel::newKeyRequested, this, &BrowserPage::newKey);
-    connect(m_keys, &KeyPanel::deleteRequested, m_value, &ValuePanel::askToDelete);
-    connect(m_keys, &KeyPanel::rowsUpdated, this, &BrowserPage::checkForNewerVersion);
+    connect(m_actions, &KeyActions::statusMessage, this, &BrowserPage::statusMessage);
+    connect(m_actions, &KeyActions::keysChanged, this, [this](const QByteArray &newKey) {
+        setLastChange({});
+        refresh();
+        if (!newKey.isEmpty())
+            showNewKey(newKey);
+    });
+    buildMenu();
     connect(m_value, &ValuePanel::statusMessage, this, &BrowserPage::statusMessage);
     connect(&m_document, &KeyDocument::saved, m_keys,
             [this](const QByteArray &key) { m_keys->reveal(key); });
-    connect(&m_document, &KeyDocument::removed, m_keys, &KeyPanel::replaceDeleted);
+    connect(&m_document, &KeyDocument::removed, m_keys,
+            [this](const QByteArray &key) { m_keys->rows().refreshAround(key); });
     connect(&m_document, &KeyDocument::loadFailed, m_keys, [this](const QString &, bool isGone) {
         if (isGone)
             m_keys->rows().refreshAround(m_document.key());
@@ -56,12 +68,77 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     });
 }
 
-void BrowserPage::start()
+void BrowserPage::buildMenu()
 {
+    using Ranges = const KeyActions::Ranges &;
+    using Text = KeyActions::Text;
+    enum Need { Any = 0, Write = 1, One = 2, Key = 4, Folder = 8 };
+    const auto add = [this](const QString &text, int needs,
+                            const std::function<void(Ranges)> &run) {
+        const auto isPossible = [this, needs] {
+            Ranges all = m_keys->selection();
+            return isVisible() && !all.empty() && (needs < One || all.size() == 1) &&
+                   std::ranges::none_of(all, [&](const KeyRange &each) {
+                       return (needs & (each.isFolder() ? Key : Folder)) ||
+                              ((needs & Write) && !m_session.rights().mayWrite(each.name));
+                   });
+        };
+        QAction *action = m_menu->addAction(text, this, [=, this] {
+            if (isPossible())
+                run(m_keys->selection());
+        });
+        connect(m_menu, &QMenu::aboutToShow, action, [=] { action->setEnabled(isPossible()); });
+        connect(m_menu, &QMenu::aboutToHide, action, [=] { action->setEnabled(true); });
+        return action;
+    };
+    QAction *copy = add(tr("&Copy name\tCtrl+C"), Any,
+                        [this](Ranges all) { m_actions->copyText(all, Text::Name); });
+    add(tr("Copy &value"), Key, [this](Ranges all) { m_actions->copyValue(all[0].name); });
+    add(tr("Copy as c&url command"), Any,
+        [this](Ranges all) { m_actions->copyText(all, Text::Curl, m_accessFile); });
+    add(tr("Copy as d&ynakv command"), Any,
+        [this](Ranges all) { m_actions->copyText(all, Text::Dynakv, m_accessFile); });
+    m_menu->addSeparator();
+    add(tr("Show as &list"), Folder, [this](Ranges all) { m_keys->showAsList(all[0].name); });
+    add(tr("&New key here…"), Folder | Write, [this](Ranges all) { newKey(all[0].name); });
+    add(tr("&Rename…"), One | Write, [this](Ranges all) {
+        m_value->finishEditing([this, range = all[0], wasModified = m_value->isModified()] {
+            if (wasModified) // Discarded text must leave the editor.
+                m_document.reload();
+            m_actions->duplicate(range, true);
+        });
+    })->setShortcut(Qt::Key_F2);
+    add(tr("Du&plicate…"), One | Write,
+        [this](Ranges all) { m_actions->duplicate(all[0], false); });
+    add(tr("Change e&xpiry…"), Write, [this](Ranges all) { m_actions->changeExpiry(all); });
+    add(tr("&Export…"), Any, [this](Ranges all) {
+        askForFile(this, tr("Export"), QStringLiteral("keys.ndjson"),
+                   [this, all](const QString &path) { m_actions->exportTo(all, path); });
+    });
+    m_menu->addSeparator();
+    QAction *remove = add(tr("&Delete…\tDel"), Write, [this](Ranges all) {
+        const bool isOpenKey =
+            all.size() == 1 && !all[0].isFolder() && all[0].name == m_document.key();
+        isOpenKey ? m_value->askToDelete() : m_actions->remove(all);
+    });
+    connect(m_keys, &KeyPanel::copyRequested, copy, &QAction::trigger);
+    connect(m_keys, &KeyPanel::deleteRequested, remove, &QAction::trigger);
+    connect(m_keys, &KeyPanel::menuRequested, this,
+            [this](const QPoint &at) { m_menu->popup(at); });
+}
+
+void BrowserPage::importKeys()
+{
+    askForFile(this, tr("Import"), {},
+               [this](const QString &path) { m_actions->importFrom(path); });
+}
+
+void BrowserPage::start(const QString &accessFile)
+{
+    m_accessFile = accessFile;
     const security::Rights &rights = m_session.rights();
-    if (!rights.mayRead({})) // The node would refuse to list all keys.
-        m_keys->setFilter(rights.firstPrefix());
-    m_keys->start();
+    m_keys->start(m_session.status().clusterId,
+                  rights.mayRead({}) ? QByteArray() : rights.firstPrefix());
 }
 
 void BrowserPage::stop()
@@ -118,7 +195,8 @@ void BrowserPage::showUndoResult(const QByteArray &key, const QString &why, bool
 
 void BrowserPage::refresh()
 {
-    m_keys->refresh();
+    m_keys->reload();
+    m_document.check();
     if (m_document.state() == KeyDocument::State::Failed)
         m_document.reload();
 }
@@ -133,16 +211,6 @@ void BrowserPage::openKey(const QByteArray &key)
         m_document.open(key);
         m_keys->markOpen(key);
     });
-}
-
-/// Compares the version in the list with that of the open value, because the list may be newer.
-void BrowserPage::checkForNewerVersion()
-{
-    if (m_document.state() != KeyDocument::State::Ready)
-        return;
-    const QModelIndex row = m_keys->rows().indexOf(m_document.key());
-    if (row.data(KeyRows::VersionRole).toByteArray() > m_document.value().version)
-        m_value->handleNewerVersion();
 }
 
 void BrowserPage::newKey(const QByteArray &prefix)
@@ -178,13 +246,18 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
         // A creation cannot be undone, and undo must not reverse an older change.
         setLastChange({});
         Q_EMIT statusMessage(tr("Created “%1”").arg(displayKey(key)));
-        m_value->finishEditing([this, key] {
-            m_document.open(key);
-            m_keys->reveal(key);
-        });
-        m_keys->rows().refreshAround(key);
+        showNewKey(key);
     };
     m_session.client()->create(key, value, dialog, done);
+}
+
+void BrowserPage::showNewKey(const QByteArray &key)
+{
+    m_value->finishEditing([this, key] {
+        m_document.open(key);
+        m_keys->reveal(key);
+    });
+    m_keys->rows().refreshAround(key);
 }
 
 } // namespace dynakv::admin

@@ -5,8 +5,11 @@
 
 #include <QWidget>
 
+class QMenu;
+
 namespace dynakv::admin {
 
+class KeyActions;
 class KeyPanel;
 class Session;
 class ValuePanel;
@@ -21,10 +24,13 @@ public:
 
     [[nodiscard]] KeyPanel &keys() { return *m_keys; }
     [[nodiscard]] ValuePanel &value() { return *m_value; }
-    void start();
+    /// Returns the menu with the commands for the selected keys.
+    [[nodiscard]] QMenu *menu() const { return m_menu; }
+    void start(const QString &accessFile);
     void stop();
     /// Opens the dialog for a new key that begins with \a prefix.
     void newKey(const QByteArray &prefix);
+    void importKeys();
     void refresh();
     /// Undoes the last save or deletion.
     void undo();
@@ -37,8 +43,9 @@ Q_SIGNALS:
     void undoChanged();
 
 private:
+    void buildMenu();
+    void showNewKey(const QByteArray &key);
     void openKey(const QByteArray &key);
-    void checkForNewerVersion();
     /// Sets the change that undo() reverses. If its key is empty, there is nothing to undo.
     void setLastChange(const KeyDocument::Change &change);
     void showUndoResult(const QByteArray &key, const QString &why, bool mayRetry);
@@ -50,6 +57,9 @@ private:
     bool m_isUndoing = false;
     KeyPanel *m_keys;
     ValuePanel *m_value;
+    KeyActions *m_actions;
+    QMenu *m_menu;
+    QString m_accessFile;
 };
 
 } // namespace dynakv::admin

@@ -3,6 +3,7 @@
 
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
+#include "admin-gui/views/node_panel.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 #include "admin-gui/widgets/row_table.h"
@@ -69,7 +70,7 @@ protected:
 } // namespace
 
 ClusterPage::ClusterPage(Session &session, QWidget *parent)
-    : QWidget(parent)
+    : QScrollArea(parent)
     , m_session(session)
     , m_attention(setRole(new QFrame(this), "card"))
     , m_attentionIcon(new QLabel(m_attention))
@@ -79,6 +80,7 @@ ClusterPage::ClusterPage(Session &session, QWidget *parent)
     , m_safetyDetails(named(newHelpLabel({}, this), "safetyDetails", "muted"))
     , m_cluster(named(new TextLabel(this), "clusterName", "muted"))
     , m_table(named(new RowTable(kRowHeight, this), "memberTable"))
+    , m_node(new NodePanel(session, this))
 {
     setObjectName(QStringLiteral("clusterPage"));
     fillBox(new QHBoxLayout(m_attention), kCardMargins, space::kMedium,
@@ -91,25 +93,17 @@ ClusterPage::ClusterPage(Session &session, QWidget *parent)
     buildTable();
     auto *frame = setRole(new QFrame(this), "card");
     fillBox(new QVBoxLayout(frame), QMargins() + 1, 0, {m_table});
-    fillBox(new QVBoxLayout(this), QMargins() + space::kHuge, space::kTiny,
-            {setRole(new QLabel(tr("Cluster"), this), "heading"), m_cluster, gap(space::kMedium),
-             m_attention, safety, gap(space::kSmall),
-             fillBox(new QHBoxLayout, {}, space::kMedium,
-                     {newCard(tr("Nodes"), m_nodes), newCard(tr("Keys"), m_keys),
-                      newCard(tr("Connected to"), m_node)}),
-             gap(space::kMedium), BoxPart(frame, 1)});
+    auto *content = new QWidget(this);
+    fillBox(new QVBoxLayout(content), QMargins() + space::kLarge, space::kMedium,
+            {m_attention, safety, BoxPart(frame, 1), m_node, m_cluster});
+    setWidget(content);
+    setWidgetResizable(true);
+    setFrameShape(QFrame::NoFrame);
+    setFocusPolicy(Qt::NoFocus);
+    connect(m_table->selectionModel(), &QItemSelectionModel::currentRowChanged, this,
+            &ClusterPage::showNode);
     connect(&m_session, &Session::clusterUpdated, this, &ClusterPage::refresh);
     connect(&m_session, &Session::stateChanged, this, &ClusterPage::refresh);
-}
-
-QWidget *ClusterPage::newCard(const QString &title, Card &card)
-{
-    auto *frame = setRole(new QFrame(this), "card");
-    card = {newHelpLabel({}, frame, "figure"), newHelpLabel({}, frame, "muted")};
-    card.figure->setWordWrap(false);
-    fillBox(new QVBoxLayout(frame), kCardMargins, 2,
-            {setRole(new QLabel(title, frame), "field"), card.figure, card.note});
-    return frame;
 }
 
 void ClusterPage::buildTable()
@@ -119,10 +113,9 @@ void ClusterPage::buildTable()
     m_table->setItemDelegate(new MemberDelegate(m_table));
     m_table->setContextMenuPolicy(Qt::ActionsContextMenu);
     QHeaderView *header = m_table->horizontalHeader();
-    const int widths[] = {110, 240, 90, 90, 80, 70, 100, 110, 100, 110, 80};
-    for (int column = 0; column < MemberModel::ColumnCount; ++column)
-        header->resizeSection(column, widths[column]);
-    header->setSectionResizeMode(MemberModel::AddressColumn, QHeaderView::Stretch);
+    header->setSectionResizeMode(QHeaderView::ResizeToContents);
+    header->setStretchLastSection(true);
+    m_table->setMinimumHeight(5 * kRowHeight);
     auto *copyId = new QAction(tr("Copy node ID"), m_table);
     copyId->setObjectName(QStringLiteral("copyNodeIdAction"));
     connect(copyId, &QAction::triggered, this, [this] {
@@ -148,7 +141,7 @@ void ClusterPage::refresh()
                        m_session.status().timeMs);
     showProblems();
     showSafety();
-    fillCards();
+    showNode();
 }
 
 /// Shows what needs attention. The node in use decides that.
@@ -188,28 +181,17 @@ void ClusterPage::showSafety()
     m_safetyDetails->setText(details.join(QLatin1Char('\n')));
 }
 
-void ClusterPage::fillCards()
+/// Shows the panel of the selected member, or else of the node in use.
+void ClusterPage::showNode()
 {
     const auto &status = m_session.status();
-    const qint64 up = countUp(status.members);
-    const qint64 all = countAll(status.members);
-    m_cluster->setFullText(status.clusterId.isEmpty()
-                               ? tr("This node belongs to no cluster yet")
+    m_cluster->setFullText(status.state != "ready"
+                               ? displayKey(status.state + ": " + status.detail)
                                : tr("Cluster ID %1").arg(displayKey(status.clusterId)));
-    m_nodes.figure->setText(tr("%1 of %2 up").arg(up).arg(all));
-    m_nodes.note->setText(up < all ? tr("Nodes that are down catch up when they return.")
-                          : m_attention->isHidden() ? tr("Every node answers the others.")
-                                                    : tr("Something needs attention."));
-    const auto found = std::ranges::find(status.members, true, &base::api::MemberStatus::isSelf);
-    const auto self = found == status.members.end() ? base::api::MemberStatus() : *found;
-    m_keys.figure->setText(self.keys ? displayCount(*self.keys) : QStringLiteral("–"));
-    m_keys.note->setText(self.bytes ? displaySize(*self.bytes) : QString());
-    m_node.figure->setText(QString::fromUtf8(m_session.nodeInUse().toString()));
-    const bool isLost = m_session.state() == Session::State::Unreachable;
-    m_node.note->setText(isLost ? tr("Does not answer.")
-                         : status.state == "ready"
-                             ? tr("Answers in %1 ms.").arg(m_session.latencyMs())
-                             : displayKey(status.state + ": " + status.detail));
+    const QByteArray id = m_table->currentIndex().data(MemberModel::IdRole).toByteArray();
+    for (const auto &member : status.members)
+        if (id.isEmpty() ? member.isSelf : member.id == id)
+            m_node->showMember(member);
 }
 
 } // namespace dynakv::admin

@@ -3,19 +3,20 @@
 
 #include "admin-gui/models/member_model.h"
 
-#include <QWidget>
+#include <QScrollArea>
 
 class QFrame;
 class QLabel;
 
 namespace dynakv::admin {
 
+class NodePanel;
 class RowTable;
 class Session;
 class TextLabel;
 
 /// Shows whether all nodes have all keys, and the members as the node in use sees them.
-class ClusterPage final : public QWidget
+class ClusterPage final : public QScrollArea
 {
     Q_OBJECT
 public:
@@ -26,16 +27,10 @@ public:
     void refresh();
 
 private:
-    struct Card
-    {
-        QLabel *figure = nullptr;
-        QLabel *note = nullptr;
-    };
-    QWidget *newCard(const QString &title, Card &card);
     void buildTable();
     void showProblems();
     void showSafety();
-    void fillCards();
+    void showNode();
 
     Session &m_session;
     MemberModel m_model;
@@ -45,11 +40,9 @@ private:
     QLabel *m_safetyIcon;
     QLabel *m_safety;
     QLabel *m_safetyDetails;
-    Card m_nodes;
-    Card m_keys;
-    Card m_node;
     TextLabel *m_cluster;
     RowTable *m_table;
+    NodePanel *m_node;
 };
 
 } // namespace dynakv::admin

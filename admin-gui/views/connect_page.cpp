@@ -42,10 +42,10 @@ ConnectPage::ConnectPage(QWidget *parent)
     card->setFixedWidth(kCardWidth);
     fillBox(new QVBoxLayout(card), {32, 32, 32, 28}, space::kSmall,
             {mark, gap(space::kSmall), newHelpLabel(tr("Connect to a cluster"), this, "heading"),
-             help, gap(space::kMedium), newFieldLabel(tr("Node &address"), m_address), m_address,
-             newFieldLabel(tr("Access &file"), m_accessFile),
+             m_list, help, gap(space::kMedium), newFieldLabel(tr("Node &address"), m_address),
+             m_address, newFieldLabel(tr("Access &file"), m_accessFile),
              fillBox(new QHBoxLayout, {}, space::kSmall, {{m_accessFile, 1}, m_browse}),
-             gap(space::kSmall), m_connect, m_message, m_list});
+             gap(space::kSmall), m_connect, m_message});
     auto *content = new QWidget(this);
     auto *layout = new QVBoxLayout(content);
     layout->addStretch(2);

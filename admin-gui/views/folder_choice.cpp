@@ -2,6 +2,7 @@
 #include "admin-gui/views/folder_choice.h"
 
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/models/key_rows.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 
@@ -14,10 +15,13 @@
 #include <QStyledItemDelegate>
 #include <QToolButton>
 
+#include <algorithm>
+#include <climits>
+#include <utility>
+
 namespace dynakv::admin {
 
 const QString kFoldersSetting = QStringLiteral("keys/folders");
-const QString kDelimiterSetting = QStringLiteral("keys/delimiter");
 constexpr int kDelimiterCharactersMax = 16;
 
 FolderChoice::FolderChoice(QWidget *parent)
@@ -36,8 +40,6 @@ FolderChoice::FolderChoice(QWidget *parent)
     const QSettings settings;
     const bool hasFolders = settings.value(kFoldersSetting, true).toBool();
     (hasFolders ? m_folders : m_list)->setChecked(true);
-    const QString text = settings.value(kDelimiterSetting, QStringLiteral(":")).toString();
-    m_delimiter = keyFromDisplay(text).value_or(":");
 
     m_delimiters->setAccessibleName(tr("Group keys by"));
     m_delimiters->setToolTip(tr("Keys that begin alike up to this text are in one folder. Choose "
@@ -109,11 +111,41 @@ void FolderChoice::applyDelimiter()
     const auto typed = keyFromDisplay(m_delimiters->currentText());
     if (!typed || typed->isEmpty())
         return m_delimiters->setEditText(displayKey(m_delimiter));
-    if (*typed == m_delimiter)
+    if (*typed != m_delimiter)
+        QSettings().setValue(m_setting, *typed);
+    setDelimiter(*typed);
+}
+
+void FolderChoice::setDelimiter(const QByteArray &delimiter)
+{
+    if (std::exchange(m_delimiter, delimiter) == delimiter)
         return;
-    m_delimiter = *typed;
-    QSettings().setValue(kDelimiterSetting, displayKey(m_delimiter));
-    Q_EMIT changed();
+    m_delimiters->setEditText(displayKey(delimiter));
+    if (hasFolders())
+        Q_EMIT changed();
+}
+
+void FolderChoice::recognise(const QByteArray &clusterId, KeySource &source,
+                             const QByteArray &prefix)
+{
+    m_setting = QLatin1String("delimiters/") + QLatin1String(clusterId.toPercentEncoding());
+    if (QSettings().contains(m_setting))
+        return setDelimiter(QSettings().value(m_setting).toByteArray());
+    const auto score = [](const client::Answer<base::api::KeyPage> &answer) {
+        qint64 sum = 0; // With the same number of keys, fewer folders are better.
+        if (answer.ok())
+            for (const base::api::PrefixEntry &folder : answer.value->prefixes)
+                sum += 2 * std::clamp<qint64>(folder.count, 0, INT_MAX) - 1;
+        return sum;
+    };
+    source.fetchKeys(
+        {.prefix = prefix, .delimiter = ":"}, this, [=, this, &source](const auto &colons) {
+            source.fetchKeys(
+                {.prefix = prefix, .delimiter = "/"}, this, [=, this](const auto &slashes) {
+                    if (!QSettings().contains(m_setting) && score(slashes) != score(colons))
+                        setDelimiter(score(slashes) > score(colons) ? "/" : ":");
+                });
+        });
 }
 
 } // namespace dynakv::admin

@@ -9,6 +9,8 @@ class QComboBox;
 
 namespace dynakv::admin {
 
+class KeySource;
+
 /// The buttons that choose between folders and a list, and the field for the delimiter of folders.
 /// Saves the choice in the settings.
 class FolderChoice final : public QObject
@@ -29,6 +31,8 @@ public:
     void useList();
     /// Switches between folders and list, and saves the choice.
     void toggle();
+    /// Uses the delimiter that the user chose for this cluster, or the one that groups most keys.
+    void recognise(const QByteArray &clusterId, KeySource &source, const QByteArray &prefix);
 
 Q_SIGNALS:
     void changed();
@@ -39,13 +43,15 @@ protected:
 private:
     QAbstractButton *addButton(const char *iconName, const QString &text, const char *objectName);
     void applyDelimiter();
+    void setDelimiter(const QByteArray &delimiter);
 
     QWidget *m_switch;
     QAbstractButton *m_folders;
     QAbstractButton *m_list;
     QWidget *m_field;
     QComboBox *m_delimiters;
-    QByteArray m_delimiter;
+    QByteArray m_delimiter = ":";
+    QString m_setting; ///< Name of the setting with the delimiter of the cluster.
 };
 
 } // namespace dynakv::admin

@@ -41,12 +41,16 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
     QPushButton *keys = addPage(KeysPage, "key", tr("Keys"), tr("Keys and values (Ctrl+1)"));
     QPushButton *cluster =
         addPage(ClusterPage, "cluster", tr("Cluster"), tr("Members of the cluster (Ctrl+2)"));
+    QPushButton *changes =
+        addPage(ChangesPage, "history", tr("Changes"), tr("What changes right now (Ctrl+3)"));
     QToolButton *refreshTool = newTool("refreshButton", icon("refresh"), tr("Refresh (F5)"), this);
     refreshTool->setAccessibleName(tr("Refresh"));
     fillBox(new QHBoxLayout(this), {space::kMedium, space::kSmall, space::kMedium, space::kSmall},
-            space::kSmall, {keys, cluster, {m_name, 1}, m_readOnly, m_health, m_node, refreshTool});
+            space::kSmall,
+            {keys, cluster, changes, {m_name, 1}, m_readOnly, m_health, m_node, refreshTool});
 
     connect(refreshTool, &QToolButton::clicked, this, &HeaderBar::refreshRequested);
+    connect(m_health, &Pill::clicked, cluster, &QPushButton::click);
     connect(m_pages, &QButtonGroup::idClicked, this, &HeaderBar::pageChosen);
     connect(m_nodeMenu, &QMenu::aboutToShow, this, &HeaderBar::fillNodeMenu);
     connect(&m_session, &Session::clusterUpdated, this, &HeaderBar::refresh);
@@ -85,8 +89,12 @@ void HeaderBar::setConnection(const Connection &connection)
 void HeaderBar::paintEvent(QPaintEvent *event)
 {
     QFrame::paintEvent(event);
-    if (m_colour.isValid())
-        QPainter(this).fillRect(0, 0, width(), kColourHeight, m_colour);
+    if (!m_colour.isValid())
+        return;
+    QPainter painter(this);
+    painter.fillRect(0, 0, width(), kColourHeight, m_colour);
+    painter.setOpacity(0.14);
+    painter.fillRect(rect(), m_colour);
 }
 
 void HeaderBar::refresh()
@@ -97,12 +105,13 @@ void HeaderBar::refresh()
     const auto problems = problemsOf(m_session.status());
     const bool isLost = m_session.state() == Session::State::Unreachable;
     const Tone tone = isLost ? Tone::Bad : problems.empty() ? Tone::Good : Tone::Warning;
-    m_health->setContent(tone,
-                         isLost ? tr("No node answers")
-                         : up == all && !problems.empty()
-                             ? tr("Needs attention")
-                             : tr("%1 of %2 nodes up").arg(up).arg(all),
-                         toneIcon(tone));
+    m_health->setContent(
+        tone,
+        isLost ? tr("No node answers")
+        : up == all && !problems.empty()
+            ? tr("Needs attention")
+            : tr("%1 of %2 up").arg(up).arg(displayCount(all, tr("1 node"), tr("%1 nodes"))),
+        toneIcon(tone));
     m_health->setToolTip(isLost ? QString() : toolTipOf(problemText(problems)));
     const QString node = QString::fromUtf8(m_session.nodeInUse().toString());
     m_node->setText(node + QLatin1Char(' '));

@@ -21,7 +21,7 @@ class HeaderBar final : public QFrame
 {
     Q_OBJECT
 public:
-    enum Page { KeysPage, ClusterPage };
+    enum Page { KeysPage, ClusterPage, ChangesPage };
 
     /// Borrows the session, which must outlive the bar.
     explicit HeaderBar(Session &session, QWidget *parent = nullptr);

@@ -7,14 +7,16 @@
 #include "admin-gui/views/key_view.h"
 #include "admin-gui/widgets/empty_state.h"
 #include "admin-gui/widgets/icon.h"
-#include "admin-gui/widgets/row_table.h"
 #include "admin-gui/widgets/parts.h"
+#include "admin-gui/widgets/row_table.h"
 
 #include <QHeaderView>
 #include <QLabel>
 #include <QLineEdit>
 #include <QPushButton>
 #include <QStackedWidget>
+
+#include <utility>
 
 namespace dynakv::admin {
 
@@ -24,12 +26,15 @@ constexpr int kKeyRowHeight = 28;
 
 KeyPanel::KeyPanel(KeySource &source, QWidget *parent)
     : QWidget(parent)
+    , m_source(source)
     , m_listRows(source)
     , m_folders(source)
-    , m_filter(named(new QLineEdit(this), "keyFilter"))
+    , m_filter(newField("keyFilter", tr("Find keys; * is any text"), this))
     , m_choice(new FolderChoice(this))
     , m_add(named(new QPushButton(icon("add", Tone::OnAccent), tr("New"), this), "newKeyButton",
                   "primary"))
+    , m_searchAll(named(new QPushButton(tr("Also find keys th&at contain this text"), this),
+                        "searchAll", "row"))
     , m_tree(named(new KeyTree(m_folders, kKeyRowHeight, this), "keyTree"))
     , m_empty(new EmptyState(this))
     , m_stack(new QStackedWidget(this))
@@ -47,7 +52,7 @@ KeyPanel::KeyPanel(KeySource &source, QWidget *parent)
     connect(m_treeView, &KeyView::folderReached, m_tree, &KeyTree::expand);
     connect(m_tree, &KeyTree::collapsed, m_treeView, &KeyView::stopReveal);
     connect(m_tree, &KeyTree::listRequested, this, &KeyPanel::showAsList);
-    connect(m_tree, &KeyTree::newKeyRequested, this, &KeyPanel::newKeyRequested);
+    connect(m_searchAll, &QPushButton::clicked, this, &KeyPanel::search);
     connect(m_choice, &FolderChoice::changed, this, &KeyPanel::changeView);
     connect(m_add, &QPushButton::clicked, this, [this] { Q_EMIT newKeyRequested(prefix()); });
     connect(m_empty, &EmptyState::actionTriggered, this, [this] {
@@ -63,8 +68,7 @@ KeyPanel::KeyPanel(KeySource &source, QWidget *parent)
 
 void KeyPanel::buildFilter()
 {
-    m_filter->setAccessibleName(tr("Key prefix"));
-    m_filter->setPlaceholderText(tr("Keys that begin with…"));
+
     m_filter->setClearButtonEnabled(true);
     m_filter->addAction(icon("search", Tone::Muted), QLineEdit::LeadingPosition);
     m_filterTimer.setSingleShot(true);
@@ -85,6 +89,7 @@ void KeyPanel::buildLayout()
     m_add->setToolTip(tr("Create a key (Ctrl+N)"));
     m_add->setAccessibleName(tr("New key"));
     m_footer->setWordWrap(false);
+    m_footer->setMinimumWidth(1);
     for (QWidget *page : std::initializer_list<QWidget *>{m_listView->widget(), m_tree, m_empty})
         m_stack->addWidget(page);
     auto *footer = setRole(new QFrame(this), "panelFooter");
@@ -95,8 +100,8 @@ void KeyPanel::buildLayout()
     fillBox(new QVBoxLayout(this), {}, 0,
             {fillBox(new QHBoxLayout, QMargins() + space::kMedium, space::kSmall,
                      {BoxPart(m_filter, 1), m_choice->modeSwitch(), m_add}),
-             BoxPart(m_stack, 1), footer});
-    setTabOrder(m_add, m_listView->widget());
+             m_searchAll, BoxPart(m_stack, 1), footer});
+    setTabOrder(m_searchAll, m_listView->widget());
     setTabOrder(m_listView->widget(), m_treeView->widget());
     setTabOrder(m_treeView->widget(), m_choice->delimiterInput());
 }
@@ -106,8 +111,11 @@ KeyView *KeyPanel::addView(KeyRows &rows, QAbstractItemView *widget, QHeaderView
     auto *view = new KeyView(rows, widget, header);
     connect(view, &KeyView::keyChosen, this, &KeyPanel::keyChosen);
     connect(view, &KeyView::deleteRequested, this, &KeyPanel::deleteRequested);
-    connect(&rows, &KeyRows::dataChanged, this, &KeyPanel::rowsUpdated);
-    connect(&rows, &KeyRows::rowsInserted, this, &KeyPanel::rowsUpdated);
+    connect(view, &KeyView::copyRequested, this, &KeyPanel::copyRequested);
+    widget->setContextMenuPolicy(Qt::CustomContextMenu);
+    connect(widget, &QWidget::customContextMenuRequested, this, [this, widget](const QPoint &at) {
+        Q_EMIT menuRequested(widget->viewport()->mapToGlobal(at));
+    });
     connect(&rows, &KeyRows::failed, this, [this](const QString &why) {
         m_failure = why;
         updateState();
@@ -121,6 +129,10 @@ KeyView *KeyPanel::addView(KeyRows &rows, QAbstractItemView *widget, QHeaderView
 
 void KeyPanel::handleProgress()
 {
+    const bool isOutOfScope = !m_failure.isEmpty() && !m_typed.startsWith(m_scope);
+    if ((rows().hasAnswer() || isOutOfScope) && std::exchange(m_maySearch, false) &&
+        rows().rowCount() == 0)
+        return search();
     if (rows().hasAnswer())
         m_failure.clear();
     m_shown->fitColumns(width());
@@ -133,13 +145,12 @@ KeyRows &KeyPanel::rows() const
     return m_shown->rows();
 }
 
-const QByteArray &KeyPanel::prefix() const
+void KeyPanel::start(const QByteArray &clusterId, const QByteArray &scope)
 {
-    return rows().prefix();
-}
-
-void KeyPanel::start()
-{
+    m_scope = scope;
+    setFilter(scope);
+    m_tree->forgetOpenFolders();
+    m_choice->recognise(clusterId, m_source, scope);
     applyFilter();
     m_refreshTimer.start();
 }
@@ -166,7 +177,6 @@ void KeyPanel::setFilter(const QByteArray &prefix)
 void KeyPanel::setCanCreate(bool canCreate)
 {
     m_add->setEnabled(canCreate);
-    m_tree->setCanCreate(canCreate);
 }
 
 void KeyPanel::switchView()
@@ -184,15 +194,30 @@ void KeyPanel::showAsList(const QByteArray &prefix)
 /// Switches to the view that the user chose, and shows the open key there.
 void KeyPanel::changeView()
 {
-    const bool hadFocus = m_shown->widget()->hasFocus();
-    rows().clear();
-    m_shown = m_choice->hasFolders() ? m_treeView : m_listView;
     if (!m_refreshTimer.isActive()) // There is no connection.
         return;
+    const bool hadFocus = m_shown->widget()->hasFocus();
     applyFilter();
     m_shown->reveal(m_tree->openKey());
     if (hadFocus)
         m_shown->widget()->setFocus();
+}
+
+void KeyPanel::useView(KeyView *view)
+{
+    m_failure.clear();
+    std::exchange(m_shown, view)->rows().clear();
+}
+
+void KeyPanel::search()
+{
+    useView(m_listView);
+    m_listRows.search(m_scope, m_typed);
+}
+
+void KeyPanel::reload()
+{
+    m_listRows.isSearch() ? search() : refresh();
 }
 
 void KeyPanel::applyFilter()
@@ -201,15 +226,19 @@ void KeyPanel::applyFilter()
     const auto prefix = keyFromDisplay(m_filter->text());
     if (!prefix)
         return m_footer->setText(tr("A backslash is written \\\\, a byte \\xHH."));
-    m_failure.clear();
+    m_typed = *prefix;
+    useView(m_choice->hasFolders() ? m_treeView : m_listView);
     m_folders.setDelimiter(m_choice->delimiter());
     rows().setPrefix(*prefix);
+    m_maySearch = m_typed != m_scope && !m_typed.isEmpty();
+    if (m_tree->openKey().startsWith(m_typed))
+        m_treeView->reveal(m_tree->openKey());
 }
 
 /// Opens the typed key. If it does not exist, goes to the first row, which opens if it is a key.
 void KeyPanel::openTypedKey()
 {
-    if (!m_isEnterPending || !rows().hasAnswer())
+    if (!m_isEnterPending || !rows().hasAnswer() || (rows().isLoading() && rows().rowCount() == 0))
         return;
     m_isEnterPending = false;
     if (m_filter->hasFocus())
@@ -238,15 +267,16 @@ void KeyPanel::reveal(const QByteArray &key)
     m_shown->reveal(key);
 }
 
-void KeyPanel::replaceDeleted(const QByteArray &key)
+std::vector<KeyRange> KeyPanel::selection() const
 {
-    m_shown->replaceDeleted(key);
+    return m_shown->selection();
 }
 
 void KeyPanel::updateState()
 {
     const bool isEmpty = rows().rowCount() == 0;
-    const bool hasAnswer = rows().hasAnswer();
+    const bool hasAnswer =
+        rows().hasAnswer() && (!m_listRows.isSearch() || m_listRows.isComplete());
     const bool hasFailed = isEmpty && !m_failure.isEmpty() && !hasAnswer;
     if (hasFailed)
         m_empty->setContent("warning", tr("The keys could not be read"), m_failure,
@@ -257,12 +287,13 @@ void KeyPanel::updateState()
                             m_add->isEnabled() ? tr("Create a key") : QString());
     else if (hasAnswer)
         m_empty->setContent("search", tr("No such key"),
-                            tr("No key begins with “%1”.").arg(displayKey(prefix())),
+                            tr("No key matches “%1”.").arg(displayKey(prefix())),
                             m_add->isEnabled() ? tr("Create this key") : QString());
     m_stack->setCurrentWidget(isEmpty && (hasAnswer || hasFailed) ? static_cast<QWidget *>(m_empty)
                                                                   : m_shown->widget());
-    m_footer->setText(rows().isLoading() && isEmpty ? tr("Loading…") : rows().summary());
-    Q_EMIT summaryChanged();
+    m_searchAll->setVisible(!m_typed.isEmpty() && !m_listRows.isSearch());
+    m_footer->setText(rows().isLoading() && !rows().hasAnswer() ? tr("Loading…")
+                                                                : rows().summary());
 }
 
 void KeyPanel::resizeEvent(QResizeEvent *event)

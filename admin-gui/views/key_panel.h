@@ -29,19 +29,23 @@ public:
     /// Borrows the source, which must outlive the panel.
     explicit KeyPanel(KeySource &source, QWidget *parent = nullptr);
 
-    void start();
+    /// \a scope is the prefix of the keys that the user may read.
+    void start(const QByteArray &clusterId, const QByteArray &scope);
     void stop();
     void focusFilter();
     /// Lists only keys that begin with \a prefix.
     void setFilter(const QByteArray &prefix);
-    [[nodiscard]] const QByteArray &prefix() const;
+    [[nodiscard]] const QByteArray &prefix() const { return m_typed; }
+    /// Reloads the visible rows, or repeats the search.
+    void reload();
+    void showAsList(const QByteArray &prefix);
     void switchView();
     void setCanCreate(bool canCreate);
     // These functions do the same as those of KeyView.
     void refresh();
     void markOpen(const QByteArray &key);
     void reveal(const QByteArray &key);
-    void replaceDeleted(const QByteArray &key);
+    [[nodiscard]] std::vector<KeyRange> selection() const;
     /// Returns the rows of the visible view.
     [[nodiscard]] KeyRows &rows() const;
 
@@ -50,8 +54,8 @@ Q_SIGNALS:
     /// The user wants to create a key that begins with \a prefix.
     void newKeyRequested(const QByteArray &prefix);
     void deleteRequested();
-    void summaryChanged();
-    void rowsUpdated();
+    void copyRequested();
+    void menuRequested(const QPoint &globalPosition);
 
 protected:
     void resizeEvent(QResizeEvent *event) override;
@@ -60,18 +64,21 @@ private:
     void buildFilter();
     void buildLayout();
     KeyView *addView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header);
-    void showAsList(const QByteArray &prefix);
     void changeView();
     void applyFilter();
+    void search();
+    void useView(KeyView *view);
     void openTypedKey();
     void updateState();
     void handleProgress();
 
+    KeySource &m_source;
     KeyModel m_listRows;
     FolderModel m_folders;
     QLineEdit *m_filter;
     FolderChoice *m_choice;
     QPushButton *m_add;
+    QPushButton *m_searchAll;
     KeyTree *m_tree;
     KeyView *m_listView;
     KeyView *m_treeView;
@@ -82,6 +89,9 @@ private:
     QTimer m_filterTimer;
     QTimer m_refreshTimer;
     QString m_failure;
+    QByteArray m_typed;
+    QByteArray m_scope;
+    bool m_maySearch = false;      ///< Search for the typed text if no key begins with it.
     bool m_isEnterPending = false; ///< Enter was pressed in the filter before its keys arrived.
 };
 

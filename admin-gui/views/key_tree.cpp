@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/key_tree.h"
 
-#include "admin-gui/models/display_text.h"
-#include "admin-gui/widgets/row_table.h"
 #include "admin-gui/widgets/tokens.h"
 
-#include <QClipboard>
-#include <QContextMenuEvent>
 #include <QGuiApplication>
 #include <QHeaderView>
-#include <QMenu>
+#include <QKeyEvent>
 #include <QPainter>
 #include <QStyledItemDelegate>
+#include <QTimer>
 
 #include <utility>
 
@@ -88,7 +85,6 @@ KeyTree::KeyTree(FolderModel &folders, int rowHeight, QWidget *parent)
     setFrameShape(QFrame::NoFrame);
     setUniformRowHeights(true);
     setExpandsOnDoubleClick(false); // A single click opens a folder.
-    setSelectionMode(SingleSelection);
     setEditTriggers(NoEditTriggers);
     setIndentation(space::kLarge);
     header()->setStretchLastSection(false);
@@ -96,6 +92,12 @@ KeyTree::KeyTree(FolderModel &folders, int rowHeight, QWidget *parent)
     header()->setHighlightSections(false);
     connect(this, &QTreeView::expanded, &m_folders, &FolderModel::open);
     connect(this, &QTreeView::collapsed, &m_folders, &FolderModel::close);
+    connect(this, &QTreeView::expanded, this, [this](const QModelIndex &row) {
+        m_openFolders += m_folders.folderAt(row).value_or("");
+    });
+    connect(this, &QTreeView::collapsed, this, [this](const QModelIndex &row) {
+        m_openFolders -= m_folders.folderAt(row).value_or("");
+    });
     connect(this, &QTreeView::clicked, this, &KeyTree::activateRow);
 }
 
@@ -112,6 +114,8 @@ void KeyTree::setOpenKey(const QByteArray &key)
 
 void KeyTree::activateRow(const QModelIndex &index)
 {
+    if (QGuiApplication::keyboardModifiers() & (Qt::ControlModifier | Qt::ShiftModifier))
+        return; // The user selects several rows.
     const QModelIndex row = index.siblingAtColumn(KeyRows::KeyColumn);
     if (m_folders.folderAt(row))
         setExpanded(row, !isExpanded(row));
@@ -127,29 +131,19 @@ void KeyTree::keyPressEvent(QKeyEvent *event)
         QTreeView::keyPressEvent(event);
 }
 
-void KeyTree::contextMenuEvent(QContextMenuEvent *event)
+/// Opens folders that were open before, and a folder that is alone in its parent.
+void KeyTree::rowsInserted(const QModelIndex &parent, int first, int last)
 {
-    const bool isByKeyboard = event->reason() == QContextMenuEvent::Keyboard;
-    const QModelIndex index = isByKeyboard ? currentIndex() : indexAt(event->pos());
-    const auto prefix = m_folders.folderAt(index);
-    if (!prefix)
-        return;
-    auto *menu = new QMenu(this);
-    menu->setObjectName(QStringLiteral("folderMenu"));
-    menu->setAttribute(Qt::WA_DeleteOnClose);
-    menu->addAction(tr("Show as &list"), this, [this, prefix] { Q_EMIT listRequested(*prefix); });
-    menu->addAction(tr("&New key here…"), this, [this, prefix] { Q_EMIT newKeyRequested(*prefix); })
-        ->setEnabled(m_canCreate);
-    menu->addAction(tr("&Copy prefix"), this,
-                    [prefix] { QGuiApplication::clipboard()->setText(displayKey(*prefix)); });
-    menu->popup(isByKeyboard ? viewport()->mapToGlobal(visualRect(index).center())
-                             : event->globalPos());
-}
-
-QItemSelectionModel::SelectionFlags KeyTree::selectionCommand(const QModelIndex &index,
-                                                              const QEvent *event) const
-{
-    return withoutDeselecting(QTreeView::selectionCommand(index, event));
+    QTreeView::rowsInserted(parent, first, last);
+    for (int i = first; i <= last; ++i) {
+        const QModelIndex index = m_folders.index(i, 0, parent);
+        if (const auto prefix = m_folders.folderAt(index))
+            QTimer::singleShot(0, this, [this, prefix, row = QPersistentModelIndex(index)] {
+                if (m_openFolders.contains(*prefix) ||
+                    (row.parent().isValid() && m_folders.rowCount(row.parent()) == 1))
+                    expand(row);
+            });
+    }
 }
 
 } // namespace dynakv::admin

@@ -3,6 +3,7 @@
 
 #include "admin-gui/models/folder_model.h"
 
+#include <QSet>
 #include <QTreeView>
 
 namespace dynakv::admin {
@@ -20,18 +21,15 @@ public:
     [[nodiscard]] const QByteArray &openKey() const { return m_openKey; }
     /// Returns whether a click on the row opens the folder as a list.
     [[nodiscard]] bool isLink(const QModelIndex &index) const;
-    void setCanCreate(bool canCreate) { m_canCreate = canCreate; }
+    void forgetOpenFolders() { m_openFolders.clear(); }
 
 Q_SIGNALS:
     /// The user wants all keys of this folder as a list.
     void listRequested(const QByteArray &prefix);
-    void newKeyRequested(const QByteArray &prefix);
 
 protected:
     void keyPressEvent(QKeyEvent *event) override;
-    void contextMenuEvent(QContextMenuEvent *event) override;
-    [[nodiscard]] QItemSelectionModel::SelectionFlags
-    selectionCommand(const QModelIndex &index, const QEvent *event) const override;
+    void rowsInserted(const QModelIndex &parent, int first, int last) override;
 
 private:
     /// Opens or closes a folder, or follows a link to the list. Does nothing for a key.
@@ -39,7 +37,7 @@ private:
 
     FolderModel &m_folders;
     QByteArray m_openKey;
-    bool m_canCreate = true;
+    QSet<QByteArray> m_openFolders;
 };
 
 } // namespace dynakv::admin

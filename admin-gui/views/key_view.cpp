@@ -6,6 +6,7 @@
 #include <QAbstractItemView>
 #include <QHeaderView>
 #include <QKeyEvent>
+#include <QMap>
 #include <QScrollBar>
 
 #include <utility>
@@ -30,10 +31,12 @@ KeyView::KeyView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header)
     m_widget->setVerticalScrollMode(QAbstractItemView::ScrollPerItem);
     m_widget->setHorizontalScrollBarPolicy(Qt::ScrollBarAlwaysOff);
     m_widget->installEventFilter(this);
+    m_widget->viewport()->installEventFilter(this);
+    m_widget->setSelectionMode(QAbstractItemView::ExtendedSelection);
     m_header->setSectionResizeMode(QHeaderView::Fixed);
     m_header->setSectionResizeMode(KeyRows::KeyColumn, QHeaderView::Stretch);
     connect(m_widget->selectionModel(), &QItemSelectionModel::currentRowChanged, this, [this] {
-        if (!m_isMovedByProgram)
+        if (!m_isMovedByProgram && !m_isSelecting)
             openCurrent();
     });
     const auto settled = [this] {
@@ -44,6 +47,9 @@ KeyView::KeyView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header)
     connect(&m_rows, &KeyRows::modelReset, this, settled);
     connect(&m_rows, &KeyRows::rowsInserted, this, &KeyView::updateCurrentRow);
     connect(&m_rows, &KeyRows::progressed, this, &KeyView::scrollToRevealed);
+    connect(&m_rows, &KeyRows::progressed, this, &KeyView::goToEnd, Qt::QueuedConnection);
+    connect(&m_rows, &KeyRows::modelReset, this,
+            [this] { m_isGoingToEnd = m_isSelecting = false; });
     // When the user scrolls, the list must not jump to a key that appears later.
     connect(m_widget->verticalScrollBar(), &QScrollBar::actionTriggered, this,
             &KeyView::stopReveal);
@@ -60,9 +66,9 @@ KeyView::KeyView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header)
 void KeyView::fitColumns(int width)
 {
     const std::pair<KeyRows::Column, QString> widestTexts[] = {
-        {KeyRows::SizeColumn, QStringLiteral("1023.9 KB")},
+        {KeyRows::UpdatedColumn, QStringLiteral("59 min ago")},
         {KeyRows::ExpiresColumn, QStringLiteral("23 h 59 min")},
-        {KeyRows::UpdatedColumn, QStringLiteral("59 min ago")}};
+        {KeyRows::SizeColumn, QStringLiteral("1023.9 KB")}};
     int room = width - kKeyWidthMin;
     for (const auto &[column, text] : widestTexts) {
         if (column == KeyRows::ExpiresColumn && !m_rows.hasExpiringKeys()) {
@@ -101,7 +107,7 @@ void KeyView::openCurrent()
     m_isOpenPending = m_rows.isPlaceholder(m_widget->currentIndex());
     if (const QByteArray key = currentKey(); !key.isEmpty())
         Q_EMIT keyChosen(key);
-    else if (!m_isOpenPending) // Qt does not select a folder when the view gets the focus.
+    else // Qt does not select a folder when the view gets the focus.
         m_widget->selectionModel()->select(m_widget->currentIndex(),
                                            QItemSelectionModel::ClearAndSelect |
                                                QItemSelectionModel::Rows);
@@ -113,9 +119,11 @@ void KeyView::updateCurrentRow()
     const QModelIndex current = m_widget->currentIndex();
     const bool isOnFolder =
         current.isValid() && currentKey().isEmpty() && !m_rows.isPlaceholder(current);
+    const QItemSelection selected = m_widget->selectionModel()->selection();
+    const bool hasSeveral = selected.size() > 1 || selected.value(0).height() > 1;
     if (m_isOpenPending)
         openCurrent();
-    else if (!isOnFolder)
+    else if (!isOnFolder && !m_isSelecting && !hasSeveral)
         markOpen(m_open);
 }
 
@@ -163,30 +171,78 @@ void KeyView::scrollToRevealed()
     }
 }
 
-void KeyView::replaceDeleted(const QByteArray &key)
+void KeyView::stopReveal()
 {
-    const QByteArray next = m_rows.neighbourOf(key);
-    m_rows.refreshAround(key);
-    if (!next.isEmpty())
-        Q_EMIT keyChosen(next);
+    m_revealPending.clear();
+    m_isGoingToEnd = false;
 }
 
-bool KeyView::eventFilter(QObject *watched, QEvent *event)
+/// Loads one page after the other, and then goes to the last row.
+void KeyView::goToEnd()
 {
+    if (!m_isGoingToEnd)
+        return;
+    QModelIndex last;
+    while (const int count = m_rows.rowCount(last))
+        last = m_rows.index(count - 1, 0, last);
+    m_widget->scrollToBottom(); // A folder loads its next page when its end is visible.
+    m_rows.fetchMore({});
+    m_isGoingToEnd = m_rows.isLoading() || !last.flags().testFlag(Qt::ItemIsEnabled);
+    if (!m_isGoingToEnd)
+        m_widget->selectionModel()->setCurrentIndex(last, QItemSelectionModel::ClearAndSelect |
+                                                              QItemSelectionModel::Rows);
+}
+
+std::vector<KeyRange> KeyView::selection() const
+{
+    QMap<QByteArray, KeyRange> sorted;
+    for (const QItemSelectionRange &rows : m_widget->selectionModel()->selection())
+        for (int row = rows.top(); row <= rows.bottom(); ++row) {
+            const auto range =
+                m_rows.index(row, 0, rows.parent()).data(KeyRows::RangeRole).value<KeyRange>();
+            if (range.name.isEmpty())
+                return {};
+            if (range.isFolder() || !sorted.contains(range.name))
+                sorted[range.name] = range;
+        }
+    std::vector<KeyRange> ranges;
+    for (const KeyRange &range : sorted)
+        if (ranges.empty() || !ranges.back().isFolder() ||
+            !range.name.startsWith(ranges.back().name))
+            ranges.push_back(range);
+    return ranges;
+}
+
+bool KeyView::eventFilter(QObject *, QEvent *event)
+{
+    // Qt would go to the first row, and so open it, when a dialog closes.
+    if (event->type() == QEvent::FocusIn && !m_widget->currentIndex().isValid())
+        return static_cast<QFocusEvent *>(event)->reason() == Qt::ActiveWindowFocusReason;
+    if (event->type() == QEvent::MouseButtonPress) {
+        const auto &click = *static_cast<QMouseEvent *>(event);
+        m_isSelecting = click.button() == Qt::RightButton || click.modifiers() != Qt::NoModifier;
+        if (!m_isSelecting && currentKey() != m_open &&
+            m_widget->indexAt(click.pos()) == m_widget->currentIndex())
+            openCurrent(); // The row became the current one without opening.
+        m_isGoingToEnd = false;
+    }
     if (event->type() != QEvent::KeyPress)
-        return QObject::eventFilter(watched, event);
-    const int key = static_cast<const QKeyEvent *>(event)->key();
+        return false;
+    const auto &press = *static_cast<QKeyEvent *>(event);
     const bool isKey = !currentKey().isEmpty() || m_rows.isPlaceholder(m_widget->currentIndex());
-    if (key == Qt::Key_Delete) {
-        if (!m_open.isEmpty() && currentKey() == m_open)
-            Q_EMIT deleteRequested();
-        return true;
-    }
-    if ((key == Qt::Key_Return || key == Qt::Key_Enter) && isKey) {
+    m_isSelecting = press.modifiers().testFlag(Qt::ShiftModifier);
+    m_isGoingToEnd = press.key() == Qt::Key_End && !m_isSelecting;
+    if (m_isGoingToEnd)
+        goToEnd();
+    else if (press.key() == Qt::Key_Delete)
+        Q_EMIT deleteRequested();
+    else if (press.matches(QKeySequence::Copy))
+        Q_EMIT copyRequested();
+    else if ((press.key() == Qt::Key_Return || press.key() == Qt::Key_Enter) && isKey)
         openCurrent();
-        return true;
-    }
-    return QObject::eventFilter(watched, event);
+    else
+        return false;
+    return true;
 }
 
 } // namespace dynakv::admin

@@ -30,13 +30,14 @@ public:
     void markOpen(const QByteArray &key);
     /// Highlights a key that was just written, and scrolls to it when its row is loaded.
     void reveal(const QByteArray &key);
-    void stopReveal() { m_revealPending.clear(); }
-    /// Opens the key after a deleted one, or the one before it if it was the last.
-    void replaceDeleted(const QByteArray &key);
+    void stopReveal();
+    /// Returns the selected keys and folders in order, or nothing if some are not loaded.
+    [[nodiscard]] std::vector<KeyRange> selection() const;
 
 Q_SIGNALS:
     void keyChosen(const QByteArray &key);
     void deleteRequested();
+    void copyRequested();
     /// The key of reveal() is inside this folder, which has to be opened.
     void folderReached(const QModelIndex &folder);
 
@@ -46,6 +47,7 @@ protected:
 private:
     void updateCurrentRow();
     void scrollToRevealed();
+    void goToEnd();
     [[nodiscard]] QByteArray currentKey() const;
 
     KeyRows &m_rows;
@@ -53,6 +55,8 @@ private:
     QHeaderView *m_header;
     QByteArray m_open;
     QByteArray m_revealPending;
+    bool m_isSelecting = false; ///< The last input selects rows without opening a key.
+    bool m_isGoingToEnd = false;
     bool m_isMovedByProgram = false; ///< The program changes the current row, not the user.
     bool m_isOpenPending = false;    ///< The user went to a row whose page is not loaded yet.
 };

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/main_window.h"
 
+#include "admin-gui/dialogs/command_palette.h"
 #include "admin-gui/dialogs/connection_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
+#include "admin-gui/dialogs/token_dialog.h"
 #include "admin-gui/views/browser_page.h"
 #include "admin-gui/views/connect_page.h"
 #include "admin-gui/views/header_bar.h"
 #include "admin-gui/views/key_panel.h"
 #include "admin-gui/views/value_panel.h"
 #include "admin-gui/widgets/icon.h"
+#include "shared/base/commit.h"
 
 #include <QActionGroup>
+#include <QApplication>
 #include <QMenu>
 #include <QMenuBar>
 #include <QStackedWidget>
@@ -51,10 +55,14 @@ void MainWindow::buildMenus()
     ValuePanel &value = m_browser->value();
     KeyPanel &keys = m_browser->keys();
     QMenu *file = menuBar()->addMenu(tr("&Connection"));
+    addAction(file, "add", tr("New &window"), QKeySequence(tr("Ctrl+Shift+N")), Needs::Nothing,
+              [this] { Q_EMIT windowRequested(); });
     addAction(file, "edit", tr("&Name, colour and read only…"), {}, Needs::Cluster, [this] {
         openConnectionDialog(this, m_connection,
                              [this](const Connection &changed) { applyConnection(changed); });
     })->setObjectName(QStringLiteral("editConnectionAction"));
+    addAction(file, "lock", tr("&Tokens…"), {}, Needs::Cluster,
+              [this] { (new TokenDialog(m_session, m_connection.accessFile, this))->open(); });
     addAction(file, "disconnect", tr("&Disconnect"), {}, Needs::Cluster, [this] {
         m_browser->value().finishEditing([this] {
             m_browser->stop();
@@ -63,7 +71,8 @@ void MainWindow::buildMenus()
         });
     })->setObjectName(QStringLiteral("disconnectAction"));
     file->addSeparator();
-    addAction(file, nullptr, tr("&Quit"), QKeySequence::Quit, Needs::Nothing, [this] { close(); });
+    addAction(file, nullptr, tr("&Quit"), QKeySequence::Quit, Needs::Nothing,
+              QApplication::closeAllWindows);
 
     QMenu *key = menuBar()->addMenu(tr("&Key"));
     addAction(key, "add", tr("&New key…"), QKeySequence::New, Needs::NewKey, [this, &keys] {
@@ -86,6 +95,8 @@ void MainWindow::buildMenus()
               [&value] { value.saveToFile(); });
     addAction(key, "upload", tr("&Replace value by a file…"), {}, Needs::Editing,
               [&value] { value.replaceFromFile(); });
+    addAction(key, nullptr, tr("Im&port keys…"), {}, Needs::Editing,
+              [this] { m_browser->importKeys(); });
     key->addSeparator();
     m_undo->setDefaultAction(addAction(key, "discard", m_browser->undoText(),
                                        QKeySequence(tr("Ctrl+Alt+Z")), Needs::Undo,
@@ -93,11 +104,14 @@ void MainWindow::buildMenus()
     addAction(key, "delete", tr("D&elete key…"), QKeySequence(tr("Ctrl+Shift+Del")), Needs::Editing,
               [&value] { value.askToDelete(); });
 
+    menuBar()->addMenu(m_browser->menu());
     QMenu *view = menuBar()->addMenu(tr("&View"));
     addAction(view, "key", tr("&Keys"), QKeySequence(tr("Ctrl+1")), Needs::Cluster,
               [this] { showPage(HeaderBar::KeysPage); });
     addAction(view, "cluster", tr("&Cluster"), QKeySequence(tr("Ctrl+2")), Needs::Cluster,
               [this] { showPage(HeaderBar::ClusterPage); });
+    addAction(view, "history", tr("C&hanges"), QKeySequence(tr("Ctrl+3")), Needs::Cluster,
+              [this] { showPage(HeaderBar::ChangesPage); });
     addAction(view, "search", tr("&Filter keys"), QKeySequence::Find, Needs::Cluster,
               [this, &keys] {
                   showPage(HeaderBar::KeysPage);
@@ -132,6 +146,8 @@ void MainWindow::buildMenus()
         m_themeActions.append(action);
     }
     QMenu *help = menuBar()->addMenu(tr("&Help"));
+    addAction(help, "search", tr("&Commands and shortcuts…"), QKeySequence(tr("Ctrl+K")),
+              Needs::Nothing, [this] { openCommandPalette(menuBar()); });
     addAction(help, "info", tr("&About DynaKV Admin"), {}, Needs::Nothing, [this] { showAbout(); });
 }
 
@@ -147,7 +163,8 @@ void MainWindow::showAbout()
         tr("DynaKV Admin %1").arg(QStringLiteral(DYNAKV_VERSION)),
         tr("The desktop application for DynaKV clusters: keys, values and members, "
            "through any node.\n\nFree software under the GNU General Public License, "
-           "version 3 or later. It comes without any warranty."),
+           "version 3 or later. It comes without any warranty.\n\nCommit %1")
+            .arg(QLatin1String(base::commitId())),
         {{tr("Close"), Question::Kind::Plain}}};
     ask(this, about, [](int) {});
 }

@@ -2,6 +2,7 @@
 #include "admin-gui/views/main_window.h"
 
 #include "admin-gui/views/browser_page.h"
+#include "admin-gui/views/changes_page.h"
 #include "admin-gui/views/cluster_page.h"
 #include "admin-gui/views/connect_page.h"
 #include "admin-gui/views/header_bar.h"
@@ -38,24 +39,23 @@ MainWindow::MainWindow(QWidget *parent)
     , m_pages(new QStackedWidget(this))
     , m_browser(new BrowserPage(m_session, this))
     , m_clusterPage(new ClusterPage(m_session, this))
+    , m_changes(new ChangesPage(m_session, this))
     , m_statusNode(named(newHelpLabel({}, this), "statusNode", "muted"))
-    , m_statusKeys(named(newHelpLabel({}, this), "statusKeys", "muted"))
     , m_undo(named(new QToolButton(this), "undoButton"))
 {
     setObjectName(QStringLiteral("mainWindow"));
     setWindowIcon(applicationIcon());
     m_pages->addWidget(m_browser);
     m_pages->addWidget(m_clusterPage);
+    m_pages->addWidget(m_changes);
     fillBox(new QVBoxLayout(m_clusterArea), {}, 0, {m_header, m_banner, {m_pages, 1}});
     m_stack->addWidget(m_connectPage);
     m_stack->addWidget(m_clusterArea);
     setCentralWidget(m_stack);
     buildMenus();
-    for (QLabel *label : {m_statusNode, m_statusKeys})
-        label->setWordWrap(false);
+    m_statusNode->setWordWrap(false);
     m_undo->setToolButtonStyle(Qt::ToolButtonTextBesideIcon);
     statusBar()->addPermanentWidget(m_undo);
-    statusBar()->addPermanentWidget(m_statusKeys);
     statusBar()->addPermanentWidget(m_statusNode);
     statusBar()->setSizeGripEnabled(false);
     connectSession();
@@ -71,7 +71,6 @@ MainWindow::MainWindow(QWidget *parent)
     connect(m_browser, &BrowserPage::statusMessage, this,
             [this](const QString &what) { statusBar()->showMessage(what, kStatusMessageMs); });
     connect(m_browser, &BrowserPage::undoChanged, this, &MainWindow::updateActions);
-    connect(&m_browser->keys(), &KeyPanel::summaryChanged, this, &MainWindow::updateStatusBar);
     connect(&m_browser->value(), &ValuePanel::modifiedChanged, this, &MainWindow::updateTitle);
     showPage(HeaderBar::KeysPage);
     showState(Session::State::Idle);
@@ -106,12 +105,34 @@ void MainWindow::connectSession()
             [this](const QString &why) { m_connectPage->showFailure(why); });
     connect(&m_session, &Session::stillUnreachable, this, [this](const QString &why) {
         m_wasUnreachable = true;
+        if (useRenewedAccess())
+            return;
         m_banner->showMessage(
             Tone::Bad,
             tr("No node of the cluster answers. What you see and typed stays; trying again "
                "by itself."),
             {tr("Try now"), [this] { m_session.pollNow(); }}, 0, why);
     });
+    connect(&m_session, &Session::accessRefused, this, [this](const QString &why) {
+        m_wasUnreachable = true;
+        if (useRenewedAccess())
+            return;
+        m_banner->showMessage(Tone::Bad,
+                              tr("Your access file has expired or was revoked. Save a new one as "
+                                 "%1. What you see and typed stays.")
+                                  .arg(m_connection.accessFile),
+                              {tr("Try now"), [this] { m_session.pollNow(); }}, 0, why);
+    });
+}
+
+/// The access file may have a new token or secret by now. Returns whether it has.
+bool MainWindow::useRenewedAccess()
+{
+    const auto renewed = m_connectPage->credentials();
+    if (!renewed || !m_session.renewAccess(*renewed))
+        return false;
+    m_session.pollNow();
+    return true;
 }
 
 void MainWindow::setAccessFile(const QString &path)
@@ -144,6 +165,7 @@ void MainWindow::showState(Session::State state)
     statusBar()->setVisible(isOpen);
     m_header->setVisible(isOpen);
     if (!isOpen) {
+        m_changes->stop();
         m_banner->hideMessage();
         m_wasUnreachable = false;
         m_stack->setCurrentWidget(m_connectPage);
@@ -151,7 +173,7 @@ void MainWindow::showState(Session::State state)
         recogniseCluster();
         m_connectPage->showFailure({});
         m_stack->setCurrentWidget(m_clusterArea);
-        m_browser->start();
+        m_browser->start(m_connection.accessFile);
         m_browser->keys().focusFilter();
     } else if (state == Session::State::Connected && m_wasUnreachable) {
         m_wasUnreachable = false;
@@ -222,14 +244,15 @@ void MainWindow::updateStatusBar()
     const QString node = QString::fromUtf8(m_session.nodeInUse().toString());
     m_statusNode->setText(isLost ? tr("%1  ·  no answer").arg(node)
                                  : tr("%1  ·  %2 ms").arg(node).arg(m_session.latencyMs()));
-    m_statusKeys->setText(m_browser->keys().rows().summary());
 }
 
 void MainWindow::updateTitle()
 {
     const bool isOpen = m_session.isOpen();
     const QString node = QString::fromUtf8(m_session.nodeInUse().toString());
-    const QString name = m_connection.name.isEmpty() ? node : m_connection.name;
+    QString name = m_connection.name.isEmpty() ? node : m_connection.name;
+    if (m_connection.isReadOnly)
+        name += tr(" (read only)");
     setWindowTitle(isOpen ? tr("%1[*] — DynaKV Admin").arg(name) : tr("DynaKV Admin[*]"));
     setWindowModified(m_browser->value().isModified());
 }
@@ -245,6 +268,8 @@ void MainWindow::closeEvent(QCloseEvent *event)
         return;
     }
     QSettings().setValue(kGeometry, saveGeometry());
+    m_browser->stop();
+    m_session.disconnectFromCluster(); // Other windows may stay open.
     QMainWindow::closeEvent(event);
 }
 

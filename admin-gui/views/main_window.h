@@ -18,6 +18,7 @@ namespace dynakv::admin {
 
 class Banner;
 class BrowserPage;
+class ChangesPage;
 class ClusterPage;
 class ConnectPage;
 class HeaderBar;
@@ -38,6 +39,7 @@ public:
     void setThemeChoice(ThemeChoice choice);
 
 Q_SIGNALS:
+    void windowRequested();
     void themeChosen(dynakv::admin::MainWindow::ThemeChoice choice);
 
 protected:
@@ -58,6 +60,7 @@ private:
                        const QKeySequence &shortcut, Needs needs, std::function<void()> run);
     void updateActions();
     void connectSession();
+    bool useRenewedAccess();
     void showState(Session::State state);
     void showNodeChange(const base::Endpoint &from, const base::Endpoint &to,
                         const QString &reason);
@@ -80,9 +83,9 @@ private:
     QStackedWidget *m_pages;
     BrowserPage *m_browser;
     ClusterPage *m_clusterPage;
+    ChangesPage *m_changes;
     Connection m_connection;
     QLabel *m_statusNode;
-    QLabel *m_statusKeys;
     QToolButton *m_undo;
     std::vector<std::pair<QAction *, Needs>> m_actions;
     QList<QAction *> m_themeActions;

@@ -3,12 +3,12 @@
 
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
-#include "admin-gui/models/json_text.h"
+#include "admin-gui/values/json_editor.h"
 #include "admin-gui/widgets/banner.h"
-#include "admin-gui/widgets/json_editor.h"
 #include "shared/base/limits.h"
+#include "shared/text/strict_json.h"
 
-#include <QFileDialog>
+#include <QFile>
 #include <QSaveFile>
 
 /// The part of the value panel that reads and writes files.
@@ -32,35 +32,28 @@ void ValuePanel::saveToFile()
 {
     if (m_document.state() != KeyDocument::State::Ready)
         return;
-    auto *dialog = new QFileDialog(this, tr("Save the stored value to a file"));
-    dialog->setAttribute(Qt::WA_DeleteOnClose);
-    dialog->setAcceptMode(QFileDialog::AcceptSave);
-    dialog->selectFile(fileNameFor(m_document.value(), m_document.key()));
-    connect(dialog, &QFileDialog::fileSelected, this,
-            [this, value = m_document.value()](const QString &path) {
-                QSaveFile file(path);
-                const bool isWritten = file.open(QIODevice::WriteOnly) &&
-                                       file.write(value.bytes) == value.bytes.size() &&
-                                       file.commit();
-                if (isWritten)
-                    Q_EMIT statusMessage(
-                        tr("Saved %1 to %2").arg(displaySize(value.bytes.size()), path));
-                else
-                    m_notice->showMessage(
-                        Tone::Bad, tr("%1 was not written: %2").arg(path, file.errorString()));
-            });
-    dialog->open();
+    askForFile(this, tr("Save the stored value to a file"),
+               fileNameFor(m_document.value(), m_document.key()),
+               [this, value = m_document.value()](const QString &path) {
+                   QSaveFile file(path);
+                   const bool isWritten = file.open(QIODevice::WriteOnly) &&
+                                          file.write(value.bytes) == value.bytes.size() &&
+                                          file.commit();
+                   if (isWritten)
+                       Q_EMIT statusMessage(
+                           tr("Saved %1 to %2").arg(displaySize(value.bytes.size()), path));
+                   else
+                       m_notice->showMessage(
+                           Tone::Bad, tr("%1 was not written: %2").arg(path, file.errorString()));
+               });
 }
 
 void ValuePanel::replaceFromFile()
 {
     if (m_document.state() != KeyDocument::State::Ready || !m_document.mayWrite())
         return;
-    auto *dialog = new QFileDialog(this, tr("Replace the value by a file"));
-    dialog->setAttribute(Qt::WA_DeleteOnClose);
-    dialog->setFileMode(QFileDialog::ExistingFile);
-    connect(dialog, &QFileDialog::fileSelected, this, &ValuePanel::storeFromFile);
-    dialog->open();
+    askForFile(this, tr("Replace the value by a file"), {},
+               [this](const QString &path) { storeFromFile(path); });
 }
 
 void ValuePanel::storeFromFile(const QString &path)
@@ -75,12 +68,9 @@ void ValuePanel::storeFromFile(const QString &path)
         return m_notice->showMessage(Tone::Bad,
                                      tr("%1 is larger than a value can be (%2).")
                                          .arg(path, displaySize(base::limits::kValueBytesMax)));
-    if (const auto fault = value.isRaw ? std::nullopt : findJsonFault(value.bytes))
-        return m_notice->showMessage(Tone::Bad, tr("%1 is not valid JSON. Line %2, column %3: %4")
-                                                    .arg(path)
-                                                    .arg(fault->line)
-                                                    .arg(fault->column)
-                                                    .arg(fault->what));
+    if (const auto fault = value.isRaw ? std::nullopt : text::findJsonFault(value.bytes))
+        return m_notice->showMessage(
+            Tone::Bad, tr("%1 is not valid JSON. %2").arg(path, QString::fromUtf8(toText(*fault))));
     askToReplace(value, path);
 }
 

@@ -2,18 +2,19 @@
 #include "admin-gui/views/value_panel.h"
 
 #include "admin-gui/models/display_text.h"
-#include "admin-gui/models/json_text.h"
 #include "admin-gui/session/heap.h"
+#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/json_text.h"
+#include "admin-gui/values/value_display.h"
+#include "admin-gui/values/value_find_bar.h"
+#include "admin-gui/values/value_kind_button.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/empty_state.h"
 #include "admin-gui/widgets/icon.h"
-#include "admin-gui/widgets/json_editor.h"
 #include "admin-gui/widgets/parts.h"
 #include "admin-gui/widgets/pill.h"
 #include "admin-gui/widgets/text_label.h"
-#include "admin-gui/widgets/value_display.h"
-#include "admin-gui/widgets/value_find_bar.h"
-#include "admin-gui/widgets/value_kind_button.h"
+#include "shared/text/strict_json.h"
 
 #include <QDateTime>
 #include <QLabel>
@@ -26,7 +27,7 @@
 namespace dynakv::admin {
 
 constexpr int kCheckDelayMs = 150;
-constexpr int kToolTextWidthMin = 640;
+constexpr int kToolTextWidthMin = 820;
 
 ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
     : QWidget(parent)
@@ -49,7 +50,9 @@ ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
     setObjectName(QStringLiteral("valuePanel"));
     setAttribute(Qt::WA_StyledBackground);
     auto *footer = setRole(new QFrame(m_page), "panelFooter");
-    m_save->setToolTip(tr("Save (Ctrl+S)"));
+    m_save->setToolTip(tr("Save (Ctrl+S) stores the value on more than half of the nodes,\n"
+                          "and asks first if they have a change that you have not seen.\n"
+                          "The value shown comes from one node and can be out of date."));
     m_discard->setToolTip(tr("Go back to what is stored"));
     fillBox(new QHBoxLayout(footer), {space::kLarge, space::kSmall, space::kMedium, space::kSmall},
             space::kSmall, {m_checkIcon, BoxPart(m_check, 1), m_discard, m_save});
@@ -83,7 +86,7 @@ ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
 QWidget *ValuePanel::newHeader()
 {
     auto *header = setRole(new QFrame(m_page), "panelHeader");
-    m_facts->setElideMode(Qt::ElideRight); // The version is at the end and least important.
+    m_facts->setElideMode(Qt::ElideRight);
     m_modified->setContent(Tone::Warning, tr("Unsaved"));
     const auto add = [header](const char *name, const char *iconName, const QString &help) {
         return newTool(name, icon(iconName), help, header);
@@ -137,6 +140,7 @@ void ValuePanel::connectDocument()
         else
             m_empty->setContent("warning", tr("The value could not be read"), why, tr("Try again"));
     });
+    connect(&m_document, &KeyDocument::outdated, this, &ValuePanel::showOutdated);
     connect(&m_document, &KeyDocument::saved, this, &ValuePanel::saved);
     connect(&m_document, &KeyDocument::saveFailed, this, &ValuePanel::showSaveFailure);
     connect(&m_document, &KeyDocument::conflictFound, this, &ValuePanel::showConflict);
@@ -144,6 +148,8 @@ void ValuePanel::connectDocument()
         Q_EMIT statusMessage(tr("Deleted “%1”").arg(displayKey(key)));
     });
     connect(&m_document, &KeyDocument::removeRefused, this, [this] {
+        m_isOutdated = false;
+        Q_EMIT statusMessage(tr("The key was not deleted"));
         m_notice->showMessage(Tone::Warning,
                               tr("Not deleted: the value has changed since you opened it."),
                               {tr("Show the new value"), [this] { m_document.reload(); }});
@@ -183,6 +189,7 @@ void ValuePanel::clearValue()
 {
     const bool wasLarge = m_display->shownBytes() > kEditBytesAtOnce;
     m_sent = {};
+    m_news.clear();
     m_display->clear();
     m_notice->hideMessage();
     if (wasLarge)
@@ -217,26 +224,32 @@ void ValuePanel::showFacts()
     if (const qint64 expiry = m_document.expiresAtMs())
         facts +=
             expiry > now ? tr("expires in %1").arg(displayTimeLeft(expiry, now)) : tr("expired");
-    if (!value.version.isEmpty())
-        facts += tr("version %1").arg(displayKey(value.version));
+    if (value.updatedAtMs != 0)
+        facts.prepend(tr("changed %1").arg(displayAge(value.updatedAtMs, now)));
     m_facts->setFullText(facts.join(QStringLiteral("  ·  ")));
+    m_facts->setToolTip(
+        toolTipOf(tr("%1\nversion %2").arg(m_facts->fullText(), displayKey(value.version))));
 }
 
-/// Updates the time left. Reloads the key when it expires, unless there is unsaved text.
+/// Updates the times. Reloads the key when it expires, unless there is unsaved text.
 void ValuePanel::updateExpiry()
 {
     const qint64 expiry = m_document.expiresAtMs();
-    if (m_document.state() != KeyDocument::State::Ready || expiry == 0)
+    if (m_document.state() != KeyDocument::State::Ready || m_facts->fullText() == tr("Loading…"))
         return;
+    if (!m_isAsking && std::exchange(m_isOutdated, false))
+        m_document.check();
     showFacts();
-    if (expiry <= QDateTime::currentMSecsSinceEpoch() && !isModified() && !m_isAsking)
+    if (expiry != 0 && expiry <= QDateTime::currentMSecsSinceEpoch() && !isModified() &&
+        !m_isAsking)
         m_document.reload();
 }
 
 void ValuePanel::showNotice()
 {
     const ValueView &view = m_display->view();
-    const QString notice = view.hint(m_document.value().bytes.size());
+    const QString notice =
+        QString(m_news + QLatin1Char(' ') + view.hint(m_document.value().bytes.size())).trimmed();
     BannerAction edit;
     if (view.edit == ValueView::Edit::OnRequest)
         edit = {tr("Edit"), [this] { showValue(true); }};
@@ -244,6 +257,20 @@ void ValuePanel::showNotice()
         m_notice->hideMessage();
     else
         m_notice->showMessage(view.fault.isEmpty() ? Tone::Muted : Tone::Warning, notice, edit);
+}
+
+void ValuePanel::showOutdated(const std::optional<client::Value> &stored)
+{
+    m_isOutdated = m_isAsking;
+    if (!stored && isModified())
+        return m_notice->showMessage(
+            Tone::Warning, tr("This key was deleted or has expired. Your text is kept here."));
+    if (!stored || isModified() || m_isAsking)
+        return handleNewerVersion();
+    m_document.markAsSeen(*stored, KeyDocument::expiryOf(stored->ttlSeconds));
+    m_news = tr("This key was changed at %1. You see the new value.")
+                 .arg(displayTime(stored->updatedAtMs));
+    m_display->showUpdate(*stored);
 }
 
 void ValuePanel::handleNewerVersion()
@@ -262,19 +289,19 @@ void ValuePanel::checkText()
     const bool isChecked =
         m_display->view().isEditable() && m_document.isOpen() && m_document.mayWrite();
     const QByteArray text = isChecked ? m_editor->json() : QByteArray();
-    const auto fault = isChecked ? findJsonFault(text) : std::nullopt;
+    const auto fault = isChecked ? m_editor->fault() : std::nullopt;
     m_hasFault = fault.has_value();
     m_editor->markFaultyLine(fault ? fault->line : 0);
     const int count = m_editor->blockCount();
-    const QString lines = count == 1 ? tr("1 line") : tr("%1 lines").arg(displayCount(count));
+    const QString lines = displayCount(count, tr("1 line"), tr("%1 lines"));
     const QString facts = m_display->view().oneLine
                               ? tr("stored on one line, shown on %1").arg(lines)
                               : displaySize(text.size()) + QStringLiteral("  ·  ") + lines;
-    m_check->setFullText(
-        fault ? tr("Line %1, column %2: %3").arg(fault->line).arg(fault->column).arg(fault->what)
-        : isChecked             ? tr("Valid JSON  ·  %1").arg(facts)
-        : m_document.mayWrite() ? tr("Read only")
-                                : tr("Read only: you may not change this key"));
+    const QString valid = m_editor->isPlain() ? tr("Text  ·  %1") : tr("Valid JSON  ·  %1");
+    m_check->setFullText(fault                   ? QString::fromUtf8(toText(*fault))
+                         : isChecked             ? valid.arg(facts)
+                         : m_document.mayWrite() ? tr("Read only")
+                                                 : tr("Read only: you may not change this key"));
     setRole(m_check, fault ? "bad" : "muted");
     const Tone tone = fault ? Tone::Bad : isChecked ? Tone::Good : Tone::Muted;
     m_checkIcon->setPixmap(iconPixmap(fault       ? "error"
@@ -298,7 +325,7 @@ void ValuePanel::updateControls()
     m_save->setEnabled(canEdit && isModified() && !m_hasFault);
     m_save->setText(m_document.state() == KeyDocument::State::Saving ? tr("Saving…") : tr("Save"));
     for (QWidget *tool : m_textTools) {
-        tool->setVisible(mayWrite && m_display->view().isEditable());
+        tool->setVisible(mayWrite && !m_editor->isPlain() && m_display->view().isEditable());
         tool->setEnabled(canEdit && !m_hasFault);
     }
     m_toFile->setEnabled(isReady);
@@ -332,8 +359,8 @@ void ValuePanel::minify()
 
 bool ValuePanel::canReformat() const
 {
-    return m_display->view().isEditable() && !m_editor->isReadOnly() &&
-           !findJsonFault(m_editor->json());
+    return m_display->view().isEditable() && !m_editor->isReadOnly() && !m_editor->isPlain() &&
+           !m_editor->fault();
 }
 
 void ValuePanel::replaceLayout(const QByteArray &json)

@@ -73,6 +73,7 @@ private:
     void showFacts();
     void updateExpiry();
     void showNotice();
+    void showOutdated(const std::optional<client::Value> &stored);
     /// Asks a question about the open key. If another key opens before the answer, \a answered gets
     /// the last choice, which changes nothing.
     void askAboutKey(const Question &question, std::function<void(int)> answered);
@@ -130,6 +131,8 @@ private:
     QTimer m_expiryTimer;
     QByteArray m_shownKey; ///< The key for which the user may have chosen a format.
     bool m_hasFault = false;
+    bool m_isOutdated = false;         ///< The key changed while a question was open.
+    QString m_news;                    ///< Says that another client wrote the value that is shown.
     Sent m_sent;                       ///< The last value sent. Sent again after a conflict.
     bool m_isAsking = false;           ///< A question is open, so the value is not reloaded.
     bool m_isSavePending = false;      ///< Save the newer text after the running save.

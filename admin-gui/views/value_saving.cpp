@@ -4,15 +4,22 @@
 #include "admin-gui/dialogs/compare_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
-#include "admin-gui/models/json_text.h"
+#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/json_text.h"
+#include "admin-gui/values/value_display.h"
 #include "admin-gui/widgets/banner.h"
-#include "admin-gui/widgets/json_editor.h"
-#include "admin-gui/widgets/value_display.h"
 
 #include <utility>
 
 /// The part of the value panel that saves and deletes. Asks before unsaved text is lost.
 namespace dynakv::admin {
+
+/// Returns a value as the editor would show it as text, or nothing if it cannot.
+static std::optional<QByteArray> textOf(const client::Value &value)
+{
+    const ValueView view = viewOf(value, true, {ValueKind::Text});
+    return view.isEditable() ? std::optional(toEditorText(view.text).toUtf8()) : std::nullopt;
+}
 
 Question ValuePanel::conflictQuestion(KeyDocument::Conflict conflict) const
 {
@@ -27,6 +34,16 @@ Question ValuePanel::conflictQuestion(KeyDocument::Conflict conflict) const
                  {tr("Discard mine and reload")},
                  {tr("Keep editing")}}};
     using Kind = Question::Kind;
+    if (conflict == KeyDocument::Conflict::Unchecked)
+        return {
+            Tone::Warning,
+            tr("Not saved: too few nodes answer"),
+            tr("Nobody can tell whether another client has changed “%1”. If you save it anyway, "
+               "your value can replace theirs.")
+                .arg(key),
+            {{tr("Save anyway"), Kind::Destructive},
+             {tr("Discard mine and reload")},
+             {tr("Keep editing")}}};
     const bool hasExpired = conflict == KeyDocument::Conflict::Expired;
     return {Tone::Warning,
             hasExpired ? tr("The key has expired") : tr("This key was deleted"),
@@ -71,7 +88,7 @@ void ValuePanel::save()
     }
     if (!isModified() || m_document.state() != KeyDocument::State::Ready)
         return cancelFollowUps();
-    if (const auto fault = findJsonFault(m_editor->json())) {
+    if (const auto fault = m_editor->fault()) {
         checkText();
         m_editor->goTo(fault->line, fault->column);
         cancelFollowUps();
@@ -83,6 +100,7 @@ void ValuePanel::save()
 void ValuePanel::send(const client::Value &value, const QString &file)
 {
     m_sent = {value, file, m_editor->document()->revision()};
+    m_news.clear();
     m_document.save(value);
 }
 
@@ -140,13 +158,15 @@ void ValuePanel::retrySave()
         m_document.reload();
 }
 
-/// Shows a comparison if another client saved JSON. In other cases, asks which value to keep.
+/// Shows a comparison if another client saved the same kind of value. Otherwise asks.
 void ValuePanel::showConflict(KeyDocument::Conflict conflict)
 {
     if (conflict != KeyDocument::Conflict::Changed || !m_sent.file.isEmpty())
         return askAboutConflict(conflict);
     m_document.fetchStored([this, conflict](const client::Answer<client::Value> &found) {
-        if (found.ok() && !found.value->isRaw && found.value->bytes.size() <= kEditBytesMax)
+        if (found.ok() && found.value->isRaw == m_document.value().isRaw &&
+            (!m_editor->isPlain() || textOf(*found.value)) &&
+            found.value->bytes.size() <= kEditBytesMax)
             compare(tr("Somebody else changed this key"),
                     tr("“%1” was saved after you opened it. For each difference, click the "
                        "version to keep. The green lines are saved.")
@@ -163,11 +183,15 @@ void ValuePanel::compare(const QString &title, const QString &text, const client
     // The user may have typed or saved again before the stored value arrived.
     if (m_isAsking)
         return;
-    if (findJsonFault(mine) || findJsonFault(theirs.bytes))
+    if (m_editor->fault())
         return cancelFollowUps();
     m_isAsking = true;
-    auto *dialog =
-        new CompareDialog(title, text, {m_document.value().bytes, theirs.bytes, mine}, this);
+    const bool isText = m_editor->isPlain();
+    const auto shown = [isText](const client::Value &value) {
+        return isText ? textOf(value).value_or("") : value.bytes;
+    };
+    auto *dialog = new CompareDialog(
+        title, text, {shown(m_document.value()), shown(theirs), mine, isText}, this);
     dialog->setAttribute(Qt::WA_DeleteOnClose);
     const QByteArray key = m_document.key();
     const bool isNewer = theirs.version != m_document.value().version;
@@ -179,7 +203,7 @@ void ValuePanel::compare(const QString &title, const QString &text, const client
             return;
         if (isNewer)
             m_document.markAsSeen(theirs, expiry);
-        const bool isOneLine = !mine.contains('\n');
+        const bool isOneLine = !isText && !mine.contains('\n');
         m_editor->replaceText(toEditorText(
             isOneLine ? compactJson(merged, spacesOf(mine).value_or(JsonSpaces())) : merged));
         m_editor->document()->setModified(true);
@@ -213,10 +237,14 @@ void ValuePanel::review()
 
 void ValuePanel::askAboutConflict(KeyDocument::Conflict conflict)
 {
-    const bool isGone = conflict != KeyDocument::Conflict::Changed;
+    const bool isGone =
+        conflict == KeyDocument::Conflict::Deleted || conflict == KeyDocument::Conflict::Expired;
     m_isAsking = true;
-    askAboutKey(conflictQuestion(conflict), [this, isGone](int choice) {
+    const bool isUnchecked = conflict == KeyDocument::Conflict::Unchecked;
+    askAboutKey(conflictQuestion(conflict), [this, isGone, isUnchecked](int choice) {
         m_isAsking = false;
+        if (choice == 0 && isUnchecked) // Enough nodes may answer by now.
+            return m_document.save(m_sent.value, true);
         if (choice == 0)
             return m_document.overwrite(m_sent.value);
         cancelFollowUps();
@@ -265,6 +293,7 @@ void ValuePanel::discard()
     askAboutKey(question, [this](int choice) {
         if (choice == 0)
             showValue(true);
+        m_document.check();
     });
 }
 
@@ -279,7 +308,9 @@ void ValuePanel::askToDelete()
                             tr("“%1” is deleted on every node.").arg(displayKey(m_document.key())) +
                                 unsaved,
                             {{tr("Delete key"), Question::Kind::Destructive}, {tr("Cancel")}}};
+    m_isAsking = true;
     askAboutKey(question, [this](int choice) {
+        m_isAsking = false;
         if (choice == 0)
             m_document.remove();
     });

@@ -5,10 +5,29 @@
 #include <QHash>
 #include <QIconEngine>
 #include <QPainter>
+#ifndef DYNAKV_MINIMAL_QT
 #include <QSvgRenderer>
+#endif
 
 namespace dynakv::admin {
 namespace {
+
+#ifdef DYNAKV_MINIMAL_QT
+
+/// Colours the picture of the icon that was rendered at build time.
+void draw(QPainter &painter, const QRect &rect, const QByteArray &name, const QColor &colour)
+{
+    const QImage picture(QStringLiteral(":/icons/%1.png").arg(QString::fromLatin1(name)));
+    QImage image = picture.scaled(rect.size() * painter.device()->devicePixelRatio(),
+                                  Qt::IgnoreAspectRatio, Qt::SmoothTransformation);
+    QPainter filler(&image);
+    filler.setCompositionMode(QPainter::CompositionMode_SourceIn);
+    filler.fillRect(image.rect(), colour);
+    filler.end();
+    painter.drawImage(rect, image);
+}
+
+#else
 
 const QByteArray &source(const QByteArray &name)
 {
@@ -21,6 +40,16 @@ const QByteArray &source(const QByteArray &name)
     }
     return bytes;
 }
+
+void draw(QPainter &painter, const QRect &rect, const QByteArray &name, const QColor &colour)
+{
+    QByteArray svg = source(name);
+    svg.replace("currentColor", colour.name().toLatin1());
+    QSvgRenderer renderer(svg);
+    renderer.render(&painter, rect);
+}
+
+#endif
 
 class LineIconEngine final : public QIconEngine
 {
@@ -36,12 +65,10 @@ public:
         QColor colour = tokens().of(m_tone);
         if (mode == QIcon::Disabled)
             colour.setAlphaF(0.4F);
-        QByteArray svg = source(m_name);
-        svg.replace("currentColor", colour.name().toLatin1());
-        QSvgRenderer renderer(svg);
         painter->save();
         painter->setOpacity(painter->opacity() * qreal(colour.alphaF()));
-        renderer.render(painter, rect);
+        colour.setAlpha(255);
+        draw(*painter, rect, m_name, colour);
         painter->restore();
     }
     QPixmap pixmap(const QSize &size, QIcon::Mode mode, QIcon::State state) override
@@ -68,7 +95,11 @@ QIcon icon(const char *name, Tone tone)
 
 QIcon applicationIcon()
 {
+#ifdef DYNAKV_MINIMAL_QT
+    return QIcon(QStringLiteral(":/icons/dynakv-admin.png"));
+#else
     return QIcon(QStringLiteral(":/icons/dynakv-admin.svg"));
+#endif
 }
 
 QPixmap iconPixmap(const char *name, Tone tone, int size, qreal devicePixelRatio)

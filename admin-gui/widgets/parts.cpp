@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/widgets/parts.h"
 
+#include <QHeaderView>
 #include <QIcon>
 #include <QLabel>
+#include <QLineEdit>
 #include <QToolButton>
+#include <QTreeWidget>
 
 namespace dynakv::admin {
 
@@ -68,6 +71,27 @@ QToolButton *newTool(const char *objectName, const QIcon &icon, const QString &h
     tool->setAccessibleName(help);
     tool->setAutoRaise(true);
     return tool;
+}
+
+QLineEdit *newField(const char *objectName, const QString &help, QWidget *parent)
+{
+    auto *field = named(new QLineEdit(parent), objectName);
+    field->setPlaceholderText(help);
+    field->setAccessibleName(help);
+    return field;
+}
+
+QTreeWidget *newList(const char *objectName, const QStringList &titles, QWidget *parent)
+{
+    auto *list = named(new QTreeWidget(parent), objectName);
+    list->setAccessibleName(titles.first());
+    list->setHeaderLabels(titles);
+    list->setRootIsDecorated(false);
+    list->setUniformRowHeights(true);
+    list->header()->setStretchLastSection(false);
+    list->header()->setDefaultSectionSize(160);
+    list->header()->setSectionResizeMode(0, QHeaderView::Stretch);
+    return list;
 }
 
 } // namespace dynakv::admin

@@ -13,7 +13,9 @@
 
 class QIcon;
 class QLabel;
+class QLineEdit;
 class QToolButton;
+class QTreeWidget;
 
 /// Functions that create widgets and arrange them in layouts.
 namespace dynakv::admin {
@@ -62,6 +64,10 @@ Widget *named(Widget *widget, const char *objectName, const char *role = nullptr
 QLabel *newHelpLabel(const QString &text, QWidget *parent, const char *role = nullptr);
 /// Returns the label of an input field. Its shortcut moves the focus to the field.
 QLabel *newFieldLabel(const QString &text, QWidget *field);
+/// Returns a text field. \a help is its placeholder and accessible name.
+QLineEdit *newField(const char *objectName, const QString &help, QWidget *parent);
+/// Returns a flat list whose first column takes the free space.
+QTreeWidget *newList(const char *objectName, const QStringList &titles, QWidget *parent);
 /// Returns a flat button with an icon. \a help is its tool tip and accessible name.
 QToolButton *newTool(const char *objectName, const QIcon &icon, const QString &help,
                      QWidget *parent);

@@ -10,15 +10,16 @@ namespace dynakv::admin {
 constexpr int kPillIconSize = 16;
 
 Pill::Pill(QWidget *parent)
-    : QWidget(parent)
+    : QAbstractButton(parent)
 {
+    setFocusPolicy(Qt::NoFocus);
     setSizePolicy(QSizePolicy::Fixed, QSizePolicy::Fixed);
 }
 
 void Pill::setContent(Tone tone, const QString &text, const QByteArray &iconName)
 {
     m_tone = tone;
-    m_text = text;
+    setText(text);
     m_icon = iconName;
     setAccessibleName(text);
     updateGeometry();
@@ -28,7 +29,7 @@ void Pill::setContent(Tone tone, const QString &text, const QByteArray &iconName
 QSize Pill::sizeHint() const
 {
     const int iconWidth = m_icon.isEmpty() ? 0 : kPillIconSize + space::kTiny;
-    return {fontMetrics().horizontalAdvance(m_text) + iconWidth + 2 * space::kSmall + 2,
+    return {fontMetrics().horizontalAdvance(text()) + iconWidth + 2 * space::kSmall + 2,
             std::max(fontMetrics().height(), kPillIconSize) + 2 * 3};
 }
 
@@ -42,14 +43,14 @@ void Pill::paintEvent(QPaintEvent *)
     painter.drawRoundedRect(box, 6, 6);
     int x = space::kSmall;
     if (!m_icon.isEmpty()) {
-        icon(m_icon.constData(), m_tone)
+        admin::icon(m_icon.constData(), m_tone)
             .paint(&painter,
                    QRect(x, (height() - kPillIconSize) / 2, kPillIconSize, kPillIconSize));
         x += kPillIconSize + space::kTiny;
     }
     painter.setPen(tokens().of(m_tone));
     painter.drawText(QRect(x, 0, width() - x - space::kTiny, height()),
-                     Qt::AlignVCenter | Qt::AlignLeft, m_text);
+                     Qt::AlignVCenter | Qt::AlignLeft, text());
 }
 
 } // namespace dynakv::admin

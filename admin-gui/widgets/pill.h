@@ -3,20 +3,19 @@
 
 #include "admin-gui/widgets/tokens.h"
 
+#include <QAbstractButton>
 #include <QByteArray>
-#include <QWidget>
 
 namespace dynakv::admin {
 
 /// A small rounded mark with one or two words and an optional icon.
-class Pill final : public QWidget
+class Pill final : public QAbstractButton
 {
     Q_OBJECT
 public:
     explicit Pill(QWidget *parent = nullptr);
 
     void setContent(Tone tone, const QString &text, const QByteArray &icon = {});
-    [[nodiscard]] const QString &text() const { return m_text; }
     [[nodiscard]] QSize sizeHint() const override;
     [[nodiscard]] QSize minimumSizeHint() const override { return sizeHint(); }
 
@@ -25,7 +24,6 @@ protected:
 
 private:
     Tone m_tone = Tone::Muted;
-    QString m_text;
     QByteArray m_icon;
 };
 

@@ -5,13 +5,6 @@
 
 namespace dynakv::admin {
 
-QItemSelectionModel::SelectionFlags withoutDeselecting(QItemSelectionModel::SelectionFlags command)
-{
-    return command & QItemSelectionModel::Deselect
-               ? QItemSelectionModel::ClearAndSelect | QItemSelectionModel::Rows
-               : command;
-}
-
 RowTable::RowTable(int rowHeight, QWidget *parent)
     : QTableView(parent)
 {
@@ -34,12 +27,6 @@ QModelIndex RowTable::moveCursor(CursorAction action, Qt::KeyboardModifiers modi
 {
     const bool isEdge = action == MoveHome || action == MoveEnd;
     return QTableView::moveCursor(action, isEdge ? modifiers | Qt::ControlModifier : modifiers);
-}
-
-QItemSelectionModel::SelectionFlags RowTable::selectionCommand(const QModelIndex &index,
-                                                               const QEvent *event) const
-{
-    return withoutDeselecting(QTableView::selectionCommand(index, event));
 }
 
 } // namespace dynakv::admin

@@ -5,11 +5,7 @@
 
 namespace dynakv::admin {
 
-/// Changes \a command so that a click with Ctrl selects the row like any other click. Qt's views
-/// would deselect it.
-QItemSelectionModel::SelectionFlags withoutDeselecting(QItemSelectionModel::SelectionFlags command);
-
-/// A table with exactly one selected row. Home and End go to the first and the last row.
+/// A table that selects whole rows. Home and End go to the first and the last row.
 class RowTable final : public QTableView
 {
     Q_OBJECT
@@ -18,8 +14,6 @@ public:
 
 protected:
     QModelIndex moveCursor(CursorAction action, Qt::KeyboardModifiers modifiers) override;
-    [[nodiscard]] QItemSelectionModel::SelectionFlags
-    selectionCommand(const QModelIndex &index, const QEvent *event) const override;
 };
 
 } // namespace dynakv::admin

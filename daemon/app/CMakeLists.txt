@@ -1,5 +1,5 @@
 if(WIN32)
-    set(platform_sources service_windows.cpp)
+    set(platform_sources service_windows.cpp service_control_windows.cpp)
 elseif(CMAKE_SYSTEM_NAME STREQUAL "Linux")
     set(platform_sources service_unix.cpp service_linux.cpp)
 else()
@@ -24,6 +24,6 @@ dynakv_library(dynakv_app
         usage.h usage.cpp
         start_failure.h
         ${platform_sources}
-    LINK dynakv_http dynakv_cluster dynakv_storage dynakv_store dynakv_core dynakv_console
-        dynakv_transfer dynakv_security dynakv_base
+    LINK dynakv_rest dynakv_cluster dynakv_storage dynakv_store dynakv_core dynakv_console
+        dynakv_transfer dynakv_security dynakv_base dynakv_commit
         Qt6::Network)

@@ -83,6 +83,7 @@ JoinPlan planJoin(const std::vector<JoinTarget> &asked, const Endpoint &listen,
                   const std::vector<QByteArray> &ownHosts)
 {
     JoinPlan plan;
+    QByteArray own;
     for (const JoinTarget &each : asked) {
         JoinTarget target = each;
         const bool isOwnHost = target.api.isWildcard() || target.api.host == listen.host ||
@@ -91,8 +92,9 @@ JoinPlan planJoin(const std::vector<JoinTarget> &asked, const Endpoint &listen,
                                 (target.api.isLoopback() ||
                                  std::ranges::find(ownHosts, target.api.host) != ownHosts.end()));
         if (isOwnHost && target.api.port == listen.port) {
-            plan.remarks.push_back("JOIN " + each.api.toString() +
-                                   " is this node's own address and was ignored");
+            own = each.api.toString();
+            if (!target.api.isWildcard() && !target.api.isLoopback())
+                plan.listedAs = target.api;
             continue;
         }
         if (target.api.isWildcard()) {
@@ -105,6 +107,9 @@ JoinPlan planJoin(const std::vector<JoinTarget> &asked, const Endpoint &listen,
         if (std::ranges::find(plan.targets, target) == plan.targets.end())
             plan.targets.push_back(std::move(target));
     }
+    // All machines can have the same list. But a list with nothing else is probably a mistake.
+    if (plan.targets.empty() && !own.isEmpty())
+        plan.remarks.push_back("JOIN " + own + " is this node's own address and was ignored");
     const auto isElsewhere = [&](const JoinTarget &target) {
         return !target.api.isLoopback() &&
                std::ranges::find(ownHosts, target.api.host) == ownHosts.end();

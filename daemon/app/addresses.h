@@ -26,6 +26,7 @@ std::vector<QByteArray> ownHosts();
 struct JoinPlan
 {
     std::vector<base::JoinTarget> targets = {};
+    base::Endpoint listedAs = {};         ///< See core::NodeConfig.
     std::vector<QByteArray> remarks = {}; ///< What an operator should know of them, for the log.
     bool operator==(const JoinPlan &) const = default;
 };

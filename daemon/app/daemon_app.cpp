@@ -8,11 +8,11 @@
 #include "daemon/app/service.h"
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/persisted_state_codec.h"
+#include "shared/base/api/amount_text.h"
 
 #include <QCoreApplication>
 #include <QDateTime>
 #include <QDir>
-#include <QLocale>
 #include <QLoggingCategory>
 #include <QThread>
 
@@ -23,6 +23,8 @@ namespace dynakv::app {
 namespace {
 
 Q_LOGGING_CATEGORY(lcApp, "dynakv.app")
+
+using base::api::sizeText;
 
 constexpr int kStatusMs = 1000;
 constexpr int kMemoryMs = 10'000; ///< Interval of returnFreeMemory().
@@ -56,11 +58,6 @@ quint64 treeKeyOf(const storage::Metas &metas)
 int defaultHttpThreads()
 {
     return std::clamp(QThread::idealThreadCount() / 2, 1, 8);
-}
-
-QByteArray sizeText(qint64 bytes)
-{
-    return QLocale::c().formattedDataSize(bytes, 1).toUtf8();
 }
 
 } // namespace
@@ -196,8 +193,11 @@ std::optional<StartFailure> DaemonApp::startNode()
     config.node.cluster = {m_listen.host, m_options.clusterPort};
     config.node.advertisedHost = m_options.advertise.host;
     config.node.join = std::move(plan.targets);
+    config.node.listedAs = plan.listedAs;
     config.node.clusterSize = m_options.clusterSize;
     config.node.durability = m_options.durability;
+    config.node.writeConcern = m_options.writeConcern;
+    config.node.readConcern = m_options.readConcern;
     config.node.memoryBytesMax = m_memoryBytesMax;
     config.node.purgeDelayMs = qint64{m_options.purgeAfterS} * 1000;
     config.node.programVersion = DYNAKV_VERSION;
@@ -238,7 +238,12 @@ void DaemonApp::chooseMemoryLimit()
     m_memoryBytesMax = m_options.memoryMax.bytes;
     if (m_memoryBytesMax != 0)
         return;
-    m_memoryBytesMax = machineMemoryBytes() / 100 * m_options.memoryMax.percent;
+    // The process and the changes that watchers may ask for need memory too. In a small container
+    // the share would leave too little for them.
+    constexpr qint64 kBesidesDataBytes = qint64{160} << 20;
+    const qint64 machine = machineMemoryBytes();
+    m_memoryBytesMax = std::min(machine / 100 * m_options.memoryMax.percent,
+                                std::max(machine / 4, machine - kBesidesDataBytes));
     if (m_memoryBytesMax == 0)
         m_options.remarks.push_back("there is no memory limit, because this system does not "
                                     "report its memory; set --max-memory to a size");
@@ -246,30 +251,30 @@ void DaemonApp::chooseMemoryLimit()
 
 std::optional<StartFailure> DaemonApp::startApi()
 {
-    http::RestServerConfig config;
+    rest::RestServerConfig config;
     config.listen = m_listen;
-    config.isHostCheckOff = m_options.allowsRemote && m_options.allowedHosts.empty();
-    config.allowedHosts = m_options.allowedHosts;
-    config.allowedHosts.push_back(m_options.listen.host);
+    config.door.hosts.isOff = m_options.allowsRemote && m_options.allowedHosts.empty();
+    config.door.hosts.names = m_options.allowedHosts;
+    config.door.hosts.origins = m_options.allowedOrigins;
+    config.door.hosts.names.push_back(m_options.listen.host);
     if (!m_options.advertise.isEmpty())
-        config.allowedHosts.push_back(m_options.advertise.host);
+        config.door.hosts.names.push_back(m_options.advertise.host);
     config.secrets = m_secrets;
     config.certificate = m_certificate;
-    config.certificateNames = [allowed = config.allowedHosts] {
+    config.certificateNames = [allowed = config.door.hosts.names] {
         std::vector<QByteArray> names = ownHosts();
         names.insert(names.end(), allowed.begin(), allowed.end());
         return names;
     };
-    config.valueBytesMax = m_options.valueBytesMax;
-    config.connectionsMax = m_options.connectionsMax;
+    config.api.valueBytesMax = m_options.valueBytesMax;
+    config.door.connectionsMax = m_options.connectionsMax;
     config.threads = m_options.httpThreads > 0 ? m_options.httpThreads : defaultHttpThreads();
-    config.durability = m_options.durability;
-    config.writeConcern = m_options.writeConcern;
-    config.readConcern = m_options.readConcern;
-    config.programVersion = DYNAKV_VERSION;
-    config.process = {processStats, changeLogRules, m_memoryBytesMax, m_options.slowRequestMs};
-    m_rest = std::make_unique<http::RestServer>(std::move(config), m_table, *m_node,
-                                                m_storage->keeper());
+    config.api.durability = m_options.durability;
+    config.api.writeConcern = m_options.writeConcern;
+    config.api.readConcern = m_options.readConcern;
+    config.api.programVersion = DYNAKV_VERSION;
+    config.api.process = {processStats, changeLogRules, m_memoryBytesMax, m_options.slowRequestMs};
+    m_rest = std::make_unique<rest::RestServer>(config, m_table, *m_node, m_storage->keeper());
     if (const auto started = m_rest->start(); !started)
         return StartFailure{ExitCode::Unavailable, started.error().message};
     return std::nullopt;
@@ -284,13 +289,13 @@ void DaemonApp::logStart() const
                  : QDir(m_options.dataDir).absoluteFilePath(QStringLiteral("storage.db")).toUtf8() +
                        " (" + sizeText(m_report.fileBytes) + (m_report.isNew ? ", new)" : ")");
     qCInfo(lcApp,
-           "dynakvd %s: API %s://%s, cluster %s, node %s, %lld keys, %s, durability %s, "
+           "dynakvd %s: API %s://%s, cluster %s, node %s, %s, %s, durability %s, "
            "memory limit %s",
            DYNAKV_VERSION, m_secrets.empty() ? "http" : "https", m_listen.toString().constData(),
            base::Endpoint{m_listen.host, m_node->clusterPort()}.toString().constData(),
            core::toHex16(m_state.node).constData(),
-           static_cast<long long>(stats.records - stats.tombstones), file.constData(),
-           core::toText(m_options.durability).constData(),
+           base::api::countText(stats.records - stats.tombstones, "key").constData(),
+           file.constData(), core::toText(m_options.durability).constData(),
            m_memoryBytesMax == 0 ? "none" : sizeText(m_memoryBytesMax).constData());
     for (const QByteArray &remark : m_options.remarks)
         qCWarning(lcApp, "%s", remark.constData());

@@ -4,7 +4,7 @@
 #include "daemon/app/options.h"
 #include "daemon/app/start_failure.h"
 #include "daemon/cluster/node_service.h"
-#include "daemon/http/rest_server.h"
+#include "daemon/rest/rest_server.h"
 #include "daemon/storage/storage_worker.h"
 #include "daemon/store/table.h"
 #include "shared/console/stop_signals.h"
@@ -62,7 +62,7 @@ private:
     qint64 m_memoryBytesMax = 0; ///< 0: no limit.
     std::unique_ptr<storage::StorageWorker> m_storage;
     std::unique_ptr<cluster::NodeService> m_node;
-    std::unique_ptr<http::RestServer> m_rest;
+    std::unique_ptr<rest::RestServer> m_rest;
     QTimer m_statusTimer;
     QTimer m_memoryTimer;
     bool m_hasListenAddress = true;

@@ -5,6 +5,7 @@
 #include "daemon/cluster/persisted_state_codec.h"
 #include "daemon/storage/rescue.h"
 #include "daemon/storage/storage_worker.h"
+#include "shared/base/api/amount_text.h"
 #include "shared/console/exit_code.h"
 
 #include <QCryptographicHash>
@@ -20,6 +21,7 @@
 namespace dynakv::app {
 namespace {
 
+using base::api::countText;
 using console::ExitCode;
 
 /// Returns the exit code for an error of a command that works on the files of a node.
@@ -63,17 +65,22 @@ const char *verdictOf(const storage::FileReport &report)
     return report.tornBytes > 0 ? "torn" : "intact";
 }
 
+QByteArray recordsText(quint64 count)
+{
+    return countText(static_cast<qint64>(count), "record");
+}
+
 QByteArray toText(const storage::Damage &damage)
 {
     QByteArray text = "damage     byte " + QByteArray::number(damage.offset) + ", " +
-                      QByteArray::number(damage.bytes) + " bytes" +
+                      countText(damage.bytes, "byte") +
                       (damage.isInBase ? " of the base section" : " of the log");
     if (damage.lastSeq != 0) {
         text += ", entries " + QByteArray::number(damage.firstSeq) + " to " +
                 QByteArray::number(damage.lastSeq);
     }
     if (damage.savedRecords != 0)
-        text += ", " + QByteArray::number(damage.savedRecords) + " records of it saved";
+        text += ", " + recordsText(damage.savedRecords) + " of it saved";
     return text + '\n';
 }
 
@@ -136,16 +143,16 @@ QByteArray toText(const storage::FileReport &report)
                                 .toUTC()
                                 .toString(Qt::ISODate)
                                 .toUtf8());
-    text += line("base", QByteArray::number(report.baseRecords) + " records, content " +
+    text += line("base", recordsText(report.baseRecords) + ", content " +
                              QByteArray::number(report.contentHash, 16).rightJustified(16, '0'));
-    text += line("log", QByteArray::number(report.logRecords) + " records, up to entry " +
+    text += line("log", recordsText(report.logRecords) + ", up to entry " +
                             QByteArray::number(report.lastSeq) +
                             (report.isSealed ? ", sealed by a clean stop" : ""));
     text += line("bytes", QByteArray::number(report.fileBytes) + ", the log ends at " +
                               QByteArray::number(report.logEnd));
     if (report.tornBytes > 0) {
-        text += line("torn end", QByteArray::number(report.tornBytes) +
-                                     " bytes of an unfinished write; the next start removes them");
+        text += line("torn end", countText(report.tornBytes, "byte") +
+                                     " of an unfinished write; the next start removes them");
     }
     if (report.isSuperblockDamaged)
         text += "damage     one of the two superblocks; a start rewrites the file\n";
@@ -262,7 +269,7 @@ int runRestore(const FileOptions &options)
         storage::restoreInto(base::realFileSystem(), backup, directory, storage::newFileIdentity());
     if (!restored)
         return fail(restored.error());
-    return finish("restored " + QByteArray::number(restored->records) + " records to " +
+    return finish("restored " + countText(restored->records, "record") + " to " +
                   directory.toUtf8() +
                   "; start a node there without JOIN to found a new cluster\n");
 }

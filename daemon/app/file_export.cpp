@@ -5,6 +5,7 @@
 #include "daemon/storage/file_walk.h"
 #include "daemon/storage/storage_worker.h"
 #include "daemon/store/table.h"
+#include "shared/base/api/amount_text.h"
 #include "shared/base/limits.h"
 #include "shared/console/exit_code.h"
 #include "shared/transfer/export_file.h"
@@ -55,7 +56,7 @@ transfer::ExportRecord recordOf(const core::Record &record)
     return {record.key,
             record.value,
             record.contentType,
-            record.version.toString(),
+            tagOf(record).toString(),
             core::updatedAtMsOf(record),
             record.expiresAtMs == 0 ? std::nullopt : std::optional(record.expiresAtMs)};
 }
@@ -101,8 +102,8 @@ base::Result<transfer::ExportTrailer> exportFile(const FileOptions &options)
 int runExport(const FileOptions &options)
 {
     const auto trailer = exportFile(options);
-    const QByteArray line = trailer ? "exported " + QByteArray::number(trailer->count) +
-                                          " keys, sha256 " + trailer->sha256
+    const QByteArray line = trailer ? "exported " + base::api::countText(trailer->count, "key") +
+                                          ", sha256 " + trailer->sha256
                                     : trailer.error().message;
     std::fputs(("dynakvd: " + line + '\n').constData(), stderr);
     return static_cast<int>(trailer ? console::ExitCode::Done

@@ -12,6 +12,12 @@ namespace {
 
 constexpr qsizetype kRulesBytesMax = 1024;
 constexpr char kOwnPrefix[] = "dynakv.";
+/// The categories of DynaKV without kOwnPrefix, and the groups of them.
+constexpr std::array<const char *, 15> kOwnCategories = {
+    "app",         "cluster",    "cluster.node",   "cluster.transport", "http",
+    "http.access", "http.audit", "http.backup",    "http.certificate",  "http.connection",
+    "http.door",   "storage",    "storage.engine", "storage.jobs",      "storage.worker",
+};
 
 std::optional<LogLevel> levelFrom(QByteArrayView text)
 {
@@ -30,17 +36,38 @@ bool isCategoryText(QByteArrayView text)
            });
 }
 
-QByteArray fullName(const QByteArray &category)
-{
-    const bool isFull = category == "dynakv" || category.startsWith("dynakv.") ||
-                        category == "qt" || category.startsWith("qt.") || category == "default";
-    return isFull ? category : kOwnPrefix + category;
-}
-
 bool isWithin(QByteArrayView category, QByteArrayView branch)
 {
     return category.startsWith(branch) &&
            (category.size() == branch.size() || category[branch.size()] == '.');
+}
+
+QByteArray fullName(const QByteArray &category)
+{
+    const bool isFull =
+        isWithin(category, "dynakv") || isWithin(category, "qt") || category == "default";
+    return isFull ? category : kOwnPrefix + category;
+}
+
+QByteArray shortName(const QByteArray &category)
+{
+    return category.startsWith(kOwnPrefix) ? category.sliced(sizeof(kOwnPrefix) - 1) : category;
+}
+
+/// Qt's libraries have categories that only they know.
+bool exists(const QByteArray &category)
+{
+    return category == "dynakv" || !category.startsWith(kOwnPrefix) ||
+           std::find(kOwnCategories.begin(), kOwnCategories.end(), shortName(category)) !=
+               kOwnCategories.end();
+}
+
+base::Error unknownCategory(const QByteArray &category)
+{
+    const QByteArrayList names(kOwnCategories.begin(), kOwnCategories.end());
+    return {base::ErrorCode::Invalid, "there is no log category '" + shortName(category) +
+                                          "'; use " + names.join(", ") +
+                                          " or one of Qt, for example qt.network"};
 }
 
 base::Error invalidRule(const QByteArray &part)
@@ -81,10 +108,13 @@ base::Result<LogRules> LogRules::parse(QByteArrayView text)
             rules.m_ownFrom = *level;
             continue;
         }
-        const QByteArray category = rule.first(equals).trimmed();
-        if (!isCategoryText(category))
+        const QByteArray name = rule.first(equals).trimmed();
+        if (!isCategoryText(name))
             return invalidRule(rule);
-        rules.m_rules.push_back({fullName(category), *level});
+        const QByteArray category = fullName(name);
+        if (!exists(category))
+            return unknownCategory(category);
+        rules.m_rules.push_back({category, *level});
     }
     return rules;
 }
@@ -99,13 +129,8 @@ void LogRules::keepAudit(const LogRules &before)
 QByteArray LogRules::toText() const
 {
     QByteArray text = app::toText(m_ownFrom);
-    for (const Rule &rule : m_rules) {
-        const QByteArray name = rule.category.startsWith(kOwnPrefix)
-                                    ? rule.category.sliced(sizeof(kOwnPrefix) - 1)
-                                    : rule.category;
-        const bool isShortEnough = fullName(name) == rule.category;
-        text += ',' + (isShortEnough ? name : rule.category) + '=' + app::toText(rule.from);
-    }
+    for (const Rule &rule : m_rules)
+        text += ',' + shortName(rule.category) + '=' + app::toText(rule.from);
     return text;
 }
 

@@ -16,7 +16,7 @@ QByteArray toText(LogLevel level);
 LogLevel logLevelOf(QtMsgType type);
 
 /// The minimum log level of each category, written as `info` or as a list such as
-/// `info,cluster=debug,http.front_door=warning`. `cluster` is short for `dynakv.cluster`. A rule
+/// `info,cluster=debug,http.access=warning`. `cluster` is short for `dynakv.cluster`. A rule
 /// also applies to all categories below its own. If several rules match, the last one counts.
 class LogRules
 {

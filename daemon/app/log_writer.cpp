@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/app/log_writer.h"
 
+#include "daemon/app/service.h"
+#include "shared/base/start_thread.h"
+
 #include <QFile>
 
 #include <chrono>
@@ -13,12 +16,19 @@ namespace dynakv::app {
 LogWriter::LogWriter(DescribeLoss describeLoss)
     : m_describeLoss(describeLoss)
 {
-    std::thread([this] { run(); }).detach();
+    if (auto thread = base::startThread([this] { run(); })) {
+        thread->detach();
+        m_hasThread = true;
+    }
 }
 
 void LogWriter::add(const QByteArray &line)
 {
     const std::lock_guard lock(m_mutex);
+    if (!m_hasThread) { // The node cannot start either, and must be able to say why.
+        std::fputs(line.constData(), stderr);
+        return;
+    }
     if (m_waitingBytes + line.size() > kWaitingBytesMax) {
         ++m_lost;
         return;
@@ -57,6 +67,7 @@ void LogWriter::run()
         lost += std::exchange(m_lost, 0);
         lock.unlock();
         const bool isTold = lost == 0 || write(m_describeLoss(lost));
+        limitLogFile();
         lock.lock();
         m_lost += isTold ? 0 : lost;
         m_waitingBytes -= bytes;

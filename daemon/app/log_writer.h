@@ -35,6 +35,7 @@ private:
     [[noreturn]] void run();
 
     const DescribeLoss m_describeLoss;
+    bool m_hasThread = false;
     std::mutex m_mutex;
     std::condition_variable m_changed;
     std::vector<QByteArray> m_lines;

@@ -116,10 +116,10 @@ void startLogging(const LogRules &rules, LogFormat format)
     qInstallMessageHandler(handleMessage);
 }
 
-base::Result<http::LogRulesChange> changeLogRules(const QByteArray &text)
+base::Result<rest::LogRulesChange> changeLogRules(const QByteArray &text)
 {
     Log &log = theLog();
-    http::LogRulesChange change;
+    rest::LogRulesChange change;
     {
         const std::lock_guard lock(log.rulesMutex);
         change.before = change.now = log.rules.toText();

@@ -4,7 +4,7 @@
 #include "daemon/app/log_rules.h"
 #include "daemon/app/options.h"
 #include "daemon/app/start_failure.h"
-#include "daemon/http/process_hooks.h"
+#include "daemon/rest/process_hooks.h"
 
 #include <QByteArray>
 #include <QString>
@@ -19,7 +19,7 @@ namespace dynakv::app {
 void startLogging(const LogRules &rules, LogFormat format);
 /// Changes the log rules until the process ends. \a text has the format of `--log-level`; if it is
 /// empty, nothing changes. Can be called from any thread.
-base::Result<http::LogRulesChange> changeLogRules(const QByteArray &text);
+base::Result<rest::LogRulesChange> changeLogRules(const QByteArray &text);
 /// Logs how often messages were repeated, and writes what still waits. Call it before the process
 /// ends.
 void finishLogging();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/app/options.h"
 
+#include "daemon/http/host_rule.h"
 #include "shared/console/address.h"
 
 #include <algorithm>
@@ -71,6 +72,21 @@ Result<QByteArray> parseAllowedHost(const QByteArray &text)
     if (!endpoint || hasPort(text))
         return {ErrorCode::Invalid, "'" + text + "' is not a host name; write it without a port"};
     return endpoint->host;
+}
+
+/// Returns the origin as a browser sends it: in lower case, and without a default port.
+Result<QByteArray> parseAllowedOrigin(const QByteArray &text)
+{
+    const QByteArray origin = text.toLower();
+    const bool isHttps = origin.startsWith("https://");
+    if ((!isHttps && !origin.startsWith("http://")) || origin.endsWith(':') ||
+        !http::parseAuthority(QByteArrayView(origin).sliced(origin.indexOf("//") + 2))) {
+        return {ErrorCode::Invalid,
+                "'" + text +
+                    "' is not an origin such as https://app.example.org; write it without a path"};
+    }
+    return origin.endsWith(isHttps ? ":443" : ":80") ? origin.left(origin.lastIndexOf(':'))
+                                                     : origin;
 }
 
 /// Returns a parser for numbers from \a least to \a most. \a what completes "is not a ...".
@@ -197,6 +213,7 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
         {"log-level", Option::Value, into(options.logRules, LogRules::parse)},
         {"log-format", Option::Value, into(options.logFormat, parseLogFormat)},
         {"allowed-host", Option::List, into(options.allowedHosts, parseAllowedHost)},
+        {"allowed-origin", Option::List, into(options.allowedOrigins, parseAllowedOrigin)},
         {"insecure-allow-remote", Option::Switch, into(options.allowsRemote, parseSwitch)},
     };
 }

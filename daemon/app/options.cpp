@@ -72,7 +72,7 @@ std::vector<Task> allTasks(Options &options, QByteArray &configFile)
          {"dynakvd export",
           "monday.db --output keys.ndjson",
           {word("file", file.file),
-           {"output", Option::Value, into(file.output, console::parseNewFile)},
+           {"output", Option::Value, into(file.output, console::parseOutput)},
            {"prefix", Option::Value, into(file.prefix, parsePrefix)}}}},
     };
 }

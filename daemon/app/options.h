@@ -78,6 +78,7 @@ struct Options
     int connectionsMax = base::limits::kConnectionsDefault;
     qsizetype valueBytesMax = base::limits::kValueBytesDefault;
     std::vector<QByteArray> allowedHosts = {};
+    std::vector<QByteArray> allowedOrigins = {};
     bool allowsRemote = false;
 
     FileOptions file = {}; ///< For all actions but Run.

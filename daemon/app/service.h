@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/process_hooks.h"
+#include "daemon/rest/process_hooks.h"
 
 /// What the platforms do differently, see service_linux.cpp, service_windows.cpp,
-/// service_other.cpp, and service_unix.cpp for all but Windows.
+/// service_control_windows.cpp, service_other.cpp, and service_unix.cpp for all but Windows.
 namespace dynakv::app {
+
+/// Runs \a program with the arguments of main(), and returns its exit code. On Windows,
+/// `--service FILE` runs it as a service with this configuration file.
+int runProgram(int (*program)(int, char **), int argc, char **argv);
 
 /// Sends state changes such as `READY=1` or `STATUS=3 members` to the service manager, one per
 /// line. Does nothing if there is no service manager.
@@ -13,6 +17,10 @@ void notifyServiceManager(const QByteArray &state);
 
 /// Returns whether standard error is connected to systemd's journal.
 bool isStderrJournal();
+
+/// Starts the log file of a Windows service again when it is large. Call it on the thread that
+/// writes the log.
+void limitLogFile();
 
 /// Makes all new files and directories accessible only to this user.
 void keepFilesPrivate();
@@ -31,7 +39,7 @@ qint64 machineMemoryBytes();
 void returnFreeMemory();
 
 /// Returns the resource use of this process, as far as the system reports it. Thread: any.
-http::ProcessStats processStats();
+rest::ProcessStats processStats();
 
 /// Returns the content of a file, or nothing if it cannot be read.
 using ReadFile = std::function<QByteArray(const QByteArray &path)>;

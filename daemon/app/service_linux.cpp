@@ -90,14 +90,14 @@ qint64 machineMemoryBytes()
     return machine == 0 ? group : group == 0 ? machine : std::min(machine, group);
 }
 
-http::ProcessStats processStats()
+rest::ProcessStats processStats()
 {
     constexpr int kUserTime = 11;
     constexpr int kSystemTime = 12;
     constexpr int kStartTime = 19;
     constexpr int kVirtualBytes = 20;
     constexpr int kResidentPages = 21;
-    http::ProcessStats stats;
+    rest::ProcessStats stats;
     const QList<QByteArray> fields = statFields();
     const auto ticks = static_cast<double>(sysconf(_SC_CLK_TCK));
     if (fields.size() > kResidentPages && ticks > 0) {

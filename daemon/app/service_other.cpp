@@ -40,9 +40,9 @@ qint64 machineMemoryBytes()
 #endif
 }
 
-http::ProcessStats processStats()
+rest::ProcessStats processStats()
 {
-    http::ProcessStats stats;
+    rest::ProcessStats stats;
     rusage usage = {};
     if (getrusage(RUSAGE_SELF, &usage) == 0) {
         const auto secondsOf = [](const timeval &time) {

@@ -15,6 +15,14 @@
 
 namespace dynakv::app {
 
+int runProgram(int (*program)(int, char **), int argc, char **argv)
+{
+    return program(argc, argv);
+}
+
+/// The service manager keeps the log.
+void limitLogFile() {}
+
 void keepFilesPrivate()
 {
     ::umask(077);
@@ -31,6 +39,13 @@ void prepareProcess()
 {
     ::signal(SIGPIPE, SIG_IGN);
     ::signal(SIGXFSZ, SIG_IGN); // A write above the limit of a file's size fails instead.
+#ifdef __GLIBC__
+    // Otherwise the heap raises both limits after a large request, and then each thread keeps up to
+    // 64 MiB of free memory, which returnFreeMemory() does not return.
+    constexpr int kLargeBytes = 1 << 20;
+    ::mallopt(M_MMAP_THRESHOLD, kLargeBytes);
+    ::mallopt(M_TRIM_THRESHOLD, kLargeBytes);
+#endif
     // A core dump would contain the secret of the cluster. Linux ignores a limit of 0 if a program
     // collects the dumps, but not a limit of 1.
     const rlimit noCore = {1, 1};

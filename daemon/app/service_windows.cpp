@@ -43,12 +43,6 @@ double secondsOf(const FILETIME &time)
 
 } // namespace
 
-/// The program runs in a console. A service wrapper only watches the process.
-void notifyServiceManager(const QByteArray &state)
-{
-    Q_UNUSED(state);
-}
-
 bool isStderrJournal()
 {
     return false;
@@ -73,10 +67,10 @@ qint64 machineMemoryBytes()
     return machine == 0 ? job : job == 0 ? machine : std::min(machine, job);
 }
 
-http::ProcessStats processStats()
+rest::ProcessStats processStats()
 {
     constexpr double kUnixEpochSeconds = 11'644'473'600; // From 1601, where a FILETIME begins.
-    http::ProcessStats stats;
+    rest::ProcessStats stats;
     const HANDLE self = GetCurrentProcess();
     FILETIME created = {};
     FILETIME exited = {};

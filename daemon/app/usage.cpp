@@ -2,6 +2,7 @@
 #include "daemon/app/usage.h"
 
 #include "daemon/app/start_failure.h"
+#include "shared/base/commit.h"
 
 namespace dynakv::app {
 namespace {
@@ -61,9 +62,10 @@ OPTIONS OF A NODE
                             memory such as 50% (default: 70%). Writes are refused at 95 % of it
   --max-value-bytes SIZE    largest value, for example 512K (default: 1M; at most 16M)
   --purge-after-s S         seconds to keep records of deleted and expired keys (default: 300)
-  --max-connections N       client connections (default: 1024); more clients have to wait
+  --max-connections N       client connections (default: 1024); then idle ones are closed
   --http-threads N          threads for client requests (default: half of the cores, 1 to 8)
   --allowed-host NAME       accept this name in a request's Host header; repeatable
+  --allowed-origin ORIGIN   let web pages of this origin use the API (CORS); repeatable
   --insecure-allow-remote   without a secret, allow a LISTEN address that other machines can reach.
                             They can read and change everything then
   --log-level RULES         debug, info (default), warning or error; per part: info,cluster=debug
@@ -108,7 +110,7 @@ int printUsageError()
 
 int printVersion()
 {
-    std::printf("dynakvd %s (Qt %s)\n", DYNAKV_VERSION, qVersion());
+    std::printf("dynakvd %s (commit %s, Qt %s)\n", DYNAKV_VERSION, base::commitId(), qVersion());
     return static_cast<int>(ExitCode::Done);
 }
 

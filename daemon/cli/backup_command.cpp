@@ -5,10 +5,14 @@
 #include "daemon/cli/output.h"
 #include "daemon/cli/transfer_pace.h"
 #include "shared/base/file_system.h"
+#include "shared/client/answer_reader.h"
+#include "shared/console/stop_signals.h"
 
 #include <QCoreApplication>
+#include <QElapsedTimer>
 #include <QThread>
 
+#include <cstdlib>
 #include <memory>
 
 namespace dynakv::cli {
@@ -16,25 +20,41 @@ namespace {
 
 /// A node writes the whole backup before it begins to send it.
 constexpr int kBackupPatienceMs = 3'600'000;
-constexpr int kBusySeconds = 600;
 
 /// Downloads a backup into \a sink, from a node that has all data.
-Exchange download(Session &session, const std::function<bool(const QByteArray &)> &sink)
+Exchange tryDownload(Session &session, const std::function<bool(const QByteArray &)> &sink)
 {
     // This finds a node that has all data. A dead one would be waited for too long.
-    const Exchange found = session.ask(request(Method::Get, "/readyz?reads"));
+    const Exchange found = session.ask(request(Method::Get, "/readyz?reads&current"));
     if (!isDone(found))
         return found;
+    const auto status =
+        client::readCluster(session.askOnly(found.node, request(Method::Get, "/v1/cluster")));
     client::Request wanted = request(Method::Post, "/v1/backup");
     wanted.sink = sink;
     Exchange exchange = session.askOnly(found.node, wanted, kBackupPatienceMs);
-    // The node compacts its data file, which takes some seconds.
-    for (int i = 0; i < kBusySeconds && exchange.failure.problem.code == "conflict"; ++i) {
-        QThread::sleep(1);
-        exchange = session.askOnly(found.node, wanted, kBackupPatienceMs);
-    }
     exchange.failure.outcomeUnknown = false; // A backup changes nothing.
+    if (!isDone(exchange) && exchange.status == 0) {
+        exchange.failure.kind = client::FailureKind::Refused; // The node has just answered.
+        exchange.failure.message += "; if the node could not write the backup, its log says why";
+    }
+    if (isDone(exchange) && status)
+        warnIfCutOff(*status);
     return exchange;
+}
+
+/// Waits while the node compacts its data file, or while all nodes lack recent writes.
+Exchange download(Session &session, const std::function<bool(const QByteArray &)> &sink)
+{
+    QElapsedTimer waited;
+    waited.start();
+    for (;; QThread::sleep(1)) {
+        Exchange exchange = tryDownload(session, sink);
+        const QByteArray &code = exchange.failure.problem.code;
+        const int patienceMs = code == "conflict" ? 600'000 : code == "catching_up" ? 30'000 : 0;
+        if (waited.elapsed() >= patienceMs)
+            return exchange;
+    }
 }
 
 QByteArray summaryOf(qint64 size, const Exchange &exchange, const QByteArray &place)
@@ -64,6 +84,11 @@ ExitCode saveBackup(Session &session, const QString &path)
     // Another backup to the same file must not disturb this one.
     const QString partial =
         path + QStringLiteral(".partial-%1").arg(QCoreApplication::applicationPid());
+    const console::StopSignals signals;
+    QObject::connect(&signals, &console::StopSignals::stopRequested, &signals, [&] {
+        (void)files.remove(partial).ok(); // An incomplete backup is useless.
+        std::_Exit(static_cast<int>(ExitCode::Interrupted));
+    });
     auto file = files.open(partial, base::FileSystem::OpenMode::New);
     if (!file)
         return fail(file.error());
@@ -99,7 +124,7 @@ Command backupCommand()
                    "node there. To copy keys into a cluster that runs, use `export` and `import`.",
         .options = {{.name = "file",
                      .form = Option::Word,
-                     .store = into(*file, parseOutput),
+                     .store = into(*file, console::parseOutput),
                      .isRequired = true,
                      .help =
                          "the file to write, and to replace if it exists; - is standard output"}},

@@ -67,7 +67,7 @@ QByteArray overview(const ClusterStatus &status)
         all += isMember(member) ? 1 : 0;
         up += member.state == "alive" ? 1 : 0;
         if (member.isSelf && member.keys && member.bytes)
-            data = keysText(*member.keys) + ", " + sizeText(*member.bytes);
+            data = countText(*member.keys, "key") + ", " + sizeText(*member.bytes);
     }
     const std::vector<MemberProblem> problems = problemsOf(status);
     QByteArray text = "cluster  " +

@@ -46,6 +46,8 @@ Command deleteCommand(); // delete_command.cpp
 Command editCommand();   // key_commands.cpp
 Command listCommand();   // list_command.cpp
 Command watchCommand();  // watch_command.cpp
+Command lockCommand();   // lock_commands.cpp
+Command leaderCommand(); // lock_commands.cpp
 Command exportCommand(); // export_command.cpp
 Command importCommand(); // import_command.cpp
 

@@ -46,7 +46,7 @@ QByteArray keys(Session &session, const QByteArray &typed)
     }
     for (const auto &group : page->prefixes) {
         if (safe(group.prefix) == group.prefix)
-            lines += candidate(group.prefix, typed, keysText(group.count));
+            lines += candidate(group.prefix, typed, countText(group.count, "key"));
     }
     return lines;
 }

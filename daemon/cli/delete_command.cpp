@@ -56,9 +56,9 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
         return fail(counted);
     const QJsonObject count = objectIn(counted);
     const QByteArray keys = (count[QLatin1String("estimated")].toBool() ? "about " : "") +
-                            keysText(count[QLatin1String("count")].toInteger());
+                            countText(count[QLatin1String("count")].toInteger(), "key");
     const QByteArray which =
-        options.isAll ? QByteArray(" of the cluster") : " that begin with " + safe(options.prefix);
+        options.isAll ? QByteArray(" of the cluster") : " with the prefix " + safe(options.prefix);
     if (options.isDryRun)
         return print(options.isJson ? counted.body + '\n' : keys + which + '\n');
     if (!options.isConfirmed &&
@@ -77,7 +77,7 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
     }
     const qint64 deleted = objectIn(exchange)[QLatin1String(countName)].toInteger();
     return print(options.isJson ? "{\"deleted\":" + QByteArray::number(deleted) + "}\n"
-                                : "deleted " + keysText(deleted) + '\n');
+                                : "deleted " + countText(deleted, "key") + '\n');
 }
 
 ExitCode runDelete(Session &session, const DeleteOptions &options)

@@ -70,6 +70,7 @@ void Exporter::begin(const base::api::ClusterStatus &status)
     if (const auto opened = options().resumes ? m_file.resume(header) : m_file.create(header);
         !opened)
         return end(opened.error());
+    warnIfCutOff(status);
     onSignal([this] { stop(ExitCode::Stopped, "stopped"); });
     m_query.from = m_file.lastKey();
     requestPage();
@@ -130,7 +131,7 @@ void Exporter::finish()
     const auto trailer = m_file.finish();
     if (!trailer)
         return stop(console::fileExitCode(trailer.error().code), trailer.error().message);
-    QByteArray line = "exported " + QByteArray::number(trailer->count) + " keys in " +
+    QByteArray line = "exported " + countText(trailer->count, "key") + " in " +
                       QByteArray::number(static_cast<double>(elapsedMs()) / 1000, 'f', 1) +
                       " s, sha256 " + trailer->sha256;
     // The prefix was perhaps meant as the name of a file.
@@ -141,8 +142,8 @@ void Exporter::finish()
 
 void Exporter::stop(ExitCode code, const QByteArray &why)
 {
-    QByteArray line = why + "; exported " + QByteArray::number(m_file.records()) +
-                      " keys; the export is incomplete";
+    QByteArray line =
+        why + "; exported " + countText(m_file.records(), "key") + "; the export is incomplete";
     if (m_file.isFile())
         line += "; continue with --resume";
     end(code, line);
@@ -167,7 +168,7 @@ Command exportCommand()
             "for all data of one\n"
             "moment, use `backup`.",
         .options = {prefixOption(options->prefix),
-                    option("output", "FILE", into(options->file, parseOutput),
+                    option("output", "FILE", into(options->file, console::parseOutput),
                            "write to FILE, and replace it if it exists (default: standard output)"),
                     toggle("resume", options->resumes, "continue an interrupted export to FILE"),
                     progressOption(options->showsProgress)},

@@ -33,7 +33,7 @@ constexpr std::array<std::pair<const char *, const char *>, 10> kCodes{{
     {"7", "no node can be reached"},
     {"65", "a file is damaged or belongs to another cluster"},
     {"73, 74", "a file cannot be opened, read or written"},
-    {"75", "export or import stopped before the end; --resume continues"},
+    {"75", "export or import stopped before the end, and --resume continues; lock: it was lost"},
 }};
 
 bool isWord(const Option &option)

@@ -95,7 +95,7 @@ bool Importer::check()
     if (!plan->damage)
         return true;
     const auto &[code, why] = *plan->damage;
-    const QByteArray before = QByteArray::number(plan->records) + " records before it";
+    const QByteArray before = countText(plan->records, "record") + " before it";
     if (code != ErrorCode::Invalid) {
         end(console::fileExitCode(code), withFileName(why + "; nothing was written"));
         return false;
@@ -119,8 +119,8 @@ Result<ImportProgress> Importer::startingPoint(const QByteArray &clusterId)
     if (!options().resumes) {
         if (kept)
             print(withFileName("an earlier import stopped after " +
-                               QByteArray::number(kept->records) +
-                               " records; starting again, because --resume is not set"));
+                               countText(kept->records, "record") +
+                               "; starting again, because --resume is not set"));
         return fresh;
     }
     if (!kept && kept.error().code == ErrorCode::NotFound)
@@ -255,8 +255,8 @@ void Importer::finish()
             print(removed.error().message);
     }
     if (m_source->leases() > 0)
-        print(withFileName(keysText(m_source->leases()) +
-                           " had a lease in etcd; without it, they do not expire"));
+        print(withFileName(countText(m_source->leases(), "key") +
+                           " had a lease in etcd and will not expire here"));
     const ImportCounts &counts = m_writer->counts();
     const auto number = [](qint64 count) { return QByteArray::number(count); };
     const double seconds = static_cast<double>(elapsedMs()) / 1000;

@@ -98,6 +98,8 @@ ExitCode runPut(Session &session, const PutOptions &options)
     if (options.isNew)
         put.ifNoneMatch = "*";
     const Exchange exchange = session.ask(put);
+    if (options.isNew && exchange.status == 412 && !exchange.failure.outcomeUnknown)
+        return fail(ExitCode::Conflict, options.key + " exists already; nothing was changed");
     if (!isDone(exchange))
         return fail(exchange);
     if (options.isJson)
@@ -201,7 +203,7 @@ Command getCommand()
         .summary = "print the value of a key",
         .details = "The exit code is 1 if the key does not exist.",
         .options = {keyOption(options->key),
-                    option("output", "FILE", into(options->output, parseOutput),
+                    option("output", "FILE", into(options->output, console::parseOutput),
                            "write the value to FILE"),
                     option("read-replicas", "N", into(options->replicas, asBytes),
                            "ask N nodes and print the newest value: quorum, all or a number "
@@ -244,7 +246,7 @@ Command putCommand()
                         ifVersionOption(options->write),
                         writeReplicasOption(options->write),
                         toggle("json", options->isJson, "print the new version as JSON")},
-            .examples = {{"put greeting hello", "store a text"},
+            .examples = {{"put greeting 'hello world'", "store a text"},
                          {"put flags/beta false", "store a boolean"},
                          {"put zip 12345 --type text", "store a text that looks like a number"},
                          {"put user/1 '{\"name\":\"Ada\"}'", "store a JSON object"},

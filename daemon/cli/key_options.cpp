@@ -105,11 +105,6 @@ Result<qint64> parseDuration(const QByteArray &text)
     return *count * factor;
 }
 
-Result<QString> parseOutput(const QByteArray &text)
-{
-    return text == "-" ? QString() : console::parseNewFile(text);
-}
-
 Result<qint64> parseCount(const QByteArray &text)
 {
     const auto count = text::decimalFrom(text);

@@ -30,8 +30,6 @@ void applyTo(client::Request &request, const WriteOptions &options);
 
 /// Parses `90`, `90s`, `15m`, `12h` or `7d` and returns seconds.
 base::Result<qint64> parseDuration(const QByteArray &text);
-/// Parses the name of a file to write; `-` and an empty result mean standard output.
-base::Result<QString> parseOutput(const QByteArray &text);
 /// Parses a whole number above 0.
 base::Result<qint64> parseCount(const QByteArray &text);
 

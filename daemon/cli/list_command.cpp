@@ -6,7 +6,6 @@
 #include "daemon/cli/value_text.h"
 #include "shared/base/limits.h"
 #include "shared/client/answer_reader.h"
-#include "shared/client/json_slice.h"
 
 #include <algorithm>
 #include <memory>
@@ -20,6 +19,7 @@ struct ListOptions
 {
     QByteArray prefix = {};
     QByteArray from = {};
+    QByteArray search = {};
     QByteArray delimiter = {};
     qint64 limit = -1; ///< -1: all.
     bool isReverse = false;
@@ -45,45 +45,53 @@ QByteArray lineOf(const base::api::KeyEntry &entry, const ListOptions &options)
            "  " + keyText(entry.key);
 }
 
-/// Returns the exact JSON texts in the arrays `keys` and `prefixes`.
-std::vector<Line> jsonLines(const Exchange &exchange)
+struct Page
 {
-    std::vector<Line> lines;
-    for (const char *array : {"keys", "prefixes"}) {
-        const auto texts = client::elementTexts(
-            client::memberText(exchange.body, array).value_or(QByteArrayView("[]")));
-        for (const QByteArrayView text : texts.value_or(std::vector<QByteArrayView>()))
-            lines.push_back({bytesMember(text, array == QByteArrayView("keys") ? "key" : "prefix"),
-                             text.toByteArray()});
-    }
-    return lines;
+    std::vector<Line> lines = {};
+    QByteArray next = {}; ///< Where the next page begins; empty at the end.
+};
+
+/// Returns the exact JSON texts in the arrays `keys` and `prefixes`.
+Result<Page> jsonPage(const Exchange &exchange)
+{
+    const auto members = text::parseJsonObject(exchange.body, 3);
+    if (!members)
+        return members.error();
+    Page page{{}, text::stringMember(*members, "next")};
+    for (const auto &[array, name] : {std::pair("keys", "key"), std::pair("prefixes", "prefix")})
+        if (const text::JsonMember *const rows = text::findMember(*members, array))
+            for (const text::JsonMember &row : rows->parts)
+                page.lines.push_back({bytesMember(row.parts, name), row.text.toByteArray()});
+    return page;
 }
 
-Result<std::vector<Line>> textLines(const Exchange &exchange, const ListOptions &options)
+Result<Page> textPage(const Exchange &exchange, const ListOptions &options)
 {
-    std::vector<Line> lines;
+    Page result;
     if (options.hasValues) {
         const auto page = client::readValuePage(exchange);
         if (!page)
             return page.error();
         for (const client::ListedValue &listed : page->keys)
-            lines.push_back({listed.entry.key, lineOf(listed.entry, options) + '\t' +
-                                                   oneLine(plainBytes(listed.value))});
-        return lines;
+            result.lines.push_back({listed.entry.key, lineOf(listed.entry, options) + '\t' +
+                                                          oneLine(plainBytes(listed.value))});
+        result.next = page->next;
+        return result;
     }
     const auto page = client::readPage(exchange);
     if (!page)
         return page.error();
     for (const base::api::KeyEntry &entry : page->keys)
-        lines.push_back({entry.key, lineOf(entry, options)});
+        result.lines.push_back({entry.key, lineOf(entry, options)});
     for (const base::api::PrefixEntry &group : page->prefixes) {
-        const QByteArray keys = (group.isEstimated ? "~" : "") + keysText(group.count);
-        lines.push_back({group.prefix,
-                         options.isLong
-                             ? keys.rightJustified(10) + QByteArray(44, ' ') + keyText(group.prefix)
-                             : keyText(group.prefix)});
+        const QByteArray keys = (group.isEstimated ? "~" : "") + countText(group.count, "key");
+        result.lines.push_back(
+            {group.prefix,
+             options.isLong ? keys.rightJustified(10) + QByteArray(44, ' ') + keyText(group.prefix)
+                            : keyText(group.prefix)});
     }
-    return lines;
+    result.next = page->next;
+    return result;
 }
 
 ExitCode runList(Session &session, const ListOptions &options)
@@ -94,6 +102,7 @@ ExitCode runList(Session &session, const ListOptions &options)
         print("      SIZE  CHANGED              EXPIRES              KEY\n");
     qint64 left = options.limit < 0 ? std::numeric_limits<qint64>::max() : options.limit;
     QByteArray after;
+    bool isEmpty = true;
     do {
         QByteArray target = "/v1/keys?limit=" +
                             QByteArray::number(std::min<qint64>(left, base::limits::kPageKeysMax));
@@ -102,24 +111,30 @@ ExitCode runList(Session &session, const ListOptions &options)
         addParameter(target, "reverse", options.isReverse ? "true" : "");
         addParameter(target, "values", options.hasValues ? "true" : "");
         addParameter(target, "from", options.from);
+        addParameter(target, "search", options.search);
         addParameter(target, "after", after);
         const Exchange exchange = session.ask(request(Method::Get, target));
         if (!isDone(exchange))
             return fail(exchange);
-        auto lines = options.isJson ? Result(jsonLines(exchange)) : textLines(exchange, options);
-        if (!lines)
-            return failToRead(exchange, lines.error());
+        auto page = options.isJson ? jsonPage(exchange) : textPage(exchange, options);
+        if (!page)
+            return failToRead(exchange, page.error());
         // Keys and groups come as two lists, each in order.
-        std::ranges::stable_sort(*lines, [&](const Line &a, const Line &b) {
+        std::ranges::stable_sort(page->lines, [&](const Line &a, const Line &b) {
             return options.isReverse ? b.name < a.name : a.name < b.name;
         });
         QByteArray text;
-        for (const Line &line : *lines)
+        for (const Line &line : page->lines)
             text += line.text + '\n';
         print(text);
-        left -= static_cast<qint64>(lines->size());
-        after = textMember(exchange.body, "next");
+        isEmpty = isEmpty && page->lines.empty();
+        left -= static_cast<qint64>(page->lines.size());
+        after = page->next;
     } while (!after.isEmpty() && left > 0);
+    if (isEmpty && console::isTerminal(stdout))
+        printNote(!options.search.isEmpty()  ? "no key contains " + options.search
+                  : options.prefix.isEmpty() ? "there are no keys"
+                                             : "no key begins with " + options.prefix);
     return ExitCode::Done;
 }
 
@@ -135,6 +150,8 @@ Command listCommand()
             "Prints one key per line, in byte order. Control characters in keys are shown as "
             "\\u000a;\n--json has the exact keys.",
         .options = {prefixOption(options->prefix),
+                    option("search", "TEXT", into(options->search, console::asBytes),
+                           "only keys that contain TEXT, in any case; * is any text"),
                     toggle("long", options->isLong, "show size, time of change and expiry"),
                     toggle("values", options->hasValues, "show the values too"),
                     option("delimiter", "TEXT", into(options->delimiter, console::asBytes),
@@ -146,6 +163,7 @@ Command listCommand()
                     toggle("json", options->isJson, "print a JSON object per line")},
         .examples = {{"list", "all keys"},
                      {"list user/ --long", "keys that begin with user/, with size and times"},
+                     {"list --search ada", "keys with ada, Ada or ADA in their names"},
                      {"list --delimiter /", "the top level, like folders"},
                      {"list user/ --values", "keys and values"}},
         .synonyms = {"ls", "keys", "scan", "find", "search", "dir"},

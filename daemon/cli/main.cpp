@@ -4,11 +4,15 @@
 
 #include <QCoreApplication>
 
+#include <openssl/crypto.h>
+
 int main(int argc, char **argv)
 {
     using namespace dynakv;
 
     console::prepareStreams();
+    // At exit, OpenSSL would free locks that the ending thread of Qt Network may still use.
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
     // Qt's own event loop starts faster than that of GLib.
     qputenv("QT_NO_GLIB", "1");
     const QCoreApplication application(argc, argv);

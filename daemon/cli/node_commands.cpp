@@ -137,13 +137,12 @@ Command repairCommand()
             .examples = {{"repair", "compare now"}},
             .synonyms = {"sync", "heal", "fix"},
             .run = [node](Session &session) {
-                return operate(session, nodeOf(session, *node), "/v1/admin/repair",
-                               kOperationPatienceMs, [](const QJsonObject &answer) {
-                                   const qint64 count =
-                                       answer[QLatin1String("comparing_with")].toInteger();
-                                   return "compares its data with " + QByteArray::number(count) +
-                                          " other nodes";
-                               });
+                return operate(
+                    session, nodeOf(session, *node), "/v1/admin/repair", kOperationPatienceMs,
+                    [](const QJsonObject &answer) {
+                        const qint64 count = answer[QLatin1String("comparing_with")].toInteger();
+                        return "compares its data with " + countText(count, "other node");
+                    });
             }};
 }
 
@@ -197,8 +196,10 @@ Command logLevelCommand()
                 addParameter(target, "level", options->rules);
                 return operate(session, nodeOf(session, options->node), target,
                                kOperationPatienceMs, [](const QJsonObject &answer) {
-                                   return "logs " + textIn(answer, "level") +
-                                          " (before: " + textIn(answer, "before") + ")";
+                                   const QByteArray now = textIn(answer, "level");
+                                   const QByteArray before = textIn(answer, "before");
+                                   return "logs " + now +
+                                          (now == before ? "" : " (before: " + before + ")");
                                });
             }};
 }

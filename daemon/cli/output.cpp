@@ -2,7 +2,6 @@
 #include "daemon/cli/output.h"
 
 #include <QDateTime>
-#include <QLocale>
 
 #include <algorithm>
 #include <array>
@@ -94,16 +93,6 @@ QByteArray table(const std::vector<Row> &rows)
         text += line + '\n';
     }
     return text;
-}
-
-QByteArray keysText(qint64 count)
-{
-    return QByteArray::number(count) + (count == 1 ? " key" : " keys");
-}
-
-QByteArray sizeText(qint64 bytes)
-{
-    return QLocale::c().formattedDataSize(bytes, 1).toUtf8();
 }
 
 QByteArray timeText(qint64 unixMs)

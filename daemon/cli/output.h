@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/api/amount_text.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/console/exit_code.h"
 #include "shared/console/terminal.h"
@@ -34,11 +35,9 @@ QByteArray keyText(const QByteArray &key);
 using Row = std::vector<QByteArray>;
 QByteArray table(const std::vector<Row> &rows);
 
-/// Returns `1 key`, `2 keys` and so on.
-QByteArray keysText(qint64 count);
-/// Returns a size such as `2.0 KiB`.
-QByteArray sizeText(qint64 bytes);
+using base::api::countText;
 using base::api::durationText;
+using base::api::sizeText;
 /// Returns Unix milliseconds as local time, `2026-01-31 23:59:59`.
 QByteArray timeText(qint64 unixMs);
 

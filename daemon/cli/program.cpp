@@ -4,6 +4,7 @@
 #include "daemon/cli/help.h"
 #include "daemon/cli/output.h"
 #include "daemon/cli/target.h"
+#include "shared/base/commit.h"
 #include "shared/base/limits.h"
 
 #include <algorithm>
@@ -12,12 +13,12 @@ namespace dynakv::cli {
 
 std::vector<Command> allCommands()
 {
-    return {getCommand(),    putCommand(),     deleteCommand(),    editCommand(),
-            listCommand(),   watchCommand(),   exportCommand(),    importCommand(),
-            statusCommand(), membersCommand(), replicasCommand(),  healthCommand(),
-            backupCommand(), repairCommand(),  compactCommand(),   logLevelCommand(),
-            leaveCommand(),  forgetCommand(),  secretCommand(),    tokenCommand(),
-            revokeCommand(), useCommand(),     completionCommand()};
+    return {
+        getCommand(),    putCommand(),     deleteCommand(),   editCommand(),   listCommand(),
+        watchCommand(),  lockCommand(),    leaderCommand(),   exportCommand(), importCommand(),
+        statusCommand(), membersCommand(), replicasCommand(), healthCommand(), backupCommand(),
+        repairCommand(), compactCommand(), logLevelCommand(), leaveCommand(),  forgetCommand(),
+        secretCommand(), tokenCommand(),   revokeCommand(),   useCommand(),    completionCommand()};
 }
 
 namespace {
@@ -100,7 +101,8 @@ int runCommand(const Command &command, std::span<const QByteArray> arguments, Ta
     if (const auto completed =
             completeTarget(target, common, decided, surroundings, savedTargetPath());
         !completed) {
-        if (command.name != "use") // This command can repair the saved file.
+        // This command can repair the saved file, but without arguments it only shows it.
+        if (command.name != "use" || line->settings.empty())
             return wrong(completed.error().message);
         if (target.nodes.empty())
             target.nodes = {{"127.0.0.1", base::limits::kApiPortDefault}};
@@ -150,7 +152,8 @@ int runProgram(std::vector<QByteArray> arguments, const console::Surroundings &s
         return static_cast<int>(ExitCode::Usage);
     }
     if (name == "--version" || name == "version") {
-        print("dynakv " DYNAKV_VERSION " (Qt " + QByteArray(qVersion()) + ")\n");
+        print("dynakv " DYNAKV_VERSION " (commit " + QByteArray(base::commitId()) + ", Qt " +
+              qVersion() + ")\n");
         return static_cast<int>(ExitCode::Done);
     }
     if (name == "--help" || name == "-h" || name == "help")

@@ -31,22 +31,17 @@ Option newFileOption(QString &file)
 /// Writes \a content to a file that only its owner can read, and says \a next.
 ExitCode save(const QString &path, const QByteArray &content, const QByteArray &next)
 {
-    if (security::readSecrets(path))
+    // A cluster needs its old secret, and the token in an old file would stay valid.
+    if (QFileInfo::exists(path))
         return fail(ExitCode::Conflict,
-                    path.toUtf8() + " is the secret of a cluster; choose another name");
-    if (const auto saved = base::writeFile(base::realFileSystem(), path, content); !saved) {
+                    path.toUtf8() + " exists already and may be in use; choose another name");
+    if (const auto saved = base::writeFile(base::realFileSystem(), path, content); !saved)
         return fail(saved.error());
-    }
     return print(next + '\n');
 }
 
 ExitCode runSecret(const QString &path)
 {
-    // Whoever replaces the secret of a cluster locks everybody out.
-    if (QFileInfo::exists(path))
-        return fail(ExitCode::Conflict,
-                    path.toUtf8() +
-                        " exists already, and may protect a cluster; choose another name");
     return save(
         path, security::ClusterSecret::generate().toText() + '\n',
         "Copy " + path.toUtf8() +
@@ -153,7 +148,7 @@ ExitCode runRevoke(Session &session, const QByteArray &name)
         return fail(exchange);
     const QJsonObject answer = objectIn(exchange);
     print("revoked " + safe(name) + " on " +
-          QByteArray::number(answer[QLatin1String("members")].toInteger()) + " nodes\n");
+          countText(answer[QLatin1String("members")].toInteger(), "node") + '\n');
     QByteArray others;
     for (const QJsonValue &each : answer[QLatin1String("not_reached")].toArray())
         others += ' ' + each.toString().toUtf8();

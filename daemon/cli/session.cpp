@@ -49,6 +49,7 @@ Session::Session(Access access)
     , m_client(m_access.nodes)
 {
     m_client.setCredentials(m_access.credentials);
+    m_client.setCluster(m_access.cluster);
     QObject::connect(
         &m_client, &client::RestClient::nodeChanged, &m_client,
         [](const base::Endpoint &from, const base::Endpoint &to, const QByteArray &why) {
@@ -111,14 +112,19 @@ ExitCode fail(const Exchange &exchange)
     const client::Failure &failure = exchange.failure;
     if (failure.outcomeUnknown)
         return fail(ExitCode::OutcomeUnknown,
-                    "it is not known whether the change was stored. The last answer was: " +
-                        failure.message);
+                    "it is not known whether the change was stored: " + failure.message);
     if (exchange.status != 0 && exchange.requestId.isEmpty())
         return fail(ExitCode::Refused, exchange.node.toString() + " is not a DynaKV node");
-    printNote(failure.message +
-              (exchange.status == 0 ? "; `dynakv use HOST:PORT` names another cluster" : ""));
+    if (exchange.status == client::kOtherCluster)
+        printNote(failure.message + " To go on with its cluster, run: dynakv use " +
+                  exchange.node.toString());
+    else if (exchange.status == 0 && failure.kind != client::FailureKind::Refused)
+        printNote(failure.message + "; `dynakv use HOST:PORT` names another cluster");
+    else
+        printNote(failure.message);
     switch (exchange.status) {
     case 0:
+    case client::kOtherCluster:
         return ExitCode::NoConnection;
     case 404:
         return ExitCode::NotFound;
@@ -167,17 +173,32 @@ void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStat
     }
 }
 
+void warnIfCutOff(const base::api::ClusterStatus &status)
+{
+    for (const auto &member : status.members) {
+        if (member.isSelf && std::ranges::count(member.problems, QByteArray("no_majority"),
+                                                &base::api::MemberProblem::code) > 0)
+            printNote("warning: " + member.address +
+                      " reaches too few members, so its data may lack recent writes; see `dynakv "
+                      "status`");
+    }
+}
+
 ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb)
 {
     const base::Endpoint node = job.node;
     QJsonObject state = objectIn(job)[QLatin1String("job")].toObject();
-    const QByteArray target = "/v1/jobs/" + state[QLatin1String("id")].toString().toUtf8();
+    const QByteArray target = "/v1/jobs/" + state[QLatin1String("id")].toString().toUtf8() +
+                              "?node=" + objectIn(job)[QLatin1String("node")].toString().toUtf8();
     ProgressMeter meter(verb, console::isTerminal(stderr));
     QElapsedTimer elapsed;
     elapsed.start();
     while (state[QLatin1String("state")].toString() == QLatin1String("running")) {
         QThread::msleep(kJobPauseMs);
-        job = session.askOnly(node, request(Method::Get, target));
+        constexpr int kTriesMax = 100;
+        // A load balancer sends some of the requests to other nodes, which refuse them.
+        for (int i = 0; i == 0 || (i < kTriesMax && job.failure.problem.code == "other_node"); ++i)
+            job = session.askOnly(node, request(Method::Get, target));
         if (!isDone(job)) {
             (void)fail(job);
             printNote("it is not known how much was done; run the command again");

@@ -25,6 +25,7 @@ struct Access
     QString file = {};          ///< With the secret or token, if there is one.
     bool isFileNamed = false;   ///< The user named the file for this command.
     bool areNodesNamed = false; ///< The same for the nodes, which the file can name too.
+    QByteArray cluster = {}; ///< Its id, if it is known: nodes of other clusters are passed over.
 };
 
 /// Lets a command ask the cluster and wait for the answer.
@@ -61,6 +62,9 @@ ExitCode failToRead(const Exchange &exchange, const base::Error &error);
 
 /// Adds the members of the cluster to \a nodes, so that a later command can ask any of them.
 void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status);
+
+/// Warns that a copy of the data may be old, if the node of \a status does not reach a majority.
+void warnIfCutOff(const base::api::ClusterStatus &status);
 
 /// Returns the JSON object in the body, empty if there is none.
 QJsonObject objectIn(const Exchange &exchange);

@@ -20,8 +20,15 @@ using console::Option;
 
 namespace {
 
-/// The packages for Linux make this file.
-constexpr char kPackagedSecret[] = "/etc/dynakv/cluster.secret";
+/// Returns the name of the secret that the packages make.
+QByteArray packagedSecret()
+{
+#ifdef Q_OS_WIN
+    return qEnvironmentVariable("ProgramData").toUtf8() + "/DynaKV/cluster.secret";
+#else
+    return "/etc/dynakv/cluster.secret";
+#endif
+}
 
 Result<void> addNodes(std::vector<Endpoint> &nodes, const QByteArray &list)
 {
@@ -47,7 +54,11 @@ Result<Target> readSaved(const console::Surroundings &surroundings, const QStrin
     Target saved;
     if (!text)
         return saved;
-    const std::vector<Option> options = targetOptions(saved);
+    std::vector<Option> options = targetOptions(saved);
+    options.push_back({.name = "cluster", .store = [&saved](const QByteArray &id) -> Result<void> {
+                           saved.cluster = id;
+                           return {};
+                       }});
     const auto settings = console::readConfig(options, path, *text);
     if (!settings)
         return settings.error();
@@ -67,7 +78,7 @@ Result<void> useOwnNode(Target &target, const console::Surroundings &surrounding
     };
     if (const auto added = addNodes(target.nodes, variable("DYNAKV_LISTEN", "127.0.0.1")); !added)
         return {added.error().code, "DYNAKV_LISTEN: " + added.error().message};
-    const QByteArray secret = variable("DYNAKV_CLUSTER_SECRET_FILE", kPackagedSecret);
+    const QByteArray secret = variable("DYNAKV_CLUSTER_SECRET_FILE", packagedSecret());
     if (target.accessFile.isEmpty() && surroundings.readFile(secret))
         target.accessFile = QString::fromUtf8(secret);
     return {};
@@ -111,8 +122,10 @@ Result<void> completeTarget(Target &target, std::span<const Option> options,
         return saved.error();
     if (!target.isFileNamed && areAmong(target.nodes, saved->nodes))
         target.accessFile = saved->accessFile;
-    if (target.nodes.empty())
+    if (target.nodes.empty()) {
         target.nodes = saved->nodes;
+        target.cluster = saved->cluster;
+    }
     return target.nodes.empty() ? useOwnNode(target, surroundings) : Result<void>();
 }
 
@@ -121,7 +134,8 @@ Result<Access> accessTo(const Target &target)
     Access access{.nodes = target.nodes,
                   .file = target.accessFile,
                   .isFileNamed = target.isFileNamed,
-                  .areNodesNamed = target.areNodesNamed};
+                  .areNodesNamed = target.areNodesNamed,
+                  .cluster = target.cluster};
     if (target.accessFile.isEmpty())
         return access;
     auto file = client::readAccessFile(target.accessFile);
@@ -154,6 +168,8 @@ Result<void> saveTarget(const QString &path, const Target &target)
     QByteArray text = "# Written by `dynakv use`.\n";
     for (const Endpoint &node : target.nodes)
         text += "node = " + node.toString() + '\n';
+    if (!target.cluster.isEmpty())
+        text += "cluster = " + target.cluster + '\n';
     if (!target.accessFile.isEmpty()) {
         text +=
             "access-file = \"" + QFileInfo(target.accessFile).absoluteFilePath().toUtf8() + "\"\n";

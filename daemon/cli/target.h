@@ -16,6 +16,7 @@ namespace dynakv::cli {
 struct Target
 {
     std::vector<base::Endpoint> nodes = {};
+    QByteArray cluster = {};    ///< The id that `dynakv use` has saved with the nodes.
     QString accessFile = {};    ///< Empty if the cluster is not protected.
     bool isFileNamed = false;   ///< The user named accessFile for this command.
     bool areNodesNamed = false; ///< By --node, or by accessFile.

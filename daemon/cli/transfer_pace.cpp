@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cli/transfer_pace.h"
 
+#include "shared/base/api/amount_text.h"
+
 #include <algorithm>
 
 namespace dynakv::cli {
@@ -26,10 +28,11 @@ std::optional<QByteArray> ProgressMeter::update(qint64 done, qint64 total, qint6
         return std::nullopt;
     m_lastMs = nowMs;
     const qint64 rate = (done - m_startDone) * 1000 / std::max<qint64>(nowMs - *m_startMs, 1);
-    QByteArray line = m_verb + ' ' + QByteArray::number(done);
+    QByteArray line = m_verb + ' ';
     if (total > 0)
-        line += " of " + QByteArray::number(std::max(done, total));
-    line += " keys, " + QByteArray::number(rate) + " keys/s";
+        line += QByteArray::number(done) + " of ";
+    line += base::api::countText(std::max(done, total), "key") + ", " + QByteArray::number(rate) +
+            " keys/s";
     m_isLineOpen = m_isTerminal;
     return m_isTerminal ? '\r' + line + "\x1b[K" : line + '\n';
 }

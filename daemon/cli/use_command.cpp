@@ -45,6 +45,7 @@ ExitCode runUse(const Session &present, const UseOptions &options)
         return print("Commands ask " + clusterText(present.nodes(), present.access()) + ".\n");
     Access access = present.access();
     access.nodes = named;
+    access.cluster.clear();
     // The secret of the present cluster does not fit another one.
     if (!access.isFileNamed && !areAmong(named, present.nodes()))
         access = {named};
@@ -60,7 +61,7 @@ ExitCode runUse(const Session &present, const UseOptions &options)
     }
     std::vector<Endpoint> nodes = named;
     addMembers(nodes, *status);
-    if (const auto saved = saveTarget(path, {nodes, access.file}); !saved)
+    if (const auto saved = saveTarget(path, {nodes, status->clusterId, access.file}); !saved)
         return fail(ExitCode::Io, saved.error().message);
     return print("From now on, commands ask " + clusterText(nodes, access) + ".\n");
 }

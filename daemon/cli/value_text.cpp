@@ -2,9 +2,7 @@
 #include "daemon/cli/value_text.h"
 
 #include "shared/base/limits.h"
-#include "shared/client/json_slice.h"
 #include "shared/text/field_text.h"
-#include "shared/text/strict_json.h"
 #include "shared/text/typed_value.h"
 
 #include <QFile>
@@ -19,11 +17,11 @@ Result<client::Value> valueFrom(const QByteArray &bytes, const QByteArray &type)
     if (type.contains('/') && text::isMediaType(type))
         return client::Value{.bytes = bytes, .isRaw = true, .contentType = type};
     if (type == "json") {
-        const QByteArray json = bytes.trimmed();
-        if (text::isJsonValue(json))
-            return client::Value{.bytes = json};
-        return {ErrorCode::Invalid,
-                "the value is not JSON; without --type json it is stored as text"};
+        if (const auto fault = text::findJsonFault(bytes))
+            return {ErrorCode::Invalid,
+                    "the value is not JSON; without --type json it is stored as text. " +
+                        toText(*fault)};
+        return client::Value{.bytes = bytes.trimmed()};
     }
     if (!type.isEmpty() && type != "text")
         return {ErrorCode::Invalid, "--type is text, json or a media type such as image/png"};
@@ -62,16 +60,11 @@ QByteArray plainBytes(const client::Value &value)
     return text::fromJsonString(value.bytes).value_or(QByteArray());
 }
 
-QByteArray textMember(QByteArrayView object, QByteArrayView name)
+QByteArray bytesMember(const std::vector<text::JsonMember> &members, const QByteArray &name)
 {
-    const auto text = client::memberText(object, name);
-    return text ? text::fromJsonString(*text).value_or(QByteArray()) : QByteArray();
-}
-
-QByteArray bytesMember(QByteArrayView object, const QByteArray &name)
-{
-    const QByteArray text = textMember(object, name);
-    return text.isEmpty() ? QByteArray::fromBase64(textMember(object, name + "_b64")) : text;
+    const QByteArray text = text::stringMember(members, name);
+    return text.isEmpty() ? QByteArray::fromBase64(text::stringMember(members, name + "_b64"))
+                          : text;
 }
 
 Result<QByteArray> readWhole(const QString &path)

@@ -3,6 +3,7 @@
 
 #include "shared/base/result.h"
 #include "shared/client/answer.h"
+#include "shared/text/strict_json.h"
 
 #include <QString>
 
@@ -22,11 +23,8 @@ QByteArray kindOf(const client::Value &value);
 /// Returns a JSON string without its quotes and escapes, and any other value as it is stored.
 QByteArray plainBytes(const client::Value &value);
 
-/// Returns the string \a name of the JSON object \a object; empty if there is none. Also works if
-/// other members have numbers that do not fit a double.
-QByteArray textMember(QByteArrayView object, QByteArrayView name);
 /// Returns the bytes that base::api::putBytes() stored as \a name.
-QByteArray bytesMember(QByteArrayView object, const QByteArray &name);
+QByteArray bytesMember(const std::vector<text::JsonMember> &members, const QByteArray &name);
 
 /// Reads a file, or standard input if \a path is `-`. Refuses more than the largest value.
 base::Result<QByteArray> readWhole(const QString &path);

@@ -38,10 +38,12 @@ QByteArray lineOf(const Event &event, const WatchOptions &options)
     }
     if (event.name == "reset")
         return "reset: some changes may be missing; list the keys again\n";
-    const auto changedMs = base::api::timestampFromText(textMember(event.data, "updated_at"));
+    const auto data = text::parseJsonObject(event.data);
+    const auto members = data ? *data : std::vector<text::JsonMember>();
+    const auto changedMs = base::api::timestampFromText(text::stringMember(members, "updated_at"));
     QByteArray line = timeText(changedMs ? *changedMs : QDateTime::currentMSecsSinceEpoch()) +
                       "  " + event.name.leftJustified(6) + "  " +
-                      keyText(bytesMember(event.data, "key"));
+                      keyText(bytesMember(members, "key"));
     Exchange exchange;
     exchange.body = event.data;
     if (const auto value = client::readValue(exchange); value && options.hasValues)

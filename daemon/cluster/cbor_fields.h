@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/member.h"
+#include "daemon/core/membership/member.h"
 #include "daemon/core/requests.h"
 #include "shared/base/limits.h"
 #include "shared/base/result.h"
@@ -23,8 +23,8 @@
 /// to 63) and fields. Writing, reading and checking all use this function.
 ///
 /// Input is not trusted. Every size is checked before memory is allocated, and every number must
-/// fit its field. Unknown keys are skipped. A repeated key is an error, and so is a missing one
-/// unless it is Optional. Strings and containers of unknown length are refused.
+/// fit its field. Unknown keys are skipped. A repeated or missing key is an error. Strings and
+/// containers of unknown length are refused.
 namespace dynakv::cluster::cbor {
 
 using base::limits::kKeyBytesMax;
@@ -94,19 +94,6 @@ struct List
 };
 template <typename V>
 List(V &, quint64) -> List<V>;
-
-/// A field that the first protocol version did not have. If it is missing, it keeps its default.
-template <typename T>
-struct Optional
-{
-    T &value;
-};
-template <typename T>
-Optional(T &) -> Optional<T>;
-template <typename T>
-inline constexpr bool kMayBeAbsent = false;
-template <typename T>
-inline constexpr bool kMayBeAbsent<Optional<T>> = true;
 
 /// The parameter type of describe(): M or const M.
 template <typename T, typename M>
@@ -182,11 +169,6 @@ void put(Output &out, const Id<N> &id)
 {
     put(out, id.number);
 }
-template <typename T>
-void put(Output &out, const Optional<T> &field)
-{
-    put(out, field.value);
-}
 
 // put() writes a field. take() reads and checks one.
 
@@ -227,11 +209,6 @@ Fault take(Input &in, Id<N> id)
 {
     const Fault fault = take(in, id.number);
     return fault || id.number != 0 ? fault : "an id is 0";
-}
-template <typename T>
-Fault take(Input &in, Optional<T> field)
-{
-    return take(in, field.value);
 }
 
 template <typename T>
@@ -278,10 +255,7 @@ Fault readMap(Input &in, T &value)
             return fault;
     }
     quint64 wanted = 0;
-    describe(value, [&](int known, const auto &field) {
-        if (!kMayBeAbsent<std::remove_cvref_t<decltype(field)>>)
-            wanted |= quint64{1} << known;
-    });
+    describe(value, [&](int known, const auto &) { wanted |= quint64{1} << known; });
     return (seen & wanted) == wanted ? leaveContainer(in) : "a field is missing";
 }
 
@@ -343,10 +317,11 @@ void describe(Of<core::MemberRecord> auto &member, auto &&visit)
     visit(7, Bytes{member.cluster.host, kHostBytesMax, hostFault});
     visit(8, member.cluster.port);
     visit(9, Bytes{member.programVersion, 64, textFault});
-    visit(10, Optional{member.claim});
-    visit(11, Optional{member.outranks});
-    auto standing = AtMost{member.standing, core::Standing::New};
-    visit(12, Optional{standing});
+    visit(10, member.claim);
+    visit(11, member.outranks);
+    visit(12, AtMost{member.standing, core::Standing::New});
+    visit(13, Bytes{member.name.host, kHostBytesMax, hostFault});
+    visit(14, member.name.port);
 }
 
 void describe(Of<core::RevokedToken> auto &token, auto &&visit)

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/dial_pool.h"
 
-#include "daemon/core/effect.h"
 #include "shared/base/limits.h"
 
 #include <QHostAddress>
+#include <QNetworkInterface>
 #include <QNetworkProxy>
-#include <QRandomGenerator>
 #include <QTcpSocket>
 #include <QTimer>
 
@@ -48,16 +47,22 @@ bool isConnectedToItself(const QTcpSocket &socket)
     return socket.localPort() == socket.peerPort() && socket.localAddress() == socket.peerAddress();
 }
 
-/// Returns whether a name with these addresses may stand for several machines. Debian lists a
-/// machine's own name with a loopback address too.
-bool isShared(const QList<QHostAddress> &addresses)
+/// Returns how many machines a name with these addresses may stand for. Most machines have one IPv4
+/// and one IPv6 address. Debian lists a machine's own name with a loopback address too.
+int machinesOf(const QList<QHostAddress> &addresses)
 {
     const auto count = [&](QAbstractSocket::NetworkLayerProtocol protocol) {
         return std::ranges::count_if(addresses, [protocol](const QHostAddress &address) {
             return address.protocol() == protocol && !address.isLoopback();
         });
     };
-    return count(QAbstractSocket::IPv4Protocol) > 1 || count(QAbstractSocket::IPv6Protocol) > 1;
+    if (count(QAbstractSocket::IPv4Protocol) <= 1 && count(QAbstractSocket::IPv6Protocol) <= 1)
+        return 1;
+    const QList<QHostAddress> own = QNetworkInterface::allAddresses();
+    const auto isOwn = [&](const QHostAddress &each) {
+        return each.isLoopback() || own.contains(each);
+    };
+    return std::ranges::all_of(addresses, isOwn) ? 1 : static_cast<int>(addresses.size());
 }
 
 /// One dial: tries the addresses of its target, each soon after the last one, until one accepts the
@@ -69,15 +74,16 @@ public:
     {
         QTcpSocket *socket = nullptr; ///< Null if the dial has failed.
         Reason reason = Reason::Other;
-        bool isNameShared = false;
+        int addresses = 1;
     };
     using Done = std::function<void(const Result &)>;
 
     /// \a ownAddress: see DialPool::setOwnAddress().
-    Dial(const base::Endpoint &target, NameLookup &names, const QHostAddress &ownAddress, Done done,
+    Dial(const core::Dial &dial, NameLookup &names, const QHostAddress &ownAddress, Done done,
          QObject *parent)
         : QObject(parent)
-        , m_target(target)
+        , m_target(dial.target)
+        , m_turn(dial.turn)
         , m_names(names)
         , m_ownAddress(ownAddress)
         , m_done(std::move(done))
@@ -111,10 +117,15 @@ private:
         m_names.disconnect(this);
         m_untried = addresses;
         m_result.reason = Reason::UnknownName;
-        m_result.isNameShared = isShared(addresses);
-        // Use a random order, so that repeated dials reach all machines of this name.
-        if (m_result.isNameShared)
-            std::shuffle(m_untried.begin(), m_untried.end(), *QRandomGenerator::global());
+        m_result.addresses = machinesOf(addresses);
+        if (m_result.addresses > 1) {
+            // The system may return them in another order each time.
+            std::sort(m_untried.begin(), m_untried.end(), [](const auto &left, const auto &right) {
+                return left.toString() < right.toString();
+            });
+            std::rotate(m_untried.begin(), m_untried.begin() + m_turn % m_untried.size(),
+                        m_untried.end());
+        }
         // This is a name of this machine, whose nodes may listen on another of its addresses.
         if (!m_ownAddress.isNull() && std::ranges::any_of(addresses, &QHostAddress::isLoopback))
             m_untried.append(m_ownAddress);
@@ -164,6 +175,7 @@ private:
     }
 
     base::Endpoint m_target;
+    int m_turn;
     NameLookup &m_names;
     QHostAddress m_ownAddress;
     Done m_done;
@@ -177,13 +189,13 @@ private:
 
 } // namespace
 
-void DialPool::dial(core::DialId id, const base::Endpoint &target)
+void DialPool::dial(core::DialId id, const base::Endpoint &target, int turn)
 {
     if (m_pending.size() >= kPendingDialsMax) {
         Q_EMIT failed(id, Reason::Other);
         return;
     }
-    m_pending.emplace_back(id, target);
+    m_pending.push_back({id, target, turn});
     startNext();
 }
 
@@ -193,22 +205,22 @@ void DialPool::startNext()
         return;
     m_isStarting = true;
     while (m_activeDials < kActiveDialsMax && !m_pending.empty()) {
-        const auto [id, target] = m_pending.front();
+        const core::Dial next = m_pending.front();
         m_pending.pop_front();
-        start(id, target);
+        start(next);
     }
     m_isStarting = false;
 }
 
-void DialPool::start(core::DialId id, const base::Endpoint &target)
+void DialPool::start(const core::Dial &next)
 {
     ++m_activeDials;
     auto *dial = new Dial(
-        target, m_names, m_ownAddress,
-        [this, id](const Dial::Result &result) {
+        next, m_names, m_ownAddress,
+        [this, id = next.dial](const Dial::Result &result) {
             --m_activeDials;
             if (result.socket)
-                Q_EMIT connected(id, result.socket, result.isNameShared);
+                Q_EMIT connected(id, result.socket, result.addresses);
             else
                 Q_EMIT failed(id, result.reason);
             startNext();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/cluster/name_lookup.h"
+#include "daemon/core/effect.h"
 #include "daemon/core/event.h"
 
 #include <deque>
@@ -23,21 +24,21 @@ public:
     /// Sets where this node listens, unless it listens on all addresses. It is tried too if a name
     /// leads to the loopback: other nodes know this machine's own name at that address.
     void setOwnAddress(const QHostAddress &address) { m_ownAddress = address; }
-    void dial(core::DialId id, const base::Endpoint &target);
+    /// \a turn: see core::Dial.
+    void dial(core::DialId id, const base::Endpoint &target, int turn);
 
 Q_SIGNALS:
-    /// The receiver takes ownership of \a socket. \a isNameShared: the name may stand for several
-    /// machines, because it has several IPv4 or several IPv6 addresses.
-    void connected(quint64 dial, QTcpSocket *socket, bool isNameShared);
+    /// The receiver takes ownership of \a socket. \a addresses: see core::LinkOpened.
+    void connected(quint64 dial, QTcpSocket *socket, int addresses);
     void failed(quint64 dial, dynakv::core::DialFailed::Reason reason);
 
 private:
     void startNext();
-    void start(core::DialId id, const base::Endpoint &target);
+    void start(const core::Dial &next);
 
     NameLookup m_names;
     QHostAddress m_ownAddress = {};
-    std::deque<std::pair<core::DialId, base::Endpoint>> m_pending = {};
+    std::deque<core::Dial> m_pending = {};
     int m_activeDials = 0;
     bool m_isStarting = false; ///< Prevents recursion when a dial fails immediately.
 };

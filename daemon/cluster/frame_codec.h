@@ -61,6 +61,7 @@ public:
     {
         return m_buffer.size() - m_position + m_parts.body.size();
     }
+    [[nodiscard]] bool hasParts() const { return m_hasParts; }
     [[nodiscard]] qsizetype capacityBytes() const { return m_buffer.capacity(); }
 
 private:

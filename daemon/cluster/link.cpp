@@ -14,7 +14,7 @@ namespace dynakv::cluster {
 namespace {
 
 /// Limit for the socket's write buffer, because Qt does not limit it.
-constexpr qint64 kSocketBytesMax = qint64{256} << 10;
+constexpr qint64 kSocketBytesMax = qint64{64} << 10;
 constexpr qsizetype kWritePieceBytes = qsizetype{64} << 10;
 /// Limit for the bytes read from one link before the event loop handles other links.
 constexpr qint64 kReadBytesPerTurn = qint64{512} << 10;
@@ -88,7 +88,11 @@ void Link::send(const core::Message &message)
 {
     if (m_phase != Phase::Open)
         return;
-    const core::Lane lane = core::laneOf(message);
+    core::Lane lane = core::laneOf(message);
+    if (lane == core::Lane::Query) {
+        const bool hasRoom = m_queue.controlBytes() < kControlLaneBytesMax / 2;
+        lane = hasRoom ? core::Lane::Control : core::Lane::Data;
+    }
     if (lane == core::Lane::Data && m_queue.dataBytes() >= kDataLaneBytesMax)
         return reportOverflow(message); // Saves the work of encoding the message.
     if (m_queue.add(lane, encodeMessage(message)))

@@ -48,6 +48,8 @@ public:
     /// Returns the peer's `host:port` for log messages.
     [[nodiscard]] QByteArray peerText() const { return m_peerText; }
     [[nodiscard]] qsizetype waitingBytes() const;
+    /// See core::Tick::busyLinks.
+    [[nodiscard]] bool isBusy() const { return m_queue.dataBytes() > 0 || m_parser.hasParts(); }
     [[nodiscard]] qint64 bytesSent() const { return m_bytesSent; }
     [[nodiscard]] qint64 bytesReceived() const { return m_bytesReceived; }
 

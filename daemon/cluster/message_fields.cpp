@@ -23,10 +23,6 @@ void pack(Of<core::Version> auto &row, auto &&fields)
 {
     fields(row.clock, row.writer);
 }
-void pack(Of<core::Superseded> auto &row, auto &&fields)
-{
-    fields(row.index, row.by.clock, row.by.writer);
-}
 void pack(Of<core::KeyStamp> auto &row, auto &&fields)
 {
     fields(row.stamp.version.clock, row.stamp.version.writer, row.stamp.contentHash, row.key);
@@ -254,17 +250,6 @@ Fault take(Input &in, std::optional<core::Durability> &durability)
     durability = number == kNoDurability ? std::nullopt
                                          : std::optional(static_cast<core::Durability>(number));
     return fault;
-}
-
-void put(Output &out, const std::vector<core::Superseded> &superseded)
-{
-    out.writer().append(packed(superseded));
-}
-
-Fault take(Input &in, std::vector<core::Superseded> &superseded)
-{
-    return takeRows(in, superseded, core::kPushRecordsMax, "too many superseded records",
-                    "a superseded record is cut short", 0);
 }
 
 void put(Output &out, const std::optional<core::Version> &version)

@@ -6,7 +6,7 @@
 #include "shared/base/limits.h"
 
 /// The keys and limits of all message fields (docs/formats/cluster_wire.md).
-/// The meaning of a key never changes. New versions may add keys, which must be Optional.
+/// The meaning of a key never changes. New versions may add keys.
 namespace dynakv::cluster::cbor {
 
 inline constexpr qsizetype kVersionTextMax = 64;
@@ -15,12 +15,10 @@ inline constexpr int kCountMax = 1'000'000; ///< Limit for numbers of replicas.
 
 void put(Output &out, const std::vector<core::Record> &records);
 void put(Output &out, const std::vector<core::KeyStamp> &stamps);
-void put(Output &out, const std::vector<core::Superseded> &superseded);
 void put(Output &out, const core::TreeRoots &hashes);
 void put(Output &out, const core::LeafSet &leaves);
 Fault take(Input &in, std::vector<core::Record> &records);
 Fault take(Input &in, std::vector<core::KeyStamp> &stamps);
-Fault take(Input &in, std::vector<core::Superseded> &superseded);
 Fault take(Input &in, core::TreeRoots &hashes);
 Fault take(Input &in, core::LeafSet &leaves);
 Fault take(Input &in, core::Refusal::Reason &reason);
@@ -48,31 +46,29 @@ Fault take(Input &in, std::vector<core::ListedPrefix> &rows);
 
 void describe(Of<core::Hello> auto &m, auto &&visit)
 {
-    visit(1, m.protocolMin);
-    visit(2, m.protocolMax);
-    visit(3, m.clusterId);
-    visit(4, Id{m.node});
-    visit(5, m.generation);
-    visit(6, m.bootId);
-    visit(7, Bytes{m.advertisedHost, kHostBytesMax, hostFault});
-    visit(8, m.apiPort);
-    visit(9, m.clusterPort);
-    visit(10, m.memberCount);
-    visit(11, m.hasData);
-    visit(12, m.wantsToJoin);
-    visit(13, Bytes{m.programVersion, kVersionTextMax, textFault});
-    visit(14, Optional{m.features});
-    visit(16, Optional{m.claim});
-    visit(17, Optional{m.founders});
-    visit(18, Optional{m.hasAgreed});
-    visit(19, Optional{m.wanted});
+    visit(1, m.protocol);
+    visit(2, m.clusterId);
+    visit(3, Id{m.node});
+    visit(4, m.generation);
+    visit(5, m.bootId);
+    visit(6, Bytes{m.advertisedHost, kHostBytesMax, hostFault});
+    visit(7, m.apiPort);
+    visit(8, m.clusterPort);
+    visit(9, m.memberCount);
+    visit(10, m.hasData);
+    visit(11, m.wantsToJoin);
+    visit(12, Bytes{m.programVersion, kVersionTextMax, textFault});
+    visit(13, m.claim);
+    visit(14, m.founders);
+    visit(15, m.hasAgreed);
+    visit(16, m.wanted);
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)
 {
     visit(1, m.reason);
     visit(2, Text{m.text, kReasonTextMax});
-    visit(3, Optional{m.claim});
+    visit(3, m.claim);
 }
 
 void describe(Of<core::Heartbeat> auto &m, auto &&visit)
@@ -87,17 +83,17 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(8, m.keys);
     visit(9, m.bytes);
     visit(10, m.caughtUp);
-    visit(11, Optional{m.memoryUsedPermille});
-    visit(12, Optional{m.mayLack});
-    visit(13, Optional{m.intervalMs});
-    visit(14, Optional{m.treeHash});
-    visit(15, Optional{m.holdings.upTo});
-    visit(16, Optional{m.holdings.members});
-    visit(17, Optional{m.holdings.watermark});
-    visit(18, Optional{m.isReceiverSlow});
-    visit(19, Optional{m.diskUsedPermille});
-    visit(20, Optional{m.replaceable});
-    visit(21, Optional{m.problems});
+    visit(11, m.memoryUsedPermille);
+    visit(12, m.mayLack);
+    visit(13, m.intervalMs);
+    visit(14, m.treeHash);
+    visit(15, m.holdings.upTo);
+    visit(16, m.holdings.members);
+    visit(17, m.holdings.watermark);
+    visit(18, m.isReceiverBehind);
+    visit(19, m.diskUsedPermille);
+    visit(20, m.replaceable);
+    visit(21, m.problems);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)
@@ -123,7 +119,7 @@ void describe(Of<core::Push> auto &m, auto &&visit)
 {
     visit(1, m.id);
     visit(2, m.records);
-    visit(3, Optional{m.judged});
+    visit(3, m.restores);
 }
 
 void describe(Of<core::PushAck> auto &m, auto &&visit)
@@ -131,8 +127,8 @@ void describe(Of<core::PushAck> auto &m, auto &&visit)
     visit(1, m.id);
     visit(2, m.isStored);
     visit(3, AtMost{m.durability, core::Durability::Sync});
-    visit(4, Optional{m.superseded});
-    visit(5, Optional{m.replicas});
+    visit(4, m.isOutbid);
+    visit(5, m.replicas);
 }
 
 void describe(Of<core::RootsRequest> auto &m, auto &&visit)
@@ -145,10 +141,13 @@ void describe(Of<core::RootsReply> auto &m, auto &&visit)
     visit(1, m.id);
     visit(2, m.roots);
     visit(3, m.caughtUp);
-    visit(4, Optional{m.promise});
-    visit(5, Optional{m.holdings.upTo});
-    visit(6, Optional{m.holdings.members});
-    visit(7, Optional{m.holdings.watermark});
+    visit(4, m.promise);
+    visit(5, m.holdings.upTo);
+    visit(6, m.holdings.members);
+    visit(7, m.holdings.watermark);
+    visit(8, m.mayLack);
+    visit(9, m.greatestBallot.clock);
+    visit(10, m.greatestBallot.writer);
 }
 
 void describe(Of<core::LeavesRequest> auto &m, auto &&visit)
@@ -170,8 +169,7 @@ void describe(Of<core::StampsRequest> auto &m, auto &&visit)
     visit(2, m.partition);
     visit(3, m.leaves);
     visit(4, Bytes{m.after, kKeyBytesMax});
-    visit(5, Optional{m.takesSlices});
-    visit(6, Optional{m.lacksAll});
+    visit(5, m.lacksAll);
 }
 
 void describe(Of<core::StampsReply> auto &m, auto &&visit)
@@ -179,11 +177,9 @@ void describe(Of<core::StampsReply> auto &m, auto &&visit)
     visit(1, m.id);
     visit(2, m.partition);
     visit(3, m.stamps);
-    visit(4, m.hasMore);
-    auto reached = Bytes{m.reached, kKeyBytesMax};
-    visit(5, Optional{reached});
-    visit(6, Optional{m.watermark});
-    visit(7, Optional{m.records});
+    visit(4, Bytes{m.reached, kKeyBytesMax});
+    visit(5, m.watermark);
+    visit(6, m.records);
 }
 
 void describe(Of<core::FetchRequest> auto &m, auto &&visit)
@@ -202,21 +198,19 @@ void describe(Of<core::FetchReply> auto &m, auto &&visit)
 void describe(Of<core::ForwardedWrite> auto &m, auto &&visit)
 {
     visit(1, m.id);
-    visit(2, m.seen.version.clock);
-    visit(3, m.seen.version.writer);
-    visit(4, m.seen.isLive);
-    visit(5, Bytes{m.write.key, kKeyBytesMax, keyFault});
-    visit(6, AtMost{m.write.kind, core::RecordKind::Tombstone});
-    visit(7, Bytes{m.write.value, base::limits::kValueBytesMax});
-    visit(8, Bytes{m.write.contentType, base::limits::kContentTypeBytesMax, textFault});
-    visit(9, m.write.ttlMs);
-    visit(10, AtMost{m.write.concern.kind, core::WriteConcern::Kind::All});
-    visit(11, AtMost{m.write.concern.count, kCountMax});
-    visit(12, m.write.durability);
-    visit(13, AtMost{m.write.timeoutMs, base::limits::kRequestTimeoutMsMax});
-    visit(14, m.write.condition.ifMatch);
-    visit(15, m.write.condition.ifNoneMatch);
-    visit(16, Id{m.home});
+    visit(2, m.write.keepsValue);
+    visit(3, Bytes{m.write.key, kKeyBytesMax, keyFault});
+    visit(4, AtMost{m.write.kind, core::RecordKind::Tombstone});
+    visit(5, Bytes{m.write.value, base::limits::kValueBytesMax});
+    visit(6, Bytes{m.write.contentType, base::limits::kContentTypeBytesMax, textFault});
+    visit(7, m.write.ttlMs);
+    visit(8, AtMost{m.write.concern.kind, core::WriteConcern::Kind::All});
+    visit(9, AtMost{m.write.concern.count, kCountMax});
+    visit(10, m.write.durability);
+    visit(11, AtMost{m.write.timeoutMs, base::limits::kRequestTimeoutMsMax});
+    visit(12, m.write.condition.ifMatch);
+    visit(13, m.write.condition.ifNoneMatch);
+    visit(14, Id{m.home});
 }
 
 void describe(Of<core::ForwardedOutcome> auto &m, auto &&visit)
@@ -231,12 +225,14 @@ void describe(Of<core::ForwardedOutcome> auto &m, auto &&visit)
     visit(8, AtMost{m.outcome.required, kCountMax});
     visit(9, AtMost{m.outcome.replicas, kCountMax});
     visit(10, Text{m.outcome.detail, kReasonTextMax});
+    visit(11, m.outcome.tag);
 }
 
 void describe(Of<core::CopyRequest> auto &m, auto &&visit)
 {
     visit(1, m.id);
-    visit(2, Bytes{m.key, kKeyBytesMax, keyFault});
+    visit(2, Bytes{m.key, kKeyBytesMax});
+    visit(3, m.ballot);
 }
 
 void describe(Of<core::CopyReply> auto &m, auto &&visit)
@@ -250,7 +246,12 @@ void describe(Of<core::CopyReply> auto &m, auto &&visit)
     visit(7, m.copy.expiresAtMs);
     visit(8, m.copy.valueBytes);
     visit(9, m.copy.updatedAtMs);
-    visit(10, Optional{m.replicas});
+    visit(10, m.replicas);
+    visit(11, m.isBehind);
+    visit(12, m.clock);
+    visit(13, m.isAccepted);
+    visit(14, m.isStoring);
+    visit(15, m.isPromised);
 }
 
 void describe(Of<core::ListRequest> auto &m, auto &&visit)

@@ -95,11 +95,11 @@ void NodeDriver::tick()
     if (m_lastTickUs != 0)
         m_counts.tickLateUs.add(nowUs - m_lastTickUs - qint64{core::kTickMs} * 1000);
     m_lastTickUs = nowUs;
-    m_table.tellExpired(currentTime().wallMs, kExpiriesPerTick);
+    m_table.tellExpired(currentTime().wallMs + m_clockCorrectionMs, kExpiriesPerTick);
     if (!m_isTreeRebuilding) {
         storage::FileStatus file = m_storage.keeper().status();
-        enqueue(
-            core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken)}});
+        enqueue(core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken)},
+                           m_transport.busyLinks()});
     }
     continueStop();
 }
@@ -269,6 +269,7 @@ void NodeDriver::apply(core::Log &log)
 void NodeDriver::publishView()
 {
     core::ClusterView view = m_node->view();
+    m_clockCorrectionMs = view.clockCorrectionMs;
     m_counts.traffic = m_transport.counts();
     static_cast<core::DriverCounts &>(view.counts) = m_counts;
     if (m_phase != Phase::Running)

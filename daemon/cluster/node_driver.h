@@ -62,7 +62,7 @@ private:
     void tick();
     void handleEvents();
     void applyEffects(core::Effects effects);
-    void apply(core::Dial &dial) { m_transport.dial(dial.dial, dial.target); }
+    void apply(core::Dial &dial) { m_transport.dial(dial.dial, dial.target, dial.turn); }
     void apply(core::CloseLink &close) { m_transport.close(close.link); }
     void apply(core::Send &send) { m_transport.send(send.link, send.message); }
     void apply(core::Append &append);
@@ -95,6 +95,7 @@ private:
     qint64 m_lastTickUs = 0; ///< Time of the last tick.
     BackgroundPacer m_background;
     core::DriverCounts m_counts;
+    qint64 m_clockCorrectionMs = 0; ///< See core::ClusterView.
 
     std::vector<core::Event> m_events = {};
     bool m_isHandlingEvents = false;

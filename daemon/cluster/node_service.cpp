@@ -89,6 +89,8 @@ base::Result<void> NodeService::start()
     if (auto identity = prepareIdentity(); !identity)
         return identity;
     m_thread.start();
+    if (!m_thread.isRunning())
+        return {base::ErrorCode::Io, "cannot start a thread; raise the limit on processes"};
     auto port = startDriver();
     if (!port) {
         endThread();

@@ -16,15 +16,15 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(4, state.clockFloor);
     visit(5, state.caughtUpOnce);
     visit(6, List{state.members, kMemberRecordsMax});
-    visit(7, Optional{state.mayLack});
-    visit(8, Optional{state.isForgotten});
-    visit(9, Optional{state.watermark});
-    visit(10, Optional{state.isMerging});
-    visit(11, Optional{state.claim});
-    visit(12, Optional{state.heldUpTo});
-    visit(13, Optional{state.founders});
-    auto revokedTokens = List{state.revokedTokens, core::kRevokedTokensMax};
-    visit(14, Optional{revokedTokens});
+    visit(7, state.mayLack);
+    visit(8, state.isForgotten);
+    visit(9, state.watermark);
+    visit(10, state.isMerging);
+    visit(11, state.claim);
+    visit(12, state.heldUpTo);
+    visit(13, state.founders);
+    visit(14, List{state.revokedTokens, core::kRevokedTokensMax});
+    visit(15, state.ballotLimit);
 }
 
 } // namespace dynakv::cluster::cbor

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/member.h"
+#include "daemon/core/membership/member.h"
 #include "shared/base/result.h"
 
 #include <QByteArray>

@@ -21,7 +21,7 @@ void tunePlatform(qintptr descriptor)
 {
     const int socket = static_cast<int>(descriptor);
     const unsigned timeoutMs = 5000;
-    const int unsentBytes = 128 << 10;
+    const int unsentBytes = 64 << 10; // A heartbeat waits behind them on a slow line.
     ::setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeoutMs, sizeof timeoutMs);
     ::setsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsentBytes, sizeof unsentBytes);
 }

@@ -89,8 +89,8 @@ Transport::Transport(Report report, QByteArrayList keys)
         QTimer::singleShot(kAcceptPauseMs, this, [this] { m_server.resumeAccepting(); });
     });
     connect(&m_dials, &DialPool::connected, this,
-            [this](core::DialId dial, QTcpSocket *socket, bool isNameShared) {
-                open(socket, {.isOutgoing = true, .dial = dial, .isNameShared = isNameShared});
+            [this](core::DialId dial, QTcpSocket *socket, int addresses) {
+                open(socket, {.isOutgoing = true, .dial = dial, .addresses = addresses});
             });
     connect(&m_dials, &DialPool::failed, this,
             [this](core::DialId dial, core::DialFailed::Reason reason) {
@@ -112,12 +112,12 @@ base::Result<void> Transport::listen(const base::Endpoint &address)
     return {};
 }
 
-void Transport::dial(core::DialId id, const base::Endpoint &target)
+void Transport::dial(core::DialId id, const base::Endpoint &target, int turn)
 {
     if (m_isStopping || target.isEmpty() || target.port == 0)
         m_report(core::DialFailed{id, core::DialFailed::Reason::Other});
     else
-        m_dials.dial(id, target);
+        m_dials.dial(id, target, turn);
 }
 
 void Transport::send(core::LinkId link, const core::Message &message)
@@ -222,6 +222,16 @@ void Transport::open(QTcpSocket *socket, core::LinkOpened opened)
     m_report(std::move(opened));
 }
 
+std::vector<core::LinkId> Transport::busyLinks() const
+{
+    std::vector<core::LinkId> busy;
+    for (const auto &[id, entry] : m_links) {
+        if (entry.link->isBusy())
+            busy.push_back(id);
+    }
+    return busy;
+}
+
 /// Returns the address at which the peer of \a link can reach this node. That is this end of the
 /// link. If the node does not listen there, because it listens on IPv4 only or the address is valid
 /// on one network only, it is another address of the same device. Empty: there is none.
@@ -264,7 +274,7 @@ void Transport::removeLink(core::LinkId id, const QByteArray &fault)
         logWarning("closed the link to " + entry.link->peerText() + ": " + fault);
     }
     if (entry.isReported)
-        m_report(core::LinkClosed{id});
+        m_report(core::LinkClosed{id, fault});
 }
 
 core::TrafficCounts Transport::counts() const

@@ -37,7 +37,7 @@ public:
     base::Result<void> listen(const base::Endpoint &address);
     [[nodiscard]] quint16 port() const { return m_server.serverPort(); }
 
-    void dial(core::DialId id, const base::Endpoint &target);
+    void dial(core::DialId id, const base::Endpoint &target, int turn = 0);
     void send(core::LinkId link, const core::Message &message);
     /// Sends the waiting messages, then closes the link. Reports no further events of this link.
     void close(core::LinkId link);
@@ -48,6 +48,7 @@ public:
     void closeAll();
     /// Returns the number of links, including those that are closing.
     [[nodiscard]] std::size_t linkCount() const { return m_links.size(); }
+    [[nodiscard]] std::vector<core::LinkId> busyLinks() const;
     [[nodiscard]] core::TrafficCounts counts() const;
 
 private:

@@ -3,61 +3,77 @@ find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
 # Sans-IO: Qt Core for its value types only.
 dynakv_library(dynakv_core
     SOURCES
-        accusations.h accusations.cpp
-        admission.h admission.cpp
-        anti_entropy.h anti_entropy.cpp
-        own_memory.h own_memory.cpp
-        catch_up.h catch_up.cpp
-        client_requests.h client_reads.cpp client_writes.cpp
         cluster_counts.h
         cluster_view.h cluster_view.cpp
         coordinator.h
-        dialer.h dialer.cpp
-        disk_space.h disk_space.cpp
-        dissemination.h dissemination.cpp
         effect.h effect.cpp
         event.h
-        failure_detector.h failure_detector.cpp
-        forwarder.h forwarder.cpp
-        founding.h founding.cpp
-        group_gather.h group_gather.cpp
-        hinted_handoff.h hinted_handoff.cpp
-        hints.h hints.cpp
-        hybrid_clock.h hybrid_clock.cpp
-        identity_guard.h identity_guard.cpp
-        replica_inquiry.h replica_inquiry.cpp
+        health.h health.cpp
         key_hash.h key_hash.cpp
-        links.h links.cpp
         listing.h listing.cpp
-        listing_reader.h listing_reader.cpp
-        liveness.h liveness.cpp
-        member.h
-        member_history.h
-        member_table.h member_table.cpp
-        cluster_memory.h cluster_memory.cpp
         message.h message.cpp
         node.h node.cpp
-        node_duplicates.cpp node_dials.cpp node_heartbeats.cpp node_impl.h
-        node_leave.cpp node_links.cpp node_membership.cpp node_operator.cpp node_problems.cpp
-        node_purge.cpp
-        node_readiness.cpp node_sync.cpp
-        purge_watermark.h purge_watermark.cpp
-        push_lag.h push_lag.cpp
-        quorum_reader.h quorum_reader.cpp
+        node_dials.cpp
+        node_duplicates.cpp
+        node_events.cpp
+        node_heartbeats.cpp
+        node_impl.h
+        node_links.cpp
+        node_membership.cpp
+        node_operator.cpp
+        node_readiness.cpp
+        node_sync.cpp
+        purge_bound.h
         random.h
         record.h record.cpp
         record_source.h
-        condition_judge.h condition_judge.cpp
         requests.h requests.cpp
-        replacement.h replacement.cpp
-        replicator.h replicator.cpp replicator_received.cpp replicator_writes.cpp
-        revocations.h revocations.cpp
         state_saver.h state_saver.cpp
-        sync_responder.h sync_responder.cpp
-        sync_session.h sync_session.cpp
         time.h
         turn.h turn.cpp
         version.h version.cpp
         write_condition.h
+
+        membership/accusations.h membership/accusations.cpp
+        membership/admission.h membership/admission.cpp
+        membership/departure.h membership/departure.cpp
+        membership/dialer.h membership/dialer.cpp
+        membership/dissemination.h membership/dissemination.cpp
+        membership/failure_detector.h membership/failure_detector.cpp
+        membership/founding.h membership/founding.cpp
+        membership/identity_guard.h membership/identity_guard.cpp
+        membership/links.h membership/links.cpp
+        membership/liveness.h membership/liveness.cpp
+        membership/member.h
+        membership/member_history.h
+        membership/member_table.h membership/member_table.cpp
+        membership/replacement.h membership/replacement.cpp
+        membership/revocations.h membership/revocations.cpp
+
+        replication/acceptor.h replication/acceptor.cpp
+        replication/client_reads.cpp
+        replication/client_requests.h
+        replication/client_writes.cpp
+        replication/clock_round.h replication/clock_round.cpp
+        replication/cluster_memory.h replication/cluster_memory.cpp
+        replication/condition_judge.h replication/condition_judge.cpp
+        replication/disk_space.h replication/disk_space.cpp
+        replication/forwarder.h replication/forwarder.cpp
+        replication/group_gather.h replication/group_gather.cpp
+        replication/hybrid_clock.h replication/hybrid_clock.cpp
+        replication/listing_reader.h replication/listing_reader.cpp
+        replication/own_memory.h replication/own_memory.cpp
+        replication/promises.h replication/promises.cpp
+        replication/quorum_reader.h replication/quorum_reader.cpp
+        replication/replica_inquiry.h replication/replica_inquiry.cpp
+        replication/replicator.h replication/replicator.cpp
+
+        repair/anti_entropy.h repair/anti_entropy.cpp
+        repair/catch_up.h repair/catch_up.cpp
+        repair/hinted_handoff.h repair/hinted_handoff.cpp
+        repair/purge_watermark.h repair/purge_watermark.cpp
+        repair/purger.h repair/purger.cpp
+        repair/sync_responder.h repair/sync_responder.cpp
+        repair/sync_session.h repair/sync_session.cpp
     LINK dynakv_base Qt6::Core)
 target_include_directories(dynakv_core SYSTEM PRIVATE "${XXHASH_INCLUDE_DIR}")

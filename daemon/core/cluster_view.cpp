@@ -63,7 +63,7 @@ const Problem *ClusterView::writeRefusal() const
 {
     for (const MemberView &member : members) {
         for (const Problem &problem : member.problems) {
-            const bool isOwn = problem.kind == ProblemKind::DiskFull ||
+            const bool isOwn = problem.stopsWrites || problem.kind == ProblemKind::DiskFull ||
                                problem.kind == ProblemKind::FileBroken ||
                                problem.kind == ProblemKind::ClockWrong;
             if (problem.kind == ProblemKind::MemoryFull || (member.isSelf && isOwn))
@@ -71,6 +71,15 @@ const Problem *ClusterView::writeRefusal() const
         }
     }
     return nullptr;
+}
+
+const Problem *ClusterView::readRefusal() const
+{
+    const auto own = std::ranges::find_if(members, &MemberView::isSelf);
+    if (own == members.end())
+        return nullptr;
+    const auto problem = std::ranges::find_if(own->problems, &Problem::stopsReads);
+    return problem == own->problems.end() ? nullptr : &*problem;
 }
 
 void ClusterView::setStopping(const QByteArray &why)

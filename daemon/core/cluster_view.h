@@ -22,8 +22,8 @@ enum class MemberState : quint8 {
 };
 QByteArray toText(MemberState state);
 
-/// Kinds of problems that an operator should look at. A member finds the first ones itself, and
-/// tells its peers: their numbers are bits of Heartbeat::problems.
+/// Kinds of problems that an operator should look at. A member finds the first four and Behind
+/// itself, and tells its peers: their numbers are bits of Heartbeat::problems.
 enum class ProblemKind : quint8 {
     DiskFull,         ///< It refuses values.
     FileBroken,       ///< It refuses writes until its data file is repaired.
@@ -41,13 +41,23 @@ enum class ProblemKind : quint8 {
     Behind, ///< It does not keep up with writes.
 };
 inline constexpr std::size_t kProblemKinds = 14;
+/// Returns the bit in Heartbeat::problems.
+constexpr quint32 bitOf(ProblemKind kind)
+{
+    return 1U << static_cast<quint32>(kind);
+}
+/// A member with one of these refuses writes.
+inline constexpr quint32 kRefusesWrites =
+    bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken) | bitOf(ProblemKind::ClockWrong);
 /// Returns the name in snake_case.
 QByteArray toText(ProblemKind kind);
 
 struct Problem
 {
     ProblemKind kind = ProblemKind::NotReady;
-    QByteArray text = {}; ///< A sentence that names the member.
+    QByteArray text = {};     ///< A sentence that names the member.
+    bool stopsWrites = false; ///< Also for a kind that usually does not.
+    bool stopsReads = false;
     bool operator==(const Problem &) const = default;
 };
 
@@ -60,8 +70,8 @@ struct MemberView
     qint64 sinceMs = 0; ///< Unix ms.
     bool isSelf = false;
     QByteArray programVersion = {};
-    std::optional<qint64> keys = {};
-    std::optional<qint64> bytes = {};
+    std::optional<qint64> keys = {};  ///< Only of other members, as they told last.
+    std::optional<qint64> bytes = {}; ///< The same.
     std::optional<double> rttMs = {};
     std::optional<qint64> memoryUsedPermille = {}; ///< Of its memory limit, if it has one.
     std::optional<qint64> diskUsedPermille = {};   ///< Of the disk that holds its data file.
@@ -108,6 +118,8 @@ struct ClusterView
     /// Whether this node does not keep up with the writes of another one. It does not answer reads
     /// from its own table then.
     bool isBehind = false;
+    /// To be added to the wall clock of this node: the median of the differences to all members.
+    qint64 clockCorrectionMs = 0;
     quint64 heldUpTo = 0;    ///< This node has every change of all members up to this clock.
     qint64 purgedUpToMs = 0; ///< Keys deleted before this are purged. Unix ms, 0: none yet.
     std::vector<RevokedToken> revokedTokens = {}; ///< Sorted by id.
@@ -120,6 +132,8 @@ struct ClusterView
     /// Returns the problem because of which this node refuses values or all writes although it is
     /// ready. Null if there is none.
     [[nodiscard]] const Problem *writeRefusal() const;
+    /// The same for reads.
+    [[nodiscard]] const Problem *readRefusal() const;
     /// The node stops, which only its driver knows.
     void setStopping(const QByteArray &why);
     bool operator==(const ClusterView &) const = default;

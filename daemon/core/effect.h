@@ -18,6 +18,9 @@ struct Dial
 {
     DialId dial = 0;
     base::Endpoint target = {};
+    /// Number of earlier dials of this target. Each one starts with another address of its name, so
+    /// that all machines of that name are reached.
+    int turn = 0;
 };
 
 /// Closes a connection after the messages already sent on it were delivered, or after a second.
@@ -38,8 +41,8 @@ struct Append
 {
     Ticket ticket = 0;
     std::vector<Record> records = {};
-    /// Whether the records come from another node. They may use the memory and the disk
-    /// reserve, which clients' values may not.
+    /// Whether the records come from another node, or renew a lock. They may use the memory and
+    /// the disk reserve, which clients' values may not.
     bool isFromPeer = false;
     std::optional<Durability> durability = {}; ///< If it differs from the one of the file.
 };

@@ -5,15 +5,34 @@
 #include "daemon/core/message.h"
 
 #include <variant>
+#include <vector>
 
 /// Everything that can happen to a core::Node.
 namespace dynakv::core {
 
-using LinkId = quint64; ///< Chosen by the driver, never reused in one process.
-using DialId = quint64; ///< Chosen by core.
-using Ticket = quint64; ///< Chosen by core.
-/// Chosen by the driver, from 1. Core numbers its own requests from kFirstOwnRequest.
-using RequestId = quint64;
+using LinkId = quint64;    ///< Chosen by the driver, never reused in one process.
+using DialId = quint64;    ///< Chosen by core.
+using Ticket = quint64;    ///< Chosen by core.
+using RequestId = quint64; ///< Chosen by the Asker.
+
+inline constexpr LinkId kOwnLink = 0; ///< Stands for this node. Real links have numbers from 1.
+
+/// The origin of a request. All but Client are parts of this node.
+enum class Asker : quint8 {
+    Client,    ///< The driver.
+    Forwarder, ///< A write of a peer's client.
+    Group,     ///< A part of a group of writes, see GroupGather.
+    Judge,     ///< A read or write of the ConditionJudge.
+    Clock,     ///< The question of a ClockRound.
+    Reader,    ///< A strong read asks the home of its key to settle the record.
+};
+
+/// The destination of an outcome.
+struct ReplyTo
+{
+    RequestId request = 0;
+    Asker asker = Asker::Client;
+};
 
 /// The state of the data file and its disk.
 struct DiskUse
@@ -27,6 +46,9 @@ struct DiskUse
 struct Tick
 {
     DiskUse disk = {};
+    /// Links on which data waits to be sent, or a large message is arriving. On a slow line that
+    /// takes minutes, so this tick does not count towards the time-outs of repairs there.
+    std::vector<LinkId> busyLinks = {};
 };
 
 /// A connection is open. If this node opened it, \a dial is the id of the Dial effect.
@@ -37,13 +59,15 @@ struct LinkOpened
     DialId dial = 0;
     QByteArray localHost = {}; ///< IP address at which the peer can reach this node. Empty: none.
     QByteArray peerHost = {};  ///< IP address of the other end of the socket.
-    bool isNameShared = false; ///< The name that was dialled has several IP addresses.
+    /// How many machines the name that was dialled may stand for: the number of its IP addresses.
+    int addresses = 1;
 };
 
 /// The connection was closed by the peer or has failed. Not sent for a link that core has closed.
 struct LinkClosed
 {
     LinkId link = 0;
+    QByteArray fault = {}; ///< What the peer did wrong, for an operator. Empty: nothing.
 };
 
 struct DialFailed
@@ -72,12 +96,15 @@ struct LinkOverflowed
     LinkId link = 0;
 };
 
-/// A client's request. Answered by Answered<Request> with the same number.
+/// A request. A client gets Answered<Request> with the same number.
 template <typename Request>
 struct Asked
 {
     RequestId request = 0;
     Request what = {};
+    Asker asker = Asker::Client;
+
+    [[nodiscard]] ReplyTo replyTo() const { return {request, asker}; }
 };
 
 /// An Append has ended. On success the table holds each record, or a newer one of the same key.

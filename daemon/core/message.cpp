@@ -49,6 +49,23 @@ const char *kindName(std::size_t index)
     return names.at(index);
 }
 
+namespace {
+
+/// Whether \a message is a small part of a client's read.
+bool isQuery(const Message &message)
+{
+    constexpr qsizetype kValueBytesMax = 16 * 1024;
+    if (const auto *const question = std::get_if<FetchRequest>(&message))
+        return question->keys.size() == 1;
+    if (const auto *const answer = std::get_if<FetchReply>(&message))
+        return answer->answeredKeys == 1 &&
+               (answer->records.empty() || answer->records.front().value.size() <= kValueBytesMax);
+    return std::holds_alternative<CopyRequest>(message) ||
+           std::holds_alternative<CopyReply>(message);
+}
+
+} // namespace
+
 Lane laneOf(const Message &message)
 {
     const bool isControl =
@@ -58,7 +75,7 @@ Lane laneOf(const Message &message)
         std::holds_alternative<ProbeReply>(message) ||
         std::holds_alternative<RevokedTokens>(message) ||
         std::holds_alternative<RevokedTokensKept>(message);
-    return isControl ? Lane::Control : Lane::Data;
+    return isControl ? Lane::Control : isQuery(message) ? Lane::Query : Lane::Data;
 }
 
 } // namespace dynakv::core

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/listing.h"
-#include "daemon/core/member.h"
+#include "daemon/core/membership/member.h"
 #include "daemon/core/record.h"
 #include "daemon/core/record_source.h"
 #include "daemon/core/requests.h"
@@ -14,19 +14,14 @@
 /// The messages of the cluster protocol. daemon/cluster/message_codec.h encodes them.
 namespace dynakv::core {
 
-inline constexpr quint16 kProtocolMin = 1;
-inline constexpr quint16 kProtocolMax = 1;
-
-/// Features beyond the first version of the protocol, as bits of Hello::features. A peer is not
-/// asked for a feature that it does not name.
-inline constexpr quint64 kAnswersListings = 1;
-inline constexpr quint64 kFeatures = kAnswersListings;
+/// Nodes with different numbers refuse each other. A new field or message does not change it, since
+/// the receiver skips what it does not know.
+inline constexpr quint16 kProtocol = 1;
 
 /// The first message on a link, in both directions. Nothing else is accepted before it.
 struct Hello
 {
-    quint16 protocolMin = kProtocolMin;
-    quint16 protocolMax = kProtocolMax;
+    quint16 protocol = kProtocol;
     quint64 clusterId = 0;
     NodeId node = 0;
     quint64 generation = 0;
@@ -39,9 +34,8 @@ struct Hello
     bool hasData = false; ///< It holds records.
     bool wantsToJoin = false; ///< It was started with a join address and is still alone.
     QByteArray programVersion = {};
-    quint64 features = 0; ///< 0: an older program.
     /// When this process has claimed its node id: a clock whose last 16 bits are random. See
-    /// IdentityGuard. 0: an older program.
+    /// IdentityGuard.
     quint64 claim = 0;
     quint64 founders = 0;   ///< With which nodes the sender would found a cluster, see Founding.
     bool hasAgreed = false; ///< It has stored that, and never agrees to other founders.
@@ -54,15 +48,7 @@ struct Hello
 /// Tells the peer why this node closes the link. The peer logs it.
 struct Refusal
 {
-    enum class Reason : quint8 {
-        Protocol,
-        ForeignCluster,
-        DuplicateId,
-        SelfDial,
-        NotYet,
-        Busy,
-        Forgotten
-    };
+    enum class Reason : quint8 { Protocol, ForeignCluster, DuplicateId, Forgotten };
     Reason reason = Reason::Protocol;
     QByteArray text = {};
     /// For DuplicateId: the claim of another process with the receiver's id, if that process has
@@ -95,11 +81,11 @@ struct Heartbeat
     bool caughtUp = false;
     quint32 memoryUsedPermille = 0; ///< Of the sender's memory limit. 0: it has none.
     bool mayLack = false;           ///< The sender may have lost records, and is being repaired.
-    quint32 intervalMs = 0;         ///< Time until the next heartbeat. 0: an older program.
+    quint32 intervalMs = 0;         ///< Time until the next heartbeat.
     quint64 treeHash = 0; ///< See treeHashOf(). If it differs, the records are compared. 0: none.
     Holdings holdings = {};
-    bool isReceiverSlow = false;  ///< The receiver does not keep up with the sender's writes.
-    quint32 diskUsedPermille = 0; ///< Of the sender's disk. 0: not known.
+    bool isReceiverBehind = false; ///< The receiver does not keep up with the sender's writes.
+    quint32 diskUsedPermille = 0;  ///< Of the sender's disk. 0: not known.
     /// The member that was at the receiver's address and has been down for a minute. The receiver
     /// is new and may replace it. 0: none.
     NodeId replaceable = 0;
@@ -135,27 +121,20 @@ struct Push
 {
     quint64 id = 0;
     std::vector<Record> records = {};
-    /// For a conditional write: the version for which the condition was judged, zero if the key had
-    /// none. A receiver that holds a newer version does not take the record.
-    std::optional<Version> judged = {};
+    /// From a comparison. The sender holds everything, so these keys were not deleted: values that
+    /// the receiver has purged are stored again.
+    bool restores = false;
     bool operator==(const Push &) const = default;
 };
 /// Limit for the N that a peer tells.
 inline constexpr quint32 kReplicasMax = base::limits::kMembersMax;
-/// A record of a push that has lost to a newer version.
-struct Superseded
-{
-    quint32 index = 0; ///< Position of the record in the push.
-    Version by = {};   ///< The newer version, or the purge watermark.
-    bool operator==(const Superseded &) const = default;
-};
 struct PushAck
 {
     quint64 id = 0;
     bool isStored = false;
     Durability durability = Durability::Sync;
-    std::vector<Superseded> superseded = {};
-    quint32 replicas = 0; ///< N as the sender knows it; 0: an older program.
+    bool isOutbid = false; ///< A record is not accepted, see Acceptor.
+    quint32 replicas = 0;  ///< N as the sender knows it.
     bool operator==(const PushAck &) const = default;
 };
 
@@ -174,6 +153,8 @@ struct RootsReply
     bool caughtUp = false;
     quint64 promise = 0; ///< See PurgeWatermark.
     Holdings holdings = {};
+    bool mayLack = false;        ///< As in Heartbeat.
+    Version greatestBallot = {}; ///< See Promises::inherit().
     bool operator==(const RootsReply &) const = default;
 };
 struct LeavesRequest
@@ -195,8 +176,7 @@ struct StampsRequest
     quint8 partition = 0;
     LeafSet leaves = {};
     QByteArray after = {};
-    bool takesSlices = false; ///< It understands `reached` in the reply. Older programs do not.
-    bool lacksAll = false;    ///< It has no records in these leaves: send them instead of stamps.
+    bool lacksAll = false; ///< It has no records in these leaves: send them instead of stamps.
     bool operator==(const StampsRequest &) const = default;
 };
 struct StampsReply
@@ -204,8 +184,7 @@ struct StampsReply
     quint64 id = 0;
     quint8 partition = 0;
     std::vector<KeyStamp> stamps = {};
-    bool hasMore = false;    ///< There are more stamps after `reached`, or after the last stamp.
-    QByteArray reached = {}; ///< Every stamp up to this key is in this reply.
+    QByteArray reached = {}; ///< The reply is complete up to this key. Empty: to the end.
     quint64 watermark = 0;   ///< Deleted keys up to this clock may be missing: they were purged.
     /// Sent instead of stamps if the request has `lacksAll`.
     std::vector<Record> records = {};
@@ -230,14 +209,21 @@ struct FetchReply
 struct CopyRequest
 {
     quint64 id = 0;
-    QByteArray key = {};
+    QByteArray key = {}; ///< Empty: the sender wants only the clock, see ClockRound.
+    /// The receiver moves its clock past this version, and promises it for the key.
+    std::optional<Version> ballot = {};
     bool operator==(const CopyRequest &) const = default;
 };
 struct CopyReply
 {
     quint64 id = 0;
     ReplicaCopy copy = {};
-    quint32 replicas = 0; ///< See PushAck.
+    quint32 replicas = 0;    ///< See PushAck.
+    bool isBehind = false;   ///< The sender may lack writes that others have acknowledged.
+    quint64 clock = 0;       ///< Not below any record or promise of the sender.
+    bool isAccepted = false; ///< The record counts towards a majority, see Acceptor.
+    bool isStoring = false;  ///< A record of the key is on its way to the sender's disk.
+    bool isPromised = false; ///< The sender has promised the ballot.
     bool operator==(const CopyReply &) const = default;
 };
 
@@ -245,7 +231,6 @@ struct CopyReply
 struct ForwardedWrite
 {
     quint64 id = 0;
-    KeyState seen = {}; ///< The sender's newest version of the key.
     WriteRequest write = {};
     NodeId home = 0;
     bool operator==(const ForwardedWrite &) const = default;
@@ -257,8 +242,7 @@ struct ForwardedOutcome
     bool operator==(const ForwardedOutcome &) const = default;
 };
 
-/// Asks for a page of keys, since the sender is not caught up. Only sent to nodes that have
-/// kAnswersListings.
+/// Asks for a page of keys, since the sender is not caught up.
 struct ListRequest
 {
     quint64 id = 0;
@@ -315,8 +299,9 @@ struct Message : AnyMessage
 /// Returns the name of a kind of message, by its index in the variant, in snake_case.
 const char *kindName(std::size_t index);
 
-/// Send queue of a message. Control messages never wait behind data.
-enum class Lane : quint8 { Control, Data };
+/// Send queue of a message. Control messages never wait behind data. Neither do queries, small
+/// questions and answers that a client's read waits for, unless there are very many.
+enum class Lane : quint8 { Control, Query, Data };
 Lane laneOf(const Message &message);
 
 /// Largest encoded message: one value of 16 MiB and its frame.

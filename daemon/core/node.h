@@ -16,12 +16,18 @@ struct NodeConfig
     base::Endpoint cluster = {};    ///< As bound.
     QByteArray advertisedHost = {}; ///< Empty: learned from the sockets that reach this node.
     std::vector<base::JoinTarget> join = {};
+    /// An operator has listed this node too, by its host name or an IP address. `join` lacks that.
+    base::Endpoint listedAs = {};
     /// How many nodes make a new cluster together, see Founding. 0: one for each join address.
     int clusterSize = 0;
     Durability durability = Durability::Sync; ///< What this node's file gives.
-    qint64 memoryBytesMax = 0;                ///< Memory limit of the table, 0: none.
+    /// Defaults of `w` and `r`. The node is not ready while it reaches too few members for them.
+    WriteConcern writeConcern = kDefaultWriteConcern;
+    ReadConcern readConcern = {};
+    qint64 memoryBytesMax = 0; ///< Memory limit of the table, 0: none.
     /// Minimum age of deleted keys and expired values before they are purged.
     qint64 purgeDelayMs = 300'000;
+    qint64 promiseMs = 60'000; ///< See Promises.
     QByteArray programVersion = {};
     quint64 bootId = 0; ///< Random per process.
     quint64 seed = 0;   ///< Seed of every random choice. The same seed gives the same run.
@@ -34,17 +40,32 @@ struct NodeConfig
 /// What happens in the cluster, and where to read on:
 /// - **A write** gets a version and is stored here. Then it is pushed to every linked member. The
 ///   client is answered when enough members have it: Replicator. A conditional write is first
-///   judged by one member, the home of its key: ConditionJudge.
+///   judged by one member, the home of its key: ConditionJudge. A write with `w=quorum` first asks
+///   for the clocks of a majority: ClockRound. The other members' part is in Acceptor.
 /// - **A read** is answered from the table, without this class. Only if the client wants several
 ///   members to agree, or this node may lack something, others are asked: QuorumReader.
 /// - **A missed write** leaves a hint and is sent when the member is back: HintedHandoff. Whatever
 ///   else differs is found by comparing hash trees: AntiEntropy.
 /// - **A dead node** is noticed by its silence: FailureDetector. The others learn of it by gossip:
-///   Dissemination. It stays a member until an operator has it forgotten, or an empty node at
-///   its address takes its place. After a restart it first
+///   Dissemination. It stays a member until an operator has it forgotten, or an empty node with
+///   its address or name takes its place. After a restart it first
 ///   catches up: CatchUp. Until then it refuses writes, and asks other members to answer reads.
 /// - **A deleted key** leaves a tombstone, which is purged once no member can bring the value back:
 ///   PurgeWatermark.
+///
+/// Words that are not in the Dynamo paper:
+/// - **stamp**: the version of a record and a hash of its content. Equal stamps mean equal records.
+///   To stamp a write is to give it its version.
+/// - **behind**: a member that serves, but may lack recent writes. It lets others answer its reads.
+/// - **home** of a key: the member that judges its conditional writes.
+/// - **standing**: whether a member belongs to N, and whether its answers count. See member.h.
+/// - **strong**: a request with a condition, or for a majority. These are linearizable.
+/// - **ballot**: the version that a conditional write will get. Members promise it, as in Paxos.
+/// - **promise** for purging: a clock. The node has stored all versions that it made up to there,
+///   and makes no others.
+/// - **holdings**: a clock up to which a node has all records of all members on its disk.
+/// - **watermark**: a clock up to which every member has purged, or may purge, deleted keys.
+/// - **claim**: when a process took its node id. If two processes have one id, the earlier goes on.
 ///
 /// \a records must outlive the node. They change only when the driver carries out its Append and
 /// Purge effects.

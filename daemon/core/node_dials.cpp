@@ -7,7 +7,10 @@ namespace dynakv::core {
 
 void Node::Impl::on(const DialFailed &failed)
 {
-    const auto key = m_dialer.failed(failed.dial, m_now.monoMs, m_random);
+    static constexpr const char *reasons[] = {"connection refused", "timed out", "unreachable",
+                                              "unknown host name", "failed"};
+    const QByteArray fault = reasons[static_cast<size_t>(failed.reason)];
+    const auto key = m_dialer.failed(failed.dial, m_now.monoMs, m_random, fault);
     if (!key)
         return;
     if (key->kind == Dialer::Key::Kind::Member) {
@@ -15,6 +18,7 @@ void Node::Impl::on(const DialFailed &failed)
         if (failed.reason == DialFailed::Reason::Refused && !m_links.isLinked(key->id)) {
             m_detector.refused(key->id, m_now.monoMs);
             m_catchUp.markGone(key->id);
+            m_requests.memberStopped(key->id);
         }
         return;
     }
@@ -23,13 +27,10 @@ void Node::Impl::on(const DialFailed &failed)
     // Logged at the first failure and then at every twelfth.
     const int failures = m_dialer.failureCount(*key);
     if ((failures == 1 || failures % 12 == 0) && key->id < m_config.join.size()) {
-        static constexpr const char *reasons[] = {"connection refused", "timed out", "unreachable",
-                                                  "unknown host name", "failed"};
         const base::JoinTarget &target = m_config.join[static_cast<size_t>(key->id)];
         log(Log::Level::Warning,
             "cannot reach " + target.api.toString() + " to join (its cluster port " +
-                QByteArray::number(target.cluster.port) +
-                "): " + reasons[static_cast<size_t>(failed.reason)] + "; it keeps trying");
+                QByteArray::number(target.cluster.port) + "): " + fault + "; it keeps trying");
     }
 }
 
@@ -47,10 +48,22 @@ void Node::Impl::markSelfDial(const Link &link)
     // cluster of its own. Then the addresses differ. They also do on the loopback, where the own
     // name of a Debian machine leads to 127.0.1.1.
     if (link.localHost != link.peerHost && !base::Endpoint{link.peerHost, 0}.isLoopback())
-        log(Log::Level::Warning, address + " leads back to this node from " + link.localHost +
-                                     "; if it is an address of this node, remove it from JOIN");
-    else if (m_founding.reachedSelf(*join))
+        return log(Log::Level::Warning,
+                   address + " leads back to this node from " + link.localHost +
+                       "; if it is an address of this node, remove it from JOIN");
+    const bool wasSelf = m_founding.isSelf(*join);
+    answered(*join, m_state.node, link.peerHost);
+    if (!wasSelf && m_founding.isSelf(*join))
         log(Log::Level::Info, address + " is this node itself: ignored as a join address");
+}
+
+/// \a node, which may be this one, has answered at a join address. So this node may learn its name.
+void Node::Impl::answered(size_t join, NodeId node, const QByteArray &host)
+{
+    m_founding.answered(join, node, host);
+    const base::Endpoint &name = m_members.self().name;
+    if (m_founding.ownName(name) != name)
+        updateSelf();
 }
 
 /// Returns the index of the join address that was dialled for \a link.
@@ -66,7 +79,7 @@ void Node::Impl::markForeign(const Link &link)
 {
     if (const auto join = joinOf(link))
         m_founding.markForeign(m_config.join[*join].cluster);
-    else if (const auto *member = link.dialled ? m_table.find(link.dialled->id) : nullptr)
+    else if (const auto *member = link.dialled ? m_members.find(link.dialled->id) : nullptr)
         m_founding.markForeign(member->cluster);
 }
 
@@ -75,7 +88,7 @@ void Node::Impl::markForeign(const Link &link)
 /// started with JOIN to it.
 bool Node::Impl::isLostToOtherCluster() const
 {
-    return m_table.memberCount() > 1 && m_links.byPeer().empty() &&
+    return m_members.memberCount() > 1 && m_links.byPeer().empty() &&
            m_founding.isForeignEverywhere();
 }
 
@@ -101,7 +114,7 @@ void Node::Impl::dialDue()
 {
     if (m_state.isForgotten || isSilent())
         return;
-    if (m_dialer.isOutdated(m_table.hash()) || m_state.clusterId == 0) {
+    if (m_dialer.isOutdated(m_members.hash()) || m_state.clusterId == 0) {
         learnHost(); // The links that used the last address may be gone.
         m_dialer.want(wantedDials(), m_now.monoMs);
     }
@@ -118,7 +131,7 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
     int members = 0;
     auto linked = m_links.byPeer().begin(); // Both maps have the same order: no search is needed.
     const auto end = m_links.byPeer().end();
-    for (const auto &[id, member] : m_table.all()) {
+    for (const auto &[id, member] : m_members.all()) {
         if (id == m_state.node || member.state == MemberState::Left || member.cluster.isEmpty())
             continue;
         ++members;
@@ -134,7 +147,7 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
     for (size_t i = 0; needsSeeds && i < m_config.join.size(); ++i) {
         const base::Endpoint &target = m_config.join[i].cluster;
         const bool isKnown =
-            std::any_of(m_table.all().begin(), m_table.all().end(), [&](const auto &each) {
+            std::any_of(m_members.all().begin(), m_members.all().end(), [&](const auto &each) {
                 return each.first != m_state.node && each.second.state != MemberState::Left &&
                        each.second.cluster == target;
             });

@@ -74,7 +74,7 @@ void Node::Impl::refusedAsDuplicate(Link &link, const Refusal &refusal)
     const base::Endpoint from{link.peerHost, peer.apiPort};
     dropLink(link.id, false, false);
     // Two processes with the same id refuse each other. That proves nothing.
-    const bool isMember = peer.node != m_state.node && m_table.find(peer.node) != nullptr;
+    const bool isMember = peer.node != m_state.node && m_members.find(peer.node) != nullptr;
     if (!isMember || peer.clusterId != m_state.clusterId)
         return;
     m_identity.refusedBy(peer.node, m_now.monoMs);
@@ -95,10 +95,10 @@ void Node::Impl::updateAboutSelf(const MemberRecord &update)
         return standDown("it is known at " + update.api.toString());
     // An earlier process of this id had a later generation. So had the process whose directory was
     // copied.
-    if (update.generation > m_table.self().generation && isEarlier)
+    if (update.generation > m_members.self().generation && isEarlier)
         distrustDirectory("its generation is " + QByteArray::number(m_state.generation) +
                           ", and a later one is known");
-    if (m_table.refute(update)) {
+    if (m_members.refute(update)) {
         m_dissemination.setSource({}); // The sender must hear the refutation too.
         updateSelf();
     }
@@ -106,8 +106,10 @@ void Node::Impl::updateAboutSelf(const MemberRecord &update)
 
 /// A member says that deleted keys were purged up to \a watermark. Every member, this one included,
 /// must have said before that it holds everything up to there.
-void Node::Impl::heardWatermark(quint64 watermark)
+void Node::Impl::heardWatermark(const Link &link, quint64 watermark)
 {
+    if (m_links.isStranger(link.theirs->node))
+        return;
     // What is stamped below it would be refused as purged.
     m_clock.observe(watermark, m_now);
     if (m_state.heldUpTo != 0 && watermark > m_state.heldUpTo)
@@ -118,7 +120,7 @@ void Node::Impl::heardWatermark(quint64 watermark)
 /// machine. It may lack what was acknowledged since, and hold what was deleted and purged since.
 void Node::Impl::distrustDirectory(const QByteArray &why)
 {
-    if (m_state.mayLack || !m_state.caughtUpOnce)
+    if (!m_state.isSound())
         return;
     log(Log::Level::Warning, "its data directory is an older state of itself: " + why);
     loseTrust();
@@ -134,9 +136,13 @@ void Node::Impl::loseTrust()
 {
     if (!m_state.mayLack)
         m_saver.edit().mayLack = true;
+    if (m_departure.isRunning())
+        m_departure.end(
+            {OperatorOutcome::Status::Conflict,
+             "the data directory of this node is a copy or an old state: it cannot leave"},
+            turn());
     m_catchUp.startOver();
-    m_purging.reset();
-    applyWatermark();
+    m_purger.reset();
     updateSelf();
 }
 
@@ -147,13 +153,6 @@ void Node::Impl::standDown(const QByteArray &where)
     const bool isNews = m_identity.standDown(where, m_now.monoMs);
     m_isViewDirty = true;
     loseTrust();
-    if (m_leave) {
-        OperatorOutcome outcome;
-        outcome.status = OperatorOutcome::Status::Conflict;
-        outcome.detail = "another process has the id of this node: it cannot leave";
-        m_out.push_back(Answered<OperatorRequest>{m_leave->request, outcome});
-        m_leave.reset();
-    }
     updateReadiness();
     if (isNews)
         log(Log::Level::Warning, m_detail);

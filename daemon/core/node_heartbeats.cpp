@@ -28,15 +28,14 @@ std::optional<qint64> roundTripOf(const Heartbeat &heartbeat, qint64 nowMs)
 
 } // namespace
 
-void Node::Impl::receive(Link &link, const Heartbeat &heartbeat)
+void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
 {
-    m_isViewDirty |= link.last.isReceiverSlow != heartbeat.isReceiverSlow ||
+    m_isViewDirty |= link.last.isReceiverBehind != heartbeat.isReceiverBehind ||
                      link.last.problems != heartbeat.problems;
     link.last = heartbeat;
-    if (!m_links.isStranger(link.theirs->node)) {
-        m_purging.heard(link.theirs->node, heartbeat.holdings);
-        heardWatermark(heartbeat.holdings.watermark);
-    }
+    if (!m_links.isStranger(link.theirs->node))
+        m_purger.heard(link.theirs->node, heartbeat.holdings);
+    heardWatermark(link, heartbeat.holdings.watermark);
     m_detector.expectWithin(link.theirs->node, heartbeat.intervalMs, m_now.monoMs);
     link.peerSentMs = heartbeat.sentMs;
     link.peerSentAtMs = m_now.monoMs;
@@ -44,11 +43,12 @@ void Node::Impl::receive(Link &link, const Heartbeat &heartbeat)
     if (rttMs)
         link.rttMs = static_cast<double>(*rttMs);
     const qint64 wallMs = std::clamp<qint64>(heartbeat.wallMs, 0, qint64{1} << 48);
-    link.clockOffsetMs = wallMs + rttMs.value_or(0) / 2 - m_now.wallMs;
+    link.noteClock(wallMs + rttMs.value_or(0) / 2 - m_now.wallMs,
+                   rttMs ? *rttMs / 2 : Link::kClockErrorUnknownMs, m_now.monoMs);
     m_clock.observe(heartbeat.clock, m_now);
     compareTrees(link, heartbeat);
     m_clusterMemory.heard(heartbeat.memoryUsedPermille);
-    if (heartbeat.tableHash == m_table.hash())
+    if (heartbeat.tableHash == m_members.hash())
         link.tableMismatches = 0;
     else if (++link.tableMismatches >= Link::kTableMismatchesMax &&
              m_dissemination.sendTable(link.id, turn()))
@@ -88,7 +88,7 @@ void Node::Impl::sendHeartbeats()
     const auto linkCount = static_cast<qint64>(m_links.byPeer().size());
     const qint64 seldomMs = std::clamp(linkCount * kSeldomMsPerLink, kSeldomMsMin, kSeldomMsMax);
     Heartbeat beat;
-    beat.tableHash = m_table.hash();
+    beat.tableHash = m_members.hash();
     beat.clock = m_clock.at(m_now);
     beat.wallMs = m_now.wallMs;
     beat.sentMs = m_now.monoMs;
@@ -99,7 +99,7 @@ void Node::Impl::sendHeartbeats()
     beat.diskUsedPermille = m_disk.usedPermille();
     beat.mayLack = m_state.mayLack;
     beat.treeHash = treeHashOf(m_records.treeRoots());
-    beat.holdings = holdings();
+    beat.holdings = m_purger.holdings();
     beat.problems = m_problems;
     while (Link *const link = m_links.nextBeat(m_now.monoMs)) {
         link->isSeldom = !m_links.isMonitor(link->theirs->node);
@@ -109,14 +109,25 @@ void Node::Impl::sendHeartbeats()
         beat.echoMs = link->peerSentMs;
         beat.echoHeldMs = m_now.monoMs - link->peerSentAtMs;
         beat.intervalMs = static_cast<quint32>(intervalMs);
-        beat.isReceiverSlow = m_handoff.isBehind(link->theirs->node, link->id);
+        beat.isReceiverBehind = m_handoff.isBehind(link->theirs->node);
         beat.replaceable = m_replacement.replaceableBy(link->theirs->node, m_now);
         send(link->id, beat);
     }
 }
 
-/// If this node's wall clock was set, every measured offset has changed by as much. Values that
-/// have expired by a new time are kept for a while, since it may be wrong.
+/// Tells the other members when this node has a new problem, or one less.
+void Node::Impl::tellProblems()
+{
+    const quint32 problems = m_health.ownProblems(m_now);
+    const quint32 added = problems & ~m_problems;
+    if (std::exchange(m_problems, problems) == problems)
+        return;
+    m_links.beatToAll(m_now.monoMs);
+    if ((added & bitOf(ProblemKind::ClockWrong)) != 0)
+        log(Log::Level::Warning, "refusing writes: " + m_requests.clockFault());
+}
+
+/// If this node's wall clock was set, every measured offset has changed by as much.
 void Node::Impl::followWallClock(Time now)
 {
     constexpr qint64 kStepMs = 1000;
@@ -125,8 +136,9 @@ void Node::Impl::followWallClock(Time now)
         return;
     for (auto &[id, link] : m_links.all())
         link.clockOffsetMs -= stepMs;
+    m_clockCorrectionMs = m_links.clockCorrectionMs();
     if (stepMs > 0)
-        m_clockSetMs = now.monoMs;
+        m_purger.clockJumpedAhead(now.monoMs);
 }
 
 } // namespace dynakv::core

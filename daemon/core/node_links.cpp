@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/admission.h"
+#include "daemon/core/membership/admission.h"
 #include "daemon/core/node_impl.h"
 
 #include <algorithm>
@@ -8,21 +8,18 @@
 namespace dynakv::core {
 namespace {
 
-QByteArray versionsOf(const Hello &hello)
+QByteArray protocolOf(const Hello &hello)
 {
-    QByteArray text = "node " + toHex16(hello.node) + " (" + hello.programVersion + ") speaks " +
-                      QByteArray::number(hello.protocolMin);
-    if (hello.protocolMax > hello.protocolMin)
-        text += " to " + QByteArray::number(hello.protocolMax);
-    return text;
+    return "node " + toHex16(hello.node) + " (" + hello.programVersion + ") speaks " +
+           QByteArray::number(hello.protocol);
 }
 
 /// Names both nodes, since both log it.
-QByteArray noCommonVersion(const Hello &mine, const Hello &theirs)
+QByteArray otherProtocol(const Hello &mine, const Hello &theirs)
 {
-    const Hello &older = mine.protocolMax < theirs.protocolMin ? mine : theirs;
-    return "no common version of the cluster protocol: " + versionsOf(mine) + ", " +
-           versionsOf(theirs) + "; upgrade node " + toHex16(older.node);
+    const Hello &older = mine.protocol < theirs.protocol ? mine : theirs;
+    return "the versions of the cluster protocol differ: " + protocolOf(mine) + ", " +
+           protocolOf(theirs) + "; upgrade node " + toHex16(older.node);
 }
 
 } // namespace
@@ -44,8 +41,8 @@ void Node::Impl::on(const LinkOpened &opened)
     Link &link = m_links.open(opened, m_now.monoMs);
     if (opened.isOutgoing)
         link.dialled = m_dialer.opened(opened.dial);
-    if (const auto join = joinOf(link); join && opened.isNameShared)
-        m_founding.markShared(*join);
+    if (const auto join = joinOf(link))
+        m_founding.setAddresses(*join, opened.addresses);
     link.sent = makeHello();
     if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member)
         link.sent.wanted = link.dialled->id;
@@ -54,7 +51,7 @@ void Node::Impl::on(const LinkOpened &opened)
 
 void Node::Impl::on(const LinkClosed &closed)
 {
-    dropLink(closed.link, true, false);
+    dropLink(closed.link, true, false, closed.fault);
 }
 
 void Node::Impl::on(const LinkOverflowed &overflowed)
@@ -63,32 +60,15 @@ void Node::Impl::on(const LinkOverflowed &overflowed)
     if (at == m_links.all().end() || !at->second.isEstablished)
         return;
     const NodeId peer = at->second.theirs->node;
-    m_handoff.overflowed(peer, overflowed.link, m_now.monoMs);
+    m_handoff.overflowed(peer, m_now.monoMs);
     scheduleSync(peer, AntiEntropy::kSoonMs);
-}
-
-void Node::Impl::on(const Received &received)
-{
-    const auto at = m_links.all().find(received.link);
-    if (at == m_links.all().end())
-        return; // This node has just closed it.
-    Link &link = at->second;
-    const bool isGreeting = std::holds_alternative<Hello>(received.message) ||
-                            std::holds_alternative<Refusal>(received.message);
-    if (!isGreeting && !link.isEstablished)
-        return refuse(link, Refusal::Reason::Protocol, "a message came before the greeting");
-    if (!isGreeting) {
-        m_detector.heard(link.theirs->node, m_now.monoMs);
-        link.heardMs = m_now.monoMs;
-    }
-    std::visit([&](const auto &message) { receive(link, message); }, received.message);
 }
 
 Hello Node::Impl::makeHello() const
 {
     // A peer that has only sent its Hello counts as a member too.
-    const auto members =
-        static_cast<quint32>(m_table.memberCount()) + static_cast<quint32>(m_links.strangerCount());
+    const auto members = static_cast<quint32>(m_members.memberCount()) +
+                         static_cast<quint32>(m_links.strangerCount());
     Hello hello;
     hello.clusterId = m_state.clusterId;
     hello.node = m_state.node;
@@ -99,13 +79,12 @@ Hello Node::Impl::makeHello() const
     hello.clusterPort = m_config.cluster.port;
     hello.memberCount = m_state.clusterId == 0 ? 0 : members;
     // The other founders join no other cluster, so this one must not give it up.
-    if (hello.memberCount == 1 && m_founding.isBound() && m_table.all().size() == 1 &&
+    if (hello.memberCount == 1 && m_founding.isBound() && m_members.all().size() == 1 &&
         m_state.clusterId == Founding::clusterIdOf(m_state.founders))
         hello.memberCount = 2;
     hello.hasData = m_records.recordCount() > 0;
     hello.wantsToJoin = m_founding.hasOthers() && members <= 1;
     hello.programVersion = m_config.programVersion;
-    hello.features = kFeatures;
     hello.claim = m_identity.claim();
     if (m_state.clusterId == 0) {
         hello.founders = m_founding.founders();
@@ -114,7 +93,7 @@ Hello Node::Impl::makeHello() const
     return hello;
 }
 
-void Node::Impl::receive(Link &link, const Hello &hello)
+void Node::Impl::greetedBy(Link &link, const Hello &hello)
 {
     if (link.theirs)
         return refuse(link, Refusal::Reason::Protocol, "a second greeting on one link");
@@ -122,20 +101,20 @@ void Node::Impl::receive(Link &link, const Hello &hello)
     if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member &&
         link.dialled->id != hello.node)
         m_catchUp.markGone(link.dialled->id); // Another node has its address.
-    if (const MemberRecord *known = m_table.find(hello.node); known && isForgotten(*known))
+    if (const MemberRecord *known = m_members.find(hello.node); known && isForgotten(*known))
         return refuse(link, Refusal::Reason::Forgotten,
                       "this cluster was told to forget node " + toHex16(hello.node));
-    if (hello.protocolMin > kProtocolMax || hello.protocolMax < kProtocolMin)
-        return refuse(link, Refusal::Reason::Protocol, noCommonVersion(link.sent, hello));
+    if (hello.protocol != kProtocol)
+        return refuse(link, Refusal::Reason::Protocol, otherProtocol(link.sent, hello));
     if (hello.node == m_state.node) {
         if (hello.bootId != m_config.bootId)
             return meetDuplicate(link, hello);
         markSelfDial(link);
-        // A name of several nodes may lead to another one the next time.
-        return dropLink(link.id, false, m_config.clusterSize <= 1);
+        const auto join = joinOf(link);
+        return dropLink(link.id, false, !join || !m_founding.mayLeadElsewhere(*join));
     }
     if (const auto join = joinOf(link))
-        m_founding.reachedOther(*join);
+        answered(*join, hello.node, link.peerHost);
     // The peer decides by the Hello that this node sent when the link opened. If that is outdated,
     // for example because other members have joined since, both greet again on a new link.
     const Admission admission = admit(link.sent, hello);
@@ -143,7 +122,7 @@ void Node::Impl::receive(Link &link, const Hello &hello)
         return dropLink(link.id, false, false);
     switch (admission) {
     case Admission::NotYet:
-        m_founding.met(joinOf(link), hello, m_now.monoMs);
+        m_founding.met(hello, m_now.monoMs);
         return dropLink(link.id, false, false);
     case Admission::Refuse:
         markForeign(link);
@@ -169,7 +148,7 @@ void Node::Impl::receive(Link &link, const Hello &hello)
         establish(link);
 }
 
-void Node::Impl::receive(Link &link, const Refusal &refusal)
+void Node::Impl::refusedBy(Link &link, const Refusal &refusal)
 {
     log(Log::Level::Warning, "refused by " + link.peerHost + ": " + refusal.text);
     if (refusal.reason == Refusal::Reason::Forgotten && link.theirs &&
@@ -199,7 +178,8 @@ bool Node::Impl::settleDuplicate(Link &link, const Hello &hello)
                                       ? !isWanted
                                       : other->isOutgoing == (m_state.node < hello.node);
     if (isOtherPreferred && m_liveness.isTrusted(hello.node, m_now.monoMs)) {
-        const bool isCutOff = static_cast<int>(m_links.byPeer().size()) * 2 < m_table.memberCount();
+        const bool isCutOff =
+            static_cast<int>(m_links.byPeer().size()) * 2 < m_members.memberCount();
         dropLink(link.id, false, !isWanted && !isCutOff);
         return false;
     }
@@ -210,7 +190,7 @@ bool Node::Impl::settleDuplicate(Link &link, const Hello &hello)
 void Node::Impl::establish(Link &link)
 {
     const NodeId peer = link.theirs->node;
-    m_links.establish(link, m_table.find(peer) == nullptr, m_now.monoMs);
+    m_links.establish(link, m_members.find(peer) == nullptr, m_now.monoMs);
     m_catchUp.markBack(peer);
     m_founding.forgetForeign();
     learnHost();
@@ -219,6 +199,10 @@ void Node::Impl::establish(Link &link)
     m_detector.heard(peer, m_now.monoMs);
     m_links.beatAt(link, m_now.monoMs);
     m_dissemination.introduce(link, m_state.clusterId, turn());
+    // Tell the peer that it is behind before the replay begins. On a line that loses large packets,
+    // the replay blocks all later messages.
+    if (m_handoff.isBehind(peer))
+        sendHeartbeats();
     m_handoff.linked(peer, link.id, turn());
     m_revocations.introduce(link.id, turn());
     // One of the two nodes begins the comparison: at once if it lacks something, else the one with
@@ -261,27 +245,27 @@ void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &te
 
 /// Ends a link. \a isClosed: its connection is closed already. \a isForeign: it led to another
 /// cluster, to this node itself or to a linked one, so that the next dial can wait longer.
-void Node::Impl::dropLink(LinkId id, bool isClosed, bool isForeign)
+void Node::Impl::dropLink(LinkId id, bool isClosed, bool isForeign, const QByteArray &fault)
 {
     const auto link = m_links.close(id);
     if (!link)
         return;
     if (link->isOutgoing)
-        m_dialer.closed(link->dial, m_now.monoMs, isForeign, m_random);
+        m_dialer.closed(link->dial, m_now.monoMs, isForeign, m_random, fault);
     if (!isClosed)
         m_out.push_back(CloseLink{id});
     if (!link->isEstablished)
         return;
     const NodeId peer = link->theirs->node;
-    if (link->heardMs != 0 && m_table.find(peer) != nullptr)
+    if (link->heardMs != 0 && m_members.find(peer) != nullptr)
         m_history[peer].contactMs = link->heardMs;
     if (!m_links.isLinked(peer))
         m_sync.cancel(peer); // The next link with that peer plans a new one.
     m_waitingRoots.erase(id);
     m_dialer.outdate();
-    m_requests.linkLost(id, turn());
+    m_requests.linkLost(*link, turn());
     m_responder.linkLost(id);
-    m_handoff.linkLost(peer, id);
+    m_handoff.linkLost(peer);
     m_sync.linkLost(id);
     m_isViewDirty = true;
 }
@@ -296,7 +280,7 @@ void Node::Impl::dropAllLinks()
 void Node::Impl::closeIdle()
 {
     const auto idleAfterMs = [this](const Link &link) { return this->idleAfterMs(link); };
-    for (const LinkId id : m_links.idle(m_table.hash(), m_now.monoMs, idleAfterMs))
+    for (const LinkId id : m_links.idle(m_members.hash(), m_now.monoMs, idleAfterMs))
         dropLink(id, false, false);
 }
 
@@ -307,7 +291,7 @@ qint64 Node::Impl::idleAfterMs(const Link &link) const
     constexpr qint64 kStrangerMsMax = 10'000;
     if (!link.isEstablished)
         return link.openedMs + kHandshakeMsMax;
-    const MemberRecord *const peer = m_table.find(link.theirs->node);
+    const MemberRecord *const peer = m_members.find(link.theirs->node);
     if (peer == nullptr) {
         // It has not sent its own record, or the member table is full.
         const auto sinceMs = m_links.strangerSinceMs(link.theirs->node);

@@ -6,12 +6,12 @@
 /// What this node believes of the other members, and what it says of itself.
 namespace dynakv::core {
 
-void Node::Impl::receive(Link &link, const Gossip &gossip)
+void Node::Impl::applyGossip(Link &link, const Gossip &gossip)
 {
     m_dissemination.setSource(link.id);
     const NodeId from = link.theirs->node; // An update about this node may end the link.
     for (const MemberRecord &update : gossip.members) {
-        const MemberRecord *known = m_table.find(update.id);
+        const MemberRecord *known = m_members.find(update.id);
         if (known != nullptr && update.id != m_state.node && !isNewer(update, *known))
             continue; // That is nearly all of a whole table.
         const Liveness::Verdict verdict = m_liveness.judge(update, from, m_now.monoMs);
@@ -29,8 +29,8 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
 {
     if (update.id == m_state.node)
         return updateAboutSelf(update);
-    const MemberRecord *known = m_table.find(update.id);
-    if (known == nullptr && m_table.all().size() >= base::limits::kMembersMax) {
+    const MemberRecord *known = m_members.find(update.id);
+    if (known == nullptr && m_members.all().size() >= base::limits::kMembersMax) {
         log(Log::Level::Warning, "ignored a member: the cluster has its greatest size");
         return;
     }
@@ -38,7 +38,7 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
     // Who belongs to the cluster is stored at once; the members' states can wait.
     const bool isRosterChange =
         known == nullptr || update.state == MemberState::Left || known->standing != update.standing;
-    if (!m_table.merge(update))
+    if (!m_members.merge(update))
         return;
     m_dissemination.add(update.id);
     m_links.markMember(update.id);
@@ -61,7 +61,7 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
 /// Renews this node's own record after something that it tells has changed.
 void Node::Impl::updateSelf()
 {
-    MemberRecord self = m_table.self();
+    MemberRecord self = m_members.self();
     const MemberRecord before = self;
     const MemberState state = m_readiness == Readiness::Ready     ? MemberState::Alive
                               : m_readiness == Readiness::Leaving ? MemberState::Leaving
@@ -72,19 +72,22 @@ void Node::Impl::updateSelf()
                                                 : Standing::Sound;
     const base::Endpoint api{m_selfHost, m_config.api.port};
     const base::Endpoint cluster{m_selfHost, m_config.cluster.port};
+    const base::Endpoint name = m_founding.ownName(before.name);
     // Of two records with one incarnation the others keep the one with the higher state. Any other
     // change needs a higher incarnation to replace the record that they have.
-    const bool isRaised = before.api.isEmpty() || (before.api == api && before.state <= state &&
-                                                   before.standing == standing);
+    const bool isRaised =
+        before.api.isEmpty() || (before.api == api && before.state <= state &&
+                                 before.standing == standing && before.name == name);
     if (!isRaised && !m_identity.hasProof())
         ++self.incarnation;
     self.state = state;
     self.standing = standing;
     self.api = api;
     self.cluster = cluster;
+    self.name = name;
     self.programVersion = m_config.programVersion;
     self.claim = m_identity.claim();
-    m_table.setSelf(self);
+    m_members.setSelf(self);
     MemberHistory &history = m_history[self.id];
     if (before.state != state || history.sinceMs == 0)
         history.sinceMs = m_now.monoMs;
@@ -104,7 +107,7 @@ void Node::Impl::judgeMembers()
             probe(finding.id);
             continue;
         }
-        MemberRecord report = *m_table.find(finding.id);
+        MemberRecord report = *m_members.find(finding.id);
         report.state = finding.kind == Kind::Suspect ? MemberState::Suspect : MemberState::Down;
         applyUpdate(report);
     }
@@ -126,14 +129,14 @@ void Node::Impl::probe(NodeId subject)
     }
 }
 
-void Node::Impl::receive(Link &link, const ProbeRequest &request)
+void Node::Impl::answerProbe(Link &link, const ProbeRequest &request)
 {
     const bool isHeard =
         m_links.isLinked(request.subject) && m_detector.isHeard(request.subject, m_now.monoMs);
     send(link.id, ProbeReply{request.id, request.subject, isHeard});
 }
 
-void Node::Impl::receive(Link &link, const ProbeReply &reply)
+void Node::Impl::probeAnswered(Link &link, const ProbeReply &reply)
 {
     if (link.rival && link.rival->probe == reply.id)
         link.rival->isAnswered = true;

@@ -29,7 +29,7 @@ void Node::Impl::on(Asked<OperatorRequest> &client)
 OperatorOutcome Node::Impl::forget(NodeId id)
 {
     using Status = OperatorOutcome::Status;
-    const MemberRecord *const member = m_table.find(id);
+    const MemberRecord *const member = m_members.find(id);
     if (member == nullptr)
         return {Status::UnknownMember, "there is no member of this id"};
     if (isForgotten(*member))
@@ -51,7 +51,7 @@ OperatorOutcome Node::Impl::forget(NodeId id)
     outcome.detail =
         "it can never come back with its old data. Its last writes may exist only in its "
         "data directory: `dynakvd set-aside` and `dynakvd export` there save them";
-    expel(*member);
+    applyUpdate(asForgotten(*member));
     return outcome;
 }
 
@@ -60,7 +60,7 @@ OperatorOutcome Node::Impl::forgetAllDown()
 {
     std::vector<MemberRecord> lost;
     QByteArray names;
-    for (const auto &[id, member] : m_table.all()) {
+    for (const auto &[id, member] : m_members.all()) {
         if (id == m_state.node || member.state == MemberState::Left ||
             !m_liveness.isGone(member, m_now.monoMs))
             continue;
@@ -70,22 +70,12 @@ OperatorOutcome Node::Impl::forgetAllDown()
     if (lost.empty())
         return {OperatorOutcome::Status::Conflict, "no member is down"};
     for (const MemberRecord &member : lost)
-        expel(member);
+        applyUpdate(asForgotten(member));
     return {OperatorOutcome::Status::Done,
             "this assumes that these nodes do not run any more, not even behind a cut of the "
             "network: " +
                 names + ". What only they held is not in the cluster any more",
             static_cast<int>(lost.size())};
-}
-
-/// Removes \a member for ever.
-void Node::Impl::expel(const MemberRecord &member)
-{
-    MemberRecord update = member;
-    update.generation = kForgottenGeneration;
-    update.incarnation = 0;
-    update.state = MemberState::Left;
-    applyUpdate(update);
 }
 
 OperatorOutcome Node::Impl::repairNow()
@@ -95,6 +85,24 @@ OperatorOutcome Node::Impl::repairNow()
     OperatorOutcome outcome;
     outcome.members = static_cast<int>(m_links.byPeer().size());
     return outcome;
+}
+
+void Node::Impl::beginLeave(RequestId request)
+{
+    using Status = OperatorOutcome::Status;
+    const auto refuse = [&](const QByteArray &why) {
+        m_out.push_back(Answered<OperatorRequest>{request, {Status::Conflict, why}});
+    };
+    if (m_departure.isRunning())
+        return refuse("this node is leaving already");
+    if (m_readiness != Readiness::Ready)
+        return refuse("a node that is not ready has nothing to hand over: " + m_detail);
+    if (m_members.memberCount() <= 1)
+        return refuse("this node is the only member: nobody could take its data over; stop it");
+    m_departure.begin(request, m_now.monoMs);
+    log(Log::Level::Info, "leaving the cluster: it hands over what it holds");
+    setReadiness(Readiness::Leaving, "leaving: an operator asked this node to leave its cluster; "
+                                     "it hands over what it holds and takes no writes");
 }
 
 /// The cluster goes on without this node. It must not answer for the cluster any more, neither now
@@ -107,16 +115,6 @@ void Node::Impl::becomeForgotten()
     m_isViewDirty = true;
     updateReadiness();
     dropAllLinks();
-}
-
-void Node::Impl::receive(Link &link, const RevokedTokens &told)
-{
-    m_isViewDirty = m_revocations.receive(link.id, told, turn()) || m_isViewDirty;
-}
-
-void Node::Impl::receive(Link &link, const RevokedTokensKept &answer)
-{
-    m_revocations.receive(link.theirs->node, answer);
 }
 
 } // namespace dynakv::core

@@ -37,9 +37,9 @@ void Node::Impl::updateReadiness()
     m_isLost = isLost;
     if (m_isLost)
         return setReadiness(Readiness::CatchingUp, kLostToOtherCluster);
-    const bool isDuplicate = m_identity.isDuplicate(m_table.memberCount(), m_now.monoMs);
+    const bool isDuplicate = m_identity.isDuplicate(m_members.memberCount(), m_now.monoMs);
     const bool isBegun =
-        m_leave || (m_readiness == Readiness::Ready && m_state.caughtUpOnce && !m_state.mayLack);
+        m_departure.isRunning() || (m_readiness == Readiness::Ready && m_state.isSound());
     if (isBegun && !isDuplicate)
         return;
     if (!m_saver.hasStored()) {
@@ -49,7 +49,7 @@ void Node::Impl::updateReadiness()
                                   "be stored; it goes on when there is space again"
                                 : "starting: storing its state");
     }
-    if (isDuplicate || m_identity.isRefused(m_table, m_now.monoMs)) {
+    if (isDuplicate || m_identity.isRefused(m_members, m_now.monoMs)) {
         return setReadiness(m_state.caughtUpOnce ? Readiness::CatchingUp : Readiness::Joining,
                             m_identity.detail(m_state.node));
     }
@@ -57,7 +57,7 @@ void Node::Impl::updateReadiness()
         return updateJoining();
     if (m_state.mayLack)
         return updateRepair();
-    const bool isAlone = m_table.memberCount() <= 1;
+    const bool isAlone = m_members.memberCount() <= 1;
     if (isAlone || m_catchUp.hasAskedAny() ||
         m_catchUp.mayReturnAlone(m_now.monoMs - m_started.monoMs))
         return setReadiness(Readiness::Ready, {});
@@ -69,18 +69,24 @@ void Node::Impl::updateReadiness()
 void Node::Impl::updateJoining()
 {
     if (m_catchUp.holdsWhatMajoritiesHold()) {
-        if (m_table.self().standing == Standing::Entering)
+        if (m_members.self().standing == Standing::Entering)
             return setReadiness(Readiness::Ready, {});
+        if (const QByteArray name = awaitedName(); !name.isEmpty()) {
+            return setReadiness(Readiness::Joining, "joining: waiting a minute for an answer at " +
+                                                        name + ", the name of a lost member");
+        }
         if (const MemberRecord *const lost =
                 m_replacement.replacedMember(m_now.monoMs - m_started.monoMs, m_now)) {
-            const QByteArray name = "node " + toHex16(lost->id) + ", which was at this address";
+            const QByteArray name =
+                "node " + toHex16(lost->id) + ", which had this " +
+                (lost->cluster == m_members.self().cluster ? "address" : "name");
             if (!m_catchUp.hasAskedAllThatAreUp() || !m_replacement.mayReplace(*lost, m_now)) {
                 return setReadiness(Readiness::Joining,
                                     "joining: it replaces " + name +
                                         ", when that one has been down for a minute");
             }
             log(Log::Level::Info, "it replaces " + name);
-            expel(*lost); // The others learn both changes from one message.
+            applyUpdate(asForgotten(*lost)); // The others learn both changes from one message.
         }
         m_sync.abandon(); // It began before the announcement.
         m_isAnnounced = true;
@@ -91,11 +97,25 @@ void Node::Impl::updateJoining()
                  "joining: taking over the cluster's data" + m_catchUp.missingMembers());
 }
 
+/// Returns the name of a lost member that may soon lead to this node, which then replaces it. The
+/// name can be that of a new machine whose address is not known everywhere yet.
+QByteArray Node::Impl::awaitedName() const
+{
+    if (!m_members.self().name.isEmpty() || m_now.monoMs - m_started.monoMs >= Replacement::kLostMs)
+        return {};
+    for (const auto &[id, member] : m_members.all()) {
+        if (member.state != MemberState::Left && !m_links.isLinked(id) &&
+            m_founding.isUnanswered(member.name))
+            return member.name.toString();
+    }
+    return {};
+}
+
 /// A node that may lack what it once acknowledged needs the other members. Waiting does not help,
 /// and one member is not enough: any of them may be the only one that holds a record.
 void Node::Impl::updateRepair()
 {
-    if (m_table.memberCount() <= 1) {
+    if (m_members.memberCount() <= 1) {
         // It may have lost the list of members too, so the join addresses are tried first.
         const bool hasNobodyToAsk =
             !m_founding.hasOthers() || m_now.monoMs - m_started.monoMs >= CatchUp::kReturnGraceMs;

@@ -33,7 +33,7 @@ void Node::Impl::beginSync()
         std::vector<NodeId> peers;
         for (const auto &[peer, link] : m_links.byPeer())
             peers.push_back(peer);
-        scheduleSync(m_purging.longestAgo(peers), 0);
+        scheduleSync(m_purger.watermark().longestAgo(peers), 0);
     }
     scheduleCatchUp();
     const auto due = m_sync.takeDue(m_now.monoMs);
@@ -47,8 +47,7 @@ void Node::Impl::beginSync()
         return; // The next link with that peer plans a new one.
     const Heartbeat &heartbeat = link->last;
     if (m_readiness == Readiness::Ready && !heartbeat.caughtUp) {
-        // It fetches what it lacks now, or has not said yet whether it lacks anything. What only it
-        // holds is found afterwards.
+        // The peer is catching up, or has sent no heartbeat yet. Compare with it later.
         const bool isUnknown = heartbeat.sequence == 0;
         scheduleSync(peer, isUnknown ? AntiEntropy::kSoonMs : AntiEntropy::kPeriodMs / 2);
         return;
@@ -58,7 +57,7 @@ void Node::Impl::beginSync()
     if (!m_state.caughtUpOnce && !heartbeat.caughtUp)
         return;
     link->comparedMs = m_now.monoMs;
-    m_sync.begin(link->id, peer, syncTerms(), turn());
+    m_sync.begin(link->id, peer, m_purger.syncTerms(m_now), turn());
 }
 
 /// Draws the conclusions if the comparison that runs has ended.
@@ -76,24 +75,14 @@ void Node::Impl::finishSync()
         return scheduleSync(peer, AntiEntropy::kSoonMs);
     }
     const bool isWhole = totals.declined == 0;
-    if (isWhole) {
-        m_purging.follow(m_table);
-        m_purging.compared(peer, result->terms.membersHash, result->terms.promise,
-                           result->theirPromise, result->theirHoldings);
-    }
-    if (m_state.mayLack || !m_state.caughtUpOnce) {
-        // No watermark that was agreed on without this node is above what any member promises now.
-        PersistedState &state = m_saver.editLazily();
-        state.heldUpTo = std::max(state.heldUpTo, result->theirPromise);
-        m_clock.observe(result->theirPromise, m_now);
-    }
+    m_purger.compared(*result, m_now);
     if (totals.fetched + totals.pushed > 0)
         log(Log::Level::Info, "compared with " + toHex16(peer) + ": fetched " +
                                   QByteArray::number(totals.fetched) + ", gave " +
                                   QByteArray::number(totals.pushed) + " records");
     m_history[peer].compared = {kPartitionCount - totals.differing, result->began.monoMs,
                                 m_now.monoMs};
-    m_handoff.compared(peer, result->link, result->began, result->beganId, isWhole);
+    m_handoff.compared(peer, result->began.monoMs, result->beganId, isWhole);
     const bool isRejected = result->terms.isMerging && !isWhole;
     if (isRejected) {
         log(Log::Level::Warning, toHex16(peer) + " did not take " +
@@ -102,50 +91,15 @@ void Node::Impl::finishSync()
         scheduleSync(peer, AntiEntropy::kPeriodMs);
     }
     m_catchUp.compared(peer, result->isPeerCaughtUp && !isRejected);
-    if (result->isPeerCaughtUp && isWhole && m_leave && m_leave->isDrained)
-        m_leave->handedTo.insert(peer);
+    if (result->isPeerCaughtUp && isWhole)
+        m_departure.comparedWith(peer);
     updateReadiness();
     m_isSyncUrgent = m_readiness != Readiness::Ready;
 }
 
-void Node::Impl::receive(Link &link, const RootsReply &reply)
-{
-    if (!m_links.isStranger(link.theirs->node))
-        heardWatermark(reply.holdings.watermark);
-    continueSync(link, reply);
-}
-
-/// A single key can also be for a read of a client.
-void Node::Impl::receive(Link &link, const FetchReply &reply)
-{
-    m_requests.receive(link, reply, turn());
-    continueSync(link, reply);
-}
-
-/// The push was a client's write, a missed write or a part of a comparison.
-void Node::Impl::receive(Link &link, const PushAck &ack)
-{
-    m_requests.receive(link, ack, turn());
-    m_handoff.acknowledged(link.theirs->node, link.id, ack, turn());
-    answerRoots(link.id);
-    continueSync(link, ack);
-}
-
-void Node::Impl::receive(Link &link, const LeavesReply &reply)
-{
-    continueSync(link, reply);
-}
-
-void Node::Impl::receive(Link &link, const StampsReply &reply)
-{
-    if (!m_links.isStranger(link.theirs->node))
-        heardWatermark(reply.watermark);
-    continueSync(link, reply);
-}
-
 /// A peer begins a comparison. First it gets the writes that it missed, as far as this node knows
 /// them: finding a few keys by comparing costs as much as all the keys in their leaves.
-void Node::Impl::receive(Link &link, const RootsRequest &request)
+void Node::Impl::askedForRoots(Link &link, const RootsRequest &request)
 {
     m_waitingRoots[link.id] = request;
     link.comparedMs = m_now.monoMs;
@@ -158,45 +112,12 @@ void Node::Impl::answerRoots(LinkId link)
     if (waiting == m_waitingRoots.end() ||
         m_handoff.isReplaying(m_links.at(link).theirs->node, m_now.monoMs))
         return;
-    send(link, answer(waiting->second, m_records, m_readiness == Readiness::Ready, promise(),
-                      holdings()));
+    RootsReply reply = answer(waiting->second, m_records, m_readiness == Readiness::Ready,
+                              m_purger.promise(m_now), m_purger.holdings());
+    reply.mayLack = m_state.mayLack;
+    reply.greatestBallot = m_promises.greatest();
+    send(link, std::move(reply));
     m_waitingRoots.erase(waiting);
-}
-
-void Node::Impl::receive(Link &link, const LeavesRequest &request)
-{
-    m_responder.receive(link.id, request, m_out);
-}
-
-void Node::Impl::receive(Link &link, const StampsRequest &request)
-{
-    m_responder.receive(link.id, request, m_out);
-}
-
-void Node::Impl::receive(Link &link, const FetchRequest &request)
-{
-    m_responder.receive(link.id, request, m_out);
-}
-
-void Node::Impl::on(const Resumed &resumed)
-{
-    if (!m_responder.resumed(resumed, m_state.watermark, m_out) &&
-        !m_handoff.resumed(resumed, turn()) && m_sync.resumed(resumed, turn()))
-        finishSync();
-}
-
-/// An Append is on the disk, or has failed.
-void Node::Impl::on(const Committed &committed)
-{
-    if (committed.result == Committed::Result::NoSpace)
-        m_disk.refused(committed.detail, turn());
-    else
-        m_disk.wrote(committed.result == Committed::Result::Done ? QByteArray() : committed.detail,
-                     turn());
-    // Clients must not read what this node could not replace.
-    m_isViewDirty |= committed.result != Committed::Result::Done;
-    if (!m_requests.committed(committed, turn()) && m_sync.committed(committed, turn()))
-        finishSync();
 }
 
 } // namespace dynakv::core

@@ -14,6 +14,7 @@ namespace {
 
 /// Result of headHashOf() for a JSON value without expiry and context, like most records.
 constexpr quint64 kPlainHeadHash = 0x5F51'D22E'C770'4EE3;
+constexpr qsizetype kTagBytes = 16;
 
 /// Returns the hash of all fields except key, version and value.
 quint64 headHashOf(const RecordView &record)
@@ -37,6 +38,7 @@ Record RecordView::toRecord() const
     record.version = version;
     record.expiresAtMs = expiresAtMs;
     record.aheadS = aheadS;
+    record.isCopy = isCopy;
     record.contentType = contentType.toByteArray();
     record.context = context.toByteArray();
     record.value = value.toByteArray();
@@ -45,15 +47,45 @@ Record RecordView::toRecord() const
 
 void Record::setUpdatedAt(qint64 wallMs)
 {
-    const qint64 aheadMs = version.clockMs() - wallMs;
+    const qint64 aheadMs = tagOf(*this).clockMs() - wallMs;
     aheadS = static_cast<quint32>(
         std::clamp<qint64>(aheadMs / 1000, 0, std::numeric_limits<quint32>::max()));
 }
 
+void Record::takeOver(const Version &newVersion)
+{
+    const Version tag = tagOf(*this);
+    context.resize(kTagBytes);
+    qToLittleEndian(tag.clock, context.data());
+    qToLittleEndian(tag.writer, context.data() + 8);
+    version = newVersion;
+    isCopy = false;
+}
+
+bool Record::operator==(const Record &other) const
+{
+    RecordView mine = viewOf(*this);
+    mine.isCopy = other.isCopy;
+    return mine == viewOf(other);
+}
+
+Version tagOf(const RecordView &record)
+{
+    if (record.context.size() != kTagBytes)
+        return record.version;
+    const char *const tag = record.context.data();
+    return {qFromLittleEndian<quint64>(tag), qFromLittleEndian<quint64>(tag + 8)};
+}
+
+Version tagOf(const Record &record)
+{
+    return tagOf(viewOf(record));
+}
+
 RecordView viewOf(const Record &record)
 {
-    return {record.key,         record.kind,    record.version, record.expiresAtMs,
-            record.contentType, record.context, record.value,   record.aheadS};
+    return {record.key,     record.kind,  record.version, record.expiresAtMs, record.contentType,
+            record.context, record.value, record.aheadS,  record.isCopy};
 }
 
 quint64 contentHashOf(const RecordView &record)

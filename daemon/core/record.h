@@ -20,18 +20,27 @@ struct Record
     Version version = {};
     qint64 expiresAtMs = 0;      ///< Unix ms, 0: never. An expired record counts as a tombstone.
     QByteArray contentType = {}; ///< Empty: `value` is JSON text. Else the value's media type.
-    QByteArray context = {};     ///< Reserved for keeping concurrent values. Empty now.
+    QByteArray context = {};     ///< Empty, or 16 bytes for tagOf().
     QByteArray value = {};       ///< Empty for a tombstone.
     quint32 aheadS = 0;          ///< See setUpdatedAt().
+    /// Whether this node stored the record without accepting it, see Acceptor. Each node has its
+    /// own mark, so hashes and comparisons ignore it.
+    bool isCopy = false;
 
     [[nodiscard]] bool isLive(qint64 wallMs) const
     {
         return kind == RecordKind::Value && (expiresAtMs == 0 || wallMs < expiresAtMs);
     }
+    [[nodiscard]] bool isExpired(qint64 wallMs) const
+    {
+        return kind == RecordKind::Value && !isLive(wallMs);
+    }
     /// Sets the Unix time of the write. The version must be set before. Its clock is for order
     /// only, and can be ahead of real time. The record keeps by how many seconds it is.
     void setUpdatedAt(qint64 wallMs);
-    bool operator==(const Record &) const = default;
+    /// Gives the record a new version. Its tag and the time of its write stay.
+    void takeOver(const Version &newVersion);
+    bool operator==(const Record &other) const;
 };
 
 /// A record that does not own its bytes. Their owner must keep them while it is used.
@@ -45,6 +54,7 @@ struct RecordView
     QByteArrayView context = {};
     QByteArrayView value = {};
     quint32 aheadS = 0;
+    bool isCopy = false;
 
     [[nodiscard]] bool isLive(qint64 wallMs) const
     {
@@ -57,11 +67,19 @@ struct RecordView
 
 RecordView viewOf(const Record &record);
 
+/// Returns the version under which the value was first written. Clients see only this version, as
+/// ETag. It differs from `version` after Record::takeOver().
+Version tagOf(const RecordView &record);
+Version tagOf(const Record &record);
+
 /// Returns when \a record was written, Unix ms. At most a second too late.
 template <typename R>
 qint64 updatedAtMsOf(const R &record)
 {
-    return record.version.clockMs() - qint64{record.aheadS} * 1000;
+    if constexpr (requires { record.context; })
+        return tagOf(record).clockMs() - qint64{record.aheadS} * 1000;
+    else
+        return record.version.clockMs() - qint64{record.aheadS} * 1000;
 }
 
 /// Returns the XXH3-64 of kind, expiry, content type, context and value.
@@ -83,11 +101,6 @@ struct KeyState
 {
     Version version = {}; ///< Zero if there is no record.
     bool isLive = false;
-
-    [[nodiscard]] std::optional<Version> live() const
-    {
-        return isLive ? std::optional(version) : std::nullopt;
-    }
     bool operator==(const KeyState &) const = default;
 };
 

@@ -79,7 +79,8 @@ public:
     [[nodiscard]] virtual quint64 newestClock() const = 0;
     /// Returns the number of records, tombstones included.
     [[nodiscard]] virtual qint64 recordCount() const = 0;
-    /// Returns the number of records without tombstones.
+    /// Returns the number of keys: records without tombstones, and without values that had expired
+    /// a moment ago.
     [[nodiscard]] virtual qint64 liveCount() const = 0;
     /// Returns the bytes of all keys and values.
     [[nodiscard]] virtual qint64 byteCount() const = 0;

@@ -34,13 +34,20 @@ int requiredOf(const WriteConcern &concern, int replicas)
     case WriteConcern::Kind::Count:
         return concern.count;
     case WriteConcern::Kind::Quorum:
-        return replicas / 2 + 1;
+        return majorityOf(replicas);
     case WriteConcern::Kind::All:
         return replicas;
     case WriteConcern::Kind::Reachable:
         return 1;
     }
     return replicas;
+}
+
+bool isStrong(const WriteConcern &concern, int replicas)
+{
+    if (concern.kind == WriteConcern::Kind::Count)
+        return concern.count > 1 && concern.count >= majorityOf(replicas);
+    return concern.kind != WriteConcern::Kind::Reachable;
 }
 
 std::optional<WriteConcern> parseWriteConcern(QByteArrayView text)

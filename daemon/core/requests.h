@@ -6,8 +6,6 @@
 #include "daemon/core/record.h"
 #include "daemon/core/write_condition.h"
 
-#include <atomic>
-#include <memory>
 #include <optional>
 #include <variant>
 #include <vector>
@@ -42,6 +40,12 @@ struct WriteConcern
 inline constexpr WriteConcern kDefaultWriteConcern{WriteConcern::Kind::Reachable};
 /// Returns how many of \a replicas have to hold the write. For Reachable that is the minimum, 1.
 int requiredOf(const WriteConcern &concern, int replicas);
+inline int majorityOf(int replicas)
+{
+    return replicas / 2 + 1;
+}
+/// Returns whether \a concern asks for a majority or more. Such requests are linearizable.
+bool isStrong(const WriteConcern &concern, int replicas);
 /// How many replicas are asked for what they hold before a read is answered.
 using ReadConcern = WriteConcern;
 /// Read `quorum`, `all` or a number from 1. A write also accepts `reachable`.
@@ -67,14 +71,11 @@ struct WriteRequest
     /// their own mode.
     std::optional<Durability> durability = {};
     int timeoutMs = 3000;
-    /// Only for a forwarded write: what the node that the client asked knows of the key.
-    KeyState seen = {};
+    /// Whether only the expiry changes. A client's write needs `condition.ifMatch` then.
+    bool keepsValue = false;
     /// Clock to use instead of a new one, for deletions by prefix. Only an older record is
     /// replaced. If the key has a newer one, nothing is written, and the outcome has no version.
     std::optional<quint64> asOfClock = {};
-    /// True once the client has closed its connection. Null if that is not known, for example at
-    /// another node than the one that the client asked.
-    std::shared_ptr<const std::atomic<bool>> hasClientLeft = {};
     bool operator==(const WriteRequest &) const = default;
 };
 
@@ -115,6 +116,7 @@ struct WriteOutcome
     int required = 1;
     int replicas = 1; ///< N, see MemberTable::replicaCount().
     QByteArray detail = {};
+    std::optional<Version> tag = {}; ///< If set, clients get it instead of `version`, see tagOf().
     bool operator==(const WriteOutcome &) const = default;
 };
 /// Returns the name in snake_case.
@@ -162,6 +164,7 @@ struct ReadRequest
     ReadConcern concern = {};
     std::optional<Version> atLeast = {}; ///< An older record is no answer.
     int timeoutMs = 3000;
+    std::optional<Version> ballot = {}; ///< See CopyRequest. Not for clients.
     bool operator==(const ReadRequest &) const = default;
 };
 
@@ -179,6 +182,9 @@ struct ReadOutcome
     int required = 1;
     int replicas = 1; ///< N, see MemberTable::replicaCount().
     QByteArray detail = {};
+    /// Whether no later strong request can find an older record. A value that is settled counts as
+    /// live, even if its expiry time passes before the client has it.
+    bool isSettled = false;
     bool operator==(const ReadOutcome &) const = default;
 };
 

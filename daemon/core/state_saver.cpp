@@ -22,8 +22,8 @@ void StateSaver::save(std::vector<MemberRecord> members, const Turn &turn)
     m_isChanged = false;
     m_membersDueMs.reset();
     m_state.members = std::move(members);
-    m_saving = {m_state.clusterId, m_state.clockFloor, m_state.watermark, m_state.founders,
-                ++m_revision};
+    m_saving = {m_state.clusterId, m_state.clockFloor, m_state.watermark,
+                m_state.founders,  ++m_revision,       m_state.ballotLimit};
     m_isSaving = true;
     turn.out.push_back(SaveState{m_revision, m_state});
 }

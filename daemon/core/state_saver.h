@@ -24,6 +24,7 @@ public:
         quint64 watermark = 0;
         quint64 founders = 0;
         quint64 revision = 0; ///< See revision().
+        quint64 ballotLimit = 0;
     };
 
     explicit StateSaver(PersistedState state)

@@ -5,20 +5,20 @@
 
 namespace dynakv::core {
 
-void Turn::answer(RequestId request, WriteOutcome outcome) const
+void Turn::answer(ReplyTo to, WriteOutcome outcome) const
 {
-    if (request >= kFirstOwnRequest)
-        own->answered(request, {std::move(outcome)}, *this);
+    if (to.asker != Asker::Client)
+        own->answered(to, {std::move(outcome)}, *this);
     else
-        out.push_back(Answered<WriteRequest>{request, std::move(outcome)});
+        out.push_back(Answered<WriteRequest>{to.request, std::move(outcome)});
 }
 
-void Turn::answer(RequestId request, std::vector<WriteOutcome> outcomes) const
+void Turn::answer(ReplyTo to, std::vector<WriteOutcome> outcomes) const
 {
-    if (request >= kFirstOwnRequest)
-        own->answered(request, std::move(outcomes), *this);
+    if (to.asker != Asker::Client)
+        own->answered(to, std::move(outcomes), *this);
     else
-        out.push_back(Answered<WriteGroup>{request, std::move(outcomes)});
+        out.push_back(Answered<WriteGroup>{to.request, std::move(outcomes)});
 }
 
 void Turn::send(LinkId link, Message message) const

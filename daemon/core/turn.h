@@ -7,10 +7,6 @@
 
 namespace dynakv::core {
 
-/// Writes that the node requests itself, for a peer or as a part of a group, are numbered from
-/// here.
-inline constexpr RequestId kFirstOwnRequest = RequestId{1} << 62;
-
 struct Turn;
 
 /// Gets the outcomes of the writes that the node requests itself.
@@ -18,8 +14,7 @@ class OwnWrites
 {
 public:
     virtual ~OwnWrites() = default;
-    virtual void answered(RequestId request, std::vector<WriteOutcome> outcomes,
-                          const Turn &turn) = 0;
+    virtual void answered(ReplyTo to, std::vector<WriteOutcome> outcomes, const Turn &turn) = 0;
 };
 
 /// One call into the node: the current time, and the effects that the call emits.
@@ -29,11 +24,15 @@ struct Turn
     Effects &out;
     int replicas = 1; ///< N, see MemberTable::replicaCount().
     OwnWrites *own = nullptr;
+    qint64 clockCorrectionMs = 0; ///< See Links::clockCorrectionMs().
+
+    /// Returns the time by which values expire, so that they do so on all members at once.
+    [[nodiscard]] qint64 wallMs() const { return now.wallMs + clockCorrectionMs; }
 
     /// Answers a write, or a group of them: to the client, or to the part of the node that
     /// requested it.
-    void answer(RequestId request, WriteOutcome outcome) const;
-    void answer(RequestId request, std::vector<WriteOutcome> outcomes) const;
+    void answer(ReplyTo to, WriteOutcome outcome) const;
+    void answer(ReplyTo to, std::vector<WriteOutcome> outcomes) const;
     void send(LinkId link, Message message) const;
     void log(Log::Level level, QByteArray text) const;
 };

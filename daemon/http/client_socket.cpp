@@ -33,18 +33,16 @@ ClientSocket::~ClientSocket()
 
 void ClientSocket::onReady(SocketEvents events)
 {
-    if (events.writing && m_awaited.writing) {
-        const qsizetype before = bytesToWrite();
-        sendSome();
-        if (isOpen() && bytesToWrite() < before)
-            Q_EMIT written();
-    }
+    if (events.writing && m_awaited.writing && sendMore())
+        Q_EMIT written();
     if (events.reading && m_awaited.reading)
         Q_EMIT readable();
 }
 
 void ClientSocket::await(SocketEvents events)
 {
+    events.areOthersFirst = (events.reading || events.writing) &&
+                            (m_letsOthersFirst || (m_tls && m_tls->isHandshaking()));
     if (events == m_awaited || !isOpen())
         return;
     m_awaited = events;
@@ -64,12 +62,26 @@ void ClientSocket::setReading(bool isOn)
     await({isOn, m_awaited.writing});
 }
 
+void ClientSocket::setOthersFirst(bool isOn)
+{
+    m_letsOthersFirst = isOn;
+    await(m_awaited);
+}
+
 void ClientSocket::flush()
 {
     if (!isOpen())
         m_unsent = QByteArray();
     else if (bytesToWrite() > 0 && !m_awaited.writing)
         sendSome();
+}
+
+bool ClientSocket::sendMore()
+{
+    const qsizetype before = bytesToWrite();
+    if (isOpen())
+        sendSome();
+    return isOpen() && (before == 0 || bytesToWrite() < before);
 }
 
 void ClientSocket::sendSome()
@@ -124,10 +136,16 @@ void ClientSocket::close()
         native::close(release());
 }
 
-void ClientSocket::cut()
+void ClientSocket::setResetOnClose(bool isOn)
 {
     if (isOpen())
-        native::closeAtOnce(release());
+        native::setResetOnClose(m_descriptor, isOn);
+}
+
+void ClientSocket::cut()
+{
+    setResetOnClose(true);
+    close();
 }
 
 qintptr ClientSocket::release()

@@ -33,12 +33,20 @@ public:
     /// Starts or stops emitting readable(), which repeats as long as there is something to read.
     void setReading(bool isOn);
     /// Sets whether other clients of this thread are served first if they are ready too.
-    void setOthersFirst(bool isOn) { m_letsOthersFirst = isOn; }
+    void setOthersFirst(bool isOn);
+    /// Emits written() when the system takes more and this socket has its turn again. Reads nothing
+    /// until then.
+    void awaitTurn() { await({false, true}); }
+    /// Whether read() would not have to wait.
+    [[nodiscard]] bool hasInput() const { return isOpen() && native::hasInput(m_descriptor); }
 
     /// The send buffer: append to it, then call flush().
     [[nodiscard]] QByteArray &unsent() { return m_unsent; }
     /// Sends as much as the system takes now, and the rest later. Emits gone() later if that fails.
     void flush();
+    /// Sends without waiting for the poller, which reports room only after the client has read up
+    /// to a megabyte. Returns false if the system takes nothing.
+    [[nodiscard]] bool sendMore();
     void write(QByteArrayView bytes)
     {
         m_unsent.append(bytes);
@@ -48,6 +56,8 @@ public:
     /// Closes the sending side of the connection once everything has been sent.
     void closeWriting();
     void limitSendBuffer(int bytes);
+    /// See native::setResetOnClose().
+    void setResetOnClose(bool isOn);
     void close();
     /// Resets the connection. After close() the system would keep unsent data for minutes if the
     /// client does not read it.
@@ -55,17 +65,13 @@ public:
 
 Q_SIGNALS:
     void readable();
-    /// Part of the send buffer has been sent.
+    /// Part of the send buffer has been sent, or awaitTurn() is over.
     void written();
     /// Writing failed: the client is gone.
     void gone();
 
 private:
     void onReady(SocketEvents events) override;
-    [[nodiscard]] bool mayWait() const override
-    {
-        return m_letsOthersFirst || (m_tls && m_tls->isHandshaking());
-    }
     void await(SocketEvents events);
     void sendSome();
     [[nodiscard]] qintptr release();

@@ -20,6 +20,8 @@ Q_LOGGING_CATEGORY(lcConnection, "dynakv.http.connection", QtInfoMsg)
 constexpr qsizetype kAheadBytesMax = 64 * 1024;
 /// Number of pipelined requests that are handled before other clients get their turn.
 constexpr int kRequestsPerTurn = 16;
+/// Turns that a new client needs until its token has arrived: for the handshake and the request.
+constexpr int kFirstTurns = 4;
 constexpr int kStreamSystemBytes = 128 * 1024;
 
 constexpr Refusal kHeadTimedOut{408, "timeout", "The request head did not arrive in time."};
@@ -28,7 +30,11 @@ constexpr Refusal kAnswerTimedOut{503, "no_answer",
                                   "No answer was found in time; the outcome of a "
                                   "write is unknown."};
 constexpr Refusal kOverloaded{503, "overload", "Too many bodies are arriving at once; try later."};
-constexpr Refusal kTokenBusy{503, "overload", "Half of all connections use this token already."};
+constexpr Refusal kTooMuchUnsent{503, "overload",
+                                 "Too many large answers are still on their way to slow clients."};
+constexpr Refusal kTokenBusy{503, "overload",
+                             "Half of all connections use this token already. Give each program a "
+                             "token of its own, or raise --max-connections."};
 constexpr Refusal kNotDispatched{500, "internal", "The server lost this request."};
 
 } // namespace
@@ -98,7 +104,14 @@ void Connection::onReadable()
 
 void Connection::pump()
 {
+    if (m_firstTurns < kFirstTurns) {
+        ++m_firstTurns;
+        m_strangerSinceMs = m_door.nowMs();
+    }
     for (int requests = 0; m_phase == Phase::Reading && !isBackedUp();) {
+        // A client without a token gets one answer in each turn, and only if it reads them.
+        if (requests > 0 && !m_isKnown && (m_reader.unreadBytes() > 0 || m_hasInput))
+            return m_client.awaitTurn();
         if (requests == kRequestsPerTurn) {
             QMetaObject::invokeMethod(this, &Connection::pump, Qt::QueuedConnection);
             break;
@@ -118,11 +131,16 @@ void Connection::pump()
     flush();
 }
 
+qsizetype Connection::backlogBytesMax() const
+{
+    return m_isKnown ? m_door.config().backlogBytesMax : 0;
+}
+
 /// Returns whether the client must read its answers before its next request is handled. Then
 /// onWritten() continues.
 bool Connection::isBackedUp()
 {
-    const qsizetype bytesMax = m_door.config().backlogBytesMax;
+    const qsizetype bytesMax = backlogBytesMax();
     if (m_reader.hasHead() || m_client.bytesToWrite() <= bytesMax)
         return false;
     flush(); // Only bytes that the system does not take now count.
@@ -193,7 +211,7 @@ bool Connection::readMore()
     const native::Transfer transfer = m_client.read(buffer.data(), bytesMax);
     m_hasInput = transfer.hasMore;
     if (transfer.outcome == native::Outcome::Ended)
-        m_hasInputEnded = *m_hasLeft = true;
+        m_hasInputEnded = true;
     if (transfer.outcome == native::Outcome::Failed)
         leave();
     if (transfer.outcome != native::Outcome::Done)
@@ -212,6 +230,7 @@ void Connection::deliver(HttpRequest &request)
     m_phase = Phase::Answering;
     m_deadlineMs = m_door.beginDelivery(*this) / 1000 + m_door.config().answerTimeoutMs;
     m_untaken = &request;
+    m_isRead = request.method == Method::Get;
     m_isKnown = m_isKnown || request.rights;
     m_client.setOthersFirst(!m_isKnown);
     m_tokenEndsMs = request.rights && request.rights->untilSeconds > 0
@@ -260,7 +279,12 @@ void Connection::answer(HttpReply reply)
 
 void Connection::sendReply(const HttpReply &reply)
 {
+    constexpr qsizetype kLargeBytes = 64 * 1024;
     const Exchange &exchange = m_reader.exchange();
+    // Better no value than half of one: some clients take that for a whole one.
+    if (reply.body.size() > kLargeBytes && !exchange.isHead &&
+        !m_door.hasRoomFor(reply.body.size(), m_client.bytesToWrite()))
+        return sendReply(replyFor(kTooMuchUnsent));
     const bool isStream = m_stream && !exchange.isHead;
     const bool closes = !exchange.keepsAlive || m_door.isDraining() || isStream;
     queueReply(reply, exchange.requestId, closes);
@@ -268,6 +292,13 @@ void Connection::sendReply(const HttpReply &reply)
         return beginStream();
     m_stream.reset();
     closes ? linger() : expectRequest();
+}
+
+/// A request that has reached its handler may have changed something.
+HttpReply Connection::replyFor(const Refusal &refusal) const
+{
+    const bool isUnknown = m_phase == Phase::Answering && !m_isRead && refusal.status == 503;
+    return isUnknown ? unknownOutcomeReply(refusal.code, refusal.detail) : refusalReply(refusal);
 }
 
 void Connection::refuse(const Refusal &refusal)
@@ -284,7 +315,7 @@ void Connection::refuse(const Refusal &refusal)
     if (refusal.status == 401 && std::exchange(m_isKnown, false))
         m_strangerSinceMs = m_door.nowMs(); // Its token was valid before.
     m_client.setOthersFirst(!m_isKnown);
-    queueReply(refusalReply(refusal), id, closes);
+    queueReply(replyFor(refusal), id, closes);
     closes ? linger() : expectRequest();
 }
 
@@ -296,9 +327,13 @@ void Connection::queueReply(const HttpReply &reply, QByteArrayView requestId, bo
     const Exchange &exchange = m_reader.exchange();
     QByteArray &wire = m_client.unsent();
     const qsizetype before = wire.size();
-    appendReply(wire, reply,
-                {m_door.httpDate(), requestId, exchange.isHead, closes, exchange.isHttp10,
-                 m_stream != nullptr});
+    const auto &date = m_door.httpDate();
+    const AnswerFrame frame{date,   requestId,         exchange.isHead,
+                            closes, exchange.isHttp10, m_stream != nullptr};
+    if (m_door.config().hosts.origins.empty())
+        appendReply(wire, reply, frame);
+    else
+        appendReply(wire, withCorsHeaders(reply, exchange.allowedOrigin), frame);
     m_door.metrics().bytesSent.add(wire.size() - before);
 }
 
@@ -367,9 +402,11 @@ void Connection::onWritten()
     accountUnsent();
     if (m_phase == Phase::Lingering && unsent == 0 && m_hasInputEnded)
         leave();
+    else if (m_phase == Phase::Lingering)
+        m_deadlineMs = m_door.nowMs() + m_door.config().lingerMs;
     else if (m_phase == Phase::Streaming && unsent == 0)
         m_stream->onSent();
-    else if (m_phase == Phase::Reading && unsent <= m_door.config().backlogBytesMax)
+    else if (m_phase == Phase::Reading && unsent <= backlogBytesMax())
         pump();
 }
 
@@ -389,6 +426,8 @@ void Connection::beginStream()
     m_client.setReading(true);
     // Otherwise the system would buffer megabytes for each client that does not read.
     m_client.limitSendBuffer(kStreamSystemBytes);
+    // HTTP/1.0, which nginx speaks, has no chunks. Only a reset shows that the body is incomplete.
+    m_client.setResetOnClose(m_stream->hasEnd() && m_reader.exchange().isHttp10);
     flush();
     if (m_hasInputEnded)
         leave();
@@ -412,6 +451,7 @@ void Connection::sendPart(const QByteArray &part)
 
 void Connection::endStream()
 {
+    m_client.setResetOnClose(false);
     m_stream.reset();
     if (!m_reader.exchange().isHttp10)
         sendNow("0\r\n\r\n");
@@ -427,7 +467,6 @@ void Connection::leaveOnceSent()
     if (m_client.bytesToWrite() == 0)
         return leave();
     m_phase = Phase::Lingering;
-    m_deadlineMs = std::numeric_limits<qint64>::max(); // Only the write deadline applies.
 }
 
 void Connection::leave()
@@ -435,7 +474,6 @@ void Connection::leave()
     if (m_phase == Phase::Closed)
         return;
     m_phase = Phase::Closed;
-    *m_hasLeft = true;
     m_client.close();
     accountUnsent();
     m_stream.reset();
@@ -450,7 +488,8 @@ qint64 Connection::strangerMs(qint64 nowMs) const
 {
     // A client that is sending a body has sent its token.
     const bool isSendingBody = m_phase == Phase::Reading && m_reader.hasHead();
-    return m_isKnown || isSendingBody ? 0 : nowMs - m_strangerSinceMs;
+    const bool isWaiting = m_firstTurns < kFirstTurns && m_client.hasInput();
+    return m_isKnown || isSendingBody || isWaiting ? 0 : nowMs - m_strangerSinceMs;
 }
 
 void Connection::cutStranger()
@@ -460,9 +499,18 @@ void Connection::cutStranger()
     leave();
 }
 
+qint64 Connection::idleMs(qint64 nowMs) const
+{
+    const bool isIdle = m_phase == Phase::Reading && m_reader.isIdle() && !m_hasInput &&
+                        m_client.bytesToWrite() == 0;
+    return isIdle ? nowMs - (m_deadlineMs - m_door.config().idleTimeoutMs) : 0;
+}
+
 void Connection::sweep(qint64 nowMs)
 {
     if (m_writeDeadlineMs != 0 && nowMs >= m_writeDeadlineMs) {
+        if (m_client.sendMore())
+            return onWritten();
         m_door.metrics().addCut(Cut::WriteTimeout);
         m_client.cut();
         return leave();
@@ -470,8 +518,9 @@ void Connection::sweep(qint64 nowMs)
     if (m_phase == Phase::Streaming && m_token != 0 && m_door.config().isRevoked(m_token))
         return leave();
     // While a client still reads earlier answers, only the write deadline applies.
-    if (nowMs < m_deadlineMs ||
-        (m_phase == Phase::Reading && !m_reader.hasHead() && m_client.bytesToWrite() > 0))
+    const bool isAnswered =
+        m_phase == Phase::Lingering || (m_phase == Phase::Reading && !m_reader.hasHead());
+    if (nowMs < m_deadlineMs || (isAnswered && m_client.bytesToWrite() > 0))
         return;
     DoorMetrics &metrics = m_door.metrics();
     switch (m_phase) {

@@ -3,10 +3,9 @@
 
 #include "daemon/http/client_socket.h"
 #include "daemon/http/http_message.h"
+#include "daemon/http/qt_router.h"
 #include "daemon/http/request_reader.h"
-#include "daemon/http/virtual_socket.h"
 
-#include <atomic>
 #include <memory>
 #include <optional>
 
@@ -49,12 +48,14 @@ public:
     Connection(qintptr descriptor, FrontDoor &door);
     ~Connection() override;
 
-    /// Refuses the request or closes the connection if a deadline has passed. \a isCrowded: few
-    /// connections are free, so a client without a valid token has to leave soon.
+    /// Refuses the request or closes the connection if a deadline has passed.
     void sweep(qint64 nowMs);
-    /// Returns for how long the client has had no valid token. 0: it has one, or is sending a body.
+    /// Returns for how long the client has had no valid token. 0: it has one, is sending a body, or
+    /// is new and waits for this node.
     [[nodiscard]] qint64 strangerMs(qint64 nowMs) const;
     void cutStranger();
+    /// Returns for how long the client has sent no request and got no answer. 0: it is busy.
+    [[nodiscard]] qint64 idleMs(qint64 nowMs) const;
     /// Closes the connection now if it is idle, otherwise after the current answer.
     void drain();
     /// Closes the connection now, even if answers have not been sent yet.
@@ -65,8 +66,6 @@ public:
     [[nodiscard]] QByteArrayView path() const;
     /// Returns the request that Qt is routing. Nothing if it has been taken already.
     [[nodiscard]] std::optional<HttpRequest> takeRequest();
-    /// Returns a flag that becomes true when the client closes the connection, or its side of it.
-    [[nodiscard]] std::shared_ptr<const std::atomic<bool>> hasLeft() const { return m_hasLeft; }
     /// Answers the request that was taken. Call it once for each request, now or later.
     void answer(HttpReply reply);
 
@@ -93,12 +92,15 @@ private:
 
     void onReadable();
     void pump();
+    /// Unsent answers above which no further request is read.
+    [[nodiscard]] qsizetype backlogBytesMax() const;
     [[nodiscard]] bool isBackedUp();
     [[nodiscard]] RequestReader::Result readRequest();
     [[nodiscard]] bool takeInput();
     [[nodiscard]] bool readMore();
     void deliver(HttpRequest &request);
     void sendReply(const HttpReply &reply);
+    [[nodiscard]] HttpReply replyFor(const Refusal &refusal) const;
     void refuse(const Refusal &refusal);
     void expectRequest();
     void beginStream();
@@ -113,15 +115,16 @@ private:
 
     FrontDoor &m_door;
     ClientSocket m_client;
-    std::shared_ptr<std::atomic<bool>> m_hasLeft = std::make_shared<std::atomic<bool>>(false);
     RequestReader m_reader;
     Phase m_phase = Phase::Reading;
+    bool m_isRead = false;        ///< The current request is a GET or HEAD.
     bool m_hasInput = false;      ///< The socket may have unread input.
     bool m_hasInputEnded = false; ///< The client has closed its side.
     qint64 m_deadlineMs = 0;
     qint64 m_writeDeadlineMs = 0; ///< 0 while nothing waits to be sent.
     bool m_isKnown = false;       ///< The client has sent a request with a valid token, if needed.
-    qint64 m_strangerSinceMs = 0; ///< Since when it is not known.
+    qint64 m_strangerSinceMs = 0; ///< Since when it could have become known, but is not.
+    int m_firstTurns = 0;         ///< How often this node has read from it, up to kFirstTurns.
     quint64 m_token = 0;          ///< Id of the client's token. 0: it has none that can be revoked.
     qint64 m_tokenEndsMs = 0;     ///< When that token expires. A stream ends then.
     qint64 m_timedBody = 0;       ///< Body bytes that m_deadlineMs already takes into account.

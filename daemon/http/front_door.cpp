@@ -79,6 +79,11 @@ void FrontDoor::incomingConnection(qintptr descriptor)
     // called. It does respect a maximum of 0.
     if (count >= m_config.connectionsMax) {
         m_metrics.atConnectionLimit.add();
+        if (m_limitLines.admit(nowMs()))
+            qCWarning(lcDoor,
+                      "all %d connections are in use, so new clients have to wait; raise "
+                      "--max-connections if this persists",
+                      m_config.connectionsMax);
         setMaxPendingConnections(0);
     } else if (native::isShortOfDescriptors(descriptor, m_config.descriptorsSpare)) {
         m_metrics.descriptorPauses.add();
@@ -96,6 +101,7 @@ void FrontDoor::adopt(qintptr descriptor)
     if (connection->state() != QAbstractSocket::ConnectedState)
         return releaseSlot();
     m_metrics.accepted.add();
+    m_metrics.open.add();
     m_connections.insert(connection.get());
     if (m_isDraining)
         return; // Too late; the connection is destroyed here.
@@ -113,7 +119,7 @@ void FrontDoor::forget(Connection *connection)
 {
     if (m_connections.erase(connection) == 0)
         return;
-    m_metrics.closed.add();
+    m_metrics.open.add(-1);
     releaseSlot();
     if (m_isDraining && m_connections.empty())
         Q_EMIT drained();
@@ -147,29 +153,50 @@ void FrontDoor::onAcceptFailed()
 void FrontDoor::sweep()
 {
     const qint64 now = nowMs();
-    cutStrangers(now);
+    makeRoom(now);
     for (Connection *connection : connections())
         connection->sweep(now);
     m_audit.tick(now);
 }
 
-/// Clients without a token must not use up the connections, whatever they do. If few are free,
-/// those that have had theirs for the longest time lose them. A new client has time to send its
-/// token.
-void FrontDoor::cutStrangers(qint64 nowMs)
+/// Returns up to \a count connections with an \a age of at least \a ageMin, the oldest first.
+std::vector<Connection *> FrontDoor::oldest(int count, qint64 ageMin, const Age &age) const
 {
-    const int excess = m_commons.connections - m_config.connectionsMax * 3 / 4 + 1;
-    if (excess <= 0)
-        return;
-    std::vector<std::pair<qint64, Connection *>> strangers;
-    for (Connection *connection : connections()) {
-        if (const qint64 ms = connection->strangerMs(nowMs); ms >= m_config.strangerMsMax)
-            strangers.emplace_back(ms, connection);
+    std::vector<std::pair<qint64, Connection *>> found;
+    for (Connection *connection : m_connections) {
+        if (const qint64 each = age(*connection); each >= ageMin)
+            found.emplace_back(each, connection);
     }
-    std::ranges::sort(strangers, std::greater());
-    strangers.resize(std::min(strangers.size(), static_cast<std::size_t>(excess)));
-    for (const auto &[ms, connection] : strangers)
+    std::ranges::sort(found, std::greater());
+    found.resize(std::min(found.size(), static_cast<std::size_t>(count)));
+    std::vector<Connection *> oldest;
+    for (const auto &[each, connection] : found)
+        oldest.push_back(connection);
+    return oldest;
+}
+
+/// Keeps some connections free for new clients.
+void FrontDoor::makeRoom(qint64 nowMs)
+{
+    // Clients without a token must not use up the connections, whatever they do. If few are free,
+    // those that have had theirs for the longest time lose them. A new client has time to send its
+    // token.
+    const int all = m_commons.connections;
+    const int most = m_config.connectionsMax;
+    if (all < most * 3 / 4)
+        return;
+    const auto strangerAge = [nowMs](const Connection &each) { return each.strangerMs(nowMs); };
+    const bool areThereStrangers = !oldest(1, 1, strangerAge).empty();
+    for (Connection *connection :
+         oldest(all - most * 3 / 4 + 1, m_config.strangerMsMax, strangerAge))
         connection->cutStranger();
+    // Clients with a pool of kept connections open a new one when they need it. They do not lose
+    // theirs to strangers.
+    if (all < most || areThereStrangers)
+        return;
+    const auto idleAge = [nowMs](const Connection &each) { return each.idleMs(nowMs); };
+    for (Connection *connection : oldest(std::max(most / 16, 1), m_config.crowdedIdleMs, idleAge))
+        connection->leave();
 }
 
 void FrontDoor::drain()

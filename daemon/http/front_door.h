@@ -2,9 +2,10 @@
 #pragma once
 
 #include "daemon/http/front_door_config.h"
-#include "daemon/http/http_metrics.h"
-#include "daemon/http/request_log.h"
+#include "daemon/http/door_metrics.h"
+#include "daemon/http/audit_log.h"
 #include "daemon/http/socket_poller.h"
+#include "shared/base/log_throttle.h"
 
 #include <QElapsedTimer>
 #include <QHash>
@@ -100,6 +101,11 @@ public:
     /// false if all connections have too many and this one would have more than its share.
     [[nodiscard]] bool takeBodyBytes(qsizetype bytes, qsizetype held);
     void returnBodyBytes(qsizetype bytes);
+    /// Whether a connection with \a held bytes of unsent answers may get \a bytes more.
+    [[nodiscard]] bool hasRoomFor(qsizetype bytes, qsizetype held) const
+    {
+        return !isOverShare(m_commons.unsentBytes + bytes, m_config.unsentBytesMax, held + bytes);
+    }
     /// Counts \a change more bytes of unsent answers, for a connection that now has \a held.
     /// Returns true if all connections have too many and this one has more than its share.
     [[nodiscard]] bool holdsTooMuch(qsizetype change, qsizetype held);
@@ -125,7 +131,9 @@ private:
     }
     [[nodiscard]] bool isOverShare(qsizetype all, qsizetype allMax, qsizetype held) const;
     void sweep();
-    void cutStrangers(qint64 nowMs);
+    using Age = std::function<qint64(const Connection &)>;
+    [[nodiscard]] std::vector<Connection *> oldest(int count, qint64 ageMin, const Age &age) const;
+    void makeRoom(qint64 nowMs);
     void onAcceptFailed();
     void releaseSlot();
 
@@ -133,6 +141,7 @@ private:
     DoorMetrics &m_metrics;
     DoorCommons &m_commons;
     AuditLog m_audit = {};
+    base::LogThrottle m_limitLines{60'000};
     const std::unique_ptr<SocketPoller> m_poller = makeSocketPoller();
     std::set<Connection *> m_connections = {};
     std::vector<char> m_readBuffer = std::vector<char>(64 * 1024);

@@ -34,15 +34,18 @@ struct FrontDoorConfig
     std::function<std::shared_ptr<const security::Rights>(QByteArrayView token)> rightsOf = {};
     /// Whether a token was revoked. Only needed with rightsOf.
     std::function<bool(quint64 token)> isRevoked = {};
+    std::vector<QByteArray> openPaths = {}; ///< Paths that need no token.
     BodyLimit body = {};
     std::vector<std::pair<QByteArray, BodyLimit>> bodyOf = {}; ///< Paths with another limit.
     qsizetype bodyBytesInFlightMax = qsizetype{256} << 20;     ///< Of all connections together.
-    /// Unsent answers of one connection. Above it, no further request is read.
+    /// Unsent answers of one connection. Above it, no further request is read. A client without a
+    /// valid token must read each answer before the next one.
     qsizetype backlogBytesMax = qsizetype{4} << 20;
     /// Unsent answers of all connections. Above it, those with more than their share are cut.
     qsizetype unsentBytesMax = qsizetype{256} << 20;
     int connectionsMax = 1024;
-    /// A client without a valid token keeps its connection for at least this time.
+    /// A client without a valid token keeps its connection for at least this time. The time in
+    /// which a new client waits for this node does not count.
     int strangerMsMax = 1000;
     int descriptorsSpare = 64; ///< Reserved for the rest of the process.
     int headTimeoutMs = 10'000;
@@ -50,10 +53,10 @@ struct FrontDoorConfig
     int bodyBytesPerSecondMin = 1024; ///< Minimum average rate of a body.
     int bodyPauseMsMax = 60'000;      ///< Longest pause within a body.
     int idleTimeoutMs = 60'000;
+    int crowdedIdleMs = 1000; ///< The same while all connections are in use.
     int writeStallMs = 30'000;
     int answerTimeoutMs = 75'000; ///< Longer than any time-out that a client can ask for.
     int lingerMs = 2000;
-    int watchBeatMs = 15'000; ///< Interval of keep-alive comments on an event stream.
 };
 
 } // namespace dynakv::http

@@ -44,7 +44,7 @@ bool isSingleton(QByteArrayView name)
 {
     return std::ranges::any_of(
         std::array{"content-type", "content-encoding", "expect", "origin", "sec-fetch-site",
-                   "if-match", "x-request-id", "dynakv-at-least", "authorization"},
+                   "if-match", "dynakv-at-least", "authorization"},
         [name](const char *each) { return text::equalsIgnoringCase(name, each); });
 }
 
@@ -73,6 +73,7 @@ private:
     Fault host();
     Fault connection();
     Fault expectation();
+    Fault condition();
     [[nodiscard]] HeadResult incomplete(qsizetype lineStart, bool isFirstLine) const;
     [[nodiscard]] int count(QByteArrayView name) const;
 
@@ -111,8 +112,8 @@ HeadResult Parse::run()
             return *fault;
     }
     m_head.size = at;
-    for (const auto check :
-         {&Parse::framing, &Parse::host, &Parse::connection, &Parse::expectation}) {
+    for (const auto check : {&Parse::framing, &Parse::host, &Parse::connection, &Parse::expectation,
+                             &Parse::condition}) {
         if (const Fault fault = (this->*check)())
             return *fault;
     }
@@ -339,6 +340,20 @@ Parse::Fault Parse::expectation()
     if (!text::equalsIgnoringCase(expect, "100-continue"))
         return Refusal{417, "bad_expectation", "The only supported expectation is 100-continue."};
     m_head.expectsContinue = !m_head.isHttp10;
+    return std::nullopt;
+}
+
+/// A date has only seconds, so it cannot protect the write of another client. Without this check
+/// the client would believe that it does.
+Parse::Fault Parse::condition()
+{
+    const bool isWrite = m_head.method == Method::Put || m_head.method == Method::Delete ||
+                         m_head.method == Method::Patch;
+    if (isWrite && m_head.value("if-match").isNull() &&
+        !m_head.value("if-unmodified-since").isNull())
+        return Refusal{
+            400, "bad_request",
+            "If-Unmodified-Since is too coarse for writes: send If-Match with the ETag."};
     return std::nullopt;
 }
 

@@ -48,13 +48,14 @@ struct NeedMore
 {
 };
 
-/// Why the front door refuses a request. The texts are string literals.
+/// Why the front door refuses a request. `code` and `detail` are string literals.
 struct Refusal
 {
     int status = 400;
     const char *code = "bad_request";
     const char *detail = "";
     bool endsConnection = true;
+    QByteArrayView subject = {}; ///< Comes before `detail`. Part of the head that was read.
 };
 
 using HeadResult = std::variant<NeedMore, Refusal, RequestHead>;

@@ -114,11 +114,15 @@ std::optional<Refusal> refusalOf(const RequestHead &head, const HostRule &rule)
         const auto authority = parseAuthority(head.authority);
         if (!authority || !isOurs(*authority, rule))
             return Refusal{421, "wrong_host",
-                           "This node does not answer under that host name. Use its IP address or "
-                           "localhost, or start it with --allowed-host NAME."};
+                           " is not a name of this node. Use its IP address or localhost, or start "
+                           "it with --allowed-host NAME.",
+                           true, head.authority};
     }
+    if (!allowedOriginOf(head, rule).isEmpty())
+        return std::nullopt;
     constexpr Refusal crossOrigin{403, "cross_origin",
-                                  "Requests from other web sites are refused."};
+                                  "Requests from other web sites are refused. To allow one, start "
+                                  "the node with --allowed-origin ORIGIN."};
     const QByteArrayView site = head.value("sec-fetch-site");
     if (!site.isNull()) {
         if (site == "cross-site" ||
@@ -130,6 +134,31 @@ std::optional<Refusal> refusalOf(const RequestHead &head, const HostRule &rule)
     if (!origin.isNull() && !isSafe(head.method) && !isSameOrigin(origin, head.authority))
         return crossOrigin;
     return std::nullopt;
+}
+
+QByteArray allowedOriginOf(const RequestHead &head, const HostRule &rule)
+{
+    for (const QByteArray &origin : rule.origins) {
+        if (head.value("origin") == QByteArrayView(origin))
+            return origin;
+    }
+    return {};
+}
+
+HttpReply withCorsHeaders(HttpReply reply, const QByteArray &origin)
+{
+    reply.headers.emplace_back("Vary", "Origin");
+    if (origin.isEmpty())
+        return reply;
+    reply.headers.emplace_back("Access-Control-Allow-Origin", origin);
+    reply.headers.emplace_back("Access-Control-Expose-Headers", "*");
+    if (reply.status == 204) { // The status of the answer to a preflight request.
+        reply.headers.emplace_back("Access-Control-Allow-Methods", "*");
+        // The wildcard does not include Authorization.
+        reply.headers.emplace_back("Access-Control-Allow-Headers", "Authorization, *");
+        reply.headers.emplace_back("Access-Control-Max-Age", "600");
+    }
+    return reply;
 }
 
 } // namespace dynakv::http

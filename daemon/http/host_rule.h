@@ -10,6 +10,7 @@
 /// rebinding) and its origin (against cross-site requests).
 namespace dynakv::http {
 
+struct HttpReply;
 struct RequestHead;
 struct Refusal;
 
@@ -26,11 +27,18 @@ std::optional<Authority> parseAuthority(QByteArrayView text);
 struct HostRule
 {
     bool isOff = false;
-    std::vector<QByteArray> names = {}; ///< Lower case. Allowed besides IPs and localhost.
+    std::vector<QByteArray> names = {};   ///< Allowed besides IPs and localhost.
+    std::vector<QByteArray> origins = {}; ///< Web pages of these origins may use the API.
 };
 
 /// Refuses a request for a foreign host name (421) or from another site (403). Any IP literal is
 /// allowed, because DNS rebinding needs a name. The port is not compared.
 std::optional<Refusal> refusalOf(const RequestHead &head, const HostRule &rule);
+
+/// Returns the origin of the request if \a rule lists it. Otherwise the result is empty.
+QByteArray allowedOriginOf(const RequestHead &head, const HostRule &rule);
+
+/// Adds the CORS headers that let a page of \a origin read \a reply. An empty origin allows none.
+HttpReply withCorsHeaders(HttpReply reply, const QByteArray &origin);
 
 } // namespace dynakv::http

@@ -28,6 +28,7 @@ struct HttpRequest
     QByteArray contentType = {};
     QByteArray contentEncoding = {};
     QByteArray accept = {};
+    QByteArray cluster = {};                    ///< `DynaKV-Cluster`.
     QByteArray atLeast = {};                    ///< `DynaKV-At-Least`.
     std::optional<QByteArray> lastEventId = {}; ///< `Last-Event-ID`.
     std::optional<QByteArray> ifMatch = {};

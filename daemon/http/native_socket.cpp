@@ -149,6 +149,13 @@ Transfer receive(qintptr descriptor, char *data, qsizetype bytesMax)
     return transfer;
 }
 
+bool hasInput(qintptr descriptor)
+{
+    char next = 0;
+    const auto peek = [&] { return ::recv(handleOf(descriptor), &next, 1, MSG_PEEK); };
+    return transferred(peek).outcome != Outcome::WouldBlock;
+}
+
 Transfer send(qintptr descriptor, QByteArrayView bytes)
 {
     return transferred([&] {
@@ -179,13 +186,12 @@ void close(qintptr descriptor)
 #endif
 }
 
-void closeAtOnce(qintptr descriptor)
+void setResetOnClose(qintptr descriptor, bool isOn)
 {
     linger option = {};
-    option.l_onoff = 1;
+    option.l_onoff = isOn ? 1 : 0;
     ::setsockopt(handleOf(descriptor), SOL_SOCKET, SO_LINGER,
                  reinterpret_cast<const char *>(&option), sizeof(option));
-    close(descriptor);
 }
 
 bool isShortOfDescriptors(qintptr latest, int spare)

@@ -33,14 +33,17 @@ struct Ends
 [[nodiscard]] bool prepare(qintptr descriptor);
 [[nodiscard]] Ends endsOf(qintptr descriptor);
 [[nodiscard]] Transfer receive(qintptr descriptor, char *data, qsizetype bytesMax);
+/// Whether receive() would not return WouldBlock.
+[[nodiscard]] bool hasInput(qintptr descriptor);
 [[nodiscard]] Transfer send(qintptr descriptor, QByteArrayView bytes);
 /// Tells the peer that no more follows. Without this, closing a socket that still has unread input
 /// makes the system reset the connection, and the client may lose the answer.
 void closeWriting(qintptr descriptor);
 void limitSendBuffer(qintptr descriptor, int bytes);
 void close(qintptr descriptor);
-/// Resets the connection: unsent data is dropped, and the peer gets an error.
-void closeAtOnce(qintptr descriptor);
+/// Sets whether the end of the socket, or of this process, resets the connection: unsent data is
+/// dropped, and the peer gets an error.
+void setResetOnClose(qintptr descriptor, bool isOn);
 
 /// Whether fewer than \a spare descriptors are left. \a latest is the newest one: Unix always hands
 /// out the lowest free number. Always false on Windows, which has no such limit.

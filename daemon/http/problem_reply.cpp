@@ -30,23 +30,17 @@ HttpReply unavailableReply(const QByteArray &code, const QByteArray &detail,
     return reply;
 }
 
-HttpReply conditionFailedReply(const std::optional<core::Version> &version,
-                               const QByteArray &detail)
+HttpReply unknownOutcomeReply(const QByteArray &code, const QByteArray &detail)
 {
-    const QByteArray text = version ? version->toString() : QByteArray();
-    const QJsonValue member = version ? QString::fromLatin1(text) : QJsonValue();
-    HttpReply reply =
-        problemReply(412, "precondition_failed", detail, {{QLatin1String("version"), member}});
-    if (version)
-        reply.headers.emplace_back("ETag", '"' + text + '"');
-    return reply;
+    return unavailableReply(code, detail, {{QLatin1String("outcome"), QLatin1String("unknown")}});
 }
 
 HttpReply refusalReply(const Refusal &refusal)
 {
     if (refusal.status == 503)
         return unavailableReply(refusal.code, refusal.detail);
-    HttpReply reply = problemReply(refusal.status, refusal.code, refusal.detail);
+    HttpReply reply =
+        problemReply(refusal.status, refusal.code, refusal.subject.toByteArray() + refusal.detail);
     if (refusal.status == 401)
         reply.headers.emplace_back("WWW-Authenticate", "Bearer");
     return reply;

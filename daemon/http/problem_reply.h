@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/version.h"
 #include "daemon/http/http_message.h"
 
 #include <QByteArray>
 #include <QJsonObject>
-
-#include <optional>
 
 namespace dynakv::http {
 
@@ -20,9 +17,8 @@ HttpReply problemReply(int status, const QByteArray &code, const QByteArray &det
 /// Returns 503 with Retry-After.
 HttpReply unavailableReply(const QByteArray &code, const QByteArray &detail,
                            const QJsonObject &extra = {});
-/// Returns 412 with the current \a version, if there is one.
-HttpReply conditionFailedReply(const std::optional<core::Version> &version,
-                               const QByteArray &detail);
+/// The same for a request that may have changed something.
+HttpReply unknownOutcomeReply(const QByteArray &code, const QByteArray &detail);
 HttpReply refusalReply(const Refusal &refusal);
 
 HttpReply jsonReply(const QByteArray &body);

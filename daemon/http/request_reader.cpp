@@ -52,10 +52,14 @@ bool isStillValid(const security::Rights *rights, const FrontDoorConfig &config)
            !config.isRevoked(rights->id);
 }
 
-/// Returns whether a path needs no token. Load balancers request these paths.
-bool isOpenToAll(QByteArrayView path)
+bool isOpenToAll(const RequestHead &head, const FrontDoorConfig &config)
 {
-    return path == "/livez" || path == "/readyz";
+    const QByteArrayView path = head.path;
+    // The start page tells people how to get a token.
+    if (path == "/" && head.method == Method::Get && head.value("accept").startsWith("text/html"))
+        return true;
+    return std::find(config.openPaths.begin(), config.openPaths.end(), path) !=
+           config.openPaths.end();
 }
 
 const BodyLimit &bodyLimitOf(QByteArrayView path, const FrontDoorConfig &config)
@@ -105,6 +109,8 @@ void takeField(HttpRequest &request, const HeadField &field)
         take(request.ifNoneMatch, field.value);
     else if (is("last-event-id"))
         take(request.lastEventId, field.value);
+    else if (is("dynakv-cluster"))
+        take(request.cluster, field.value);
     else if (is("dynakv-at-least"))
         take(request.atLeast, field.value);
     else if (is("content-encoding"))
@@ -170,10 +176,13 @@ std::optional<Refusal> RequestReader::begin(const RequestHead &head)
                   head.method == Method::Head, head.isHttp10, head.keepsAlive,
                   // Not if the body is already arriving.
                   head.expectsContinue && m_input.size() == head.size};
+    m_exchange.allowedOrigin = allowedOriginOf(head, m_config.hosts);
+    // Browsers send no token with a preflight request.
+    const bool isPreflight = head.method == Method::Options && !m_exchange.allowedOrigin.isEmpty();
     auto rights = rightsOf(head, m_config);
     if (const auto refusal = refusalOf(head, m_config.hosts))
         return refusal;
-    if (!rights && !isOpenToAll(head.path)) {
+    if (!rights && !isPreflight && !isOpenToAll(head, m_config)) {
         // Keep the connection if possible: clients with an old token retry often, and a new
         // connection costs far more than a refusal.
         Refusal refusal = kUnauthorized;

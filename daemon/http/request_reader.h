@@ -19,6 +19,7 @@ struct Exchange
     bool isHttp10 = false;
     bool keepsAlive = true;
     bool expectsContinue = false; ///< The client waits for `100 Continue` before it sends the body.
+    QByteArray allowedOrigin = {}; ///< Empty unless a page of an allowed origin sent the request.
 };
 
 /// Returns the request without its body: method, target and the fields that handlers use. A list

@@ -71,26 +71,34 @@ private:
 class EpollPoller final : public SocketPoller
 {
 public:
-    explicit EpollPoller(int epoll)
-        : m_epoll(epoll)
-        , m_notifier(std::make_unique<QSocketNotifier>(epoll, QSocketNotifier::Read))
+    EpollPoller()
     {
+        // So the notifier also reports sockets that are ready in m_waiting.
+        epoll_event event = {};
+        event.events = EPOLLIN;
+        if (::epoll_ctl(m_epoll, EPOLL_CTL_ADD, m_waiting, &event) != 0)
+            return;
+        m_notifier = std::make_unique<QSocketNotifier>(m_epoll, QSocketNotifier::Read);
         QObject::connect(m_notifier.get(), &QSocketNotifier::activated, m_notifier.get(),
                          [this] { serveReady(); });
     }
     ~EpollPoller() override
     {
         m_notifier.reset();
+        ::close(m_waiting);
         ::close(m_epoll);
     }
     Q_DISABLE_COPY_MOVE(EpollPoller)
+
+    [[nodiscard]] bool isUsable() const { return m_notifier != nullptr; }
 
     bool await(qintptr descriptor, PolledSocket &socket, SocketEvents wanted) override
     {
         const int fd = static_cast<int>(descriptor);
         if (wanted == SocketEvents{}) {
             // Remove the socket: epoll reports hang-ups and errors even if no event is wanted.
-            ::epoll_ctl(m_epoll, EPOLL_CTL_DEL, fd, nullptr);
+            if (::epoll_ctl(m_epoll, EPOLL_CTL_DEL, fd, nullptr) != 0)
+                ::epoll_ctl(m_waiting, EPOLL_CTL_DEL, fd, nullptr);
             for (epoll_event &event : ready()) {
                 if (event.data.ptr == &socket)
                     event.data.ptr = nullptr;
@@ -101,12 +109,16 @@ public:
         event.events =
             (wanted.reading ? quint32{EPOLLIN} : 0) | (wanted.writing ? quint32{EPOLLOUT} : 0);
         event.data.ptr = &socket;
-        return ::epoll_ctl(m_epoll, EPOLL_CTL_MOD, fd, &event) == 0 ||
-               ::epoll_ctl(m_epoll, EPOLL_CTL_ADD, fd, &event) == 0;
+        const int now = wanted.areOthersFirst ? m_waiting : m_epoll;
+        if (::epoll_ctl(now, EPOLL_CTL_MOD, fd, &event) == 0)
+            return true;
+        ::epoll_ctl(now == m_epoll ? m_waiting : m_epoll, EPOLL_CTL_DEL, fd, nullptr);
+        return ::epoll_ctl(now, EPOLL_CTL_ADD, fd, &event) == 0;
     }
 
 private:
-    /// While other sockets are ready, one that may wait is served only once in this many turns.
+    /// While other sockets are ready, one of those that wait is served only once in this many
+    /// turns.
     static constexpr int kPatientTurns = 8;
 
     [[nodiscard]] std::span<epoll_event> ready()
@@ -114,28 +126,28 @@ private:
         return std::span(m_ready).first(static_cast<std::size_t>(m_readyCount));
     }
 
-    /// Serves some of the ready sockets, and at most one of those that may wait. Qt's event loop
-    /// calls this again for the others, after its other work.
+    /// Serves some of the ready sockets, and at most one of those that let others go first. Qt's
+    /// event loop calls this again for the rest, after its other work.
     void serveReady()
     {
         m_readyCount =
             std::max(::epoll_wait(m_epoll, m_ready.data(), static_cast<int>(m_ready.size()), 0), 0);
         bool hasServed = false;
         for (epoll_event &event : ready()) {
-            const auto *const socket = static_cast<PolledSocket *>(event.data.ptr);
-            if (socket && !socket->mayWait()) {
+            if (event.data.ptr) {
                 serve(event);
                 hasServed = true;
             }
         }
-        if (!hasServed || ++m_patientTurns >= kPatientTurns) {
-            m_patientTurns = 0;
-            const auto waiting =
-                std::ranges::find_if(ready(), [](const auto &each) { return each.data.ptr; });
-            if (waiting != ready().end())
-                serve(*waiting);
-        }
         m_readyCount = 0;
+        if (hasServed && ++m_patientTurns < kPatientTurns)
+            return;
+        m_patientTurns = 0;
+        // The system puts a socket that it has reported behind the others that are ready. So each
+        // gets its turn, also if some always have something to read.
+        epoll_event next = {};
+        if (::epoll_wait(m_waiting, &next, 1, 0) == 1)
+            serve(next);
     }
 
     static void serve(epoll_event &event)
@@ -148,8 +160,9 @@ private:
                          isBroken || (event.events & EPOLLOUT) != 0});
     }
 
-    int m_epoll;
-    std::unique_ptr<QSocketNotifier> m_notifier;
+    const int m_epoll = ::epoll_create1(EPOLL_CLOEXEC);
+    const int m_waiting = ::epoll_create1(EPOLL_CLOEXEC); ///< For SocketEvents::areOthersFirst.
+    std::unique_ptr<QSocketNotifier> m_notifier = {};
     std::array<epoll_event, 128> m_ready = {};
     int m_readyCount = 0;
     int m_patientTurns = 0;
@@ -166,8 +179,8 @@ std::unique_ptr<SocketPoller> makeNotifierPoller()
 std::unique_ptr<SocketPoller> makeSocketPoller()
 {
 #ifdef Q_OS_LINUX
-    if (const int epoll = ::epoll_create1(EPOLL_CLOEXEC); epoll >= 0)
-        return std::make_unique<EpollPoller>(epoll);
+    if (auto poller = std::make_unique<EpollPoller>(); poller->isUsable())
+        return poller;
 #endif
     return makeNotifierPoller();
 }

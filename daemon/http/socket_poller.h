@@ -12,6 +12,9 @@ struct SocketEvents
 {
     bool reading = false;
     bool writing = false;
+    /// Other ready sockets are served first. True for a client without a valid token, and during a
+    /// TLS handshake, which takes long. Only for SocketPoller::await().
+    bool areOthersFirst = false;
     bool operator==(const SocketEvents &) const = default;
 };
 
@@ -21,9 +24,6 @@ class PolledSocket
 public:
     /// May stop this and other sockets from waiting.
     virtual void onReady(SocketEvents events) = 0;
-    /// Whether other ready sockets are served first. True for a client without a valid token, and
-    /// during a TLS handshake, which takes long.
-    [[nodiscard]] virtual bool mayWait() const { return false; }
 
 protected:
     ~PolledSocket() = default;

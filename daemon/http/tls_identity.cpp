@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/http/tls_identity.h"
 
+#include "shared/base/api/amount_text.h"
+#include "shared/base/start_thread.h"
 #include "shared/security/cluster_secret.h"
 
 #include <QDateTime>
@@ -12,6 +14,7 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <cstdlib>
@@ -73,6 +76,24 @@ bool isValidNow(const TlsContext &context)
     const X509 *const certificate = SSL_CTX_get0_certificate(context.get());
     return X509_cmp_current_time(X509_get0_notBefore(certificate)) < 0 &&
            X509_cmp_current_time(X509_get0_notAfter(certificate)) > 0;
+}
+
+/// Returns a warning if the certificate of \a context is not valid, or is in the last sixth of its
+/// life and in its last two weeks. Tools such as certbot renew a certificate before that.
+QByteArray expiryWarningOf(const TlsContext &context)
+{
+    if (!isValidNow(context))
+        return "has expired, or is not valid yet";
+    const X509 *const certificate = SSL_CTX_get0_certificate(context.get());
+    const auto daysFrom = [certificate](const ASN1_TIME *from) {
+        int days = 0;
+        ASN1_TIME_diff(&days, nullptr, from, X509_get0_notAfter(certificate));
+        return days;
+    };
+    const int daysLeft = daysFrom(nullptr);
+    if (daysLeft >= std::min(14, daysFrom(X509_get0_notBefore(certificate)) / 6))
+        return {};
+    return "expires within " + base::api::countText(daysLeft + 1, "day") + "; renew it";
 }
 
 /// Returns a context for \a certificates in PEM format: the server's own one first, then the
@@ -162,12 +183,14 @@ struct CertificateFiles::Shared
     [[nodiscard]] base::Result<TlsContext> read() const;
     [[nodiscard]] Times changed() const;
     [[nodiscard]] TlsContext readIfChanged();
+    void warnOfExpiry();
     void watch(int checkMs);
 
     const QString certificate;
     const QString key;
     Times lastRead = {};    ///< Change times of the files when they were last read.
     Times lastRefused = {}; ///< The same when they could not be used, for the log.
+    QByteArray lastWarning = {};
 
     std::mutex mutex = {}; ///< Guards the members below.
     std::condition_variable news = {};
@@ -229,6 +252,14 @@ TlsContext CertificateFiles::Shared::readIfChanged()
     return *std::move(made);
 }
 
+/// Logs once a day, because the text changes each day.
+void CertificateFiles::Shared::warnOfExpiry()
+{
+    const QByteArray warning = expiryWarningOf(context);
+    if (std::exchange(lastWarning, warning) != warning && !warning.isEmpty())
+        qCWarning(lcCertificate, "%s %s", qUtf8Printable(certificate), warning.constData());
+}
+
 void CertificateFiles::Shared::watch(int checkMs)
 {
     std::unique_lock lock(mutex);
@@ -241,6 +272,7 @@ void CertificateFiles::Shared::watch(int checkMs)
         news.notify_all();
         if (changed)
             context = std::move(changed);
+        warnOfExpiry();
     }
 }
 
@@ -270,11 +302,13 @@ base::Result<void> CertificateFiles::open()
     auto context = m_shared->read();
     if (!context)
         return context.error();
-    if (!isValidNow(*context))
-        qCWarning(lcCertificate, "%s has expired, or is not valid yet",
-                  qUtf8Printable(m_shared->certificate));
     m_shared->context = *std::move(context);
-    m_thread = std::thread([shared = m_shared, checkMs = m_checkMs] { shared->watch(checkMs); });
+    m_shared->warnOfExpiry();
+    auto thread =
+        base::startThread([shared = m_shared, checkMs = m_checkMs] { shared->watch(checkMs); });
+    if (!thread)
+        return thread.error();
+    m_thread = *std::move(thread);
     return {};
 }
 

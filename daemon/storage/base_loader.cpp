@@ -2,6 +2,7 @@
 #include "daemon/storage/base_loader.h"
 
 #include "daemon/store/table_loader.h"
+#include "shared/base/start_thread.h"
 
 #include <thread>
 
@@ -131,8 +132,12 @@ base::Result<void> BaseLoader::load(store::Table &table, int threads)
         }
     };
     std::vector<std::thread> others;
-    for (int first = 1; first < qMin(threads, kGroups); ++first)
-        others.emplace_back(work, first);
+    for (int first = 1; first < qMin(threads, kGroups); ++first) {
+        if (auto thread = base::startThread([&work, first] { work(first); }))
+            others.push_back(*std::move(thread));
+        else
+            work(first);
+    }
     work(0);
     for (std::thread &other : others)
         other.join();

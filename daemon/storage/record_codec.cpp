@@ -16,7 +16,8 @@ constexpr quint8 kHasExpiry = 1;
 constexpr quint8 kHasContentType = 2;
 constexpr quint8 kHasContext = 4;
 constexpr quint8 kIsAhead = 8;
-constexpr quint8 kFlagsKnown = kHasExpiry | kHasContentType | kHasContext | kIsAhead;
+constexpr quint8 kIsCopy = 16;
+constexpr quint8 kFlagsKnown = kHasExpiry | kHasContentType | kHasContext | kIsAhead | kIsCopy;
 
 constexpr qsizetype kCrcBytes = 4;
 
@@ -36,6 +37,8 @@ quint8 flagsOf(const core::RecordView &record)
         flags |= kHasContext;
     if (record.aheadS != 0)
         flags |= kIsAhead;
+    if (record.isCopy)
+        flags |= kIsCopy;
     return flags;
 }
 
@@ -179,6 +182,7 @@ base::Result<core::RecordView> decodeRecordView(QByteArrayView &in, RecordCheck 
     if (!clock || !node)
         return corrupt("cut short");
     record.version = {*clock, *node};
+    record.isCopy = (*flags & kIsCopy) != 0;
     if ((*flags & kHasExpiry) != 0) {
         const auto expiry = takeLittleEndian<qint64>(rest);
         if (!expiry || *expiry <= 0)

@@ -10,7 +10,7 @@
 /// Encodes and decodes records. The data file, backups and messages between nodes all use this
 /// encoding (docs/formats/storage_db.md).
 ///
-///   op u8 (0 value, 1 tombstone) | flags u8 (1 expiry, 2 content type, 4 context, 8 ahead)
+///   op u8 (0 value, 1 tombstone) | flags u8 (1 expiry, 2 type, 4 context, 8 ahead, 16 copy)
 ///   | varint key length | varint value length | [varint content type length]
 ///   | [varint context length] | u64 clock | u64 node | [i64 expiry] | [u32 ahead] | key
 ///   | [content type] | [context] | value | u32 CRC-32C of everything before it

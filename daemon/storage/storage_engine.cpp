@@ -320,8 +320,15 @@ void StorageEngine::checkFile()
             qCWarning(lcEngine, "the lock was deleted while this node runs: %s",
                       lock.error().message.constData());
     }
-    if (m_open.file && !m_broken && m_open.file->isDeleted())
+    if (!m_open.file || m_broken)
+        return;
+    // If the file was emptied and then appended to, zeros have replaced its superblocks.
+    const auto head = m_open.file->readAt(0, 2 * kSuperblockBytes);
+    const auto size = m_open.file->size();
+    if (m_open.file->isDeleted())
         markBroken({base::ErrorCode::NotFound, "the file was deleted"});
+    else if ((size && *size < m_open.chain.offset) || (head && head->count('\0') == head->size()))
+        markBroken({base::ErrorCode::Corrupt, "another program has truncated the file"});
 }
 
 base::Error StorageEngine::markBroken(const base::Error &why)
@@ -380,14 +387,16 @@ base::Result<std::unique_ptr<SnapshotWriter>> StorageEngine::beginRewrite()
         SnapshotWriter::Target{m_paths.unfinished, m_open.identity, m_open.generation + 1});
 }
 
-base::Result<std::unique_ptr<SnapshotWriter>> StorageEngine::beginBackup(const QString &path)
+base::Result<std::unique_ptr<SnapshotWriter>> StorageEngine::beginBackup(const QString &path,
+                                                                         qint64 wallMs)
 {
     if (m_open.identity.fileId.isEmpty())
         return {base::ErrorCode::Unavailable, "there is no storage.db"};
     if (m_broken)
         return *m_broken;
     return std::make_unique<SnapshotWriter>(
-        m_files, source(), SnapshotWriter::Target{path, m_open.identity, m_open.generation, true});
+        m_files, source(),
+        SnapshotWriter::Target{path, {m_open.identity.fileId, wallMs}, m_open.generation, true});
 }
 
 void StorageEngine::abandonRewrite()

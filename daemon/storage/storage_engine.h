@@ -73,8 +73,8 @@ public:
     /// Returns how long the last sync took, if there was one since the last call.
     std::optional<qint64> takeSyncUs() { return std::exchange(m_syncUs, std::nullopt); }
 
-    /// Notices that storage.db or its lock was deleted. What is written to a deleted file is lost,
-    /// and without the lock a second node could use the file.
+    /// Notices that storage.db was deleted or truncated, which would lose writes. Replaces a lock
+    /// that was deleted, because a second node could use the file.
     void checkFile();
     /// Returns why writes are refused until the file has been rewritten. Nothing: they are not.
     [[nodiscard]] const std::optional<base::Error> &broken() const { return m_broken; }
@@ -85,8 +85,9 @@ public:
     /// After an error either the old file is still in use, or the engine is broken.
     base::Result<void> finishRewrite(SnapshotWriter &writer);
     void abandonRewrite();
-    /// Returns a writer for a backup at \a path. A backup cannot be opened as a node's own file.
-    base::Result<std::unique_ptr<SnapshotWriter>> beginBackup(const QString &path);
+    /// Returns a writer for a backup at \a path, which says that it was made at \a wallMs. A backup
+    /// cannot be opened as a node's own file.
+    base::Result<std::unique_ptr<SnapshotWriter>> beginBackup(const QString &path, qint64 wallMs);
     /// Returns the end of the committed log. A writer may copy the file up to here.
     [[nodiscard]] qint64 logEnd() const { return m_logEnd.load(std::memory_order_acquire); }
 

@@ -13,7 +13,6 @@ namespace {
 
 Q_LOGGING_CATEGORY(lcJobs, "dynakv.storage.jobs")
 
-constexpr std::size_t kJobsKept = 100;
 constexpr qsizetype kBackupNameBytesMax = 100;
 /// When less of the log than this is left to copy, the storage thread copies the rest and replaces
 /// the file, while commits wait.
@@ -56,12 +55,6 @@ QByteArray toText(StorageJob::Kind kind)
     return names[static_cast<std::size_t>(kind)];
 }
 
-QByteArray toText(StorageJob::State state)
-{
-    constexpr const char *names[] = {"running", "done", "failed"};
-    return names[static_cast<std::size_t>(state)];
-}
-
 void StorageJobs::start(const QString &directory, bool mustRewrite)
 {
     m_paths = DataPaths(directory);
@@ -91,15 +84,14 @@ base::Result<quint64> StorageJobs::begin(StorageJob job)
     if (m_isStopping)
         return {base::ErrorCode::Unavailable, "storage is not open"};
     if (m_isRunning)
-        return {base::ErrorCode::Conflict, "a " + toText(m_jobs.front().kind) +
+        return {base::ErrorCode::Conflict, "a " + toText(m_jobs.all().front().kind) +
                                                " is already running (" +
-                                               QByteArray::number(m_jobs.front().id) + ')'};
-    job.id = ++m_lastId;
+                                               QByteArray::number(m_jobs.all().front().id) + ')'};
+    if (const auto started = m_thread->start(); !started)
+        return started.error();
     job.startedMs = QDateTime::currentMSecsSinceEpoch();
     job.recordsExpected = static_cast<quint64>(m_table.recordCount());
-    m_jobs.push_front(job);
-    if (m_jobs.size() > kJobsKept)
-        m_jobs.pop_back();
+    m_jobs.add(job);
     m_isRunning = true;
     m_isCancelled = false;
     m_pacer.begin(nowUs());
@@ -111,7 +103,7 @@ base::Result<quint64> StorageJobs::compact()
 {
     if (const auto checked = m_reserve.checkCopy(); !checked)
         return checked.error();
-    return begin({.kind = StorageJob::Kind::Compaction});
+    return begin({{}, StorageJob::Kind::Compaction});
 }
 
 base::Result<quint64> StorageJobs::backup(const QByteArray &name)
@@ -123,7 +115,7 @@ base::Result<quint64> StorageJobs::backup(const QByteArray &name)
         return checked.error();
     if (const auto checked = checkIsFree(*path); !checked)
         return checked.error();
-    return begin({.kind = StorageJob::Kind::Backup, .path = *path});
+    return begin({{}, StorageJob::Kind::Backup, *path});
 }
 
 /// Fails with Conflict if there is a file at \a path.
@@ -196,7 +188,7 @@ base::Result<void> StorageJobs::removeBackup(const QByteArray &name)
         return path.error();
     {
         const std::scoped_lock lock(m_mutex);
-        if (m_isRunning && m_jobs.front().path == *path) {
+        if (m_isRunning && m_jobs.all().front().path == *path) {
             m_isCancelled = true; // Its job removes it.
             m_stopping.notify_all();
             return {};
@@ -321,10 +313,7 @@ void StorageJobs::run(StorageJob job)
 void StorageJobs::publish(const StorageJob &job)
 {
     const std::scoped_lock lock(m_mutex);
-    for (StorageJob &each : m_jobs) {
-        if (each.id == job.id)
-            each = job;
-    }
+    m_jobs.update(job);
 }
 
 base::Result<void> StorageJobs::wait(qint64 us)
@@ -431,7 +420,7 @@ base::Result<void> StorageJobs::writeBackup(StorageJob &job)
     if (const auto made = m_files.makeDirectory(m_paths.backups); !made)
         return made;
     base::Result<std::unique_ptr<SnapshotWriter>> writer = base::Error{};
-    m_onStorageThread([&] { writer = m_engine.beginBackup(draft); });
+    m_onStorageThread([&] { writer = m_engine.beginBackup(draft, job.startedMs); });
     if (!writer)
         return writer.error();
     const auto write = [&, this]() -> base::Result<void> {
@@ -500,14 +489,13 @@ base::Result<void> StorageJobs::writeText(const QString &path, const QByteArray 
 std::optional<StorageJob> StorageJobs::job(quint64 id) const
 {
     const std::scoped_lock lock(m_mutex);
-    const auto found = std::ranges::find(m_jobs, id, &StorageJob::id);
-    return found == m_jobs.end() ? std::nullopt : std::optional(*found);
+    return m_jobs.find(id);
 }
 
 std::vector<StorageJob> StorageJobs::jobs() const
 {
     const std::scoped_lock lock(m_mutex);
-    return {m_jobs.begin(), m_jobs.end()};
+    return m_jobs.all();
 }
 
 } // namespace dynakv::storage

@@ -8,7 +8,6 @@
 #include "shared/base/task_thread.h"
 
 #include <condition_variable>
-#include <deque>
 #include <memory>
 #include <mutex>
 
@@ -93,12 +92,11 @@ private:
     mutable std::mutex m_mutex;
     FileStatus m_status;
     std::condition_variable m_stopping;
-    std::deque<StorageJob> m_jobs; ///< Newest first.
-    bool m_isStopping = true;      ///< Until start().
+    base::JobList<StorageJob> m_jobs;
+    bool m_isStopping = true; ///< Until start().
     bool m_isRunning = false;
     bool m_isCancelled = false; ///< removeBackup() was called for the running backup.
     bool m_mustRewrite = false;
-    quint64 m_lastId = 0;
     RewritePacer m_pacer;
     std::unique_ptr<base::TaskThread> m_thread; ///< From start() to stop().
 

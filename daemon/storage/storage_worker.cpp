@@ -5,6 +5,7 @@
 #include "daemon/storage/storage_engine.h"
 #include "daemon/storage/storage_jobs.h"
 #include "shared/base/mailbox.h"
+#include "shared/base/start_thread.h"
 
 #include <QDateTime>
 #include <QDir>
@@ -96,7 +97,13 @@ base::Result<OpenReport> StorageWorker::open(const QString &directory)
         m_rewrites->start(absolute, report->isSuperblockDamaged);
     }
     publishStatus();
-    m_thread = std::thread([this] { run(); });
+    auto thread = base::startThread([this] { run(); });
+    if (!thread) {
+        m_rewrites->stop();
+        m_isOpen = false;
+        return thread.error();
+    }
+    m_thread = *std::move(thread);
     return report;
 }
 

@@ -19,7 +19,7 @@ inline constexpr qint64 kDataOffset = 2 * qint64{kSuperblockBytes};
 struct FileIdentity
 {
     QByteArray fileId = {}; ///< 16 random bytes.
-    qint64 createdMs = 0;   ///< Unix ms.
+    qint64 createdMs = 0;   ///< Unix ms. In a backup: when the backup was made.
     bool operator==(const FileIdentity &) const = default;
 };
 

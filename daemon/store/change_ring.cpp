@@ -15,7 +15,8 @@ struct Header
 {
     quint64 clock;
     quint64 node;
-    quint32 number; ///< `valueBytes` or `expiredS`.
+    quint32 valueBytes;
+    quint32 laterS;
     quint32 aheadS;
     quint16 keyBytes;
     ChangeKind kind;
@@ -36,12 +37,11 @@ Entry entryAt(const char *at)
 {
     Header header;
     std::memcpy(&header, at, kHeaderBytes);
-    const bool isExpiry = header.kind == ChangeKind::Expire;
     return {{header.kind,
              {header.clock, header.node},
-             isExpiry ? 0 : header.number,
+             header.valueBytes,
              {at + kHeaderBytes, qsizetype{header.keyBytes}},
-             isExpiry ? header.number : 0,
+             header.laterS,
              header.aheadS},
             kHeaderBytes + header.keyBytes};
 }
@@ -58,12 +58,9 @@ void ChangeRing::append(const KeyChange &change)
 {
     const quint64 seq = m_lastSeq.load(std::memory_order_relaxed) + 1;
     const auto keyBytes = static_cast<std::size_t>(change.key.size());
-    const Header header = {change.version.clock,
-                           change.version.writer,
-                           change.kind == ChangeKind::Expire ? change.expiredS : change.valueBytes,
-                           change.aheadS,
-                           static_cast<quint16>(keyBytes),
-                           change.kind};
+    const Header header = {
+        change.version.clock, change.version.writer,          change.valueBytes, change.laterS,
+        change.aheadS,        static_cast<quint16>(keyBytes), change.kind};
     if (!m_tail || m_tailBytes + kHeaderBytes + keyBytes > m_segmentBytes)
         startSegment(seq);
     std::memcpy(m_tail + m_tailBytes, &header, kHeaderBytes);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/hybrid_clock.h"
+#include "daemon/core/replication/hybrid_clock.h"
 #include "daemon/core/version.h"
 
 #include <QByteArrayView>
@@ -24,16 +24,17 @@ struct KeyChange
 {
     ChangeKind kind = ChangeKind::Put;
     core::Version version = {}; ///< The new version; for Expire, the version of the expired value.
-    quint32 valueBytes = 0;     ///< Size of the new value; only for Put.
+    quint32 valueBytes = 0;
     QByteArrayView key = {};
-    quint32 expiredS = 0; ///< When the value expired, Unix time rounded up; only for Expire.
-    quint32 aheadS = 0;   ///< See core::Record::setUpdatedAt().
+    /// When the change happened, if that was later than the version says. Unix time, rounded up.
+    /// Set for an Expire, for a Put that takes one back, and for a record that was taken over.
+    quint32 laterS = 0;
+    quint32 aheadS = 0; ///< See core::Record::setUpdatedAt().
 
     /// Returns the time of the change, in the form of a version's clock.
     [[nodiscard]] quint64 clock() const
     {
-        return kind == ChangeKind::Expire ? core::clockAt((qint64{expiredS} + aheadS) * 1000)
-                                          : version.clock;
+        return laterS != 0 ? core::clockAt((qint64{laterS} + aheadS) * 1000) : version.clock;
     }
     bool operator==(const KeyChange &) const = default;
 };

@@ -54,6 +54,12 @@ qint64 ExpiryIndex::expiredAt(qint64 wallMs)
     return m_expired;
 }
 
+qint64 ExpiryIndex::expired() const
+{
+    const std::scoped_lock lock(m_mutex);
+    return m_expired;
+}
+
 void ExpiryIndex::skipExpired(Reader reader, qint64 wallMs)
 {
     const std::scoped_lock lock(m_mutex);
@@ -78,10 +84,27 @@ std::vector<Expiry> ExpiryIndex::takeExpired(Reader reader, qint64 wallMs, int m
     return due;
 }
 
-void ExpiryIndex::takeBack(Reader reader, Expiry expiry)
+std::vector<Expiry> ExpiryIndex::takeUnexpired(Reader reader, qint64 wallMs, int max)
 {
     const std::scoped_lock lock(m_mutex);
-    m_places[reader].late.insert(expiry);
+    auto &[upTo, late] = m_places[reader];
+    std::vector<Expiry> early;
+    if (upTo <= endOf(wallMs))
+        return early;
+    Expiry last = endOf(wallMs);
+    for (auto at = m_expiries.upper_bound(upTo); at != m_expiries.begin();) {
+        --at;
+        if (*at <= last)
+            break;
+        if (early.size() == static_cast<std::size_t>(max)) {
+            last = *at;
+            break;
+        }
+        if (late.erase(*at) == 0)
+            early.push_back(*at);
+    }
+    upTo = last;
+    return early;
 }
 
 qint64 ExpiryIndex::memoryBytes() const

@@ -45,15 +45,18 @@ public:
     void add(Expiry expiry);
     void remove(Expiry expiry);
     /// Returns how many values have expired at \a wallMs.
-    [[nodiscard]] qint64 expiredAt(qint64 wallMs);
+    qint64 expiredAt(qint64 wallMs);
+    /// Returns what expiredAt() returned last, corrected by the changes since.
+    [[nodiscard]] qint64 expired() const;
 
     /// Makes takeExpired() skip everything that has expired at \a wallMs.
     void skipExpired(Reader reader, qint64 wallMs);
     /// Returns up to \a max values that have expired at \a wallMs and were not returned to
     /// \a reader before.
     [[nodiscard]] std::vector<Expiry> takeExpired(Reader reader, qint64 wallMs, int max);
-    /// Takes \a expiry back, which was returned to \a reader too early: the clock was wrong.
-    void takeBack(Reader reader, Expiry expiry);
+    /// Returns up to \a max values that were returned to \a reader before, but have not expired at
+    /// \a wallMs: the clock was set back. takeExpired() will return them again.
+    [[nodiscard]] std::vector<Expiry> takeUnexpired(Reader reader, qint64 wallMs, int max);
 
     [[nodiscard]] qint64 memoryBytes() const;
 

@@ -67,7 +67,7 @@ void ListingCursor::fetchSlice()
 void ListingCursor::addKey(const PackedRecord &record)
 {
     const QByteArrayView key = record.key();
-    m_rows.push_back({m_bytes.size(), key.size(), false, record.version(), record.valueBytes(),
+    m_rows.push_back({m_bytes.size(), key.size(), false, record.tag(), record.valueBytes(),
                       record.expiresAtMs(), record.aheadS()});
     m_bytes.insert(m_bytes.end(), key.begin(), key.end());
 }

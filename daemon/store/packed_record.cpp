@@ -72,6 +72,7 @@ PackedRecord *PackedRecord::pack(RecordPool &pool, const core::RecordView &recor
              sizeof(quint64));
     addField(!record.context.isEmpty(), kHasContext, sizeof(quint16));
     addField(record.aheadS != 0, kIsAhead, sizeof(quint32));
+    addField(record.isCopy, kIsCopy, 0);
 
     static_assert(sizeof(PackedRecord) == 24 && alignof(PackedRecord) == 4);
     auto *packed = new (pool.allocate(static_cast<std::size_t>(bytes))) PackedRecord;
@@ -155,8 +156,8 @@ quint64 PackedRecord::contentHash() const
 core::RecordView PackedRecord::view() const
 {
     const Tail parts = tail();
-    return {parts.key,         kind(),        version(),   parts.expiresAtMs,
-            parts.contentType, parts.context, parts.value, parts.aheadS};
+    return {parts.key,     kind(),      version(),    parts.expiresAtMs, parts.contentType,
+            parts.context, parts.value, parts.aheadS, has(kIsCopy)};
 }
 
 } // namespace dynakv::store

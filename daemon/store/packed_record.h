@@ -44,6 +44,7 @@ public:
     }
     [[nodiscard]] core::RecordKind kind() const;
     [[nodiscard]] core::Version version() const { return {joined(m_clock), joined(m_node)}; }
+    [[nodiscard]] core::Version tag() const { return has(kHasContext) ? tagOf(view()) : version(); }
     [[nodiscard]] qint64 valueBytes() const { return m_valueBytes; }
     [[nodiscard]] qint64 expiresAtMs() const { return has(kHasExpiry) ? tail().expiresAtMs : 0; }
     [[nodiscard]] quint32 aheadS() const { return has(kIsAhead) ? tail().aheadS : 0; }
@@ -58,6 +59,7 @@ private:
     static constexpr quint8 kHasContext = 4;
     static constexpr quint8 kHasContentHash = 8;
     static constexpr quint8 kIsAhead = 16;
+    static constexpr quint8 kIsCopy = 32;
     /// A quint64 member would require an alignment of 8 bytes.
     using Halves = std::array<quint32, 2>;
     static quint64 joined(Halves halves) { return quint64{halves[1]} << 32 | halves[0]; }

@@ -134,8 +134,11 @@ Applied Table::apply(const core::RecordView &record)
         m_impl->newestClock = record.version.clock;
     if (m_impl->boot != 0) {
         const bool isDelete = record.kind == core::RecordKind::Tombstone;
-        m_impl->changes.append({isDelete ? ChangeKind::Delete : ChangeKind::Put, record.version,
-                                static_cast<quint32>(record.value.size()), record.key, 0,
+        const auto laterS = static_cast<quint32>(
+            tagOf(record) == record.version ? 0
+                                            : record.version.clockMs() / 1000 + 1 - record.aheadS);
+        m_impl->changes.append({isDelete ? ChangeKind::Delete : ChangeKind::Put, tagOf(record),
+                                static_cast<quint32>(record.value.size()), record.key, laterS,
                                 record.aheadS});
     }
     return Applied::Newer;
@@ -224,7 +227,7 @@ qint64 Table::recordCount() const
 
 qint64 Table::liveCount() const
 {
-    return m_impl->records - m_impl->tombstones;
+    return qMax<qint64>(0, m_impl->records - m_impl->tombstones - m_impl->expiries.expired());
 }
 
 qint64 Table::byteCount() const
@@ -311,21 +314,31 @@ quint64 Table::boot() const
 
 void Table::tellExpired(qint64 wallMs, int max)
 {
+    m_impl->expiries.expiredAt(wallMs); // For liveCount().
     // Holding the writer's lock keeps the records in place.
     const std::unique_lock lock(m_impl->writer, std::try_to_lock);
     if (!lock || m_impl->boot == 0)
         return;
-    for (const Expiry &due : m_impl->expiries.takeExpired(ExpiryIndex::Watches, wallMs, max)) {
-        const PackedRecord &record = due.held();
-        const auto expiredS = static_cast<quint32>((due.atMs + 999) / 1000);
-        m_impl->changes.append(
-            {ChangeKind::Expire, record.version(), 0, record.key(), expiredS, record.aheadS()});
-    }
+    const auto tell = [this](ChangeKind kind, const std::vector<Expiry> &expiries) {
+        for (const Expiry &each : expiries) {
+            const PackedRecord &record = each.held();
+            const auto expiresS = static_cast<quint32>((each.atMs + 999) / 1000);
+            m_impl->changes.append({kind, record.tag(), static_cast<quint32>(record.valueBytes()),
+                                    record.key(), expiresS, record.aheadS()});
+        }
+    };
+    tell(ChangeKind::Put, m_impl->expiries.takeUnexpired(ExpiryIndex::Watches, wallMs, max));
+    tell(ChangeKind::Expire, m_impl->expiries.takeExpired(ExpiryIndex::Watches, wallMs, max));
 }
 
 bool Table::purge(const core::PurgeBound &bound, int max)
 {
     const std::scoped_lock lock(m_impl->writer);
+    const auto early = m_impl->expiries.takeUnexpired(ExpiryIndex::Purge, bound.expiredMs, max);
+    for (const Expiry &each : early)
+        m_impl->dead.remove(&each.held());
+    if (static_cast<int>(early.size()) == max)
+        return true;
     const auto expired = m_impl->expiries.takeExpired(ExpiryIndex::Purge, bound.expiredMs, max);
     for (const Expiry &each : expired)
         m_impl->dead.add(&each.held());
@@ -334,11 +347,6 @@ bool Table::purge(const core::PurgeBound &bound, int max)
         const PackedRecord *const due = m_impl->dead.firstUpTo(bound.clock);
         if (!due)
             break;
-        if (due->expiresAtMs() > bound.expiredMs) {
-            m_impl->dead.remove(due);
-            m_impl->expiries.takeBack(ExpiryIndex::Purge, Expiry::of(due->expiresAtMs(), due));
-            continue;
-        }
         const core::KeySlot slot = core::slotOf(due->key());
         const auto removed =
             m_impl->partitions[slot.partition].remove(*due, slot.leaf, m_impl->treeKey);

@@ -89,7 +89,8 @@ public:
     [[nodiscard]] const ChangeRing &changes() const;
     [[nodiscard]] quint64 boot() const;
     /// Adds values that have expired by \a wallMs to changes(): each value once, and at most \a max
-    /// per call. If another thread is writing, does nothing instead of waiting.
+    /// per call. If the clock was set back, adds those that exist again as written. If another
+    /// thread is writing, does nothing instead of waiting.
     void tellExpired(qint64 wallMs, int max);
 
     /// Removes up to \a max records that are purgeable at \a bound, see core::isPurgeable().

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Builds the container image and runs the `docker run` commands of the README, without a container
-# engine. buildah builds the image. Each container is the root file system of the image in its own
-# network and mount namespaces, with the user, environment and entry point of the image. A bridge
-# connects the containers, which know each other as node1 and node2. Publishing of ports is not tested.
+# Builds the container image and runs the commands of the documentation and of compose.yaml, without a
+# container engine. buildah builds the image. Each container is the root file system of the image in its
+# own network and mount namespaces, with the user, environment and entry point of the image. A bridge
+# connects the containers, which know each other by name. Publishing of ports is not tested.
 # Needs root and a few minutes.
 #
 #   installer/tests/container.sh                 compiles everything in the build stage of the image
@@ -27,7 +27,7 @@ cmake/install-dependencies.sh run container-test
 
 work=$(mktemp -d /var/tmp/dynakv-container.XXXXXX)
 readonly bridge=dynakv-test
-declare -A address=([node1]=10.231.77.11 [node2]=10.231.77.12)
+declare -A address=([node1]=10.231.77.11 [node2]=10.231.77.12 [node3]=10.231.77.13)
 declare -A pid=()
 
 end_all() {
@@ -48,20 +48,7 @@ build() {
     buildah --storage-driver vfs --root "$work/storage" --runroot "$work/run" "$@"
 }
 
-passed=0
-failed=0
-check() { # DESCRIPTION COMMAND...
-    local description=$1
-    shift
-    if "$@" >"$work/output" 2>&1; then
-        passed=$((passed + 1))
-        echo "ok      $description"
-    else
-        failed=$((failed + 1))
-        echo "FAILED  $description"
-        sed 's/^/        /' "$work/output"
-    fi
-}
+source installer/tests/checks.sh
 equals() { [[ "$1" == "$2" ]] || { echo "'$1', not '$2'"; return 1; }; }
 matches() { [[ "$1" =~ $2 ]] || { echo "'$1' does not match '$2'"; return 1; }; }
 
@@ -88,9 +75,10 @@ if [[ -n "$packages" ]]; then
     context=$work/context
     mkdir "$context"
     cp "$packages"/dynakv-{server,client}_*.deb "$context/"
+    cp -R installer "$context/"
     {
         printf 'FROM debian:bookworm-slim AS build\nCOPY *.deb /packages/\n'
-        sed -n '/^FROM debian:bookworm-slim$/,$p' Dockerfile
+        sed -n '/^FROM debian:bookworm-slim AS installed$/,$p' Dockerfile
     } >"$work/Dockerfile"
 fi
 CONTAINERS_REGISTRIES_CONF=$work/registries.conf build bud --pull-never --isolation chroot --format docker \
@@ -115,7 +103,7 @@ check "the image has a health check" matches "$(build inspect --type image dynak
 ip link add "$bridge" type bridge
 ip address add 10.231.77.1/24 dev "$bridge"
 ip link set "$bridge" up
-for node in node1 node2; do
+for node in "${!address[@]}"; do
     ip netns add "dynakv-$node"
     ip link add "dkv-$node" type veth peer name eth0 netns "dynakv-$node"
     ip link set "dkv-$node" master "$bridge" up
@@ -127,13 +115,13 @@ done
 # run NODE PROGRAM ARGUMENT...: does the same as
 # `docker run --network dynakv --name NODE $secret --entrypoint PROGRAM dynakv ARGUMENT...`
 run() {
-    local node=$1 container root
+    local node=$1 container root name
     shift
     container=$(build from --pull-never dynakv)
     root=$(build mount "$container")
-    printf '127.0.0.1 localhost\n%s node1\n%s node2\n' "${address[node1]}" "${address[node2]}" >"$root/etc/hosts"
+    echo '127.0.0.1 localhost' >"$root/etc/hosts"
+    for name in "${!address[@]}"; do echo "${address[$name]} $name"; done >>"$root/etc/hosts"
     # A container engine gives an empty volume the owner and mode that the directory has in the image.
-    install -d -m 0750 -o 10001 -g 10001 "$root/var/lib/dynakv"
     if [[ ! -d "$work/secret" ]]; then
         cp -a "$root/run/secrets/dynakv" "$work/secret"
     fi
@@ -149,8 +137,8 @@ run() {
         mount -t proc proc "$root/proc"
         mount --rbind /dev "$root/dev"
         mount -t tmpfs tmpfs "$root/tmp"
-        exec chroot --userspec=10001:10001 --groups= "$root" "$@"' _ "$root" \
-        env -i -C /var/lib/dynakv "${environment[@]}" "$@" >"$work/$node.log" 2>&1 </dev/null &
+        exec unshare --root="$root" --wd=/var/lib/dynakv --setuid=10001 --setgid=10001 "$@"' _ "$root" \
+        env -i "${environment[@]}" "$@" >"$work/$node.log" 2>&1 </dev/null &
     pid[$node]=$!
     root_of[$node]=$root
 }
@@ -160,7 +148,7 @@ in_node() { # NODE COMMAND...: runs a command in the container, like HEALTHCHECK
     local node=$1
     shift
     nsenter --target "${pid[$node]}" --net --mount --root --wd \
-        setpriv --reuid=10001 --regid=10001 --clear-groups env -i "${environment[@]}" "$@"
+        --setuid=10001 --setgid=10001 env -i "${environment[@]}" "$@"
 }
 ready_within() { # NODE SECONDS
     local i
@@ -228,5 +216,24 @@ check "node1 stops cleanly" stops_cleanly node1
 check "node2 still returns the value" serves_within 5 node2 /key/mykey '{"value":"mydata"}'
 check "node2 stops cleanly" stops_cleanly node2
 
-echo "container: $passed passed, $failed failed"
-((failed == 0))
+echo "== the commands of compose.yaml"
+run_service() { # NODE SERVICE
+    local -a words
+    mapfile -t words < <(/usr/bin/python3 -c 'import sys, yaml
+service = yaml.safe_load(open("compose.yaml"))["services"][sys.argv[1]]
+print("\n".join(service.get("entrypoint", [sys.argv[2]]) + service["command"]))' "$2" "$daemon")
+    run "$1" "${words[@]}"
+}
+rm -r "$work/secret"
+run_service node1 secret
+check "the first start creates the secret" ends_with node1 0 Copy
+run_service node1 secret
+check "the second start keeps it" ends_with node1 0 '^$'
+for node in node1 node2 node3; do run_service "$node" "$node"; done
+for node in node1 node2 node3; do check "$node is healthy" ready_within "$node" 30; done
+check "node1 writes to three nodes" in_node node1 dynakv put greeting hello --write-replicas 3
+check "node3 has the value" prints hello in_node node3 dynakv get greeting
+for node in node1 node2 node3; do check "$node stops cleanly" stops_cleanly "$node"; done
+
+build images dynakv
+summary

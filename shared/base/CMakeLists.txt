@@ -15,14 +15,23 @@ dynakv_library(dynakv_base
         counter.h
         histogram.h histogram.cpp
         file_system.h qt_file_system.cpp platform.h ${platform_sources}
+        job.h
         log_throttle.h
         request_scope.h
+        api/amount_text.h api/amount_text.cpp
         api/json_reader.h api/json_reader.cpp
         api/key_text.h api/key_text.cpp
         api/timestamp.h api/timestamp.cpp
         api/cluster_status.h api/cluster_status.cpp
         api/key_page.h api/key_page.cpp
         api/problem.h api/problem.cpp
+        start_thread.h
         task_thread.h task_thread.cpp
         api/data_safety.h api/data_safety.cpp
     LINK Qt6::Core Threads::Threads)
+
+# A library of its own: a new commit compiles one file, and links only the programs that show the commit.
+configure_file(commit.cpp.in commit.cpp @ONLY)
+add_library(dynakv_commit STATIC commit.h "${CMAKE_CURRENT_BINARY_DIR}/commit.cpp")
+target_link_libraries(dynakv_commit PRIVATE dynakv_options)
+set_target_properties(dynakv_commit PROPERTIES AUTOMOC OFF POSITION_INDEPENDENT_CODE ON)

@@ -38,6 +38,8 @@ public:
     /// Asks the system to drop its cached copy, so that reads show what is on the disk.
     virtual void forgetCached() = 0;
     virtual Result<qint64> size() = 0;
+    /// Gives it the owner, group and permissions of the file at \a path, if that exists.
+    virtual void takeAccessOf(const QString &) {}
     /// Returns whether the file has no name any more. It ends when it is closed.
     virtual bool isDeleted() { return false; }
 };
@@ -95,7 +97,8 @@ public:
 };
 
 /// Syncs and closes \a file, which is called \a from, and gives it its final name \a to. After a
-/// power cut there is either the complete file or the one that had this name before.
+/// power cut there is either the complete file or the one that had this name before. The same users
+/// can read it.
 Result<void> publish(FileSystem &files, std::unique_ptr<File> file, const QString &from,
                      const QString &to);
 

@@ -11,6 +11,8 @@ namespace dynakv::base::platform {
 /// The handles come from QFile::handle().
 Result<void> syncFile(int handle, const QString &path);
 void forgetCached(int handle);
+/// Gives an open file the owner, group and permissions of the file at \a path, as far as possible.
+void copyAccess(const QString &path, int handle);
 bool isDeleted(int handle);
 Result<void> syncDirectory(const QString &directory);
 bool canReplaceOpenFiles();

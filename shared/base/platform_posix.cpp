@@ -146,6 +146,17 @@ ErrorCode lastErrorCode()
     }
 }
 
+void copyAccess(const QString &path, int handle)
+{
+    struct stat old = {};
+    if (::stat(QFile::encodeName(path).constData(), &old) != 0)
+        return;
+    // Only root can change the owner. With another group, the permissions would let others in.
+    (void)!::fchown(handle, old.st_uid, static_cast<gid_t>(-1));
+    if (::fchown(handle, static_cast<uid_t>(-1), old.st_gid) == 0)
+        ::fchmod(handle, old.st_mode & 0777);
+}
+
 bool isDeleted(int handle)
 {
     struct stat file = {};

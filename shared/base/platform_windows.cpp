@@ -123,6 +123,11 @@ ErrorCode lastErrorCode()
     return codeOf(::GetLastError());
 }
 
+void copyAccess(const QString & /*path*/, int /*handle*/)
+{
+    // New files inherit their access from the directory.
+}
+
 bool isDeleted(int /*handle*/)
 {
     return false; // Open files cannot be deleted.

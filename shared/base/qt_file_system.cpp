@@ -80,6 +80,10 @@ public:
     {
         return platform::syncFile(m_file->handle(), m_file->fileName());
     }
+    void takeAccessOf(const QString &path) override
+    {
+        platform::copyAccess(path, m_file->handle());
+    }
     bool isDeleted() override { return platform::isDeleted(m_file->handle()); }
 
     Result<void> truncate(qint64 size) override
@@ -192,6 +196,7 @@ public:
 Result<void> publish(FileSystem &files, std::unique_ptr<File> file, const QString &from,
                      const QString &to)
 {
+    file->takeAccessOf(to);
     if (auto synced = file->sync(); !synced)
         return synced;
     file.reset();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/task_thread.h"
 
+#include "shared/base/start_thread.h"
+
 namespace dynakv::base {
 
 TaskThread::~TaskThread()
@@ -14,16 +16,27 @@ TaskThread::~TaskThread()
         m_thread.join();
 }
 
+Result<void> TaskThread::start()
+{
+    if (m_thread.joinable())
+        return {};
+    auto thread = startThread([this] { run(); });
+    if (!thread)
+        return thread.error();
+    m_thread = *std::move(thread);
+    return {};
+}
+
 bool TaskThread::post(Task task, std::size_t waitingMax)
 {
+    if (!start())
+        return false;
     {
         const std::lock_guard lock(m_mutex);
         if (m_tasks.size() >= waitingMax)
             return false;
         m_tasks.push_back(std::move(task));
     }
-    if (!m_thread.joinable())
-        m_thread = std::thread([this] { run(); });
     m_changed.notify_one();
     return true;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include <QtGlobal>
+#include "shared/base/result.h"
 
 #include <condition_variable>
 #include <cstdint>
@@ -25,7 +25,10 @@ public:
     ~TaskThread();
     Q_DISABLE_COPY_MOVE(TaskThread)
 
-    /// Queues \a task. Returns false, and drops the task, if \a waitingMax tasks are waiting.
+    /// Starts the thread unless it runs. post() does that too, but does not say why it failed.
+    Result<void> start();
+    /// Queues \a task. Returns false, and drops the task, if \a waitingMax tasks are waiting or the
+    /// thread cannot start.
     bool post(Task task, std::size_t waitingMax = SIZE_MAX);
     /// Drops all waiting tasks.
     void clear();

@@ -6,8 +6,9 @@ dynakv_library(dynakv_client
         call.h call.cpp
         credentials.h credentials.cpp
         event_reader.h event_reader.cpp
-        json_slice.h json_slice.cpp
+        node_job.h node_job.cpp
         node_list.h node_list.cpp
         request.h request.cpp
         rest_client.h rest_client.cpp
-    LINK dynakv_security dynakv_base Qt6::Core Qt6::Network)
+        watch.h watch.cpp
+    LINK dynakv_security dynakv_text dynakv_base Qt6::Core Qt6::Network)

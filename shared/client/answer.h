@@ -60,6 +60,7 @@ struct Value
     QByteArray version = {};
     /// Time to live, counted from the write or from the read, rounded up; 0 if it never expires.
     qint64 ttlSeconds = 0;
+    qint64 updatedAtMs = 0; ///< Time of the write, Unix ms; 0 if unknown.
     bool operator==(const Value &) const = default;
 };
 
@@ -73,6 +74,7 @@ struct ListQuery
     /// Groups keys like files in folders: keys that are equal up to the first delimiter after the
     /// prefix become one entry of KeyPage::prefixes. Empty: no groups.
     QByteArray delimiter = {};
+    QByteArray search = {}; ///< Only keys that contain this text. Pages may be empty then.
 };
 
 struct ListedValue

@@ -3,10 +3,9 @@
 
 #include "shared/base/api/timestamp.h"
 #include "shared/base/limits.h"
-#include "shared/client/json_slice.h"
+#include "shared/text/strict_json.h"
 
 #include <QDateTime>
-#include <QJsonArray>
 #include <QJsonDocument>
 #include <QLocale>
 
@@ -51,68 +50,42 @@ base::Error unexpectedAnswer(const char *expected)
     return {base::ErrorCode::Invalid, QByteArray("the answer is not ") + expected};
 }
 
-/// A JSON object as in the answer of `GET /key/<key>?meta=true`. Each search passes over the value,
-/// which can be large, so it is taken out.
-struct ValueDocument
+/// Reads the value in the members of an object such as the answer of `GET /key/<key>?meta=true`.
+base::Result<Value> valueFrom(const std::vector<text::JsonMember> &members)
 {
-    explicit ValueDocument(QByteArrayView text)
-        : value(memberText(text, "value"))
-    {
-        if (!value)
-            return;
-        const qsizetype begin = value->data() - text.data();
-        rest.append(text.first(begin)).append("null").append(text.sliced(begin + value->size()));
-    }
-
-    std::optional<QByteArrayView> value;
-    QByteArray rest = {};
-};
-
-base::Result<Value> parseValue(const ValueDocument &document)
-{
-    const auto &json = document.value;
+    const text::JsonMember *const json = text::findMember(members, "value");
     if (!json)
         return unexpectedAnswer("a value document");
     Value value;
-    const auto encoding = memberText(document.rest, "encoding");
-    if (!encoding) {
-        value.bytes = json->toByteArray();
+    if (!text::findMember(members, "encoding")) {
+        value.bytes = json->text.toByteArray();
         return value;
     }
-    const auto type = memberText(document.rest, "content_type");
-    const bool isText = json->size() >= 2 && json->front() == '"';
-    if (*encoding != QByteArrayView("\"base64\"") || !isText)
+    const auto base64 = text::fromJsonString(json->text);
+    if (!base64 || text::stringMember(members, "encoding") != "base64")
         return unexpectedAnswer("a raw value in base64");
-    auto decoded = QByteArray::fromBase64Encoding(json->sliced(1, json->size() - 2).toByteArray(),
-                                                  QByteArray::AbortOnBase64DecodingErrors);
+    auto decoded = QByteArray::fromBase64Encoding(*base64, QByteArray::AbortOnBase64DecodingErrors);
     if (!decoded)
         return unexpectedAnswer("a raw value in base64");
     value.isRaw = true;
     value.bytes = std::move(*decoded);
-    // Qt's parser does not accept a single string as a document, so put it into an array.
-    if (type)
-        value.contentType = QJsonDocument::fromJson('[' + type->toByteArray() + ']')
-                                .array()
-                                .at(0)
-                                .toString()
-                                .toUtf8();
+    value.contentType = text::stringMember(members, "content_type");
     return value;
 }
 
-/// Replaces the value of each entry in \a body with null; \a entries are views into \a body.
-/// Qt's parser rejects the whole document if a value contains a number that is too small for a
-/// double, such as 1e-400.
-QByteArray withoutValues(QByteArrayView body, const std::vector<QByteArrayView> &entries)
+/// Replaces the value of each of the \a keys in \a body with null. Qt's parser rejects the whole
+/// document if a value contains a number that is too small for a double, such as 1e-400.
+QByteArray withoutValues(QByteArrayView body, const std::vector<text::JsonMember> &keys)
 {
     QByteArray text;
     qsizetype copied = 0;
-    for (const QByteArrayView entry : entries) {
-        const auto value = memberText(entry, "value");
+    for (const text::JsonMember &key : keys) {
+        const text::JsonMember *const value = text::findMember(key.parts, "value");
         if (!value)
             continue;
-        const qsizetype begin = value->data() - body.data();
+        const qsizetype begin = value->text.data() - body.data();
         text.append(body.sliced(copied, begin - copied)).append("null");
-        copied = begin + value->size();
+        copied = begin + value->text.size();
     }
     return text.append(body.sliced(copied));
 }
@@ -131,14 +104,19 @@ base::Result<KeyPage> readPage(const Exchange &exchange)
 
 base::Result<Value> readValue(const Exchange &exchange)
 {
-    const ValueDocument document(exchange.body);
-    auto value = parseValue(document);
+    const auto members = text::parseJsonObject(exchange.body);
+    if (!members)
+        return unexpectedAnswer("a value document");
+    auto value = valueFrom(*members);
     if (!value)
         return value;
     const QByteArrayView etag(exchange.etag);
     value->version = unquoted(etag.startsWith("W/") ? etag.sliced(2) : etag).toByteArray();
-    if (const auto expiry = memberText(document.rest, "expires_at")) {
-        const auto expiresAtMs = base::api::timestampFromText(unquoted(*expiry));
+    if (const auto at = base::api::timestampFromText(text::stringMember(*members, "updated_at")))
+        value->updatedAtMs = *at;
+    if (text::findMember(*members, "expires_at")) {
+        const auto expiresAtMs =
+            base::api::timestampFromText(text::stringMember(*members, "expires_at"));
         if (!expiresAtMs)
             return unexpectedAnswer("a value document");
         value->ttlSeconds = secondsUntil(*expiresAtMs, exchange.date);
@@ -148,22 +126,20 @@ base::Result<Value> readValue(const Exchange &exchange)
 
 base::Result<ValuePage> readValuePage(const Exchange &exchange)
 {
-    const auto array = memberText(exchange.body, "keys");
-    const auto texts = array ? elementTexts(*array) : std::nullopt;
-    if (!texts)
+    const auto members = text::parseJsonObject(exchange.body, 3);
+    const text::JsonMember *const keys = members ? text::findMember(*members, "keys") : nullptr;
+    if (!keys)
         return unexpectedAnswer("a page of keys");
-    const QByteArray keysOnly = withoutValues(exchange.body, *texts);
+    const QByteArray keysOnly = withoutValues(exchange.body, keys->parts);
     auto page = base::api::keyPageFromJson(QJsonDocument::fromJson(keysOnly).object());
     if (!page)
         return page.error();
-    if (texts->size() != page->keys.size())
-        return unexpectedAnswer("a page of keys");
     ValuePage result;
     result.totalEstimate = page->totalEstimate;
     result.next = std::move(page->next);
-    result.keys.reserve(texts->size());
-    for (std::size_t i = 0; i < texts->size(); ++i) {
-        auto value = parseValue(ValueDocument((*texts)[i]));
+    result.keys.reserve(page->keys.size());
+    for (std::size_t i = 0; i < page->keys.size(); ++i) {
+        auto value = valueFrom(keys->parts[i].parts);
         if (!value)
             return value.error();
         value->version = page->keys[i].version;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/call.h"
 
+#include <QHostAddress>
+#include <QHostInfo>
 #include <QNetworkAccessManager>
 #include <QNetworkReply>
 #include <QSslError>
@@ -15,6 +17,8 @@ namespace {
 constexpr std::size_t kAttemptsMax = 6;
 /// Limit for a whole attempt. It stops a node that sends its answer byte by byte.
 constexpr int kAttemptTotalMs = 30'000;
+/// The limit grows with the bytes of request and answer, so that 64 kbit/s are enough.
+constexpr qint64 kBytesPerMsMin = 8;
 constexpr int kExtraForWritesMs = 1000;
 constexpr int kRetryAfterSecondsMax = 3600;
 /// How long a stream may be silent. A node sends something every 15 s.
@@ -46,6 +50,8 @@ QNetworkRequest networkRequest(const base::Endpoint &node, const Request &reques
         result.setRawHeader("If-Match", request.ifMatch);
     if (!request.ifNoneMatch.isEmpty())
         result.setRawHeader("If-None-Match", request.ifNoneMatch);
+    if (!request.cluster.isEmpty())
+        result.setRawHeader("DynaKV-Cluster", request.cluster);
     result.setAttribute(QNetworkRequest::RedirectPolicyAttribute,
                         QNetworkRequest::ManualRedirectPolicy);
     result.setAttribute(QNetworkRequest::Http2AllowedAttribute, false);
@@ -123,14 +129,24 @@ Call::Call(QNetworkAccessManager &network, std::shared_ptr<const Credentials> cr
     m_total.setSingleShot(true);
     connect(&m_silence, &QTimer::timeout, this,
             [this] { abortAttempt(FailureKind::TimedOut, "it did not answer in time"); });
-    connect(&m_total, &QTimer::timeout, this,
-            [this] { abortAttempt(FailureKind::TimedOut, "its answer took too long"); });
+    connect(&m_total, &QTimer::timeout, this, [this] {
+        if (m_elapsed.elapsed() < (m_request.body.size() + m_body.size()) / kBytesPerMsMin)
+            return m_total.start();
+        abortAttempt(FailureKind::TimedOut, "its answer took too long");
+    });
 }
 
 void Call::start(Done done)
 {
     m_done = std::move(done);
     attempt();
+}
+
+void Call::endStream()
+{
+    m_isSinkDone = true;
+    if (m_reply)
+        m_reply->abort(); // Emits finished().
 }
 
 void Call::attempt()
@@ -143,10 +159,11 @@ void Call::attempt()
     m_silence.start(m_silenceTimeoutMs + (m_request.isWrite() ? kExtraForWritesMs : 0));
     m_total.start(std::max(kAttemptTotalMs, m_silenceTimeoutMs));
     const Method method = m_request.method;
-    m_reply = method == Method::Get    ? m_network.get(request)
-              : method == Method::Put  ? m_network.put(request, m_request.body)
-              : method == Method::Post ? m_network.post(request, m_request.body)
-                                       : m_network.deleteResource(request);
+    m_reply = method == Method::Get     ? m_network.get(request)
+              : method == Method::Put   ? m_network.put(request, m_request.body)
+              : method == Method::Post  ? m_network.post(request, m_request.body)
+              : method == Method::Patch ? m_network.sendCustomRequest(request, "PATCH")
+                                        : m_network.deleteResource(request);
     if (m_request.sink)
         m_reply->setReadBufferSize(kStreamBufferBytes);
     connect(m_reply, &QNetworkReply::requestSent, this, [this] { m_wasSent = true; });
@@ -227,6 +244,7 @@ void Call::finishAttempt()
         takeBody();
     QNetworkReply *reply = m_reply;
     m_reply = nullptr;
+    reply->disconnect(this); // An aborted reply still reports a head that was on its way.
     reply->deleteLater();
     const auto error = reply->error();
     // Qt reports status codes from 400 up as errors above UnknownProxyError. They are answers too.
@@ -285,17 +303,41 @@ void Call::failAttempt(FailureKind kind, const QByteArray &why, bool mayHaveArri
     m_failed.emplace_back(node, why);
     if (m_failure.status == 0)
         m_failure = std::move(exchange);
+    if (kind == FailureKind::TimedOut && !mayHaveArrived && m_request.mayFailOver)
+        return addOtherAddresses(node);
     tryNextOrReport({});
+}
+
+/// Nothing answered at the first address of \a node. If that is a name with several addresses, the
+/// others are asked next: they may belong to other nodes.
+void Call::addOtherAddresses(const base::Endpoint &node)
+{
+    const QString name = QString::fromUtf8(node.host);
+    if (!QHostAddress(name).isNull())
+        return tryNextOrReport({});
+    QHostInfo::lookupHost(name, this, [this, port = node.port](const QHostInfo &found) {
+        std::vector<base::Endpoint> others;
+        for (const QHostAddress &address : found.addresses().mid(1))
+            others.push_back({address.toString().toUtf8(), port});
+        m_nodes.insert(m_nodes.begin() + static_cast<std::ptrdiff_t>(m_next) + 1, others.begin(),
+                       others.end());
+        tryNextOrReport({});
+    });
 }
 
 /// Reports \a exchange, or asks the next node if this one did not answer or is not ready.
 void Call::tryNextOrReport(Exchange exchange)
 {
-    const bool isNotReady = exchange.status == kUnavailable && !exchange.failure.outcomeUnknown &&
-                            m_request.mayFailOver;
+    const bool isOtherCluster = exchange.status == kOtherCluster;
+    const bool isNotReady = (exchange.status == kUnavailable || isOtherCluster) &&
+                            !exchange.failure.outcomeUnknown && m_request.mayFailOver;
     if (isNotReady) {
-        m_failed.emplace_back(exchange.node, "it is not ready: " + exchange.failure.message);
-        m_failure = exchange;
+        m_failed.emplace_back(exchange.node, isOtherCluster
+                                                 ? "it belongs to another cluster by now"
+                                                 : "it is not ready: " + exchange.failure.message);
+        // A node of the right cluster that does not answer now is worth waiting for.
+        if (!isOtherCluster || m_failed.size() == 1)
+            m_failure = exchange;
     }
     const bool isNoAnswer = exchange.status == 0 && exchange.node.isEmpty();
     if (isNoAnswer || isNotReady) {
@@ -306,6 +348,10 @@ void Call::tryNextOrReport(Exchange exchange)
         exchange = std::move(m_failure);
     }
     const bool succeeded = isSuccess(exchange.status);
+    // "Nothing was changed" is only true for the last attempt.
+    if (m_outcomeUnknown && !exchange.failure.outcomeUnknown && exchange.status >= 300)
+        exchange.failure.message =
+            "a node did not answer, and the next attempt was refused: " + exchange.failure.message;
     exchange.failure.outcomeUnknown =
         !succeeded && (exchange.failure.outcomeUnknown || m_outcomeUnknown);
     exchange.failed = std::move(m_failed);

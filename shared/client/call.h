@@ -34,6 +34,8 @@ public:
     Call(QNetworkAccessManager &network, std::shared_ptr<const Credentials> credentials,
          Request request, std::vector<base::Endpoint> nodes, int silenceTimeoutMs, QObject *parent);
     void start(Done done);
+    /// Ends a request with a sink, as if the sink had returned false.
+    void endStream();
 
 private:
     void attempt();
@@ -41,6 +43,7 @@ private:
     void takeBody();
     void passOn();
     void abortAttempt(FailureKind kind, const QByteArray &why);
+    void addOtherAddresses(const base::Endpoint &node);
     void finishAttempt();
     void failAttempt(FailureKind kind, const QByteArray &why, bool mayHaveArrived);
     void tryNextOrReport(Exchange exchange);
@@ -48,7 +51,7 @@ private:
     QNetworkAccessManager &m_network;
     const std::shared_ptr<const Credentials> m_credentials;
     const Request m_request;
-    const std::vector<base::Endpoint> m_nodes;
+    std::vector<base::Endpoint> m_nodes;
     const int m_silenceTimeoutMs;
     Done m_done;
 

@@ -53,17 +53,31 @@ void NodeList::markAnswered(const base::Endpoint &node)
         known->failedAt = Time::min();
 }
 
-std::vector<base::Endpoint> NodeList::candidates(Time now) const
+bool NodeList::hasFailedLately(const Node &node, Time now)
 {
     constexpr std::chrono::seconds failureMemory(10);
+    return node.failedAt != Time::min() && now - node.failedAt < failureMemory;
+}
+
+bool NodeList::useOther(Time now)
+{
+    const auto other = std::ranges::find_if(m_nodes, [&](const Node &each) {
+        return each.address != m_inUse && !hasFailedLately(each, now);
+    });
+    if (other == m_nodes.end())
+        return false;
+    m_inUse = other->address;
+    return true;
+}
+
+std::vector<base::Endpoint> NodeList::candidates(Time now) const
+{
     std::vector<base::Endpoint> fresh;
     std::vector<base::Endpoint> failed;
     for (const Node &node : m_nodes) {
         if (node.address == m_inUse)
             continue;
-        const bool failedLately =
-            node.failedAt != Time::min() && now - node.failedAt < failureMemory;
-        (failedLately ? failed : fresh).push_back(node.address);
+        (hasFailedLately(node, now) ? failed : fresh).push_back(node.address);
     }
     std::vector<base::Endpoint> ordered{m_inUse};
     ordered.insert(ordered.end(), fresh.begin(), fresh.end());

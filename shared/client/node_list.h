@@ -22,6 +22,8 @@ public:
     void setMembers(const std::vector<base::Endpoint> &members);
     void markFailed(const base::Endpoint &node, Time now);
     void markAnswered(const base::Endpoint &node);
+    /// Goes on with a node that has not failed lately. Returns false if there is none.
+    bool useOther(Time now);
 
     /// Returns the nodes in the order to ask them: the one in use, others, recently failed ones.
     [[nodiscard]] std::vector<base::Endpoint> candidates(Time now) const;
@@ -34,6 +36,7 @@ private:
         Time failedAt = Time::min();
     };
     Node *find(const base::Endpoint &node);
+    static bool hasFailedLately(const Node &node, Time now);
 
     std::vector<Node> m_nodes;
     base::Endpoint m_inUse;

@@ -2,7 +2,7 @@
 #include "shared/client/request.h"
 
 #include "shared/base/api/key_text.h"
-#include "shared/client/json_slice.h"
+#include "shared/text/strict_json.h"
 
 #include <QJsonDocument>
 
@@ -44,7 +44,7 @@ Request putRequest(const QByteArray &key, const Value &value)
 
 std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, bool isCreate)
 {
-    if (!value.isRaw && (value.bytes.contains('\n') || !isOneValue(value.bytes)))
+    if (!value.isRaw && (value.bytes.contains('\n') || text::findJsonFault(value.bytes)))
         return std::nullopt;
     QJsonObject members{{QLatin1String("op"), QLatin1String("put")}};
     base::api::putKey(members, key);

@@ -13,8 +13,9 @@ namespace dynakv::client {
 
 /// The status of a node that cannot answer a request now.
 inline constexpr int kUnavailable = 503;
+inline constexpr int kOtherCluster = 421;
 
-enum class Method : quint8 { Get, Put, Post, Delete };
+enum class Method : quint8 { Get, Put, Post, Patch, Delete };
 
 /// An HTTP request, independent of the node that it is sent to.
 struct Request
@@ -25,6 +26,7 @@ struct Request
     QByteArray contentType = {};
     QByteArray ifMatch = {};     ///< The `If-Match` header; empty for none.
     QByteArray ifNoneMatch = {}; ///< The `If-None-Match` header; empty for none.
+    QByteArray cluster = {};     ///< Nodes of another cluster refuse it. Empty: any may answer.
     qsizetype answerBytesMax = qsizetype{1} << 20;
     bool mayFailOver = true; ///< Another node may be asked if the first one fails.
     /// Gets the body of a successful answer piece by piece, without a limit for its size. Returns

@@ -4,7 +4,7 @@
 #include "shared/base/limits.h"
 #include "shared/client/answer_reader.h"
 #include "shared/client/call.h"
-#include "shared/client/json_slice.h"
+#include "shared/text/strict_json.h"
 
 #include <QNetworkProxy>
 #include <QPointer>
@@ -25,6 +25,11 @@ constexpr qsizetype kLinesAnswerMax = 2 * base::limits::kBatchBytesMax;
 /// A page of values is limited to kListAnswerMax, but always has room for its first value.
 constexpr qsizetype kValuesAnswerMax = std::max(kListAnswerMax, kValueAnswerMax);
 
+QByteArray tagOf(const QByteArray &version)
+{
+    return version.isEmpty() ? version : '"' + version + '"';
+}
+
 QByteArray listTarget(const ListQuery &query)
 {
     QByteArray target = "/v1/keys?limit=" + QByteArray::number(query.limit);
@@ -36,6 +41,7 @@ QByteArray listTarget(const ListQuery &query)
     add("from", query.from);
     add("after", query.after);
     add("delimiter", query.delimiter);
+    add("search", query.search);
     return target;
 }
 
@@ -58,9 +64,13 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
         return;
     }
     request.mayFailOver = request.mayFailOver && m_failover;
+    request.cluster = m_cluster;
+    const bool isStream = request.sink && context;
     auto *call =
         new Call(m_network, m_credentials, std::move(request),
                  m_nodes.candidates(NodeList::Time::clock::now()), m_silenceTimeoutMs, this);
+    if (isStream)
+        connect(context, &QObject::destroyed, call, &Call::endStream);
     call->start([this, context = QPointer<QObject>(context),
                  done = std::move(done)](const Exchange &exchange) {
         const QPointer<RestClient> alive(this);
@@ -120,11 +130,26 @@ void RestClient::updateMembers(const ClusterStatus &status)
     m_nodes.setMembers(members);
 }
 
+/// A node that has left its cluster still answers, but knows nothing of the others. Goes on with
+/// one of them. Returns false if none is known.
+bool RestClient::leaveNode(const base::Endpoint &node)
+{
+    const auto now = NodeList::Time::clock::now();
+    const base::Endpoint from = m_nodes.inUse();
+    m_nodes.markFailed(node, now);
+    if (!m_failover || (from == node && !m_nodes.useOther(now)))
+        return false;
+    Q_EMIT nodeChanged(from, m_nodes.inUse(), "it has left its cluster");
+    return true;
+}
+
 void RestClient::cluster(QObject *context, Callback<ClusterStatus> done)
 {
     send<ClusterStatus>(
         {.target = "/v1/cluster", .answerBytesMax = kListAnswerMax}, context,
-        [this, done = std::move(done)](const Answer<ClusterStatus> &answer) {
+        [this, context, done = std::move(done)](const Answer<ClusterStatus> &answer) {
+            if (answer.ok() && answer.value->state == "left" && leaveNode(answer.node))
+                return cluster(context, done);
             if (answer.ok())
                 updateMembers(*answer.value);
             done(answer);
@@ -145,12 +170,14 @@ void RestClient::values(const ListQuery &query, QObject *context, Callback<Value
         std::move(done), readValuePage);
 }
 
-void RestClient::get(const QByteArray &key, QObject *context, Callback<Value> done)
+void RestClient::get(const QByteArray &key, QObject *context, Callback<Value> done,
+                     const QByteArray &unlessVersion)
 {
     QByteArray target = keyTarget(key);
     target += target.contains('?') ? "&meta=true" : "?meta=true";
-    send<Value>({.target = target, .answerBytesMax = kValueAnswerMax}, context, std::move(done),
-                readValue);
+    send<Value>(
+        {.target = target, .ifNoneMatch = tagOf(unlessVersion), .answerBytesMax = kValueAnswerMax},
+        context, std::move(done), readValue);
 }
 
 void RestClient::put(const QByteArray &key, const Value &value, QObject *context,
@@ -178,11 +205,11 @@ void RestClient::create(const QByteArray &key, const Value &value, QObject *cont
 void RestClient::store(Request request, const Value &value, QObject *context,
                        Callback<Receipt> done)
 {
-    if (!value.isRaw && !isOneValue(value.bytes)) {
+    if (const auto fault = value.isRaw ? std::nullopt : text::findJsonFault(value.bytes)) {
         if (!context)
             return;
         const Answer<Receipt> refused{
-            .failure = {FailureKind::Refused, "the text is not a single JSON value"}};
+            .failure = {FailureKind::Refused, "the value is not JSON. " + toText(*fault)}};
         QMetaObject::invokeMethod(
             context, [done = std::move(done), refused] { done(refused); }, Qt::QueuedConnection);
         return;
@@ -209,11 +236,14 @@ void RestClient::batch(const QByteArray &lines, QObject *context,
     send<std::vector<LineAnswer>>(std::move(request), context, std::move(done), read);
 }
 
-void RestClient::remove(const QByteArray &key, QObject *context, Callback<Receipt> done)
+void RestClient::remove(const QByteArray &key, QObject *context, Callback<Receipt> done,
+                        const QByteArray &ifVersion)
 {
-    send<Receipt>(
-        {.method = Method::Delete, .target = keyTarget(key), .answerBytesMax = kSmallAnswerMax},
-        context, std::move(done), readReceipt);
+    send<Receipt>({.method = Method::Delete,
+                   .target = keyTarget(key),
+                   .ifMatch = tagOf(ifVersion),
+                   .answerBytesMax = kSmallAnswerMax},
+                  context, std::move(done), readReceipt);
 }
 
 } // namespace dynakv::client

@@ -52,10 +52,13 @@ public:
         m_credentials = std::move(credentials);
     }
 
+    /// Asks only nodes of the cluster \a id: an address can belong to another one by now.
+    void setCluster(const QByteArray &id) { m_cluster = id; }
     /// Refuses requests that could change something, before they are sent.
     void setReadOnly(bool isOn) { m_isReadOnly = isOn; }
 
     /// Sends any request. \a done gets the answer as it is; answer_reader.h can read it.
+    /// A request with a sink ends when \a context is deleted.
     void ask(Request request, QObject *context, std::function<void(const Exchange &)> done);
     void cluster(QObject *context, Callback<base::api::ClusterStatus> done);
     /// Lists keys, or groups of keys if the query has a delimiter.
@@ -63,7 +66,9 @@ public:
     /// Lists keys with their values. The size of a page is limited, so it may have fewer keys than
     /// requested, even none. The listing is complete only when `next` is empty.
     void values(const ListQuery &query, QObject *context, Callback<ValuePage> done);
-    void get(const QByteArray &key, QObject *context, Callback<Value> done);
+    /// Fails with status 304 if the stored version is \a unlessVersion.
+    void get(const QByteArray &key, QObject *context, Callback<Value> done,
+             const QByteArray &unlessVersion = {});
     /// Stores \a value, which is either JSON text (kept byte for byte) or raw bytes.
     void put(const QByteArray &key, const Value &value, QObject *context, Callback<Receipt> done);
     /// Stores \a value only if the stored version is \a version. Otherwise fails with status 412,
@@ -77,7 +82,9 @@ public:
     /// Sends several writes in one request and returns one answer for each, in the same order.
     /// \a lines are results of batchLine(), up to limits::kBatchLinesMax and kBatchBytesMax.
     void batch(const QByteArray &lines, QObject *context, Callback<std::vector<LineAnswer>> done);
-    void remove(const QByteArray &key, QObject *context, Callback<Receipt> done);
+    /// With \a ifVersion, fails with status 412 unless that version is stored.
+    void remove(const QByteArray &key, QObject *context, Callback<Receipt> done,
+                const QByteArray &ifVersion = {});
 
 Q_SIGNALS:
     /// Emitted when \a to became the node in use. \a reason says why \a from failed, for people.
@@ -90,9 +97,11 @@ private:
     void store(Request request, const Value &value, QObject *context, Callback<Receipt> done);
     void updateNodeInUse(const Exchange &exchange);
     void updateMembers(const base::api::ClusterStatus &status);
+    bool leaveNode(const base::Endpoint &node);
 
     QNetworkAccessManager m_network;
     std::shared_ptr<const Credentials> m_credentials;
+    QByteArray m_cluster = {};
     NodeList m_nodes;
     bool m_failover = true;
     bool m_isReadOnly = false;

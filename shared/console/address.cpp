@@ -13,11 +13,21 @@ using base::Endpoint;
 using base::ErrorCode;
 using base::Result;
 
-Result<void> checkAddress(const QByteArray &text)
+namespace {
+
+/// Returns the port in `6660` or `:6660`, and nothing for a text with a host.
+QByteArray portAlone(const QByteArray &text)
 {
     const QByteArray port = text.startsWith(':') ? text.sliced(1) : text;
-    if (std::ranges::all_of(port, [](char c) { return c >= '0' && c <= '9'; }) &&
-        port.size() <= 5 && !port.isEmpty())
+    const bool isNumber = std::ranges::all_of(port, [](char c) { return c >= '0' && c <= '9'; });
+    return isNumber && port.size() <= 5 ? port : QByteArray();
+}
+
+} // namespace
+
+Result<void> checkAddress(const QByteArray &text)
+{
+    if (const QByteArray port = portAlone(text); !port.isEmpty())
         return {ErrorCode::Invalid, "'" + text + "' has no host; write 127.0.0.1:" + port +
                                         " to be reached from this machine only, or 0.0.0.0:" +
                                         port + " to be reached from others"};
@@ -52,7 +62,9 @@ Result<Endpoint> parseAddress(const QByteArray &text, quint16 defaultPort)
 
 Result<Endpoint> parseTarget(const QByteArray &text)
 {
-    auto target = parseAddress(text, base::limits::kApiPortDefault);
+    const QByteArray port = portAlone(text);
+    auto target =
+        parseAddress(port.isEmpty() ? text : "127.0.0.1:" + port, base::limits::kApiPortDefault);
     if (target && target->isWildcard())
         target->host = target->host.contains(':') ? "::1" : "127.0.0.1";
     return target;

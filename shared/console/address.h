@@ -13,7 +13,8 @@ base::Result<void> makeCanonical(QByteArray &host);
 
 /// Parses `HOST:PORT`. The port is optional if \a defaultPort is not 0.
 base::Result<base::Endpoint> parseAddress(const QByteArray &text, quint16 defaultPort);
-/// Parses `HOST[:PORT]` of a node to connect to. The default port is 6660.
+/// Parses `HOST[:PORT]` of a node to connect to. The default port is 6660. A port alone means this
+/// machine.
 base::Result<base::Endpoint> parseTarget(const QByteArray &text);
 
 } // namespace dynakv::console

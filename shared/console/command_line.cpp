@@ -129,7 +129,10 @@ Result<Setting> readOption(const Command &command, const QByteArray &argument,
         name.startsWith("--") ? findOption(command.options, name.sliced(2)) : nullptr;
     if (!option)
         return wrong("unknown option '" + name + "'" +
-                     suggestion(command.options, name.mid(2), shownName) + seeHelp);
+                     suggestion(command.options, name.mid(2), shownName) + seeHelp +
+                     (name.startsWith("--") || command.isConfigurable
+                          ? ""
+                          : "; write -- before it if it is no option"));
     if (equals >= 0 && option->form == Option::Switch && !command.isConfigurable)
         return wrong(name + " takes no value" + seeHelp);
     if (equals >= 0)
@@ -170,6 +173,11 @@ Result<QString> parseNewFile(const QByteArray &text)
     if (file.exists() && !file.isFile())
         return {ErrorCode::Invalid, text + " is not a regular file"};
     return file.exists() ? file.canonicalFilePath() : file.absoluteFilePath();
+}
+
+Result<QString> parseOutput(const QByteArray &text)
+{
+    return text == "-" || text == "/dev/stdout" ? QString() : parseNewFile(text);
 }
 
 QByteArray quoted(std::span<const QByteArray> arguments)

@@ -85,6 +85,9 @@ inline base::Result<QString> asPath(const QByteArray &text)
 /// Parses the name of a file to write and returns its absolute path. Refuses devices and
 /// directories, because the new file would replace them.
 base::Result<QString> parseNewFile(const QByteArray &text);
+/// The same, but returns an empty path for standard output: `-` or `/dev/stdout`. The latter is the
+/// name of a file if the shell redirects it, and others still write to that file.
+base::Result<QString> parseOutput(const QByteArray &text);
 
 /// Returns a parser that always returns \a value, for a switch.
 template <typename T>

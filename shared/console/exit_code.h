@@ -23,9 +23,12 @@ enum class ExitCode : int {
     CannotCreate = 73,  ///< The data directory cannot be created, written or locked.
     Io = 74,            ///< An input or output error.
     Stopped = 75,       ///< `export`, `import`: stopped early; `--resume` continues.
+    LockLost = 75,      ///< `lock`: the lock was lost while the command ran.
     Unsafe = 78,        ///< Refused, because it is open to the network or harmful.
-    BadSecret = 78, ///< The cluster secret or a certificate's key cannot be read, is invalid, or
-                    ///< every user can read it.
+    BadSecret = 78,    ///< The cluster secret or a certificate's key cannot be read, is invalid, or
+                       ///< every user can read it.
+    CannotRun = 127,   ///< `lock`: the command cannot be started.
+    Interrupted = 130, ///< Ended by Ctrl-C or another signal.
 };
 
 /// Returns the exit code for an error when reading or writing an export.

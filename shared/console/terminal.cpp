@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/console/terminal.h"
 
+#include "shared/console/exit_code.h"
+
 #include <fcntl.h>
 #ifdef _WIN32
 #include <io.h>
@@ -76,6 +78,15 @@ void prepareStreams()
             (void)!::open("/dev/null", stream == 0 ? O_WRONLY : O_RDONLY);
     }
 #endif
+}
+
+int finishOutput(int code)
+{
+    const bool isWritten = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
+    if (isWritten || code != 0)
+        return code;
+    std::fputs("cannot write to standard output\n", stderr);
+    return static_cast<int>(ExitCode::Io);
 }
 
 QByteArray escapedLine(QStringView text)

@@ -18,6 +18,10 @@ bool isTerminal(std::FILE *stream);
 /// pass unchanged, which would change line ends.
 void prepareStreams();
 
+/// Returns the exit code of a program that ends with \a code: if that means success, but some of
+/// the output could not be written, it becomes Io.
+int finishOutput(int code);
+
 /// Returns \a text so that it is safe to print on one line of a terminal. Control characters, line
 /// separators, bidirectional marks and invalid UTF-16 become `\uXXXX`. Cuts after 4096 characters.
 QByteArray escapedLine(QStringView text);

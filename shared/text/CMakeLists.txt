@@ -4,13 +4,14 @@ find_path(RAPIDJSON_INCLUDE_DIR rapidjson/reader.h REQUIRED)
 dynakv_library(dynakv_text
     SOURCES
         field_text.h field_text.cpp
+        json_fault.h json_fault.cpp
         name_scopes.h
-        strict_json.h strict_json.cpp
+        strict_json.h strict_json.cpp json_string.cpp
         typed_value.h typed_value.cpp
     LINK dynakv_base Qt6::Core)
 target_include_directories(dynakv_text SYSTEM PRIVATE "${RAPIDJSON_INCLUDE_DIR}")
 if(DYNAKV_SANITIZE MATCHES "undefined")
     # RapidJSON 1.1 adds to the null pointer of a stack that is still empty.
-    set_source_files_properties(strict_json.cpp PROPERTIES
+    set_source_files_properties(strict_json.cpp json_string.cpp PROPERTIES
         COMPILE_OPTIONS -fno-sanitize=pointer-overflow)
 endif()

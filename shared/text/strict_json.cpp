@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/text/strict_json.h"
 
+#include "shared/text/json_fault.h"
 #include "shared/text/name_scopes.h"
 
 #include <algorithm>
 #include <cstring>
 #include <vector>
 
-#include <rapidjson/error/en.h>
 #include <rapidjson/memorystream.h>
 #include <rapidjson/reader.h>
 
@@ -16,15 +16,29 @@ namespace {
 
 using rapidjson::SizeType;
 
-/// Handles the events of RapidJSON's reader, and keeps what the reader does not: the names in each
-/// open object, the depth, and the place of each member's value in the source.
-class ObjectHandler
+/// The first reason to refuse a text, and its place in bytes.
+struct Fault
+{
+    qsizetype offset = 0;
+    QByteArray what = {};
+};
+
+/// Limit of the members and elements to keep, because each needs more memory than its source text.
+constexpr int kMembersMax = 100'000;
+
+constexpr char kNoObject[] = "it must be an object";
+
+/// Handles the events of RapidJSON's reader, and adds what the reader lacks: it finds duplicate
+/// names and lone surrogates, limits the depth, and keeps the source text of the outer values.
+class Handler
 {
 public:
-    ObjectHandler(QByteArrayView source, const rapidjson::MemoryStream &stream)
+    Handler(QByteArrayView source, const rapidjson::MemoryStream &stream, int levels)
         : m_source(source)
         , m_stream(stream)
+        , m_levels(static_cast<std::size_t>(levels))
     {
+        m_open.reserve(m_levels + 1);
     }
 
     bool Null() { return scalar(); }
@@ -35,17 +49,12 @@ public:
         return isSound(text, length) && scalar();
     }
     bool StartObject() { return open(); }
-    bool EndObject(SizeType)
+    bool EndObject(SizeType) { return close(); }
+    bool StartArray()
     {
-        m_names.close();
-        return close();
+        return m_levels > 0 && m_names.depth() == 0 ? refuse(kNoObject, 1) : open();
     }
-    bool StartArray() { return m_names.depth() == 0 ? refuseOther() : open(); }
-    bool EndArray(SizeType)
-    {
-        m_names.close();
-        return close();
-    }
+    bool EndArray(SizeType) { return close(); }
     bool Key(const char *text, SizeType length, bool);
 
     // The reader needs these functions to compile, but passes numbers to RawNumber().
@@ -55,76 +64,109 @@ public:
     bool Uint64(uint64_t) { return false; }
     bool Double(double) { return false; }
 
-    [[nodiscard]] const char *fault() const { return m_fault; }
-    [[nodiscard]] std::vector<JsonMember> take() { return std::move(m_members); }
+    [[nodiscard]] const std::optional<Fault> &fault() const { return m_fault; }
+    [[nodiscard]] JsonMember takeRoot() { return std::move(m_root); }
 
 private:
-    bool refuseOther() { return refuse("it must be an object"); }
-    bool refuse(const char *why)
+    /// Refuses what the reader has just read and what had \a length bytes.
+    bool refuse(const char *why, qsizetype length)
     {
-        m_fault = why;
+        m_fault = {std::max<qsizetype>(at() - length, 0), why};
         return false;
     }
+    [[nodiscard]] qsizetype at() const { return static_cast<qsizetype>(m_stream.Tell()); }
+    [[nodiscard]] bool isKept() const { return m_names.depth() <= m_levels; }
     bool isSound(const char *text, SizeType length);
     [[nodiscard]] QByteArray nameFrom(const char *text, qsizetype length) const;
     bool open();
     bool close();
     bool scalar();
-    /// Keeps a member of the outermost object, which ends where the reader is.
-    void keepMember();
+    bool begin();
+    void end();
 
     QByteArrayView m_source;
     const rapidjson::MemoryStream &m_stream;
-    NameScopes m_names = {}; ///< Of each open object; arrays have none.
-    QByteArray m_name = {};  ///< Of the member that is open.
-    qsizetype m_memberStart = 0;
-    const char *m_fault = nullptr;
-    std::vector<JsonMember> m_members = {};
+    std::size_t m_levels;
+    NameScopes m_names = {};             ///< Of each open object; arrays have none.
+    QByteArray m_name = {};              ///< Of the next value.
+    qsizetype m_last = 0;                ///< Where the last name, bracket or value ended.
+    std::vector<JsonMember> m_open = {}; ///< The values that are kept and not complete.
+    int m_kept = 0;
+    JsonMember m_root = {};
+    std::optional<Fault> m_fault = {};
 };
 
 /// Refuses a low surrogate escape that stands alone, which the reader accepts. Decoded, it gives
 /// bytes that are invalid in UTF-8. The source is valid UTF-8, so only an escape can produce them.
-bool ObjectHandler::isSound(const char *text, SizeType length)
+bool Handler::isSound(const char *text, SizeType length)
 {
     const char *at = text;
     const char *const end = text + length;
     while ((at = static_cast<const char *>(std::memchr(at, 0xED, static_cast<size_t>(end - at))))) {
         if (at + 1 < end && static_cast<unsigned char>(at[1]) >= 0xA0)
-            return refuse("it has a surrogate escape without its partner");
+            return refuse("this surrogate escape has no partner", qsizetype{length} + 2);
         ++at;
     }
     return true;
 }
 
-bool ObjectHandler::open()
+bool Handler::open()
 {
-    // The object itself adds one level to its values.
-    if (m_names.depth() > static_cast<std::size_t>(kJsonDepthMax))
-        return refuse("it is nested more than 64 levels deep");
+    if (m_names.depth() >= m_levels + kJsonDepthMax)
+        return refuse("it is nested more than 64 levels deep", 1);
+    if (isKept() && !begin())
+        return false;
     m_names.open();
     return true;
 }
 
-bool ObjectHandler::close()
+bool Handler::close()
 {
-    if (m_names.depth() == 1)
-        keepMember();
+    m_names.close();
+    if (isKept())
+        end();
     return true;
 }
 
-bool ObjectHandler::scalar()
+bool Handler::scalar()
 {
-    if (m_names.depth() == 0)
-        return refuseOther();
-    if (m_names.depth() == 1)
-        keepMember();
+    if (!isKept())
+        return true;
+    if (!begin())
+        return false;
+    end();
     return true;
+}
+
+/// Begins to keep a value. Only white space, a colon and a comma can come before it.
+bool Handler::begin()
+{
+    if (++m_kept > kMembersMax)
+        return refuse("it has too many members", 0);
+    while (QByteArrayView(" \t\r\n:,").contains(m_source[m_last]))
+        ++m_last;
+    m_open.push_back({std::move(m_name), m_source.sliced(m_last), {}});
+    ++m_last;
+    return true;
+}
+
+/// Completes a value that ends where the reader is.
+void Handler::end()
+{
+    JsonMember member = std::move(m_open.back());
+    m_open.pop_back();
+    m_last = at();
+    member.text.truncate(m_last - (member.text.data() - m_source.data()));
+    if (m_open.empty())
+        m_root = std::move(member);
+    else
+        m_open.back().parts.push_back(std::move(member));
 }
 
 /// Returns a name, without a copy if it has no escapes in the source.
-QByteArray ObjectHandler::nameFrom(const char *text, qsizetype length) const
+QByteArray Handler::nameFrom(const char *text, qsizetype length) const
 {
-    const qsizetype begin = static_cast<qsizetype>(m_stream.Tell()) - 1 - length;
+    const qsizetype begin = at() - 1 - length;
     if (begin > 0 && m_source[begin - 1] == '"') {
         const char *verbatim = m_source.data() + begin;
         if (std::memcmp(verbatim, text, static_cast<std::size_t>(length)) == 0)
@@ -133,47 +175,48 @@ QByteArray ObjectHandler::nameFrom(const char *text, qsizetype length) const
     return {text, length};
 }
 
-bool ObjectHandler::Key(const char *text, SizeType length, bool)
+bool Handler::Key(const char *text, SizeType length, bool)
 {
     if (!isSound(text, length))
         return false;
     QByteArray name = nameFrom(text, static_cast<qsizetype>(length));
     if (!m_names.add(name))
-        return refuse("an object has one member twice");
-    if (m_names.depth() > 1)
-        return true;
-    m_name = std::move(name);
-    // Only white space and a colon can come before the value; the reader checks that later.
-    m_memberStart = static_cast<qsizetype>(m_stream.Tell());
-    while (m_memberStart < m_source.size() &&
-           QByteArrayView(" \t\r\n:").contains(m_source[m_memberStart]))
-        ++m_memberStart;
+        return refuse("an object has this member twice", qsizetype{length} + 2);
+    if (isKept()) {
+        m_name = std::move(name);
+        m_last = at();
+    }
     return true;
 }
 
-void ObjectHandler::keepMember()
+struct Parsed
 {
-    const qsizetype bytes = static_cast<qsizetype>(m_stream.Tell()) - m_memberStart;
-    m_members.push_back({std::move(m_name), m_source.sliced(m_memberStart, bytes)});
-}
-
-/// Accepts one string and nothing else.
-struct StringHandler : rapidjson::BaseReaderHandler<rapidjson::UTF8<>, StringHandler>
-{
-    QByteArray text = {};
-
-    bool Default() { return false; }
-    bool String(const char *bytes, SizeType length, bool)
-    {
-        text = QByteArray(bytes, static_cast<qsizetype>(length));
-        return true;
-    }
+    JsonMember root = {};
+    std::optional<Fault> fault = {};
 };
 
-/// Whether a byte needs no escape in a JSON string.
-bool isVerbatim(char c)
+/// Parses one value and keeps what is in its outer \a levels.
+Parsed parse(QByteArrayView text, int levels)
 {
-    return c != '"' && c != '\\' && static_cast<unsigned char>(c) >= 0x20;
+    rapidjson::MemoryStream stream(text.data(), static_cast<size_t>(text.size()));
+    Handler handler(text, stream, levels);
+    rapidjson::Reader reader;
+    constexpr unsigned flags = rapidjson::kParseNumbersAsStringsFlag;
+    constexpr unsigned slowFlags = flags | rapidjson::kParseValidateEncodingFlag;
+    const bool isUtf8 = text.isValidUtf8();
+    rapidjson::ParseResult result =
+        isUtf8 ? reader.Parse<flags>(stream, handler) : reader.Parse<slowFlags>(stream, handler);
+    if (handler.fault())
+        return {{}, handler.fault()};
+    // The reader stops at a NUL byte as if it were the end.
+    if (!result.IsError() && stream.Tell() != static_cast<size_t>(text.size()))
+        result.Set(rapidjson::kParseErrorDocumentRootNotSingular, stream.Tell());
+    if (!result.IsError() && !isUtf8)
+        result.Set(rapidjson::kParseErrorStringInvalidEncoding, 0);
+    if (!result.IsError())
+        return {handler.takeRoot(), {}};
+    const auto offset = static_cast<qsizetype>(result.Offset());
+    return {{}, Fault{offset, explain(result.Code(), text, offset)}};
 }
 
 base::Error invalidBody(const QByteArray &why)
@@ -185,49 +228,40 @@ base::Error invalidBody(const QByteArray &why)
 
 } // namespace
 
-base::Result<std::vector<JsonMember>> parseJsonObject(QByteArrayView text)
+std::optional<JsonFault> findJsonFault(QByteArrayView text)
 {
-    const auto invalid = [](const QByteArray &why) {
-        return base::Error{base::ErrorCode::Invalid, why};
-    };
-    if (text.isEmpty())
-        return invalid("it is empty");
-    if (!text.isValidUtf8())
-        return invalid("it is not UTF-8");
-    rapidjson::MemoryStream stream(text.data(), static_cast<size_t>(text.size()));
-    ObjectHandler handler(text, stream);
-    rapidjson::Reader reader;
-    constexpr unsigned flags = rapidjson::kParseNumbersAsStringsFlag;
-    const rapidjson::ParseResult result = reader.Parse<flags>(stream, handler);
-    if (handler.fault())
-        return invalid(handler.fault());
-    if (result.IsError()) {
-        QByteArray why = rapidjson::GetParseError_En(result.Code());
-        if (why.endsWith('.'))
-            why.chop(1); // Removes the full stop: the sentence goes on.
-        return invalid("at byte " + QByteArray::number(static_cast<qulonglong>(result.Offset())) +
-                       " it is no JSON: " + why);
-    }
-    // The reader would stop at a NUL byte.
-    if (stream.Tell() != static_cast<size_t>(text.size()))
-        return invalid("it has a NUL byte");
-    return handler.take();
+    const Parsed parsed = parse(text, 0);
+    if (!parsed.fault)
+        return std::nullopt;
+    const QByteArrayView before = text.first(parsed.fault->offset);
+    const QByteArrayView inLine = before.sliced(before.lastIndexOf('\n') + 1);
+    const auto isFirstByte = [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; };
+    return JsonFault{parsed.fault->what, static_cast<int>(before.count('\n')) + 1,
+                     static_cast<int>(std::ranges::count_if(inLine, isFirstByte)) + 1};
 }
 
-std::optional<QByteArray> fromJsonString(QByteArrayView text)
+QByteArray toText(const JsonFault &fault)
 {
-    // Most strings have no escapes.
-    if (text.size() >= 2 && text.startsWith('"') && text.endsWith('"')) {
-        const QByteArrayView inner = text.sliced(1, text.size() - 2);
-        if (std::all_of(inner.begin(), inner.end(), isVerbatim))
-            return inner.toByteArray();
-    }
-    rapidjson::MemoryStream stream(text.data(), static_cast<size_t>(text.size()));
-    StringHandler handler;
-    rapidjson::Reader reader;
-    if (reader.Parse(stream, handler).IsError())
-        return std::nullopt;
-    return std::move(handler.text);
+    return "Line " + QByteArray::number(fault.line) + ", column " +
+           QByteArray::number(fault.column) + ": " + fault.what;
+}
+
+base::Result<std::vector<JsonMember>> parseJsonObject(QByteArrayView text, int levels)
+{
+    Parsed parsed = parse(text, levels);
+    if (!parsed.fault && !parsed.root.text.startsWith('{'))
+        parsed.fault = {0, kNoObject};
+    if (parsed.fault)
+        return base::Error{base::ErrorCode::Invalid, parsed.fault->what + " (at byte " +
+                                                         QByteArray::number(parsed.fault->offset) +
+                                                         ')'};
+    return std::move(parsed.root.parts);
+}
+
+const JsonMember *findMember(const std::vector<JsonMember> &members, QByteArrayView name)
+{
+    const auto found = std::ranges::find(members, name, &JsonMember::name);
+    return found == members.end() ? nullptr : &*found;
 }
 
 base::Result<PutEnvelope> parsePutBody(const QByteArray &body)
@@ -256,35 +290,9 @@ base::Result<PutEnvelope> parsePutBody(const QByteArray &body)
     return envelope;
 }
 
-bool isJsonValue(const QByteArray &text)
+bool isJsonValue(QByteArrayView text)
 {
-    const auto envelope = parsePutBody("{\"value\":" + text + '}');
-    return envelope && envelope->value == text;
-}
-
-QByteArray toJsonString(QByteArrayView text)
-{
-    static constexpr char digits[] = "0123456789abcdef";
-    QByteArray json;
-    json.reserve(text.size() + 2);
-    json.append('"');
-    while (!text.isEmpty()) {
-        const auto end = std::find_if(text.begin(), text.end(),
-                                      [](char c) { return !isVerbatim(c) || c == 0x7f; });
-        json.append(text.first(end - text.begin()));
-        text = text.sliced(end - text.begin());
-        if (text.isEmpty())
-            break;
-        const auto u = static_cast<unsigned char>(text.front());
-        if (u == '"' || u == '\\')
-            json.append('\\').append(text.front());
-        else if (u == '\n')
-            json.append("\\n"); // Frequent in long texts.
-        else
-            json.append("\\u00").append(digits[u >> 4]).append(digits[u & 15]);
-        text = text.sliced(1);
-    }
-    return json.append('"');
+    return !findJsonFault(text) && text.trimmed().size() == text.size();
 }
 
 } // namespace dynakv::text

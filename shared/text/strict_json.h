@@ -19,26 +19,47 @@ struct PutEnvelope
     std::optional<QByteArray> ttl = {}; ///< The text of the number.
 };
 
-/// A member of an object: its decoded name and the source text of its value.
+/// A member of an object or an element of an array.
 struct JsonMember
 {
-    QByteArray name = {};     ///< May point into the parsed text.
-    QByteArrayView text = {}; ///< Points into the parsed text.
+    QByteArray name = {};               ///< Decoded. May point into the parsed text.
+    QByteArrayView text = {};           ///< The source text of its value, in the parsed text.
+    std::vector<JsonMember> parts = {}; ///< Its own members or elements, see parseJsonObject().
 };
 
-/// Parses one object strictly by RFC 8259, so that every reader understands a stored value in the
-/// same way. Refuses byte order marks, invalid UTF-8, lone surrogate escapes, control characters in
-/// strings, duplicate members, values nested deeper than kJsonDepthMax, and anything after the end.
-/// Numbers keep their text; those outside the range of a double are refused, because most readers
-/// would make them infinite.
-base::Result<std::vector<JsonMember>> parseJsonObject(QByteArrayView text);
+/// The first reason why a text is refused.
+struct JsonFault
+{
+    QByteArray what = {}; ///< A clause, such as "a value is expected, not ']'".
+    int line = 1;
+    int column = 1; ///< In characters.
+};
+/// Returns for example "Line 1, column 4: a value is expected, not ']'".
+QByteArray toText(const JsonFault &fault);
+
+/// Returns why a node would refuse to store \a text as a value, or nothing if it is valid.
+///
+/// This is RFC 8259, read so strictly that every reader understands a stored value in the same way.
+/// Refuses byte order marks, invalid UTF-8, lone surrogate escapes, control characters in strings,
+/// duplicate members, values nested deeper than kJsonDepthMax, and anything after the end. Numbers
+/// keep their text; those outside the range of a double are refused, because most readers would
+/// make them infinite.
+std::optional<JsonFault> findJsonFault(QByteArrayView text);
+
+/// Parses one object as strictly. Returns its members and, with more \a levels, also the parts of
+/// the members and so on. The values in the last level may have kJsonDepthMax levels themselves.
+base::Result<std::vector<JsonMember>> parseJsonObject(QByteArrayView text, int levels = 1);
+/// Returns the member \a name, or null.
+const JsonMember *findMember(const std::vector<JsonMember> &members, QByteArrayView name);
 
 /// Decodes a value from parseJsonObject(). Returns nothing if it is not a string.
 std::optional<QByteArray> fromJsonString(QByteArrayView text);
+/// Returns the decoded string \a name; empty if there is none.
+QByteArray stringMember(const std::vector<JsonMember> &members, QByteArrayView name);
 
 base::Result<PutEnvelope> parsePutBody(const QByteArray &body);
 /// Returns whether \a text is exactly one valid value, without space around it.
-bool isJsonValue(const QByteArray &text);
+bool isJsonValue(QByteArrayView text);
 
 /// Returns \a text as a JSON string with quotes. It must be valid UTF-8.
 QByteArray toJsonString(QByteArrayView text);

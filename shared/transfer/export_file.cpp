@@ -23,9 +23,15 @@ ExportFile::ExportFile(base::FileSystem &files, QString path)
 {
 }
 
+ExportFile::~ExportFile()
+{
+    if (m_lock)
+        (void)m_files.remove(lockPath()).ok(); // If it stays, it does no harm.
+}
+
 Result<void> ExportFile::lock()
 {
-    auto lock = m_files.lock(m_path + QLatin1String(".lock"));
+    auto lock = m_files.lock(lockPath());
     if (!lock && lock.error().code == ErrorCode::Busy)
         return {ErrorCode::Busy, "another export is writing to " + m_path.toUtf8()};
     if (!lock)
@@ -141,7 +147,6 @@ Result<ExportTrailer> ExportFile::finish()
         return trailer;
     if (const auto done = base::publish(m_files, std::move(m_file), partialPath(), m_path); !done)
         return done.error();
-    (void)m_files.remove(m_path + QLatin1String(".lock")).ok(); // If it stays, it does no harm.
     return trailer;
 }
 

@@ -19,6 +19,8 @@ class ExportFile
 public:
     /// An empty \a path means standard output.
     ExportFile(base::FileSystem &files, QString path);
+    ~ExportFile();
+    Q_DISABLE_COPY_MOVE(ExportFile)
 
     /// Starts a new export and overwrites an earlier FILE.partial.
     base::Result<void> create(const ExportHeader &header);
@@ -38,6 +40,7 @@ public:
 
 private:
     base::Result<void> lock();
+    [[nodiscard]] QString lockPath() const { return m_path + QLatin1String(".lock"); }
     [[nodiscard]] QString partialPath() const { return m_path + QLatin1String(".partial"); }
     base::Result<void> addLine(const ExportLine &line);
     base::Result<void> writeOut(QByteArrayView bytes);

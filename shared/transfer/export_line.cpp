@@ -37,10 +37,13 @@ public:
     {
     }
 
-    [[nodiscard]] bool has(QByteArrayView name) const { return find(name) != nullptr; }
+    [[nodiscard]] bool has(QByteArrayView name) const
+    {
+        return text::findMember(m_members, name) != nullptr;
+    }
     QByteArray text(const char *name)
     {
-        const JsonMember *const member = find(name);
+        const JsonMember *const member = text::findMember(m_members, name);
         auto text = member ? text::fromJsonString(member->text) : std::nullopt;
         if (!text)
             fail(QByteArray("its member '") + name + "' is not a string");
@@ -72,7 +75,7 @@ public:
     }
     qint64 number(const char *name)
     {
-        const JsonMember *const member = find(name);
+        const JsonMember *const member = text::findMember(m_members, name);
         const auto number = member ? text::decimalFrom(member->text) : std::nullopt;
         if (!number)
             fail(QByteArray("its member '") + name + "' is not a whole number");
@@ -80,7 +83,7 @@ public:
     }
     [[nodiscard]] QByteArrayView source(QByteArrayView name) const
     {
-        const JsonMember *const member = find(name);
+        const JsonMember *const member = text::findMember(m_members, name);
         return member ? member->text : QByteArrayView();
     }
     /// Refuses unknown members, because an import would lose them.
@@ -100,13 +103,6 @@ public:
     [[nodiscard]] const Error &error() const { return m_fault; }
 
 private:
-    [[nodiscard]] const JsonMember *find(QByteArrayView name) const
-    {
-        const auto it = std::ranges::find_if(
-            m_members, [name](const JsonMember &each) { return each.name == name; });
-        return it == m_members.end() ? nullptr : &*it;
-    }
-
     const std::vector<JsonMember> &m_members;
     Error m_fault = {};
 };

@@ -13,12 +13,12 @@ if(UNIX)
     set_target_properties(bench_store PROPERTIES EXCLUDE_FROM_ALL ON)
 
     qt_add_executable(bench_metrics bench_metrics.cpp)
-    target_link_libraries(bench_metrics PRIVATE dynakv_options dynakv_http)
+    target_link_libraries(bench_metrics PRIVATE dynakv_options dynakv_rest)
     set_target_properties(bench_metrics PROPERTIES EXCLUDE_FROM_ALL ON)
 
     if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
         qt_add_executable(bench_watch bench_watch.cpp)
-        target_link_libraries(bench_watch PRIVATE dynakv_options dynakv_http_test_support)
+        target_link_libraries(bench_watch PRIVATE dynakv_options dynakv_rest_test_support)
         set_target_properties(bench_watch PROPERTIES EXCLUDE_FROM_ALL ON)
 
         qt_add_executable(bench_faults bench_faults.cpp)

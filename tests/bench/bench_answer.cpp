@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/http_compat.h"
-
 #include <QCoreApplication>
+#include <QHttpServer>
+#include <QTcpServer>
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
@@ -22,8 +22,6 @@
 /// a server with one thread must do: one read and one write per request.
 namespace {
 
-using namespace dynakv;
-
 int servePlain(quint16 port, const QByteArray &body)
 {
     QHttpServer server;
@@ -31,9 +29,9 @@ int servePlain(quint16 port, const QByteArray &body)
         return QHttpServerResponse(QByteArrayLiteral("application/json"), body);
     });
     auto listener = std::make_unique<QTcpServer>();
-    if (!listener->listen(QHostAddress::LocalHost, port) ||
-        !http::compat::bindTo(server, std::move(listener)))
+    if (!listener->listen(QHostAddress::LocalHost, port))
         return 1;
+    server.bind(listener.release());
     return QCoreApplication::exec();
 }
 

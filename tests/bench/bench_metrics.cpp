@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/request_log.h"
 #include "daemon/core/coordinator.h"
+#include "daemon/rest/request_log.h"
 #include "shared/base/request_scope.h"
 #include "shared/security/access_token.h"
 
@@ -57,8 +57,8 @@ double nsOfTokenCheck()
 
 int main()
 {
-    http::HttpMetrics metrics;
-    http::RequestLog log(metrics, 1000);
+    rest::HttpMetrics metrics;
+    rest::RequestLog log(metrics, 1000);
     QElapsedTimer clock;
     clock.start();
     const QByteArray id("37e84bee-1");
@@ -71,7 +71,7 @@ int main()
         metrics.door.bytesSent.add(i & 1023);
         const qint64 startUs = nowUs();
         const base::RequestScope scope(id);
-        const http::RequestTrace trace{1, http::Method::Get, path, id, startUs};
+        const rest::RequestTrace trace{1, http::Method::Get, path, id, startUs};
         log.answered(trace, 200, nowUs());
     };
     std::printf("counter                %6.1f ns\n", nsOf([&](int) { metrics.door.heads.add(); }));

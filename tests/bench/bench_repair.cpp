@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/message_codec.h"
-#include "daemon/core/hints.h"
-#include "daemon/core/sync_responder.h"
-#include "daemon/core/sync_session.h"
+#include "daemon/core/repair/hinted_handoff.h"
+#include "daemon/core/repair/sync_responder.h"
+#include "daemon/core/repair/sync_session.h"
 #include "daemon/store/table.h"
 #include "tests/sim/sim_cluster.h"
 
@@ -119,15 +119,15 @@ struct Comparison
     {
         core::Effects out;
         if (const auto *roots = std::get_if<core::RootsReply>(&message))
-            session.handle(*roots, 0, out);
+            session.handle(*roots, {{0}, out});
         else if (const auto *leaves = std::get_if<core::LeavesReply>(&message))
-            session.handle(*leaves, 0, out);
+            session.handle(*leaves, {{0}, out});
         else if (const auto *stamps = std::get_if<core::StampsReply>(&message))
-            session.handle(*stamps, 0, out);
+            session.handle(*stamps, {{0}, out});
         else if (const auto *fetch = std::get_if<core::FetchReply>(&message))
-            session.handle(*fetch, 0, out);
+            session.handle(*fetch, {{0}, out});
         else if (const auto *ack = std::get_if<core::PushAck>(&message))
-            session.handle(*ack, 0, out);
+            session.handle(*ack, {{0}, out});
         return out;
     }
     static const char *turnOf(const core::Message &message)
@@ -150,7 +150,7 @@ struct Comparison
         QElapsedTimer wall;
         wall.start();
         core::Effects begun;
-        session.start(0, begun);
+        session.start({{0}, begun});
         take(std::move(begun));
         while (!waiting.empty() && static_cast<double>(wall.elapsed()) / 1000 < kTimeoutS)
             step();
@@ -170,14 +170,14 @@ struct Comparison
             for (const core::Record &each : append->records)
                 mine.apply(each);
             core::Effects out;
-            session.committed({append->ticket}, 0, out);
+            session.committed({append->ticket}, {{0}, out});
             take(std::move(out));
             return;
         }
         if (const auto *resume = std::get_if<core::Resume>(&effect)) {
             take(timed("search resumed", [&] {
                 core::Effects out;
-                session.resumed({resume->ticket}, 0, out);
+                session.resumed({resume->ticket}, {{0}, out});
                 return out;
             }));
             return;
@@ -265,34 +265,34 @@ void measureHints()
         keys.push_back(keyAt(i));
     }
     quint64 ids = 0;
-    core::Hints hints(table, ids);
+    core::HintedHandoff hints(table, ids);
     const double beforeMiB = residentMiB();
     double startMs = busyMs();
     for (const QByteArray &key : keys)
-        hints.add(1, QByteArray(key.constData(), key.size()), ++ids);
+        hints.missed({1}, {{.key = QByteArray(key.constData(), key.size())}});
     const double addNs = (busyMs() - startMs) * 1e6 / kKeys;
     const double tookMiB = residentMiB() - beforeMiB;
     std::printf(
         "  a hint: %.0f bytes of RSS with a key of %lld bytes, counted as %lld, added in %.0f ns\n",
         tookMiB * (1 << 20) / kKeys, static_cast<qint64>(keys[0].size()),
-        keys[0].size() + core::Hints::kOverheadBytes, addNs);
+        keys[0].size() + core::HintedHandoff::kOverheadBytes, addNs);
     qint64 bytes = 0;
     qint64 batches = 0;
     Turns turns;
     core::Effects out;
-    hints.linked(1, 1, 0, out);
+    hints.linked(1, 1, {{0}, out});
     while (!out.empty()) {
         const core::Effect effect = std::exchange(out, {}).front();
         startMs = busyMs();
         if (const auto *resume = std::get_if<core::Resume>(&effect)) {
-            hints.resumed({resume->ticket}, 0, out);
+            hints.resumed({resume->ticket}, {{0}, out});
             turns.ms.push_back(busyMs() - startMs);
             continue;
         }
         const core::Message message = std::get<core::Send>(effect).message;
         bytes += cluster::encodeMessage(message).size();
         ++batches;
-        hints.acknowledged(1, {std::get<core::Push>(message).id, true, {}}, 0, out);
+        hints.acknowledged(1, {std::get<core::Push>(message).id, true, {}}, {{0}, out});
     }
     std::printf("  %d of them replayed in %lld batches of %.1f KiB in all\n", kKeys, batches,
                 static_cast<double>(bytes) / 1024);

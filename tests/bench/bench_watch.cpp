@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "tests/daemon/http/server_fixture.h"
+#include "tests/daemon/rest/server_fixture.h"
 
 #include <QCoreApplication>
 
@@ -53,9 +53,8 @@ qint64 residentBytes()
 /// Runs the node. Executes a command for each byte from \a channel and answers with a number.
 void serve(int channel, int watchers)
 {
-    http::RestServerConfig config;
-    config.door = http::FrontDoorConfig{};
-    config.door->connectionsMax = watchers + 16;
+    rest::RestServerConfig config;
+    config.door.connectionsMax = watchers + 16;
     test::ServerFixture node(config);
     char command = 0;
     for (int i = 0; ::read(channel, &command, 1) == 1; ++i) {

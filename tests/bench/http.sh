@@ -267,7 +267,7 @@ replicas() {
         run put-w1 32 "http://127.0.0.1:$base" put '?w=1'
         run put-quorum 32 "http://127.0.0.1:$base" put '?w=quorum'
         run put-etcd 32 "http://127.0.0.1:$((base + 3))" etcd
-        run get-quorum 32 "http://127.0.0.1:$base/key/key-000000000001?r=quorum" get
+        run get-quorum 32 "http://127.0.0.1:$base/key/bench?r=quorum" get
         run get-etcd 32 "http://127.0.0.1:$((base + 3))" etcd-get
     done
     stop_all

@@ -73,7 +73,8 @@ QByteArray fieldOf(const HttpAnswer &answer, const char *name)
 /// answers with test::JsonSchema:
 /// - Keys with slashes in the path, because in OpenAPI a path parameter ends at a slash, and keys
 ///   that are not UTF-8, because they crash Prism. Through Prism, the test uses `k64` for them.
-/// - JSON that is sent or read with `raw`, because in OpenAPI the type of a body cannot depend on a
+/// - Values that are sent or read with `raw`, because in OpenAPI the type of a body cannot depend
+/// on a
 ///   parameter.
 /// - HEAD and OPTIONS, which the document does not list for each path, and unknown paths.
 /// - Endless streams, because Prism waits for the end of an answer.
@@ -333,20 +334,17 @@ void TestContract::valuesPass()
         expect(200, "GET", target);
         expect(200, "GET", with(target, "meta=true"));
         expect(200, "GET", with(target, "r=all"));
-        // `curl -d` sends this content type.
-        expect(200, "PUT", target, "Content-Type: application/x-www-form-urlencoded\r\n",
+        expect(200, "PUT", with(target, "w=all&durability=os&timeout=5000"), kJson,
                R"({"value":1})");
-        expect(200, "PUT", with(target, "w=all&durability=os&timeout=5000"), kBytes, "bytes");
-        expect(200, "GET", target, "Accept: application/octet-stream\r\n");
-        expect(200, "GET", with(target, "meta"));
-        expect(200, "PUT", with(target, "raw&ttl=3600"), "Content-Type: text/csv;header=absent\r\n",
-               "1,2\n");
-        const HttpAnswer raw = expect(200, "GET", with(target, "raw=true"));
-        QCOMPARE(raw.body, "1,2\n");
+        QCOMPARE(m_cluster->rest(0).put(with(target, "raw&ttl=3600"), "1,2").status, 200);
+        expect(200, "GET", with(target, "meta=true"));
+        QCOMPARE(expectDirectly(200, "GET", with(target, "raw=true")).body, "1,2");
         expect(200, "DELETE", with(target, "w=quorum"));
         expect(200, "DELETE", target);
         expect(404, "GET", target);
-        expect(404, "GET", with(target, "raw"));
+        expect(404, "PATCH", with(target, "ttl=60"));
+        expect(412, "PATCH", with(target, "ttl=60"), "If-Match: *\r\n");
+        expect(404, "GET", with(target, "raw=true"));
         for (const char *wrong : {"ttl=0", "w=4", "w=most", "timeout=0", "durability=memory",
                                   "raw=perhaps", "ttl=1&ttl=2", "ttl=%25"})
             expect(400, "PUT", with(target, wrong), kJson, R"({"value":1})");
@@ -395,10 +393,10 @@ void TestContract::listingsPass()
     for (const char *key : {"l/a/1", "l/a/2", "l/b", "l/c/1", "l/d"})
         expect(200, "PUT", "/key/" + QByteArray(key).toPercentEncoding(), kJson,
                R"({"value":[1]})");
-    expect(200, "PUT", "/key?k64=bC_-", kBytes, "bytes");
-    expect(200, "PUT", "/key?k64=bC_-Lw", "Content-Type: text/plain\r\n", R"({"value":1})");
+    QCOMPARE(m_cluster->rest(0).put("/key?k64=bC_-&raw", "bytes").status, 200);
+    expect(200, "PUT", "/key?k64=bC_-Lw", kJson, R"({"value":1})");
     expect(200, "PUT", "/key/l%2Fe?ttl=600", kJson, R"({"value":1})");
-    for (const QByteArray reverse : {"", "&reverse=true", "&reverse=0"}) {
+    for (const QByteArray reverse : {"", "&reverse=true", "&reverse=false"}) {
         for (const QByteArray delimiter : {"", "&delimiter=%2F", "&delimiter="}) {
             QByteArray after;
             int pages = 0;
@@ -414,7 +412,7 @@ void TestContract::listingsPass()
         }
     }
     expect(200, "GET", "/v1/keys?prefix=no%2Fsuch");
-    expect(200, "GET", "/v1/keys?from=l%2Fb&limit=1000&values");
+    expect(200, "GET", "/v1/keys?from=l%2Fb&limit=1000&values=true");
     for (const char *wrong :
          {"limit=0", "limit=1001", "limit=ten", "reverse=down", "after=b3BhcXVl", "values=x"})
         expect(400, "GET", QByteArray("/v1/keys?") + wrong);
@@ -447,7 +445,7 @@ void TestContract::prefixDeletionsPass()
         lines += "{\"op\":\"put\",\"key\":\"many:" + QByteArray::number(i) + "\",\"value\":1}\n";
     expectLines(lines);
     expect(200, "DELETE", "/v1/keys?prefix=many:1&dry_run=true");
-    expect(200, "DELETE", "/v1/keys?prefix=many:&dry_run");
+    expect(200, "DELETE", "/v1/keys?prefix=many:&dry_run=true");
     const HttpAnswer begun = expect(202, "DELETE", "/v1/keys?prefix=many:&w=quorum");
     const QByteArray location = fieldOf(begun, "location");
     expect(200, "GET", location);
@@ -492,8 +490,8 @@ void TestContract::operationsPass()
     expect(400, "GET", "/v1/key-replicas/none?timeout=-1");
     expect(200, "GET", "/v1/key-replicas?k64=Li4");
     expect(400, "GET", "/v1/key-replicas?k64=*");
-    for (const char *target : {"/readyz", "/readyz?verbose", "/livez", "/metrics", "/version", "/",
-                               "/v1/stats", "/v1/cluster", "/membership", "/openapi.json"})
+    for (const char *target : {"/readyz", "/readyz?verbose=true", "/livez", "/metrics", "/version",
+                               "/", "/v1/stats", "/v1/cluster", "/membership", "/openapi.json"})
         expect(200, "GET", target);
 }
 
@@ -504,7 +502,7 @@ void TestContract::directRequestsMatchDocument()
     expectDirectly(200, "GET", "/v1/keys?prefix=%FF");
     expectDirectly(404, "GET", "/no/such/path");
     const HttpAnswer refused = expectDirectly(405, "POST", "/key/k", "Content-Length: 0\r\n");
-    QCOMPARE(fieldOf(refused, "allow"), "GET, HEAD, PUT, DELETE, OPTIONS");
+    QCOMPARE(fieldOf(refused, "allow"), "GET, HEAD, PUT, PATCH, DELETE, OPTIONS");
     expectDirectly(204, "OPTIONS", "/v1/keys");
     expectDirectly(411, "PUT", "/key/k");
     expectDirectly(411, "PUT", "/key?k64=aw");
@@ -557,6 +555,7 @@ void TestContract::memoryNodeRefusesFileOperations()
         expect(200, "PUT", target, kJson, R"({"value":1})");
         expect(409, "PUT", with(target, "durability=sync"), kJson, R"({"value":1})");
         expect(409, "DELETE", with(target, "durability=os"));
+        expect(409, "PATCH", with(target, "durability=os&ttl=60"));
         expect(200, "DELETE", target);
     }
     expect(409, "DELETE", "/v1/keys?prefix=m&durability=sync");

@@ -16,12 +16,12 @@ function(dynakv_fuzzer name)
 endfunction()
 
 dynakv_fuzzer(fuzz_http_head LINK dynakv_http)
-dynakv_fuzzer(fuzz_json_body LINK dynakv_http)
-dynakv_fuzzer(fuzz_cursor LINK dynakv_http)
-dynakv_fuzzer(fuzz_batch LINK dynakv_http)
-dynakv_fuzzer(fuzz_event_id LINK dynakv_http)
-dynakv_fuzzer(fuzz_query LINK dynakv_http)
-dynakv_fuzzer(fuzz_json_slice LINK dynakv_http dynakv_client)
+dynakv_fuzzer(fuzz_json_body LINK dynakv_rest)
+dynakv_fuzzer(fuzz_cursor LINK dynakv_rest)
+dynakv_fuzzer(fuzz_batch LINK dynakv_rest)
+dynakv_fuzzer(fuzz_event_id LINK dynakv_rest)
+dynakv_fuzzer(fuzz_query LINK dynakv_rest)
+dynakv_fuzzer(fuzz_client LINK dynakv_rest dynakv_client)
 dynakv_fuzzer(fuzz_record LINK dynakv_storage)
 dynakv_fuzzer(fuzz_open LINK dynakv_storage)
 # Compiled again, because the library dynakv_sim_disk exists only if the tests are built.
@@ -30,9 +30,9 @@ dynakv_fuzzer(fuzz_frame LINK dynakv_cluster)
 dynakv_fuzzer(fuzz_import LINK dynakv_cli)
 dynakv_fuzzer(fuzz_token LINK dynakv_security)
 dynakv_fuzzer(fuzz_access_file LINK dynakv_client)
-dynakv_fuzzer(fuzz_value_format LINK Qt6::Core)
+dynakv_fuzzer(fuzz_value_format LINK dynakv_text)
 # Compiled again, because the fuzz preset does not build the desktop application.
 target_sources(fuzz_value_format PRIVATE
-    ../../admin-gui/models/json_writer.cpp
-    ../../admin-gui/models/value_cbor.cpp
-    ../../admin-gui/models/value_message_pack.cpp)
+    ../../admin-gui/values/json_text.cpp
+    ../../admin-gui/values/value_cbor.cpp
+    ../../admin-gui/values/value_message_pack.cpp)

@@ -2,9 +2,9 @@
 
 // Fuzzes `POST /v1/batch`. Accepted lines must respect all limits, and a GET must be able to return
 // their values. Each line must get exactly one line of the answer, in the same order.
-#include "daemon/http/batch.h"
-#include "daemon/http/batch_line.h"
-#include "daemon/http/key_reply.h"
+#include "daemon/rest/batch.h"
+#include "daemon/rest/batch_line.h"
+#include "daemon/rest/key_reply.h"
 #include "shared/base/limits.h"
 #include "shared/text/strict_json.h"
 #include "tests/fuzz/require.h"
@@ -17,7 +17,7 @@
 namespace {
 
 using namespace dynakv;
-using http::BatchLine;
+using rest::BatchLine;
 
 constexpr qsizetype kValueBytesMax = 256;
 constexpr qsizetype kLinesMax = 24; ///< More lines would only make the fuzzer slower.
@@ -31,7 +31,7 @@ void checkLine(const BatchLine &line)
     }
     require(!line.key.isEmpty() && line.key.size() <= base::limits::kKeyBytesMax);
     QByteArray named;
-    http::appendKey(named, line.key);
+    rest::appendKey(named, line.key);
     require(text::parseJsonObject('{' + named + '}').ok());
     const bool isPut = line.op == BatchLine::Op::Put;
     require(isPut || (line.value.isEmpty() && !line.ttlMs));
@@ -75,7 +75,7 @@ void checkAnswer(const QByteArray &json, const BatchLine &line)
 void checkBatch(const QByteArray &body)
 {
     std::vector<BatchLine> lines;
-    http::Batch batch([](const QByteArray &key) {
+    rest::Batch batch([](const QByteArray &key) {
         std::optional<core::Record> record;
         if (key.size() % 2 == 0) {
             record.emplace();
@@ -86,7 +86,7 @@ void checkBatch(const QByteArray &body)
     std::map<QByteArray, bool> conditional;
     std::size_t writeCount = 0;
     for (const QByteArray &text : body.split('\n').mid(0, kLinesMax)) {
-        const BatchLine &line = lines.emplace_back(http::parseBatchLine(text, kValueBytesMax));
+        const BatchLine &line = lines.emplace_back(rest::parseBatchLine(text, kValueBytesMax));
         checkLine(line);
         batch.add(line);
         if (line.fault || line.op == BatchLine::Op::Get)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 
 // Fuzzes the short texts of a request: listing cursors, queries, keys, conditions, accepted types.
-#include "daemon/http/handlers.h"
-#include "daemon/http/key_reply.h"
-#include "daemon/http/list_page.h"
-#include "daemon/http/query.h"
-#include "daemon/http/request_options.h"
+#include "daemon/rest/handlers.h"
+#include "daemon/rest/key_reply.h"
+#include "daemon/rest/list_page.h"
+#include "daemon/rest/query.h"
+#include "daemon/rest/request_options.h"
 #include "shared/text/field_text.h"
 
 #include <cstdint>
@@ -14,6 +14,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t *data, std::size_t size)
 {
     using namespace dynakv::http;
+    using namespace dynakv::rest;
     const QByteArray text(reinterpret_cast<const char *>(data), static_cast<qsizetype>(size));
     if (const auto cursor = PageCursor::fromText(text, "0:")) {
         const auto again = PageCursor::fromText(cursor->toText("0:"), "0:");

@@ -3,7 +3,7 @@
 // Fuzzes percent-encoding and query parameters. Decoded text must never be longer than its encoded
 // form. Encoded text must decode to the original. Each parameter must be found under its exact
 // name.
-#include "daemon/http/query.h"
+#include "daemon/rest/query.h"
 #include "shared/base/api/key_text.h"
 #include "tests/fuzz/require.h"
 
@@ -16,7 +16,7 @@ namespace {
 
 using namespace dynakv;
 using base::api::percentDecoded;
-using http::Query;
+using rest::Query;
 
 void checkDecoding(const QByteArray &text)
 {

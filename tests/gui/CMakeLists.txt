@@ -1,6 +1,9 @@
 dynakv_library(dynakv_window_driver
-    SOURCES window_driver.h window_driver.cpp timed_application.h timed_application.cpp
-    LINK dynakv_admin_app Qt6::Test)
+    SOURCES
+        timed_application.h timed_application.cpp
+        window_driver.h window_driver.cpp
+        window_test.h window_test.cpp
+    LINK dynakv_admin_app dynakv_fake_cluster Qt6::Test)
 dynakv_library(dynakv_fake_key_source SOURCES fake_key_source.h fake_key_source.cpp
     LINK dynakv_admin_models dynakv_fake_cluster)
 
@@ -14,7 +17,7 @@ dynakv_tests(window_tests
     TESTS
         tst_accessibility tst_admin_daemons tst_admin_memory tst_admin_numbers tst_compare
         tst_connections tst_key_panel tst_key_tree tst_main_window tst_undo tst_unsaved_text
-        tst_value_display tst_value_editor tst_value_viewer
+        tst_value_display tst_value_editor tst_value_viewer tst_admin_jobs
     LINK dynakv_window_driver dynakv_fake_cluster dynakv_process_support
     LABELS gui
     TIMEOUT 240)
@@ -22,5 +25,5 @@ dynakv_tests(window_tests
 set_tests_properties(tst_admin_daemons tst_admin_memory PROPERTIES COST 1500)
 
 qt_add_executable(admin_screenshots admin_screenshots.cpp)
-target_link_libraries(admin_screenshots PRIVATE dynakv_options dynakv_window_driver dynakv_fake_cluster)
+target_link_libraries(admin_screenshots PRIVATE dynakv_options dynakv_window_driver dynakv_process_support)
 set_target_properties(admin_screenshots PROPERTIES EXCLUDE_FROM_ALL ON)

@@ -3,11 +3,13 @@
 #include "admin-gui/session/connections.h"
 #include "admin-gui/views/connect_page.h"
 #include "tests/gui/window_driver.h"
-#include "tests/shared/client/fake_cluster.h"
+#include "tests/support/cluster_fixture.h"
 
 #include <QApplication>
+#include <QLineEdit>
 #include <QTableView>
 #include <QTest>
+#include <QTreeWidget>
 
 #include <cstdio>
 
@@ -27,13 +29,15 @@ public:
         : m_prefix(std::move(prefix))
     {
         m_driver.window().resize(kWindowSize);
-        m_cluster.putJson("cart:1", R"({"items":3,"total":59.5})");
-        m_cluster.putJson("config", R"({"theme":"dark","languages":["en","de"],"beta":false})");
-        m_cluster.putJson("user:1:name", R"("Ada")");
-        m_cluster.putJson("user:1:profile",
-                          R"({"name":"Ada","born":1815,"tags":["math","engines"],"active":true,)"
-                          R"("address":{"city":"London","street":"12 St James's Square"}})");
-        m_cluster.putJson("user:2:name", R"("Grace")");
+        if (!m_cluster.start())
+            qFatal("the nodes did not start");
+        put("cart:1", R"({"items":3,"total":59.5})");
+        put("config", R"({"theme":"dark","languages":["en","de"],"beta":false})");
+        put("user:1:name", R"("Ada")");
+        put("user:1:profile",
+            R"({"name":"Ada","born":1815,"tags":["math","engines"],"active":true,)"
+            R"("address":{"city":"London","street":"12 St James's Square"}})");
+        put("user:2:name", R"("Grace")");
     }
 
     /// Returns false if the window did not reach one of the states.
@@ -44,21 +48,20 @@ public:
                                       .name = QStringLiteral("Test"),
                                       .colour = QStringLiteral("green")});
         admin::connections::remember(
-            {.address = QString::fromUtf8(m_cluster.endpoint(0).toString()),
+            {.address = QString::fromUtf8(m_cluster.node(0).address().toString()),
              .name = QStringLiteral("Production"),
              .colour = QStringLiteral("red")});
         m_driver.find<admin::ConnectPage>("connectPage").refreshList();
         save("connect");
-        if (!m_driver.connectTo(m_cluster.endpoint(0)) || !m_driver.open("user:1:profile"))
+        if (!m_driver.connectTo(m_cluster.node(0).address()) || !m_driver.open("user:1:profile"))
             return false;
         m_driver.filter({});
         m_driver.press("foldersButton");
-        for (const char *name : {"user:", "user:1:", "user:1:profile"}) {
-            if (!m_driver.clickInFolders(name))
-                return false;
-            QTest::keyClick(&m_driver.find<QWidget>("keyTree"), Qt::Key_Right);
-        }
+        if (!m_driver.clickInFolders("user:1:profile"))
+            return false;
         save("value");
+        saveCommand("rename");
+        saveCommand("tokens");
         m_driver.press("newKeyButton");
         if (!QTest::qWaitFor([] { return QApplication::activeModalWidget() != nullptr; }))
             return false;
@@ -68,26 +71,61 @@ public:
         save("mistake");
         m_driver.type(QStringLiteral("{\"name\":\"Ada Lovelace\",\"born\":1815,\"tags\":"
                                      "[\"math\",\"engines\"],\"active\":false}"));
-        m_cluster.putJson("user:1:profile", R"({"name":"Ada King","born":1815,)"
-                                            R"("tags":["math","engines","poetry"],"active":true})");
+        put("user:1:profile", R"({"name":"Ada King","born":1815,)"
+                              R"("tags":["math","engines","poetry"],"active":true})");
         m_driver.shortcut(Qt::Key_S);
         if (m_driver.questionTitle().isEmpty())
             return false;
         save("conflict");
         if (!m_driver.answer(0))
             return false;
-        m_driver.press("page1");
-        save("cluster");
-        m_cluster.kill(2);
-        m_driver.shortcut(Qt::Key_R);
+        m_driver.find<QLineEdit>("keyFilter").setText(QStringLiteral("user"));
+        save("filter");
+        saveLiveViews();
+        m_cluster.node(2).killHard();
         if (!QTest::qWaitFor(
-                [this] { return m_driver.memberState(m_cluster.endpoint(2)) == "down"; }))
+                [this] { return m_driver.memberState(m_cluster.node(2).address()) == "down"; },
+                30'000))
             return false;
         save("cluster-node-down");
         return true;
     }
 
 private:
+    void put(const QByteArray &key, const QByteArray &json)
+    {
+        if (!m_cluster.rest(0).putValue(key, json))
+            qFatal("cannot write %s", key.constData());
+    }
+
+    void saveCommand(const char *name)
+    {
+        m_driver.shortcut(Qt::Key_K);
+        save("commands");
+        QTest::keyClicks(&m_driver.find<QLineEdit>("command"), QLatin1String(name));
+        QTest::keyClick(&m_driver.find<QLineEdit>("command"), Qt::Key_Return);
+        save(name);
+        QApplication::activeModalWidget()->close();
+    }
+
+    void saveLiveViews()
+    {
+        m_driver.press("page2");
+        QTest::qWait(1000);
+        put("user:2:name", R"("Grace Hopper")");
+        put("config", R"({"theme":"light","languages":["en","de","fr"],"beta":false})");
+        QTest::qWait(1000);
+        QTest::keyClick(&m_driver.find<QTreeWidget>("changeList"), Qt::Key_Down);
+        save("changes");
+        m_driver.press("page1");
+        for (int i = 0; i < 60; ++i) { // Some load for the charts.
+            for (int read = 0; read < i % 17; ++read)
+                m_cluster.rest(0).value("config");
+            QTest::qWait(200);
+        }
+        save("cluster");
+    }
+
     void save(const char *name)
     {
         QWidget *const shown = QApplication::activeModalWidget() ? QApplication::activeModalWidget()
@@ -99,7 +137,7 @@ private:
     }
 
     QString m_prefix;
-    test::FakeCluster m_cluster{3};
+    test::Cluster m_cluster{3};
     test::WindowDriver m_driver;
 };
 

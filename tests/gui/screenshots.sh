@@ -1,14 +1,14 @@
 #!/bin/sh
-# Saves pictures of the main states of DynaKV Admin, light and dark, at 1x and 1.5x:
+# Saves pictures of the main states of DynaKV Admin, light and dark, at 1x, 1.5x and 2x:
 #   tests/gui/screenshots.sh BUILD_DIRECTORY PICTURES
 set -eu
 if [ $# -ne 2 ]; then
     echo "usage: $0 BUILD_DIRECTORY PICTURES" >&2
     exit 64
 fi
-cmake --build "$1" --target admin_screenshots
+cmake --build "$1" --target dynakvd admin_screenshots
 mkdir -p "$2"
-for scale in 1 1.5; do
+for scale in 1 1.5 2; do
     for theme in light dark; do
         QT_QPA_PLATFORM=offscreen QT_SCALE_FACTOR=$scale \
             "$1/tests/gui/admin_screenshots" "$2" $theme

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/widgets/json_editor.h"
+#include "admin-gui/values/json_editor.h"
 #include "tests/gui/window_driver.h"
 #include "tests/shared/client/fake_cluster.h"
 
@@ -59,6 +59,8 @@ void AccessibilityTest::everyControlHasNameAndTabStop_data()
     row("edited value",
         [](WindowDriver &driver, FakeCluster &) { driver.type(QStringLiteral("2")); });
     row("cluster page", [](WindowDriver &driver, FakeCluster &) { driver.press("page1"); });
+    row("changes page", [](WindowDriver &driver, FakeCluster &) { driver.press("page2"); });
+    row("command palette", [](WindowDriver &driver, FakeCluster &) { driver.shortcut(Qt::Key_K); });
     row("new key dialog",
         [](WindowDriver &driver, FakeCluster &) { driver.press("newKeyButton"); });
     row("question dialog",

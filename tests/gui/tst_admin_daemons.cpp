@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/key_model.h"
-#include "admin-gui/widgets/json_editor.h"
+#include "admin-gui/values/json_editor.h"
 #include "admin-gui/widgets/text_label.h"
 #include "shared/client/credentials.h"
 #include "tests/gui/window_driver.h"
@@ -13,6 +13,7 @@
 #include <QJsonObject>
 #include <QLineEdit>
 #include <QPushButton>
+#include <QRandomGenerator>
 #include <QTableView>
 #include <QTemporaryDir>
 #include <QTest>
@@ -25,6 +26,21 @@ using namespace dynakv::test;
 namespace {
 
 constexpr int kWaitMs = 30'000;
+
+/// Writes an access file for the cluster of \a node. Each has a token of its own.
+void writeAccess(const QString &path, const DaemonProcess &node, dynakv::security::Rights rights)
+{
+    const auto secrets = dynakv::security::parseSecrets(kTestSecret);
+    QVERIFY(secrets);
+    rights.id = QRandomGenerator::global()->generate64();
+    rights.untilSeconds = QDateTime::currentSecsSinceEpoch() + 86'400;
+    const QByteArray token = dynakv::security::issueToken(secrets->front(), rights);
+    QFile file(path);
+    QVERIFY(file.open(QIODevice::WriteOnly));
+    file.write(dynakv::client::accessText(*secrets, token, {node.address()}));
+    file.close();
+    QVERIFY(file.setPermissions(QFileDevice::ReadOwner | QFileDevice::WriteOwner));
+}
 
 } // namespace
 
@@ -47,6 +63,7 @@ private Q_SLOTS:
     void unsavedTextSurvivesNodeFailures();
     void hangingNodeIsReplacedByAnother();
     void actionsWithoutRightsAreDisabled();
+    void renewedAccessFileIsUsed();
     void readOnlyConnectionShowsCompressedValue();
 
 private:
@@ -260,10 +277,9 @@ void AdminDaemonsTest::clusterPageCountsNodesWithAllKeys()
     QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
     const auto headline = [this] { return m_driver->find<QLabel>("safetyHeadline").text(); };
     // The nodes compare their keys every ten seconds.
-    QTRY_COMPARE_WITH_TIMEOUT(headline(), QStringLiteral("All 2 keys are on all 3 nodes."),
-                              kWaitMs);
+    QTRY_COMPARE_WITH_TIMEOUT(headline(), QStringLiteral("Both keys are on all 3 nodes."), kWaitMs);
     m_cluster->node(2).killHard();
-    QTRY_COMPARE_WITH_TIMEOUT(headline(), QStringLiteral("All 2 keys are on 2 of 3 nodes."),
+    QTRY_COMPARE_WITH_TIMEOUT(headline(), QStringLiteral("Both keys are on 2 of 3 nodes."),
                               kWaitMs);
     QVERIFY(m_driver->find<QLabel>("safetyDetails")
                 .text()
@@ -329,23 +345,16 @@ void AdminDaemonsTest::actionsWithoutRightsAreDisabled()
     QVERIFY(cluster.rest(0).putValue("a/1", "1"));
     QVERIFY(cluster.rest(0).putValue("a/w/1", "2"));
     QVERIFY(cluster.rest(0).putValue("b", "3"));
-    const auto secrets = dynakv::security::parseSecrets(kTestSecret);
-    QVERIFY(secrets);
     const QTemporaryDir directory;
+    const QString file = directory.filePath(QStringLiteral("access"));
     const auto connectWith = [&](const dynakv::security::Rights &rights) {
-        const QByteArray token = dynakv::security::issueToken(secrets->front(), rights);
-        QFile file(directory.filePath(QStringLiteral("access")));
-        QVERIFY(file.open(QIODevice::WriteOnly));
-        file.write(dynakv::client::accessText(*secrets, token, {cluster.node(0).address()}));
-        file.close();
-        QVERIFY(file.setPermissions(QFileDevice::ReadOwner | QFileDevice::WriteOwner));
+        writeAccess(file, cluster.node(0), rights);
         m_driver = std::make_unique<WindowDriver>();
-        m_driver->window().setAccessFile(file.fileName());
+        m_driver->window().setAccessFile(file);
         m_driver->press("connectButton"); // The access file contains the address of the node.
         QTRY_VERIFY_WITH_TIMEOUT(m_driver->isConnected(), kWaitMs);
     };
-    const qint64 tomorrow = QDateTime::currentSecsSinceEpoch() + 86'400;
-    connectWith({.readPrefixes = {"a/"}, .writePrefixes = {"a/w/"}, .untilSeconds = tomorrow});
+    connectWith({.readPrefixes = {"a/"}, .writePrefixes = {"a/w/"}});
     QVERIFY(m_driver->waitForKeys(2)); // The token does not allow to read the third key.
     QVERIFY(m_driver->open("a/1"));
     QVERIFY(m_driver->editor().isReadOnly());
@@ -357,11 +366,41 @@ void AdminDaemonsTest::actionsWithoutRightsAreDisabled()
     QVERIFY(m_driver->find<QToolButton>("deleteButton").isEnabled());
     QVERIFY(m_driver->find<QPushButton>("newKeyButton").isEnabled());
 
-    connectWith({.readPrefixes = {""}, .untilSeconds = tomorrow});
+    connectWith({.readPrefixes = {""}});
     QVERIFY(m_driver->waitForKeys(3));
     QVERIFY(!m_driver->find<QPushButton>("newKeyButton").isEnabled());
     m_driver->shortcut(Qt::Key_N);
     QVERIFY(!QApplication::activeModalWidget());
+}
+
+/// Tokens expire while the window is open.
+void AdminDaemonsTest::renewedAccessFileIsUsed()
+{
+    Cluster cluster(1);
+    cluster.node(0).protect();
+    QVERIFY(cluster.start());
+    QVERIFY(cluster.rest(0).putValue("a", "1"));
+    const QTemporaryDir directory;
+    const QString file = directory.filePath(QStringLiteral("access"));
+    writeAccess(file, cluster.node(0), {.writePrefixes = {""}});
+    m_driver->window().setAccessFile(file);
+    m_driver->press("connectButton");
+    QTRY_VERIFY_WITH_TIMEOUT(m_driver->isConnected(), kWaitMs);
+    QVERIFY(m_driver->open("a"));
+    m_driver->type(QStringLiteral("2"));
+    const auto access = dynakv::client::readAccessFile(file);
+    QVERIFY(access);
+    const QByteArray id = dynakv::security::tokenIdText(access->credentials->rights->id);
+    const QByteArray until = QByteArray::number(access->credentials->rights->untilSeconds);
+    const HttpAnswer revoked =
+        cluster.rest(0).begin("POST", "/v1/admin/revoke?token=" + id + "&until=" + until).finish();
+    QVERIFY2(revoked.status == 200, revoked.body.constData());
+    QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(QLatin1String("access file")), kWaitMs);
+    QCOMPARE(m_driver->editor().json(), QByteArray("2"));
+    writeAccess(file, cluster.node(0), {.writePrefixes = {""}});
+    QTRY_VERIFY_WITH_TIMEOUT(m_driver->isConnected(), kWaitMs);
+    m_driver->shortcut(Qt::Key_S);
+    QVERIFY(cluster.waitForValue("a", "2"));
 }
 
 void AdminDaemonsTest::readOnlyConnectionShowsCompressedValue()

@@ -39,7 +39,7 @@ void AdminOptionsTest::helpAndVersionExitWithSuccess()
 {
     QCOMPARE(parse({"--help"}).exitCode, std::optional<int>(0));
     QVERIFY(parse({"-h"}).text.contains("--theme"));
-    QCOMPARE(parse({"--version"}).text, QByteArray("dynakv-admin " DYNAKV_VERSION "\n"));
+    QVERIFY(parse({"--version"}).text.startsWith("dynakv-admin " DYNAKV_VERSION " (commit "));
 }
 
 void AdminOptionsTest::themeIsAcceptedInBothNotations()

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/widgets/json_editor.h"
-#include "tests/gui/window_driver.h"
-#include "tests/shared/client/fake_cluster.h"
+#include "admin-gui/values/json_editor.h"
+#include "tests/gui/window_test.h"
 
 #include <QApplication>
 #include <QPushButton>
@@ -12,12 +11,11 @@ using namespace dynakv::admin;
 using namespace dynakv::test;
 
 /// The stored and the edited value side by side.
-class CompareTest final : public QObject
+class CompareTest final : public WindowTest
 {
     Q_OBJECT
 private Q_SLOTS:
     void init();
-    void cleanup();
 
     void changesOfTwoClientsAreMerged();
     void mouseAndKeyboardChooseSide();
@@ -26,24 +24,14 @@ private Q_SLOTS:
 private:
     [[nodiscard]] QByteArray stored() const { return m_cluster->find("a")->bytes; }
     QTableView &table() { return m_driver->find<QTableView>("compareTable"); }
-
-    std::unique_ptr<FakeCluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
 
 void CompareTest::init()
 {
-    m_cluster = std::make_unique<FakeCluster>(1);
+    WindowTest::init();
     m_cluster->putJson("a", R"({"x":1,"same":0,"y":1})");
-    m_driver = std::make_unique<WindowDriver>();
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
+    connectToCluster();
     QVERIFY(m_driver->open("a"));
-}
-
-void CompareTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
 }
 
 void CompareTest::changesOfTwoClientsAreMerged()

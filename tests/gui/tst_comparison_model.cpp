@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/comparison_model.h"
-#include "admin-gui/models/json_text.h"
+#include "admin-gui/values/comparison_model.h"
+#include "admin-gui/values/json_text.h"
+#include "shared/text/strict_json.h"
 
 #include <QAbstractItemModelTester>
 #include <QRandomGenerator>
@@ -46,6 +47,8 @@ private Q_SLOTS:
     void changesOfBothSidesAreMerged();
     void changesInNeighbouringLinesAreMerged();
     void sideCanBeChosenForEachDifference();
+    void mergeKeepsWhatOnlyOneSideChanged();
+    void eachSideOfRandomTextsCanBeRestored();
 };
 
 void ComparisonModelTest::differencesAreMinimalAndCorrect_data()
@@ -119,7 +122,7 @@ void ComparisonModelTest::changesOfBothSidesAreMerged()
     QCOMPARE(model.differenceCount(), 2);
     QCOMPARE(model.chosen(0), Side::Theirs);
     QCOMPARE(model.chosen(1), Side::Mine);
-    QVERIFY(!findJsonFault(model.result()));
+    QVERIFY(dynakv::text::isJsonValue(model.result()));
     QCOMPARE(compactJson(model.result()),
              R"({"name":"Ada L.","born":1815,"x":{"a":[1,2],"b":"{"},"tags":[],"new":1})");
 }
@@ -138,17 +141,56 @@ void ComparisonModelTest::sideCanBeChosenForEachDifference()
     const QByteArray theirs = R"({"a":1,"b":2,"c":3})";
     const QByteArray mine = R"({"a":10,"b":2,"c":30,"d":40})";
     ComparisonModel model(R"({"a":0,"b":2,"c":0})", theirs, mine);
-    QCOMPARE(model.differenceCount(), 2);
+    QCOMPARE(model.differenceCount(), 3);
     QCOMPARE(compactJson(model.result()), mine);
     model.choose(0, Side::Theirs);
     QCOMPARE(compactJson(model.result()), R"({"a":1,"b":2,"c":30,"d":40})");
     model.choose(1, Side::Theirs);
+    model.choose(2, Side::Theirs);
     QCOMPARE(compactJson(model.result()), theirs);
     const int row = model.rowOf(1);
     QCOMPARE(model.index(row, 0).data().toString().trimmed(), QStringLiteral("\"c\": 3"));
     QCOMPARE(model.index(row, 1).data().toString().trimmed(), QStringLiteral("\"c\": 30"));
     QVERIFY(model.index(row, 0).data(ComparisonModel::IsChosenRole).toBool());
     QVERIFY(!model.index(row, 1).data(ComparisonModel::IsChosenRole).toBool());
+}
+
+void ComparisonModelTest::mergeKeepsWhatOnlyOneSideChanged()
+{
+    const auto merged = [](const char *base, const char *theirs, const char *mine) {
+        return compactJson(ComparisonModel(base, theirs, mine).result());
+    };
+    QCOMPARE(merged(R"({"a":1,"b":2})", R"({"b":3,"a":1})", R"({"a":4,"b":2})"),
+             R"({"a":4,"b":3})");
+    QCOMPARE(merged(R"({"a":1,"b":2})", R"({"b":2})", R"({"a":1})"), "{}");
+    QCOMPARE(merged("{}", R"({"a":{"x":1}})", R"({"a":{"y":2}})"), R"({"a":{"x":1,"y":2}})");
+    QCOMPARE(merged(R"({"a":1})", R"({"a":1,"b":2})", "{}"), R"({"b":2})");
+    QCOMPARE(merged("[1]", "[1,2]", "[1,3]"), "[1,2,3]");
+    QCOMPARE(merged("[1]", "[1,2]", "[0,1,2]"), "[0,1,2]");
+    QCOMPARE(merged(R"([{"a":1}])", R"([{"a":1,"b":2}])", R"([{"a":3}])"), R"([{"a":3,"b":2}])");
+    QCOMPARE(merged("1", "123", "12"), "12");
+    QCOMPARE(ComparisonModel("a\nb", "A\nnew\nb", "a\nB", true).result(), "A\nnew\nB");
+}
+
+void ComparisonModelTest::eachSideOfRandomTextsCanBeRestored()
+{
+    QRandomGenerator random(1);
+    const auto text = [&random] {
+        QByteArray bytes;
+        for (int i = random.bounded(16); i > 0; --i)
+            bytes += "a{\n\n"[random.bounded(4)];
+        return bytes;
+    };
+    for (int i = 0; i < 2000; ++i) {
+        const QByteArray theirs = text();
+        const QByteArray mine = text();
+        ComparisonModel model(text(), theirs, mine, true);
+        for (const Side side : {Side::Theirs, Side::Mine}) {
+            for (int each = 0; each < model.differenceCount(); ++each)
+                model.choose(each, side);
+            QCOMPARE(model.result(), side == Side::Mine ? mine : theirs);
+        }
+    }
 }
 
 QTEST_GUILESS_MAIN(ComparisonModelTest)

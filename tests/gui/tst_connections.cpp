@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/widgets/json_editor.h"
+#include "admin-gui/values/json_editor.h"
 #include "admin-gui/widgets/text_label.h"
-#include "tests/gui/window_driver.h"
-#include "tests/shared/client/fake_cluster.h"
+#include "tests/gui/window_test.h"
 
 #include <QAction>
 #include <QApplication>
@@ -18,12 +17,17 @@ using namespace dynakv::admin;
 using namespace dynakv::test;
 
 /// Named connections in the real window.
-class ConnectionsTest final : public QObject
+class ConnectionsTest final : public WindowTest
 {
     Q_OBJECT
+public:
+    ConnectionsTest()
+        : WindowTest(2)
+    {
+    }
+
 private Q_SLOTS:
     void init();
-    void cleanup();
 
     void readOnlyConnectionDisablesChanges();
     void connectionSettingsApplyToAllNodes();
@@ -36,23 +40,13 @@ private:
         return m_driver->find<QWidget>("readOnlyPill").isVisible() &&
                !m_driver->find<QPushButton>("newKeyButton").isEnabled();
     }
-
-    std::unique_ptr<FakeCluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
 
 void ConnectionsTest::init()
 {
-    m_cluster = std::make_unique<FakeCluster>(2);
+    WindowTest::init();
     m_cluster->putJson("a", "1");
-    m_driver = std::make_unique<WindowDriver>();
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
-}
-
-void ConnectionsTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
+    connectToCluster();
 }
 
 void ConnectionsTest::markAsProduction()
@@ -81,8 +75,9 @@ void ConnectionsTest::readOnlyConnectionDisablesChanges()
     // The actions that change data are disabled. Without them, the client still refuses to write.
     int checked = 0;
     for (QAction *action : m_driver->window().findChildren<QAction *>()) {
-        for (const char *name : {"&New key", "&Save", "&Discard", "&Replace", "D&elete", "&Format"})
-            if (action->text().startsWith(QLatin1String(name)) &&
+        for (const char *name :
+             {"&New key…", "&Save", "&Discard", "&Replace", "D&elete", "&Format"})
+            if (action->text().startsWith(QString::fromUtf8(name)) &&
                 !action->text().startsWith(QLatin1String("Save value"))) {
                 QVERIFY2(!action->isEnabled(), name);
                 ++checked;

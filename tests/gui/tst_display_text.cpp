@@ -18,14 +18,8 @@ private Q_SLOTS:
     void differentKeysLookDifferent();
     void invalidEscapesAreRejected_data();
     void invalidEscapesAreRejected();
-    void sizesHaveSuitableUnits_data();
-    void sizesHaveSuitableUnits();
-    void estimatesHaveTwoDigits_data();
-    void estimatesHaveTwoDigits();
-    void durationsHaveTwoLargestUnits_data();
-    void durationsHaveTwoLargestUnits();
-    void agesAreShownInWords_data();
-    void agesAreShownInWords();
+    void numbersAreShort_data();
+    void numbersAreShort();
 };
 
 void DisplayTextTest::unreadableBytesOfKeysAreEscaped_data()
@@ -94,79 +88,46 @@ void DisplayTextTest::invalidEscapesAreRejected()
     QVERIFY(!keyFromDisplay(text).has_value());
 }
 
-void DisplayTextTest::sizesHaveSuitableUnits_data()
+void DisplayTextTest::numbersAreShort_data()
 {
-    QTest::addColumn<qint64>("bytes");
-    QTest::addColumn<QString>("shown");
-    QTest::newRow("zero") << qint64{0} << QStringLiteral("0 B");
-    QTest::newRow("largest number of bytes") << qint64{1023} << QStringLiteral("1023 B");
-    QTest::newRow("one kilobyte") << qint64{1024} << QStringLiteral("1.0 KB");
-    QTest::newRow("rounded up to the next unit")
-        << qint64{1024 * 1024 - 1} << QStringLiteral("1.0 MB");
-    QTest::newRow("largest size") << std::numeric_limits<qint64>::max()
-                                  << QStringLiteral("8192.0 PB");
-}
-
-void DisplayTextTest::sizesHaveSuitableUnits()
-{
-    QFETCH(qint64, bytes);
     QLocale::setDefault(QLocale::c());
-    QTEST(displaySize(bytes), "shown");
-}
-
-void DisplayTextTest::estimatesHaveTwoDigits_data()
-{
-    QTest::addColumn<qint64>("count");
     QTest::addColumn<QString>("shown");
-    QTest::newRow("0") << qint64{0} << QStringLiteral("~0");
-    QTest::newRow("99") << qint64{99} << QStringLiteral("~99");
-    QTest::newRow("994") << qint64{994} << QStringLiteral("~990");
-    QTest::newRow("996") << qint64{996} << QStringLiteral("~1.0 k");
-    QTest::newRow("84 k") << qint64{84'321} << QStringLiteral("~84 k");
-    QTest::newRow("995 k") << qint64{995'000} << QStringLiteral("~1.0 M");
-    QTest::newRow("1.2 M") << qint64{1'234'567} << QStringLiteral("~1.2 M");
+    const auto row = [](const QString &shown, const char *expected) {
+        QTest::newRow(expected) << shown;
+    };
+    row(displaySize(0), "0 B");
+    row(displaySize(1023), "1023 B");
+    row(displaySize(1024), "1.0 KB");
+    row(displaySize(1024 * 1024 - 1), "1.0 MB");
+    row(displaySize(std::numeric_limits<qint64>::max()), "8192.0 PB");
+    row(displayEstimate(0), "~0");
+    row(displayEstimate(99), "~99");
+    row(displayEstimate(994), "~990");
+    row(displayEstimate(996), "~1.0 k");
+    row(displayEstimate(84'321), "~84 k");
+    row(displayEstimate(995'000), "~1.0 M");
+    row(displayEstimate(1'234'567), "~1.2 M");
+    row(displayDuration(0), "0 s");
+    row(displayDuration(59), "59 s");
+    row(displayDuration(312), "5 min 12 s");
+    row(displayDuration(7200), "2 h");
+    row(displayDuration(86'400 + 3599), "1 d");
+    row(displayDuration(100 * 86'400 + 4 * 3600 + 1), "100 d 4 h");
+    const auto age = [](qint64 seconds) {
+        constexpr qint64 now = 1'767'225'600'000;
+        return displayAge(now - seconds * 1000, now);
+    };
+    row(age(-3), "just now");
+    row(age(59), "59 s ago");
+    row(age(3599), "59 min ago");
+    row(age(86'399), "23 h ago");
+    row(age(13 * 86'400), "13 d ago");
 }
 
-void DisplayTextTest::estimatesHaveTwoDigits()
+void DisplayTextTest::numbersAreShort()
 {
-    QFETCH(qint64, count);
-    QTEST(displayEstimate(count), "shown");
-}
-
-void DisplayTextTest::durationsHaveTwoLargestUnits_data()
-{
-    QTest::addColumn<qint64>("seconds");
-    QTest::addColumn<QString>("shown");
-    QTest::newRow("zero") << qint64{0} << QStringLiteral("0 s");
-    QTest::newRow("seconds") << qint64{59} << QStringLiteral("59 s");
-    QTest::newRow("minutes") << qint64{312} << QStringLiteral("5 min 12 s");
-    QTest::newRow("whole hours") << qint64{7200} << QStringLiteral("2 h");
-    QTest::newRow("second unit is zero") << qint64{86'400 + 3599} << QStringLiteral("1 d");
-    QTest::newRow("days") << qint64{100 * 86'400 + 4 * 3600 + 1} << QStringLiteral("100 d 4 h");
-}
-
-void DisplayTextTest::durationsHaveTwoLargestUnits()
-{
-    QFETCH(qint64, seconds);
-    QTEST(displayDuration(seconds), "shown");
-}
-
-void DisplayTextTest::agesAreShownInWords_data()
-{
-    QTest::addColumn<qint64>("secondsAgo");
-    QTest::addColumn<QString>("shown");
-    QTest::newRow("time in the future") << qint64{-3} << QStringLiteral("just now");
-    QTest::newRow("seconds") << qint64{59} << QStringLiteral("59 s ago");
-    QTest::newRow("minutes") << qint64{3599} << QStringLiteral("59 min ago");
-    QTest::newRow("hours") << qint64{86'399} << QStringLiteral("23 h ago");
-    QTest::newRow("days") << qint64{13 * 86'400} << QStringLiteral("13 d ago");
-}
-
-void DisplayTextTest::agesAreShownInWords()
-{
-    QFETCH(qint64, secondsAgo);
-    const qint64 now = 1'767'225'600'000;
-    QTEST(displayAge(now - secondsAgo * 1000, now), "shown");
+    QFETCH(QString, shown);
+    QCOMPARE(shown, QString::fromLatin1(QTest::currentDataTag()));
 }
 
 QTEST_APPLESS_MAIN(DisplayTextTest)

@@ -85,7 +85,7 @@ private Q_SLOTS:
     void newKeyAppearsWithItsFolder();
     void lateAnswerForReopenedFolderIsIgnored();
     void failedRequestIsRepeatedOnlyByRefresh();
-    void neighbourIsKeyInSameFolder();
+
     void rowsMatchServerAfterRandomOperations_data();
     void rowsMatchServerAfterRandomOperations();
 };
@@ -412,27 +412,6 @@ void FolderModelTest::failedRequestIsRepeatedOnlyByRefresh()
     model.refreshVisible(allRows(model));
     source.answerAll();
     QCOMPARE(model.rowCount(folder), 3);
-}
-
-void FolderModelTest::neighbourIsKeyInSameFolder()
-{
-    FakeKeySource source;
-    for (const char *key : {"a", "b:1", "b:2:x", "b:3", "c"})
-        source.put(key);
-    FolderModel model(source);
-    model.setPrefix({});
-    source.answerAll();
-    QCOMPARE(model.neighbourOf("a"), QByteArray("c"));
-    QCOMPARE(model.neighbourOf("c"), QByteArray("a"));
-    model.open(model.index(1, 0));
-    source.answerAll();
-    QCOMPARE(model.neighbourOf("b:1"), QByteArray("b:3"));
-    QCOMPARE(model.neighbourOf("b:3"), QByteArray("b:1"));
-    source.remove("b:1");
-    model.refreshAround("b:1");
-    source.answerAll();
-    QCOMPARE(model.neighbourOf("b:1"), QByteArray("b:3"));
-    QVERIFY(model.neighbourOf("b:3").isEmpty());
 }
 
 void FolderModelTest::rowsMatchServerAfterRandomOperations_data()

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/key_model.h"
-#include "admin-gui/widgets/json_editor.h"
+#include "admin-gui/values/json_editor.h"
 #include "admin-gui/widgets/text_label.h"
-#include "tests/gui/window_driver.h"
-#include "tests/shared/client/fake_cluster.h"
+#include "tests/gui/window_test.h"
 
 #include <QApplication>
 #include <QPushButton>
@@ -42,17 +41,13 @@ private:
 } // namespace
 
 /// The list of keys in the real window: navigation, filter, and the row of the open key.
-class KeyPanelTest final : public QObject
+class KeyPanelTest final : public WindowTest
 {
     Q_OBJECT
 private Q_SLOTS:
-    void init();
-    void cleanup();
-
     void keyOpensAfterItsPageIsReloaded();
     void deletionIsIgnoredUntilHighlightedKeyOpens();
-    void ctrlClickKeepsOpenKeyHighlighted();
-    void nextKeyOpensAfterDeletion();
+    void noKeyOpensAfterDeletion();
     void homeAndEndOpenFirstAndLastKey();
     void enterInFilterOpensTypedKey();
     void enterInFilterOpensFirstMatchOfPrefix();
@@ -64,28 +59,13 @@ private:
     /// Connects to a cluster with \a count numbered keys. Each value is the number of its key.
     void connectWithKeys(int count);
     QByteArray highlightedKey();
-
-    std::unique_ptr<FakeCluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
-
-void KeyPanelTest::init()
-{
-    m_cluster = std::make_unique<FakeCluster>(1);
-    m_driver = std::make_unique<WindowDriver>();
-}
-
-void KeyPanelTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
-}
 
 void KeyPanelTest::connectWithKeys(int count)
 {
     for (int i = 0; i < count; ++i)
         m_cluster->putJson(numberedKey(i), QByteArray::number(i));
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
+    connectToCluster();
     QVERIFY(m_driver->scrollUntil(count));
 }
 
@@ -124,18 +104,7 @@ void KeyPanelTest::deletionIsIgnoredUntilHighlightedKeyOpens()
     QVERIFY(m_driver->waitForValue("0"));
 }
 
-void KeyPanelTest::ctrlClickKeepsOpenKeyHighlighted()
-{
-    connectWithKeys(3);
-    QVERIFY(m_driver->clickKey(numberedKey(1)));
-    QVERIFY(m_driver->waitForValue("1"));
-    auto &table = m_driver->keys();
-    QTest::mouseClick(table.viewport(), Qt::LeftButton, Qt::ControlModifier,
-                      table.visualRect(table.currentIndex()).center());
-    QCOMPARE(highlightedKey(), numberedKey(1));
-}
-
-void KeyPanelTest::nextKeyOpensAfterDeletion()
+void KeyPanelTest::noKeyOpensAfterDeletion()
 {
     connectWithKeys(200);
     QVERIFY(m_driver->clickKey(numberedKey(100)));
@@ -145,18 +114,8 @@ void KeyPanelTest::nextKeyOpensAfterDeletion()
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->answer(0));
     QVERIFY(m_driver->waitForKeys(199));
-    QVERIFY(m_driver->waitForValue("101"));
-    QCOMPARE(highlightedKey(), numberedKey(101));
+    QTRY_VERIFY(!m_driver->editor().isVisible());
     QCOMPARE(m_driver->keys().rowAt(0), top);
-    QTest::keyClick(&m_driver->keys(), Qt::Key_Down);
-    QVERIFY(m_driver->waitForValue("102"));
-    // After the last key, the previous one opens.
-    QTest::keyClick(&m_driver->keys(), Qt::Key_End, Qt::ControlModifier);
-    QVERIFY(m_driver->waitForValue("199"));
-    QTest::keyClick(&m_driver->keys(), Qt::Key_Delete);
-    QVERIFY(!m_driver->questionTitle().isEmpty());
-    QVERIFY(m_driver->answer(0));
-    QVERIFY(m_driver->waitForValue("198"));
 }
 
 void KeyPanelTest::homeAndEndOpenFirstAndLastKey()

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/folder_model.h"
 #include "admin-gui/models/key_model.h"
-#include "tests/gui/window_driver.h"
-#include "tests/shared/client/fake_cluster.h"
+#include "tests/gui/window_test.h"
 
 #include <QAbstractButton>
 #include <QAccessible>
@@ -22,12 +21,11 @@ using namespace dynakv::admin;
 using namespace dynakv::test;
 
 /// The tree of folders and keys in the real window.
-class KeyTreeTest final : public QObject
+class KeyTreeTest final : public WindowTest
 {
     Q_OBJECT
 private Q_SLOTS:
     void init();
-    void cleanup();
 
     void clickOpensAndClosesFolder();
     void keyboardOpensFoldersAndKeys();
@@ -40,7 +38,6 @@ private Q_SLOTS:
     void typingHighlightsMatchingFolder();
     void enterInFilterOpensTypedKey();
     void newKeyIsShownInItsFolder();
-    void nextKeyInFolderOpensAfterDeletion();
     void switchToFoldersShowsOpenKey();
     void folderCanBeShownAsList();
     void fullFolderLinksToList();
@@ -54,27 +51,17 @@ private:
     QStringList shownRows();
     /// Chooses an entry from the context menu of the current row.
     void chooseInMenu(const QString &text);
-
-    std::unique_ptr<FakeCluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
 
 void KeyTreeTest::init()
 {
-    m_cluster = std::make_unique<FakeCluster>(1);
+    WindowTest::init();
     for (const char *key : {"cart:1", "cart:2", "config", "user:42:name", "user:42:tags", "user:7"})
         m_cluster->putJson(key, '"' + QByteArray(key) + '"');
-    m_driver = std::make_unique<WindowDriver>();
     m_driver->press("foldersButton");
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
+    connectToCluster();
     QTRY_COMPARE(tree().model()->rowCount(), 3);
     tree().setFocus();
-}
-
-void KeyTreeTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
 }
 
 QByteArray KeyTreeTest::highlighted()
@@ -102,7 +89,7 @@ void KeyTreeTest::chooseInMenu(const QString &text)
     auto *menu = qobject_cast<QMenu *>(QApplication::activePopupWidget());
     QVERIFY(menu);
     for (QAction *action : menu->actions())
-        if (action->text().remove(QLatin1Char('&')) == text)
+        if (action->text().remove(QLatin1Char('&')).section(u'\t', 0, 0) == text)
             menu->setActiveAction(action);
     QTest::keyClick(menu, Qt::Key_Return);
     QTRY_VERIFY(!QApplication::activePopupWidget());
@@ -156,10 +143,7 @@ void KeyTreeTest::keyboardReachesSecondPage()
     QTRY_VERIFY(tree().model()->rowCount() > FolderModel::kPageRows);
     QTest::keyClick(&tree(), Qt::Key_End);
     QTRY_COMPARE(tree().model()->rowCount(), FolderModel::kPageRows * 2);
-    const int row = tree().currentIndex().row();
-    QCOMPARE(row, FolderModel::kPageRows - 1);
-    QTest::keyClick(&tree(), Qt::Key_Down);
-    QCOMPARE(tree().currentIndex().row(), row + 1);
+    QTRY_COMPARE(highlighted(), QByteArray("log:999"));
 }
 
 void KeyTreeTest::screenReaderReadsFolderNamesAndCounts()
@@ -242,8 +226,8 @@ void KeyTreeTest::enterInFilterOpensTypedKey()
     QVERIFY(m_driver->waitForValue("\"user:42:tags\""));
     QCOMPARE(highlighted(), QByteArray("user:42:tags"));
     m_driver->filter(QStringLiteral("user:4"));
-    QTRY_COMPARE(shownRows(), QStringList{QStringLiteral("user:42:")});
-    QTRY_COMPARE(highlighted(), QByteArray("user:42:"));
+    QTRY_COMPARE(shownRows(), QStringLiteral("user:42: name tags").split(u' '));
+    QTRY_COMPARE(highlighted(), QByteArray("user:42:tags"));
 }
 
 void KeyTreeTest::newKeyIsShownInItsFolder()
@@ -264,19 +248,6 @@ void KeyTreeTest::newKeyIsShownInItsFolder()
     const int listings = m_cluster->listings();
     QTRY_VERIFY(m_cluster->listings() > listings);
     QCOMPARE(shownRows().size(), 3);
-}
-
-void KeyTreeTest::nextKeyInFolderOpensAfterDeletion()
-{
-    QVERIFY(m_driver->clickInFolders("cart:"));
-    QVERIFY(m_driver->clickInFolders("cart:1"));
-    QVERIFY(m_driver->waitForValue("\"cart:1\""));
-    QTest::keyClick(&tree(), Qt::Key_Delete);
-    QVERIFY(!m_driver->questionTitle().isEmpty());
-    QVERIFY(m_driver->answer(0));
-    QVERIFY(m_driver->waitForValue("\"cart:2\""));
-    QTRY_COMPARE(shownRows(), QStringLiteral("cart: 2 config user:").split(QLatin1Char(' ')));
-    QCOMPARE(highlighted(), QByteArray("cart:2"));
 }
 
 void KeyTreeTest::switchToFoldersShowsOpenKey()
@@ -322,7 +293,7 @@ void KeyTreeTest::fullFolderLinksToList()
 void KeyTreeTest::folderPrefixCanBeCopied()
 {
     QTest::keyClick(&tree(), Qt::Key_End);
-    chooseInMenu(QStringLiteral("Copy prefix"));
+    chooseInMenu(QStringLiteral("Copy name"));
     QCOMPARE(QGuiApplication::clipboard()->text(), QStringLiteral("user:"));
 }
 
@@ -334,9 +305,10 @@ void KeyTreeTest::viewAndDelimiterAreRestored()
     QTest::keyClicks(delimiter.lineEdit(), QStringLiteral("/"));
     QTest::keyClick(delimiter.lineEdit(), Qt::Key_Return);
     QTRY_VERIFY(shownRows().contains(QStringLiteral("path/")));
-    const MainWindow next;
-    QCOMPARE(next.findChild<QComboBox *>(QStringLiteral("folderDelimiter"))->currentText(),
-             QStringLiteral("/"));
+    MainWindow next;
+    next.connectTo(m_cluster->endpoint(0));
+    QTRY_COMPARE(next.findChild<QComboBox *>(QStringLiteral("folderDelimiter"))->currentText(),
+                 QStringLiteral("/"));
     QVERIFY(next.findChild<QAbstractButton *>(QStringLiteral("foldersButton"))->isChecked());
     m_driver->shortcut(Qt::Key_L, Qt::ControlModifier | Qt::ShiftModifier);
     QTRY_VERIFY(!delimiter.isVisible());

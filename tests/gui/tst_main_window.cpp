@@ -2,11 +2,10 @@
 #include "admin-gui/app/theme.h"
 #include "admin-gui/models/key_model.h"
 #include "admin-gui/session/connections.h"
+#include "admin-gui/values/json_editor.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/icon.h"
-#include "admin-gui/widgets/json_editor.h"
-#include "tests/gui/window_driver.h"
-#include "tests/shared/client/fake_cluster.h"
+#include "tests/gui/window_test.h"
 
 #include <QAction>
 #include <QApplication>
@@ -21,13 +20,16 @@ using namespace dynakv::admin;
 using namespace dynakv::test;
 
 /// The main window as a whole: its pages, the connection and the members of the cluster.
-class MainWindowTest final : public QObject
+class MainWindowTest final : public WindowTest
 {
     Q_OBJECT
-private Q_SLOTS:
-    void init();
-    void cleanup();
+public:
+    MainWindowTest()
+        : WindowTest(3, 50)
+    {
+    }
 
+private Q_SLOTS:
     void firstPageOffersLastConnection();
     void firstPageExplainsFailedConnection_data();
     void firstPageExplainsFailedConnection();
@@ -48,31 +50,7 @@ private Q_SLOTS:
     void failedNodeIsReplacedByAnother();
     void bannerHidesWhenFailedNodeReturns();
     void contentStaysWhenAllNodesFail();
-
-private:
-    void connectToCluster();
-
-    std::unique_ptr<FakeCluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
-
-void MainWindowTest::init()
-{
-    m_cluster = std::make_unique<FakeCluster>(3);
-    m_driver = std::make_unique<WindowDriver>();
-    m_driver->window().session().setPollIntervalMs(50);
-}
-
-void MainWindowTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
-}
-
-void MainWindowTest::connectToCluster()
-{
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
-}
 
 void MainWindowTest::firstPageOffersLastConnection()
 {
@@ -114,7 +92,7 @@ void MainWindowTest::firstPageExplainsFailedConnection()
     QTRY_VERIFY(message.text().contains(words));
     QVERIFY(field.isEnabled());
     QCOMPARE(field.text(), address);
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
+    connectToCluster();
 }
 
 void MainWindowTest::nodeUrlIsAcceptedAsAddress_data()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/session/key_document.h"
 #include "admin-gui/session/connections.h"
+#include "admin-gui/session/key_document.h"
 #include "admin-gui/session/session.h"
 #include "tests/shared/client/fake_cluster.h"
 
@@ -29,13 +29,10 @@ private Q_SLOTS:
 
     void keyIsReadSavedAndDeleted();
     void saveIsOneConditionalRequest();
-    void olderStoredVersionIsNoConflict();
-    void saveFindsConflictsWithoutHomeNode();
-    void saveWithLostAnswerSucceeds();
+    void saveFindsConflicts_data();
+    void saveFindsConflicts();
+    void nothingIsSavedWithoutCheck();
     void saveKeepsExpiry();
-    void newerStoredVersionIsConflict();
-    void deletedKeyIsConflict();
-    void overwriteIgnoresConflict();
     void overwriteKeepsStoredExpiry();
     void missingKeyIsReportedAsGone();
     void failedSaveKeepsReadValue();
@@ -46,11 +43,13 @@ private Q_SLOTS:
 
 private:
     void connectToCluster();
-    static void read(KeyDocument &document, const QByteArray &key);
+    /// Stores \a value under `k`, connects, and opens the key as m_document.
+    void openWith(const dynakv::client::Value &value);
 
     QTemporaryDir m_settings;
     std::unique_ptr<FakeCluster> m_cluster;
     std::unique_ptr<Session> m_session;
+    std::unique_ptr<KeyDocument> m_document;
 };
 
 void SessionTest::initTestCase()
@@ -69,6 +68,7 @@ void SessionTest::init()
 
 void SessionTest::cleanup()
 {
+    m_document.reset();
     m_session.reset();
     m_cluster.reset();
 }
@@ -79,10 +79,13 @@ void SessionTest::connectToCluster()
     QTRY_COMPARE(m_session->state(), State::Connected);
 }
 
-void SessionTest::read(KeyDocument &document, const QByteArray &key)
+void SessionTest::openWith(const dynakv::client::Value &value)
 {
-    document.open(key);
-    QTRY_COMPARE(document.state(), KeyDocument::State::Ready);
+    m_cluster->put("k", value);
+    connectToCluster();
+    m_document = std::make_unique<KeyDocument>(*m_session);
+    m_document->open("k");
+    QTRY_COMPARE(m_document->state(), KeyDocument::State::Ready);
 }
 
 void SessionTest::memberStatesAreUpdated()
@@ -141,10 +144,8 @@ void SessionTest::disconnectingStopsPolling()
 
 void SessionTest::keyIsReadSavedAndDeleted()
 {
-    m_cluster->putJson("k", "1");
-    connectToCluster();
-    KeyDocument document(*m_session);
-    read(document, "k");
+    openWith({"1"});
+    KeyDocument &document = *m_document;
     QCOMPARE(document.value().bytes, QByteArray("1"));
     QSignalSpy saved(&document, &KeyDocument::saved);
     document.save({"2", false, {}, {}});
@@ -163,10 +164,8 @@ void SessionTest::keyIsReadSavedAndDeleted()
 /// Between two requests, another client could write the key.
 void SessionTest::saveIsOneConditionalRequest()
 {
-    m_cluster->putJson("k", "1");
-    connectToCluster();
-    KeyDocument document(*m_session);
-    read(document, "k");
+    openWith({"1"});
+    KeyDocument &document = *m_document;
     const QByteArray read = document.value().version;
     m_cluster->node(0).forgetSeen();
     QSignalSpy saved(&document, &KeyDocument::saved);
@@ -181,64 +180,78 @@ void SessionTest::saveIsOneConditionalRequest()
     QCOMPARE(keyRequests[0].headers.value("if-match"), '"' + read + '"');
 }
 
-/// The node that checks the condition may lag behind the node from which the value was read.
-void SessionTest::olderStoredVersionIsNoConflict()
+void SessionTest::saveFindsConflicts_data()
 {
-    m_cluster->putJson("k", "1");
-    connectToCluster();
-    KeyDocument document(*m_session);
-    read(document, "k");
-    m_cluster->setVersion("k", QByteArray(16, '0') + '-' + QByteArray(16, '0'));
-    QSignalSpy saved(&document, &KeyDocument::saved);
-    document.save({"2", false, {}, {}});
-    QTRY_COMPARE(saved.size(), 1);
-    QCOMPARE(m_cluster->find("k")->bytes, QByteArray("2"));
+    QTest::addColumn<FakeCluster::Home>("home");
+    QTest::addColumn<QByteArray>("stored"); ///< What is stored before the save; empty if deleted.
+    QTest::addColumn<bool>("isOlder"); ///< The node that judges lags behind the one that was read.
+    QTest::addColumn<int>("conflict"); ///< -1 if there is none.
+    const int changed = static_cast<int>(KeyDocument::Conflict::Changed);
+    const int deleted = static_cast<int>(KeyDocument::Conflict::Deleted);
+    using Home = FakeCluster::Home;
+    const QByteArray same = "1";
+    const QByteArray theirs = "\"theirs\"";
+    QTest::newRow("older version") << Home::Judges << same << true << -1;
+    QTest::newRow("newer version") << Home::Judges << theirs << false << changed;
+    QTest::newRow("deleted key") << Home::Judges << QByteArray() << false << deleted;
+    QTest::newRow("lost answer") << Home::ForgetsToAnswer << same << false << -1;
 }
 
-void SessionTest::saveFindsConflictsWithoutHomeNode()
+void SessionTest::saveFindsConflicts()
 {
-    m_cluster->putJson("k", "1");
+    QFETCH(FakeCluster::Home, home);
+    QFETCH(QByteArray, stored);
+    QFETCH(bool, isOlder);
+    QFETCH(int, conflict);
+    m_cluster->setHome(home);
+    openWith({"1"});
+    if (stored.isEmpty())
+        m_cluster->remove("k");
+    else if (stored != "1")
+        m_cluster->putJson("k", stored);
+    if (isOlder)
+        m_cluster->setVersion("k", QByteArray(16, '0') + '-' + QByteArray(16, '0'));
+    QSignalSpy saved(m_document.get(), &KeyDocument::saved);
+    QSignalSpy conflicts(m_document.get(), &KeyDocument::conflictFound);
+    m_document->save({"\"mine\""});
+    QTRY_COMPARE(saved.size() + conflicts.size(), 1);
+    QCOMPARE(conflicts.isEmpty() ? -1
+                                 : static_cast<int>(conflicts[0][0].value<KeyDocument::Conflict>()),
+             conflict);
+    QCOMPARE(m_document->state(), KeyDocument::State::Ready);
+    const dynakv::client::Value *const found = m_cluster->find("k");
+    QCOMPARE(found ? found->bytes : QByteArray(), conflict < 0 ? QByteArray("\"mine\"") : stored);
+    if (conflict < 0)
+        QCOMPARE(m_document->value().version, found->version);
+}
+
+/// Another client may have changed the key where this node does not reach.
+void SessionTest::nothingIsSavedWithoutCheck()
+{
     m_cluster->setHome(FakeCluster::Home::IsGone);
-    connectToCluster();
-    KeyDocument document(*m_session);
-    read(document, "k");
-    QSignalSpy saved(&document, &KeyDocument::saved);
-    QSignalSpy conflicts(&document, &KeyDocument::conflictFound);
-    document.save({"2", false, {}, {}});
+    openWith({"1"});
+    m_document->setPatienceMs(0);
+    QSignalSpy saved(m_document.get(), &KeyDocument::saved);
+    QSignalSpy conflicts(m_document.get(), &KeyDocument::conflictFound);
+    m_document->save({"2"});
+    QTRY_COMPARE(conflicts.size(), 1);
+    QCOMPARE(conflicts[0][0].value<KeyDocument::Conflict>(), KeyDocument::Conflict::Unchecked);
+    QCOMPARE(m_cluster->find("k")->bytes, QByteArray("1"));
+    m_document->save({"2"}, true);
     QTRY_COMPARE(saved.size(), 1);
     QCOMPARE(m_cluster->find("k")->bytes, QByteArray("2"));
+    // If the nodes answer again when the user decides, a conflict is found.
     m_cluster->putJson("k", "\"theirs\"");
-    document.save({"3", false, {}, {}});
-    QTRY_COMPARE(conflicts.size(), 1);
-    QCOMPARE(conflicts[0][0].value<KeyDocument::Conflict>(), KeyDocument::Conflict::Changed);
-    m_cluster->remove("k");
-    document.save({"3", false, {}, {}});
+    m_cluster->setHome(FakeCluster::Home::Judges);
+    m_document->save({"3"}, true);
     QTRY_COMPARE(conflicts.size(), 2);
-    QCOMPARE(conflicts[1][0].value<KeyDocument::Conflict>(), KeyDocument::Conflict::Deleted);
-    QVERIFY(!m_cluster->find("k"));
-}
-
-void SessionTest::saveWithLostAnswerSucceeds()
-{
-    m_cluster->putJson("k", "1");
-    m_cluster->setHome(FakeCluster::Home::ForgetsToAnswer);
-    connectToCluster();
-    KeyDocument document(*m_session);
-    read(document, "k");
-    QSignalSpy saved(&document, &KeyDocument::saved);
-    QSignalSpy conflicts(&document, &KeyDocument::conflictFound);
-    document.save({"2", false, {}, {}});
-    QTRY_COMPARE(saved.size(), 1);
-    QCOMPARE(document.value().version, m_cluster->find("k")->version);
-    QVERIFY(conflicts.isEmpty());
+    QCOMPARE(conflicts[1][0].value<KeyDocument::Conflict>(), KeyDocument::Conflict::Changed);
 }
 
 void SessionTest::saveKeepsExpiry()
 {
-    m_cluster->put("k", {"1", false, {}, {}, 3600});
-    connectToCluster();
-    KeyDocument document(*m_session);
-    read(document, "k");
+    openWith({"1", false, {}, {}, 3600});
+    KeyDocument &document = *m_document;
     const qint64 expiry = document.expiresAtMs();
     QVERIFY(expiry > QDateTime::currentMSecsSinceEpoch());
     QSignalSpy saved(&document, &KeyDocument::saved);
@@ -252,54 +265,10 @@ void SessionTest::saveKeepsExpiry()
     QVERIFY(qAbs(document.expiresAtMs() - expiry) < 60'000);
 }
 
-void SessionTest::newerStoredVersionIsConflict()
-{
-    m_cluster->putJson("k", "1");
-    connectToCluster();
-    KeyDocument document(*m_session);
-    read(document, "k");
-    m_cluster->putJson("k", "\"theirs\"");
-    QSignalSpy conflicts(&document, &KeyDocument::conflictFound);
-    document.save({"\"mine\"", false, {}, {}});
-    QTRY_COMPARE(conflicts.size(), 1);
-    QCOMPARE(conflicts[0][0].value<KeyDocument::Conflict>(), KeyDocument::Conflict::Changed);
-    QCOMPARE(m_cluster->find("k")->bytes, QByteArray("\"theirs\""));
-    QCOMPARE(document.state(), KeyDocument::State::Ready);
-}
-
-void SessionTest::deletedKeyIsConflict()
-{
-    m_cluster->putJson("k", "1");
-    connectToCluster();
-    KeyDocument document(*m_session);
-    read(document, "k");
-    m_cluster->remove("k");
-    QSignalSpy conflicts(&document, &KeyDocument::conflictFound);
-    document.save({"2", false, {}, {}});
-    QTRY_COMPARE(conflicts.size(), 1);
-    QCOMPARE(conflicts[0][0].value<KeyDocument::Conflict>(), KeyDocument::Conflict::Deleted);
-    QVERIFY(!m_cluster->find("k"));
-}
-
-void SessionTest::overwriteIgnoresConflict()
-{
-    m_cluster->putJson("k", "1");
-    connectToCluster();
-    KeyDocument document(*m_session);
-    read(document, "k");
-    m_cluster->putJson("k", "\"theirs\"");
-    QSignalSpy saved(&document, &KeyDocument::saved);
-    document.overwrite({"\"mine\"", false, {}, {}});
-    QTRY_COMPARE(saved.size(), 1);
-    QCOMPARE(m_cluster->find("k")->bytes, QByteArray("\"mine\""));
-}
-
 void SessionTest::overwriteKeepsStoredExpiry()
 {
-    m_cluster->put("k", {"1", false, {}, {}, 3600});
-    connectToCluster();
-    KeyDocument document(*m_session);
-    read(document, "k");
+    openWith({"1", false, {}, {}, 3600});
+    KeyDocument &document = *m_document;
     m_cluster->putJson("k", "\"theirs, without expiry\"");
     QSignalSpy saved(&document, &KeyDocument::saved);
     document.overwrite({"2", false, {}, {}});
@@ -334,10 +303,8 @@ void SessionTest::missingKeyIsReportedAsGone()
 
 void SessionTest::failedSaveKeepsReadValue()
 {
-    m_cluster->putJson("k", "1");
-    connectToCluster();
-    KeyDocument document(*m_session);
-    read(document, "k");
+    openWith({"1"});
+    KeyDocument &document = *m_document;
     for (int i = 0; i < 3; ++i)
         m_cluster->kill(i);
     QSignalSpy failed(&document, &KeyDocument::saveFailed);

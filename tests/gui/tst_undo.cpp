@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/values/json_editor.h"
 #include "admin-gui/views/key_panel.h"
 #include "admin-gui/widgets/banner.h"
-#include "admin-gui/widgets/json_editor.h"
 #include "admin-gui/widgets/text_label.h"
-#include "tests/gui/window_driver.h"
-#include "tests/shared/client/fake_cluster.h"
+#include "tests/gui/window_test.h"
 
 #include <QPushButton>
 #include <QStatusBar>
@@ -16,12 +15,11 @@ using namespace dynakv::admin;
 using namespace dynakv::test;
 
 /// Undo of the last save or deletion.
-class UndoTest final : public QObject
+class UndoTest final : public WindowTest
 {
     Q_OBJECT
 private Q_SLOTS:
     void init();
-    void cleanup();
 
     void undoRestoresPreviousValue();
     void undoRestoresDeletedKey();
@@ -41,25 +39,15 @@ private:
         return value ? value->bytes : QByteArray();
     }
     bool canUndo() { return m_driver->find<QToolButton>("undoButton").isVisible(); }
-
-    std::unique_ptr<FakeCluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
 
 void UndoTest::init()
 {
-    m_cluster = std::make_unique<FakeCluster>(1);
+    WindowTest::init();
     m_cluster->putJson("a", R"({"old":1})");
-    m_driver = std::make_unique<WindowDriver>();
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
+    connectToCluster();
     QVERIFY(m_driver->open("a"));
     QVERIFY(!canUndo());
-}
-
-void UndoTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
 }
 
 void UndoTest::save(const QString &text)
@@ -67,7 +55,8 @@ void UndoTest::save(const QString &text)
     m_driver->type(text);
     m_driver->shortcut(Qt::Key_S);
     QTRY_COMPARE(stored(), text.toUtf8());
-    QTRY_VERIFY(canUndo());
+    QTRY_VERIFY(!m_driver->window().isWindowModified()); // The answer has arrived.
+    QVERIFY(canUndo());
 }
 
 void UndoTest::remove()

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/key_model.h"
+#include "admin-gui/values/json_editor.h"
 #include "admin-gui/widgets/banner.h"
-#include "admin-gui/widgets/json_editor.h"
 #include "admin-gui/widgets/text_label.h"
-#include "tests/gui/window_driver.h"
-#include "tests/shared/client/fake_cluster.h"
+#include "tests/gui/window_test.h"
 
 #include <QApplication>
 #include <QFileDialog>
@@ -16,13 +15,16 @@ using namespace dynakv::admin;
 using namespace dynakv::test;
 
 /// Neither unsaved text nor the value of another client is lost without a question.
-class UnsavedTextTest final : public QObject
+class UnsavedTextTest final : public WindowTest
 {
     Q_OBJECT
-private Q_SLOTS:
-    void init();
-    void cleanup();
+public:
+    UnsavedTextTest()
+        : WindowTest(3, 50)
+    {
+    }
 
+private Q_SLOTS:
     void openingOtherKeyAsksAboutUnsavedText();
     void closingWindowAsksAboutUnsavedText();
     void saveAsksBeforeOverwritingOtherClient();
@@ -39,7 +41,6 @@ private Q_SLOTS:
     void storedValueIsSavedToFile();
 
 private:
-    void connectToCluster();
     /// Stores \a json under the key `a` and opens the key.
     void openWith(const QByteArray &json);
     /// Writes \a bytes to a file and returns its path.
@@ -48,27 +49,7 @@ private:
     void chooseFile(const char *button, const QString &path);
 
     QTemporaryDir m_files;
-    std::unique_ptr<FakeCluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
-
-void UnsavedTextTest::init()
-{
-    m_cluster = std::make_unique<FakeCluster>(3);
-    m_driver = std::make_unique<WindowDriver>();
-    m_driver->window().session().setPollIntervalMs(50);
-}
-
-void UnsavedTextTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
-}
-
-void UnsavedTextTest::connectToCluster()
-{
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
-}
 
 void UnsavedTextTest::openWith(const QByteArray &json)
 {

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/json_text.h"
-#include "admin-gui/widgets/json_editor.h"
+#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/json_text.h"
+#include "admin-gui/values/value_image.h"
+#include "admin-gui/values/value_kind_button.h"
+#include "admin-gui/values/value_viewer.h"
 #include "admin-gui/widgets/text_label.h"
-#include "admin-gui/widgets/value_image.h"
-#include "admin-gui/widgets/value_kind_button.h"
-#include "admin-gui/widgets/value_viewer.h"
-#include "tests/gui/window_driver.h"
-#include "tests/shared/client/fake_cluster.h"
+#include "tests/gui/window_test.h"
 
 #include <QAction>
 #include <QApplication>
@@ -39,13 +38,10 @@ const QByteArray kNestedJson = R"({
 } // namespace
 
 /// How values are shown and searched, in the real window.
-class ValueDisplayTest final : public QObject
+class ValueDisplayTest final : public WindowTest
 {
     Q_OBJECT
 private Q_SLOTS:
-    void init();
-    void cleanup();
-
     void findStepsThroughMatchesInEditor();
     void findStepsThroughMatchesInLargeValue();
     void editUpdatesMatchesAndKeepsCursor();
@@ -70,52 +66,10 @@ private:
     /// Chooses an entry from the menu of formats.
     void chooseFormat(const QString &text);
     QString format() { return m_driver->find<ValueKindButton>("valueKind").text(); }
-    void openValue(const dynakv::client::Value &value);
-    void pressKey(Qt::Key key, Qt::KeyboardModifiers modifiers = {});
     QString foundCount() { return m_driver->find<TextLabel>("findCount").fullText(); }
     /// Returns the numbers of the lines that are visible.
     QList<int> visibleLines();
-    QString copySelection(QWidget &widget);
-
-    std::unique_ptr<FakeCluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
-
-void ValueDisplayTest::init()
-{
-    m_cluster = std::make_unique<FakeCluster>(1);
-    m_driver = std::make_unique<WindowDriver>();
-}
-
-void ValueDisplayTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
-}
-
-void ValueDisplayTest::openValue(const dynakv::client::Value &value)
-{
-    m_cluster->put("k", value);
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
-    QVERIFY(m_driver->open("k"));
-}
-
-/// Presses a key in the focused widget.
-void ValueDisplayTest::pressKey(Qt::Key key, Qt::KeyboardModifiers modifiers)
-{
-    QTest::keyClick(QApplication::focusWidget(), key, modifiers);
-}
-
-/// Returns the selected text of a widget by copying it. Restores the focus.
-QString ValueDisplayTest::copySelection(QWidget &widget)
-{
-    QWidget *before = QApplication::focusWidget();
-    QGuiApplication::clipboard()->clear();
-    widget.setFocus();
-    QTest::keySequence(&widget, QKeySequence::Copy);
-    before->setFocus();
-    return QGuiApplication::clipboard()->text();
-}
 
 void ValueDisplayTest::findStepsThroughMatchesInEditor()
 {
@@ -383,7 +337,7 @@ void ValueDisplayTest::foldingHidesLinesAndKeepsText()
     openValue({kNestedJson});
     JsonEditor &editor = m_driver->editor();
     editor.setFocus();
-    auto &gutter = m_driver->find<QWidget>("jsonGutter");
+    auto &gutter = *editor.findChild<QWidget *>(QStringLiteral("jsonGutter"));
     const auto clickLine = [&](int line) {
         QTextCursor cursor(editor.document()->findBlockByNumber(line - 1));
         editor.setTextCursor(cursor);

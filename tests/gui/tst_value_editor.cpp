@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/key_model.h"
-#include "admin-gui/widgets/json_editor.h"
+#include "admin-gui/values/json_editor.h"
+#include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/text_label.h"
-#include "tests/gui/window_driver.h"
-#include "tests/shared/client/fake_cluster.h"
+#include "tests/gui/window_test.h"
 
 #include <QApplication>
 #include <QClipboard>
-#include <QComboBox>
 #include <QElapsedTimer>
 #include <QLineEdit>
 #include <QPushButton>
-#include <QSpinBox>
 #include <QTableView>
 #include <QTest>
 
@@ -19,14 +17,18 @@ using namespace dynakv::admin;
 using namespace dynakv::test;
 
 /// Creating, editing and deleting JSON values in the real window.
-class ValueEditorTest final : public QObject
+class ValueEditorTest final : public WindowTest
 {
     Q_OBJECT
-private Q_SLOTS:
-    void init();
-    void cleanup();
+public:
+    ValueEditorTest()
+        : WindowTest(3, 50)
+    {
+    }
 
+private Q_SLOTS:
     void editedValueIsSavedByteForByte();
+    void invalidJsonIsLocatedAndNotSaved_data();
     void invalidJsonIsLocatedAndNotSaved();
     void formatAndMinifyChangeOnlyWhitespace();
     void megabyteOnOneLineIsPastedQuickly();
@@ -43,31 +45,7 @@ private Q_SLOTS:
 
     void deletionNeedsConfirmation();
     void enterPressesFocusedButtonOfQuestion();
-
-private:
-    void connectToCluster();
-
-    std::unique_ptr<FakeCluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
-
-void ValueEditorTest::init()
-{
-    m_cluster = std::make_unique<FakeCluster>(3);
-    m_driver = std::make_unique<WindowDriver>();
-    m_driver->window().session().setPollIntervalMs(50);
-}
-
-void ValueEditorTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
-}
-
-void ValueEditorTest::connectToCluster()
-{
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
-}
 
 void ValueEditorTest::editedValueIsSavedByteForByte()
 {
@@ -76,27 +54,38 @@ void ValueEditorTest::editedValueIsSavedByteForByte()
     QVERIFY(m_driver->open("k"));
     QCOMPARE(m_driver->editor().json(), QByteArray("{\"b\": 12345678901234567890, \"a\": 1.0}"));
     QVERIFY(!m_driver->find<QPushButton>("saveButton").isEnabled());
-    m_driver->type(QStringLiteral("{\"z\":1e400,\"y\":[0.10,\"grün\"]}"));
+    m_driver->type(QStringLiteral("{\"z\":1e300,\"y\":[0.10,\"grün\"]}"));
     QTRY_VERIFY(m_driver->find<QPushButton>("saveButton").isEnabled());
     m_driver->shortcut(Qt::Key_S);
     QTRY_COMPARE(m_cluster->find("k")->bytes,
-                 QByteArray("{\"z\":1e400,\"y\":[0.10,\"gr\xC3\xBCn\"]}"));
+                 QByteArray("{\"z\":1e300,\"y\":[0.10,\"gr\xC3\xBCn\"]}"));
     QTRY_VERIFY(!m_driver->window().isWindowModified());
+}
+
+void ValueEditorTest::invalidJsonIsLocatedAndNotSaved_data()
+{
+    QTest::addColumn<QString>("text");
+    QTest::addColumn<int>("column");
+    QTest::newRow("a comma at the end") << QStringLiteral("{\"a\":1,}") << 8;
+    QTest::newRow("a member twice") << QStringLiteral("{\"a\":1,\"a\":2}") << 8;
+    QTest::newRow("a number that is too large") << QStringLiteral("[1, 1e400]") << 5;
 }
 
 void ValueEditorTest::invalidJsonIsLocatedAndNotSaved()
 {
+    QFETCH(QString, text);
+    QFETCH(int, column);
     m_cluster->putJson("k", "1");
     connectToCluster();
     QVERIFY(m_driver->open("k"));
-    m_driver->type(QStringLiteral("{\"a\":1,}"));
-    QTRY_VERIFY(m_driver->check().startsWith(QLatin1String("Line 1, column 8:")));
+    m_driver->type(text);
+    QTRY_VERIFY(m_driver->check().startsWith(QStringLiteral("Line 1, column %1:").arg(column)));
     QVERIFY(!m_driver->find<QPushButton>("saveButton").isEnabled());
     m_driver->shortcut(Qt::Key_S);
     QTest::qWait(100);
     QCOMPARE(m_cluster->find("k")->bytes, QByteArray("1"));
-    QCOMPARE(m_driver->editor().json(), QByteArray("{\"a\":1,}"));
-    QCOMPARE(m_driver->editor().textCursor().positionInBlock(), 7);
+    QCOMPARE(m_driver->editor().json(), text.toUtf8());
+    QCOMPARE(m_driver->editor().textCursor().positionInBlock(), column - 1);
 }
 
 void ValueEditorTest::formatAndMinifyChangeOnlyWhitespace()
@@ -157,12 +146,18 @@ void ValueEditorTest::newKeyGetsTimeToLive()
     m_driver->shortcut(Qt::Key_N);
     QTRY_VERIFY(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("newKeyName"), QStringLiteral("user:1"));
-    auto &unit = m_driver->find<QComboBox>("newKeyTtlUnit");
-    auto &ttl = m_driver->find<QSpinBox>("newKeyTtl");
-    ttl.selectAll();
-    QTest::keyClicks(&ttl, QStringLiteral("2"));
-    QTest::keyClicks(&unit, QStringLiteral("h"));
-    QCOMPARE(unit.currentText(), QStringLiteral("hours"));
+    auto &ttl = m_driver->find<ExpiryField>("ttl");
+    const auto typed = [&ttl](const char *text) {
+        ttl.selectAll();
+        QTest::keyClicks(&ttl, QLatin1String(text));
+        return ttl.seconds();
+    };
+    for (const char *wrong : {"0", "-1", "1.5h", "1h30m", "2 months", "5ms", "3651d"})
+        QCOMPARE(typed(wrong), -1);
+    m_driver->press("newKeyCreate");
+    QCOMPARE(typed("604800"), 604'800);
+    QCOMPARE(typed("7 days"), 604'800);
+    QCOMPARE(typed("2h"), 7200);
     m_driver->press("newKeyCreate");
     QTRY_VERIFY(m_cluster->find("user:1"));
     QCOMPARE(m_cluster->find("user:1")->ttlSeconds, 7200);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/json_writer.h"
-#include "admin-gui/models/value_kind.h"
-#include "admin-gui/models/value_unpack.h"
+#include "admin-gui/values/value_kind.h"
+#include "admin-gui/values/value_unpack.h"
 
 #include <QCborMap>
 #include <QCborValue>
@@ -49,14 +48,11 @@ private Q_SLOTS:
     void formatIsRecognised_data();
     void formatIsRecognised();
     void mediaTypeDecidesAmbiguousFormat();
-    void messagePackIsShownAsJson();
-    void everyMessagePackTypeIsRead_data();
-    void everyMessagePackTypeIsRead();
-    void hostileMessagePackIsRefused_data();
-    void hostileMessagePackIsRefused();
-    void damagedMessagePackDoesNotCrash();
-    void cborIsShownAsJson();
-    void damagedCborDoesNotCrash();
+    void binaryFormatIsShownAsJson_data();
+    void binaryFormatIsShownAsJson();
+    void hostileBytesAreRefused_data();
+    void hostileBytesAreRefused();
+    void damagedBytesDoNotCrash();
 
     void compressedValuesAreUnpacked_data();
     void compressedValuesAreUnpacked();
@@ -104,122 +100,125 @@ void ValueKindTest::mediaTypeDecidesAmbiguousFormat()
     QCOMPARE(readValue("{oops", "application/json").kind, ValueKind::Text);
 }
 
-void ValueKindTest::messagePackIsShownAsJson()
+void ValueKindTest::binaryFormatIsShownAsJson_data()
 {
-    QCOMPARE(readValueAs(ValueKind::MessagePack, personInMessagePack()),
-             QByteArray("{\n  \"name\": \"Anna\",\n  \"ids\": [\n    1,\n    -2,\n    1.5\n  ],\n"
-                        "  \"raw\": h'00ff'\n}"));
-}
-
-void ValueKindTest::everyMessagePackTypeIsRead_data()
-{
-    QTest::addColumn<QByteArray>("hex");
-    QTest::addColumn<QByteArray>("text");
-    QTest::newRow("positive fixint") << QByteArray("7f") << QByteArray("127");
-    QTest::newRow("negative fixint") << QByteArray("e0") << QByteArray("-32");
-    QTest::newRow("nil") << QByteArray("c0") << QByteArray("null");
-    QTest::newRow("false") << QByteArray("c2") << QByteArray("false");
-    QTest::newRow("true") << QByteArray("c3") << QByteArray("true");
-    QTest::newRow("bin 8") << QByteArray("c401aa") << QByteArray("h'aa'");
-    QTest::newRow("bin 16") << QByteArray("c50001aa") << QByteArray("h'aa'");
-    QTest::newRow("bin 32") << QByteArray("c600000001aa") << QByteArray("h'aa'");
-    QTest::newRow("ext 8") << QByteArray("c70105aa") << QByteArray("5(h'aa')");
-    QTest::newRow("ext 32") << QByteArray("c90000000105aa") << QByteArray("5(h'aa')");
-    QTest::newRow("fixext 4") << QByteArray("d6ff01020304") << QByteArray("-1(h'01020304')");
-    QTest::newRow("float 32") << QByteArray("ca3dcccccd") << QByteArray("0.1");
-    QTest::newRow("float 64") << QByteArray("cb3fb999999999999a") << QByteArray("0.1");
-    QTest::newRow("uint 8") << QByteArray("ccff") << QByteArray("255");
-    QTest::newRow("uint 16") << QByteArray("cdffff") << QByteArray("65535");
-    QTest::newRow("uint 32") << QByteArray("ceffffffff") << QByteArray("4294967295");
-    QTest::newRow("uint 64") << QByteArray("cfffffffffffffffff")
-                             << QByteArray("18446744073709551615");
-    QTest::newRow("int 8") << QByteArray("d080") << QByteArray("-128");
-    QTest::newRow("int 16") << QByteArray("d18000") << QByteArray("-32768");
-    QTest::newRow("int 32") << QByteArray("d280000000") << QByteArray("-2147483648");
-    QTest::newRow("int 64") << QByteArray("d38000000000000000")
-                            << QByteArray("-9223372036854775808");
-    QTest::newRow("str 8") << QByteArray("d90161") << QByteArray("\"a\"");
-    QTest::newRow("str 16") << QByteArray("da000161") << QByteArray("\"a\"");
-    QTest::newRow("str 32") << QByteArray("db0000000122") << QByteArray("\"\\\"\"");
-    QTest::newRow("array 16") << QByteArray("dc0000") << QByteArray("[]");
-    QTest::newRow("array 32") << QByteArray("dd0000000101") << QByteArray("[\n  1\n]");
-    QTest::newRow("map 16") << QByteArray("de0000") << QByteArray("{}");
-    QTest::newRow("map 32") << QByteArray("df00000001c0a0") << QByteArray("{\n  null: \"\"\n}");
-}
-
-void ValueKindTest::everyMessagePackTypeIsRead()
-{
-    QFETCH(QByteArray, hex);
-    QFETCH(QByteArray, text);
-    QCOMPARE(readValueAs(ValueKind::MessagePack, QByteArray::fromHex(hex)), text);
-}
-
-void ValueKindTest::hostileMessagePackIsRefused_data()
-{
+    QTest::addColumn<ValueKind>("kind");
     QTest::addColumn<QByteArray>("bytes");
-    QTest::newRow("empty") << QByteArray();
-    QTest::newRow("unused type") << QByteArray("\xC1");
-    QTest::newRow("four billion elements") << QByteArray("\xDD\xFF\xFF\xFF\xFF\1", 6);
-    QTest::newRow("four billion members") << QByteArray("\xDF\xFF\xFF\xFF\xFF\1", 6);
-    QTest::newRow("four gigabytes of text") << QByteArray("\xDB\xFF\xFF\xFF\xFFx", 6);
-    QTest::newRow("four gigabytes of data") << QByteArray("\xC9\xFF\xFF\xFF\xFFx", 6);
-    QTest::newRow("text that is not UTF-8") << QByteArray("\xA2\xFF\xFF");
-    QTest::newRow("a million levels") << QByteArray(1'000'000, '\x91') + '\0';
+    QTest::addColumn<QByteArray>("text");
+    const auto row = [](const char *name, const QByteArray &bytes, const char *text) {
+        const bool isCbor = QByteArrayView(name).startsWith("CBOR");
+        QTest::newRow(name) << (isCbor ? ValueKind::Cbor : ValueKind::MessagePack) << bytes
+                            << QByteArray(text);
+    };
+    const auto hex = [row](const char *name, const char *bytes, const char *text) {
+        row(name, QByteArray::fromHex(bytes), text);
+    };
+    row("a whole value", personInMessagePack(),
+        "{\n  \"name\": \"Anna\",\n  \"ids\": [\n    1,\n    -2,\n    1.5\n  ],\n"
+        "  \"raw\": h'00ff'\n}");
+    hex("positive fixint", "7f", "127");
+    hex("negative fixint", "e0", "-32");
+    hex("negative fixint in one byte", "ff", "-1");
+    hex("nil", "c0", "null");
+    hex("false", "c2", "false");
+    hex("true", "c3", "true");
+    hex("bin 8", "c401aa", "h'aa'");
+    hex("bin 16", "c50001aa", "h'aa'");
+    hex("bin 32", "c600000001aa", "h'aa'");
+    hex("ext 8", "c70105aa", "5(h'aa')");
+    hex("ext 16", "c8000164aa", "100(h'aa')");
+    hex("ext 32", "c90000000105aa", "5(h'aa')");
+    hex("fixext 1", "d405aa", "5(h'aa')");
+    hex("fixext 4", "d6ff01020304", "-1(h'01020304')");
+    hex("fixext 16", "d88000112233445566778899aabbccddeeff",
+        "-128(h'00112233445566778899aabbccddeeff')");
+    hex("float 32", "ca3dcccccd", "0.1");
+    hex("float 64", "cb3fb999999999999a", "0.1");
+    hex("uint 8", "ccff", "255");
+    hex("uint 16", "cdffff", "65535");
+    hex("uint 32", "ceffffffff", "4294967295");
+    hex("uint 64", "cfffffffffffffffff", "18446744073709551615");
+    hex("int 8", "d080", "-128");
+    hex("int 8 above 0", "d07f", "127");
+    hex("int 16", "d18000", "-32768");
+    hex("int 32", "d280000000", "-2147483648");
+    hex("int 64", "d38000000000000000", "-9223372036854775808");
+    hex("fixstr with 31 bytes", "bf61616161616161616161616161616161616161616161616161616161616161",
+        "\"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\"");
+    hex("str 8", "d90161", "\"a\"");
+    hex("str 16", "da0002c3bc", "\"\xC3\xBC\"");
+    hex("str 32", "db0000000122", "\"\\\"\"");
+    hex("array 16", "dc0000", "[]");
+    hex("array 32", "dd0000000101", "[\n  1\n]");
+    hex("map 16", "de0000", "{}");
+    hex("map 32", "df00000001c0a0", "{\n  null: \"\"\n}");
+    hex("CBOR", "a3 646c697374 85 01 21 f93800 f5 f7 6474696d65 c107 03 4200ff",
+        "{\n  \"list\": [\n    1,\n    -2,\n    0.5,\n    true,\n    undefined\n"
+        "  ],\n  \"time\": 1(7),\n  3: h'00ff'\n}");
+    hex("CBOR of unknown length, with a text in parts", "9f7f61616162ff05ff",
+        "[\n  \"ab\",\n  5\n]");
+    hex("CBOR with its mark", "d9d9f70a", "10");
+    hex("CBOR above 2^63", "1bffffffffffffffff", "18446744073709551615");
+    hex("CBOR below -2^63", "3bffffffffffffffff", "-18446744073709551616");
+    hex("CBOR with a simple value", "f820", "simple(32)");
 }
 
-void ValueKindTest::hostileMessagePackIsRefused()
+void ValueKindTest::binaryFormatIsShownAsJson()
 {
+    QFETCH(ValueKind, kind);
     QFETCH(QByteArray, bytes);
-    QVERIFY(!readValueAs(ValueKind::MessagePack, bytes));
+    QFETCH(QByteArray, text);
+    QCOMPARE(readValueAs(kind, bytes), text);
+    QVERIFY(!readValueAs(kind, bytes + '\0'));
+}
+
+void ValueKindTest::hostileBytesAreRefused_data()
+{
+    QTest::addColumn<ValueKind>("kind");
+    QTest::addColumn<QByteArray>("bytes");
+    const auto row = [](const char *name, ValueKind kind, const QByteArray &bytes) {
+        QTest::newRow(name) << kind << bytes;
+    };
+    row("empty", ValueKind::MessagePack, {});
+    row("unused type", ValueKind::MessagePack, "\xC1");
+    row("four billion elements", ValueKind::MessagePack, QByteArray("\xDD\xFF\xFF\xFF\xFF\1", 6));
+    row("four billion members", ValueKind::MessagePack, QByteArray("\xDF\xFF\xFF\xFF\xFF\1", 6));
+    row("four gigabytes of text", ValueKind::MessagePack, QByteArray("\xDB\xFF\xFF\xFF\xFFx", 6));
+    row("four gigabytes of data", ValueKind::MessagePack, QByteArray("\xC9\xFF\xFF\xFF\xFFx", 6));
+    row("text that is not UTF-8", ValueKind::MessagePack, "\xA2\xFF\xFF");
+    row("a million levels", ValueKind::MessagePack, QByteArray(1'000'000, '\x91') + '\0');
+    row("CBOR: empty", ValueKind::Cbor, {});
+    row("CBOR: a million levels", ValueKind::Cbor, QByteArray(1'000'000, '\x81') + '\0');
+    row("CBOR: a million tags", ValueKind::Cbor, QByteArray(1'000'000, '\xC1') + '\0');
+    row("CBOR: 2^64 elements", ValueKind::Cbor, QByteArray::fromHex("9bffffffffffffffff01"));
+    row("CBOR: 2^64 bytes of text", ValueKind::Cbor, QByteArray::fromHex("7bffffffffffffffff61"));
+}
+
+void ValueKindTest::hostileBytesAreRefused()
+{
+    QFETCH(ValueKind, kind);
+    QFETCH(QByteArray, bytes);
+    QVERIFY(!readValueAs(kind, bytes));
 }
 
 /// Cuts a valid value at each byte and replaces each byte by all others. Nothing may crash or hang.
-void ValueKindTest::damagedMessagePackDoesNotCrash()
+void ValueKindTest::damagedBytesDoNotCrash()
 {
-    const QByteArray whole = personInMessagePack();
-    for (qsizetype at = 0; at < whole.size(); ++at) {
-        QVERIFY(!readValueAs(ValueKind::MessagePack, whole.first(at)));
-        for (int byte = 0; byte < 256; ++byte) {
-            QByteArray changed = whole;
-            changed[at] = static_cast<char>(byte);
-            if (const auto text = readValueAs(ValueKind::MessagePack, changed))
-                QVERIFY(!text->isEmpty());
+    const QByteArray cbor = QCborMap{{QStringLiteral("a"), QCborArray{1, QByteArray("xy"), 2.5}}}
+                                .toCborValue()
+                                .toCbor();
+    for (const auto &[kind, whole] : {std::pair(ValueKind::MessagePack, personInMessagePack()),
+                                      std::pair(ValueKind::Cbor, cbor)}) {
+        for (qsizetype at = 0; at < whole.size(); ++at) {
+            QVERIFY(!readValueAs(kind, whole.first(at)));
+            for (int byte = 0; byte < 256; ++byte) {
+                QByteArray changed = whole;
+                changed[at] = static_cast<char>(byte);
+                if (const auto text = readValueAs(kind, changed))
+                    QVERIFY(!text->isEmpty());
+            }
         }
     }
-}
-
-void ValueKindTest::cborIsShownAsJson()
-{
-    const QByteArray bytes =
-        QByteArray::fromHex("a3 646c697374 85 01 21 f93800 f5 f7 6474696d65 c107 03 4200ff");
-    const QByteArray text =
-        "{\n  \"list\": [\n    1,\n    -2,\n    0.5,\n    true,\n    undefined\n"
-        "  ],\n  \"time\": 1(7),\n  3: h'00ff'\n}";
-    QCOMPARE(readValueAs(ValueKind::Cbor, bytes), text);
-    // An array of unknown length that contains a text in two parts.
-    QCOMPARE(readValueAs(ValueKind::Cbor, QByteArray::fromHex("9f7f61616162ff05ff")),
-             QByteArray("[\n  \"ab\",\n  5\n]"));
-    QCOMPARE(readValue(QByteArray::fromHex("d9d9f70a"), {}).kind, ValueKind::Cbor);
-    QVERIFY(!readValueAs(ValueKind::Cbor, bytes + '\0'));
-}
-
-void ValueKindTest::damagedCborDoesNotCrash()
-{
-    const QByteArray whole = QCborMap{{QStringLiteral("a"), QCborArray{1, QByteArray("xy"), 2.5}}}
-                                 .toCborValue()
-                                 .toCbor();
-    for (qsizetype at = 0; at < whole.size(); ++at) {
-        QVERIFY(!readValueAs(ValueKind::Cbor, whole.first(at)));
-        for (int byte = 0; byte < 256; ++byte) {
-            QByteArray changed = whole;
-            changed[at] = static_cast<char>(byte);
-            if (const auto text = readValueAs(ValueKind::Cbor, changed))
-                QVERIFY(!text->isEmpty());
-        }
-    }
-    QVERIFY(!readValueAs(ValueKind::Cbor, QByteArray(1'000'000, '\x81') + '\0'));
-    QVERIFY(!readValueAs(ValueKind::Cbor, QByteArray::fromHex("9bffffffffffffffff01")));
-    QVERIFY(!readValueAs(ValueKind::Cbor, QByteArray::fromHex("7bffffffffffffffff61")));
 }
 
 void ValueKindTest::compressedValuesAreUnpacked_data()

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/models/json_text.h"
-#include "admin-gui/widgets/json_editor.h"
-#include "admin-gui/widgets/value_viewer.h"
-#include "tests/gui/window_driver.h"
-#include "tests/shared/client/fake_cluster.h"
+#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/json_text.h"
+#include "admin-gui/values/value_viewer.h"
+#include "tests/gui/window_test.h"
 
 #include <QAccessible>
 #include <QApplication>
@@ -19,13 +18,10 @@ using namespace dynakv::admin;
 using namespace dynakv::test;
 
 /// Large and binary values, which the real window shows read only.
-class ValueViewerTest final : public QObject
+class ValueViewerTest final : public WindowTest
 {
     Q_OBJECT
 private Q_SLOTS:
-    void init();
-    void cleanup();
-
     void binaryValueIsReadOnlyHexDump();
     void megabyteOnOneLineOpensQuickly();
 
@@ -33,57 +29,13 @@ private Q_SLOTS:
     void keyboardSelectsText();
     void screenReaderReadsCursorLine();
     void selectionSurvivesResize();
-
-private:
-    void openValue(const dynakv::client::Value &value);
-    void pressKey(Qt::Key key, Qt::KeyboardModifiers modifiers = {});
-    QString copySelection(QWidget &widget);
-
-    std::unique_ptr<FakeCluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
-
-void ValueViewerTest::init()
-{
-    m_cluster = std::make_unique<FakeCluster>(1);
-    m_driver = std::make_unique<WindowDriver>();
-}
-
-void ValueViewerTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
-}
-
-void ValueViewerTest::openValue(const dynakv::client::Value &value)
-{
-    m_cluster->put("k", value);
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
-    QVERIFY(m_driver->open("k"));
-}
-
-/// Presses a key in the focused widget.
-void ValueViewerTest::pressKey(Qt::Key key, Qt::KeyboardModifiers modifiers)
-{
-    QTest::keyClick(QApplication::focusWidget(), key, modifiers);
-}
-
-/// Returns the selected text of a widget by copying it. Restores the focus.
-QString ValueViewerTest::copySelection(QWidget &widget)
-{
-    QWidget *before = QApplication::focusWidget();
-    QGuiApplication::clipboard()->clear();
-    widget.setFocus();
-    QTest::keySequence(&widget, QKeySequence::Copy);
-    before->setFocus();
-    return QGuiApplication::clipboard()->text();
-}
 
 void ValueViewerTest::binaryValueIsReadOnlyHexDump()
 {
     const QByteArray key("bin\xFF\0k", 6);
     m_cluster->put(key, {QByteArray("\0\1\2\xFF", 4), true, "image/png", {}});
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
+    connectToCluster();
     QVERIFY(m_driver->open(key));
     QVERIFY(m_driver->copyReadOnlyValue().contains(QLatin1String("00 01 02 ff")));
     QVERIFY(!m_driver->editor().isVisible());
@@ -99,7 +51,7 @@ void ValueViewerTest::megabyteOnOneLineOpensQuickly()
 {
     m_cluster->putJson("text", '"' + QByteArray(1 << 20, 'x') + '"');
     m_cluster->putJson("list", "[" + QByteArray("1,").repeated(500'000) + "1]");
-    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
+    connectToCluster();
     for (const char *key : {"text", "list"}) {
         QElapsedTimer timer;
         timer.start();
@@ -114,10 +66,16 @@ void ValueViewerTest::megabyteOnOneLineOpensQuickly()
     }
 }
 
+/// Compresses the text, because plain text would get into the editor.
+static dynakv::client::Value readOnlyText(const QByteArray &text)
+{
+    return {qCompress(text).mid(4), true, "text/plain"};
+}
+
 void ValueViewerTest::mouseSelectsText()
 {
     const QByteArray text = "first\n\tsecond\n" + QByteArray("more\n").repeated(1000) + "last";
-    openValue({text, true, "text/plain"});
+    openValue(readOnlyText(text));
     auto &viewer = m_driver->find<ValueViewer>("valueViewer");
     const QPoint belowTheWindow(500, viewer.height() + 100);
     const auto drag = [&viewer](QPoint from, QPoint to) {
@@ -140,8 +98,7 @@ void ValueViewerTest::mouseSelectsText()
 
 void ValueViewerTest::keyboardSelectsText()
 {
-    openValue(
-        {"first\nsecond\n" + QByteArray("more\n").repeated(1000) + "last", true, "text/plain"});
+    openValue(readOnlyText("first\nsecond\n" + QByteArray("more\n").repeated(1000) + "last"));
     auto &viewer = m_driver->find<ValueViewer>("valueViewer");
     viewer.setFocus();
     pressKey(Qt::Key_Right);
@@ -170,7 +127,7 @@ void ValueViewerTest::keyboardSelectsText()
 void ValueViewerTest::screenReaderReadsCursorLine()
 {
     QAccessible::setActive(true);
-    openValue({"first\nsecond", true, "text/plain"});
+    openValue(readOnlyText("first\nsecond"));
     auto &viewer = m_driver->find<ValueViewer>("valueViewer");
     viewer.setFocus();
     QAccessibleInterface *accessible = QAccessible::queryAccessibleInterface(&viewer);
@@ -191,7 +148,7 @@ void ValueViewerTest::screenReaderReadsCursorLine()
 
 void ValueViewerTest::selectionSurvivesResize()
 {
-    openValue({QByteArray("0123456789").repeated(100) + "\nend", true, "text/plain"});
+    openValue(readOnlyText(QByteArray("0123456789").repeated(100) + "\nend"));
     auto &viewer = m_driver->find<ValueViewer>("valueViewer");
     viewer.setFocus();
     pressKey(Qt::Key_End, Qt::ControlModifier);

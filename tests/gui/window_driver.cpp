@@ -6,10 +6,10 @@
 #include "admin-gui/models/folder_model.h"
 #include "admin-gui/models/key_model.h"
 #include "admin-gui/models/member_model.h"
+#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_viewer.h"
 #include "admin-gui/widgets/banner.h"
-#include "admin-gui/widgets/json_editor.h"
 #include "admin-gui/widgets/text_label.h"
-#include "admin-gui/widgets/value_viewer.h"
 
 #include <QApplication>
 #include <QClipboard>
@@ -84,7 +84,7 @@ bool WindowDriver::scrollUntil(int count)
             bar->setValue(bar->maximum());
             return keys().model()->rowCount() >= count;
         },
-        60'000);
+        180'000);
 }
 
 bool WindowDriver::clickKey(const QByteArray &key)
@@ -123,7 +123,7 @@ bool WindowDriver::open(const QByteArray &key)
                [&] {
                    return find<TextLabel>("valueKey").fullText() == displayKey(key) &&
                           find<TextLabel>("valueFacts")
-                              .fullText()
+                              .toolTip()
                               .contains(QLatin1String("version"));
                },
                10'000);

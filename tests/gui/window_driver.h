@@ -5,9 +5,8 @@
 #include "shared/base/endpoint.h"
 
 #include <QLabel>
+#include <QTableView>
 #include <QTemporaryDir>
-
-class QTableView;
 
 namespace dynakv::admin {
 class JsonEditor;

@@ -13,12 +13,13 @@ set(tests
     tst_client_histories tst_cluster_secret tst_curl tst_damaged_file tst_dead_nodes tst_everyday_tasks
     tst_fenced_node
     tst_forgotten_node tst_full_disk tst_full_nodes tst_host_names tst_key_ranges tst_kill_loop
-    tst_membership
+    tst_locks tst_membership
     tst_operations tst_protocol_versions tst_purge_cluster tst_quick_start tst_replaced_machine
     tst_replica_reads
     tst_standard_streams tst_start_errors tst_transfer tst_watch_cluster)
 if(NOT DYNAKV_SANITIZE) # These take minutes, and the other tests cover the same code.
     list(APPEND tests tst_memory tst_namespaces tst_write_sessions)
+    list(APPEND tests tst_thread_limit) # Sanitizers need more address space than it allows.
 endif()
 dynakv_tests(integration_tests
     TESTS ${tests}

@@ -50,7 +50,10 @@ constexpr std::array<MethodRow, 7> kMethods{{
      {200, 412, 412, 412, 200, 200, 200}},
     {"DELETE", "", {200, 200, 412, 200, 412, 200, 412}, {200, 412, 412, 412, 200, 200, 200}},
     {"POST", R"(-d|{"value":"new"})", kNotAllowed, kNotAllowed},
-    {"PATCH", R"(-d|{"value":"new"})", kNotAllowed, kNotAllowed},
+    {"PATCH",
+     "-G|-d|ttl=3600",
+     {200, 200, 412, 200, 412, 200, 412},
+     {404, 412, 412, 412, 404, 404, 404}},
     {"OPTIONS", "", kNoContent, kNoContent},
 }};
 
@@ -79,6 +82,8 @@ QByteArray bodyOf(const QByteArray &method, int status, bool isThere)
     }
     if (method == "GET")
         return kThere;
+    if (method == "PATCH")
+        return R"("version":"{version}")";
     if (method == "DELETE")
         return isThere ? R"({"existed":true,"key":"there")" : R"({"existed":false,"key":"absent")";
     return method == "PUT" ? QByteArray(R"("version":")") : QByteArray();

@@ -54,6 +54,21 @@ bool areEqual(const Counts &executed, const Counts &forwarded)
     });
 }
 
+/// Waits until the log of \a proxy has all earlier requests: it has them in their order.
+bool waitForLog(const FrontProxy &proxy)
+{
+    const QByteArray id = nextId();
+    (void)ask(proxy.port(), getRequest(id, id));
+    return waitUntil(
+        [&] {
+            const auto all = proxy.forwarded();
+            return std::any_of(all.begin(), all.end(), [&id](const auto &each) {
+                return each.request == "GET /key/" + id;
+            });
+        },
+        10'000);
+}
+
 } // namespace
 
 QByteArray nextId()
@@ -93,6 +108,8 @@ QByteArray verdict(const FrontProxy &proxy, const Backend &backend, const QByteA
 {
     const QByteArray mine = nextId();
     ask(backend.port, "DELETE /key/smuggled HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    if (!waitForLog(proxy))
+        return "the proxy does not log its requests";
     const auto forwardedBefore = proxy.forwarded().size();
     const Counts executedBefore = backend.executed();
     const auto otherIsAnswered = [&proxy] {

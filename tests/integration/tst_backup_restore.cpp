@@ -96,7 +96,7 @@ private Q_SLOTS:
 private:
     void writeKeys(const RestProbe &rest);
     /// Takes a backup of the first node while a client writes.
-    void backUp(const QByteArray &name);
+    void backUp(const QByteArray &name, int attempts = 20);
     void checkBackup();
     ExitResult run(const QStringList &arguments)
     {
@@ -161,7 +161,7 @@ void TestBackupRestore::writeKeys(const RestProbe &rest)
     }
 }
 
-void TestBackupRestore::backUp(const QByteArray &name)
+void TestBackupRestore::backUp(const QByteArray &name, int attempts)
 {
     const RestProbe rest = m_cluster->rest(0);
     HttpAnswer begun = rest.begin("POST", "/v1/admin/backup?name=" + name).finish();
@@ -188,7 +188,11 @@ void TestBackupRestore::backUp(const QByteArray &name)
     QVERIFY2(m_job.value(QLatin1String("state")) == QLatin1String("done"),
              QJsonDocument(m_job).toJson().constData());
     qInfo("%d writes were acknowledged while the backup ran", whileItRan);
-    QVERIFY(whileItRan > 0);
+    if (whileItRan == 0) { // The backup was faster than the first write.
+        QVERIFY(attempts > 1);
+        QCOMPARE(rest.del("/v1/backups/" + name).status, 204);
+        return backUp(name, attempts - 1);
+    }
     m_backup = m_cluster->node(0).dataDirectory() + QStringLiteral("/backups/") +
                m_job.value(QLatin1String("file")).toString();
     QCOMPARE(QFileInfo(m_backup).fileName(), QString::fromLatin1(name + ".db"));

@@ -212,7 +212,7 @@ void TestClusterSecret::nodeWithOtherSecretCannotJoin_data()
 {
     QTest::addColumn<bool>("isInsideProtected");
     QTest::addColumn<bool>("isOutsideProtected");
-    QTest::addColumn<QByteArray>("reason"); ///< Part of the refused node's log.
+    QTest::addColumn<QByteArray>("reason"); ///< In the log and the status of the refused node.
     QTest::newRow("wrong secret") << true << true << QByteArray("another cluster secret");
     QTest::newRow("missing secret") << true << false << QByteArray("requires a cluster secret");
     QTest::newRow("cluster without a secret")
@@ -233,15 +233,20 @@ void TestClusterSecret::nodeWithOtherSecretCannotJoin()
     QVERIFY(cluster.node(1).start({cluster.node(0).address().toString()}));
     QVERIFY(cluster.waitForMembers({0, 1}));
     QCOMPARE(cluster.rest(0).put("/key/k?w=all", R"({"value":1})").status, 200);
+    QStringList status{QStringLiteral("status"), QStringLiteral("--node"),
+                       QString::fromLatin1(cluster.node(2).address().toString())};
     if (isOutsideProtected) {
         const QString other = m_directory.filePath(QStringLiteral("foreign"));
         QFile::remove(other);
         QCOMPARE(test::runClient({QStringLiteral("secret"), other}, m_directory.path()).code, 0);
         cluster.node(2).setOptions({QStringLiteral("--cluster-secret-file"), other});
+        status << QStringLiteral("--access-file") << other;
     }
     QVERIFY(cluster.node(2).start({cluster.node(0).address().toString()}));
     QVERIFY2(test::waitUntil([&] { return cluster.node(2).log().contains(reason); }, 30'000),
              cluster.node(2).log().constData());
+    QVERIFY(test::waitUntil(
+        [&] { return test::runClient(status, m_directory.path()).out.contains(reason); }, 30'000));
     // The cluster must ignore the node: w=all does not wait for it.
     QCOMPARE(cluster.rest(1).put("/key/k?w=all", R"({"value":2})").status, 200);
     QVERIFY(
@@ -262,8 +267,8 @@ void TestClusterSecret::tokenIsLimited()
         return test::runClient(arguments, m_directory.path());
     };
     const QString secret = save("secret", test::kTestSecret);
-    const QString token = m_directory.filePath(QStringLiteral("a.access"));
-    const ExitResult made = run("token a.access --read a/ --write a/w/", secret);
+    const QString token = m_directory.filePath(QStringLiteral("limited.access"));
+    const ExitResult made = run("token limited.access --read a/ --write a/w/", secret);
     QVERIFY2(made.code == 0, made.err.constData());
     QCOMPARE(run("get a/1", token).out, QByteArray("1"));
     QCOMPARE(run("list", token).out, QByteArray("a/1\n")); // Only keys that the token allows.
@@ -276,9 +281,10 @@ void TestClusterSecret::tokenIsLimited()
             refused.code == 4,
             (forbidden + (' ' + QByteArray::number(refused.code)) + ' ' + refused.err).constData());
     }
-    // A token cannot create other tokens. A new token must not overwrite the file with the secret.
+    // A token cannot create other tokens. A new token never overwrites a file.
     QCOMPARE(run("token b.access", token).code, 2);
     QCOMPARE(run("token secret", secret).code, 3);
+    QCOMPARE(run("token limited.access", secret).code, 3);
     QCOMPARE(run("get b", secret).out, QByteArray("1"));
 }
 

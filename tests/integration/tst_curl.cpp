@@ -13,7 +13,7 @@ using test::CurlCase;
 
 namespace {
 
-constexpr char kAllowed[] = "GET, HEAD, PUT, DELETE, OPTIONS";
+constexpr char kAllowed[] = "GET, HEAD, PUT, PATCH, DELETE, OPTIONS";
 
 /// The output of one curl call.
 struct CurlResult
@@ -152,7 +152,7 @@ void TestCurl::checkTags(const CurlCase &each, const CurlResult &result, const Q
     const QByteArray tag = result.field("etag");
     const bool isAbsent = each.target.startsWith("/key/absent");
     const bool isRead = each.method == "GET" || each.method == "HEAD";
-    if (isRead && (result.status == 200 || result.status == 304)) {
+    if ((isRead || each.method == "PATCH") && (result.status == 200 || result.status == 304)) {
         QCOMPARE(tag, '"' + version + '"');
     } else if (result.status == 412) {
         // A failed condition must return the current version.

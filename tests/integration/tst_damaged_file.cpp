@@ -53,6 +53,7 @@ private Q_SLOTS:
     void deletedLockIsReplaced();
     void deletedFileIsWrittenAgain();
     void cleanup() { m_cluster.reset(); }
+    void truncatedFileIsWrittenAgain();
 
 private:
     /// Starts \a nodes nodes and writes all keys. The file of \a victim will be damaged later.
@@ -230,7 +231,8 @@ void TestDamagedFile::damagedFileIsRefusedThenRecoveredAndRepaired()
     QCOMPARE(node().rest().get("/v1/stats").object().value(QLatin1String("keys")).toInt(),
              kKeys + 1);
     QVERIFY(node().log().contains("the data file was written by `dynakvd recover`"));
-    QVERIFY(node().log().contains("repaired: compared with every member that is up"));
+    QTRY_VERIFY_WITH_TIMEOUT(
+        node().log().contains("repaired: compared with every member that is up"), 30'000);
 
     // The node has all data again, so it must start without the others.
     QCOMPARE(node().terminate(), 0);
@@ -324,7 +326,8 @@ void TestDamagedFile::oneDamagedSuperblockIsRepaired()
     QVERIFY2(verified.out.contains("one of the two superblocks"), verified.out.constData());
 
     startAgain();
-    QVERIFY2(logOfStart().contains("two superblocks is damaged"), logOfStart().constData());
+    QTRY_VERIFY2_WITH_TIMEOUT(logOfStart().contains("two superblocks is damaged"),
+                              logOfStart().constData(), 30'000);
     QVERIFY(test::waitUntil([&] { return logOfStart().contains("jobs: compaction: "); }, 20'000));
     checkAllValues(node().rest());
     QCOMPARE(node().terminate(), 0);
@@ -374,7 +377,7 @@ void TestDamagedFile::tornEndIsRemoved()
     startAgain();
     const QByteArray report = "ended with " + QByteArray::number(torn.size()) +
                               " bytes of an unfinished write; they were removed";
-    QVERIFY2(logOfStart().contains(report), logOfStart().constData());
+    QTRY_VERIFY2_WITH_TIMEOUT(logOfStart().contains(report), logOfStart().constData(), 30'000);
     checkAllValues(node().rest());
     QVERIFY(node().rest().putValue("more", "1"));
     QCOMPARE(node().terminate(), 0);
@@ -438,6 +441,18 @@ void TestDamagedFile::deletedFileIsWrittenAgain()
     node().killHard();
     QVERIFY(node().restart());
     QVERIFY(m_cluster->waitForAll());
+    for (int key = 0; key < kKeys; ++key)
+        QCOMPARE(m_cluster->rest(0).get("/key/" + keyOf(key)).status, 200);
+}
+
+void TestDamagedFile::truncatedFileIsWrittenAgain()
+{
+    start(1, 0);
+    QVERIFY(QFile::resize(file(), 0));
+    const QByteArray healed = R"(storage_jobs_total{kind="healing",result="done"} 1)";
+    QTRY_VERIFY_WITH_TIMEOUT(m_cluster->rest(0).get("/metrics").body.contains(healed), 30'000);
+    node().killHard();
+    QVERIFY(node().restart() && m_cluster->waitForAll());
     for (int key = 0; key < kKeys; ++key)
         QCOMPARE(m_cluster->rest(0).get("/key/" + keyOf(key)).status, 200);
 }

@@ -2,11 +2,13 @@
 #include "tests/shared/client/fake_node.h"
 #include "tests/support/cluster_fixture.h"
 
+#include <QDir>
 #include <QFile>
 #include <QFileInfo>
 #include <QJsonDocument>
 #include <QJsonObject>
 #include <QRegularExpression>
+#include <QTcpServer>
 #include <QTest>
 
 using namespace dynakv;
@@ -20,14 +22,20 @@ class TestEverydayTasks : public QObject
 private Q_SLOTS:
     void twentyTasksWorkWhileNodeDies();
     void exitCodesTellWhatHappened();
+    void damagedSettingsAreReported();
     void valuesGetTheirType();
     void keysWithLineBreaksStayOneKey();
     void backupGoesToStandardOutput();
+    void outputKeepsItsFile_data();
+    void outputKeepsItsFile();
     void completionKnowsKeysAndNodes();
     void longListingsAreComplete();
     void unclearDeletesAreRefused();
     void otherServersAreRejected();
     void backupsToOneFileDoNotMix();
+    void interruptedBackupLeavesNoFile();
+    void failedBackupPointsToLog();
+    void copyFromMinorityHasWarning();
 
 private:
     /// Runs \a line in the directory of the cluster. Arguments with spaces are in double quotes.
@@ -152,6 +160,8 @@ void TestEverydayTasks::exitCodesTellWhatHappened()
     expect("put a", 2, "VALUE is missing");
     expect("put a {x --type json", 2, "not JSON");
     expect("put leader x --if-version 0", 3, "condition");
+    expect("put leader x --new", 3, "leader exists already");
+    expect("put -x 1", 2, "write -- before it");
     expect("put a b --write-replicas 99", 4, "");
     expect("list a b", 2, "unexpected argument 'b'; for example: dynakv list user/ --long");
     expect("list --prefix a --prefix b", 2, "--prefix is given twice");
@@ -167,6 +177,19 @@ void TestEverydayTasks::exitCodesTellWhatHappened()
     QCOMPARE(
         run(("--node " + m_cluster.node(0).address().toString() + " get leader").constData()).out,
         QByteArray("node1"));
+}
+
+void TestEverydayTasks::damagedSettingsAreReported()
+{
+    const QByteArray use = "use " + m_cluster.node(0).address().toString();
+    QVERIFY(done(use.constData()).startsWith("From now on"));
+    QFile saved(path("dynakv/client.conf"));
+    QVERIFY(saved.open(QIODevice::WriteOnly) && saved.write("node = :\n") > 0);
+    saved.close();
+    QCOMPARE(run("get greeting").code, 2);
+    QCOMPARE(run("use").code, 2);
+    QVERIFY(done(use.constData()).startsWith("From now on"));
+    QCOMPARE(run("use").code, 0);
 }
 
 void TestEverydayTasks::valuesGetTheirType()
@@ -208,6 +231,37 @@ void TestEverydayTasks::backupGoesToStandardOutput()
     const ExitResult verified = test::runDaemon(
         {QStringLiteral("verify"), QStringLiteral("piped.db")}, m_cluster.directory());
     QVERIFY2(verified.code == 0 && verified.out.contains("a backup"), verified.err.constData());
+}
+
+void TestEverydayTasks::outputKeepsItsFile_data()
+{
+    QTest::addColumn<QByteArray>("command");
+    for (const char *command : {"get greeting --output ", "export --output ", "backup "})
+        QTest::newRow(command) << QByteArray(command);
+}
+
+void TestEverydayTasks::outputKeepsItsFile()
+{
+    QFETCH(const QByteArray, command);
+    QVERIFY(done("put greeting bye").contains("stored"));
+    QFile file(path("output"));
+    QVERIFY(file.open(QIODevice::ReadWrite | QIODevice::Truncate));
+    QVERIFY(file.setPermissions(QFile::ReadOwner | QFile::WriteOwner | QFile::ReadGroup));
+    const auto permissions = file.permissions();
+    QVERIFY(done((command + "output").constData()) != "(failed)");
+    QCOMPARE(QFile::permissions(path("output")), permissions);
+#ifdef Q_OS_UNIX
+    // `(date; dynakv get KEY --output /dev/stdout) > FILE` must not replace FILE.
+    QFile redirected(path("redirected"));
+    QVERIFY(redirected.open(QIODevice::ReadWrite | QIODevice::Truncate));
+    const auto client = test::startClient(
+        QProcess::splitCommand(QString::fromLatin1(command + "/dev/stdout --node " +
+                                                   m_cluster.node(0).address().toString())),
+        m_cluster.directory(), {}, redirected.fileName());
+    QVERIFY(client->waitForFinished(60'000));
+    QCOMPARE(client->exitCode(), 0);
+    QVERIFY(!redirected.readAll().isEmpty());
+#endif
 }
 
 void TestEverydayTasks::completionKnowsKeysAndNodes()
@@ -303,6 +357,55 @@ void TestEverydayTasks::backupsToOneFileDoNotMix()
     const ExitResult verified = test::runDaemon(
         {QStringLiteral("verify"), QStringLiteral("shared.db")}, m_cluster.directory());
     QVERIFY2(verified.code == 0, verified.out.constData());
+}
+
+void TestEverydayTasks::interruptedBackupLeavesNoFile()
+{
+#ifndef Q_OS_UNIX
+    QSKIP("needs signals");
+#endif
+    QTcpServer silent;
+    QVERIFY(silent.listen(QHostAddress::LocalHost));
+    const auto backup =
+        test::startClient({QStringLiteral("backup"), QStringLiteral("half.db"),
+                           QStringLiteral("--node"), QString::number(silent.serverPort())},
+                          m_cluster.directory());
+    const auto files = [this] {
+        return QDir(m_cluster.directory()).entryList({QStringLiteral("half.db*")}).size();
+    };
+    QVERIFY(test::waitUntil([&] { return files() == 1; }, 20'000));
+    backup->terminate();
+    QVERIFY(backup->waitForFinished(20'000));
+    QCOMPARE(backup->exitCode(), 130);
+    QCOMPARE(files(), 0);
+}
+
+void TestEverydayTasks::failedBackupPointsToLog()
+{
+    test::FakeNode node([&node](const test::FakeRequest &request) {
+        node.setClosing(request.target.startsWith("/readyz"));
+        return test::FakeNode::response(200, "{}", "X-Request-Id: 1\r\n");
+    });
+    const auto backup =
+        test::startClient({QStringLiteral("backup"), QStringLiteral("failed.db"),
+                           QStringLiteral("--node"), QString::number(node.endpoint().port)},
+                          m_cluster.directory());
+    QVERIFY(test::waitUntil([&] { return backup->state() == QProcess::NotRunning; }, 60'000));
+    const QByteArray error = backup->readAllStandardError();
+    QVERIFY2(backup->exitCode() != 0 && error.endsWith("its log says why\n"), error.constData());
+}
+
+void TestEverydayTasks::copyFromMinorityHasWarning()
+{
+    QVERIFY(test::waitUntil([this] { return run("backup last.db").err.isEmpty(); }, 60'000));
+    m_cluster.node(1).killHard();
+    QVERIFY(test::waitUntil([this] { return run("status").out.contains("reaches only 1 of"); },
+                            60'000));
+    for (const char *command : {"backup last.db", "export --output last.ndjson"}) {
+        const ExitResult result = run(command);
+        QVERIFY2(result.code == 0 && result.err.contains("may lack recent writes"),
+                 result.err.constData());
+    }
 }
 
 QTEST_GUILESS_MAIN(TestEverydayTasks)

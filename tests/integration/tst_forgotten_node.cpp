@@ -102,6 +102,9 @@ void TestForgottenNode::loseVictim()
     victim().killHard();
     QVERIFY(m_cluster->waitForMembers({0, 1}));
     QCOMPARE(post(1, "/v1/admin/forget?node=" + m_id).status, 200);
+    // Until the other node knows this too, it would accept the data of the victim.
+    QTRY_VERIFY_WITH_TIMEOUT(m_cluster->rest(0).get("/v1/cluster").body.contains("\"left\""),
+                             30'000);
     QVERIFY(victim().start({seed()}));
     const auto reason = [this] { return m_cluster->rest(kVictim).get("/readyz").body; };
     QTRY_VERIFY2_WITH_TIMEOUT(reason().contains("set-aside"), reason().constData(), 20'000);
@@ -287,7 +290,8 @@ void TestForgottenNode::directoryOfNodeThatLeftCanBeSetAside()
     QVERIFY(victim().start({seed()}));
     const HttpAnswer readiness = m_cluster->rest(kVictim).get("/readyz");
     QCOMPARE(readiness.object().value(QLatin1String("code")).toString(), QStringLiteral("left"));
-    QVERIFY(victim().log().contains("the cluster goes on without this node"));
+    QTRY_VERIFY_WITH_TIMEOUT(victim().log().contains("the cluster goes on without this node"),
+                             30'000);
     QVERIFY(!victim().log().contains("is down"));
     QCOMPARE(victim().terminate(), 0);
 

@@ -155,15 +155,15 @@ void TestFullDisk::checkAllValues()
 
 bool TestFullDisk::isServing() const
 {
-    HttpAnswer answer;
-    (void)test::waitUntil(
-        [&] {
-            answer = rest().get("/v1/cluster");
-            return answer.object().value(QLatin1String("state")) == QLatin1String("ready") ||
-                   answer.body.contains("the disk is full");
-        },
-        20'000);
-    return !answer.body.contains("the disk is full");
+    // A node that serves also reports the full disk. Only a refused commit keeps it from serving.
+    const auto isDecided = [this] {
+        const QByteArray metrics = rest().get("/metrics").body;
+        return metrics.contains("\ndynakv_ready 1\n") ||
+               (!metrics.isEmpty() &&
+                !metrics.contains("storage_commits_total{result=\"no_space\"} 0\n"));
+    };
+    return test::waitUntil(isDecided, 20'000) &&
+           rest().get("/metrics").body.contains("\ndynakv_ready 1\n");
 }
 
 void TestFullDisk::expectStartFails(const QByteArray &why)
@@ -259,7 +259,8 @@ void TestFullDisk::nodeKilledOnFullDiskKeepsItsData()
         QVERIFY(node().restart());
     QVERIFY(m_cluster->waitForAll());
     checkAllValues();
-    QVERIFY(put(100'000));
+    // A node that kept running measures the free space once a second.
+    QVERIFY(test::waitUntil([this] { return put(100'000); }, 20'000));
 }
 
 void TestFullDisk::tornFileIsRepairedOnAFullDisk()

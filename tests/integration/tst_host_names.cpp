@@ -42,6 +42,8 @@ private Q_SLOTS:
     void nodeOnLoopbackSaysSo();
     void listedAddressesAreReachable();
     void nameWithDeadAddressIsReached();
+    void namesMayHaveSeveralAddresses_data();
+    void namesMayHaveSeveralAddresses();
 
 private:
     LocalNetwork &network() { return m_cluster->network(); }
@@ -165,7 +167,7 @@ void TestHostNames::nodeOnLoopbackSaysSo()
     const LocalNetwork::OnMachine at(network(), 0);
     QTRY_VERIFY_WITH_TIMEOUT(
         test::RestProbe({"127.0.1.1", 6660}).get("/readyz").body.contains(reason), 30'000);
-    QVERIFY(m_cluster->node(0).log().contains(reason));
+    QTRY_VERIFY_WITH_TIMEOUT(m_cluster->node(0).log().contains(reason), 30'000);
 }
 
 /// The names lead to IPv4 and IPv6 addresses, but two nodes listen on IPv4 only.
@@ -213,6 +215,36 @@ void TestHostNames::nameWithDeadAddressIsReached()
     for (int machine = 0; machine < kMachines; ++machine)
         QVERIFY(launch(machine, "0.0.0.0"));
     QTRY_COMPARE_WITH_TIMEOUT(membersAt(0, "127.0.0.1").size(), kMachines, 30'000);
+}
+
+void TestHostNames::namesMayHaveSeveralAddresses_data()
+{
+    QTest::addColumn<QByteArray>("hosts");
+    QTest::addColumn<bool>("isOneNetworkUsed");
+    const QByteArray twoNetworks = "10.89.0.1 a\n10.90.0.1 a\n10.89.0.2 b\n10.90.0.2 b\n"
+                                   "10.89.0.3 c\n10.90.0.3 c\n";
+    QTest::newRow("two networks") << twoNetworks << false;
+    QTest::newRow("two networks, nodes listen on one") << twoNetworks << true;
+    QTest::newRow("an old address")
+        << QByteArray("10.89.0.1 a\n10.89.0.2 b\n10.89.0.99 c\n10.89.0.3 c\n") << false;
+}
+
+/// Each name leads to one machine, so the nodes start a cluster without --cluster-size.
+void TestHostNames::namesMayHaveSeveralAddresses()
+{
+    QFETCH(const QByteArray, hosts);
+    QFETCH(const bool, isOneNetworkUsed);
+    for (int machine = 0; machine < kMachines; ++machine) {
+        const QString number = QString::number(machine + 1);
+        network().setAddresses(machine, {QStringLiteral("10.89.0.%1/24").arg(number),
+                                         QStringLiteral("10.90.0.%1/24").arg(number)});
+        writeHosts(machine, hosts);
+        QVERIFY(launch(machine, isOneNetworkUsed ? "10.89.0." + number.toLatin1() : "0.0.0.0"));
+    }
+    for (int machine = 0; machine < kMachines; ++machine) {
+        const QByteArray host = "10.89.0." + QByteArray::number(machine + 1);
+        QTRY_COMPARE_WITH_TIMEOUT(membersAt(machine, host).size(), kMachines, 30'000);
+    }
 }
 
 int main(int argc, char **argv)

@@ -130,7 +130,7 @@ void TestKeyRanges::largePrefixIsDeletedByJob()
     QCOMPARE(begun.status, 202);
     QVERIFY(cluster.rest(0).putValue("drop7", "\"written after the request\""));
     const QByteArray target = begun.headers["location"];
-    QCOMPARE(target, "/v1/jobs/d1");
+    QVERIFY(target.startsWith("/v1/jobs/d1?node="));
     QVERIFY(test::waitUntil(
         [&] {
             return cluster.rest(0).get(target).object().value(QLatin1String("state")) ==

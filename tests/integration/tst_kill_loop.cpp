@@ -305,6 +305,10 @@ void TestKillLoop::startAgain()
     m_logRead = m_cluster->node(0).log().size();
     QVERIFY(m_cluster->node(0).start());
     QVERIFY(test::waitUntil([this] { return m_cluster->rest(0).isReady(); }, 20'000));
+    // The node writes its log in another thread.
+    QTRY_VERIFY_WITH_TIMEOUT(
+        !m_isTorn || m_cluster->node(0).log().sliced(m_logRead).contains("unfinished write"),
+        30'000);
     const QByteArray log = m_cluster->node(0).log().sliced(m_logRead);
     QCOMPARE(log.count("bytes of an unfinished write"), m_isTorn ? 1 : 0);
     // In interval mode, a torn end can mean that writes were lost. A single node warns about that.

@@ -266,6 +266,7 @@ void TestNamespaces::partitionedClusterConverges()
     QElapsedTimer elapsed;
     elapsed.start();
     network().join(minority);
+    QVERIFY(m_cluster->waitForLinks(kAll));
     QVERIFY(m_cluster->waitForEqual(kAll));
     qInfo("equal %lld ms after the heal", static_cast<long long>(elapsed.elapsed()));
     for (const int machine : kAll)

@@ -116,8 +116,8 @@ void TestOperations::examplesOfApiDocumentWork()
     for (const DocumentRequest &request : requests) {
         const QByteArray name = request.name();
         const bool isPlain = request.optional.isEmpty();
-        if (isPlain)
-            QVERIFY(test::waitUntil([this] { return hasNoJobRunning(); }, 30'000));
+        // A running job would refuse the next one, and later examples need its result.
+        QVERIFY(test::waitUntil([this] { return hasNoJobRunning(); }, 30'000));
         const HttpAnswer answer = ask(*m_cluster, request);
         checkAnswer(request, answer);
         QVERIFY2(answer.status != 501, name.constData());
@@ -130,7 +130,7 @@ void TestOperations::examplesOfApiDocumentWork()
         const QByteArray status = QByteArray::number(answer.status);
         const QJsonObject responses = member(request.operation, "responses");
         const QJsonObject response = schema.resolved(member(responses, status.constData()));
-        QVERIFY2(!member(response, "content").isEmpty(), name.constData());
+        QVERIFY2(answer.status == 204 || !member(response, "content").isEmpty(), name.constData());
     }
 }
 

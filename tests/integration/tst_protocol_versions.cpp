@@ -82,14 +82,13 @@ QByteArray withUnknownFields(const QByteArray &body)
     return result;
 }
 
-/// Replaces the protocol versions in a Hello. Returns any other frame unchanged.
-Frame withVersions(const Frame &frame, quint16 protocolMin, quint16 protocolMax)
+/// Replaces the protocol number in a Hello. Returns any other frame unchanged.
+Frame withProtocol(const Frame &frame, quint16 protocol)
 {
     if (!is(frame, MessageType::Hello))
         return frame;
     auto hello = std::get<core::Hello>(**cluster::decodeMessage(frame));
-    hello.protocolMin = protocolMin;
-    hello.protocolMax = protocolMax;
+    hello.protocol = protocol;
     const QByteArray bytes = cluster::encodeMessage(hello);
     return {frame.type, frame.flags, bytes.sliced(cluster::kFrameHeadBytes)};
 }
@@ -97,8 +96,7 @@ Frame withVersions(const Frame &frame, quint16 protocolMin, quint16 protocolMax)
 /// Changes a frame as a node of the next version might send it.
 std::vector<Frame> asNextVersion(const Frame &frame)
 {
-    const Frame changed = withVersions(frame, 1, 2);
-    std::vector<Frame> frames{{changed.type, changed.flags, withUnknownFields(changed.body)}};
+    std::vector<Frame> frames{{frame.type, frame.flags, withUnknownFields(frame.body)}};
     // Add a frame of an unknown type. Its body is not CBOR, because no node may decode it. It comes
     // last, because the first frame must be the Hello.
     frames.push_back({kUnknownType, 0, "unknown content"});
@@ -114,8 +112,7 @@ class TestProtocolVersions : public QObject
 
 private Q_SLOTS:
     void additionsOfNextVersionAreIgnored();
-    void withoutCommonVersionBothNodesLogWhichIsOld_data();
-    void withoutCommonVersionBothNodesLogWhichIsOld();
+    void otherProtocolIsRefusedAndBothNodesLogWhichIsOld();
     void unknownRequiredFrameClosesLink();
     void cleanup();
 
@@ -190,30 +187,13 @@ void TestProtocolVersions::additionsOfNextVersionAreIgnored()
                  m_cluster->node(i).log().constData());
 }
 
-void TestProtocolVersions::withoutCommonVersionBothNodesLogWhichIsOld_data()
+void TestProtocolVersions::otherProtocolIsRefusedAndBothNodesLogWhichIsOld()
 {
-    QTest::addColumn<quint16>("protocolMin");
-    QTest::addColumn<quint16>("protocolMax");
-    QTest::addColumn<QByteArray>("versions");
-    QTest::newRow("the next one only")
-        << quint16{2} << quint16{2} << QByteArray("speaks 2; upgrade node ");
-    QTest::newRow("later ones") << quint16{2} << quint16{7}
-                                << QByteArray("speaks 2 to 7; upgrade node ");
-    QTest::newRow("one before the first")
-        << quint16{0} << quint16{0} << QByteArray("speaks 0; upgrade node ");
-}
-
-void TestProtocolVersions::withoutCommonVersionBothNodesLogWhichIsOld()
-{
-    QFETCH(const quint16, protocolMin);
-    QFETCH(const quint16, protocolMax);
-    QFETCH(const QByteArray, versions);
-    start([=](const Frame &frame) {
-        return std::vector<Frame>{withVersions(frame, protocolMin, protocolMax)};
-    });
-    const QByteArray text = "no common version of the cluster protocol: node ";
-    QVERIFY(test::waitUntil([&] { return bothNodesLogged(text) && bothNodesLogged(versions); },
-                            30'000));
+    start([](const Frame &frame) { return std::vector<Frame>{withProtocol(frame, 2)}; });
+    const QByteArray text = "the versions of the cluster protocol differ: node ";
+    QVERIFY(test::waitUntil(
+        [&] { return bothNodesLogged(text) && bothNodesLogged("speaks 2; upgrade node "); },
+        30'000));
     // The refused node must answer 503.
     QVERIFY(m_cluster->waitForMembers({0}));
     QCOMPARE(m_cluster->rest(1).get("/readyz").status, 503);
@@ -233,7 +213,8 @@ void TestProtocolVersions::unknownRequiredFrameClosesLink()
     QCOMPARE(m_cluster->rest(0).put("/key/k?w=all", R"({"value":1})").status, 200);
     QVERIFY(test::waitUntil([this] { return m_relay->endedLinks() > 0; }, 30'000));
     const QByteArray text = "does not know the required frame type";
-    QVERIFY(m_cluster->node(0).log().contains(text) || m_cluster->node(1).log().contains(text));
+    QTRY_VERIFY_WITH_TIMEOUT(
+        m_cluster->node(0).log().contains(text) || m_cluster->node(1).log().contains(text), 30'000);
     // The nodes must connect again.
     QVERIFY(test::waitUntil(
         [this] {

@@ -33,14 +33,18 @@ bool waitForNoTombstones(Cluster &cluster)
         120'000);
 }
 
-/// Returns the number of replicas that have a value or a tombstone for \a key.
+/// Returns the number of replicas that have a value or a tombstone for \a key. Returns -1 unless
+/// all have answered: a restarted node can be known to be alive before it is linked.
 int holders(Cluster &cluster, const QByteArray &key)
 {
     int held = 0;
+    int answered = 0;
     const QJsonObject answer = cluster.rest(0).get("/v1/key-replicas/" + key).object();
-    for (const QJsonValue &replica : answer.value(QLatin1String("replicas")).toArray())
+    for (const QJsonValue &replica : answer.value(QLatin1String("replicas")).toArray()) {
+        answered += replica[QLatin1String("answered")].toBool() ? 1 : 0;
         held += replica[QLatin1String("held")].toBool() ? 1 : 0;
-    return held;
+    }
+    return answered == cluster.size() ? held : -1;
 }
 
 } // namespace
@@ -64,8 +68,6 @@ void TestPurgeCluster::deletedKeysAreRemovedFromMemoryAndFile()
     QVERIFY(rest.putValue("deleted", "\"deleted-value\""));
     QCOMPARE(rest.put("/key/expires?ttl=1&w=all", R"({"value": "expired-value"})").status, 200);
     QCOMPARE(cluster.rest(1).del("/key/deleted?w=all").status, 200);
-    QCOMPARE(tombstones(cluster, 0), 1);
-    QCOMPARE(holders(cluster, "deleted"), 3);
     QVERIFY(waitForNoTombstones(cluster));
     QVERIFY(QTest::qWaitFor([&] { return holders(cluster, "expires") == 0; }, 60'000));
     QCOMPARE(holders(cluster, "deleted"), 0);

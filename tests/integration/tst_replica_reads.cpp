@@ -24,6 +24,7 @@ class TestReplicaReads : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void initTestCase();
+    void renewedValueKeepsItsVersionEverywhere();
     void quorumReadWorksWithSilentMember();
     void readAtLeastVersionWorksOnAllNodes();
     void unknownVersionIsRefused();
@@ -63,6 +64,26 @@ HttpAnswer TestReplicaReads::getAtLeast(int node, const QByteArray &key, const Q
                m_cluster->node(node).address(),
                method + " /key/" + key + " HTTP/1.1\r\nDynaKV-At-Least: " + version + "\r\n", {})
         .finish();
+}
+
+void TestReplicaReads::renewedValueKeepsItsVersionEverywhere()
+{
+    const QByteArray version = put(0, "/key/lease?w=all&timeout=9000", "1");
+    const QByteArray ifMatch = "If-Match: \"" + version + "\"\r\n";
+    const test::RestProbe rest = m_cluster->rest(1);
+    QJsonObject before = rest.get("/key/lease?meta=true").object();
+    QCOMPARE(rest.begin("PATCH", "/key/lease").finish().status, 400);
+    const HttpAnswer renewed =
+        rest.begin("PATCH", "/key/lease?ttl=3600&w=all&timeout=9000", {}, ifMatch).finish();
+    QCOMPARE(renewed.status, 200);
+    QJsonObject after = rest.get("/key/lease?meta=true").object();
+    QVERIFY(after.take(QLatin1String("expires_at")).isString());
+    QCOMPARE(after, before);
+    for (const HttpAnswer &answer :
+         {renewed, rest.get("/v1/keys?prefix=lease"), rest.get("/v1/keys?prefix=lease&values=true"),
+          rest.batch(R"({"op":"get","key":"lease"})")})
+        QVERIFY2(answer.body.contains(version), answer.body.constData());
+    QCOMPARE(rest.begin("DELETE", "/key/lease?timeout=9000", {}, ifMatch).finish().status, 200);
 }
 
 void TestReplicaReads::quorumReadWorksWithSilentMember()

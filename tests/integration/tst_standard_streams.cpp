@@ -31,13 +31,15 @@ private Q_SLOTS:
     void nodeReplacesClosedStreams();
     void clientReportsClosedStreams_data();
     void clientReportsClosedStreams();
+    void lostOutputIsAnError_data();
+    void lostOutputIsAnError();
 #endif
 
 private:
     [[nodiscard]] QStringList arguments() const;
     [[nodiscard]] bool isServing() const
     {
-        return test::RestProbe(m_address).get("/livez", 1000).status == 200;
+        return test::RestProbe(m_address).get("/readyz?reads").status == 200;
     }
     [[nodiscard]] bool logRequests(int count) const;
 
@@ -163,6 +165,33 @@ void TestStandardStreams::clientReportsClosedStreams()
     QCOMPARE(client.exitCode(), 74);
     QVERIFY(client.readAllStandardError().startsWith("dynakv: "));
     QCOMPARE(rest.get("/key/b").status, 404);
+}
+
+void TestStandardStreams::lostOutputIsAnError_data()
+{
+    QTest::addColumn<QString>("command");
+    for (const char *command :
+         {"'" DYNAKV_DAEMON_PATH "' --help", "'" DYNAKV_DAEMON_PATH "' --version",
+          "'" DYNAKV_DAEMON_PATH "' verify data/storage.db", "'" DYNAKV_CLIENT_PATH "' --help"})
+        QTest::newRow(command) << QString::fromLatin1(command);
+}
+
+void TestStandardStreams::lostOutputIsAnError()
+{
+    if (!QFileInfo::exists(QStringLiteral("/dev/full")))
+        QSKIP("needs /dev/full");
+    m_node->start(QStringLiteral(DYNAKV_DAEMON_PATH), arguments());
+    QVERIFY(test::waitUntil([this] { return isServing(); }, 20'000));
+    m_node->terminate();
+    QVERIFY(m_node->waitForFinished(20'000));
+    QFETCH(const QString, command);
+    QProcess program;
+    program.setWorkingDirectory(m_directory->path());
+    program.setStandardOutputFile(QStringLiteral("/dev/full"));
+    program.start(QStringLiteral("/bin/sh"), {QStringLiteral("-c"), command});
+    QVERIFY(program.waitForFinished(20'000));
+    QCOMPARE(program.exitCode(), 74);
+    QVERIFY(program.readAllStandardError().contains("standard output"));
 }
 
 #endif

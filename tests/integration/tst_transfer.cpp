@@ -414,6 +414,8 @@ void TestTransfer::errorsHaveOneLineAndExitCode()
     };
     const QByteArray nobody = test::freeAddress().toString();
     says({"export", "--node", nobody}, 7, "refused");
+    says({"export", "--node", address(*m_from), "--output", "none", "--resume"}, 73, "none");
+    QVERIFY(!QFileInfo::exists(path("none.lock")));
     writeFile(path("f"), madeExport(1));
     says({"import", "f", "--node", nobody, "--overwrite"}, 7, "refused");
     says({"import", "none", "--node", nobody, "--overwrite"}, 73, "none");

@@ -15,8 +15,7 @@ dynakv_tests(sim_tests
         tst_cluster_sim tst_common_list tst_conditional_writes tst_copies tst_false_downs
         tst_fenced_reads tst_forget tst_founding tst_full_members tst_joining_node tst_large_cluster
         tst_later_writes tst_leave tst_linearizable tst_lone_accuser tst_missed_writes tst_monitors
-        tst_new_addresses
-        tst_purge tst_purge_faults tst_quorum_reads tst_random_faults tst_repair tst_replaced_nodes
+        tst_names tst_new_addresses tst_purge tst_purge_faults tst_quorum_reads tst_random_faults tst_repair tst_replaced_nodes
         tst_returns tst_revocations tst_slow_members tst_truncated_files
     LINK dynakv_sim dynakv_real_parts
     LABELS sim
@@ -25,6 +24,7 @@ set_tests_properties(tst_purge_faults tst_random_faults PROPERTIES TIMEOUT 600)
 # The seeds take half a minute, and several times as long on a busy machine.
 set_property(TEST tst_random_faults APPEND PROPERTY ENVIRONMENT QTEST_FUNCTION_TIMEOUT=580000)
 if(DYNAKV_SANITIZE)
+    set_property(TEST tst_linearizable APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_false_downs APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_NODES=25)
     set_property(TEST tst_random_faults APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_purge_faults APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=10)

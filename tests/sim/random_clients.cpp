@@ -48,8 +48,8 @@ core::WriteCondition RandomClients::conditionFor(int node, const QByteArray &key
     }
     condition.ifMatch.emplace();
     if (m_cluster.isRunning(node)) {
-        if (const auto stamp = m_cluster.records(node).stampOf(key))
-            condition.ifMatch->versions.push_back(stamp->version);
+        if (const auto record = m_cluster.records(node).find(key))
+            condition.ifMatch->versions.push_back(tagOf(*record));
     }
     return condition;
 }
@@ -189,7 +189,7 @@ void RandomClients::checkRecord(const core::Record &record)
         const bool isKnown = std::any_of(deletes.begin(), deletes.end(), [&](size_t each) {
             const WriteResult &result = m_cluster.result(each);
             return !isRefused(result) &&
-                   (!result.isAnswered || result.outcome.version == record.version ||
+                   (!result.isAnswered || result.outcome.version == tagOf(record) ||
                     result.outcome.version == core::Version{});
         });
         if (!isKnown)
@@ -205,11 +205,9 @@ void RandomClients::checkRecord(const core::Record &record)
         return fail("the value of " + record.key + " was written to another key");
     if (isRefused(result))
         return fail("a write to " + record.key + " was refused, but a read returned it");
-    // A write may be stamped twice, but not again once it is acknowledged.
-    std::set<core::Version> &versions = m_versionsOf[number];
-    versions.insert(record.version);
+    const core::Version first = m_versionOf.try_emplace(number, tagOf(record)).first->second;
     const bool isDone = result.outcome.status == WriteStatus::Done;
-    if (versions.size() > 2 || (isDone && result.outcome.version < record.version))
+    if (tagOf(record) != first || (isDone && result.outcome.version != first))
         fail("a write to " + record.key + " has too many versions");
 }
 

@@ -16,7 +16,7 @@ namespace dynakv::sim {
 /// - A quorum read returns the newest version that a quorum acknowledged before the read began, or
 /// a later one. So no deleted key returns.
 /// - A returned record was written under that key, with that value and kind, by a write that was
-/// not refused, and with at most two versions.
+/// not refused, and with one ETag.
 ///
 /// For reads of one replica without a floor, only the last rule holds.
 class RandomClients
@@ -80,11 +80,10 @@ private:
     /// Newest version that a quorum acknowledged, by key and step.
     std::map<QByteArray, std::map<int, Seen>> m_acknowledged;
     std::map<QByteArray, std::vector<size_t>> m_deletes; ///< Deletes, by key.
-    size_t m_resultsSeen = 0; ///< Writes before this one are in m_deletes.
-    std::map<size_t, std::set<core::Version>>
-        m_versionsOf;            ///< Versions under which each write was read.
-    std::vector<Write> m_writes; ///< Not yet answered.
-    std::vector<Asked> m_reads;  ///< Not yet answered.
+    size_t m_resultsSeen = 0;                    ///< Writes before this one are in m_deletes.
+    std::map<size_t, core::Version> m_versionOf; ///< The ETag of each write that was read.
+    std::vector<Write> m_writes;                 ///< Not yet answered.
+    std::vector<Asked> m_reads;                  ///< Not yet answered.
     QByteArray m_wrong;
     std::map<QByteArray, int> m_counts;
 };

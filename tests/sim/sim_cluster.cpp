@@ -29,6 +29,7 @@ int SimCluster::addNode(const std::vector<int> &join, bool isWildcard)
     machine.config.api = {isWildcard ? QByteArray("0.0.0.0") : host, 6660};
     machine.config.cluster = {machine.config.api.host, 16660};
     machine.config.purgeDelayMs = m_purgeDelayMs;
+    machine.config.promiseMs = m_promiseMs;
     m_indexByHost[host] = index;
     m_nodes.push_back(std::move(machine));
     setJoin(index, join);

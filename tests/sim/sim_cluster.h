@@ -103,6 +103,10 @@ public:
     /// Encodes and decodes a message. Nothing means an error, which becomes a violation().
     using Codec = std::function<std::optional<core::Message>(core::LinkId, const core::Message &)>;
     void setCodec(Codec codec) { m_codec = std::move(codec); }
+    /// Returns by how many ms a message is held back, so that others overtake it. Nothing: it is
+    /// lost.
+    using Delay = std::function<std::optional<int>(int from, int to, const core::Message &)>;
+    void setDelay(Delay delay) { m_delay = std::move(delay); }
     /// How often a send queue overflowed.
     [[nodiscard]] int overflows() const { return m_overflows; }
     /// Resets every link between two nodes. Messages in flight are lost, and both nodes notice.
@@ -121,12 +125,21 @@ public:
     void moveTo(const std::vector<int> &nodes, const std::vector<QByteArray> &hosts);
     /// Makes the names of all machines lead to their present addresses.
     void updateNames();
+    /// Tells a node that it is in the list of join addresses, although it is not.
+    void setListed(int node) { m_nodes[at(node)].config.listedAs = {nameOf(node), 6660}; }
+    /// Gives a machine one more address.
+    void addAddress(int node, const QByteArray &host) { m_indexByHost[host] = node; }
+    /// Makes the name of a machine lead to these addresses.
+    void setAddressesOfName(int node, std::vector<QByteArray> hosts)
+    {
+        m_hostsByName[nameOf(node)] = std::move(hosts);
+    }
     /// Returns the present address of a machine.
     [[nodiscard]] QByteArray hostOf(int node) const { return m_nodes[at(node)].host; }
     /// From its next start on: \a node joins by a name that leads to several machines, and founds a
     /// cluster of \a size nodes with them.
     void setJoinByName(int node, int size);
-    /// Sets to how many machines that name leads. Each dial reaches a random one of them.
+    /// Sets to how many machines that name leads.
     void setHostsOfName(int machines) { m_hostsOfName = machines; }
     /// Replaces the disk of a stopped node by an empty one.
     void wipe(int node);
@@ -239,6 +252,7 @@ public:
     [[nodiscard]] int falseDowns() const { return m_falseDowns; }
     /// Applies to nodes that are added afterwards.
     void setPurgeDelay(qint64 ms) { m_purgeDelayMs = ms; }
+    void setPromiseMs(qint64 ms) { m_promiseMs = ms; }
     void watchDowns() { m_watchesDowns = true; }
     /// Returns how many messages of type \a T were sent since the last resetSent().
     template <typename T>
@@ -252,6 +266,8 @@ public:
     {
         m_onSend = std::move(sizeOf);
     }
+    /// Calls \a call with every record that a node stores.
+    void onStore(std::function<void(const core::Record &)> call) { m_onStore = std::move(call); }
     [[nodiscard]] qint64 bytesSent() const { return m_bytesSent; }
     /// Number of records that nodes have purged.
     [[nodiscard]] qint64 purged() const { return m_purged; }
@@ -320,7 +336,7 @@ private:
     void countFalseDowns(const Machine &machine);
     void checkRepair(Machine &machine);
     void dial(Machine &machine, const core::Dial &dial);
-    void connect(int from, int to, core::DialId dial);
+    void connect(int from, int to, const QByteArray &farHost, core::LinkOpened opened);
     void transmit(Machine &machine, core::LinkId link, core::Message message);
     void scheduleArrival(size_t wire, int end, std::function<void()> task);
     void closeEnd(Machine &machine, core::LinkId link, bool notifiesPeer);
@@ -345,12 +361,14 @@ private:
     std::map<qint64, std::vector<std::function<void()>>> m_queue; ///< Tasks by due time.
     std::vector<Machine> m_nodes;
     std::map<QByteArray, int> m_indexByHost;
-    std::map<QByteArray, QByteArray> m_hostsByName;
+    std::map<QByteArray, std::vector<QByteArray>> m_hostsByName;
     std::vector<Wire> m_wires;
     core::LinkId m_lastLink = 0;
     std::set<std::pair<int, int>> m_cuts;
     int m_lossPermille = 0;
     Codec m_codec = {};
+    Delay m_delay = {};
+    qint64 m_promiseMs = core::NodeConfig().promiseMs;
     int m_overflows = 0;
     bool m_keepsJournals = true;
     std::vector<WriteResult> m_writeResults;
@@ -366,6 +384,7 @@ private:
     bool m_watchesDowns = false;
     std::function<qint64(const core::Message &)> m_onSend = {};
     std::array<qint64, core::kMessageKinds> m_sent = {};
+    std::function<void(const core::Record &)> m_onStore = {};
     qint64 m_bytesSent = 0;
     qint64 m_purged = 0;
     qint64 m_purgeDelayMs = 300'000;

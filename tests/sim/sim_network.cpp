@@ -30,7 +30,7 @@ void SimCluster::moveTo(const std::vector<int> &nodes, const std::vector<QByteAr
 void SimCluster::updateNames()
 {
     for (const Machine &machine : m_nodes)
-        m_hostsByName[nameOf(machine.index)] = machine.host;
+        m_hostsByName[nameOf(machine.index)] = {machine.host};
 }
 
 void SimCluster::setCut(int from, int to, bool isCut)
@@ -73,34 +73,49 @@ void SimCluster::dial(Machine &machine, const core::Dial &dial)
     const int from = machine.index;
     const quint64 boot = machine.boot;
     const auto name = m_hostsByName.find(dial.target.host);
-    const QByteArray host = dial.target.host == "nodes"   ? hostOf(randomBelow(m_hostsOfName))
-                            : name != m_hostsByName.end() ? name->second
-                                                          : dial.target.host;
-    const auto target = m_indexByHost.find(host);
-    const auto fails = [this, from, boot, id = dial.dial](core::DialFailed::Reason reason,
-                                                          qint64 ms) {
-        schedule(ms, [this, from, boot, id, reason] {
-            deliver(from, boot, core::DialFailed{id, reason});
-        });
-    };
-    if (target == m_indexByHost.end())
-        return fails(core::DialFailed::Reason::TimedOut, core::kDialTimeoutMs);
-    const int to = target->second;
-    if (isCut(from, to) || isCut(to, from))
-        return fails(core::DialFailed::Reason::TimedOut, core::kDialTimeoutMs);
-    if (!m_nodes[at(to)].isHostUp)
-        return fails(core::DialFailed::Reason::TimedOut, core::kDialTimeoutMs);
-    if (!m_nodes[at(to)].node)
-        return fails(core::DialFailed::Reason::Refused, 1);
-    schedule(1 + static_cast<qint64>(m_random.below(3)), [this, from, to, boot, id = dial.dial] {
-        if (m_nodes[at(from)].boot == boot && m_nodes[at(to)].node)
-            connect(from, to, id);
-        else
-            deliver(from, boot, core::DialFailed{id, core::DialFailed::Reason::Refused});
+    std::vector<QByteArray> hosts{dial.target.host};
+    if (name != m_hostsByName.end())
+        hosts = name->second;
+    if (dial.target.host == "nodes") {
+        hosts.clear();
+        for (int node = 0; node < m_hostsOfName; ++node)
+            hosts.push_back(hostOf(node));
+    }
+    // As in the daemon: each dial starts with another address, and ends with the first that
+    // answers.
+    std::rotate(hosts.begin(), hosts.begin() + dial.turn % static_cast<int>(hosts.size()),
+                hosts.end());
+    const bool isOwn = std::ranges::all_of(hosts, [&](const QByteArray &host) {
+        const auto owner = m_indexByHost.find(host);
+        return owner != m_indexByHost.end() && owner->second == from;
+    });
+    const int addresses = isOwn ? 1 : static_cast<int>(hosts.size());
+    qint64 waitedMs = 1 + static_cast<qint64>(m_random.below(3));
+    bool areAllRefused = true;
+    for (const QByteArray &host : hosts) {
+        const auto target = m_indexByHost.find(host);
+        const int to = target == m_indexByHost.end() ? -1 : target->second;
+        if (to < 0 || isCut(from, to) || isCut(to, from) || !m_nodes[at(to)].isHostUp) {
+            areAllRefused = false;
+            waitedMs += 250;
+        } else if (m_nodes[at(to)].node) {
+            return schedule(waitedMs, [this, from, to, boot, host, addresses, id = dial.dial] {
+                if (m_nodes[at(from)].boot == boot && m_nodes[at(to)].node)
+                    connect(from, to, host, {.dial = id, .addresses = addresses});
+                else
+                    deliver(from, boot, core::DialFailed{id, core::DialFailed::Reason::Refused});
+            });
+        }
+    }
+    const auto reason =
+        areAllRefused ? core::DialFailed::Reason::Refused : core::DialFailed::Reason::TimedOut;
+    schedule(areAllRefused ? 1 : core::kDialTimeoutMs, [this, from, boot, reason, id = dial.dial] {
+        deliver(from, boot, core::DialFailed{id, reason});
     });
 }
 
-void SimCluster::connect(int from, int to, core::DialId dial)
+/// \a farHost: the address of the machine \a to that was dialled.
+void SimCluster::connect(int from, int to, const QByteArray &farHost, core::LinkOpened opened)
 {
     Machine &near = m_nodes[at(from)];
     Machine &far = m_nodes[at(to)];
@@ -113,10 +128,13 @@ void SimCluster::connect(int from, int to, core::DialId dial)
     wire.link[1] = ++m_lastLink;
     m_wires.push_back(wire);
     near.wires[wire.link[0]] = far.wires[wire.link[1]] = m_wires.size() - 1;
-    const QByteArray nearHost = hostOf(from);
-    const QByteArray farHost = hostOf(to);
+    const QByteArray nearHost = from == to ? farHost : hostOf(from);
     deliver(to, far.boot, core::LinkOpened{wire.link[1], false, 0, farHost, nearHost});
-    deliver(from, near.boot, core::LinkOpened{wire.link[0], true, dial, nearHost, farHost});
+    opened.link = wire.link[0];
+    opened.isOutgoing = true;
+    opened.localHost = nearHost;
+    opened.peerHost = farHost;
+    deliver(from, near.boot, opened);
 }
 
 void SimCluster::transmit(Machine &machine, core::LinkId link, core::Message message)
@@ -138,11 +156,16 @@ void SimCluster::transmit(Machine &machine, core::LinkId link, core::Message mes
         else
             message = *std::move(carried);
     }
-    scheduleArrival(wire, far, [this, wire, far, message = std::move(message)]() mutable {
+    const auto delayMs = m_delay ? m_delay(machine.index, m_wires[wire].end[far], message) : 0;
+    auto arrive = [this, wire, far, message = std::move(message)]() mutable {
         const Wire &on = m_wires[wire];
         if (on.isOpen[far] && !on.isLost[far])
             deliver(on.end[far], on.boot[far], core::Received{on.link[far], std::move(message)});
-    });
+    };
+    if (delayMs == 0)
+        scheduleArrival(wire, far, std::move(arrive));
+    else if (delayMs)
+        schedule(*delayMs, [this, wire, far, arrive] { scheduleArrival(wire, far, arrive); });
 }
 
 /// Returns whether the send queue to the other end is full and drops \a message, as in the daemon:

@@ -184,6 +184,8 @@ void SimCluster::apply(Machine &machine, const core::Record &record)
 {
     if (!machine.records->apply(record))
         return;
+    if (m_onStore)
+        m_onStore(record);
     const core::Stamp stamp = core::stampOf(record);
     core::Stamp &newestStamps = machine.newestStamps[record.key];
     if (stamp < newestStamps)

@@ -85,8 +85,10 @@ void TestCommonList::founderWaitsForLateNode()
     cluster.start(2);
     cluster.run(600'000);
     QVERIFY(clustersOf(cluster).empty());
-    QCOMPARE(cluster.view(0).detail, "waiting for 10.0.0.2:6660 to found a new cluster");
-    QVERIFY(isLogged(cluster, "waiting for 10.0.0.2:6660 to found a new cluster"));
+    const QByteArray waiting =
+        "waiting for 10.0.0.2:6660 (connection refused) to found a new cluster";
+    QCOMPARE(cluster.view(0).detail, waiting);
+    QVERIFY(isLogged(cluster, waiting));
     cluster.start(1);
     QVERIFY(cluster.runUntil(15'000, [&] { return isOneCluster(cluster); }));
 }

@@ -53,6 +53,9 @@ private Q_SLOTS:
     void homeLearnsVersionFromMajority();
     void writePassesBrokenConnection();
     void anotherMemberReplacesDeadHome();
+    void anotherMemberReplacesHomeThatRefusesWrites_data();
+    void anotherMemberReplacesHomeThatRefusesWrites();
+    void askedNodeJudgesIfHomeRefuses();
     void silentHomeLeavesOutcomeUnknown();
 };
 
@@ -199,7 +202,7 @@ void TestConditionalWrites::homeLearnsVersionFromMajority()
     QVERIFY(!cluster.records(home).find("k"));
     const WriteOutcome late = outcomeOf(cluster, cluster.write(home, creating("k", "2")));
     QCOMPARE(late.status, WriteStatus::ConditionFailed);
-    QCOMPARE(late.version, cluster.result(first).outcome.version);
+    QCOMPARE(late.tag.value(), cluster.result(first).outcome.version);
 }
 
 /// The asked node and the home do not reach each other, and the third member reaches both.
@@ -244,6 +247,53 @@ void TestConditionalWrites::anotherMemberReplacesDeadHome()
     QVERIFY(cluster.runUntil(20'000, [&] { return cluster.allReady(); }));
     QCOMPARE(statusOf(cluster, cluster.write(home, creating("k", "2"))),
              WriteStatus::ConditionFailed);
+}
+
+void TestConditionalWrites::anotherMemberReplacesHomeThatRefusesWrites_data()
+{
+    QTest::addColumn<bool>("isDiskFull");
+    QTest::newRow("its disk is full") << true;
+    QTest::newRow("its clock is wrong") << false;
+}
+
+/// One machine must not stop the conditional writes of its keys at the others.
+void TestConditionalWrites::anotherMemberReplacesHomeThatRefusesWrites()
+{
+    QFETCH(const bool, isDiskFull);
+    SimCluster cluster(15);
+    QVERIFY(cluster.form(kNodes));
+    const auto setFault = [&](bool isFaulty) {
+        if (isDiskFull)
+            cluster.setDiskFull(2, isFaulty);
+        else
+            cluster.setWallOffset(2, isFaulty ? 86'400'000 : 0);
+        QVERIFY(succeeds(cluster, cluster.put(0, "k", "1"))); // A full disk shows at a write.
+        cluster.run(3000);
+    };
+    int judgedByOthers = 0;
+    for (const bool isFaulty : {true, false}) {
+        setFault(isFaulty);
+        for (int i = 0; i < 30; ++i) {
+            const QByteArray key = keyOf(i) + (isFaulty ? "a" : "b");
+            judgedByOthers += isFaulty && homeOf(cluster, key) == 2 ? 1 : 0;
+            QCOMPARE(outcomeOf(cluster, cluster.write(i % kNodes, creating(key, "v"))).status,
+                     WriteStatus::Done);
+            QCOMPARE(outcomeOf(cluster, cluster.write(i % kNodes, creating(key, "v"))).status,
+                     WriteStatus::ConditionFailed);
+        }
+    }
+    QVERIFY(judgedByOthers > 3);
+    QCOMPARE(cluster.violation(), QByteArray());
+}
+
+void TestConditionalWrites::askedNodeJudgesIfHomeRefuses()
+{
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(kNodes));
+    cluster.run(1000);
+    const int home = homeOf(cluster, "k");
+    cluster.setDiskFull(home, true); // No member knows that yet.
+    QVERIFY(succeeds(cluster, cluster.write((home + 1) % kNodes, creating("k", "1"))));
 }
 
 void TestConditionalWrites::silentHomeLeavesOutcomeUnknown()

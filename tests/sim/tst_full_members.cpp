@@ -15,6 +15,7 @@ private Q_SLOTS:
     void fullMemberStopsWritesOnAllNodes();
     void returningMemberStoresWhatFits();
     void memberWithFullDiskLetsOthersAnswer();
+    void membersWithFullDisksAskTheOneThatHasSpace();
 };
 
 /// The smallest member sets the limit, because a value needs room on every replica.
@@ -111,6 +112,33 @@ void TestFullMembers::memberWithFullDiskLetsOthersAnswer()
     cluster.setDiskFull(2, false);
     QVERIFY(cluster.runUntil(60'000,
                              [&] { return cluster.recordsAgree() && !cluster.view(2).isBehind; }));
+}
+
+/// Two of three members lack the write, and each may ask the other one first.
+void TestFullMembers::membersWithFullDisksAskTheOneThatHasSpace()
+{
+    SimCluster cluster(44);
+    QVERIFY(cluster.form(3));
+    QCOMPARE(statusAfter(cluster, 100, cluster.put(0, "k", "1")), WriteStatus::Done);
+    cluster.setDiskFull(1, true);
+    cluster.setDiskFull(2, true);
+    for (const auto &[key, value] : {std::pair("new", "1"), std::pair("k", "2")}) {
+        const size_t write = cluster.put(0, key, value, kDefaultWriteConcern);
+        QCOMPARE(outcomeAtOnce(cluster, write).status, WriteStatus::Done);
+    }
+    for (int i = 0; i < 200; ++i) {
+        for (const int node : {1, 2}) {
+            const ReadOutcome outcome = readOutcomeOf(cluster, cluster.read(node, {"k"}));
+            QCOMPARE(outcome.record.value_or(Record{}).value, "2");
+        }
+        cluster.run(100);
+    }
+    for (const int node : {1, 2}) {
+        const size_t listing = cluster.list(node, {});
+        cluster.run(100);
+        QVERIFY(cluster.listingResult(listing).outcome.page);
+        QCOMPARE(cluster.listingResult(listing).outcome.page->listing.keys.size(), 2U);
+    }
 }
 
 QTEST_APPLESS_MAIN(TestFullMembers)

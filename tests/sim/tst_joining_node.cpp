@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/sync_session.h"
+#include "daemon/core/repair/sync_session.h"
 #include "tests/sim/sim_questions.h"
 
 #include <QTest>

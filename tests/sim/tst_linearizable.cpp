@@ -12,274 +12,287 @@ using namespace dynakv::sim;
 
 namespace {
 
-constexpr int kNodes = 5;
-constexpr std::size_t kClients = 4;
-constexpr std::size_t kOperationsMax = 48;
-constexpr qint64 kClientTimeoutMs = 1500;
-constexpr int kNothing = -1; ///< The key does not exist.
+constexpr std::size_t kOperationsMax = 50; ///< For one key, without the last reads.
+constexpr int kNothing = -1;               ///< The key does not exist.
 constexpr qint64 kNever = std::numeric_limits<qint64>::max();
 
-bool isRefused(const WriteResult &result)
-{
-    const WriteStatus status = result.outcome.status;
-    return status == WriteStatus::NotReady || status == WriteStatus::ClockOff ||
-           status == WriteStatus::NoSpace;
-}
-
-/// One operation on the key. A value is the number of the operation that wrote it.
+/// One operation on a key. A value is the number of the operation that wrote it. A failed condition
+/// is a read, and a refused request neither finds nor writes anything.
 struct Operation
 {
-    enum class Kind : quint8 { Create, Replace, Read };
-    Kind kind = Kind::Create;
-    int expected = kNothing; ///< For Replace: the value to be replaced.
-    int seen = kNothing;     ///< The value that a read or a refused write found.
-    bool isDone = false;     ///< False if the condition did not hold.
-    bool isUnknown = false;  ///< Whether it took effect is not known.
-    bool isIgnored = false;  ///< The search skips it.
+    std::optional<int> finds = {};
+    std::optional<int> writes = {};
     qint64 beganMs = 0;
-    qint64 endedMs = kNever;
+    qint64 endedMs = kNever; ///< Never: it may take effect at any time, once or not at all.
+    bool mayExpire = false;
 };
+using History = std::vector<Operation>;
 
 /// Searches for an order of all operations that explains every answer. Each operation takes effect
 /// at one moment between its begin and its end (Wing and Gong 1993, with the cache of Lowe 2017).
-///
-/// A write with an unknown outcome may take effect at any time after its begin, or never. Its
-/// condition does not matter: a home that crashes may have sent it to a few members.
-class Search
+bool isLinearizable(const History &history)
 {
-public:
-    explicit Search(const std::vector<Operation> &operations)
-        : m_operations(operations)
-    {
+    quint64 ignored = 0; // Operations without any trace, to keep the search short.
+    for (std::size_t i = 0; i < history.size(); ++i) {
+        const Operation &each = history[i];
+        const bool isFound =
+            each.writes && std::ranges::count(history, each.writes, &Operation::finds) > 0;
+        ignored |= quint64{each.endedMs == kNever && !isFound && !each.mayExpire} << i;
     }
-    bool isLinearizable()
-    {
-        quint64 ignored = 0;
-        for (std::size_t i = 0; i < m_operations.size(); ++i)
-            ignored |= quint64{m_operations[i].isIgnored} << i;
-        return search(ignored, kNothing);
-    }
-
-private:
-    static bool isExplained(const Operation &operation, int value)
-    {
-        switch (operation.kind) {
-        case Operation::Kind::Read:
-            return operation.seen == value;
-        case Operation::Kind::Create:
-        case Operation::Kind::Replace:
-            return value == (operation.isDone ? operation.expected : operation.seen);
-        }
-        return false;
-    }
-    bool search(quint64 done, int value)
-    {
-        if (!m_seen.emplace(done, value).second)
-            return false;
+    std::set<std::pair<quint64, int>> seen;
+    std::vector<std::pair<quint64, int>> open{{ignored, kNothing}};
+    while (!open.empty()) {
+        const auto [done, value] = open.back();
+        open.pop_back();
+        if (!seen.emplace(done, value).second)
+            continue;
         qint64 firstEndMs = kNever;
-        bool isOver = true;
-        for (std::size_t i = 0; i < m_operations.size(); ++i) {
-            if ((done >> i & 1) != 0)
-                continue;
-            firstEndMs = std::min(firstEndMs, m_operations[i].endedMs);
-            isOver &= m_operations[i].isUnknown;
-        }
-        if (isOver)
+        for (std::size_t i = 0; i < history.size(); ++i)
+            firstEndMs =
+                (done >> i & 1) != 0 ? firstEndMs : std::min(firstEndMs, history[i].endedMs);
+        if (firstEndMs == kNever)
             return true;
-        for (std::size_t i = 0; i < m_operations.size(); ++i) {
-            const Operation &operation = m_operations[i];
-            if ((done >> i & 1) != 0 || operation.beganMs > firstEndMs ||
-                (!operation.isUnknown && !isExplained(operation, value)))
-                continue;
-            const bool isWritten = operation.kind != Operation::Kind::Read &&
-                                   (operation.isDone || operation.isUnknown);
-            if (search(done | quint64{1} << i, isWritten ? static_cast<int>(i) : value))
-                return true;
+        if (value != kNothing && history.at(static_cast<std::size_t>(value)).mayExpire)
+            open.emplace_back(done, kNothing);
+        for (std::size_t i = 0; i < history.size(); ++i) {
+            const Operation &each = history[i];
+            if ((done >> i & 1) == 0 && each.beganMs <= firstEndMs &&
+                each.finds.value_or(value) == value)
+                open.emplace_back(done | quint64{1} << i, each.writes.value_or(value));
         }
-        return false;
     }
+    return false;
+}
 
-    const std::vector<Operation> &m_operations;
-    std::set<std::pair<quint64, int>> m_seen;
-};
+WriteRequest replacing(const QByteArray &key, const Version &tag, const QByteArray &value)
+{
+    return {.key = key, .value = value, .condition = {VersionSet{false, {tag}}}};
+}
 
-/// Runs one seed: clients write one key with conditions while nodes fail.
+using Counts = std::map<QByteArray, int>;
+
+/// Runs one seed: clients send all kinds of strong requests for a few keys.
 class Run
 {
 public:
-    /// \a isPairCut: two members never reach each other, but all others reach both.
-    Run(quint64 seed, bool isPairCut)
+    Run(quint64 seed, bool hasFaults, Counts &counts)
         : m_cluster(seed)
-        , m_isPairCut(isPairCut)
+        , m_hasFaults(hasFaults)
+        , m_counts(counts)
     {
+        m_cluster.onStore(
+            [this](const Record &record) { m_values[tagOf(record)] = record.value.toInt(); });
     }
 
     /// Returns the error. Empty if there was none.
     QByteArray check()
     {
-        if (!m_cluster.form(kNodes))
+        if (m_hasFaults) {
+            m_cluster.setPromiseMs(oneOf({0, 60'000}));
+            m_cluster.setPurgeDelay(oneOf({1000, 300'000}));
+        }
+        if (!m_cluster.form(oneOf({3, 3, 3, 5, 5, 4, 1})))
             return "the cluster did not form";
-        for (int node = 0; node < kNodes; ++node)
-            m_cluster.setWallOffset(node, random(1000) - 500);
-        heal();
-        while (m_operations.size() < kOperationsMax - 1) {
-            for (Client &client : m_clients)
-                continueClient(client);
-            m_cluster.run(random(40));
-            if (random(25) == 0)
+        const int skewMs = oneOf({1, 1000, 59'000});
+        for (int node = 0; node < m_cluster.count(); ++node)
+            m_cluster.setWallOffset(node, random(skewMs));
+        if (m_hasFaults)
+            disturbMessages();
+        const int thinkMs = oneOf({2, 20, 300});
+        const int faultMs = oneOf({100, 1000, 4000});
+        for (bool isOver = false; !isOver; m_cluster.run(1)) {
+            isOver = true;
+            for (Key &key : m_keys) {
+                for (Client &client : key.clients) {
+                    const bool hasMore = key.history.size() < kOperationsMax;
+                    if (isIdle(key, client) && hasMore && random(thinkMs) == 0)
+                        begin(key, client, random(m_cluster.count()), random(5) < 2);
+                    isOver &= !hasMore && !client.request;
+                }
+            }
+            if (m_hasFaults && random(faultMs) == 0)
                 injectFault();
         }
+        m_cluster.setDelay({});
         heal();
-        const bool isEqual = m_cluster.runUntil(60'000, [this] { return m_cluster.isConverged(); });
-        if (!isEqual)
+        if (!converges(m_cluster, 120'000))
             return "the members did not become equal";
-        m_cluster.run(5000); // Time for the last answers.
-        for (Client &client : m_clients)
-            takeAnswer(client);
-        const auto record = m_cluster.records(0).find("k");
-        Operation last{Operation::Kind::Read};
-        last.seen = record ? record->value.toInt() : kNothing;
-        last.beganMs = m_cluster.nowMs();
-        last.endedMs = last.beganMs;
-        m_operations.push_back(last);
-        resolveVersions();
-        return Search(m_operations).isLinearizable() ? QByteArray() : history();
+        for (int node = 0; node < m_cluster.count(); ++node)
+            m_cluster.runUntil(60'000, [&] { return m_cluster.isLinkedWithAll(node); });
+        m_cluster.run(1000);
+        for (Key &key : m_keys)
+            finish(key);
+        return m_wrong + m_cluster.violation();
     }
-
-    int done = 0;
-    int refused = 0;
-    int unknown = 0;
 
 private:
-    /// Finds for each refusal the operation that wrote the version in it. Writes with an unknown
-    /// outcome that no client has seen are ignored, to keep the search short.
-    void resolveVersions()
-    {
-        for (const auto &[result, number] : m_abandoned) {
-            const WriteResult &late = m_cluster.result(result);
-            if (late.outcome.status == WriteStatus::ConditionFailed || isRefused(late))
-                m_operations[number].isIgnored = true; // No client received the answer.
-            else
-                m_writers[late.outcome.version] = static_cast<int>(number);
-        }
-        std::set<int> seen{m_operations.back().seen};
-        for (const auto &[number, version] : m_currentVersions) {
-            const auto writer = m_writers.find(version);
-            m_operations[number].isIgnored = writer == m_writers.end();
-            m_operations[number].seen = writer == m_writers.end() ? kNothing : writer->second;
-        }
-        for (const Operation &operation : m_operations)
-            seen.insert({operation.seen, operation.expected});
-        for (std::size_t i = 0; i < m_operations.size(); ++i) {
-            Operation &operation = m_operations[i];
-            operation.isIgnored |= operation.isUnknown && !seen.contains(static_cast<int>(i));
-        }
-    }
-
     struct Client
     {
-        std::optional<std::size_t> result = {};
+        std::optional<std::size_t> request = {};
+        bool isReading = false;
         std::size_t operation = 0;
-        int known = kNothing; ///< The latest value that the client knows.
-        Version version = {}; ///< The version of that value.
+        int known = kNothing; ///< The latest value that the client has seen.
+    };
+    struct Key
+    {
+        QByteArray name;
+        int blindOfFour = 0; ///< The share of writes without a condition.
+        bool hasTtls = false;
+        std::array<Client, 4> clients = {};
+        History history = {};
+        std::map<int, Version> tags = {}; ///< As clients have seen them.
     };
 
     int random(int bound) { return m_cluster.randomBelow(bound); }
-
-    void continueClient(Client &client)
+    int oneOf(const QList<int> &numbers)
     {
-        if (client.result && !m_cluster.result(*client.result).isAnswered) {
-            if (m_cluster.nowMs() - m_operations[client.operation].beganMs < kClientTimeoutMs)
-                return;
-            m_abandoned.emplace_back(*client.result, client.operation);
-            client.result.reset();
-        }
-        takeAnswer(client);
-        const auto node = random(kNodes);
-        if (m_operations.size() >= kOperationsMax - 1 || !m_cluster.isRunning(node))
+        return numbers[random(static_cast<int>(numbers.size()))];
+    }
+
+    void disturbMessages()
+    {
+        m_cluster.setDelay([this, lost = oneOf({0, 0, 10, 40}), late = oneOf({2, 20, 50})](
+                               int, int, const Message &message) -> std::optional<int> {
+            const bool isPush = std::holds_alternative<Push>(message);
+            if (isPush && random(100) < lost)
+                return std::nullopt;
+            return (isPush || laneOf(message) == Lane::Query) && random(100) < late ? random(80)
+                                                                                    : 0;
+        });
+    }
+
+    void begin(Key &key, Client &client, int node, bool isReading)
+    {
+        if (!isReady(m_cluster, node) && !(m_cluster.isRunning(node) && random(20) == 0))
             return;
-        Operation operation;
+        client.operation = key.history.size();
+        client.isReading = isReading;
+        Operation &operation = key.history.emplace_back();
         operation.beganMs = m_cluster.nowMs();
-        WriteRequest request{"k"};
-        request.value = QByteArray::number(m_operations.size());
-        request.timeoutMs = 1000;
-        if (client.known == kNothing) {
-            request.condition.ifNoneMatch = VersionSet{true, {}};
-        } else {
-            operation.kind = Operation::Kind::Replace;
-            operation.expected = client.known;
-            request.condition.ifMatch = VersionSet{false, {client.version}};
-        }
-        client.operation = m_operations.size();
-        operation.isUnknown = true;
-        m_operations.push_back(operation);
-        client.result = m_cluster.write(node, request);
-    }
-
-    void takeAnswer(Client &client)
-    {
-        if (!client.result || !m_cluster.result(*client.result).isAnswered)
+        if (isReading) {
+            client.request = m_cluster.read(node, {key.name, kQuorum, {}, 1000});
             return;
-        const WriteOutcome &outcome = m_cluster.result(*client.result).outcome;
-        client.result.reset();
-        Operation &operation = m_operations[client.operation];
-        const bool isFailed = outcome.status == WriteStatus::ConditionFailed;
-        if (!isFailed && outcome.version != Version{})
-            m_writers[outcome.version] = static_cast<int>(client.operation);
-        operation.isDone = outcome.status == WriteStatus::Done;
-        operation.isUnknown =
-            outcome.status == WriteStatus::TooFewReplicas || outcome.status == WriteStatus::Failed;
-        if (!operation.isUnknown)
-            operation.endedMs = m_cluster.nowMs();
-        done += operation.isDone ? 1 : 0;
-        unknown += operation.isUnknown ? 1 : 0;
-        if (operation.isDone) {
-            client.known = static_cast<int>(client.operation);
-            client.version = outcome.version;
-        } else if (isFailed) {
-            learn(client, outcome);
-            operation.seen = client.known;
-            if (outcome.existed && client.known == kNothing)
-                m_currentVersions.emplace(client.operation, outcome.version);
-        } else if (!operation.isUnknown) {
-            operation.isIgnored = true;
-            ++refused;
+        }
+        WriteRequest write{.key = key.name, .timeoutMs = 1000};
+        if (random(4) < key.blindOfFour)
+            write.concern = kQuorum;
+        else if (operation.finds = client.known; client.known == kNothing)
+            write.condition.ifNoneMatch = VersionSet{true};
+        else
+            write.condition.ifMatch = VersionSet{false, {key.tags.at(client.known)}};
+        if (write.condition.ifMatch && random(6) == 0) {
+            write.keepsValue = true;
+            write.ttlMs = 3'600'000;
+        } else if (random(8) == 0) {
+            write.kind = RecordKind::Tombstone;
+            operation.writes = kNothing;
+        } else {
+            write.value = QByteArray::number(client.operation);
+            operation.writes = static_cast<int>(client.operation);
+            operation.mayExpire = key.hasTtls && random(3) == 0;
+            if (operation.mayExpire)
+                write.ttlMs = 5 + random(150);
+        }
+        client.request = m_cluster.write(node, write);
+    }
+
+    /// Takes the client's answer if it is there. Gives up on a node that does not answer.
+    bool isIdle(Key &key, Client &client)
+    {
+        if (!client.request)
+            return true;
+        if (client.isReading && m_cluster.readResult(*client.request).isAnswered)
+            take(key, client, m_cluster.readResult(*client.request).outcome);
+        else if (!client.isReading && m_cluster.result(*client.request).isAnswered)
+            take(key, client, m_cluster.result(*client.request).outcome);
+        else if (m_cluster.nowMs() - key.history[client.operation].beganMs < 1500)
+            return false;
+        else
+            ++m_counts["no answer"];
+        client.request.reset();
+        return false; // The next operation begins in a later millisecond.
+    }
+
+    void take(Key &key, Client &client, const ReadOutcome &outcome)
+    {
+        ++m_counts[outcome.status == ReadStatus::Done ? "read" : "read failed"];
+        if (outcome.status != ReadStatus::Done)
+            return;
+        // Core decides whether the value of a strong read has expired.
+        const bool isLive = outcome.record && outcome.record->isLive(0);
+        end(key, client, isLive ? outcome.record->value.toInt() : kNothing,
+            isLive ? tagOf(*outcome.record) : Version{});
+        key.history[client.operation].finds = client.known;
+    }
+
+    void take(Key &key, Client &client, const WriteOutcome &outcome)
+    {
+        ++m_counts[key.name + ' ' + toText(outcome.status)];
+        Operation &operation = key.history[client.operation];
+        if (outcome.status == WriteStatus::Done) {
+            end(key, client, operation.writes.value_or(client.known),
+                outcome.tag.value_or(outcome.version));
+        } else if (outcome.status == WriteStatus::ConditionFailed) {
+            const int found = outcome.existed ? m_values.at(outcome.tag.value()) : kNothing;
+            if (found == operation.finds)
+                m_wrong = "a condition failed although it held";
+            operation = {found, {}, operation.beganMs};
+            end(key, client, found, outcome.tag.value_or(Version{}));
+        } else if (outcome.status != WriteStatus::TooFewReplicas) {
+            operation = {};
         }
     }
 
-    /// Finds the record with the version in the answer. Its value says which operation wrote it.
-    void learn(Client &client, const WriteOutcome &outcome)
+    void end(Key &key, Client &client, int value, const Version &tag)
     {
-        client.known = kNothing;
-        for (int node = 0; outcome.existed && node < kNodes; ++node) {
-            const auto record =
-                m_cluster.isRunning(node) ? m_cluster.records(node).find("k") : std::nullopt;
-            if (record && record->version == outcome.version) {
-                client.known = record->value.toInt();
-                client.version = outcome.version;
+        key.history[client.operation].endedMs = m_cluster.nowMs();
+        client.known = value;
+        if (value != kNothing && key.tags.try_emplace(value, tag).first->second != tag)
+            m_wrong = "a value has changed its ETag";
+    }
+
+    /// Reads the key at every member, now that all records have spread, and checks its history.
+    void finish(Key &key)
+    {
+        for (int node = 0; node < m_cluster.count(); ++node) {
+            begin(key, key.clients[0], node, true);
+            const std::size_t read = key.clients[0].request.value();
+            while (!isIdle(key, key.clients[0]))
+                m_cluster.run(1);
+            if (!key.history.back().finds)
+                m_wrong = "a read failed in a healthy cluster: " +
+                          m_cluster.readResult(read).outcome.detail;
+        }
+        if (isLinearizable(key.history))
+            return;
+        m_wrong = "no order explains the answers for the key " + key.name;
+        for (const Operation &each : key.history) {
+            if (each.finds || each.writes) {
+                qInfo("%lld to %lld: finds %d, writes %d (-2: none)", each.beganMs, each.endedMs,
+                      each.finds.value_or(-2), each.writes.value_or(-2));
             }
         }
     }
 
     void injectFault()
     {
-        const auto node = random(kNodes);
-        const int other = (node + 1 + random(kNodes - 1)) % kNodes;
-        switch (random(8)) {
-        case 0:
-            if (m_cluster.isRunning(node))
-                m_cluster.crash(node);
-            return;
-        case 1:
-            return m_cluster.setPaused(node, true);
-        case 2:
-            return m_cluster.setCutBothWays(node, other, true);
-        case 3:
-            return m_cluster.setCut(node, other, true);
-        case 4:
-            return m_cluster.resetLinks(node, other);
-        default:
-            return heal();
+        const int node = random(m_cluster.count());
+        const int other = random(m_cluster.count());
+        const int fault = random(10);
+        if (fault < 2 && m_cluster.isRunning(node)) {
+            m_cluster.crash(node);
+            if (fault == 0)
+                m_cluster.start(node);
+        } else if (fault == 2) {
+            m_cluster.setPaused(node, true);
+        } else if (fault == 3) {
+            isolate(m_cluster, node);
+        } else if (fault == 4 && node != other) {
+            m_cluster.setCut(node, other, true);
+        } else if (fault == 5 && node != other) {
+            m_cluster.resetLinks(node, other);
+        } else {
+            heal();
         }
     }
 
@@ -287,95 +300,227 @@ private:
     {
         m_cluster.healAll();
         m_cluster.startAll();
-        if (m_isPairCut)
-            m_cluster.setCutBothWays(0, 1, true);
-    }
-
-    [[nodiscard]] QByteArray history() const
-    {
-        static constexpr std::array kNames = {"create", "replace", "read"};
-        QByteArray text = "no order explains these answers:";
-        for (std::size_t i = 0; i < m_operations.size(); ++i) {
-            const Operation &each = m_operations[i];
-            const qint64 endMs = each.endedMs == kNever ? -1 : each.endedMs;
-            text +=
-                "\n" + QByteArray::number(i) + ' ' +
-                kNames.at(static_cast<std::size_t>(each.kind)) + ' ' +
-                QByteArray::number(each.expected) + " saw " + QByteArray::number(each.seen) + ' ' +
-                (each.isIgnored   ? "ignored"
-                 : each.isUnknown ? "unknown"
-                 : each.isDone    ? "done"
-                                  : "not done") +
-                " from " + QByteArray::number(each.beganMs) + " to " + QByteArray::number(endMs);
-        }
-        return text;
     }
 
     SimCluster m_cluster;
-    bool m_isPairCut;
-    std::array<Client, kClients> m_clients = {};
-    std::vector<Operation> m_operations;
-    std::vector<std::pair<std::size_t, std::size_t>>
-        m_abandoned;                       ///< Late writes and their operations.
-    std::map<Version, int> m_writers = {}; ///< Operations by the version that they wrote.
-    std::map<std::size_t, Version> m_currentVersions = {}; ///< Seen by refused writes.
+    bool m_hasFaults;
+    Counts &m_counts;
+    std::array<Key, 4> m_keys{
+        {{"blind", 4}, {"mixed", 1}, {"mixed with ttl", 2, true}, {"lock", 0, true}}};
+    std::map<Version, int> m_values; ///< By tag.
+    QByteArray m_wrong;
 };
+
+/// Replaces \a tag with \a value, and kills the judge when only its disk has the record. Members in
+/// \a unasked make no promise. Returns the judge.
+int leaveUnfinished(SimCluster &cluster, int asked, const Version &tag, const QByteArray &value,
+                    const std::set<int> &unasked)
+{
+    int judge = -1;
+    cluster.setDelay([&](int from, int to, const Message &message) -> std::optional<int> {
+        const bool isPush = std::holds_alternative<Push>(message);
+        judge = isPush ? from : judge;
+        if (isPush || (std::holds_alternative<CopyRequest>(message) && unasked.contains(to)))
+            return std::nullopt;
+        return 0;
+    });
+    cluster.write(asked, replacing("k", tag, value));
+    if (cluster.runUntil(500, [&judge] { return judge >= 0; }))
+        cluster.crash(judge);
+    cluster.setDelay({});
+    cluster.run(6000);
+    return judge;
+}
+
+QByteArray readAt(SimCluster &cluster, int node)
+{
+    const ReadOutcome outcome = readOutcomeOf(cluster, cluster.read(node, {"k", kQuorum}));
+    return outcome.record ? outcome.record->value : outcome.detail;
+}
 
 } // namespace
 
-/// Conditional writes to one key are linearizable.
+/// Quorum reads, quorum writes and conditions of one key are linearizable.
 class TestLinearizable : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
     void searchFindsWrongAnswers();
-    void conditionalWritesHaveOneOrder_data();
-    void conditionalWritesHaveOneOrder();
+    void unfinishedWriteNeverReplacesValueThatWasRead_data();
+    void unfinishedWriteNeverReplacesValueThatWasRead();
+    void expiredValueStaysGoneAfterLongOutage();
+    void expiredValueIsReadWithoutItsHome();
+    void overtakenBallotIsNotUsed();
+    void readsOfNewMembersWriteNothing();
+    void healthyClusterDecidesEverything();
+    void strongRequestsHaveOneOrder();
+
+private:
+    void runSeeds(int seeds, bool hasFaults);
+    Counts m_counts;
 };
 
 void TestLinearizable::searchFindsWrongAnswers()
 {
-    using Kind = Operation::Kind;
-    const Operation created{Kind::Create, kNothing, kNothing, true, false, false, 0, 10};
-    const Operation replaced{Kind::Replace, 0, kNothing, true, false, false, 20, 30};
-    QVERIFY(Search({created, replaced}).isLinearizable());
+    const Operation created{kNothing, 0, 0, 10};
+    const Operation replaced{0, 1, 20, 30};
+    QVERIFY(isLinearizable({created, replaced}));
     // Two writes replaced the same value.
-    QVERIFY(!Search({created, replaced, replaced}).isLinearizable());
-    // A read returns a value that was replaced before the read began.
-    const Operation read{Kind::Read, kNothing, 0, true, false, false, 40, 50};
-    QVERIFY(!Search({created, replaced, read}).isLinearizable());
-    // This read overlaps with the replacement.
-    const Operation early{Kind::Read, kNothing, 0, true, false, false, 25, 50};
-    QVERIFY(Search({created, replaced, early}).isLinearizable());
+    QVERIFY(!isLinearizable({created, replaced, {0, 2, 20, 30}}));
+    // A read may return the old value only if it overlaps with the replacement.
+    QVERIFY(!isLinearizable({created, replaced, {0, {}, 40, 50}}));
+    QVERIFY(isLinearizable({created, replaced, {0, {}, 25, 50}}));
+    // A write with an unknown outcome may come late, but only if it has no condition.
+    QVERIFY(isLinearizable({created, replaced, {{}, 2, 15}, {2, {}, 40, 50}}));
+    QVERIFY(!isLinearizable({created, replaced, {0, 2, 15}, {2, {}, 40, 50}}));
+    // A value expires once.
+    const Operation lease{{}, 0, 0, 10, true};
+    QVERIFY(isLinearizable({lease, {kNothing, {}, 20, 30}}));
+    QVERIFY(!isLinearizable({lease, {kNothing, {}, 20, 30}, {0, {}, 40, 50}}));
 }
 
-void TestLinearizable::conditionalWritesHaveOneOrder_data()
+void TestLinearizable::unfinishedWriteNeverReplacesValueThatWasRead_data()
 {
-    QTest::addColumn<bool>("isPairCut");
-    QTest::newRow("all faults end") << false;
-    QTest::newRow("two members never reach each other") << true;
+    QTest::addColumn<QByteArray>("fate");
+    for (const char *fate : {"goes on", "merges its promises", "restarts", "loses its file"})
+        QTest::addRow("a member %s", fate) << QByteArray(fate);
 }
 
-void TestLinearizable::conditionalWritesHaveOneOrder()
+/// Two judges die, each with a replacement of the same value on its disk alone. The first returns,
+/// and its value spreads and is read. The second has the greater version, but must not win now.
+void TestLinearizable::unfinishedWriteNeverReplacesValueThatWasRead()
 {
-    QFETCH(const bool, isPairCut);
-    const int seeds = std::max(qEnvironmentVariableIntValue("DYNAKV_SIM_SEEDS"), 100);
-    int done = 0;
-    int refused = 0;
-    int unknown = 0;
-    for (int seed = 1; seed <= seeds; ++seed) {
-        Run run(static_cast<quint64>(seed), isPairCut);
-        const QByteArray wrong = run.check();
-        for (const QByteArray &line : wrong.isEmpty() ? QList<QByteArray>() : wrong.split('\n'))
-            qInfo().noquote() << line; // Qt Test shortens long messages.
-        QVERIFY2(wrong.isEmpty(), ("seed " + QByteArray::number(seed)).constData());
-        done += run.done;
-        refused += run.refused;
-        unknown += run.unknown;
+    QFETCH(const QByteArray, fate);
+    SimCluster cluster(1);
+    if (fate == "merges its promises")
+        cluster.setPromiseMs(500);
+    QVERIFY(cluster.form(5));
+    std::array ranked{0, 1, 2, 3, 4}; // In the order in which they become the home.
+    std::ranges::sort(ranked, std::greater(),
+                      [&](int node) { return hashBytes("k", cluster.idOf(node)); });
+    const auto [first, second, member, witness, unasked] = ranked;
+    const Version old = outcomeOf(cluster, cluster.put(0, "k", "old", kAll)).version;
+    const std::size_t diskWrites = cluster.diskWrites(member);
+    QCOMPARE(leaveUnfinished(cluster, witness, old, "first", {}), first);
+    QCOMPARE(leaveUnfinished(cluster, witness, old, "second", {unasked}), second);
+    if (fate == "restarts" || fate == "loses its file")
+        cluster.crash(member);
+    if (fate == "loses its file")
+        cluster.truncateDisk(member, diskWrites);
+    cluster.start(first);
+    QVERIFY(converges(cluster, 120'000));
+    if (!cluster.isRunning(member))
+        cluster.start(member);
+    QVERIFY(converges(cluster, 120'000));
+    QCOMPARE(readAt(cluster, unasked), "first");
+    cluster.start(second);
+    QVERIFY(converges(cluster, 120'000));
+    QCOMPARE(readAt(cluster, second), "first");
+}
+
+void TestLinearizable::expiredValueStaysGoneAfterLongOutage()
+{
+    SimCluster cluster(1);
+    cluster.setPurgeDelay(2000);
+    QVERIFY(cluster.form(3));
+    const Version old =
+        outcomeOf(cluster, cluster.write(0, {.key = "k", .value = "old", .ttlMs = 120'000}))
+            .version;
+    cluster.run(100'000);
+    QVERIFY(cluster.diskState(0).watermark > old.clock);
+    const int judge = leaveUnfinished(cluster, 0, old, "late", {});
+    QVERIFY(judge >= 0);
+    cluster.run(60'000);
+    QCOMPARE(readAt(cluster, (judge + 1) % 3), "");
+    cluster.start(judge);
+    QVERIFY(converges(cluster));
+    QCOMPARE(readAt(cluster, judge), "");
+}
+
+void TestLinearizable::expiredValueIsReadWithoutItsHome()
+{
+    for (int paused = 0; paused < 3; ++paused) {
+        SimCluster cluster(1);
+        QVERIFY(cluster.form(3));
+        QVERIFY(succeeds(cluster, cluster.write(0, {.key = "k", .value = "v", .ttlMs = 1000})));
+        cluster.run(2000);
+        cluster.setPaused(paused, true);
+        QCOMPARE(readAt(cluster, (paused + 1) % 3), "");
     }
-    qInfo("%d done, %d refused, %d unknown", done, refused, unknown);
-    QVERIFY(done > 10 * seeds);
-    QVERIFY(refused > 0 && unknown > 0);
+}
+
+/// A quorum write passes the question of a renewal. Under its old ballot, the renewal would be
+/// lost.
+void TestLinearizable::overtakenBallotIsNotUsed()
+{
+    SimCluster cluster(1);
+    QVERIFY(cluster.form(3));
+    QVERIFY(succeeds(cluster, cluster.put(0, "k", "old", kAll)));
+    cluster.setDelay([](int, int, const Message &message) {
+        return std::holds_alternative<CopyRequest>(message) ? 500 : 0;
+    });
+    const std::size_t renewal = cluster.write(
+        0, {.key = "k", .ttlMs = 60'000, .condition = {VersionSet{true}}, .keepsValue = true});
+    cluster.run(50);
+    cluster.setDelay({});
+    const Version newer = outcomeOf(cluster, cluster.put(1, "k", "new", kQuorum)).version;
+    QVERIFY(outcomeOf(cluster, renewal).tag == newer);
+    QVERIFY(cluster.records(0).find("k")->expiresAtMs != 0);
+}
+
+/// All records of a new member are copies below its floor.
+void TestLinearizable::readsOfNewMembersWriteNothing()
+{
+    SimCluster cluster(1);
+    QVERIFY(cluster.form(1));
+    const Version version = outcomeOf(cluster, cluster.put(0, "k", "v")).version;
+    const Version other = outcomeOf(cluster, cluster.put(0, "other", "1")).version;
+    QVERIFY(succeeds(cluster, cluster.write(0, replacing("other", other, "2"))));
+    cluster.start(cluster.addNode({0}));
+    cluster.start(cluster.addNode({0}));
+    QVERIFY(converges(cluster));
+    QCOMPARE(readAt(cluster, 1), "v");
+    QCOMPARE(cluster.records(1).find("k")->version, version);
+    // Without the first member, the record is taken over once.
+    cluster.crash(0);
+    cluster.run(100);
+    QCOMPARE(readAt(cluster, 1), "v");
+    const Record taken = *cluster.records(1).find("k");
+    QVERIFY(taken.version > version && tagOf(taken) == version);
+    QCOMPARE(readAt(cluster, 2), "v");
+    QCOMPARE(cluster.records(2).find("k")->version, taken.version);
+    // A deletion by prefix that began before the take-over still deletes the value.
+    const WriteRequest removal{.key = "k", .kind = RecordKind::Tombstone, .asOfClock = other.clock};
+    QVERIFY(succeeds(cluster, cluster.write(1, removal)));
+    QCOMPARE(valueOn(cluster, 1, "k"), "(deleted)");
+}
+
+void TestLinearizable::runSeeds(int seeds, bool hasFaults)
+{
+    m_counts.clear();
+    const int first = environmentOr("DYNAKV_SIM_FIRST", 1);
+    for (int seed = first; seed < first + seeds; ++seed) {
+        const QByteArray wrong = Run(static_cast<quint64>(seed), hasFaults, m_counts).check();
+        QVERIFY2(wrong.isEmpty(), (wrong + ", seed " + QByteArray::number(seed)).constData());
+    }
+    for (const auto &[what, count] : m_counts)
+        qInfo("%s: %d", what.constData(), count);
+    QVERIFY(m_counts["read"] > 20 * seeds && m_counts["lock done"] > 3 * seeds);
+}
+
+/// Only writes with and without a condition disturb each other.
+void TestLinearizable::healthyClusterDecidesEverything()
+{
+    runSeeds(environmentOr("DYNAKV_SIM_SEEDS", 50), false);
+    for (const char *never : {"read failed", "no answer", "lock too_few_replicas", "lock not_ready",
+                              "blind too_few_replicas", "blind not_ready"})
+        QVERIFY2(!m_counts.contains(never), never);
+}
+
+void TestLinearizable::strongRequestsHaveOneOrder()
+{
+    runSeeds(2 * environmentOr("DYNAKV_SIM_SEEDS", 50), true);
+    QVERIFY(m_counts["lock too_few_replicas"] > 0 && m_counts["no answer"] > 0);
 }
 
 QTEST_APPLESS_MAIN(TestLinearizable)

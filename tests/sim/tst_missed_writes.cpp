@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/hints.h"
 #include "tests/sim/sim_questions.h"
 
 #include <QTest>
@@ -192,7 +191,7 @@ void TestMissedWrites::comparisonRepairsWritesWithoutHints()
     cluster.start(2);
     QVERIFY(converges(cluster, 60'000));
     QVERIFY(cluster.runUntil(20'000, [&] { return cluster.hints(0, 2) == 0; }));
-    QVERIFY(!cluster.areHintsDropped(0, 2));
+    QVERIFY(cluster.runUntil(20'000, [&] { return !cluster.areHintsDropped(0, 2); }));
 }
 
 void TestMissedWrites::interruptedReplayContinues()

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/purge_watermark.h"
+#include "daemon/core/repair/purge_watermark.h"
 #include "tests/sim/sim_questions.h"
 
 #include <QTest>
@@ -78,6 +78,7 @@ private Q_SLOTS:
     void lostDeleteIsRepeated();
     void readOfPurgedVersionIsAnswered();
     void purgedKeyCanBeWrittenAgain();
+    void valueThatWrongClocksPurgedComesBack();
     void watermarkSurvivesRestart();
 };
 
@@ -322,6 +323,28 @@ void TestPurge::purgedKeyCanBeWrittenAgain()
     cluster.run(60'000);
     for (int node = 0; node < 3; ++node)
         QCOMPARE(valueOn(cluster, node, "k"), "2");
+}
+
+/// Two of three machines believe for a while that the value has expired. The third one still has
+/// it.
+void TestPurge::valueThatWrongClocksPurgedComesBack()
+{
+    SimCluster cluster(14);
+    form(cluster);
+    WriteRequest expiring{"k", RecordKind::Value, "1"};
+    expiring.ttlMs = 119'000;
+    expiring.concern = kAll;
+    QVERIFY(succeeds(cluster, cluster.write(0, expiring)));
+    cluster.run(60'000);
+    for (const int node : {0, 1})
+        cluster.setWallOffset(node, 59'000);
+    QVERIFY(cluster.runUntil(
+        60'000, [&] { return !isReadable(cluster, 0, "k") && !isReadable(cluster, 1, "k"); }));
+    QVERIFY(isReadable(cluster, 2, "k"));
+    for (const int node : {0, 1})
+        cluster.setWallOffset(node, 0);
+    QVERIFY(cluster.runUntil(60'000, [&] { return cluster.recordsAgree(); }));
+    QVERIFY(isReadable(cluster, 0, "k"));
 }
 
 void TestPurge::watermarkSurvivesRestart()

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/purge_watermark.h"
+#include "daemon/core/repair/purge_watermark.h"
 #include "tests/sim/real_store.h"
 #include "tests/sim/real_wire.h"
 #include "tests/sim/sim_questions.h"

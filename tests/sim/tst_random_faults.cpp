@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/sync_session.h"
+#include "daemon/core/repair/sync_session.h"
 #include "tests/sim/random_clients.h"
 #include "tests/sim/random_faults.h"
 #include "tests/sim/real_store.h"

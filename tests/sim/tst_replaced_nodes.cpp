@@ -15,6 +15,17 @@ void loseDisk(SimCluster &cluster, int node)
     cluster.wipe(node);
 }
 
+/// Forms a cluster of machines that join each other by name.
+bool formByName(SimCluster &cluster)
+{
+    for (int node = 0; node < 3; ++node)
+        cluster.addNode({}, true);
+    for (int node = 0; node < 3; ++node)
+        cluster.setJoinNames(node, {0, 1, 2});
+    cluster.startAll();
+    return cluster.runUntil(15'000, [&] { return cluster.isFormed(); });
+}
+
 /// Returns the number of members that \a node knows, without those that have left.
 int membersOf(const SimCluster &cluster, int node)
 {
@@ -37,7 +48,7 @@ bool hasMembers(const SimCluster &cluster, int members)
 
 } // namespace
 
-/// A node without data takes the place of the member that was at its address before.
+/// A node without data takes the place of the member that had its address or name before.
 class TestReplacedNodes : public QObject
 {
     Q_OBJECT
@@ -47,6 +58,8 @@ private Q_SLOTS:
     void predecessorIsNotReplacedWithinAMinute();
     void predecessorThatReturnsIsNotReplaced();
     void replacementsNeverGrowTheCluster();
+    void newMachinesWithOldNamesReplaceLostOnes();
+    void runningMemberIsNotReplacedByNamesake();
     void operatorReplacesTwoLostMembers();
     void oldMemberDoesNotServeBesideNewCluster();
     void singleNodeStillJoinsNewCluster();
@@ -146,6 +159,51 @@ void TestReplacedNodes::replacementsNeverGrowTheCluster()
             for (int node = 0; node < 3; ++node)
                 QCOMPARE(valueOn(cluster, node, key), value);
         }
+    }
+}
+
+/// Each machine is lost and made anew with another address, as containers are. Its name leads there
+/// at once or a little later. Before that, some members have been restarted.
+void TestReplacedNodes::newMachinesWithOldNamesReplaceLostOnes()
+{
+    for (quint64 seed = 0; seed < 30; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(formByName(cluster));
+        QCOMPARE(outcomeOf(cluster, cluster.put(0, "k", "1", kAll)).status, WriteStatus::Done);
+        for (int round = 0; round < 6; ++round) {
+            const int node = round % 3;
+            const NodeId old = cluster.idOf(node);
+            if (const int other = cluster.randomBelow(3); other != node) {
+                cluster.crash(other);
+                cluster.start(other);
+                QVERIFY(cluster.runUntil(20'000, [&] { return hasMembers(cluster, 3); }));
+            }
+            loseDisk(cluster, node);
+            cluster.moveTo({node}, {"10.9.9." + QByteArray::number(round)});
+            cluster.start(node);
+            cluster.run(cluster.randomBelow(2) * cluster.randomBelow(30'000));
+            cluster.updateNames();
+            QVERIFY2(cluster.runUntil(90'000, [&] { return hasMembers(cluster, 3); }),
+                     QByteArray::number(seed).constData());
+            QCOMPARE(stateSeenBy(cluster, node, old), MemberState::Left);
+        }
+        QCOMPARE(valueOn(cluster, 0, "k"), "1");
+    }
+}
+
+/// The name of a running member leads to a new machine now.
+void TestReplacedNodes::runningMemberIsNotReplacedByNamesake()
+{
+    for (quint64 seed = 0; seed < 30; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(formByName(cluster));
+        cluster.addNode({}, true);
+        cluster.setJoinNames(3, {0, 1, 2});
+        cluster.setAddressesOfName(2, {cluster.hostOf(3)});
+        cluster.start(3);
+        QVERIFY(cluster.runUntil(20'000, [&] { return hasMembers(cluster, 4); }));
+        cluster.run(120'000);
+        QVERIFY(hasMembers(cluster, 4));
     }
 }
 

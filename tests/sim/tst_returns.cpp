@@ -30,6 +30,8 @@ private Q_SLOTS:
     void nodeWithoutAddressesIsFoundByTheOthers();
     void rolledBackDirectoryIsAccepted();
     void rolledBackDirectoryRestoresNoDeletedKeys();
+    void rolledBackMajorityAgreesWithTheOthers_data();
+    void rolledBackMajorityAgreesWithTheOthers();
     void nodeWaitsForItsNetwork();
     void nodeWithTwoClustersInJoinJoinsOne_data();
     void nodeWithTwoClustersInJoinJoinsOne();
@@ -144,6 +146,59 @@ void TestReturns::rolledBackDirectoryRestoresNoDeletedKeys()
     cluster.remove(1, "kept");
     QVERIFY(cluster.runUntil(300'000, [&] { return cluster.records(0).recordCount() == 0; }));
     QCOMPARE(cluster.violation(), QByteArray());
+}
+
+void TestReturns::rolledBackMajorityAgreesWithTheOthers_data()
+{
+    QTest::addColumn<int>("ageMs");
+    QTest::addColumn<bool>("isOneByOne");
+    for (const int ageMs : {0, 4000, 25'000, 60'000}) {
+        for (const bool isOneByOne : {false, true})
+            QTest::addRow("after %d ms, %s", ageMs, isOneByOne ? "one by one" : "at once")
+                << ageMs << isOneByOne;
+    }
+}
+
+/// A host with two of the three machines was put back to a snapshot. They bring back keys that were
+/// deleted and purged, and lack newer writes.
+void TestReturns::rolledBackMajorityAgreesWithTheOthers()
+{
+    QFETCH(const int, ageMs);
+    QFETCH(const bool, isOneByOne);
+    for (quint64 seed = 1; seed <= 10; ++seed) {
+        SimCluster cluster(seed);
+        cluster.setPurgeDelay(5000);
+        QVERIFY(cluster.form(3));
+        for (const char *key : {"deleted", "changed", "kept"})
+            QVERIFY(succeeds(cluster, cluster.put(0, key, "1", kAll)));
+        cluster.run(ageMs);
+        const std::map<int, SimCluster::DiskSnapshot> old = {{1, cluster.diskSnapshot(1)},
+                                                             {2, cluster.diskSnapshot(2)}};
+        QVERIFY(succeeds(cluster, cluster.remove(0, "deleted", kAll)));
+        QVERIFY(succeeds(cluster, cluster.put(2, "changed", "2", kAll)));
+        QVERIFY(succeeds(cluster, cluster.put(2, "new", "1", kAll)));
+        QVERIFY(cluster.runUntil(300'000, [&] {
+            return valueOn(cluster, 0, "deleted") == "(none)" &&
+                   valueOn(cluster, 1, "deleted") == "(none)" &&
+                   valueOn(cluster, 2, "deleted") == "(none)";
+        }));
+        cluster.run(cluster.randomBelow(20'000));
+        cluster.crashAll();
+        for (const auto &[node, disk] : old)
+            cluster.restoreDisk(node, disk);
+        for (const int node : {1, 0, 2}) {
+            cluster.start(node);
+            cluster.run(isOneByOne ? 5000 : 0);
+        }
+        QVERIFY2(cluster.runUntil(180'000, [&] { return cluster.isConverged(); }),
+                 cluster.difference().constData());
+        for (int node = 0; node < 3; ++node) {
+            QCOMPARE(valueOn(cluster, node, "changed"), "2");
+            QCOMPARE(valueOn(cluster, node, "new"), "1");
+            QCOMPARE(valueOn(cluster, node, "kept"), "1");
+            QVERIFY(valueOn(cluster, node, "deleted") != "1");
+        }
+    }
 }
 
 /// The node could serve outdated data if it did not wait.

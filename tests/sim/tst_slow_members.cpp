@@ -25,6 +25,7 @@ class TestSlowMembers : public QObject
 private Q_SLOTS:
     void pausedMemberDelaysOneWrite();
     void resumedMemberReadsThroughOthersUntilItKeepsUp();
+    void slowMemberServesWhenItsOnlyPeerStops();
 };
 
 void TestSlowMembers::pausedMemberDelaysOneWrite()
@@ -62,6 +63,20 @@ void TestSlowMembers::resumedMemberReadsThroughOthersUntilItKeepsUp()
     QVERIFY(cluster.runUntil(5000, [&] { return !cluster.view(2).isBehind; }));
     QVERIFY(timeOfWrite(cluster, 0) < 30);
     QCOMPARE(cluster.records(2).find("k")->version, cluster.records(0).find("k")->version);
+}
+
+void TestSlowMembers::slowMemberServesWhenItsOnlyPeerStops()
+{
+    SimCluster cluster(3);
+    QVERIFY(cluster.form(2));
+    cluster.run(1000);
+    cluster.setPaused(1, true);
+    outcomeAfter(cluster, 600, cluster.put(0, "k", "v", kDefaultWriteConcern));
+    cluster.setPaused(1, false);
+    cluster.run(50);
+    QVERIFY(cluster.view(1).isBehind);
+    cluster.crash(0);
+    QVERIFY(cluster.runUntil(2000, [&] { return !cluster.view(1).isBehind; }));
 }
 
 QTEST_APPLESS_MAIN(TestSlowMembers)

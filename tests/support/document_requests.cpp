@@ -17,6 +17,8 @@ QJsonObject member(const QJsonObject &object, const char *name)
 
 QByteArray textOf(const QJsonValue &value)
 {
+    if (value.isBool())
+        return value.toBool() ? "true" : "false";
     return value.isDouble() ? QByteArray::number(value.toInteger()) : value.toString().toUtf8();
 }
 
@@ -97,7 +99,7 @@ std::vector<DocumentRequest> documentRequests(const QJsonObject &document)
     const JsonSchema schema(document);
     std::vector<DocumentRequest> all;
     const QJsonObject paths = member(document, "paths");
-    for (const char *method : {"put", "post", "get", "delete"}) {
+    for (const char *method : {"put", "patch", "post", "get", "delete"}) {
         for (auto path = paths.begin(); path != paths.end(); ++path) {
             const QJsonObject operation = member(path.value().toObject(), method);
             if (operation.isEmpty())

@@ -136,11 +136,20 @@ bool NetworkCluster::waitForMembers(const std::vector<int> &asked, const std::ve
 
 bool NetworkCluster::waitForEqual(const std::vector<int> &machines, int timeoutMs)
 {
+    // A node that is behind shows the keys of another member, so it only seems to be equal.
+    const auto areCurrent = [&] {
+        return std::ranges::all_of(machines, [this](int machine) {
+            return ask(machine, "GET", "/readyz?reads&current").status == 200;
+        });
+    };
     return waitUntil(
         [&] {
+            if (!areCurrent())
+                return false;
             const QByteArray first = contentOf(machines.front());
             return std::all_of(machines.begin() + 1, machines.end(),
-                               [&](int machine) { return contentOf(machine) == first; });
+                               [&](int machine) { return contentOf(machine) == first; }) &&
+                   areCurrent();
         },
         timeoutMs);
 }

@@ -59,7 +59,7 @@ public:
     base::Result<QByteArray> readAt(qint64 offset, qint64 length) override
     {
         const std::scoped_lock lock(m_disk.m_mutex);
-        if (const auto call = begin(); call.error)
+        if (const auto call = beginRead(); call.error)
             return *call.error;
         return m_disk.m_inodes[m_inode].live.mid(offset, length);
     }
@@ -114,12 +114,13 @@ public:
     base::Result<qint64> size() override
     {
         const std::scoped_lock lock(m_disk.m_mutex);
-        if (const auto call = begin(); call.error)
+        if (const auto call = beginRead(); call.error)
             return *call.error;
         return m_disk.m_inodes[m_inode].live.size();
     }
 
 private:
+    SimDisk::Call beginRead() { return m_disk.m_areReadsIgnored ? SimDisk::Call{} : begin(); }
     SimDisk::Call begin()
     {
         if (m_process != m_disk.m_process)
@@ -426,6 +427,12 @@ base::Result<std::unique_ptr<base::FileLock>> SimDisk::lock(const QString &path)
             return made.error();
     }
     return std::unique_ptr<base::FileLock>(std::make_unique<SimLock>(*this, path));
+}
+
+void SimDisk::ignoreReads()
+{
+    const std::scoped_lock lock(m_mutex);
+    m_areReadsIgnored = true;
 }
 
 base::Result<base::DiskSpace> SimDisk::space(const QString &)

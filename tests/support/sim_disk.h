@@ -44,6 +44,8 @@ public:
 
     /// Makes \a count calls fail, beginning with call number \a first (counted from 1).
     void failCalls(int first, int count, Fault fault);
+    /// Stops counting and failing reads. A running StorageWorker reads its file once a second.
+    void ignoreReads();
     /// Cuts the power at call number \a call (counted from 1). It and all later calls fail.
     void powerOffAtCall(int call);
     /// Simulates the death of the process: open files become invalid, pending changes remain.
@@ -146,6 +148,7 @@ private:
     int m_failCount = 0;
     Fault m_fault = Fault::None;
     base::DiskSpace m_space = {qint64{1} << 40, qint64{1} << 40};
+    bool m_areReadsIgnored = false;
 };
 
 } // namespace dynakv::test

@@ -12,8 +12,16 @@ constexpr qint64 kPartitions = 256;
 
 QByteArray allKeysAre(qint64 count)
 {
-    return count == 1 ? "The only key is"
-                      : "All " + QLocale(QLocale::English).toString(count).toUtf8() + " keys are";
+    return count == 1   ? "The only key is"
+           : count == 2 ? "Both keys are"
+                        : "All " + QLocale(QLocale::English).toString(count).toUtf8() + " keys are";
+}
+
+bool missesWrites(const MemberStatus &member)
+{
+    return std::ranges::any_of(member.problems, [](const MemberProblem &each) {
+        return each.code == "file_broken" || each.code == "behind";
+    });
 }
 
 /// Returns why \a member does not count as a full copy. Empty if it does.
@@ -21,6 +29,8 @@ QByteArray whyIncomplete(const MemberStatus &member)
 {
     if (member.state == "down")
         return "is down. Start it again; it then catches up by itself.";
+    if (missesWrites(member))
+        return "does not store new writes in time.";
     if (member.mayLack || member.state == "joining" || member.hintsPending.value_or(0) > 0 ||
         member.areHintsDropped)
         return "is being brought up to date.";
@@ -32,7 +42,9 @@ QByteArray shareText(qint64 copies, qint64 nodes)
     if (nodes == 1)
         return "one node only";
     const QByteArray all = QByteArray::number(nodes) + " nodes";
-    return copies == nodes ? "all " + all : QByteArray::number(copies) + " of " + all;
+    if (copies < nodes)
+        return QByteArray::number(copies) + " of " + all;
+    return nodes == 2 ? "both nodes" : "all " + all;
 }
 
 QByteArray hostOf(const MemberStatus &member)
@@ -47,6 +59,8 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
     const auto self = std::ranges::find(status.members, true, &MemberStatus::isSelf);
     if (status.state != "ready" || self == status.members.end() || !self->keys)
         return {DataSafety::Level::Unknown, "The node in use is not ready.", {status.detail}, {}};
+    if (missesWrites(*self))
+        return {DataSafety::Level::AtRisk, "The node in use may lack new writes.", {}, {}};
     DataSafety safety{DataSafety::Level::Safe, {}, {}, {}};
     const auto lower = [&safety](DataSafety::Level level, const QByteArray &reason) {
         safety.level = std::max(safety.level, level);

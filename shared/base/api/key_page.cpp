@@ -96,6 +96,7 @@ Result<KeyPage> keyPageFromJson(const QJsonObject &object)
     const QJsonArray prefixes = object.value(QLatin1String("prefixes")).toArray();
     page.totalEstimate = reader.integer("total_estimate");
     page.next = reader.optionalText("next");
+    page.searched = object.value(QLatin1String("searched")).toInt();
     if (!reader.ok())
         return reader.error();
     if (keys.size() + prefixes.size() > limits::kPageKeysMax)

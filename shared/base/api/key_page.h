@@ -39,6 +39,7 @@ struct KeyPage
     /// Cursor to send as `after` to get the next page; empty on the last page.
     QByteArray next = {};
     std::vector<PrefixEntry> prefixes = {}; ///< Groups, in the same order as the keys.
+    qint64 searched = 0;                    ///< Keys that a search has read for this page.
     bool operator==(const KeyPage &) const = default;
 };
 

@@ -26,6 +26,8 @@ class TestAddresses : public QObject
 private Q_SLOTS:
     void ownAddressIsNotJoined_data();
     void ownAddressIsNotJoined();
+    void ownAddressIsRemembered_data();
+    void ownAddressIsRemembered();
     void portInUseIsReportedWithRemedy();
     void foreignAddressIsReported();
     void namesResolve();
@@ -45,7 +47,7 @@ void TestAddresses::ownAddressIsNotJoined_data()
     row("another port", "127.0.0.1:6661", {"127.0.0.1:6660"}, {"127.0.0.1:6660"}, 0);
     row("itself", "127.0.0.1:6660", {"127.0.0.1:6660"}, {}, 1);
     row("itself by name", "127.0.0.1:6660", {"localhost:6660"}, {}, 1);
-    row("the seed's container", "0.0.0.0:6660", {"0.0.0.0:6660", "node1:6660"}, {"node1:6660"}, 1);
+    row("the seed's container", "0.0.0.0:6660", {"0.0.0.0:6660", "node1:6660"}, {"node1:6660"}, 0);
     row("own interface", "0.0.0.0:6660", {"10.0.0.5:6660"}, {}, 1);
     row("own name", "0.0.0.0:6660", {"me:6660"}, {}, 1);
     row("own loopback", "0.0.0.0:6660", {"127.0.0.1:6660"}, {}, 1);
@@ -69,6 +71,27 @@ void TestAddresses::ownAddressIsNotJoined()
                                              {"localhost", "me", "127.0.0.1", "10.0.0.5"});
     QCOMPARE(plan.targets, targets(dialled));
     QCOMPARE(static_cast<int>(plan.remarks.size()), remarks);
+}
+
+void TestAddresses::ownAddressIsRemembered_data()
+{
+    QTest::addColumn<QByteArray>("own");
+    QTest::addColumn<bool>("isListed");
+    QTest::newRow("host name") << QByteArray("me:6660") << true;
+    QTest::newRow("IP address") << QByteArray("10.0.0.5:6660") << true;
+    // These mean another machine on each machine.
+    QTest::newRow("localhost") << QByteArray("localhost:6660") << false;
+    QTest::newRow("wildcard") << QByteArray("0.0.0.0:6660") << false;
+}
+
+void TestAddresses::ownAddressIsRemembered()
+{
+    QFETCH(const QByteArray, own);
+    QFETCH(const bool, isListed);
+    const app::JoinPlan plan = app::planJoin(targets({own, "a:6660"}), {"0.0.0.0", 6660},
+                                             {"localhost", "me", "127.0.0.1", "10.0.0.5"});
+    QCOMPARE(plan.targets, targets({"a:6660"}));
+    QCOMPARE(!plan.listedAs.isEmpty(), isListed);
 }
 
 void TestAddresses::portInUseIsReportedWithRemedy()

@@ -16,6 +16,7 @@ private Q_SLOTS:
     void rulesMatchCategoryAndLevel();
     void invalidRulesAreRefused_data();
     void invalidRulesAreRefused();
+    void unknownCategoryIsRefused();
     void rulesCanBeParsedFromTheirText();
     void auditStaysOn();
 };
@@ -51,7 +52,7 @@ void TestLogRules::rulesMatchCategoryAndLevel_data()
     row("part", "warning,cluster=debug", "dynakv.cluster.link", LogLevel::Debug);
     row("other part", "warning,cluster=debug", "dynakv.http", LogLevel::Warning);
     row("not a prefix of a word", "warning,cluster=debug", "dynakv.clusters", LogLevel::Warning);
-    row("last rule wins", "cluster=debug,cluster.link=error", "dynakv.cluster.link",
+    row("last rule wins", "cluster=debug,cluster.node=error", "dynakv.cluster.node",
         LogLevel::Error);
     row("full name", "dynakv.http=error", "dynakv.http", LogLevel::Error);
     row("spaces and case", " Info , HTTP = Debug", "dynakv.http", LogLevel::Debug);
@@ -85,11 +86,21 @@ void TestLogRules::invalidRulesAreRefused()
     QVERIFY(!LogRules::parse(rules));
 }
 
+/// Such a rule would be without effect.
+void TestLogRules::unknownCategoryIsRefused()
+{
+    for (const char *rules : {"info,http.acess=debug", "dynakv.http.acess=debug", "htt=debug"}) {
+        const auto parsed = LogRules::parse(rules);
+        QVERIFY2(!parsed, rules);
+        QVERIFY2(parsed.error().message.contains("http.access"), rules);
+    }
+}
+
 void TestLogRules::rulesCanBeParsedFromTheirText()
 {
     QCOMPARE(LogRules().toText(), "info");
     for (const char *text :
-         {"info", "debug", "info,cluster=debug", "warning,qt=info,dynakv.qt=debug",
+         {"info", "debug", "info,cluster=debug", "warning,qt=info,http.access=debug",
           "error,dynakv=info,default=warning"}) {
         const auto rules = LogRules::parse(text);
         QVERIFY(rules);

@@ -17,6 +17,7 @@ private Q_SLOTS:
     void storedKindIsNamed();
     void wrongTypesAreRefused();
     void keysStayOnOneLine();
+    void nounsFitTheirNumber();
     void durationsAreParsed_data();
     void durationsAreParsed();
 };
@@ -91,6 +92,15 @@ void TestCliValues::keysStayOnOneLine()
     QCOMPARE(cli::keyText("a\nb\tc\x7f"), QByteArray("a\\u000ab\\u0009c\\u007f"));
     // Programs get all other bytes as they are.
     QCOMPARE(cli::keyText("a\\b \xff\xc3\xa4\"'"), QByteArray("a\\b \xff\xc3\xa4\"'"));
+}
+
+void TestCliValues::nounsFitTheirNumber()
+{
+    QCOMPARE(cli::countText(0, "key"), QByteArray("0 keys"));
+    QCOMPARE(cli::countText(1, "key"), QByteArray("1 key"));
+    QCOMPARE(cli::sizeText(1), QByteArray("1 byte"));
+    QCOMPARE(cli::sizeText(1023), QByteArray("1023 bytes"));
+    QCOMPARE(cli::sizeText(2048), QByteArray("2.0 KiB"));
 }
 
 void TestCliValues::durationsAreParsed_data()

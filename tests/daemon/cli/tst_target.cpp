@@ -48,6 +48,7 @@ void TestTarget::firstSourceCounts_data()
     };
     row("nothing", "", "", "", "127.0.0.1:6660");
     row("the node of this machine", "", "", "0.0.0.0:70", "127.0.0.1:70");
+    row("a port alone", "6661,:6662", "", "", "127.0.0.1:6661, 127.0.0.1:6662");
     row("IPv6", "", "", "[::]:70", "[::1]:70");
     row("saved", "", "node = a:1\nnode = b\n", "c:3", "a:1, b:6660");
     row("a saved file without nodes", "", "# empty\n", "c:3", "c:3");
@@ -85,7 +86,7 @@ void TestTarget::savedTargetIsRead()
     const QTemporaryDir directory;
     const QString path = directory.filePath(QStringLiteral("new/client.conf"));
     const QString secretFile = directory.filePath(QStringLiteral("a # secret"));
-    const cli::Target saved{{{"a.example", 1}, {"::1", 2}}, secretFile};
+    const cli::Target saved{{{"a.example", 1}, {"::1", 2}}, "c1", secretFile};
     const auto done = cli::saveTarget(path, saved);
     QVERIFY2(done, done ? "" : done.error().message.constData());
     console::Surroundings surroundings = console::realSurroundings();
@@ -93,6 +94,7 @@ void TestTarget::savedTargetIsRead()
     const auto read = choose(surroundings, path);
     QVERIFY2(read, read ? "" : read.error().message.constData());
     QVERIFY(read->nodes == saved.nodes);
+    QCOMPARE(read->cluster, "c1");
     QCOMPARE(read->accessFile, secretFile);
     QCOMPARE(QDir(directory.filePath(QStringLiteral("new"))).count(), 3U); // With "." and "..".
 }

@@ -67,6 +67,7 @@ core::MemberRecord RandomMessages::member()
     member.claim = number();
     member.outranks = number();
     member.standing = static_cast<core::Standing>(m_random.bounded(4));
+    member.name = {host(), static_cast<quint16>(number())};
     return member;
 }
 
@@ -103,7 +104,7 @@ core::ForwardedWrite RandomMessages::forwardedWrite()
 {
     core::ForwardedWrite result;
     result.id = number();
-    result.seen = {{number(), number()}, coin()};
+    result.write.keepsValue = coin();
     result.write.key = bytes(1, 1024);
     result.write.kind = coin() ? core::RecordKind::Value : core::RecordKind::Tombstone;
     result.write.value = bytes(0, 300);
@@ -126,6 +127,8 @@ core::WriteOutcome RandomMessages::outcome()
     result.status = static_cast<core::WriteOutcome::Status>(m_random.bounded(7));
     result.version = {number(), number()};
     result.existed = coin();
+    if (coin())
+        result.tag = {number(), number()};
     result.durability = static_cast<core::Durability>(m_random.bounded(4));
     result.acked = m_random.bounded(100);
     result.required = m_random.bounded(100);
@@ -186,7 +189,6 @@ core::Message RandomMessages::message(std::size_t index)
     switch (index) {
     case 0:
         return core::Hello{static_cast<quint16>(number()),
-                           static_cast<quint16>(number()),
                            number(),
                            any() | 1,
                            number(),
@@ -200,10 +202,10 @@ core::Message RandomMessages::message(std::size_t index)
                            "0.1.0",
                            number(),
                            number(),
-                           number(),
-                           coin()};
+                           coin(),
+                           number()};
     case 1:
-        return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(6)), "no",
+        return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(4)), "no",
                              number()};
     case 2:
         return core::Heartbeat{number(),
@@ -232,39 +234,37 @@ core::Message RandomMessages::message(std::size_t index)
     case 5:
         return core::ProbeReply{number(), any() | 1, coin()};
     case 6:
-        return core::Push{number(), records,
-                          coin() ? std::optional(core::Version{number(), number()}) : std::nullopt};
+        return core::Push{number(), records, coin()};
     case 7:
-        return core::PushAck{number(),
-                             coin(),
-                             static_cast<core::Durability>(m_random.bounded(4)),
-                             {{static_cast<quint32>(number()), {number(), number()}}},
-                             static_cast<quint32>(number())};
+        return core::PushAck{number(), coin(), static_cast<core::Durability>(m_random.bounded(4)),
+                             coin(), static_cast<quint32>(number())};
     case 8:
         return core::RootsRequest{number()};
     case 9:
-        return core::RootsReply{
-            number(), hashes(), coin(), number(), {number(), number(), number()}};
+        return core::RootsReply{number(),
+                                hashes(),
+                                coin(),
+                                number(),
+                                {number(), number(), number()},
+                                coin(),
+                                {number(), number()}};
     case 10:
         return core::LeavesRequest{number(), partition};
     case 11:
         return core::LeavesReply{number(), partition, hashes()};
     case 12:
-        return core::StampsRequest{number(), partition, leafSet(), bytes(0, 1024), coin(), coin()};
+        return core::StampsRequest{number(), partition, leafSet(), bytes(0, 1024), coin()};
     case 13:
-        return core::StampsReply{number(),
-                                 partition,
-                                 stamps,
-                                 coin(),
-                                 bytes(0, 1024),
-                                 number(),
-                                 coin() ? records : decltype(records)()};
+        return core::StampsReply{number(),       partition, stamps,
+                                 bytes(0, 1024), number(),  coin() ? records : decltype(records)()};
     case 14:
         return core::FetchRequest{number(), keys};
     case 15:
         return core::FetchReply{number(), records, static_cast<quint32>(number())};
     case 16:
-        return core::CopyRequest{number(), bytes(1, 1024)};
+        return core::CopyRequest{number(), bytes(0, 1024),
+                                 coin() ? std::optional(core::Version{number(), number()})
+                                        : std::nullopt};
     case 17:
         return core::CopyReply{number(),
                                {coin(),
@@ -272,7 +272,12 @@ core::Message RandomMessages::message(std::size_t index)
                                 static_cast<core::RecordKind>(m_random.bounded(2)),
                                 signedNumber(),
                                 signedNumber()},
-                               static_cast<quint32>(number())};
+                               static_cast<quint32>(number()),
+                               coin(),
+                               number(),
+                               coin(),
+                               coin(),
+                               coin()};
     case 18:
         return forwardedWrite();
     case 19:

@@ -193,7 +193,7 @@ void TestLink::fullControlLaneClosesLink()
     Pair pair;
     QVERIFY(pair.exchangeHello());
     pair.peer->setReading(false);
-    const core::Refusal message{core::Refusal::Reason::Busy, QByteArray(1000, 'x')};
+    const core::Refusal message{core::Refusal::Reason::Protocol, QByteArray(1000, 'x')};
     for (int i = 0; i < 20'000 && pair.closes == 0; ++i) {
         pair.link->send(message);
         if (i % 100 == 0)
@@ -313,7 +313,7 @@ void TestLink::messageBeforePeersCloseIsReceived()
 {
     Pair pair;
     QVERIFY(pair.exchangeHello());
-    pair.peer->send(core::Refusal{core::Refusal::Reason::Busy, "full"});
+    pair.peer->send(core::Refusal{core::Refusal::Reason::Protocol, "full"});
     pair.peer->socket().disconnectFromHost();
     QTRY_COMPARE(pair.closes, 1);
     QCOMPARE(pair.lastFault, QByteArray());

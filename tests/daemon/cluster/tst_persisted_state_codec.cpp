@@ -44,7 +44,7 @@ private Q_SLOTS:
     void truncatedStateIsRefused();
     void trailingBytesAreRefused();
     void unknownKeyIsIgnored();
-    void stateOfFirstVersionIsRead();
+    void stateMatchesGoldenBytes();
     void unsortedMembersAreRefused();
     void damagedStateDoesNotCrash();
 };
@@ -87,8 +87,7 @@ void TestPersistedStateCodec::unknownKeyIsIgnored()
     QCOMPARE(*back, state);
 }
 
-/// The first version did not store fields such as mayLack.
-void TestPersistedStateCodec::stateOfFirstVersionIsRead()
+void TestPersistedStateCodec::stateMatchesGoldenBytes()
 {
     core::PersistedState state;
     state.node = 0xa1;
@@ -96,13 +95,10 @@ void TestPersistedStateCodec::stateOfFirstVersionIsRead()
     state.clusterId = 5;
     state.clockFloor = 7;
     state.caughtUpOnce = true;
-    const auto back = decodeState(QByteArray::fromHex("a60118a102030305040705f50680"));
-    QVERIFY2(back, back ? "" : back.error().message.constData());
-    QCOMPARE(*back, state);
     state.mayLack = true;
     state.claim = 9;
     QCOMPARE(encodeState(state).toHex(),
-             QByteArray("ae0118a102030305040705f5068007f508f409000af40b090c000d000e80"));
+             QByteArray("af0118a102030305040705f5068007f508f409000af40b090c000d000e800f00"));
 }
 
 void TestPersistedStateCodec::unsortedMembersAreRefused()

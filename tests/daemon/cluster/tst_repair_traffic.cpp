@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/message_codec.h"
-#include "daemon/core/sync_responder.h"
-#include "daemon/core/sync_session.h"
+#include "daemon/core/repair/sync_responder.h"
+#include "daemon/core/repair/sync_session.h"
 #include "daemon/store/table.h"
 
 #include <QTest>
@@ -44,15 +44,15 @@ Message answerOf(const Message &message, store::Table &theirs)
 void deliver(const Message &message, SyncSession &session, Effects &out)
 {
     if (const auto *roots = std::get_if<RootsReply>(&message))
-        session.handle(*roots, 0, out);
+        session.handle(*roots, {{}, out});
     else if (const auto *leaves = std::get_if<LeavesReply>(&message))
-        session.handle(*leaves, 0, out);
+        session.handle(*leaves, {{}, out});
     else if (const auto *stamps = std::get_if<StampsReply>(&message))
-        session.handle(*stamps, 0, out);
+        session.handle(*stamps, {{}, out});
     else if (const auto *fetch = std::get_if<FetchReply>(&message))
-        session.handle(*fetch, 0, out);
+        session.handle(*fetch, {{}, out});
     else if (const auto *ack = std::get_if<PushAck>(&message))
-        session.handle(*ack, 0, out);
+        session.handle(*ack, {{}, out});
 }
 
 /// Synchronises two tables. Returns the bytes sent in both directions, or -1 if the tables still
@@ -64,7 +64,7 @@ qint64 trafficOfSync(store::Table &mine, store::Table &theirs)
     SyncSession session(1, 2, {}, mine, ownMemory, ids);
     qint64 bytes = 0;
     Effects first;
-    session.start(0, first);
+    session.start({{}, first});
     std::deque<Effect> waiting(first.begin(), first.end());
     while (!waiting.empty()) {
         const Effect effect = std::move(waiting.front());
@@ -73,9 +73,9 @@ qint64 trafficOfSync(store::Table &mine, store::Table &theirs)
         if (const auto *append = std::get_if<Append>(&effect)) {
             for (const Record &each : append->records)
                 mine.apply(each);
-            session.committed({append->ticket}, 0, out);
+            session.committed({append->ticket}, {{}, out});
         } else if (const auto *resume = std::get_if<Resume>(&effect)) {
-            session.resumed({resume->ticket}, 0, out);
+            session.resumed({resume->ticket}, {{}, out});
         } else {
             const Message &asked = std::get<Send>(effect).message;
             const Message reply = answerOf(asked, theirs);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/replicator.h"
+#include "daemon/core/replication/replicator.h"
 #include "tests/support/map_records.h"
 #include "tests/support/plain_record.h"
 
@@ -23,7 +23,10 @@ struct ReplicatorBench
     quint64 ids = 0;
     OwnMemory capacity;
     HybridClock clock = {};
-    Replicator replicator{kSelf, records, capacity, clock, ids};
+    StateSaver saver{{.caughtUpOnce = true}};
+    Promises promises{saver, kHour};
+    Acceptor acceptor{records, capacity, clock, promises, Durability::Sync};
+    Replicator replicator{kSelf, records, acceptor, clock, ids};
     Time now{1000, kWallMs};
     std::vector<Recipient> links = {};
     std::map<Ticket, std::vector<Record>> appends = {};
@@ -32,6 +35,7 @@ struct ReplicatorBench
     std::vector<Answered<WriteGroup>> groupReplies = {};
     std::vector<std::pair<LinkId, Push>> pushes = {};
     std::vector<std::pair<LinkId, PushAck>> acks = {};
+    std::vector<CopyReply> copyReplies = {};
     RequestId lastRequest = 0;
     int replicas = 1;
 
@@ -60,6 +64,8 @@ struct ReplicatorBench
             pushes.emplace_back(send.link, *push);
         else if (const auto *ack = std::get_if<PushAck>(&send.message))
             acks.emplace_back(send.link, *ack);
+        else if (const auto *reply = std::get_if<CopyReply>(&send.message))
+            copyReplies.push_back(*reply);
     }
 
     /// Calls \a call with a Turn, takes the effects, and returns the result.
@@ -123,7 +129,8 @@ struct ReplicatorBench
                 records.apply(each);
         }
         QVERIFY(run([&](const Turn &turn) {
-            return replicator.committed({ticket, result, durability, "reason"}, links, turn);
+            const Committed event{ticket, result, durability, "reason"};
+            return acceptor.committed(event, turn) || replicator.committed(event, links, turn);
         }));
     }
     void commit(Ticket ticket, Durability durability)
@@ -134,9 +141,7 @@ struct ReplicatorBench
     Ticket receive(LinkId link, const Push &push)
     {
         const Ticket ticket = ++ids;
-        run([&](const Turn &turn) {
-            replicator.receive(link, push, ticket, Durability::Sync, turn);
-        });
+        run([&](const Turn &turn) { acceptor.receive(link, push, ticket, turn); });
         return ticket;
     }
     /// The receiver of the push with the index \a push answers it.
@@ -155,6 +160,7 @@ struct ReplicatorBench
     }
     void loseLink(LinkId link)
     {
+        acceptor.linkLost(link);
         run([&](const Turn &turn) { replicator.linkLost(link, turn); });
     }
     std::set<LinkId> expire(qint64 afterMs)

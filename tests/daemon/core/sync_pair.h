@@ -2,8 +2,8 @@
 #pragma once
 
 #include "daemon/core/random.h"
-#include "daemon/core/sync_responder.h"
-#include "daemon/core/sync_session.h"
+#include "daemon/core/repair/sync_responder.h"
+#include "daemon/core/repair/sync_session.h"
 #include "tests/support/map_records.h"
 #include "tests/support/plain_record.h"
 
@@ -39,7 +39,6 @@ struct SyncPair
     qint64 pushes = 0;
     qint64 pushesAfterPause = 0; ///< Pushes that followed a Resumed event.
     qint64 visitedMax = 0;       ///< Most records that one side visited in one step.
-    bool isPeerOld = false;      ///< The peer does not know slices.
     int turns = 0;
     int appends = 0;
     bool isPeerFull = false;
@@ -70,7 +69,7 @@ struct SyncPair
     State run()
     {
         Effects out;
-        session.start(nowMs, out);
+        session.start({{nowMs}, out});
         take(std::move(out));
         for (; !waiting.empty() && session.state() == State::Running && turns < 100'000; ++turns)
             step();
@@ -97,13 +96,13 @@ struct SyncPair
                     mine.apply(each);
             }
             Effects out;
-            QVERIFY(session.committed({append->ticket, diskResult}, nowMs, out));
+            QVERIFY(session.committed({append->ticket, diskResult}, {{nowMs}, out}));
             take(std::move(out));
             return;
         }
         if (const auto *resume = std::get_if<Resume>(&effect)) {
             Effects out;
-            QVERIFY(session.resumed({resume->ticket}, nowMs, out));
+            QVERIFY(session.resumed({resume->ticket}, {{nowMs}, out}));
             pushesAfterPause += std::count_if(out.begin(), out.end(), isPush);
             take(std::move(out));
             return;
@@ -127,7 +126,7 @@ struct SyncPair
         if (const auto *leaves = std::get_if<LeavesRequest>(&message))
             return answer(*leaves, theirs);
         if (const auto *stamps = std::get_if<StampsRequest>(&message))
-            return isPeerOld ? oldAnswer(*stamps) : answer(*stamps, theirs, 0);
+            return answer(*stamps, theirs, 0);
         if (const auto *fetch = std::get_if<FetchRequest>(&message))
             return answer(*fetch, theirs);
         const auto &push = std::get<Push>(message);
@@ -137,35 +136,19 @@ struct SyncPair
         }
         return PushAck{push.id, !isPeerFull, Durability::Sync};
     }
-    /// Answers like version 0.1: a full page of stamps, however many records it has to visit.
-    StampsReply oldAnswer(const StampsRequest &request)
-    {
-        StampsReply reply{request.id, request.partition, {}, false, {}, 0};
-        for (const auto &[key, each] : theirs.all()) {
-            const KeySlot slot = slotOf(key);
-            if (slot.partition != request.partition || !request.leaves[slot.leaf] ||
-                key <= request.after)
-                continue;
-            reply.stamps.push_back({key, stampOf(each)});
-            if (reply.stamps.size() == size_t{kStampsMax})
-                break;
-        }
-        reply.hasMore = reply.stamps.size() == size_t{kStampsMax};
-        return reply;
-    }
     void deliver(const Message &message)
     {
         Effects out;
         if (const auto *roots = std::get_if<RootsReply>(&message))
-            session.handle(*roots, nowMs, out);
+            session.handle(*roots, {{nowMs}, out});
         else if (const auto *leaves = std::get_if<LeavesReply>(&message))
-            session.handle(*leaves, nowMs, out);
+            session.handle(*leaves, {{nowMs}, out});
         else if (const auto *stamps = std::get_if<StampsReply>(&message))
-            session.handle(*stamps, nowMs, out);
+            session.handle(*stamps, {{nowMs}, out});
         else if (const auto *fetch = std::get_if<FetchReply>(&message))
-            session.handle(*fetch, nowMs, out);
+            session.handle(*fetch, {{nowMs}, out});
         else if (const auto *ack = std::get_if<PushAck>(&message))
-            session.handle(*ack, nowMs, out);
+            session.handle(*ack, {{nowMs}, out});
         take(std::move(out));
     }
 

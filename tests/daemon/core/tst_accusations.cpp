@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/accusations.h"
+#include "daemon/core/membership/accusations.h"
 
 #include <QTest>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/admission.h"
+#include "daemon/core/membership/admission.h"
 #include "daemon/core/random.h"
 
 #include <QTest>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/dialer.h"
+#include "daemon/core/membership/dialer.h"
 
 #include <QTest>
 
-#include <set>
+#include <functional>
 
 using namespace dynakv;
 using namespace dynakv::core;
@@ -21,6 +21,54 @@ Dialer::Wanted target(quint16 port = 16660, qint64 delayMs = 0)
     return {{"10.0.0.1", port}, delayMs};
 }
 
+/// A dialer with one target and a manual clock.
+struct Bench
+{
+    Dialer dialer = {};
+    Random random{1};
+    qint64 nowMs = 0;
+    Dial last = {};
+
+    /// Returns the time until the next dial, or -1 if there is none within a minute.
+    qint64 awaitDial()
+    {
+        for (qint64 waitedMs = 0; waitedMs < 60'000; waitedMs += 10, nowMs += 10) {
+            if (const auto dials = dialer.due(nowMs); !dials.empty()) {
+                last = dials.front();
+                return waitedMs;
+            }
+        }
+        return -1;
+    }
+    void play(const QByteArray &steps)
+    {
+        const std::map<QByteArray, std::function<void()>> actions{
+            {"want",
+             [&] {
+                 dialer.want({{kMember, target(1)}}, nowMs);
+             }},
+            {"want-in-300ms",
+             [&] {
+                 dialer.want({{kMember, target(1, 300)}}, nowMs);
+             }},
+            {"moved",
+             [&] {
+                 dialer.want({{kMember, target(2)}}, nowMs);
+             }},
+            {"unwanted", [&] { dialer.want({}, nowMs); }},
+            {"200ms", [&] { nowMs += 200; }},
+            {"hour", [&] { nowMs += 3'600'000; }},
+            {"dial", [&] { QVERIFY(awaitDial() >= 0); }},
+            {"fail", [&] { QVERIFY(dialer.failed(last.dial, nowMs, random) == kMember); }},
+            {"open", [&] { QVERIFY(dialer.opened(last.dial) == kMember); }},
+            {"close", [&] { dialer.closed(last.dial, nowMs, false, random); }},
+            {"foreign", [&] { dialer.closed(last.dial, nowMs, true, random); }},
+            {"hurry", [&] { dialer.hurry(nowMs); }}};
+        for (const QByteArray &step : steps.split(' '))
+            actions.at(step)();
+    }
+};
+
 } // namespace
 
 class TestDialer : public QObject
@@ -28,47 +76,14 @@ class TestDialer : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
-    void wantedTargetIsDialledAtOnceAndOnlyOnce();
-    void newTargetWaitsForItsDelay();
     void changesEndTheIdleState();
     void deadTargetIsDialledForever();
-    void firstRetriesAreFast();
-    void otherClusterIsDialledRarely();
-    void targetWhoseLinkLedElsewhereIsDialledAgain();
-    void brokenLinkIsRedialledFast();
     void dialsInFlightAreLimited();
     void everyTargetIsDialled();
-    void unwantedTargetIsNotDialled();
-    void unwantedTargetCanFinishItsDial();
-    void targetWantedAgainIsDialledAgain();
-    void newAddressReplacesOldOne();
-    void newAddressIsDialledAtOnce();
-    void hurryEndsLongWaits();
     void answersToUnknownDialsAreIgnored();
-    void dialIdsAreUnique();
+    void nextDialDependsOnThePast_data();
+    void nextDialDependsOnThePast();
 };
-
-void TestDialer::wantedTargetIsDialledAtOnceAndOnlyOnce()
-{
-    Dialer dialer;
-    dialer.want({{kJoin, target()}}, 0);
-    const auto dials = dialer.due(0);
-    QCOMPARE(dials.size(), 1U);
-    QCOMPARE(dials[0].target.toString(), "10.0.0.1:16660");
-    for (qint64 now = 0; now < 10'000; now += 100) {
-        dialer.want({{kJoin, target()}}, now);
-        QVERIFY(dialer.due(now).empty());
-    }
-}
-
-void TestDialer::newTargetWaitsForItsDelay()
-{
-    Dialer dialer;
-    dialer.want({{kMember, target(16660, 300)}}, 1000);
-    dialer.want({{kMember, target(16660, 300)}}, 1200); // Does not restart the delay.
-    QVERIFY(dialer.due(1299).empty());
-    QCOMPARE(dialer.due(1300).size(), 1U);
-}
 
 /// When nothing is due, the dialer is idle until a target or a dial changes.
 void TestDialer::changesEndTheIdleState()
@@ -120,84 +135,6 @@ void TestDialer::deadTargetIsDialledForever()
     QVERIFY(dials > 15'000);
 }
 
-void TestDialer::firstRetriesAreFast()
-{
-    Dialer dialer;
-    Random random(4);
-    int dials = 0;
-    for (qint64 now = 0; now < 3000; now += 100) {
-        dialer.want({{kMember, target()}}, now);
-        for (const Dial &dial : dialer.due(now)) {
-            ++dials;
-            dialer.failed(dial.dial, now, random);
-        }
-    }
-    QVERIFY(dials >= 3 && dials <= 6);
-}
-
-void TestDialer::otherClusterIsDialledRarely()
-{
-    Dialer dialer;
-    Random random(5);
-    std::vector<qint64> times;
-    for (qint64 now = 0; now < 600'000; now += 100) {
-        dialer.want({{kJoin, target()}}, now);
-        for (const Dial &dial : dialer.due(now)) {
-            times.push_back(now);
-            QVERIFY(dialer.opened(dial.dial) == kJoin);
-            dialer.closed(dial.dial, now, true, random);
-        }
-    }
-    QVERIFY(times.size() > 10);
-    for (size_t i = 1; i < times.size(); ++i) {
-        QVERIFY(times[i] - times[i - 1] >= 21'000);
-        QVERIFY(times[i] - times[i - 1] <= 39'100);
-    }
-}
-
-/// A linked member is not wanted any more. If it still is, another node has answered.
-void TestDialer::targetWhoseLinkLedElsewhereIsDialledAgain()
-{
-    Dialer dialer;
-    dialer.want({{kMember, target()}}, 0);
-    const auto dials = dialer.due(0);
-    QVERIFY(dialer.opened(dials.at(0).dial) == kMember);
-    dialer.want({{kMember, target()}}, 1000);
-    QVERIFY(dialer.due(Dialer::kForeignRetryMs - 1).empty());
-    QCOMPARE(dialer.due(Dialer::kForeignRetryMs).size(), 1U);
-}
-
-/// Failures from before the link do not delay the next dial. A fast dial shows whether the process
-/// is dead or only the connection broke.
-void TestDialer::brokenLinkIsRedialledFast()
-{
-    Dialer dialer;
-    Random random(6);
-    qint64 now = 0;
-    DialId link = 0;
-    for (int attempt = 0; attempt < 20; now += 100) {
-        dialer.want({{kMember, target()}}, now);
-        for (const Dial &dial : dialer.due(now)) {
-            if (++attempt < 20)
-                dialer.failed(dial.dial, now, random);
-            else
-                link = dial.dial;
-        }
-    }
-    dialer.opened(link);
-    dialer.want({}, now); // The peer is linked, so it is not wanted.
-    now += 3'600'000;
-    dialer.want({}, now);
-    dialer.closed(link, now, false, random);
-    const qint64 brokenMs = now;
-    std::vector<Dial> dials;
-    for (; dials.empty(); now += 100) {
-        dialer.want({{kMember, target()}}, now);
-        dials = dialer.due(now);
-    }
-    QCOMPARE_LT(now - brokenMs, 600);
-}
-
 void TestDialer::dialsInFlightAreLimited()
 {
     Dialer dialer;
@@ -246,83 +183,6 @@ void TestDialer::everyTargetIsDialled()
         QVERIFY2(count >= 4, QByteArray::number(port).constData());
 }
 
-void TestDialer::unwantedTargetIsNotDialled()
-{
-    Dialer dialer;
-    dialer.want({{kMember, target(16660, 300)}}, 0);
-    dialer.want({}, 100);
-    QVERIFY(dialer.due(10'000).empty());
-    QCOMPARE(dialer.failureCount(kMember), 0);
-}
-
-void TestDialer::unwantedTargetCanFinishItsDial()
-{
-    Dialer dialer;
-    Random random(9);
-    dialer.want({{kMember, target()}}, 0);
-    const auto dials = dialer.due(0);
-    dialer.want({}, 100);
-    QVERIFY(dialer.failed(dials.at(0).dial, 200, random) == kMember);
-    dialer.want({}, 300);
-    QVERIFY(dialer.due(100'000).empty());
-}
-
-void TestDialer::targetWantedAgainIsDialledAgain()
-{
-    Dialer dialer;
-    dialer.want({{kMember, target()}}, 0);
-    dialer.want({}, 100);
-    dialer.want({{kMember, target()}}, 200);
-    QCOMPARE(dialer.due(200).size(), 1U);
-}
-
-void TestDialer::newAddressReplacesOldOne()
-{
-    Dialer dialer;
-    Random random(10);
-    dialer.want({{kMember, target(1)}}, 0);
-    const auto dials = dialer.due(0);
-    dialer.want({{kMember, target(2)}}, 100);
-    QVERIFY(dialer.due(100).empty());
-    dialer.failed(dials.at(0).dial, 200, random);
-    dialer.want({{kMember, target(2)}}, 1000);
-    const auto again = dialer.due(1000);
-    QCOMPARE(again.size(), 1U);
-    QCOMPARE(again[0].target.port, quint16{2});
-}
-
-void TestDialer::newAddressIsDialledAtOnce()
-{
-    Dialer dialer;
-    dialer.want({{kMember, target(1)}}, 0);
-    dialer.opened(dialer.due(0).at(0).dial); // Another node has the old address.
-    dialer.want({{kMember, target(2)}}, 100);
-    const auto again = dialer.due(100);
-    QCOMPARE(again.size(), 1U);
-    QCOMPARE(again[0].target.port, quint16{2});
-}
-
-void TestDialer::hurryEndsLongWaits()
-{
-    Dialer dialer;
-    Random random(12);
-    dialer.want({{kJoin, target()}}, 0);
-    qint64 now = 0;
-    for (int failure = 0; failure < 8; ++failure) {
-        while (true) {
-            const auto dials = dialer.due(now);
-            if (!dials.empty()) {
-                dialer.failed(dials[0].dial, now, random);
-                break;
-            }
-            now += 10;
-        }
-    }
-    QVERIFY(dialer.due(now + Dialer::kFirstRetryMs).empty());
-    dialer.hurry(now);
-    QCOMPARE(dialer.due(now + Dialer::kFirstRetryMs).size(), 1U);
-}
-
 void TestDialer::answersToUnknownDialsAreIgnored()
 {
     Dialer dialer;
@@ -336,18 +196,45 @@ void TestDialer::answersToUnknownDialsAreIgnored()
     QCOMPARE(dialer.due(0).size(), 1U);
 }
 
-void TestDialer::dialIdsAreUnique()
+void TestDialer::nextDialDependsOnThePast_data()
 {
-    Dialer dialer;
-    Random random(12);
-    std::set<DialId> seen;
-    for (qint64 now = 0; now < 600'000; now += 100) {
-        dialer.want({{kMember, target()}, {kJoin, target()}}, now);
-        for (const Dial &dial : dialer.due(now)) {
-            QVERIFY(dial.dial != 0);
-            QVERIFY(seen.insert(dial.dial).second);
-            dialer.failed(dial.dial, now, random);
-        }
+    QTest::addColumn<QByteArray>("past");
+    QTest::addColumn<qint64>("fromMs"); // -1: there is no further dial.
+    QTest::addColumn<qint64>("toMs");
+    const auto row = [](const char *name, const QByteArray &past, qint64 fromMs, qint64 toMs) {
+        QTest::newRow(name) << past << fromMs << toMs;
+    };
+    const QByteArray dead = "want" + QByteArray(" dial fail").repeated(20);
+    row("new target", "want", 0, 0);
+    row("dial under way", "want dial want", -1, -1);
+    row("delay does not restart", "want-in-300ms 200ms want-in-300ms", 100, 100);
+    row("first retry", "want dial fail", 100, 600);
+    row("hurry", dead + " hurry", 0, Dialer::kFirstRetryMs);
+    row("broken link", dead + " dial open unwanted hour unwanted close want", 0, 500);
+    row("other cluster", "want dial open foreign", 21'000, 39'000);
+    row("other node", "want dial open want", Dialer::kForeignRetryMs, Dialer::kForeignRetryMs);
+    row("unwanted", "want-in-300ms unwanted", -1, -1);
+    row("unwanted during the dial", "want dial unwanted fail unwanted", -1, -1);
+    row("wanted again", "want unwanted want", 0, 0);
+    row("new address during the dial", "want dial moved", -1, -1);
+    row("new address after a failure", "want dial moved fail moved", 0, 600);
+    row("other node at the old address", "want dial open moved", 0, 0);
+}
+
+void TestDialer::nextDialDependsOnThePast()
+{
+    QFETCH(const QByteArray, past);
+    QFETCH(const qint64, fromMs);
+    QFETCH(const qint64, toMs);
+    Bench bench;
+    bench.play(past);
+    const DialId before = bench.last.dial;
+    const qint64 waitedMs = bench.awaitDial();
+    QCOMPARE_GE(waitedMs, fromMs);
+    QCOMPARE_LE(waitedMs, toMs);
+    if (waitedMs >= 0) {
+        QCOMPARE_GT(bench.last.dial, before);
+        QCOMPARE(int{bench.last.target.port}, past.contains("moved") ? 2 : 1);
     }
 }
 

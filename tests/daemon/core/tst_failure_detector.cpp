@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/failure_detector.h"
+#include "daemon/core/membership/failure_detector.h"
 #include "daemon/core/random.h"
 
 #include <QTest>
@@ -73,13 +73,31 @@ struct Watcher
             beat();
         }
     }
-    /// Returns how long after the last heartbeat the member is probed.
-    [[nodiscard]] qint64 timeToProbe()
+    /// Carries out steps such as "silent 1900, beat". The numbers are milliseconds.
+    void play(const QByteArray &steps)
     {
-        firstMs.clear();
-        const qint64 sinceMs = nowMs;
-        run(10'000);
-        return foundAfter(Kind::Probe, sinceMs);
+        qint64 ms = 0;
+        const auto set = [this](MemberState state) {
+            return [=, this] { members[kPeer] = state; };
+        };
+        const std::map<QByteArray, std::function<void()>> actions{
+            {"beat", [&] { beat(); }},
+            {"beats", [&] { beatFor(ms); }},
+            {"heard", [&] { hearFor(ms); }},
+            {"vouched", [&] { run(ms, [&] { detector.vouched(kPeer, nowMs); }); }},
+            {"silent", [&] { run(ms); }},
+            {"pause", [&] { run(ms, {}, ms); }}, // Of this node.
+            {"refused", [&] { detector.refused(kPeer, nowMs); }},
+            {"unknown", [&] { members.clear(); }},
+            {"alive", set(MemberState::Alive)},
+            {"suspect", set(MemberState::Suspect)},
+            {"down", set(MemberState::Down)},
+            {"left", set(MemberState::Left)}};
+        for (const QByteArray &step : steps.split(',')) {
+            const QByteArrayList words = step.trimmed().split(' ');
+            ms = words.value(1).toLongLong();
+            actions.at(words.first())();
+        }
     }
 
     /// Returns the time from \a sinceMs to the first finding of \a kind, or -1.
@@ -98,93 +116,22 @@ class TestFailureDetector : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
-    void regularHeartbeatsPreventSuspicion();
     void calmDetectorMissesNothing();
     void refusedConnectionEndsCalm();
     void pauseEndsCalm();
     void silentMemberIsProbedSuspectedAndDeclaredDown_data();
     void silentMemberIsProbedSuspectedAndDeclaredDown();
     void unheardMemberIsTimedFromItsFirstTick();
-    void refusedConnectionShortensDetection();
-    void heardMemberClearsRefusedConnection();
     void messagesAboutUnknownNodeAreIgnored();
     void vouchingPreventsSuspicion();
-    void suspicionFollowsEndOfVouching();
     void shortPauseOfMemberIsNotSuspected();
-    void pauseOfThisNodeDoesNotCount_data();
-    void pauseOfThisNodeDoesNotCount();
-    void heardSuspectIsNotDeclaredDown();
-    void suspicionRestartsAfterRecovery();
-    void heardMemberIgnoresSuspicionByOthers();
-    void silentMemberSuspectedByOthersIsDeclaredDown();
     void suspectIsProbedAgain();
-    void membersThatAreDownOrLeftAreIgnored_data();
-    void membersThatAreDownOrLeftAreIgnored();
-    void membersAreIndependent();
-    void returningMemberStartsAsHeard();
     void onlyDirectMessagesCountAsHeard();
     void rareHeartbeatsExtendTheLimits();
     void announcedIntervalIsLimited();
-    void lateMemberGetsMoreTimeForAWhile();
-    void extraTimeIsLimited();
-    void outageGivesNoExtraTime();
-    void pauseOfThisNodeGivesNoExtraTime();
+    void timeToDownDependsOnThePast_data();
+    void timeToDownDependsOnThePast();
 };
-
-void TestFailureDetector::lateMemberGetsMoreTimeForAWhile()
-{
-    const auto patienceAfter = [](qint64 gapMs, qint64 calmMs) {
-        Watcher watcher;
-        watcher.beatFor(2000);
-        watcher.run(gapMs);
-        watcher.beat();
-        watcher.beatFor(calmMs);
-        return watcher.timeToProbe();
-    };
-    QCOMPARE(patienceAfter(600, 0),
-             FailureDetector::kProbeAfterMs + 100); // Found at the next tick.
-    // It was 1.4 s late, so it gets twice that in addition to its interval.
-    QCOMPARE(patienceAfter(1900, 0), qint64{kBeatMs + 2 * 1400 + 100});
-    const qint64 later = patienceAfter(1900, 5000);
-    QVERIFY(later > FailureDetector::kProbeAfterMs + 100 && later < kBeatMs + 2 * 1400);
-    QCOMPARE(patienceAfter(1900, 30'000), FailureDetector::kProbeAfterMs + 100);
-}
-
-void TestFailureDetector::extraTimeIsLimited()
-{
-    Watcher watcher;
-    watcher.beatFor(1000);
-    watcher.run(3400); // Suspect, but not yet down.
-    QVERIFY(watcher.isFound(Kind::Suspect) && !watcher.isFound(Kind::Down));
-    watcher.beat();
-    watcher.members[kPeer] = MemberState::Alive;
-    watcher.run(5500);
-    watcher.beat();
-    QCOMPARE(watcher.timeToProbe(), FailureDetector::kProbeAfterMsMax + 100);
-}
-
-void TestFailureDetector::outageGivesNoExtraTime()
-{
-    Watcher watcher;
-    watcher.beatFor(1000);
-    watcher.run(1900);
-    watcher.beat();
-    watcher.run(20'000);
-    QVERIFY(watcher.isFound(Kind::Down));
-    watcher.beat();
-    watcher.members[kPeer] = MemberState::Alive;
-    QCOMPARE(watcher.timeToProbe(), FailureDetector::kProbeAfterMs + 100);
-}
-
-void TestFailureDetector::pauseOfThisNodeGivesNoExtraTime()
-{
-    Watcher watcher;
-    watcher.beatFor(1000);
-    watcher.nowMs += 1900; // Without a tick.
-    watcher.tick();
-    watcher.beat();
-    QCOMPARE(watcher.timeToProbe(), FailureDetector::kProbeAfterMs + 100);
-}
 
 void TestFailureDetector::rareHeartbeatsExtendTheLimits()
 {
@@ -222,16 +169,6 @@ void TestFailureDetector::announcedIntervalIsLimited()
     watcher.detector.expectWithin(kPeer, -5, watcher.nowMs);
     QVERIFY(watcher.detector.isOnTime(kPeer, watcher.nowMs + 2000));
     QVERIFY(!watcher.detector.isOnTime(kPeer, watcher.nowMs + 2001));
-}
-
-void TestFailureDetector::regularHeartbeatsPreventSuspicion()
-{
-    Watcher watcher;
-    watcher.run(600'000, [&] {
-        if (watcher.nowMs % 500 == 0)
-            watcher.detector.heard(kPeer, watcher.nowMs);
-    });
-    QCOMPARE(watcher.findings, 0);
 }
 
 /// A detector that skips its checks while it is calm finds the same as one that never skips.
@@ -351,29 +288,6 @@ void TestFailureDetector::unheardMemberIsTimedFromItsFirstTick()
     QVERIFY(!watcher.isFound(Kind::Probe));
 }
 
-void TestFailureDetector::refusedConnectionShortensDetection()
-{
-    Watcher watcher;
-    watcher.hearFor(1000);
-    const qint64 refusedMs = watcher.nowMs;
-    watcher.run(5000, [&] { watcher.detector.refused(kPeer, watcher.nowMs); });
-    QVERIFY(watcher.foundAfter(Kind::Suspect, refusedMs) <= 200);
-    const qint64 down = watcher.foundAfter(Kind::Down, refusedMs);
-    QVERIFY(down >= FailureDetector::kSuspicionHardMs); // Time for a restart.
-    QVERIFY(down <= 2000);
-}
-
-void TestFailureDetector::heardMemberClearsRefusedConnection()
-{
-    Watcher watcher;
-    watcher.detector.refused(kPeer, watcher.nowMs);
-    watcher.run(600);
-    QVERIFY(watcher.isFound(Kind::Suspect));
-    watcher.members[kPeer] = MemberState::Alive; // It returned and refuted the suspicion.
-    watcher.hearFor(20'000);
-    QVERIFY(!watcher.isFound(Kind::Down));
-}
-
 void TestFailureDetector::messagesAboutUnknownNodeAreIgnored()
 {
     Watcher watcher;
@@ -396,17 +310,6 @@ void TestFailureDetector::vouchingPreventsSuspicion()
     QVERIFY(watcher.findings > 10);
     QVERIFY(!watcher.isFound(Kind::Suspect));
     QVERIFY(!watcher.isFound(Kind::Down));
-}
-
-void TestFailureDetector::suspicionFollowsEndOfVouching()
-{
-    Watcher watcher;
-    watcher.run(10'000, [&] { watcher.detector.vouched(kPeer, watcher.nowMs); });
-    QCOMPARE(watcher.findings, 0);
-    const qint64 lastMs = watcher.nowMs;
-    watcher.run(10'000);
-    QVERIFY(watcher.foundAfter(Kind::Down, lastMs) > 4000);
-    QVERIFY(watcher.foundAfter(Kind::Down, lastMs) <= 5000);
 }
 
 void TestFailureDetector::shortPauseOfMemberIsNotSuspected()
@@ -432,122 +335,12 @@ void TestFailureDetector::shortPauseOfMemberIsNotSuspected()
     }
 }
 
-void TestFailureDetector::pauseOfThisNodeDoesNotCount_data()
-{
-    QTest::addColumn<qint64>("pauseMs");
-    QTest::addColumn<bool>("wasSuspect");
-    QTest::newRow("just too late") << qint64{1100} << false;
-    QTest::newRow("long") << qint64{5000} << false;
-    QTest::newRow("very long") << qint64{86'400'000} << false;
-    QTest::newRow("with a suspected member") << qint64{5000} << true;
-}
-
-void TestFailureDetector::pauseOfThisNodeDoesNotCount()
-{
-    QFETCH(const qint64, pauseMs);
-    QFETCH(const bool, wasSuspect);
-    Watcher watcher;
-    watcher.run(wasSuspect ? 4000 : 1900);
-    QCOMPARE(watcher.isFound(Kind::Suspect), wasSuspect);
-    watcher.nowMs += pauseMs;
-    const qint64 wokeMs = watcher.nowMs;
-    watcher.firstMs.clear();
-    watcher.tick();
-    watcher.run(1900);
-    QVERIFY(watcher.firstMs.empty());
-    watcher.run(10'000);
-    // Dead members are still found. Their time starts at the end of the pause.
-    QVERIFY(watcher.foundAfter(Kind::Down, wokeMs) > 3500);
-    QVERIFY(watcher.foundAfter(Kind::Down, wokeMs) <= 5000);
-}
-
-void TestFailureDetector::heardSuspectIsNotDeclaredDown()
-{
-    Watcher watcher;
-    watcher.run(3500);
-    QVERIFY(watcher.isFound(Kind::Suspect));
-    watcher.hearFor(20'000);
-    QVERIFY(!watcher.isFound(Kind::Down));
-}
-
-void TestFailureDetector::suspicionRestartsAfterRecovery()
-{
-    Watcher watcher;
-    watcher.run(3900);
-    QVERIFY(watcher.isFound(Kind::Suspect));
-    QVERIFY(!watcher.isFound(Kind::Down));
-    watcher.detector.heard(kPeer, watcher.nowMs);
-    watcher.members[kPeer] = MemberState::Alive;
-    watcher.firstMs.clear();
-    const qint64 silentMs = watcher.nowMs;
-    watcher.run(10'000);
-    QVERIFY(watcher.foundAfter(Kind::Suspect, silentMs) >= 2500);
-    QVERIFY(watcher.foundAfter(Kind::Down, silentMs) >= 4000);
-}
-
-void TestFailureDetector::heardMemberIgnoresSuspicionByOthers()
-{
-    Watcher watcher;
-    watcher.members[kPeer] = MemberState::Suspect;
-    watcher.hearFor(60'000);
-    QCOMPARE(watcher.findings, 0);
-}
-
-void TestFailureDetector::silentMemberSuspectedByOthersIsDeclaredDown()
-{
-    Watcher watcher;
-    const qint64 silentMs = watcher.nowMs;
-    watcher.members[kPeer] = MemberState::Suspect;
-    watcher.run(10'000);
-    QVERIFY(!watcher.isFound(Kind::Suspect)); // Already known from the others.
-    QVERIFY(watcher.foundAfter(Kind::Down, silentMs) >= 3500);
-    QVERIFY(watcher.foundAfter(Kind::Down, silentMs) <= 5000);
-}
-
 void TestFailureDetector::suspectIsProbedAgain()
 {
     Watcher watcher;
     int probes = 0;
     watcher.run(5500, [&] { probes += watcher.firstMs.erase({kPeer, Kind::Probe}) > 0 ? 1 : 0; });
     QVERIFY(probes >= 2);
-}
-
-void TestFailureDetector::membersThatAreDownOrLeftAreIgnored_data()
-{
-    QTest::addColumn<MemberState>("state");
-    QTest::newRow("down") << MemberState::Down;
-    QTest::newRow("left") << MemberState::Left;
-}
-
-void TestFailureDetector::membersThatAreDownOrLeftAreIgnored()
-{
-    QFETCH(const MemberState, state);
-    Watcher watcher;
-    watcher.members[kPeer] = state;
-    watcher.run(60'000, [&] { watcher.detector.refused(kPeer, watcher.nowMs); });
-    QCOMPARE(watcher.findings, 0);
-}
-
-void TestFailureDetector::membersAreIndependent()
-{
-    Watcher watcher;
-    watcher.members[kOther] = MemberState::Alive;
-    watcher.hearFor(20'000, kOther);
-    QVERIFY(watcher.isFound(Kind::Down));
-    QCOMPARE(watcher.foundAfter(Kind::Probe, 0, kOther), -1);
-}
-
-void TestFailureDetector::returningMemberStartsAsHeard()
-{
-    Watcher watcher;
-    watcher.run(2400);
-    QVERIFY(watcher.isFound(Kind::Probe));
-    watcher.members.clear();
-    watcher.run(5000);
-    watcher.members[kPeer] = MemberState::Alive;
-    watcher.firstMs.clear();
-    watcher.run(1900);
-    QVERIFY(watcher.firstMs.empty());
 }
 
 void TestFailureDetector::onlyDirectMessagesCountAsHeard()
@@ -562,6 +355,53 @@ void TestFailureDetector::onlyDirectMessagesCountAsHeard()
     QVERIFY(!watcher.detector.isSilent(kPeer, watcher.nowMs + FailureDetector::kLinkDeadMs));
     QVERIFY(watcher.detector.isSilent(kPeer, watcher.nowMs + FailureDetector::kLinkDeadMs + 1));
     QVERIFY(!watcher.detector.isSilent(kOther, watcher.nowMs + 60'000));
+}
+
+void TestFailureDetector::timeToDownDependsOnThePast_data()
+{
+    QTest::addColumn<QByteArray>("past");
+    QTest::addColumn<int>("kindsInPast"); // Of probe, suspect and down.
+    QTest::addColumn<int>("downMs");      // After the past, in silence. -1: never.
+    const auto row = [](const char *name, const QByteArray &past, int kinds, int downMs) {
+        QTest::newRow(name) << past << kinds << downMs;
+    };
+    row("regular", "beats 600000", 0, 4000);
+    row("a little late", "beats 2000, silent 600, beat", 0, 4000);
+    row("1.4 s late, so twice that more", "beats 2000, silent 1900, beat", 0, 5300);
+    row("extra time fades", "beats 2000, silent 1900, beat, beats 5000", 0, 4500);
+    row("extra time ends", "beats 2000, silent 1900, beat, beats 30000", 0, 4000);
+    row("extra time is limited", "beats 1000, silent 3400, beat, alive, silent 5500, beat", 2,
+        8000);
+    row("no extra time for an outage", "beats 1000, silent 1900, beat, silent 20000, beat, alive",
+        3, 4000);
+    row("no extra time for an own pause", "beats 1000, pause 1900, beat", 0, 4000);
+    row("refused", "heard 1000, refused", 0, 1000);
+    row("heard after refusal", "refused, silent 600, alive, heard 20000", 2, 4000);
+    row("vouched", "vouched 10000", 0, 4000);
+    row("short own pause", "silent 1900, pause 1100", 0, 4000);
+    row("own pause of a day", "silent 1900, pause 86400000", 0, 4000);
+    row("own pause with a suspect", "silent 4000, pause 5000", 2, 3500);
+    row("suspect is heard", "silent 3500, heard 20000", 2, 3500);
+    row("suspect recovers", "silent 3900, heard 100, alive", 2, 4000);
+    row("suspected by others", "suspect", 0, 3500);
+    row("suspected by others, but heard", "suspect, heard 60000", 0, 3500);
+    row("returns to the table", "silent 2400, unknown, silent 5000, alive", 1, 4000);
+    row("down", "down, refused, silent 60000", 0, -1);
+    row("left", "left, refused, silent 60000", 0, -1);
+}
+
+void TestFailureDetector::timeToDownDependsOnThePast()
+{
+    QFETCH(const QByteArray, past);
+    QFETCH(const int, downMs);
+    Watcher watcher;
+    watcher.play(past);
+    QTEST(static_cast<int>(std::exchange(watcher.firstMs, {}).size()), "kindsInPast");
+    const qint64 sinceMs = watcher.nowMs;
+    watcher.run(20'000);
+    // Each of the three steps can take a tick longer.
+    QCOMPARE_GE(watcher.foundAfter(Kind::Down, sinceMs), downMs);
+    QCOMPARE_LE(watcher.foundAfter(Kind::Down, sinceMs), downMs < 0 ? -1 : downMs + 300);
 }
 
 QTEST_GUILESS_MAIN(TestFailureDetector)

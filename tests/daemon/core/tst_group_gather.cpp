@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/group_gather.h"
+#include "daemon/core/replication/group_gather.h"
 
 #include <QTest>
 

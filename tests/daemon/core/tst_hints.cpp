@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/hints.h"
+#include "daemon/core/repair/hinted_handoff.h"
 #include "tests/daemon/core/node_bench.h"
 #include "tests/support/map_records.h"
 #include "tests/support/plain_record.h"
@@ -9,7 +9,7 @@
 using namespace dynakv;
 using namespace dynakv::core;
 using testing::NodeBench;
-using Waiting = Hints::Waiting;
+using Hints = HintedHandoff;
 
 namespace {
 
@@ -22,35 +22,65 @@ QByteArray name(int number)
     return "k" + QByteArray::number(number).rightJustified(6, '0');
 }
 
+struct Waiting
+{
+    qint64 keys = 0;
+    bool areDropped = false;
+    bool operator==(const Waiting &) const = default;
+};
+
 /// Hints with their table and their effects.
 struct Bench
 {
     testing::MapRecords records = {};
-    quint64 ids = 100;
+    quint64 ids = 0;
     Hints hints{records, ids};
     Effects out = {};
+    MemberTable members{99};
+
+    Bench()
+    {
+        for (NodeId id = 1; id <= 6; ++id)
+            members.merge(NodeBench::memberRecord(id, MemberState::Alive));
+    }
+    void tick(qint64 nowMs) { hints.tick(members, {{nowMs}, out}); }
+    void leave(NodeId id)
+    {
+        members.merge(NodeBench::memberRecord(id, MemberState::Left));
+        tick(0);
+    }
+    void miss(const QByteArray &key, NodeId peer = kPeer) { hints.missed({peer}, {{.key = key}}); }
+    Push push(std::vector<QByteArray> keys, qint64 nowMs = 0)
+    {
+        hints.pushed(kPeer, ++ids, std::move(keys), nowMs);
+        return {ids};
+    }
 
     /// Stores a record, as the coordinator does before it adds the hint.
-    quint64 write(const QByteArray &key, const QByteArray &value = "1",
-                  RecordKind kind = RecordKind::Value)
+    void write(const QByteArray &key, const QByteArray &value = "1",
+               RecordKind kind = RecordKind::Value)
     {
         records.apply(testing::record(key, {++ids, 1}, value, kind));
-        return ids;
     }
     void hint(const QByteArray &key, const QByteArray &value = "1",
               RecordKind kind = RecordKind::Value)
     {
-        hints.add(kPeer, key, write(key, value, kind));
+        write(key, value, kind);
+        miss(key);
     }
     /// The member gets a link, so the replay begins.
-    void link() { hints.linked(kPeer, kLink, 0, out); }
-    [[nodiscard]] Waiting waiting() const { return hints.waiting(kPeer); }
+    void link() { hints.linked(kPeer, kLink, {{0}, out}); }
+    [[nodiscard]] Waiting waiting(NodeId peer = kPeer) const
+    {
+        const Hints::Backlog backlog = hints.backlogOf(peer, 0);
+        return {backlog.hints, backlog.areHintsDropped};
+    }
     /// Answers all Resume effects.
     void resumeAll()
     {
         for (const Effect &effect : std::exchange(out, {})) {
             if (const auto *resume = std::get_if<Resume>(&effect))
-                hints.resumed({resume->ticket}, 0, out);
+                hints.resumed({resume->ticket}, {{0}, out});
             else
                 out.push_back(effect);
         }
@@ -67,7 +97,7 @@ struct Bench
     }
     void acknowledge(const Push &push, bool isStored = true, qint64 nowMs = 0)
     {
-        hints.acknowledged(kPeer, {push.id, isStored, Durability::Sync}, nowMs, out);
+        hints.acknowledged(kPeer, {push.id, isStored, Durability::Sync}, {{nowMs}, out});
     }
 };
 
@@ -89,6 +119,7 @@ private Q_SLOTS:
     void keysPerMemberAreLimited();
     void memoryIsLimitedPerMemberAndInTotal();
     void comparisonRemovesOlderHints();
+    void ageOfHintsCountsAcrossLinks();
     void formerMemberLosesItsHints();
     void returningMemberGetsHintedWrites();
     void refusedPushBecomesHint();
@@ -96,6 +127,11 @@ private Q_SLOTS:
     void overflowTurnsPushesIntoHints();
     void comparisonWaitsForReplay();
     void comparisonWaitsOnlyForAWhile();
+    void oldestOpenPushGivesTheLag();
+    void pushesBeyondTheLimitsBecomeHints();
+    void memberWithDroppedHintsIsBehindUntilCompared();
+    void overflowEndsWhileWritesGoOn();
+    void nothingIsRepeatedWhileTheLinkIsBusy();
 };
 
 void TestHints::keyHasOneHint()
@@ -105,7 +141,7 @@ void TestHints::keyHasOneHint()
     bench.hint("a", "2");
     bench.hint("b");
     QCOMPARE(bench.waiting(), (Waiting{2, false}));
-    QCOMPARE(bench.hints.waiting(kOther), Waiting{});
+    QCOMPARE(bench.waiting(kOther), Waiting{});
     bench.link();
     const auto pushes = bench.pushes();
     QCOMPARE(pushes.size(), 1U);
@@ -120,7 +156,7 @@ void TestHints::replaySendsCurrentRecords()
     bench.hint("gone", "old");
     bench.write("changed", "new");
     bench.write("deleted", {}, RecordKind::Tombstone);
-    bench.hints.add(kPeer, "never held", 1);
+    bench.miss("never held");
     bench.link();
     const auto pushes = bench.pushes();
     QCOMPARE(pushes.size(), 1U);
@@ -139,14 +175,14 @@ void TestHints::onlyStoredRecordsRemoveHints()
     bench.acknowledge(first, false, 10);
     QCOMPARE(bench.waiting().keys, 1);
     // The member is full. The replay pauses, and comparisons do not wait for it.
-    bench.hints.tick(10 + Hints::kPauseMs - 1, bench.out);
+    bench.tick(10 + Hints::kPauseMs - 1);
     QVERIFY(bench.out.empty());
     QVERIFY(!bench.hints.isReplaying(kPeer, 20));
-    bench.hints.tick(10 + Hints::kPauseMs, bench.out);
+    bench.tick(10 + Hints::kPauseMs);
     const Push second = bench.pushes().at(0);
     QCOMPARE(second.records.size(), 1U);
     bench.acknowledge(first); // A late answer to the first push does not count.
-    bench.hints.acknowledged(kOther, {second.id, true, Durability::Sync}, 0, bench.out);
+    bench.hints.acknowledged(kOther, {second.id, true, Durability::Sync}, {{0}, bench.out});
     QCOMPARE(bench.waiting().keys, 1);
     bench.acknowledge(second);
     QCOMPARE(bench.waiting().keys, 0);
@@ -163,7 +199,7 @@ void TestHints::batchesAreSentOneByOne()
     size_t sent = 0;
     for (int batches = 1; bench.waiting().keys > 0; ++batches) {
         QVERIFY(batches <= 3);
-        bench.hints.tick(1, bench.out);
+        bench.tick(1);
         const auto pushes = bench.pushes();
         QCOMPARE(pushes.size(), 1U);
         QVERIFY(pushes[0].records.size() <= size_t{kPieceRecords});
@@ -181,16 +217,16 @@ void TestHints::batchWaitsForItsResume()
     Bench bench;
     bench.hint("a");
     bench.link();
-    bench.hints.tick(1, bench.out);
+    bench.tick(1);
     QCOMPARE(bench.out.size(), 1U); // Only one Resume.
     const Ticket ticket = std::get<Resume>(bench.out.front()).ticket;
-    QVERIFY(!bench.hints.resumed({ticket + 1}, 1, bench.out));
-    QVERIFY(!bench.hints.resumed({0}, 1, bench.out));
+    QVERIFY(!bench.hints.resumed({ticket + 1}, {{1}, bench.out}));
+    QVERIFY(!bench.hints.resumed({0}, {{1}, bench.out}));
     // The next link needs a new Resume.
-    bench.hints.linkLost(kPeer, kLink);
-    QVERIFY(!bench.hints.resumed({ticket}, 1, bench.out));
+    bench.hints.linkLost(kPeer);
+    QVERIFY(!bench.hints.resumed({ticket}, {{1}, bench.out}));
     bench.out.clear();
-    bench.hints.linked(kPeer, kLink + 1, 2, bench.out);
+    bench.hints.linked(kPeer, kLink + 1, {{2}, bench.out});
     QCOMPARE(bench.pushes().size(), 1U);
 }
 
@@ -222,11 +258,11 @@ void TestHints::laterPushRemovesHint()
     Bench bench;
     bench.hint("a");
     bench.hint("b");
-    const quint64 between = ++bench.ids;
+    const Push between = bench.push({"a", "b", "c"});
     bench.hint("b", "2");
-    bench.hints.settle(kPeer, {"a", "b", "c"}, between);
+    bench.acknowledge(between);
     QCOMPARE(bench.waiting().keys, 1);
-    bench.hints.settle(kPeer, {"b"}, ++bench.ids);
+    bench.acknowledge(bench.push({"b"}));
     QCOMPARE(bench.waiting().keys, 0);
 }
 
@@ -236,19 +272,18 @@ void TestHints::lostLinkOrAnswerRepeatsReplay()
     bench.hint("a");
     bench.link();
     const Push first = bench.pushes().at(0);
-    bench.hints.linkLost(kPeer, kLink + 1); // Not the link of the replay.
-    bench.hints.tick(1, bench.out);
+    bench.tick(1);
     QVERIFY(bench.out.empty());
-    bench.hints.tick(Hints::kAckMsMax + 1, bench.out);
+    bench.tick(Hints::kAckMsMax + 1);
     const Push second = bench.pushes().at(0);
     QVERIFY(second.id > first.id);
-    bench.hints.linkLost(kPeer, kLink);
+    bench.hints.linkLost(kPeer);
     bench.acknowledge(second);
-    bench.hints.tick(100'000, bench.out);
+    bench.tick(100'000);
     QVERIFY(bench.out.empty());
     QVERIFY(!bench.hints.isReplaying(kPeer, 100'000));
     QCOMPARE(bench.waiting().keys, 1);
-    bench.hints.linked(kPeer, kLink + 2, 100'000, bench.out);
+    bench.hints.linked(kPeer, kLink + 2, {{100'000}, bench.out});
     bench.resumeAll();
     QCOMPARE(std::get<Send>(bench.out.at(0)).link, kLink + 2);
 }
@@ -256,17 +291,17 @@ void TestHints::lostLinkOrAnswerRepeatsReplay()
 void TestHints::keysPerMemberAreLimited()
 {
     Bench bench;
-    const int keysMax = static_cast<int>(Hints::kKeysMax);
+    const int keysMax = static_cast<int>(Hints::kHintsMax);
     for (int i = 0; i < keysMax + 10; ++i)
-        bench.hints.add(kPeer, name(i), static_cast<quint64>(i + 1));
+        bench.miss(name(i));
     QCOMPARE(bench.waiting(), (Waiting{keysMax, true}));
     QCOMPARE(bench.hints.counts().dropped, 10);
-    bench.hints.add(kPeer, name(0), 1'000'000); // It replaces its own hint.
+    bench.miss(name(0)); // It replaces its own hint.
     QCOMPARE(bench.hints.counts().dropped, 10);
     // Dropped hints are settled only by a comparison that began after them.
-    bench.hints.compared(kPeer, static_cast<quint64>(keysMax));
+    bench.hints.compared(kPeer, 0, static_cast<quint64>(keysMax), true);
     QCOMPARE(bench.waiting(), (Waiting{1, true}));
-    bench.hints.compared(kPeer, static_cast<quint64>(keysMax + 10));
+    bench.hints.compared(kPeer, 0, static_cast<quint64>(keysMax + 10), true);
     QCOMPARE(bench.waiting(), (Waiting{1, false}));
 }
 
@@ -278,19 +313,19 @@ void TestHints::memoryIsLimitedPerMemberAndInTotal()
     qint64 total = 0;
     for (NodeId peer = 1; peer <= NodeId{members}; ++peer) {
         for (int i = 0; i < keys; ++i)
-            bench.hints.add(peer, name(i).rightJustified(1024, 'x'), static_cast<quint64>(i + 1));
-        const Waiting waiting = bench.hints.waiting(peer);
+            bench.miss(name(i).rightJustified(1024, 'x'), peer);
+        const Waiting waiting = bench.waiting(peer);
         QVERIFY(waiting.areDropped);
         QVERIFY(waiting.keys * (1024 + Hints::kOverheadBytes) <= Hints::kBytesMax);
         total += waiting.keys * (1024 + Hints::kOverheadBytes);
     }
     QVERIFY(total <= Hints::kTotalBytesMax);
     QVERIFY(total > Hints::kTotalBytesMax * 9 / 10);
-    QCOMPARE(bench.hints.waiting(members).keys, 0);
+    QCOMPARE(bench.waiting(members).keys, 0);
     // Memory that one member frees can be used for others.
-    bench.hints.keepOnly([](NodeId peer) { return peer != 1; });
-    bench.hints.add(members, name(0), 1);
-    QCOMPARE(bench.hints.waiting(members).keys, 1);
+    bench.leave(1);
+    bench.miss(name(0), members);
+    QCOMPARE(bench.waiting(members).keys, 1);
 }
 
 void TestHints::comparisonRemovesOlderHints()
@@ -299,12 +334,32 @@ void TestHints::comparisonRemovesOlderHints()
     bench.hint("a");
     const quint64 begun = bench.ids;
     bench.hint("b");
-    bench.hints.compared(kOther, begun);
-    bench.hints.compared(kPeer, begun);
+    bench.hints.compared(kOther, 0, begun, true);
+    bench.hints.compared(kPeer, 0, begun, true);
     bench.link();
     const Push push = bench.pushes().at(0);
     QCOMPARE(push.records.size(), 1U);
     QCOMPARE(push.records[0].key, "b");
+}
+
+/// A link can break again before anything has arrived.
+void TestHints::ageOfHintsCountsAcrossLinks()
+{
+    Bench bench;
+    bench.hint("a");
+    bench.tick(1000);
+    for (qint64 nowMs = 2000; nowMs <= 20'000; nowMs += 1000) {
+        bench.hints.linked(kPeer, kLink, {{nowMs}, bench.out});
+        QCOMPARE(bench.pushes().size(), 1U);
+        bench.hints.linkLost(kPeer);
+        bench.hint("a");
+        bench.tick(nowMs);
+        QCOMPARE(bench.hints.backlogOf(kPeer, nowMs).ageMs, nowMs - 1000);
+    }
+    bench.link();
+    bench.acknowledge(bench.pushes().at(0));
+    bench.tick(21'000);
+    QCOMPARE(bench.hints.backlogOf(kPeer, 22'000).ageMs, 0);
 }
 
 void TestHints::formerMemberLosesItsHints()
@@ -312,12 +367,10 @@ void TestHints::formerMemberLosesItsHints()
     Bench bench;
     bench.hint("a");
     bench.link();
-    bench.hints.keepOnly([](NodeId) { return false; });
+    bench.leave(kPeer);
     QCOMPARE(bench.waiting().keys, 1); // It is connected.
-    bench.hints.linkLost(kPeer, kLink);
-    bench.hints.keepOnly([](NodeId peer) { return peer == kPeer; });
-    QCOMPARE(bench.waiting().keys, 1);
-    bench.hints.keepOnly([](NodeId peer) { return peer != kPeer; });
+    bench.hints.linkLost(kPeer);
+    bench.tick(0);
     QCOMPARE(bench.waiting().keys, 0);
 }
 
@@ -452,6 +505,94 @@ void TestHints::comparisonWaitsOnlyForAWhile()
     }
     QCOMPARE(node.sentOn<RootsReply>(back.link).size(), 1U);
     QCOMPARE(node.row(21).hintsPending, 1);
+}
+
+void TestHints::oldestOpenPushGivesTheLag()
+{
+    Bench bench;
+    const auto lag = [&bench] {
+        const Hints::Backlog backlog = bench.hints.backlogOf(kPeer, 400);
+        return QList<qint64>{backlog.pushes, backlog.ageMs};
+    };
+    const Push first = bench.push({}, 100);
+    const Push second = bench.push({}, 200);
+    const Push third = bench.push({}, 300);
+    bench.acknowledge(first, false);
+    bench.acknowledge({third.id + 1});
+    QCOMPARE(lag(), (QList<qint64>{3, 300}));
+    bench.acknowledge(second);
+    QCOMPARE(lag(), (QList<qint64>{2, 300}));
+    bench.hints.compared(kPeer, 200, 0, true);
+    QCOMPARE(lag(), (QList<qint64>{1, 100}));
+    bench.acknowledge(third);
+    QCOMPARE(lag(), (QList<qint64>{0, 0}));
+}
+
+void TestHints::pushesBeyondTheLimitsBecomeHints()
+{
+    Bench bench;
+    const Push large = bench.push(std::vector<QByteArray>(Hints::kPushedKeysMax, "k"));
+    bench.push({"too many keys"});
+    bench.acknowledge(large);
+    for (std::size_t i = 0; i < Hints::kPushesMax; ++i)
+        bench.push({"followed"});
+    QCOMPARE(bench.waiting().keys, 1);
+    bench.push({"too many pushes"});
+    QCOMPARE(bench.waiting().keys, 2);
+    QCOMPARE(bench.hints.backlogOf(kPeer, 0).pushes, qint64{Hints::kPushesMax});
+}
+
+/// Otherwise the member would answer reads with old values.
+void TestHints::memberWithDroppedHintsIsBehindUntilCompared()
+{
+    Bench bench;
+    for (int i = 0; i <= static_cast<int>(Hints::kHintsMax); ++i)
+        bench.miss(name(i));
+    bench.link();
+    bench.resumeAll();
+    QCOMPARE(bench.waiting(), (Waiting{0, true}));
+    QCOMPARE(bench.hints.tick(bench.members, {{1}, bench.out}), std::vector{kPeer});
+    QVERIFY(bench.hints.tick(bench.members, {{2}, bench.out}).empty());
+    QVERIFY(bench.hints.isBehind(kPeer));
+    bench.hints.compared(kPeer, 2, bench.ids, true);
+    QVERIFY(!bench.hints.isBehind(kPeer));
+}
+
+void TestHints::overflowEndsWhileWritesGoOn()
+{
+    Bench bench;
+    bench.link();
+    bench.hint("a");
+    bench.hints.overflowed(kPeer, 0);
+    bench.tick(Hints::kStallMs);
+    const Push batch = bench.pushes().at(0);
+    const Push during = bench.push({"b"});
+    bench.acknowledge(batch);
+    bench.push({"c"});
+    bench.acknowledge(during);
+    QVERIFY(!bench.hints.isBehind(kPeer));
+}
+
+/// On a slow line, repeats would fill the line, and no answer would ever come in time.
+void TestHints::nothingIsRepeatedWhileTheLinkIsBusy()
+{
+    ThreeNodes node;
+    node.write("a");
+    node.feed(LinkClosed{node.peer.link});
+    node.peer = node.join(20);
+    const auto pass = [&node](qint64 ms, const std::vector<LinkId> &busy) {
+        for (; ms > 0; ms -= kTickMs) {
+            node.advance(kTickMs);
+            node.beatCaughtUp(node.peer);
+            node.feed(Tick{{}, busy});
+        }
+    };
+    pass(120'000, {node.peer.link});
+    QCOMPARE(node.pushed().size(), 1U);
+    QCOMPARE(node.sentOn<RootsRequest>(node.peer.link).size(), 1U);
+    pass(12'000, {});
+    QCOMPARE(node.pushed().size(), 2U);
+    QCOMPARE(node.sentOn<RootsRequest>(node.peer.link).size(), 2U);
 }
 
 QTEST_GUILESS_MAIN(TestHints)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/identity_guard.h"
+#include "daemon/core/membership/identity_guard.h"
 
 #include <QTest>
 

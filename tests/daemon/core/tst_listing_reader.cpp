@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/listing_reader.h"
+#include "daemon/core/replication/listing_reader.h"
 #include "tests/daemon/core/effects_in.h"
 
 #include <QTest>
@@ -44,13 +44,13 @@ struct Bench
 {
     void list(int timeoutMs = 1000, std::deque<LinkId> links = {2, 3, 4}, bool hasValues = false)
     {
-        reader.list({7, {groupedQuery(), hasValues, timeoutMs}}, std::move(links), 5000, out);
+        reader.list({7, {groupedQuery(), hasValues, timeoutMs}}, std::move(links), {{5000}, out});
     }
     /// Returns the requests to the members and their links, in order.
     [[nodiscard]] auto asked() const { return testing::messagesIn<ListRequest>(out); }
     void answer(LinkId link, const ListedPage &page, bool isAnswered = true)
     {
-        reader.answered(link, {asked().back().second.id, isAnswered, page}, 5001, out);
+        reader.answered(link, {asked().back().second.id, isAnswered, page}, {{5001}, out});
     }
     [[nodiscard]] auto outcome() const { return testing::outcomeIn<ListingRequest>(out, 7); }
 
@@ -88,8 +88,8 @@ void TestListingReader::firstLinkIsAsked()
     QCOMPARE(bench.asked().front().first, 2U);
     bench.answer(2, groupedPage());
     QVERIFY(bench.outcome() && bench.outcome()->page == groupedPage());
-    bench.reader.linkLost(2, 5002, bench.out);
-    bench.reader.expire(99'000, bench.out);
+    bench.reader.linkLost(2, {{5002}, bench.out});
+    bench.reader.expire({{99'000}, bench.out});
     QCOMPARE(bench.asked().size(), 1U);
 }
 
@@ -99,14 +99,14 @@ void TestListingReader::nextLinkIsAskedAfterFailure_data()
     const auto row = [](const char *name, const Failure &fail) { QTest::newRow(name) << fail; };
 
     row("refused", [](Bench &bench) { bench.answer(2, {}, false); });
-    row("link lost", [](Bench &bench) { bench.reader.linkLost(2, 5001, bench.out); });
+    row("link lost", [](Bench &bench) { bench.reader.linkLost(2, {{5001}, bench.out}); });
     row("invalid page", [](Bench &bench) {
         bench.answer(2, {{{keyRow("other")}, {}, false, 1, {}}, {}, 0, 0});
     });
     row("late", [](Bench &bench) {
-        bench.reader.expire(5499, bench.out);
+        bench.reader.expire({{5499}, bench.out});
         QCOMPARE(bench.asked().size(), 1U);
-        bench.reader.expire(5500, bench.out);
+        bench.reader.expire({{5500}, bench.out});
     });
 }
 
@@ -129,11 +129,11 @@ void TestListingReader::answersFromWrongLinkAreIgnored()
     Bench bench;
     bench.list();
     bench.answer(3, groupedPage());
-    bench.reader.answered(2, {99, true, groupedPage()}, 5001, bench.out);
+    bench.reader.answered(2, {99, true, groupedPage()}, {{5001}, bench.out});
     QVERIFY(!bench.outcome());
     // A lost link is skipped.
-    bench.reader.linkLost(3, 5001, bench.out);
-    bench.reader.linkLost(2, 5001, bench.out);
+    bench.reader.linkLost(3, {{5001}, bench.out});
+    bench.reader.linkLost(2, {{5001}, bench.out});
     QCOMPARE(bench.asked().back().first, 4U);
     bench.answer(4, groupedPage());
     QVERIFY(bench.outcome());
@@ -148,10 +148,10 @@ void TestListingReader::refusalGivesReason()
 
     Bench silent;
     silent.list(1000, {2, 3});
-    silent.reader.expire(5500, silent.out);
-    silent.reader.expire(5999, silent.out);
+    silent.reader.expire({{5500}, silent.out});
+    silent.reader.expire({{5999}, silent.out});
     QVERIFY(!silent.outcome()); // The last member may use all remaining time.
-    silent.reader.expire(6000, silent.out);
+    silent.reader.expire({{6000}, silent.out});
     QVERIFY(silent.outcome() && !silent.outcome()->page);
     QVERIFY(silent.outcome()->detail.contains("in time"));
 }
@@ -160,7 +160,7 @@ void TestListingReader::requestsAreLimited()
 {
     Bench bench;
     for (std::size_t i = 0; i < ListingReader::kListingsMax; ++i)
-        bench.reader.list({100 + i, {}}, {2}, 5000, bench.out);
+        bench.reader.list({100 + i, {}}, {2}, {{5000}, bench.out});
     QVERIFY(!bench.outcome());
     bench.list();
     QVERIFY(bench.outcome() && bench.outcome()->detail.contains("overloaded"));

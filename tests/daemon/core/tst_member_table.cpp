@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/member_table.h"
+#include "daemon/core/membership/member_table.h"
 #include "daemon/core/random.h"
 
 #include <QTest>
@@ -188,6 +188,7 @@ void TestMemberTable::hashDependsOnEveryField_data()
     row("api port", [](MemberRecord &r) { r.api.port = 1; });
     row("cluster address", [](MemberRecord &r) { r.cluster.host = "10.0.0.2"; });
     row("program version", [](MemberRecord &r) { r.programVersion = "2"; });
+    row("name", [](MemberRecord &r) { r.name = {"a", 6660}; });
 }
 
 void TestMemberTable::hashDependsOnEveryField()

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/hybrid_clock.h"
+#include "daemon/core/replication/hybrid_clock.h"
 #include "tests/daemon/core/node_bench.h"
 
 #include <QTest>
@@ -30,6 +30,7 @@ private Q_SLOTS:
     void fetchedRecordsMoveTheClock();
     void restartContinuesAtPresentTime();
     void memberStatesBeginAtStart();
+    void everyWriteStatusHasACounter();
 };
 
 /// Writes that the member accepted during the comparison may be missing here.
@@ -69,15 +70,12 @@ void TestNode::onlyCaughtUpMembersAreAskedForListings()
     std::vector<Bench::Peer> peers;
     for (NodeId id = 20; id <= 22; ++id) {
         Bench::Peer peer = bench.open(id, 3, 0xabc);
-        // Member 20 runs an older version, which cannot answer listings.
-        peer.hello.features = id == 20 ? 0 : kAnswersListings;
         bench.greet(peer);
         peers.push_back(peer);
     }
     const auto list = [&](RequestId request) {
         bench.feed(Asked<ListingRequest>{request, {{}, false, 1000}});
     };
-    bench.beatCaughtUp(peers[0]);
     bench.beat(peers[1]);
     list(1);
     for (const Bench::Peer &peer : peers)
@@ -240,9 +238,8 @@ void TestNode::fetchedRecordsMoveTheClock()
                 bench.receive(peer, LeavesReply{leaves->id, leaves->partition,
                                                 theirs.treeLeaves(leaves->partition)});
             else if (const auto *stamps = std::get_if<StampsRequest>(&each.message))
-                bench.receive(
-                    peer,
-                    StampsReply{stamps->id, stamps->partition, {{"k", stampOf(ahead)}}, false});
+                bench.receive(peer,
+                              StampsReply{stamps->id, stamps->partition, {{"k", stampOf(ahead)}}});
             else if (const auto *fetch = std::get_if<FetchRequest>(&each.message))
                 bench.receive(peer, FetchReply{fetch->id, {ahead}, 1});
         }
@@ -288,6 +285,15 @@ void TestNode::restartContinuesAtPresentTime()
     QVERIFY(writeAfterRestart().clock > bench.state.clockFloor);
     const qint64 promisedMs = before.clockMs() - bench.config.purgeDelayMs;
     QVERIFY(static_cast<qint64>(bench.state.clockFloor >> 16) >= promisedMs);
+}
+
+/// Counting a status without a counter would end the process.
+void TestNode::everyWriteStatusHasACounter()
+{
+    for (int i = 0; i < 64; ++i) {
+        const bool isStatus = !toText(static_cast<WriteOutcome::Status>(i)).isEmpty();
+        QCOMPARE(isStatus, i < static_cast<int>(kWriteStatuses));
+    }
 }
 
 QTEST_GUILESS_MAIN(TestNode)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/hybrid_clock.h"
+#include "daemon/core/replication/hybrid_clock.h"
 #include "tests/daemon/core/node_bench.h"
 
 #include <QTest>
@@ -50,6 +50,9 @@ class TestNodeClock : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void changedWallClockIsNoticedAtOnce();
+    void wrongClockIsDescribed();
+    void wrongClockIsCorrectedByThoseOfThePeers();
+    void oneOfTwoClocksCorrectsNothing();
     void wrongWallClockDoesNotMoveVersions();
     void wrongWallClockDoesNotMoveStoredFloor();
     void writesAreAboveWhatOthersHavePurged();
@@ -68,6 +71,52 @@ void TestNodeClock::changedWallClockIsNoticedAtOnce()
     QCOMPARE(two.bench.write("k").status, Status::ClockOff);
     two.bench.now.wallMs -= kHourMs;
     QCOMPARE(two.bench.write("k").status, Status::Done);
+}
+
+void TestNodeClock::wrongClockIsDescribed()
+{
+    constexpr qint64 kAheadMs = 2 * kHourMs + 5000;
+    TwoPeers two;
+    two.bench.now.wallMs += kAheadMs;
+    two.pass(10, -kAheadMs);
+    const auto refusal = [&two] {
+        const ClusterView view = two.bench.node->view();
+        return view.writeRefusal() ? view.writeRefusal()->text : QByteArray();
+    };
+    QCOMPARE(refusal(), "10.0.0.10:6660 refuses writes: this node's clock is 2 h ahead of those of "
+                        "most other members; set it");
+    QVERIFY(two.bench.logs.back().text.contains("clock is 2 h ahead"));
+    // One peer alone does not show which of the two clocks is right.
+    two.bench.feed(LinkClosed{two.peers[1].link});
+    two.bench.tick();
+    QCOMPARE(refusal(), "10.0.0.10:6660 refuses writes: the clocks of this node and of "
+                        "10.0.0.20:6660 differ by 2 h; set the one that is wrong");
+}
+
+/// So that values expire on all members at the same time.
+void TestNodeClock::wrongClockIsCorrectedByThoseOfThePeers()
+{
+    TwoPeers both;
+    QCOMPARE(both.bench.node->view().clockCorrectionMs, 0);
+    both.beat(-kDayMs);
+    both.bench.tick();
+    QCOMPARE(both.bench.node->view().clockCorrectionMs, -kDayMs);
+    both.bench.beat(both.peers[0], 0, 5); // Only the other one is wrong.
+    both.bench.tick();
+    QCOMPARE(both.bench.node->view().clockCorrectionMs, 0);
+    both.beat(30'000);
+    both.bench.tick();
+    QCOMPARE(both.bench.node->view().clockCorrectionMs, 30'000);
+}
+
+void TestNodeClock::oneOfTwoClocksCorrectsNothing()
+{
+    Bench bench;
+    bench.start();
+    Bench::Peer peer = bench.join(20);
+    bench.beat(peer, 0, 86'400'000);
+    bench.tick();
+    QCOMPARE(bench.node->view().clockCorrectionMs, 0);
 }
 
 /// Promises do not use the wrong time either.
@@ -89,9 +138,9 @@ void TestNodeClock::wrongWallClockDoesNotMoveStoredFloor()
 {
     TwoPeers two;
     two.bench.now.wallMs += kHourMs;
-    two.pass(300, -kHourMs);
+    two.pass(static_cast<int>(two.bench.config.purgeDelayMs) / kTickMs, -kHourMs);
     const quint64 floor = two.bench.node->persistedState().clockFloor;
-    QVERIFY(static_cast<qint64>(floor >> 16) < kWallMs + 60'000);
+    QVERIFY(static_cast<qint64>(floor >> 16) < kWallMs + kHourMs / 2);
 }
 
 /// The cluster's versions are a day ahead, because its wall clocks were. A new node must write

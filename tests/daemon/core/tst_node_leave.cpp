@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/hybrid_clock.h"
+#include "daemon/core/replication/hybrid_clock.h"
 #include "tests/daemon/core/node_bench.h"
 
 #include <QTest>
@@ -53,6 +53,8 @@ private Q_SLOTS:
     void earlierComparisonDoesNotCount();
     void peerThatLacksDataDoesNotCount();
     void leavingIsAnnouncedToPeers();
+    void oldDataDirectoryEndsLeaving();
+    void leavingMemberIsAskedForReads();
 };
 
 void TestNodeLeave::leavingWaitsForWritesInFlight()
@@ -136,6 +138,30 @@ void TestNodeLeave::leavingIsAnnouncedToPeers()
     QVERIFY(isForgotten(gossip.back().members[0]));
     QVERIFY(pair.isClosed(pair.peer));
     QVERIFY(pair.node->persistedState().isForgotten);
+}
+
+void TestNodeLeave::oldDataDirectoryEndsLeaving()
+{
+    Pair pair;
+    pair.leave();
+    MemberRecord later = Bench::memberRecord(testing::kSelf, MemberState::Down);
+    later.generation = 5;
+    later.claim = 1;
+    pair.gossip(pair.peer, {later});
+    QCOMPARE(pair.readiness(), Readiness::CatchingUp);
+    QCOMPARE(pair.operated.at(0).outcome.status, OperatorOutcome::Status::Conflict);
+    for (int i = 0; i < 700; ++i)
+        pair.turn(false);
+    QVERIFY(pair.node->persistedState().mayLack);
+}
+
+void TestNodeLeave::leavingMemberIsAskedForReads()
+{
+    Pair pair;
+    pair.gossip(pair.peer, {Bench::memberRecord(20, MemberState::Leaving)});
+    pair.beat(pair.peer);
+    pair.feed(Asked<ReadRequest>{1, {"k", {ReadConcern::Kind::Quorum}}});
+    QCOMPARE(pair.sentOn<CopyRequest>(pair.peer.link).size(), 1U);
 }
 
 QTEST_APPLESS_MAIN(TestNodeLeave)

@@ -69,13 +69,18 @@ class TestNodeProblems : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
-    void fullDiskIsShownWhileNodeDoesNotServe();
+    void reasonIsShownWhileNodeDoesNotServe();
     void hangingDiskIsShown();
     void refusedWritesAreShown_data();
     void refusedWritesAreShown();
     void problemsOfMembersAreShown_data();
     void problemsOfMembersAreShown();
     void peersAreToldAtOnce();
+    void nodeWithoutSteadyLinkSaysThatReadsFail();
+    void ownProblemIsNotShownForMemberWithoutLink();
+    void hangingDiskIsShownWithoutOwnClients();
+    void fullLineFailsReadsButIsNoClockOffset();
+    void tooFewMembersForTheDefaultsAreShown();
 };
 
 void TestNodeProblems::hangingDiskIsShown()
@@ -93,16 +98,19 @@ void TestNodeProblems::hangingDiskIsShown()
     QVERIFY(bench.row(kSelf).problems.empty());
 }
 
-void TestNodeProblems::fullDiskIsShownWhileNodeDoesNotServe()
+void TestNodeProblems::reasonIsShownWhileNodeDoesNotServe()
 {
     testing::NodeBench bench;
     bench.setMembers(2);
+    bench.config.memoryBytesMax = 100;
+    bench.records.apply(testing::record("k", {1, 1}, QByteArray(100, 'v')));
     bench.start();
     bench.feed(Tick{{.whyFull = "the disk is full"}});
     const std::vector<Problem> problems = bench.row(testing::kSelf).problems;
-    QCOMPARE(problems.size(), 2U);
+    QCOMPARE(problems.size(), 3U);
     QCOMPARE(problems[0].kind, Kind::NotReady);
     QCOMPARE(problems[1].kind, Kind::DiskFull);
+    QCOMPARE(problems[2].kind, Kind::MemoryFull);
 }
 
 void TestNodeProblems::refusedWritesAreShown_data()
@@ -161,6 +169,7 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
     row("disk full", Kind::DiskFull, "refuses values, because its disk is full",
         told(Kind::DiskFull));
     row("file broken", Kind::FileBroken, "refuses writes", told(Kind::FileBroken));
+    row("no reads", Kind::Behind, "cannot answer reads", told(Kind::Behind));
     row("clock wrong", Kind::ClockWrong, "refuses writes", told(Kind::ClockWrong));
     row("cut off from another member", Kind::ConnectionBroken, "does not reach all members",
         told(Kind::ConnectionBroken));
@@ -178,6 +187,17 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
         cluster.bench.feed(LinkClosed{cluster.peers[1].link});
         cluster.pass(6000);
         cluster.bench.gossip(cluster.peers[0], {record});
+    });
+    row("down with another secret", Kind::Down, " (it has another secret)", [](Cluster &cluster) {
+        Bench &bench = cluster.bench;
+        cluster.isCutOff = true;
+        bench.feed(LinkClosed{cluster.peers[1].link});
+        cluster.pass(1000);
+        const LinkId link = ++bench.lastLink;
+        bench.feed(LinkOpened{link, true, bench.dials.back().dial, "10.0.0.10", "10.0.0.21"});
+        bench.feed(LinkClosed{link, "it has another secret"});
+        cluster.pass(5000);
+        bench.gossip(cluster.peers[0], {Bench::memberRecord(21, MemberState::Down)});
     });
 }
 
@@ -208,6 +228,81 @@ void TestNodeProblems::peersAreToldAtOnce()
     cluster.pass(1200);
     for (const Bench::Peer &peer : cluster.peers)
         QCOMPARE(cluster.bench.sentOn<Heartbeat>(peer.link).back().problems, 1U);
+}
+
+/// That happens on a line that loses large packets.
+void TestNodeProblems::nodeWithoutSteadyLinkSaysThatReadsFail()
+{
+    Cluster cluster;
+    const auto failsReads = [&cluster] {
+        return cluster.bench.node->view().readRefusal() != nullptr;
+    };
+    const auto reconnect = [&cluster](std::size_t peer) {
+        cluster.bench.feed(LinkClosed{cluster.peers[peer].link});
+        cluster.peers[peer] = cluster.bench.join(20 + peer);
+        cluster.pass(500);
+    };
+    cluster.beats[0].isReceiverBehind = true;
+    cluster.pass(10'000);
+    QVERIFY(!failsReads());
+    reconnect(0);
+    QVERIFY(!failsReads()); // The other member answers.
+    reconnect(1);
+    QVERIFY(failsReads());
+    cluster.beats[0].isReceiverBehind = false;
+    cluster.pass(kTickMs);
+    QVERIFY(!failsReads());
+}
+
+void TestNodeProblems::ownProblemIsNotShownForMemberWithoutLink()
+{
+    Cluster cluster;
+    cluster.disk.whyFull = "the disk is full";
+    cluster.isCutOff = true;
+    cluster.pass(8000);
+    QCOMPARE(cluster.problemsOf(21), std::vector{Kind::ConnectionBroken});
+}
+
+void TestNodeProblems::hangingDiskIsShownWithoutOwnClients()
+{
+    Cluster cluster;
+    cluster.bench.isDiskHeld = true;
+    cluster.bench.receive(cluster.peers[0],
+                          Push{1, {testing::record("k", {quint64{testing::kWallMs} << 16, 20})}});
+    cluster.pass(6000);
+    QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::FileBroken});
+    QVERIFY(cluster.bench.node->view().isBehind);
+}
+
+void TestNodeProblems::fullLineFailsReadsButIsNoClockOffset()
+{
+    Cluster cluster;
+    cluster.pass(8000);
+    Bench &bench = cluster.bench;
+    Heartbeat late = cluster.beats[0]; // It was on its way for 8 seconds.
+    late.wallMs -= 8000;
+    late.echoMs = bench.now.monoMs - 8000;
+    late.isReceiverBehind = true;
+    for (const Bench::Peer &peer : cluster.peers)
+        bench.receive(peer, late);
+    QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::Behind});
+    QVERIFY(cluster.problemsOf(20).empty());
+}
+
+void TestNodeProblems::tooFewMembersForTheDefaultsAreShown()
+{
+    for (const bool isForReads : {false, true}) {
+        Bench bench;
+        (isForReads ? bench.config.readConcern
+                    : bench.config.writeConcern) = {WriteConcern::Kind::All};
+        bench.start();
+        bench.join(20);
+        const Bench::Peer lost = bench.join(21);
+        QVERIFY(bench.row(kSelf).problems.empty());
+        bench.feed(LinkClosed{lost.link});
+        QCOMPARE(bench.node->view().readRefusal() != nullptr, isForReads);
+        QCOMPARE(bench.node->view().takesWrites(), isForReads);
+    }
 }
 
 QTEST_GUILESS_MAIN(TestNodeProblems)

@@ -63,18 +63,19 @@ void TestNodeStrangers::nodeWithMemberRecordStaysConnected()
     QVERIFY(!bench.isClosed(peer));
 }
 
-/// It could block all writes of this node, or make it distrust its own directory.
+/// It could move the versions of this node far ahead, or make it distrust its own directory.
 void TestNodeStrangers::watermarkOfNonMemberIsIgnored()
 {
     Bench bench;
     bench.start();
     const Bench::Peer stranger = bench.connect(20, 0, 0);
-    const Holdings ahead{.watermark = ~quint64{0}};
+    const Holdings ahead{.watermark = quint64{2 * testing::kWallMs} << 16};
     bench.receive(stranger,
                   Heartbeat{.sequence = 1, .wallMs = bench.now.wallMs, .holdings = ahead});
     bench.receive(stranger, RootsReply{.id = 1, .holdings = ahead});
     bench.receive(stranger, StampsReply{.id = 1, .watermark = ahead.watermark});
     QCOMPARE(bench.write("k").status, WriteOutcome::Status::Done);
+    QVERIFY(bench.write("k").version.clock < ahead.watermark);
     QCOMPARE(bench.logged(Log::Level::Warning, "an older state"), 0);
 }
 

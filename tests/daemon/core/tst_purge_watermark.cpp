@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/purge_bound.h"
-#include "daemon/core/purge_watermark.h"
+#include "daemon/core/repair/purge_watermark.h"
 
 #include <QTest>
 

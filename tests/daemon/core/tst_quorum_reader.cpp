@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/quorum_reader.h"
+#include "daemon/core/replication/quorum_reader.h"
 #include "tests/daemon/core/effects_in.h"
 #include "tests/support/map_records.h"
 
@@ -30,7 +30,7 @@ struct Bench
     void read(ReadConcern concern, std::optional<Version> atLeast = {}, bool isReady = true,
               const std::vector<LinkId> &links = {2, 3})
     {
-        reader.read({7, {"k", concern, atLeast, 1000}}, links, isReady, 3, 5000, out);
+        reader.read({7, {"k", concern, atLeast, 1000}}, links, isReady, 3, {{5000}, out, 3});
     }
     template <typename T>
     [[nodiscard]] auto sent() const
@@ -43,20 +43,35 @@ struct Bench
         quint64 id = 0;
         for (const auto &[to, request] : sent<CopyRequest>())
             id = to == link ? request.id : id;
-        reader.answered(link, CopyReply{id, copy, replicas}, out);
+        reader.answered(link, CopyReply{id, copy, replicas, behind == link, 0, true}, {{}, out});
     }
-    std::optional<Record> deliver(LinkId link, const std::vector<Record> &given)
+    void deliver(LinkId link, const std::vector<Record> &given)
     {
         const auto fetches = sent<FetchRequest>();
         const quint64 id = fetches.empty() ? 0 : fetches.back().second.id;
-        return reader.answered(link, FetchReply{id, given, 1}, out);
+        reader.answered(link, FetchReply{id, given, 1}, {{}, out});
+    }
+    /// The latest push is stored and accepted, at its member and here.
+    void acceptPush()
+    {
+        if (const auto pushes = sent<Push>(); !pushes.empty())
+            reader.answered(pushes.back().first, PushAck{pushes.back().second.id, true}, {{}, out});
+        acceptor.committed({ids}, {{}, out});
+        for (const Message &ack : acceptor.takeOwnReplies())
+            reader.answered(kOwnLink, std::get<PushAck>(ack), {{}, out});
     }
     [[nodiscard]] auto outcome() const { return testing::outcomeIn<ReadRequest>(out, 7); }
 
     testing::MapRecords records;
     quint64 ids = 0;
     quint32 replicas = 3;
-    QuorumReader reader{records, ids};
+    LinkId behind = 0; ///< The member that says that it lacks writes.
+    OwnMemory memory{records, 0};
+    HybridClock clock;
+    StateSaver saver{{.caughtUpOnce = true}};
+    Promises promises{saver, 0};
+    Acceptor acceptor{records, memory, clock, promises, Durability::Sync};
+    QuorumReader reader{records, acceptor, ids};
     Effects out;
 };
 
@@ -75,13 +90,13 @@ private Q_SLOTS:
         QVERIFY(!bench.outcome());
         bench.answer(3, copyOf(recordOf(10)));
         QVERIFY(bench.outcome());
-        QCOMPARE(*bench.outcome(), (ReadOutcome{Status::Done, recordOf(10), 2, 2, 3, {}}));
+        QCOMPARE(*bench.outcome(), (ReadOutcome{Status::Done, recordOf(10), 2, 2, 3, {}, true}));
         QVERIFY(bench.sent<FetchRequest>().empty());
         QVERIFY(bench.sent<Push>().empty());
         // Late answers are ignored.
         bench.answer(2, copyOf(recordOf(99)));
-        bench.reader.linkLost(2, bench.out);
-        bench.reader.expire(99'999, bench.out);
+        bench.reader.linkLost(2, {{}, bench.out});
+        bench.reader.expire({{99'999}, bench.out});
         QCOMPARE(bench.sent<FetchRequest>().size(), 0U);
         QVERIFY(bench.outcome());
     }
@@ -94,7 +109,7 @@ private Q_SLOTS:
         bench.answer(3, {});
         QVERIFY(!bench.outcome());
         bench.answer(2, {});
-        QCOMPARE(*bench.outcome(), (ReadOutcome{Status::Done, {}, 3, 3, 5, {}}));
+        QCOMPARE(*bench.outcome(), (ReadOutcome{Status::Done, {}, 3, 3, 5, {}, true}));
     }
 
     void newestRecordIsFetchedAndRepairsOthers()
@@ -109,9 +124,12 @@ private Q_SLOTS:
         QCOMPARE(fetches.size(), 1U);
         QCOMPARE(fetches[0].first, LinkId(3));
         QCOMPARE(fetches[0].second.keys, std::vector<QByteArray>{"k"});
-        const auto adopted = bench.deliver(3, {recordOf(20, "new")});
-        QCOMPARE(adopted, std::optional(recordOf(20, "new")));
-        QCOMPARE(*bench.outcome(), (ReadOutcome{Status::Done, recordOf(20, "new"), 3, 3, 3, {}}));
+        bench.deliver(3, {recordOf(20, "new")});
+        QCOMPARE(bench.acceptor.stateOnTheWay("k").version, recordOf(20).version);
+        QVERIFY(!bench.outcome()); // Only one member holds it.
+        bench.acceptPush();
+        QCOMPARE(*bench.outcome(),
+                 (ReadOutcome{Status::Done, recordOf(20, "new"), 3, 3, 3, {}, true}));
         const auto pushes = bench.sent<Push>();
         QCOMPARE(pushes.size(), 1U);
         QCOMPARE(pushes[0].first, LinkId(2));
@@ -124,6 +142,7 @@ private Q_SLOTS:
         bench.records.apply(recordOf(10));
         bench.read(kQuorum);
         bench.answer(2, copyOf(recordOf(9)));
+        bench.acceptPush();
         QCOMPARE(bench.outcome()->record, std::optional(recordOf(10)));
         QCOMPARE(bench.sent<Push>().size(), 1U);
     }
@@ -143,7 +162,8 @@ private Q_SLOTS:
         bench.read(kQuorum);
         bench.answer(2, copyOf(recordOf(20)));
         bench.records.apply(recordOf(30));
-        QVERIFY(!bench.deliver(2, {recordOf(20)}));
+        bench.deliver(2, {recordOf(20)});
+        bench.acceptPush();
         QCOMPARE(bench.outcome()->record, std::optional(recordOf(30)));
     }
 
@@ -198,6 +218,55 @@ private Q_SLOTS:
         QVERIFY(!single.outcome()->record);
     }
 
+    /// The member has a write that cannot pass its line, so all other members are behind.
+    void stalledMemberDelaysOnlyOneRead()
+    {
+        Bench bench;
+        bench.behind = 2;
+        const auto read = [&bench] {
+            bench.out.clear();
+            bench.reader.read({7, {"k", {}, {}, 3000}}, {2, 3}, false, 3, {{5000}, bench.out, 3});
+            bench.answer(2, {});
+            return bench.outcome().has_value();
+        };
+        QVERIFY(!read());
+        bench.reader.expire({{5000 + QuorumReader::kStalledMs}, bench.out});
+        QVERIFY(bench.outcome());
+        QCOMPARE(bench.outcome()->status, Status::Done);
+        QVERIFY(read());
+        bench.answer(3, {});
+        QVERIFY(!read());
+    }
+
+    /// For example because its disk is full, as that of this node.
+    void memberThatLacksWritesIsNotEnough()
+    {
+        Bench bench;
+        bench.behind = 2;
+        bench.read({}, {}, false);
+        bench.answer(2, copyOf(recordOf(10)));
+        QVERIFY(!bench.outcome());
+        bench.answer(3, copyOf(recordOf(20)));
+        bench.deliver(3, {recordOf(20)});
+        QCOMPARE(bench.outcome()->record, std::optional(recordOf(20)));
+
+        Bench silent;
+        silent.behind = 2;
+        silent.read({}, {}, false);
+        silent.answer(2, copyOf(recordOf(10)));
+        silent.reader.expire({{6000}, silent.out});
+        QCOMPARE(silent.outcome()->status, Status::TooFewReplicas);
+        QVERIFY(silent.outcome()->detail.contains("lack writes"));
+
+        // Nobody else can be asked.
+        Bench alone;
+        alone.behind = 2;
+        alone.read({}, {}, false, {2});
+        alone.answer(2, copyOf(recordOf(10)));
+        alone.deliver(2, {recordOf(10)});
+        QCOMPARE(alone.outcome()->record, std::optional(recordOf(10)));
+    }
+
     void tooFewReplicasAreReportedAtOnce()
     {
         Bench bench;
@@ -212,9 +281,9 @@ private Q_SLOTS:
     {
         Bench bench;
         bench.read(kQuorum);
-        bench.reader.expire(5999, bench.out);
+        bench.reader.expire({{5999}, bench.out});
         QVERIFY(!bench.outcome());
-        bench.reader.expire(6000, bench.out);
+        bench.reader.expire({{6000}, bench.out});
         QCOMPARE(bench.outcome()->status, Status::TooFewReplicas);
         QCOMPARE(bench.outcome()->acked, 1);
         bench.answer(2, copyOf(recordOf(20)));
@@ -226,9 +295,9 @@ private Q_SLOTS:
         Bench bench;
         bench.read(kQuorum);
         bench.answer(2, copyOf(recordOf(20)));
-        bench.reader.expire(6000, bench.out);
+        bench.reader.expire({{6000}, bench.out});
         QCOMPARE(bench.outcome()->status, Status::TooFewReplicas);
-        QVERIFY(!bench.deliver(2, {recordOf(20)}));
+        bench.deliver(2, {recordOf(20)});
     }
 
     void lostLinkDoesNotCount()
@@ -236,17 +305,18 @@ private Q_SLOTS:
         Bench bench;
         bench.read(kQuorum);
         bench.answer(2, copyOf(recordOf(20)));
-        bench.reader.linkLost(2, bench.out);
+        bench.reader.linkLost(2, {{}, bench.out});
         QVERIFY(!bench.outcome());
         bench.answer(3, copyOf(recordOf(20)));
         bench.deliver(3, {recordOf(20)});
+        bench.acceptPush();
         QCOMPARE(bench.outcome()->record, std::optional(recordOf(20)));
 
         Bench all;
         all.read(kQuorum);
-        all.reader.linkLost(2, all.out);
+        all.reader.linkLost(2, {{}, all.out});
         QVERIFY(!all.outcome());
-        all.reader.linkLost(3, all.out);
+        all.reader.linkLost(3, {{}, all.out});
         QCOMPARE(all.outcome()->status, Status::TooFewReplicas);
     }
 
@@ -258,9 +328,9 @@ private Q_SLOTS:
             Bench bench;
             bench.read(kQuorum);
             bench.answer(2, copyOf(recordOf(20)));
-            QVERIFY(!bench.deliver(3, {recordOf(20)})); // Not from the member that was asked.
+            bench.deliver(3, {recordOf(20)}); // Not from the member that was asked.
             QVERIFY(!bench.outcome());
-            QVERIFY(!bench.deliver(2, wrong));
+            bench.deliver(2, wrong);
             QVERIFY(!bench.outcome());
             bench.answer(3, {});
             QCOMPARE(bench.outcome()->status, Status::Done);
@@ -273,9 +343,9 @@ private Q_SLOTS:
         Bench bench;
         bench.read(kAll);
         const auto asked = bench.sent<CopyRequest>();
-        bench.reader.answered(3, CopyReply{asked[0].second.id, {}}, bench.out);
-        bench.reader.answered(2, CopyReply{asked[1].second.id, {}}, bench.out);
-        bench.reader.answered(2, CopyReply{424242, {}}, bench.out);
+        bench.reader.answered(3, CopyReply{asked[0].second.id, {}}, {{}, bench.out});
+        bench.reader.answered(2, CopyReply{asked[1].second.id, {}}, {{}, bench.out});
+        bench.reader.answered(2, CopyReply{424242, {}}, {{}, bench.out});
         bench.answer(2, {});
         bench.answer(2, {});
         QVERIFY(!bench.outcome());
@@ -291,13 +361,14 @@ private Q_SLOTS:
         int refused = 0;
         for (RequestId request = 1; request <= 10; ++request) {
             bench.out.clear();
-            bench.reader.read({request, {"k", kQuorum, {}, 1000}}, {2}, true, 3, 5000, bench.out);
+            bench.reader.read({request, {"k", kQuorum, {}, 1000}}, {2}, true, 3,
+                              {{5000}, bench.out, 3});
             bench.answer(2, large);
             for (const auto &answer : testing::answersIn<ReadRequest>(bench.out))
                 refused += answer.outcome.status == Status::NotReady ? 1 : 0;
         }
         QCOMPARE(refused, 6);
-        bench.reader.linkLost(2, bench.out); // Frees the memory of all reads.
+        bench.reader.linkLost(2, {{}, bench.out}); // Frees the memory of all reads.
         bench.out.clear();
         bench.read(kQuorum);
         bench.answer(2, large);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/replacement.h"
+#include "daemon/core/membership/replacement.h"
 
 #include <QTest>
 
@@ -76,6 +76,28 @@ private Q_SLOTS:
         QCOMPARE(lost->id, kLost);
         QVERIFY(!cluster.replacement.mayReplace(*lost, at(Replacement::kLostMs - 1)));
         QVERIFY(cluster.replacement.mayReplace(*lost, at(Replacement::kLostMs)));
+    }
+
+    void newNodeFindsMemberThatHadItsName()
+    {
+        const base::Endpoint name{"c", 6660};
+        Cluster cluster;
+        const auto addNamesake = [&](NodeId id) {
+            MemberRecord lost = member(id, MemberState::Down, "10.0.3.1");
+            lost.name = name;
+            cluster.members.merge(lost);
+        };
+        MemberRecord self = cluster.members.self();
+        self.cluster.host = "10.0.4.1";
+        self.name = name;
+        cluster.members.setSelf(self);
+        QVERIFY(!cluster.replacement.replacedMember(0, at(0)));
+        addNamesake(20);
+        const MemberRecord *const lost = cluster.replacement.replacedMember(0, at(0));
+        QVERIFY(lost);
+        QCOMPARE(lost->id, NodeId{20});
+        addNamesake(21); // Two members have had the name now.
+        QVERIFY(!cluster.replacement.replacedMember(0, at(0)));
     }
 
     /// It runs somewhere else, although it names the same address.

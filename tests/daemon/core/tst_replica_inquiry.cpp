@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/replica_inquiry.h"
+#include "daemon/core/replication/replica_inquiry.h"
 #include "tests/daemon/core/effects_in.h"
 #include "tests/support/map_records.h"
 
@@ -30,7 +30,7 @@ struct Bench
     }
     void ask(const QByteArray &key = "k", int timeoutMs = 1000)
     {
-        inquiry.ask({7, {key, timeoutMs}}, members, links, nowMs, out);
+        inquiry.ask({7, {key, timeoutMs}}, members, links, {{nowMs}, out});
     }
     [[nodiscard]] auto asked() const { return testing::messagesIn<CopyRequest>(out); }
     [[nodiscard]] auto outcome() const { return testing::outcomeIn<ReplicaQuestion>(out, 7); }
@@ -67,9 +67,9 @@ private Q_SLOTS:
         QCOMPARE(asked[0].second.key, "k");
 
         const ReplicaCopy theirs{true, {{98, 20}, 5}, RecordKind::Tombstone, 0, 0};
-        bench.inquiry.answered(2, {asked[0].second.id, theirs}, bench.out);
+        bench.inquiry.answered(2, {asked[0].second.id, theirs}, {{}, bench.out});
         QVERIFY(!bench.outcome());
-        bench.inquiry.answered(3, {asked[1].second.id, {}}, bench.out);
+        bench.inquiry.answered(3, {asked[1].second.id, {}}, {{}, bench.out});
         const auto reply = bench.outcome();
         QVERIFY(reply);
         QCOMPARE(reply->size(), 3U);
@@ -99,18 +99,18 @@ private Q_SLOTS:
         Bench bench;
         bench.ask("k", 1000);
         const auto asked = bench.asked();
-        bench.inquiry.answered(3, {asked[1].second.id, {}}, bench.out);
-        bench.inquiry.expire(5999, bench.out);
+        bench.inquiry.answered(3, {asked[1].second.id, {}}, {{}, bench.out});
+        bench.inquiry.expire({{5999}, bench.out});
         QVERIFY(!bench.outcome());
-        bench.inquiry.expire(6000, bench.out);
+        bench.inquiry.expire({{6000}, bench.out});
         QVERIFY(bench.outcome());
         QVERIFY(!bench.outcome()->at(1).copy);
         QCOMPARE(bench.outcome()->at(1).detail, "it did not answer in time");
         QVERIFY(bench.outcome()->at(2).copy);
         // A late answer changes nothing.
         const std::size_t before = bench.out.size();
-        bench.inquiry.answered(2, {asked[0].second.id, {}}, bench.out);
-        bench.inquiry.expire(99'999, bench.out);
+        bench.inquiry.answered(2, {asked[0].second.id, {}}, {{}, bench.out});
+        bench.inquiry.expire({{99'999}, bench.out});
         QCOMPARE(bench.out.size(), before);
     }
 
@@ -119,9 +119,9 @@ private Q_SLOTS:
         Bench bench;
         bench.ask("k");
         bench.ask("l");
-        bench.inquiry.linkLost(2, bench.out);
+        bench.inquiry.linkLost(2, {{}, bench.out});
         QVERIFY(!bench.outcome());
-        bench.inquiry.linkLost(3, bench.out);
+        bench.inquiry.linkLost(3, {{}, bench.out});
         const auto answers = testing::answersIn<ReplicaQuestion>(bench.out);
         QCOMPARE(answers.size(), 2U);
         QCOMPARE(answers[0].outcome[1].detail, "the connection with it was lost");
@@ -132,20 +132,18 @@ private Q_SLOTS:
         Bench bench;
         bench.ask();
         const auto asked = bench.asked();
-        bench.inquiry.answered(3, {asked[0].second.id, {}}, bench.out);
-        bench.inquiry.answered(2, {asked[1].second.id, {}}, bench.out);
-        bench.inquiry.answered(2, {424242, {}}, bench.out);
+        bench.inquiry.answered(3, {asked[0].second.id, {}}, {{}, bench.out});
+        bench.inquiry.answered(2, {asked[1].second.id, {}}, {{}, bench.out});
+        bench.inquiry.answered(2, {424242, {}}, {{}, bench.out});
         QVERIFY(!bench.outcome());
     }
 
     void answerDescribesOwnCopy()
     {
-        testing::MapRecords records;
-        QCOMPARE(answer(CopyRequest{3, "k"}, records, 5), (CopyReply{3, {}, 5}));
+        QCOMPARE(core::copyOf(std::nullopt), ReplicaCopy{});
         const Record record = recordOf("k", "value");
-        records.apply(record);
-        QCOMPARE(answer(CopyRequest{4, "k"}, records, 5),
-                 (CopyReply{4, {true, stampOf(record), RecordKind::Value, 12345, 5}, 5}));
+        QCOMPARE(core::copyOf(record),
+                 (ReplicaCopy{true, stampOf(record), RecordKind::Value, 12345, 5}));
     }
 };
 

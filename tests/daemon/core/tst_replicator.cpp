@@ -249,9 +249,21 @@ void TestReplicator::conditionalWriteNeedsMajority()
     for (const WriteConcern concern : {WriteConcern{}, kDefaultWriteConcern}) {
         Bench bench;
         bench.links = {{10, Recipient::Pace::Silent}, {11, Recipient::Pace::Silent}};
-        WriteRequest request{.key = "k", .value = "1", .concern = concern};
-        request.condition.ifNoneMatch = VersionSet{true, {}};
-        bench.commit(bench.write(request, 3));
+        bench.replicas = 3;
+        const auto propose = [&](Version ballot, Version judged) {
+            return bench.run([&](const Turn &turn) {
+                return bench.replicator.propose({1, {.concern = concern}}, record("k", ballot),
+                                                {judged}, turn);
+            });
+        };
+        bench.records.apply(record("k", {5, 5}));
+        QVERIFY(bench.promises.give("k", {7, 1}));
+        QVERIFY(!propose({6, 1}, {5, 5})); // It was outbid.
+        QCOMPARE(bench.replicator.promise(8, 0), 8U);
+        QVERIFY(!propose({8, 1}, {5, 5})); // Others may have purged up to its ballot.
+        QVERIFY(!propose({9, 1}, {4, 4})); // A newer record has arrived.
+        QVERIFY(propose({9, 1}, {5, 5}));
+        bench.commit(bench.ids);
         QVERIFY(bench.replies.empty());
         bench.acknowledge(0);
         QCOMPARE(bench.outcome().status, Status::Done);
@@ -492,18 +504,9 @@ void TestReplicator::finishedWritesAreNotInFlight()
         bench.commit(bench.receive(10, {77, {record("far", far)}}), result);
         bench.expire(10'000);
     }
-    // Even with an empty table, the next version would be above a write that is still in flight.
-    testing::MapRecords empty;
-    std::swap(empty, bench.records);
-    const Ticket last = bench.put("far");
-    QVERIFY(bench.versionOf(last) < far);
-    bench.commit(last);
-    QVERIFY(!bench.replies.back().outcome.existed);
-    bench.expire(10'000);
-    const size_t answered = bench.replies.size();
-    for (size_t push = 0; push < bench.pushes.size(); ++push)
-        bench.acknowledge(push);
-    QCOMPARE(bench.replies.size(), answered);
+    QVERIFY(bench.acceptor.stateOnTheWay("k") == KeyState{});
+    QVERIFY(bench.acceptor.stateOnTheWay("far") == KeyState{});
+    QVERIFY(!bench.replicator.hasWrites());
 }
 
 QTEST_GUILESS_MAIN(TestReplicator)

@@ -7,6 +7,20 @@ using namespace dynakv::testing;
 
 using Tamper = std::function<bool(Message &)>;
 
+namespace {
+
+/// Returns a key before "wanted".
+QByteArray earlierIn(quint8 partition)
+{
+    for (int i = 0;; ++i) {
+        const QByteArray key = "a/" + QByteArray::number(i);
+        if (slotOf(key).partition == partition)
+            return key;
+    }
+}
+
+} // namespace
+
 /// Wrong answers of a faulty or hostile peer.
 class TestSyncHostile : public QObject
 {
@@ -42,25 +56,14 @@ void TestSyncHostile::invalidReplyFailsWithoutChanges_data()
     QTest::newRow("an empty key") << changing<StampsReply>([](StampsReply &reply) {
         reply.stamps.insert(reply.stamps.begin(), {QByteArray(), {{9, 9}, 9}});
     });
-    QTest::newRow("more to come after no stamp") << changing<StampsReply>([](StampsReply &reply) {
-        reply.stamps.clear();
-        reply.hasMore = true;
-    });
     const auto withMore = [](const std::function<QByteArray(const StampsReply &)> &reached) {
-        return changing<StampsReply>([reached](StampsReply &reply) {
-            reply.reached = reached(reply);
-            reply.hasMore = true;
-        });
+        return changing<StampsReply>(
+            [reached](StampsReply &reply) { reply.reached = reached(reply); });
     };
     QTest::newRow("continues in another partition")
         << withMore([](const StampsReply &reply) { return stampIn(reply.partition, false).key; });
-    QTest::newRow("continues before a stamp") << withMore([](const StampsReply &reply) {
-        for (int i = 0;; ++i) {
-            const QByteArray key = "a/" + QByteArray::number(i);
-            if (slotOf(key).partition == reply.partition)
-                return key;
-        }
-    });
+    QTest::newRow("continues before a stamp")
+        << withMore([](const StampsReply &reply) { return earlierIn(reply.partition); });
     QTest::newRow("records although this node has some")
         << changing<StampsReply>([](StampsReply &reply) {
                reply.stamps.clear();
@@ -125,12 +128,8 @@ void TestSyncHostile::invalidRecordsFailWithoutChanges_data()
     });
     QTest::newRow("continues before the last record")
         << changing<StampsReply>([](StampsReply &reply) {
-               reply.hasMore = true;
-               reply.reached = stampIn(reply.partition, true).key;
-               reply.records.clear();
-               reply.records.push_back(record("wanted", {2, 1}));
-               while (reply.reached >= "wanted")
-                   reply.reached.chop(1);
+               reply.records = {record("wanted", {2, 1})};
+               reply.reached = earlierIn(reply.partition);
            });
 }
 
@@ -152,10 +151,10 @@ void TestSyncHostile::repeatedPageFails()
     pair.mine.apply(record("wanted", {1, 1}));
     std::optional<StampsReply> first;
     pair.tamper = changing<StampsReply>([&first](StampsReply &reply) {
-        reply.hasMore = true;
         if (!first)
             first = reply;
         reply.stamps = first->stamps;
+        reply.reached = reply.stamps.back().key;
     });
     QCOMPARE(pair.run(), State::Failed);
     QVERIFY(pair.turns < 10);
@@ -198,7 +197,7 @@ void TestSyncHostile::replyOfOtherKindIsIgnored()
     SyncPair pair;
     pair.theirs.apply(record("wanted", {2, 1}));
     Effects out;
-    pair.session.start(0, out);
+    pair.session.start({{0}, out});
     pair.take(std::move(out));
     while (!std::holds_alternative<Append>(pair.waiting.front()))
         pair.step();
@@ -206,7 +205,7 @@ void TestSyncHostile::replyOfOtherKindIsIgnored()
     pair.deliver(PushAck{ticket, true, Durability::Sync});
     pair.deliver(PushAck{ticket, false, Durability::Sync});
     pair.deliver(LeavesReply{ticket, slotOf("wanted").partition, {}});
-    pair.deliver(StampsReply{ticket, slotOf("wanted").partition, {}, false});
+    pair.deliver(StampsReply{ticket, slotOf("wanted").partition});
     pair.deliver(FetchReply{ticket, {}, 1});
     QCOMPARE(pair.session.state(), State::Running);
     QCOMPARE(pair.waiting.size(), 1U);
@@ -220,10 +219,10 @@ void TestSyncHostile::unknownTicketIsIgnored()
 {
     SyncPair pair;
     Effects out;
-    QVERIFY(!pair.session.committed({0}, 0, out));
-    QVERIFY(!pair.session.committed({12345}, 0, out));
-    QVERIFY(!pair.session.resumed({0}, 0, out));
-    QVERIFY(!pair.session.resumed({12345}, 0, out));
+    QVERIFY(!pair.session.committed({0}, {{0}, out}));
+    QVERIFY(!pair.session.committed({12345}, {{0}, out}));
+    QVERIFY(!pair.session.resumed({0}, {{0}, out}));
+    QVERIFY(!pair.session.resumed({12345}, {{0}, out}));
     QVERIFY(out.empty());
 }
 

@@ -16,14 +16,14 @@ struct Bench
     SyncResponder responder{records, ids};
     Effects out = {};
 
-    void ask(LinkId link, quint64 id) { responder.receive(link, LeavesRequest{id, 0}, out); }
+    void ask(LinkId link, quint64 id) { responder.receive(link, LeavesRequest{id, 0}, {{}, out}); }
     /// Answers the only Resume effect. Returns what was answered, or nothing.
     std::optional<Answer> resume()
     {
         if (out.size() != 1)
             return std::nullopt;
         const Ticket ticket = std::get<Resume>(std::exchange(out, {}).front()).ticket;
-        if (!responder.resumed({ticket}, 0, out) || out.empty())
+        if (!responder.resumed({ticket}, 0, {{}, out}) || out.empty())
             return std::nullopt;
         const Send sent = std::get<Send>(out.back());
         out.pop_back();
@@ -39,7 +39,6 @@ class TestSyncResponder : public QObject
 
 private Q_SLOTS:
     void stampsAreSentInSlices();
-    void oldNodeCanContinueAfterEachAnswer();
     void sizeOfRecordsIsLimited();
     void sizeOfFetchedRecordsIsLimited();
     void requestsAreAnsweredInOrder();
@@ -57,49 +56,18 @@ void TestSyncResponder::stampsAreSentInSlices()
         records.apply(record(key, {1, 1}));
     LeafSet all;
     all.set();
-    const StampsReply first = answer(StampsRequest{1, 7, all, {}, true}, records, 0);
+    const StampsReply first = answer(StampsRequest{1, 7, all, {}}, records, 0);
     QCOMPARE(first.stamps.size(), size_t{kVisitsMax});
-    QVERIFY(first.hasMore);
     QCOMPARE(first.reached, keys[kVisitsMax - 1]);
-    const StampsReply rest = answer(StampsRequest{2, 7, all, first.reached, true}, records, 0);
+    const StampsReply rest = answer(StampsRequest{2, 7, all, first.reached}, records, 0);
     QCOMPARE(rest.stamps.size(), 10U);
-    QVERIFY(!rest.hasMore);
     QVERIFY(rest.reached.isEmpty());
     QCOMPARE(rest.id, 2U);
     QVERIFY(first.stamps.back().key < rest.stamps.front().key);
     // A slice can be empty.
-    const StampsReply none = answer(StampsRequest{3, 7, {}, {}, true}, records, 0);
+    const StampsReply none = answer(StampsRequest{3, 7, {}, {}}, records, 0);
     QVERIFY(none.stamps.empty());
-    QVERIFY(none.hasMore);
     QCOMPARE(none.reached, first.reached);
-}
-
-/// An old node continues after the last stamp, so only the last answer may be empty.
-void TestSyncResponder::oldNodeCanContinueAfterEachAnswer()
-{
-    MapRecords records;
-    const std::vector<QByteArray> keys = keysOf(7, 3 * kVisitsMax);
-    for (const QByteArray &key : keys)
-        records.apply(record(key, {1, 1}));
-    LeafSet leaves; // Only the leaf of the last key.
-    leaves.set(slotOf(keys.back()).leaf);
-    std::vector<QByteArray> received;
-    QByteArray after;
-    for (bool hasMore = true; hasMore;) {
-        const StampsReply reply = answer(StampsRequest{1, 7, leaves, after}, records, 0);
-        QVERIFY(reply.reached.isEmpty());
-        QVERIFY(!reply.hasMore || !reply.stamps.empty());
-        for (const KeyStamp &each : reply.stamps)
-            received.push_back(each.key);
-        hasMore = reply.hasMore;
-        after = received.back();
-    }
-    std::vector<QByteArray> expected;
-    std::copy_if(keys.begin(), keys.end(), std::back_inserter(expected),
-                 [&](const QByteArray &key) { return leaves[slotOf(key).leaf]; });
-    QCOMPARE(received, expected);
-    // Without any match, the search continues to the end.
-    QVERIFY(!answer(StampsRequest{1, 7, {}, {}}, records, 0).hasMore);
 }
 
 void TestSyncResponder::sizeOfRecordsIsLimited()
@@ -110,15 +78,14 @@ void TestSyncResponder::sizeOfRecordsIsLimited()
         records.apply(record(key, {1, 1}, QByteArray(kPushBytesTarget / 2, 'x')));
     LeafSet all;
     all.set();
-    const StampsReply first = answer(StampsRequest{1, 7, all, {}, true, true}, records, 4);
+    const StampsReply first = answer(StampsRequest{1, 7, all, {}, true}, records, 4);
     QVERIFY(first.stamps.empty());
     QCOMPARE(first.records.size(), 2U);
     QCOMPARE(first.reached, keys[1]);
-    QVERIFY(first.hasMore);
     QCOMPARE(first.watermark, 4U);
-    const StampsReply rest = answer(StampsRequest{1, 7, all, keys[1], true, true}, records, 4);
+    const StampsReply rest = answer(StampsRequest{1, 7, all, keys[1], true}, records, 4);
     QCOMPARE(rest.records.size(), 1U);
-    QVERIFY(!rest.hasMore);
+    QVERIFY(rest.reached.isEmpty());
 }
 
 void TestSyncResponder::sizeOfFetchedRecordsIsLimited()
@@ -153,7 +120,7 @@ void TestSyncResponder::requestsAreAnsweredInOrder()
 void TestSyncResponder::singleRecordIsSentAtOnce()
 {
     Bench bench;
-    bench.responder.receive(1, FetchRequest{7, {"a"}}, bench.out);
+    bench.responder.receive(1, FetchRequest{7, {"a"}}, {{}, bench.out});
     QCOMPARE(bench.out.size(), 1U);
     QCOMPARE(std::get<FetchReply>(std::get<Send>(bench.out.front()).message).id, 7U);
 }
@@ -161,12 +128,12 @@ void TestSyncResponder::singleRecordIsSentAtOnce()
 void TestSyncResponder::unknownTicketsAreIgnored()
 {
     Bench bench;
-    QVERIFY(!bench.responder.resumed({0}, 0, bench.out));
+    QVERIFY(!bench.responder.resumed({0}, 0, {{}, bench.out}));
     bench.ask(1, 11);
     const Ticket ticket = std::get<Resume>(bench.out.front()).ticket;
-    QVERIFY(!bench.responder.resumed({ticket + 1}, 0, bench.out));
+    QVERIFY(!bench.responder.resumed({ticket + 1}, 0, {{}, bench.out}));
     QVERIFY(bench.resume());
-    QVERIFY(!bench.responder.resumed({ticket}, 0, bench.out)); // Only once.
+    QVERIFY(!bench.responder.resumed({ticket}, 0, {{}, bench.out})); // Only once.
 }
 
 void TestSyncResponder::lostLinkGetsNoAnswers()

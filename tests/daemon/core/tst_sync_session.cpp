@@ -38,7 +38,6 @@ private Q_SLOTS:
     void deletePurgedDuringFetchFailsSession();
     void mergedRecordsAreStampedAgain_data();
     void mergedRecordsAreStampedAgain();
-    void mergingNeedsPromiseOfPeer_data();
     void mergingNeedsPromiseOfPeer();
 };
 
@@ -115,17 +114,13 @@ void TestSyncSession::longSearchesUseSlices_data()
     QTest::addColumn<int>("mineEvery"); // 2: this side has every second key. 0: none.
     QTest::addColumn<int>("theirsEvery");
     QTest::addColumn<int>("newerEvery"); // 5: every fifth key is newer on the other side.
-    QTest::addColumn<bool>("isPeerOld");
-    for (const bool isOld : {false, true}) {
-        const char *who = isOld ? "old peer: " : "";
-        QTest::addRow("%sone leaf differs", who) << 1 << 1 << 100'000 << isOld;
-        QTest::addRow("%sthe peer has nothing", who) << 1 << 0 << 100'000 << isOld;
-        QTest::addRow("%sthis node has nothing", who) << 0 << 1 << 100'000 << isOld;
-        QTest::addRow("%seach has what the other lacks", who) << 2 << 3 << 100'000 << isOld;
-        QTest::addRow("%smany differ", who) << 1 << 1 << 5 << isOld;
-        QTest::addRow("%sthe peer has few", who) << 1 << 1000 << 7 << isOld;
-        QTest::addRow("%sthis node has few", who) << 1000 << 1 << 7 << isOld;
-    }
+    QTest::newRow("one leaf differs") << 1 << 1 << 100'000;
+    QTest::newRow("the peer has nothing") << 1 << 0 << 100'000;
+    QTest::newRow("this node has nothing") << 0 << 1 << 100'000;
+    QTest::newRow("each has what the other lacks") << 2 << 3 << 100'000;
+    QTest::newRow("many differ") << 1 << 1 << 5;
+    QTest::newRow("the peer has few") << 1 << 1000 << 7;
+    QTest::newRow("this node has few") << 1000 << 1 << 7;
 }
 
 /// No step visits more records than a slice, whichever side has them.
@@ -134,10 +129,8 @@ void TestSyncSession::longSearchesUseSlices()
     QFETCH(const int, mineEvery);
     QFETCH(const int, theirsEvery);
     QFETCH(const int, newerEvery);
-    QFETCH(const bool, isPeerOld);
     static const std::vector<QByteArray> keys = keysOf(9, 3 * kVisitsMax + 11);
     SyncPair pair;
-    pair.isPeerOld = isPeerOld;
     for (size_t i = 0; i < keys.size(); ++i) {
         const auto number = static_cast<int>(i);
         const bool isNewerThere =
@@ -217,13 +210,12 @@ void TestSyncSession::sessionWorksWithSmallPages()
             if (auto *stamps = std::get_if<StampsReply>(&message);
                 stamps && stamps->stamps.size() > 1) {
                 stamps->stamps.resize(1);
-                stamps->hasMore = true;
+                stamps->reached = stamps->stamps.front().key;
             }
             if (auto *stamps = std::get_if<StampsReply>(&message);
                 stamps && stamps->records.size() > 1) {
                 stamps->records.resize(1);
                 stamps->reached = stamps->records.front().key;
-                stamps->hasMore = true;
             }
             if (auto *fetch = std::get_if<FetchReply>(&message); fetch && fetch->answeredKeys > 1) {
                 fetch->answeredKeys = 1;
@@ -286,7 +278,7 @@ void TestSyncSession::sessionKeepsNoCopyOfSentRecords()
             each.value.detach(); // Like values from the network.
     });
     Effects out;
-    pair.session.start(0, out);
+    pair.session.start({{0}, out});
     pair.take(std::move(out));
     int seen = 0;
     for (; !pair.waiting.empty(); pair.step()) {
@@ -489,25 +481,16 @@ void TestSyncSession::mergedRecordsAreStampedAgain()
     QCOMPARE(pair.theirs.find("both")->value, "theirs");
 }
 
-void TestSyncSession::mergingNeedsPromiseOfPeer_data()
-{
-    QTest::addColumn<quint64>("members");
-    QTest::addColumn<bool>("isMerged");
-    QTest::newRow("peer with records in flight") << quint64{77} << false;
-    QTest::newRow("peer with an older version") << quint64{0} << true;
-}
-
 /// Without a promise, the peer could refuse the merged records as purged.
 void TestSyncSession::mergingNeedsPromiseOfPeer()
 {
-    QFETCH(const quint64, members);
-    QFETCH(const bool, isMerged);
-    SyncPair pair(0, {.writer = 9, .isMerging = true, .needsPromise = true});
-    pair.mine.apply(record("old", {50, 1}, "mine"));
-    pair.tamper =
-        changing<RootsReply>([&](RootsReply &roots) { roots.holdings.members = members; });
-    QCOMPARE(pair.run(), isMerged ? State::Complete : State::Failed);
-    QCOMPARE(pair.theirs.find("old").has_value(), isMerged);
+    for (const quint64 promise : {quint64{0}, quint64{60}}) {
+        SyncPair pair(0, {.writer = 9, .isMerging = true, .needsPromise = true});
+        pair.mine.apply(record("old", {50, 1}, "mine"));
+        pair.tamper = changing<RootsReply>([&](RootsReply &roots) { roots.promise = promise; });
+        QCOMPARE(pair.run(), promise != 0 ? State::Complete : State::Failed);
+        QCOMPARE(pair.theirs.find("old").has_value(), promise != 0);
+    }
 }
 
 QTEST_GUILESS_MAIN(TestSyncSession)

@@ -1,30 +1,4 @@
-dynakv_library(dynakv_http_test_support
-    SOURCES
-        api_fixture.h api_fixture.cpp
-        api_test.h api_test.cpp
-        fake_coordinator.h fake_coordinator.cpp
-        fake_file_keeper.h
-        raw_client.h raw_client.cpp
-        server_fixture.h
-    LINK dynakv_http Threads::Threads)
-
+# The tests of a running server are in ../rest.
 dynakv_tests(http_tests
-    TESTS
-        tst_client_socket tst_framing tst_request_log tst_request_reader
-        tst_virtual_socket
+    TESTS tst_client_socket tst_framing tst_qt_router tst_request_reader
     LINK dynakv_http)
-dynakv_tests(http_thread_tests
-    TESTS
-        tst_admin tst_api tst_api_listing tst_api_reads tst_api_writes tst_backups tst_batch
-        tst_conformance tst_rights
-        tst_delete_keys tst_document tst_key_reads tst_metrics tst_rest_limits tst_rest_server
-        tst_rest_stop tst_tokens tst_watch tst_tls_records tst_certificates
-    LINK dynakv_http_test_support dynakv_event_stream dynakv_json_schema dynakv_metrics_checker
-    LABELS unit threads)
-
-# Run these tests a second time with TLS.
-foreach(test tst_conformance tst_rest_limits tst_rest_server tst_tokens)
-    add_test(NAME ${test}_tls COMMAND "${CMAKE_CURRENT_BINARY_DIR}/${test}")
-    set_tests_properties(${test}_tls PROPERTIES
-        LABELS unit TIMEOUT 120 ENVIRONMENT "LC_ALL=C.UTF-8;DYNAKV_TEST_TLS=1")
-endforeach()

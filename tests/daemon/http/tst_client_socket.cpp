@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/http/client_socket.h"
 
+#include "daemon/http/connection.h"
+#include "daemon/http/front_door.h"
+
 #include <QSignalSpy>
 #include <QTcpServer>
 #include <QTcpSocket>
@@ -12,6 +15,13 @@
 using namespace dynakv::http;
 
 namespace {
+
+/// Counts how often it is served.
+struct CountingSocket final : PolledSocket
+{
+    void onReady(SocketEvents) override { ++turns; }
+    int turns = 0;
+};
 
 /// Accepts connections and returns their descriptors, like the front door.
 class Listener : public QTcpServer
@@ -81,6 +91,8 @@ private Q_SLOTS:
     void callbackMayCloseOtherSockets();
     void refusesInvalidDescriptor();
     void clientsGoBeforeHandshakes();
+    void busySocketsTakeTurns();
+    void newClientMayWaitForThisNode();
 
 private:
     std::unique_ptr<SocketPoller> m_poller;
@@ -244,21 +256,13 @@ void TestClientSocket::clientsGoBeforeHandshakes()
     QFETCH_GLOBAL(const bool, isPlain);
     if (isPlain)
         QSKIP("the plain poller does not choose which client is next");
-    struct Socket final : PolledSocket
-    {
-        void onReady(SocketEvents) override { ++turns; }
-        [[nodiscard]] bool mayWait() const override { return isHandshaking; }
-        bool isHandshaking = false;
-        int turns = 0;
-    };
     Ends ends(*m_poller); // These sockets are always ready for writing.
     Ends others(*m_poller);
-    Socket client;
-    Socket stranger;
-    stranger.isHandshaking = true;
+    CountingSocket client;
+    CountingSocket stranger;
     const auto poller = makeSocketPoller();
     QVERIFY(poller->await(ends.client.socketDescriptor(), client, {false, true}));
-    QVERIFY(poller->await(others.client.socketDescriptor(), stranger, {false, true}));
+    QVERIFY(poller->await(others.client.socketDescriptor(), stranger, {false, true, true}));
     QTRY_VERIFY(stranger.turns >= 3);
     QVERIFY2(client.turns >= 4 * stranger.turns, QByteArray::number(client.turns).constData());
     // Without other clients, handshakes need not wait.
@@ -267,6 +271,39 @@ void TestClientSocket::clientsGoBeforeHandshakes()
     QTRY_VERIFY(stranger.turns > 10);
     QCOMPARE(client.turns, before);
     QVERIFY(poller->await(others.client.socketDescriptor(), stranger, {}));
+}
+
+/// Some clients always have something to read. They must not keep others from a handshake.
+void TestClientSocket::busySocketsTakeTurns()
+{
+    Ends ends(*m_poller); // These sockets are always ready for writing.
+    Ends others(*m_poller);
+    std::array<CountingSocket, 2> busy;
+    QVERIFY(m_poller->await(ends.client.socketDescriptor(), busy[0], {false, true, true}));
+    QVERIFY(m_poller->await(others.client.socketDescriptor(), busy[1], {false, true, true}));
+    QTRY_VERIFY(busy[0].turns + busy[1].turns >= 20);
+    QVERIFY(std::abs(busy[0].turns - busy[1].turns) <= 2);
+    QVERIFY(m_poller->await(ends.client.socketDescriptor(), busy[0], {}));
+    QVERIFY(m_poller->await(others.client.socketDescriptor(), busy[1], {}));
+}
+
+/// A busy node must not take a client for a stranger because it has not read its token yet.
+void TestClientSocket::newClientMayWaitForThisNode()
+{
+    constexpr qint64 laterMs = 5000;
+    DoorMetrics metrics;
+    DoorCommons commons;
+    FrontDoor door({}, metrics, commons);
+    Listener listener;
+    QTcpSocket client;
+    client.connectToHost(QHostAddress::LocalHost, listener.serverPort());
+    const Connection connection(listener.take(), door);
+    QVERIFY(connection.strangerMs(door.nowMs() + laterMs) >= laterMs);
+    client.write("GET /key/a HTTP/1.1\r\n");
+    QVERIFY(client.waitForBytesWritten(5000));
+    QCOMPARE(connection.strangerMs(door.nowMs() + laterMs), 0);
+    // From now on, this node waits for the client.
+    QTRY_VERIFY(connection.strangerMs(door.nowMs() + laterMs) >= laterMs);
 }
 
 QTEST_GUILESS_MAIN(TestClientSocket)

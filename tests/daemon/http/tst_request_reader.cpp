@@ -124,6 +124,11 @@ void TestRequestReader::acceptsOnlyPlainRequestIds()
         QCOMPARE(request->requestId, taken);
         QCOMPARE(reader.exchange().requestId, taken);
     }
+    // A proxy may add its own id behind that of the client.
+    RequestReader reader(config, newId);
+    reader.append("GET /" + kFields + "X-Request-Id: mine\r\nX-Request-Id: proxy\r\n\r\n");
+    QVERIFY(requestIn(reader.read()));
+    QCOMPARE(reader.exchange().requestId, "mine");
 }
 
 void TestRequestReader::continuesOnlyForMissingBody()

@@ -120,6 +120,17 @@ private Q_SLOTS:
         QCOMPARE(encoded(record), withValidChecksum(expected));
     }
 
+    void copyKeepsItsMark()
+    {
+        core::Record record = plainRecord();
+        for (const bool isCopy : {false, true}) {
+            record.isCopy = isCopy;
+            const QByteArray bytes = encoded(record);
+            QByteArrayView in = bytes;
+            QCOMPARE(decodeRecord(in)->isCopy, isCopy);
+        }
+    }
+
     void decodedRecordsEqualTheOriginals()
     {
         std::mt19937_64 random(2);
@@ -214,7 +225,7 @@ private Q_SLOTS:
                                              version +
                                              "6b76"
                                              "00000000";
-        QTest::newRow("unknown flag") << "0010"
+        QTest::newRow("unknown flag") << "0020"
                                          "01"
                                          "01" +
                                              version +

@@ -96,6 +96,7 @@ private Q_SLOTS:
     {
         Bench bench;
         QVERIFY(bench.isOpen);
+        bench.disk.ignoreReads();
         bench.disk.failCalls(bench.disk.callCount() + 1, 1, SimDisk::Fault::NoSpace);
         QCOMPARE(bench.commit(makeRecord("k", 1)), CommitResult::Status::NoSpace);
         QCOMPARE(bench.metrics().commitsNoSpace.value(), 1);

@@ -231,6 +231,7 @@ private Q_SLOTS:
         Bench bench;
         QVERIFY(bench.open());
         QVERIFY(bench.worker->commitAndWait({{makeRecord("k", 1)}, {{"identity", "me"}}}));
+        bench.disk.ignoreReads();
         bench.disk.failCalls(bench.disk.callCount() + 2, 1, SimDisk::Fault::Io);
         const auto refused = bench.worker->commitAndWait({{makeRecord("k", 2)}, {}});
         QVERIFY(!refused);
@@ -313,6 +314,7 @@ private Q_SLOTS:
         Bench bench;
         QVERIFY(bench.open());
         QVERIFY(bench.worker->commitAndWait({{makeRecord("k", 1)}, {}}));
+        bench.disk.ignoreReads();
         const int before = bench.disk.callCount();
         bench.disk.failCalls(before + 1, 1'000'000, SimDisk::Fault::NoSpace);
         // Each attempt writes and truncates; the next one first repeats the failed truncation.
@@ -399,6 +401,11 @@ private Q_SLOTS:
     void backupIsCompleteAndCannotBeOpenedAsStorage()
     {
         Bench bench;
+        {
+            store::Table table;
+            StorageEngine firstStart(bench.disk, table, {});
+            QVERIFY(firstStart.open(QStringLiteral("/data"), {QByteArray(kFileIdBytes, 'i'), 1}));
+        }
         QVERIFY(bench.open());
         QVERIFY(bench.worker->commitAndWait({{makeRecord("k", 1)}, {}}));
         QVERIFY(!bench.worker->keeper().backup("../x"));
@@ -411,6 +418,8 @@ private Q_SLOTS:
         QCOMPARE(bench.worker->keeper().backup("monday").error().code, base::ErrorCode::Conflict);
         const DiskImage image = bench.disk.liveImage();
         const QByteArray backup = image.files.at(QStringLiteral("/data/backups/monday.db"));
+        // It says when it was made, and not when the node's file was.
+        QCOMPARE(decodeSuperblock(backup)->identity.createdMs, job.startedMs);
         const QByteArray hash =
             QCryptographicHash::hash(backup, QCryptographicHash::Sha256).toHex();
         QCOMPARE(job.sha256, hash);

@@ -268,12 +268,32 @@ private Q_SLOTS:
         table.apply(recordOf("late", 4, 400));
         QCOMPARE(expiredBy(500, 10), "late");
         QCOMPARE(expiredBy(500, 10), "");
-        // The clock is set back: new records expire at their own time, and reported expiries are
-        // not repeated.
-        table.apply(recordOf("set back", 5, 350));
-        QCOMPARE(expiredBy(340, 10), "");
-        QCOMPARE(expiredBy(360, 10), "set back");
+        QCOMPARE(table.liveCount(), 2); // "replaced" and "later".
         QCOMPARE(expiredBy(1000, 10), "later");
+    }
+
+    void expiryIsTakenBackAfterClockWasFast()
+    {
+        Table table;
+        table.startChanges(5, 100);
+        table.apply(recordOf("a", 1, 200));
+        table.apply(recordOf("b", 2, 300));
+        table.apply(recordOf("c", 3, 400));
+        table.tellExpired(1000, 10);
+        table.apply(recordOf("late", 4, 350));
+        ChangeCursor cursor{table.changes().lastSeq()};
+        const auto toldAt = [&](qint64 wallMs, int max) {
+            table.tellExpired(wallMs, max);
+            QByteArrayList keys;
+            for (const Seen &each : readAll(table.changes(), cursor))
+                keys.append((each.kind == ChangeKind::Put ? "put:" : "expire:") + each.key);
+            return keys.join(' ');
+        };
+        QCOMPARE(toldAt(250, 1), "put:c");
+        QCOMPARE(toldAt(250, 10), "put:b");
+        QCOMPARE(toldAt(250, 10), "");
+        // Each expires again, at its own time.
+        QCOMPARE(toldAt(500, 10), "expire:b expire:late expire:c");
     }
 };
 

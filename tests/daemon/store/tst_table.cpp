@@ -67,7 +67,7 @@ public:
                                    (!query.after || key > *query.after);
             if (isInRange && record.isLive(query.wallMs))
                 keys.push_back(
-                    {key, record.version, record.value.size(), record.expiresAtMs, record.aheadS});
+                    {key, tagOf(record), record.value.size(), record.expiresAtMs, record.aheadS});
         }
         return keys;
     }
@@ -175,6 +175,20 @@ private:
     }
 
 private Q_SLOTS:
+    void recordKeepsItsTagAndItsMark()
+    {
+        Table table;
+        core::Record record{.key = "k", .version = {5, 6}, .isCopy = true};
+        table.apply(core::viewOf(record));
+        QVERIFY(table.find("k")->isCopy);
+        record.takeOver({7, 8});
+        record.takeOver({9, 9});
+        table.apply(core::viewOf(record));
+        QVERIFY(!table.find("k")->isCopy);
+        QCOMPARE(table.stampOf("k")->version, (core::Version{9, 9}));
+        QCOMPARE(table.list({}).keys.at(0).version, (core::Version{5, 6}));
+    }
+
     void newTableIsEmpty()
     {
         const Table table;

@@ -67,6 +67,8 @@ void DataSafetyTest::problemIsReported_data()
     };
     row("one is down", Level::AtRisk, "All 23,008 keys are on 2 of 3 nodes.", "c:1 is down.",
         [](ClusterStatus &status) { status.members[2].state = "down"; });
+    row("a disk hangs", Level::AtRisk, "All 23,008 keys are on 2 of 3 nodes.", "b:1 does not store",
+        [](ClusterStatus &status) { status.members[1].problems = {{"file_broken"}}; });
     row("one joins", Level::AtRisk, "All 23,008 keys are on 2 of 3 nodes.", "b:1 is being brought",
         [](ClusterStatus &status) { status.members[1].state = "joining"; });
     row("one was damaged", Level::AtRisk, "All 23,008 keys are on 2 of 3 nodes.",
@@ -82,6 +84,14 @@ void DataSafetyTest::problemIsReported_data()
         [](ClusterStatus &status) {
             status.members[0].keys = 1;
             status.members[2].state = "down";
+        });
+    row("two keys", Level::Safe, "Both keys are on both nodes.", "All nodes run on one",
+        [](ClusterStatus &status) {
+            status.members.resize(2);
+            for (MemberStatus &member : status.members) {
+                member.address = "127.0.0.1:" + member.address.first(1);
+                member.keys = 2;
+            }
         });
     row("no keys", Level::AtRisk, "There are no keys yet.", "c:1 is down.",
         [](ClusterStatus &status) {

@@ -8,6 +8,6 @@ dynakv_library(dynakv_fake_cluster
     LINK dynakv_client Qt6::Network)
 
 dynakv_tests(client_tests
-    TESTS tst_batch_line tst_client_failover tst_json_slice tst_node_list tst_rest_client
+    TESTS tst_batch_line tst_client_failover tst_node_list tst_rest_client
         tst_streamed_answers
     LINK dynakv_fake_cluster)

@@ -6,7 +6,7 @@
 #include "shared/base/api/key_text.h"
 #include "shared/base/api/problem.h"
 #include "shared/base/api/timestamp.h"
-#include "shared/client/json_slice.h"
+#include "shared/text/strict_json.h"
 
 #include <QDateTime>
 #include <QJsonDocument>
@@ -130,6 +130,9 @@ QByteArray FakeCluster::answerKey(const QByteArray &key, const FakeRequest &requ
     if (request.method == "PUT")
         return answerPut(key, request, query);
     if (request.method == "DELETE") {
+        const QByteArray wanted = request.headers.value("if-match");
+        if (!wanted.isEmpty() && (!find(key) || wanted != '"' + find(key)->version + '"'))
+            return problem(412, "precondition_failed", "the stored version differs");
         const bool existed = m_table.erase(key) > 0;
         return FakeNode::response(200, json({{QStringLiteral("existed"), existed},
                                              {QStringLiteral("version"), QStringLiteral("v")}}));
@@ -159,10 +162,10 @@ QByteArray FakeCluster::answerPut(const QByteArray &key, const FakeRequest &requ
     if (query.split('&').contains("raw")) {
         put(key, {request.body, true, request.headers.value("content-type"), {}});
     } else {
-        const auto text = client::memberText(request.body, "value");
-        if (!text)
-            return problem(400, "bad_json", "the body has no member 'value'");
-        putJson(key, text->toByteArray());
+        const auto envelope = text::parsePutBody(request.body);
+        if (!envelope)
+            return problem(400, "bad_json", envelope.error().message);
+        putJson(key, envelope->value);
     }
     m_table[key].ttlSeconds = parameter(query, "ttl").toInt();
     if (!wanted.isEmpty() && m_home == Home::ForgetsToAnswer)
@@ -179,6 +182,9 @@ QByteArray FakeCluster::answerBatch(const QByteArray &body)
 {
     QByteArray answers;
     for (const QByteArray &line : body.chopped(1).split('\n')) {
+        const auto members = text::parseJsonObject(line);
+        if (!members)
+            return problem(400, "bad_json", members.error().message);
         const QJsonObject object = QJsonDocument::fromJson(line).object();
         const QByteArray key = *base::api::takeKey(object);
         if (object.contains(QLatin1String("if_none_match")) && find(key)) {
@@ -190,7 +196,7 @@ QByteArray FakeCluster::answerBatch(const QByteArray &body)
             if (object.contains(QLatin1String("value_b64")))
                 put(key, {QByteArray::fromBase64(bytes), true, type, {}});
             else
-                putJson(key, client::memberText(line, "value")->toByteArray());
+                putJson(key, text::findMember(*members, "value")->text.toByteArray());
             answers += R"({"status":200,"version":")" + find(key)->version + "\"}";
         }
         answers += '\n';
@@ -216,8 +222,10 @@ QByteArray FakeCluster::answerList(const QByteArray &query)
     list.from = parameter(query, "from");
     list.after = parameter(query, "after");
     list.delimiter = parameter(query, "delimiter");
+    list.search = parameter(query, "search");
     list.limit = std::max(parameter(query, "limit").toInt(), 1);
     base::api::KeyPage page = listKeys(keys(), list);
+    std::erase_if(page.keys, [&list](const auto &each) { return !each.key.contains(list.search); });
     for (base::api::KeyEntry &entry : page.keys) {
         const client::Value *value = find(entry.key);
         entry.version = value ? value->version : "0001-0001";
@@ -245,7 +253,8 @@ QByteArray FakeCluster::answerCluster(int index) const
     status.clusterId = "00000000000000c1";
     status.nodeId = nodeId(index);
     status.timeMs = kSomeTimeMs + 9000;
-    status.state = "ready";
+    const QByteArray &own = m_states[static_cast<std::size_t>(index)];
+    status.state = own == "left" ? own : "ready";
     for (std::size_t i = 0; i < m_nodes.size(); ++i) {
         base::api::MemberStatus member;
         member.id = nodeId(static_cast<int>(i));
@@ -256,6 +265,8 @@ QByteArray FakeCluster::answerCluster(int index) const
         member.state = m_states[i];
         member.sinceMs = kSomeTimeMs;
         member.isSelf = static_cast<int>(i) == index;
+        if (status.state == "left" && !member.isSelf)
+            continue; // It hears nothing of the others any more.
         member.version = "0.1.0";
         member.keys = std::max(m_generated.count, qint64(m_table.size()));
         member.bytes = *member.keys * 120;

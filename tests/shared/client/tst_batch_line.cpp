@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/request.h"
-#include "shared/client/json_slice.h"
+#include "shared/text/strict_json.h"
 
 #include <QJsonDocument>
 #include <QJsonObject>
@@ -18,7 +18,8 @@ private Q_SLOTS:
         const QByteArray text = R"({"b": 1.0, "a":12345678901234567890})";
         const auto line = batchLine("k", {text, false, {}, {}}, false);
         QVERIFY(line && line->endsWith("}\n") && line->count('\n') == 1);
-        QCOMPARE(client::memberText(*line, "value")->toByteArray(), text);
+        QCOMPARE(text::findMember(*text::parseJsonObject(*line), "value")->text.toByteArray(),
+                 text);
         const QJsonObject object = QJsonDocument::fromJson(*line).object();
         QCOMPARE(object.keys(), (QStringList{QStringLiteral("key"), QStringLiteral("op"),
                                              QStringLiteral("value")}));
@@ -48,6 +49,7 @@ private Q_SLOTS:
         QTest::newRow("two values") << QByteArray("1,\"key\":\"other\"");
         QTest::newRow("closes the object") << QByteArray("1}");
         QTest::newRow("nothing") << QByteArray();
+        QTest::newRow("a member twice") << QByteArray(R"({"a":1,"a":2})");
     }
 
     void invalidJsonValueIsRefused()

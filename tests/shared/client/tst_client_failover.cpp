@@ -5,6 +5,8 @@
 #include <QSignalSpy>
 #include <QTest>
 
+#include <algorithm>
+
 using namespace dynakv::client;
 using namespace dynakv::test;
 using dynakv::base::Endpoint;
@@ -28,12 +30,15 @@ private Q_SLOTS:
     void deadNodeCausesFailover();
     void silentNodeCausesFailover();
     void nodeThatIsNotReadyCausesFailover();
+    void nodeOfOtherClusterCausesFailover();
+    void nodeThatHasLeftCausesFailover();
     void closedConnectionCausesFailover();
     void clientStaysWithNewNodeAfterFailover();
     void closedIdleConnectionCausesNoFailover();
     void onlyNodeInUseIsAskedWithoutFailover();
     void failureNamesAllNodesThatFailed();
     void unansweredWriteHasUnknownOutcome();
+    void refusalAfterUnansweredWriteIsExplained();
     void unsentWriteHasKnownOutcome();
     void unknownOutcomeFromNodeIsReported();
 
@@ -101,6 +106,34 @@ void ClientFailoverTest::nodeThatIsNotReadyCausesFailover()
     m_client->get("k", &read, read.callback());
     QVERIFY(read.wait().hasStatus(503));
     QCOMPARE(read.wait().failure.message, QByteArray("still starting"));
+}
+
+/// The address of a node that has left can belong to another cluster.
+void ClientFailoverTest::nodeOfOtherClusterCausesFailover()
+{
+    FakeNode other([](const FakeRequest &request) {
+        return FakeNode::response(request.headers.value("dynakv-cluster") == "c2" ? 200 : 421,
+                                  "{}");
+    });
+    m_client = clientOf({other.endpoint(), m_cluster->endpoint(1)});
+    m_client->setCluster("c1");
+    Waiter<Receipt> written;
+    m_client->put("k", {"1", false, {}, {}}, &written, written.callback());
+    QVERIFY(written.wait().ok());
+    QCOMPARE(m_client->nodeInUse(), m_cluster->endpoint(1));
+}
+
+void ClientFailoverTest::nodeThatHasLeftCausesFailover()
+{
+    for (const std::size_t members : {3U, 2U}) {
+        Waiter<ClusterStatus> status;
+        m_client->cluster(&status, status.callback());
+        QCOMPARE(std::ranges::count(status.wait().value->members, "alive",
+                                    &dynakv::base::api::MemberStatus::state),
+                 std::ptrdiff_t(members));
+        QCOMPARE(m_client->nodeInUse() == m_cluster->endpoint(0), members == 3);
+        m_cluster->setState(0, "left");
+    }
 }
 
 void ClientFailoverTest::closedConnectionCausesFailover()
@@ -182,6 +215,22 @@ void ClientFailoverTest::unansweredWriteHasUnknownOutcome()
     m_client->get("k", &read, read.callback());
     QVERIFY(!read.wait().ok());
     QVERIFY(!read.wait().failure.outcomeUnknown); // Only writes can have an unknown outcome.
+}
+
+void ClientFailoverTest::refusalAfterUnansweredWriteIsExplained()
+{
+    m_cluster->node(0).setSilent(true);
+    const FakeNode refusing([](const FakeRequest &) {
+        return FakeNode::response(503, R"({"status":503,"detail":"too few; nothing was changed"})");
+    });
+    m_client = clientOf({m_cluster->endpoint(0), refusing.endpoint()});
+    m_client->setSilenceTimeoutMs(kShortSilenceMs);
+    Waiter<Receipt> written;
+    m_client->put("k", {"1", false, {}, {}}, &written, written.callback());
+    QVERIFY(written.wait().failure.outcomeUnknown);
+    QCOMPARE(written.wait().failure.message,
+             QByteArray("a node did not answer, and the next attempt was refused: too few; nothing "
+                        "was changed"));
 }
 
 void ClientFailoverTest::unsentWriteHasKnownOutcome()

@@ -36,6 +36,7 @@ private Q_SLOTS:
     void rawValueRoundTripsWithItsType();
     void anyKeyCanBeStored_data();
     void anyKeyCanBeStored();
+    void invalidJsonValueIsNotSent_data();
     void invalidJsonValueIsNotSent();
     void keysArePagedByCursor();
     void keysAreGroupedByADelimiter();
@@ -81,7 +82,7 @@ void RestClientTest::jsonValueRoundTripsByteForByte_data()
     QTest::addColumn<QByteArray>("text");
     QTest::newRow("big integer") << QByteArray("12345678901234567890");
     QTest::newRow("number forms") << QByteArray("[1.0,1e2,-0,0.10]");
-    QTest::newRow("order and duplicates") << QByteArray(R"({"b":1,"a":2,"b":3})");
+    QTest::newRow("order") << QByteArray(R"({"b":1,"a":2})");
     QTest::newRow("space inside") << QByteArray("{ \"a\" :\n\t1 }");
     QTest::newRow("escapes and non-BMP")
         << QByteArray("\"\\ud83d\\ude00 \xF0\x9F\x98\x80 \\u0000\"");
@@ -144,12 +145,21 @@ void RestClientTest::anyKeyCanBeStored()
     QVERIFY(read.wait().ok());
 }
 
+void RestClientTest::invalidJsonValueIsNotSent_data()
+{
+    QTest::addColumn<QByteArray>("text");
+    for (const char *text : {R"(1,"ttl":1)", R"({"a":1,"a":2})", "1e400"})
+        QTest::newRow(text) << QByteArray(text);
+}
+
 void RestClientTest::invalidJsonValueIsNotSent()
 {
+    QFETCH(QByteArray, text);
     Waiter<Receipt> written;
-    m_client->put("k", {"1,\"ttl\":1", false, {}, {}}, &written, written.callback());
+    m_client->put("k", {text, false, {}, {}}, &written, written.callback());
     QCOMPARE(written.calls(), 0); // The callback must not run before put() returns.
     QVERIFY(!written.wait().ok());
+    QVERIFY(written.wait().failure.message.contains("Line 1, column "));
     QVERIFY(m_cluster->node(0).seen().empty());
 }
 

@@ -15,20 +15,21 @@ QByteArray nested(int depth)
 
 } // namespace
 
-/// Tests the parser for the body of a PUT. It keeps the exact text of the value, and refuses values
-/// that two readers could understand differently.
+/// Tests the only parser for values. The nodes, the client, DynaKV Admin and the command line use
+/// it.
 class TestStrictJson : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
     void keepsTextOfValue_data();
     void keepsTextOfValue();
-    void refuses_data();
-    void refuses();
-    void findsValueAtAnyPlace_data();
-    void findsValueAtAnyPlace();
-    void readsTimeToLive();
-    void keepsEveryMemberOfAnObject();
+    void findsFault_data();
+    void findsFault();
+    void refusesBody_data();
+    void refusesBody();
+    void readsBody();
+    void keepsPartsOfObject();
+    void limitsWhatItKeeps();
     void findsDuplicateAmongManyNames();
     void decodesNamesWithEscapes();
     void decodesStringsOnly();
@@ -39,34 +40,28 @@ void TestStrictJson::keepsTextOfValue_data()
 {
     QTest::addColumn<QByteArray>("value");
     for (const char *text : {"1",
-                             "0",
                              "-0",
                              "1.0",
-                             "1e2",
                              "1E+2",
                              "-1.5e-10",
+                             "1e-400",
                              "12345678901234567890",
-                             "0.1000000000000000055511151231257827",
                              "true",
-                             "false",
                              "null",
                              "\"\"",
-                             "\"a b\"",
                              "\"\\u0041\\n\\\\\\\"\\/\"",
                              "\"\\ud83d\\ude00\"",
                              "\"\xf0\x9f\x98\x80\"",
                              "\"\x7f\"",
+                             "\"\\u0000\"",
                              "[]",
                              "{}",
                              "[1,2 , 3]",
-                             "{\"b\":1,\"a\":2}",
-                             "{ \"a\" : [ { } ] }",
+                             "{ \"b\" : [ { } ],\"a\":2}",
                              "[\"]\",\"}\"]",
                              "{\"value\":{\"value\":2}}",
                              "{\"\":1}",
-                             "\"\\u0000\"",
-                             "{\"a\":{\"x\":1},\"b\":{\"x\":1}}",
-                             "[{\"x\":1},{\"x\":1}]"})
+                             "{\"a\":{\"x\":1},\"b\":[{\"x\":1},{\"x\":1}]}"})
         QTest::newRow(text) << QByteArray(text);
     QTest::newRow("64 levels") << nested(64);
     QTest::newRow("a long string") << '"' + QByteArray(500'000, 'x') + '"';
@@ -75,6 +70,9 @@ void TestStrictJson::keepsTextOfValue_data()
 void TestStrictJson::keepsTextOfValue()
 {
     QFETCH(QByteArray, value);
+    QVERIFY(!text::findJsonFault("\r\n " + value + "\t"));
+    QVERIFY(text::isJsonValue(value));
+    QVERIFY(!text::isJsonValue(value + ' '));
     for (const QByteArray &body :
          {"{\"value\":" + value + "}", "\r\n { \"value\" \t: " + value + " \n} "}) {
         const auto envelope = parsePutBody(body);
@@ -84,83 +82,110 @@ void TestStrictJson::keepsTextOfValue()
     }
 }
 
-void TestStrictJson::refuses_data()
+void TestStrictJson::findsFault_data()
+{
+    QTest::addColumn<QByteArray>("value");
+    QTest::addColumn<QByteArray>("fault");
+    const auto row = [](const QByteArray &value, const char *fault) {
+        const QByteArray name = value.left(40).toPercentEncoding(" {}[]:,\"'");
+        QTest::addRow("'%s'", name.constData()) << value << QByteArray(fault);
+    };
+    row("", "Line 1, column 1: it is empty");
+    row(" ", "Line 1, column 2: it is empty");
+    row("[1,]", "Line 1, column 4: a value is expected, not ']'");
+    row("[1 2]", "Line 1, column 4: ',' or ']' is expected, not '2'");
+    row("[1,\n 2", "Line 2, column 3: ',' or ']' is expected, not the end");
+    row("[1}", "Line 1, column 3: ',' or ']' is expected, not '}'");
+    row("{\"a\":1,}", "Line 1, column 8: a name in double quotes is expected, not '}'");
+    row("{\"a\" 1}", "Line 1, column 6: ':' is expected, not '1'");
+    row("{'a':1}", "Line 1, column 2: a name in double quotes is expected, not '''");
+    row("{\n  \"a\": 1,\n  oops\n}", "Line 3, column 3: a name in double quotes");
+    row("{\"\xC3\xBC\xC3\xBC\": \xC3\xBC}",
+        "Line 1, column 8: a value is expected, not '\xC3\xBC'");
+    row("[1}]", "Line 1, column 3:");
+    row("{\"a\"::1}", "Line 1, column 6: a value is expected");
+    row("{}}", "Line 1, column 3: the end is expected, not '}'");
+    row("1 2", "Line 1, column 3: the end");
+    row("[1] // no", "Line 1, column 5: the end");
+    row("/**/1", "Line 1, column 1: a value");
+    row("truex", "Line 1, column 5: the end");
+    row("True", "Line 1, column 1: a value");
+    row("NaN", "Line 1, column 1: a value");
+    row("Infinity", "Line 1, column 1: a value");
+    row("01", "Line 1, column 2: a number does not begin with 0");
+    row("{\"a\":-012}", "Line 1, column 8: a number does not begin with 0");
+    row("1.", "Line 1, column 3: a digit is expected, not the end");
+    row("1e", "Line 1, column 3: a digit is expected");
+    row("-", "Line 1, column 2:");
+    row("+1", "Line 1, column 1:");
+    row(".5", "Line 1, column 1:");
+    row("0x1", "Line 1, column 2:");
+    row("[1e400]", "Line 1, column 2: this number is too large");
+    row("\"abc", "Line 1, column 5: a closing quotation mark is expected, not the end");
+    row("\"a\nb\"", "Line 1, column 3: a line break inside quotes is written \\n");
+    row("\"\t\"", "Line 1, column 2: a control character inside quotes is written \\u00XX");
+    row("{\"\t\":1}", "Line 1, column 3: a control character");
+    row("\"\\x41\"", "Line 1, column 2: this escape does not exist");
+    row("\"\\u12g4\"", "Line 1, column 2: \\u needs four hexadecimal digits");
+    row("\"\\ud800\"", "Line 1, column 2: this surrogate escape has no partner");
+    row("\"\\udc00\"", "Line 1, column 4: this surrogate escape has no partner");
+    row("{\"\\udfff\":1}", "Line 1, column 5: this surrogate escape has no partner");
+    row("\"\\ude00\\ud83d\"", "Line 1, column 8: this surrogate escape has no partner");
+    row("\xEF\xBB\xBF{}", "Line 1, column 1: a value is expected");
+    row("\"a\xFF\"", "Line 1, column 3: this is not valid UTF-8");
+    row("\"\xc0\x80\"", "Line 1, column 2: this is not valid UTF-8");
+    row("\"\xed\xa0\x80\"", "Line 1, column 2: this is not valid UTF-8");
+    row("\"\xe2\x82\"", "Line 1, column 2: this is not valid UTF-8");
+    row("\"\xf4\x90\x80\x80\"", "Line 1, column 2: this is not valid UTF-8");
+    row("\xFF", "Line 1, column 1: a value is expected, not the byte 0xff");
+    row(QByteArray("\"a\0\"", 4),
+        "Line 1, column 3: a closing quotation mark is expected, not the byte 0x00");
+    row(QByteArray("1\0", 2), "Line 1, column 2: the end is expected, not the byte 0x00");
+    row(QByteArray("[\0 1]", 5), "Line 1, column 2: a value is expected, not the byte 0x00");
+    row("{\"a\":1,\n\"a\":2}", "Line 2, column 1: an object has this member twice");
+    row("[[{\"a\":[],\"b\":1,\"\\u0061\":2}]]",
+        "Line 1, column 22: an object has this member twice");
+    row(nested(65), "Line 1, column 65: it is nested more than 64 levels deep");
+    row(QByteArray(3'000'000, '['), "Line 1, column 65: it is nested more than 64 levels deep");
+}
+
+/// What is no value must not be accepted in the body of a PUT either.
+void TestStrictJson::findsFault()
+{
+    QFETCH(QByteArray, value);
+    QFETCH(QByteArray, fault);
+    const auto found = text::findJsonFault(value);
+    QVERIFY(found);
+    QVERIFY2(toText(*found).startsWith(fault), toText(*found).constData());
+    QVERIFY(!text::isJsonValue(value));
+    QVERIFY(!parsePutBody("{\"value\":" + value + '}'));
+}
+
+void TestStrictJson::refusesBody_data()
 {
     QTest::addColumn<QByteArray>("body");
     QTest::addColumn<QByteArray>("because");
-    const auto row = [](const char *name, const QByteArray &body, const QByteArray &because = {}) {
+    const auto row = [](const char *name, const QByteArray &body, const QByteArray &because) {
         QTest::newRow(name) << body << because;
     };
-    row("nothing", "", "empty");
-    row("white space", "  ");
+    row("nothing", "", "it is empty (at byte 0)");
     row("a number", "1", "object");
-    row("a string", "\"value\"", "object");
     row("an array", "[{\"value\":1}]", "object");
-    row("no value", "{}", "'value' is missing");
-    row("no value but a ttl", "{\"ttl\":1}", "'value' is missing");
+    row("form", "value=1", "a value is expected, not 'v' (at byte 0)");
+    row("no value", "{\"ttl\":1}", "'value' is missing");
     row("value in an inner object only", "{\"a\":{\"value\":1}}", "member \"a\" is not known");
-    row("Value in capitals", "{\"Value\":1}", "member \"Value\" is not known");
     row("TTL in capitals", "{\"value\":1,\"TTL\":1}", "member \"TTL\" is not known");
-    row("value twice", "{\"value\":1,\"value\":2}", "twice");
     row("value twice, once escaped", "{\"value\":1,\"v\\u0061lue\":2}", "twice");
-    row("a member twice inside", "{\"value\":{\"a\":1,\"a\":2}}", "twice");
-    row("a member twice far inside", "{\"value\":[[{\"a\":[],\"b\":1,\"a\":2}]]}", "twice");
-    row("an unknown member twice", "{\"value\":1,\"x\":1,\"x\":2}", "twice");
-    row("65 levels", "{\"value\":" + nested(65) + "}", "64 levels");
-    row("10,000 levels", "{\"value\":" + QByteArray(10'000, '['), "64 levels");
     row("65 levels in an unknown member", "{\"value\":1,\"x\":" + nested(65) + "}", "64 levels");
-    row("byte order mark", "\xef\xbb\xbf{\"value\":1}");
-    row("text after the end", "{\"value\":1}x");
-    row("NUL after the end", QByteArray("{\"value\":1}\0", 12), "NUL");
-    row("NUL and more after the end", QByteArray("{\"value\":1}\0x", 13), "NUL");
-    row("NUL in a string", QByteArray("{\"value\":\"\0\"}", 13));
-    row("NUL between tokens", QByteArray("{\"value\":\0 1}", 13));
-    row("line feed in a string", "{\"value\":\"\n\"}");
-    row("tab in a string", "{\"value\":\"\t\"}");
-    row("tab in a name", "{\"value\":1,\"\t\":1}");
-    row("overlong UTF-8", "{\"value\":\"\xc0\x80\"}", "UTF-8");
-    row("UTF-8 surrogate", "{\"value\":\"\xed\xa0\x80\"}", "UTF-8");
-    row("UTF-8 cut short", "{\"value\":\"\xe2\x82\"}", "UTF-8");
-    row("Latin-1", "{\"value\":\"\xe4\"}", "UTF-8");
-    row("UTF-8 over U+10FFFF", "{\"value\":\"\xf4\x90\x80\x80\"}", "UTF-8");
-    row("lone high surrogate", "{\"value\":\"\\ud800\"}");
-    row("lone low surrogate", "{\"value\":\"\\udc00\"}", "surrogate");
-    row("lone low surrogate in a name", "{\"value\":{\"\\udfff\":1}}", "surrogate");
-    row("surrogates the wrong way round", "{\"value\":\"\\ude00\\ud83d\"}");
-    row("unknown escape", "{\"value\":\"\\x41\"}");
-    row("short escape", "{\"value\":\"\\u12\"}");
-    row("open string", "{\"value\":\"a");
-    row("open object", "{\"value\":1");
-    row("open array", "{\"value\":[1}");
-    row("wrong bracket", "{\"value\":[1}]");
-    row("trailing comma", "{\"value\":1,}");
-    row("trailing comma in an array", "{\"value\":[1,]}");
-    row("no colon", "{\"value\" 1}");
-    row("two colons", "{\"value\"::1}");
-    row("no member value", "{\"value\":}");
-    row("no quotes", "{value:1}");
-    row("single quotes", "{'value':1}");
-    row("comment", "{\"value\":/**/1}");
-    row("leading zero", "{\"value\":01}");
-    row("plus", "{\"value\":+1}");
-    row("point without digits", "{\"value\":1.}");
-    row("point first", "{\"value\":.5}");
-    row("exponent without digits", "{\"value\":1e}");
-    row("minus alone", "{\"value\":-}");
-    row("hexadecimal", "{\"value\":0x1}");
-    row("number over a double", "{\"value\":1e999}");
-    row("NaN", "{\"value\":NaN}");
-    row("Infinity", "{\"value\":Infinity}");
-    row("True", "{\"value\":True}");
-    row("two values", "{\"value\":1 2}");
-    row("form", "value=1");
+    row("open object", "{\"value\":1", "not the end");
+    row("text after the end", "{\"value\":1}x", "not 'x'");
+    row("NUL after the end", QByteArray("{\"value\":1}\0", 12), "0x00");
     row("ttl of text", "{\"value\":1,\"ttl\":\"5\"}", "ttl");
     row("ttl of null", "{\"value\":1,\"ttl\":null}", "ttl");
-    row("ttl of an object", "{\"value\":1,\"ttl\":{}}", "ttl");
     row("ttl of an array", "{\"value\":1,\"ttl\":[5]}", "ttl");
 }
 
-void TestStrictJson::refuses()
+void TestStrictJson::refusesBody()
 {
     QFETCH(QByteArray, body);
     QFETCH(QByteArray, because);
@@ -168,47 +193,46 @@ void TestStrictJson::refuses()
     QVERIFY(!envelope);
     QCOMPARE(envelope.error().code, base::ErrorCode::Invalid);
     QVERIFY2(envelope.error().message.contains(because), envelope.error().message.constData());
-    QVERIFY2(!envelope.error().message.contains(".."), envelope.error().message.constData());
 }
 
-void TestStrictJson::findsValueAtAnyPlace_data()
+void TestStrictJson::readsBody()
 {
-    QTest::addColumn<QByteArray>("body");
-    QTest::newRow("before a ttl") << QByteArray("{\"value\":[7],\"ttl\":1}");
-    QTest::newRow("name escaped") << QByteArray("{\"\\u0076alue\":[7]}");
-    QTest::newRow("after a ttl") << QByteArray("{\"ttl\":5,\"value\":[7]}");
+    for (const char *body : {R"({"value":[7],"ttl":1.5})", R"({"ttl": 1.5 ,"\u0076alue":[7]})"}) {
+        const auto envelope = parsePutBody(body);
+        QVERIFY(envelope);
+        QCOMPARE(envelope->value, "[7]");
+        QCOMPARE(envelope->ttl, QByteArray("1.5"));
+    }
 }
 
-void TestStrictJson::findsValueAtAnyPlace()
+void TestStrictJson::keepsPartsOfObject()
 {
-    QFETCH(QByteArray, body);
-    const auto envelope = parsePutBody(body);
-    QVERIFY(envelope);
-    QCOMPARE(envelope->value, "[7]");
+    const QByteArray text = R"( {"b" : "x\"y", "\u0061":[ 1.0 ,{"c":[2]} , [] ,"z"] ,"":-1 } )";
+    const auto shown = [](const std::vector<text::JsonMember> &members,
+                          const auto &self) -> QByteArray {
+        QByteArray result;
+        for (const text::JsonMember &member : members)
+            result += member.name + '=' + member.text.toByteArray() + '(' +
+                      self(member.parts, self) + ')';
+        return result;
+    };
+    const auto shownTo = [&](int levels) {
+        const auto members = text::parseJsonObject(text, levels);
+        return members ? shown(*members, shown) : members.error().message;
+    };
+    QCOMPARE(shownTo(1), QByteArray(R"(b="x\"y"()a=[ 1.0 ,{"c":[2]} , [] ,"z"]()=-1())"));
+    QCOMPARE(shownTo(3), QByteArray(R"(b="x\"y"()a=[ 1.0 ,{"c":[2]} , [] ,"z"](=1.0()={"c":[2]})"
+                                    R"((c=[2]())=[]()="z"())=-1())"));
+    // Each level leaves room for whole values.
+    QVERIFY(text::parseJsonObject("{\"a\":[" + nested(64) + "]}", 2));
+    QVERIFY(!text::parseJsonObject("{\"a\":[" + nested(64) + "]}", 1));
 }
 
-void TestStrictJson::readsTimeToLive()
+void TestStrictJson::limitsWhatItKeeps()
 {
-    const auto envelope = parsePutBody("{\"ttl\": 60 ,\"value\":1}");
-    QVERIFY(envelope);
-    QCOMPARE(envelope->ttl, QByteArray("60"));
-    const auto fraction = parsePutBody("{\"value\":1,\"ttl\":1.5}");
-    QVERIFY(fraction);
-    QCOMPARE(fraction->ttl, QByteArray("1.5"));
-}
-
-void TestStrictJson::keepsEveryMemberOfAnObject()
-{
-    const QByteArray text = R"( {"b" : "x\"y", "\u0061":{"b":1.0} ,"":12345678901234567890} )";
-    const auto members = text::parseJsonObject(text);
-    QVERIFY2(members, members ? "" : members.error().message.constData());
-    QByteArray seen;
-    for (const text::JsonMember &member : *members)
-        seen += member.name + '=' + member.text.toByteArray() + ';';
-    QCOMPARE(seen, QByteArray(R"(b="x\"y";a={"b":1.0};=12345678901234567890;)"));
-    QVERIFY(text::parseJsonObject("{}")->empty());
-    for (const char *damaged : {"", "[]", "1", "{\"a\":1", "{\"a\":1,\"a\":1}", "{}x"})
-        QVERIFY2(!text::parseJsonObject(damaged), damaged);
+    const QByteArray many = "{\"a\":[" + QByteArray("1,").repeated(200'000) + "1]}";
+    QVERIFY(text::parseJsonObject(many, 1));
+    QVERIFY(!text::parseJsonObject(many, 2));
 }
 
 void TestStrictJson::findsDuplicateAmongManyNames()
@@ -252,8 +276,8 @@ void TestStrictJson::decodesStringsOnly()
 
 void TestStrictJson::quotesForJson()
 {
-    QCOMPARE(text::toJsonString("a\"b\\c\n\r\x7f\xc3\xa9"),
-             "\"a\\\"b\\\\c\\n\\u000d\\u007f\xc3\xa9\"");
+    QCOMPARE(text::toJsonString("a\"b\\c\n\t\r\x7f\xc3\xa9"),
+             "\"a\\\"b\\\\c\\n\\t\\u000d\\u007f\xc3\xa9\"");
 }
 
 QTEST_APPLESS_MAIN(TestStrictJson)

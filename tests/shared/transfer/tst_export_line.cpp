@@ -139,9 +139,9 @@ void TestExportLine::malformedLinesAreRefused_data()
     const QByteArray rest = R"(,"version":"v","updated_at":"2026-01-01T00:00:00Z")";
     const auto with = [&rest](const QByteArray &members) { return '{' + members + rest + '}'; };
     row("nothing", "", "empty");
-    row("no JSON", "k=1", "no JSON");
+    row("no JSON", "k=1", "a value is expected");
     row("an array", "[]", "object");
-    row("two objects", R"({"count":1}{"count":1})", "no JSON");
+    row("two objects", R"({"count":1}{"count":1})", "the end is expected");
     row("a member twice", with(R"("key":"a","key":"b","value":1)"), "twice");
     row("Latin-1", with("\"key\":\"\xe4\",\"value\":1"), "UTF-8");
     row("no key", with(R"("value":1)"), "'key' and 'key_b64'");

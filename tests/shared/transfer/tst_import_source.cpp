@@ -128,7 +128,7 @@ void TestImportSource::errorsNameTheLine_data()
     row("arrays in an array", "[\n[{\"key\":\"a\",\"value\":1}]]", "line 2: there is an array");
     row("no value", good + R"({"key":"b"})", "line 3: it needs exactly one of 'value'");
     row("an unknown member", good + R"({"key":"b","value":1,"ttl":5})", "line 3: its member 'ttl'");
-    row("no JSON value", good + R"({"key":"b","value":nan})", "line 3: at byte");
+    row("no JSON value", good + R"({"key":"b","value":nan})", "line 3: a value is expected");
     row("no base64", "[\n{\"key\":\"a\",\"flags\":0,\"value\":\"?\"}]",
         "line 2: its member 'value'");
     row("an empty key", good + R"({"key":"","value":1})", "line 3: a key has 1 to 1024 bytes");

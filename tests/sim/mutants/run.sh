@@ -78,12 +78,8 @@ git ls-files -z --cached --others --exclude-standard | while IFS= read -r -d '' 
     fi
 done
 
-launcher=()
-if command -v ccache >/dev/null; then
-    launcher=(-DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_C_COMPILER_LAUNCHER=ccache)
-fi
 cmake -S "$tree" -B "$build" -G Ninja -DCMAKE_BUILD_TYPE=Release -DDYNAKV_BUILD_ADMIN=OFF \
-    -DDYNAKV_WARNINGS_AS_ERRORS=OFF "${launcher[@]}" >"$build.log" 2>&1 ||
+    -DDYNAKV_WARNINGS_AS_ERRORS=OFF -DDYNAKV_PRECOMPILE=ON >"$build.log" 2>&1 ||
     {
         cat "$build.log" >&2
         exit 1

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/dialogs/command_palette.h"
+
+#include "admin-gui/widgets/parts.h"
+
+#include <QDialog>
+#include <QLineEdit>
+#include <QMenu>
+#include <QShortcut>
+#include <QTreeWidget>
+
+namespace dynakv::admin {
+
+static void addCommands(QTreeWidget *list, const QWidget *menu, const QString &typed)
+{
+    for (QAction *action : menu->actions()) {
+        const QStringList cells = action->text().remove(u'&').split(u'\t')
+                                  << action->shortcut().toString(QKeySequence::NativeText);
+        if (QMenu *inner = action->menu()) {
+            Q_EMIT inner->aboutToShow(); // Disables commands that are not possible now.
+            addCommands(list, inner, typed);
+            Q_EMIT inner->aboutToHide();
+        } else if (action->isEnabled() && !action->isSeparator() &&
+                   cells[0].contains(typed, Qt::CaseInsensitive)) {
+            (new QTreeWidgetItem(list, cells))
+                ->setData(0, Qt::UserRole, QVariant::fromValue(action));
+        }
+    }
+}
+
+void openCommandPalette(QWidget *menus)
+{
+    auto *dialog = new QDialog(menus->window());
+    dialog->setAttribute(Qt::WA_DeleteOnClose);
+    dialog->setWindowTitle(QDialog::tr("Commands"));
+    QLineEdit *field = newField("command", QDialog::tr("Type a command"), dialog);
+    QTreeWidget *list =
+        newList("commands", {QDialog::tr("Command"), QDialog::tr("Shortcut")}, dialog);
+    fillBox(new QVBoxLayout(dialog), QMargins() + space::kMedium, space::kSmall, {field, list});
+    const auto fill = [=] {
+        list->clear();
+        addCommands(list, menus, field->text());
+        list->setCurrentItem(list->topLevelItem(0));
+    };
+    const auto run = [=] {
+        if (!dialog->isVisible() || !list->currentItem())
+            return;
+        dialog->accept();
+        list->currentItem()->data(0, Qt::UserRole).value<QAction *>()->trigger();
+    };
+    for (const int step : {-1, 1})
+        new QShortcut(step < 0 ? Qt::Key_Up : Qt::Key_Down, dialog, dialog, [=] {
+            if (QTreeWidgetItem *item = list->topLevelItem(list->currentIndex().row() + step))
+                list->setCurrentItem(item);
+        });
+    QObject::connect(field, &QLineEdit::textChanged, dialog, fill);
+    QObject::connect(field, &QLineEdit::returnPressed, dialog, run);
+    QObject::connect(list, &QTreeWidget::itemActivated, dialog, run);
+    fill();
+    dialog->resize(520, 440);
+    dialog->open();
+}
+
+} // namespace dynakv::admin

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include <QWidget>
+
+namespace dynakv::admin {
+
+/// Lists the available commands of \a menus with their shortcuts, and runs the chosen one.
+void openCommandPalette(QWidget *menus);
+
+} // namespace dynakv::admin

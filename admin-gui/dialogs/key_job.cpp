@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/dialogs/key_job.h"
+
+#include "admin-gui/dialogs/question_dialog.h"
+#include "admin-gui/models/display_text.h"
+#include "admin-gui/session/session.h"
+
+#include <QTimer>
+
+namespace dynakv::admin {
+
+KeyJob::KeyJob(QWidget *parent, const QString &title, Source source, Step step, Done done)
+    : QProgressDialog(title, tr("Stop"), 0, 0, parent)
+    , m_source(std::move(source))
+    , m_step(std::move(step))
+    , m_done(std::move(done))
+{
+    setWindowTitle(title);
+    QDialog::open();
+    proceed({});
+}
+
+void KeyJob::proceed(const QByteArray &error)
+{
+    const bool isStep = !m_items.empty();
+    const Next next = [this, isStep](const QByteArray &result) {
+        QTimer::singleShot(0, this, [=, this] {
+            if (isStep && result.isEmpty()) {
+                m_items.pop_front();
+                ++m_count;
+            }
+            proceed(result);
+        });
+    };
+    setLabelText(tr("%1: %2 done").arg(windowTitle(), displayCount(m_count)));
+    const bool mayGoOn = error.isEmpty() && isVisible();
+    if (mayGoOn && isStep)
+        return m_step(m_items.front(), next);
+    if (mayGoOn && m_source(m_items, next))
+        return;
+    hide();
+    deleteLater();
+    const QString key =
+        isStep ? tr("“%1”: ").arg(displayKey(m_items.front().entry.key)) : QString();
+    if (!mayGoOn)
+        showError(parentWidget(),
+                  m_count == 0 ? tr("%1: stopped").arg(windowTitle())
+                               : tr("Stopped. Keys or folders done: %1").arg(displayCount(m_count)),
+                  error.isEmpty() ? tr("The others were left as they are.")
+                                  : key + displaySentence(error));
+    m_done(m_count, mayGoOn);
+}
+
+KeyJob::Source KeyJob::valuesOf(Session &session, std::vector<KeyRange> ranges)
+{
+    return [&session, all = std::move(ranges), at = std::size_t(0),
+            after = QByteArray()](Items &items, const Next &next) mutable {
+        if (at == all.size())
+            return false;
+        const auto done = [&, next](const client::Answer<client::ValuePage> &page) {
+            if (!page.ok())
+                return next(page.failure.message);
+            for (const client::ListedValue &each : page.value->keys)
+                if (all[at].isFolder() || each.entry.key == all[at].name)
+                    items.push_back(each);
+            after = all[at].isFolder() ? page.value->next : QByteArray();
+            if (after.isEmpty())
+                ++at;
+            next({});
+        };
+        session.client()->values({all[at].name, {}, after, all[at].isFolder() ? 500 : 1}, &session,
+                                 done);
+        return true;
+    };
+}
+
+} // namespace dynakv::admin

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "admin-gui/models/key_rows.h"
+
+#include <QProgressDialog>
+
+#include <deque>
+
+namespace dynakv::admin {
+
+class Session;
+
+/// Does something with each of many keys, one after the other, and shows how far it is. Stops at
+/// the first error, or when the user stops it. Deletes itself.
+class KeyJob final : public QProgressDialog
+{
+    Q_OBJECT
+public:
+    /// Ends a step or a call of the source. The error is empty after success.
+    using Next = std::function<void(const QByteArray &error)>;
+    using Items = std::deque<client::ListedValue>;
+    /// Adds items and then calls Next. Returns false instead if there are no more.
+    using Source = std::function<bool(Items &, const Next &)>;
+    using Step = std::function<void(const client::ListedValue &, const Next &)>;
+    /// Gets the number of finished steps, and whether those were all.
+    using Done = std::function<void(qint64 count, bool isComplete)>;
+
+    KeyJob(QWidget *parent, const QString &title, Source source, Step step, Done done);
+    /// Returns a source that reads the current values of \a ranges.
+    static Source valuesOf(Session &session, std::vector<KeyRange> ranges);
+
+private:
+    void proceed(const QByteArray &error);
+
+    Source m_source;
+    Step m_step;
+    Done m_done;
+    Items m_items;
+    qint64 m_count = 0;
+};
+
+} // namespace dynakv::admin

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/dialogs/token_dialog.h"
+
+#include "admin-gui/dialogs/question_dialog.h"
+#include "admin-gui/models/display_text.h"
+#include "admin-gui/session/session.h"
+#include "admin-gui/widgets/parts.h"
+#include "shared/base/file_system.h"
+
+#include <QFormLayout>
+#include <QJsonArray>
+#include <QJsonDocument>
+#include <QLabel>
+#include <QLineEdit>
+#include <QPushButton>
+#include <QRandomGenerator>
+#include <QSettings>
+#include <QSpinBox>
+#include <QTreeWidget>
+
+namespace dynakv::admin {
+
+TokenDialog::TokenDialog(Session &session, const QString &accessFile, QWidget *parent)
+    : QDialog(parent)
+    , m_session(session)
+    , m_setting(QString::fromUtf8("tokens/" + session.status().clusterId.toPercentEncoding()))
+    , m_list(newList("tokenList",
+                     {tr("Token"), tr("Prefix"), tr("Valid until"), tr("For this key")}, this))
+    , m_key(newField("tokenKey", tr("Type a key to see what each token may do with it"), this))
+{
+    setAttribute(Qt::WA_DeleteOnClose);
+    setWindowTitle(tr("Tokens"));
+    const auto button = [this](const char *name, const QString &text, bool isEnabled, auto run) {
+        auto *made = named(new QPushButton(text, this), name);
+        made->setAutoDefault(false);
+        made->setEnabled(isEnabled);
+        connect(made, &QPushButton::clicked, this, run);
+        return made;
+    };
+    const auto add = [this](const QString &path) {
+        const auto file = client::readAccessFile(path);
+        if (file && file->secrets.empty())
+            return remember(*file->credentials->rights);
+        showError(this, tr("No token was read"),
+                  file ? path : displaySentence(file.error().message));
+    };
+    const auto own = accessFile.isEmpty() ? base::Error() : client::readAccessFile(accessFile);
+    const bool mayChange = own && session.rights().isUnlimited;
+    const QString help = tr("Tokens that were created or opened here, and all revoked ones. To "
+                            "create one, connect with the secret of a protected cluster.");
+    fillBox(new QVBoxLayout(this), kDialogMargins, space::kSmall,
+            {newHelpLabel(help, this, "muted"), m_key, m_list,
+             fillBox(new QHBoxLayout, {}, space::kSmall,
+                     {button("tokenCreate", tr("&Create…"), mayChange && !own->secrets.empty(),
+                             [this, own] { createToken(own->secrets); }),
+                      button("tokenOpen", tr("&Open file…"), true,
+                             [this, add] { askForFile(this, tr("Access file"), {}, add); }),
+                      button("tokenRevoke", tr("&Revoke…"), mayChange, &TokenDialog::revoke),
+                      spring()})});
+    connect(m_key, &QLineEdit::textChanged, this, &TokenDialog::refresh);
+    resize(720, 400);
+    refresh();
+}
+
+void TokenDialog::createToken(const security::ClusterSecrets &secrets)
+{
+    auto *form = new QFormLayout(new QWidget);
+    QLineEdit *read = newField("tokenRead", tr("a prefix, or * for all keys"), nullptr);
+    QLineEdit *write = newField("tokenWrite", read->placeholderText(), nullptr);
+    auto *days = new QSpinBox;
+    days->setRange(1, 3650);
+    days->setValue(90);
+    form->addRow(tr("May &read"), read);
+    form->addRow(tr("May &write"), write);
+    form->addRow(tr("&Days valid"), days);
+    form->parentWidget()->setFocusProxy(read);
+    const auto prefixIn = [](const QLineEdit *field) -> std::vector<QByteArray> {
+        const QByteArray text = keyFromDisplay(field->text()).value_or("").left(1024);
+        return text.isEmpty() ? std::vector<QByteArray>()
+                              : std::vector{text.chopped(text.endsWith('*') ? 1 : 0)};
+    };
+    const Question question{Tone::Accent,
+                            tr("Create a token"),
+                            tr("It is saved as an access file."),
+                            {{tr("Save…"), Question::Kind::Main}, {tr("Cancel")}},
+                            form->parentWidget()};
+    ask(this, question, [=, this](int choice) {
+        const security::Rights rights{.id = QRandomGenerator::system()->generate64() | 1,
+                                      .readPrefixes = prefixIn(read),
+                                      .writePrefixes = prefixIn(write),
+                                      .untilSeconds = m_session.status().timeMs / 1000 +
+                                                      days->value() * qint64(86'400)};
+        if (choice == 0)
+            askForFile(this, tr("Access file"), QStringLiteral("new.access"),
+                       [=, this](const QString &path) {
+                           const auto nodes = m_session.client()->nodes().candidates({});
+                           const QByteArray text =
+                               client::accessText(secrets, issueToken(secrets[0], rights), nodes);
+                           if (const auto saved =
+                                   base::writeFile(base::realFileSystem(), path, text);
+                               !saved)
+                               return showError(this, tr("Not saved"),
+                                                displaySentence(saved.error().message));
+                           remember(rights);
+                       });
+    });
+}
+
+/// Signs the rights with a random secret, so that the settings contain nothing that gives access.
+void TokenDialog::remember(const security::Rights &rights)
+{
+    QVariantMap known = QSettings().value(m_setting).toMap();
+    known[displayKey(security::tokenIdText(rights.id))] =
+        issueToken(security::ClusterSecret::generate(), rights);
+    QSettings().setValue(m_setting, known);
+    refresh();
+}
+
+void TokenDialog::revoke()
+{
+    const QString id = m_list->currentIndex().siblingAtColumn(0).data().toString();
+    const auto rights = security::readToken(QSettings().value(m_setting).toMap()[id].toByteArray());
+    if (!rights)
+        return;
+    const QByteArray target = "/v1/admin/revoke?token=" + id.toUtf8() +
+                              "&until=" + QByteArray::number(rights->untilSeconds);
+    const Question question{Tone::Bad,
+                            tr("Revoke the token %1?").arg(id),
+                            tr("Each node refuses it as soon as it is reached."),
+                            {{tr("Revoke"), Question::Kind::Destructive}, {tr("Cancel")}}};
+    ask(this, question, [this, target](int choice) {
+        if (choice == 0)
+            m_session.client()->ask({client::Method::Post, target}, this, [this](const auto &end) {
+                if (end.status != 200)
+                    showError(this, tr("Revoking failed"), displaySentence(end.failure.message));
+                refresh();
+            });
+    });
+}
+
+void TokenDialog::refresh()
+{
+    m_session.client()->ask(
+        {.target = "/v1/revoked-tokens"}, this, [this](const client::Exchange &got) {
+            m_list->clear();
+            if (got.status != 200)
+                return m_list->addTopLevelItem(
+                    new QTreeWidgetItem({displaySentence(got.failure.message)}));
+            QVariantMap tokens = QSettings().value(m_setting).toMap();
+            for (const QJsonValue &each : QJsonDocument::fromJson(got.body)[u"tokens"].toArray())
+                tokens[each[u"id"].toString()] = {};
+            const QByteArray key = keyFromDisplay(m_key->text()).value_or("");
+            for (const QString &id : tokens.keys()) {
+                const auto rights = security::readToken(tokens[id].toByteArray());
+                const bool isValid =
+                    rights && rights->untilSeconds > m_session.status().timeMs / 1000;
+                const QString may = isValid && rights->mayWrite(key)  ? tr("Read and write")
+                                    : isValid && rights->mayRead(key) ? tr("Read only")
+                                                                      : tr("No access");
+                new QTreeWidgetItem(
+                    m_list, {id, rights ? displayKey(rights->firstPrefix()) : QString(),
+                             rights ? displayTime(rights->untilSeconds * 1000) : tr("Revoked"),
+                             key.isEmpty() ? QString() : may});
+            }
+        });
+}
+
+} // namespace dynakv::admin

@@ -1,0 +1,21 @@
+# Whatever shows a value or edits it: recognizing formats, converting them to text, and the widgets.
+dynakv_library(dynakv_admin_values
+    SOURCES
+        comparison_model.h comparison_model.cpp
+        json_editor.h json_editor.cpp json_gutter.cpp
+        json_folds.h json_folds.cpp
+        json_highlighter.h json_highlighter.cpp
+        json_text.h json_text.cpp
+        line_diff.h line_diff.cpp
+        value_binary.h value_cbor.cpp value_message_pack.cpp
+        value_display.h value_display.cpp
+        value_find_bar.h value_find_bar.cpp
+        value_image.h value_image.cpp
+        value_kind.h value_kind.cpp
+        value_kind_button.h value_kind_button.cpp
+        value_lines.h value_lines.cpp
+        value_search.h value_search.cpp
+        value_unpack.h value_unpack.cpp
+        value_view.h value_view.cpp
+        value_viewer.h value_viewer.cpp value_viewer_accessible.cpp
+    LINK dynakv_admin_widgets dynakv_admin_models dynakv_client dynakv_text Qt6::Widgets ZLIB::ZLIB)

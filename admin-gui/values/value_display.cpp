@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/values/value_display.h"
+
+#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_find_bar.h"
+#include "admin-gui/values/value_image.h"
+#include "admin-gui/values/value_viewer.h"
+#include "admin-gui/widgets/parts.h"
+
+#include <QKeyEvent>
+#include <QScrollBar>
+#include <QStackedWidget>
+
+#include <memory>
+#include <utility>
+
+namespace dynakv::admin {
+
+struct ValueDisplay::Prepared
+{
+    ValueView view;
+    DecodedImage image;
+    std::optional<ValueLines> lines; ///< Set if the viewer shows the value.
+};
+
+ValueDisplay::ValueDisplay(QWidget *parent)
+    : QWidget(parent)
+    , m_findBar(new ValueFindBar(this))
+    , m_views(new QStackedWidget(this))
+    , m_editor(named(new JsonEditor(this), "valueEditor"))
+    , m_viewer(named(new ValueViewer(this), "valueViewer"))
+    , m_image(named(new ValueImage(this), "valueImage"))
+{
+    m_editor->setAccessibleName(tr("Value"));
+    m_viewer->setAccessibleName(tr("Value, read only"));
+    for (QWidget *view : std::initializer_list<QWidget *>{m_editor, m_viewer, m_image})
+        m_views->addWidget(view);
+    fillBox(new QVBoxLayout(this), {}, 0, {m_findBar, {m_views, 1}});
+    connect(m_editor, &QPlainTextEdit::textChanged, m_findBar, &ValueFindBar::updateAfterEdit);
+}
+
+ValueDisplay::~ValueDisplay()
+{
+    m_thread.clear();
+}
+
+/// Does all slow work. Can run on any thread.
+ValueDisplay::Prepared ValueDisplay::prepare(const client::Value &value, bool isForEditing,
+                                             const ValueChoice &choice, int columns)
+{
+    Prepared result{viewOf(value, isForEditing, choice), {}, {}};
+    ValueView &view = result.view;
+    if (view.kind == ValueKind::Image) {
+        result.image = decodeImage(view.text);
+        if (!result.image.fault.isEmpty())
+            showPlain(view, result.image.fault);
+    }
+    if (view.kind != ValueKind::Image && !view.fitsEditor()) {
+        result.lines.emplace(view.text, view.form);
+        result.lines->setWidth(columns);
+    }
+    return result;
+}
+
+void ValueDisplay::showValue(const client::Value &value, bool isForEditing,
+                             const ValueChoice &choice)
+{
+    clear();
+    m_choice = choice;
+    const int columns = m_viewer->columns();
+    const bool isShortJson = isStoredJson(value, choice) && value.bytes.size() <= kEditBytesAtOnce;
+    if (isShortJson || isForEditing || !m_thread.start())
+        return showPrepared(prepare(value, isForEditing, choice, columns));
+    m_thread.post([this, value, choice, columns, generation = m_generation] {
+        const auto result = std::make_shared<Prepared>(prepare(value, false, choice, columns));
+        m_prepared.post([this, generation, result] {
+            if (generation == m_generation)
+                showPrepared(std::move(*result));
+        });
+    });
+}
+
+void ValueDisplay::showUpdate(const client::Value &value)
+{
+    const QByteArray before = m_editor->json();
+    const int scrolled = m_editor->verticalScrollBar()->value();
+    const int position = m_editor->textCursor().position();
+    showValue(value, m_view.isEditable() && value.bytes.size() <= kEditBytesAtOnce, m_choice);
+    QTextCursor cursor = m_editor->textCursor();
+    cursor.setPosition(qMin(position, m_editor->document()->characterCount() - 1));
+    m_editor->setTextCursor(cursor);
+    m_editor->verticalScrollBar()->setValue(scrolled);
+    m_editor->markChangesSince(before);
+}
+
+void ValueDisplay::showPrepared(Prepared prepared)
+{
+    m_view = std::move(prepared.view);
+    const QByteArray text = std::exchange(m_view.text, {});
+    m_shownBytes = text.size();
+    m_views->setCurrentWidget(fillView(prepared, text));
+    Q_EMIT shown();
+}
+
+/// Shows the value in a suitable widget and returns the widget.
+QWidget *ValueDisplay::fillView(Prepared &prepared, const QByteArray &text)
+{
+    if (m_view.kind == ValueKind::Image) {
+        const QSize size = prepared.image.size;
+        m_detail = tr("%1 × %2 px").arg(size.width()).arg(size.height());
+        m_image->setImage(prepared.image);
+        return m_image;
+    }
+    if (prepared.lines) {
+        m_viewer->setLines(std::move(*prepared.lines));
+        m_findBar->setTarget(m_viewer);
+        return m_viewer;
+    }
+    m_editor->setPlain(m_view.kind == ValueKind::Text);
+    m_editor->setPlainText(toEditorText(text));
+    m_editor->document()->setModified(false);
+    m_findBar->setTarget(m_editor);
+    return m_editor;
+}
+
+void ValueDisplay::clear()
+{
+    ++m_generation;
+    m_thread.clear();
+    m_findBar->setTarget(nullptr);
+    m_shownBytes = 0;
+    m_view = {};
+    m_detail.clear();
+    m_editor->clear();
+    m_editor->document()->setModified(false);
+    m_viewer->setLines({});
+    m_image->setImage({});
+}
+
+void ValueDisplay::storeAsShown()
+{
+    if (!m_view.oneLine)
+        return;
+    m_view.oneLine.reset();
+    m_editor->document()->setModified(true);
+}
+
+/// Handles Ctrl+F while the value has the focus. Otherwise, the shortcut of the window applies.
+bool ValueDisplay::event(QEvent *event)
+{
+    if (event->type() == QEvent::ShortcutOverride &&
+        static_cast<QKeyEvent *>(event)->matches(QKeySequence::Find)) {
+        event->accept();
+        return true;
+    }
+    return QWidget::event(event);
+}
+
+void ValueDisplay::keyPressEvent(QKeyEvent *event)
+{
+    if (event->matches(QKeySequence::Find))
+        m_findBar->open();
+    else if (event->key() == Qt::Key_Escape && m_findBar->isVisible())
+        m_findBar->hideBar();
+    else
+        QWidget::keyPressEvent(event);
+}
+
+} // namespace dynakv::admin

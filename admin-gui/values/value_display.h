@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "admin-gui/values/value_view.h"
+#include "shared/base/mailbox.h"
+#include "shared/base/task_thread.h"
+
+#include <QWidget>
+
+class QStackedWidget;
+
+namespace dynakv::admin {
+
+class JsonEditor;
+class ValueFindBar;
+class ValueImage;
+class ValueViewer;
+
+/// Shows a value in a suitable widget, with a bar to find text. Prepares large values in a thread.
+class ValueDisplay final : public QWidget
+{
+    Q_OBJECT
+public:
+    explicit ValueDisplay(QWidget *parent = nullptr);
+    ~ValueDisplay() override;
+
+    /// Shows the value and then emits shown(): immediately for short JSON and with \a isForEditing,
+    /// and later for other values. Large JSON gets into the editor only with \a isForEditing.
+    void showValue(const client::Value &value, bool isForEditing, const ValueChoice &choice);
+    void clear();
+    /// Shows a newer version of the value at the same place, and marks the lines that changed.
+    void showUpdate(const client::Value &value);
+    /// Returns how the value is shown. Its text is empty, because the widget has the text.
+    [[nodiscard]] const ValueView &view() const { return m_view; }
+    /// Returns the format that was chosen for the last value. clear() does not reset it.
+    [[nodiscard]] const ValueChoice &choice() const { return m_choice; }
+    /// Returns the size of an image in pixels as text, or an empty text for other values.
+    [[nodiscard]] const QString &detail() const { return m_detail; }
+    /// Returns the size of the text shown, before any edit.
+    [[nodiscard]] qsizetype shownBytes() const { return m_shownBytes; }
+    [[nodiscard]] JsonEditor *editor() const { return m_editor; }
+    [[nodiscard]] ValueFindBar &findBar() const { return *m_findBar; }
+    /// Makes the next save store the text as it is shown, even if the value was on one line. This
+    /// counts as an edit.
+    void storeAsShown();
+
+Q_SIGNALS:
+    void shown();
+
+protected:
+    bool event(QEvent *event) override;
+    void keyPressEvent(QKeyEvent *event) override;
+
+private:
+    struct Prepared;
+    static Prepared prepare(const client::Value &value, bool isForEditing,
+                            const ValueChoice &choice, int columns);
+    void showPrepared(Prepared prepared);
+    QWidget *fillView(Prepared &prepared, const QByteArray &text);
+
+    ValueFindBar *m_findBar;
+    QStackedWidget *m_views;
+    JsonEditor *m_editor; ///< For JSON of moderate size.
+    ValueViewer *m_viewer;
+    ValueImage *m_image;
+    ValueView m_view;
+    ValueChoice m_choice;
+    QString m_detail;
+    qsizetype m_shownBytes = 0;
+    quint64 m_generation = 0; ///< Changes with each value. Older results of the thread are ignored.
+    base::Mailbox m_prepared;
+    base::TaskThread m_thread; ///< Must be destroyed before the mailbox, because it posts to it.
+};
+
+} // namespace dynakv::admin

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/values/value_kind_button.h"
+
+#include <QActionGroup>
+#include <QMenu>
+
+namespace dynakv::admin {
+
+ValueKindButton::ValueKindButton(QWidget *parent)
+    : QToolButton(parent)
+    , m_group(new QActionGroup(this))
+{
+    setObjectName(QStringLiteral("valueKind"));
+    setToolTip(tr("Choose how the value is shown"));
+    setPopupMode(QToolButton::InstantPopup);
+    auto *menu = new QMenu(this);
+    setMenu(menu);
+    addChoice(tr("&Automatic"), {});
+    menu->addSeparator();
+    for (const ValueKind kind : kValueKinds)
+        addChoice(displayKind(kind), {kind});
+    menu->addSeparator();
+    m_asStored = addChoice(tr("Hex, as &stored"), {ValueKind::Hex, true});
+    setWaiting();
+}
+
+QAction *ValueKindButton::addChoice(const QString &text, const ValueChoice &choice)
+{
+    QAction *action = menu()->addAction(text);
+    action->setCheckable(true);
+    m_group->addAction(action);
+    m_choices.emplace_back(action, choice);
+    connect(action, &QAction::triggered, this, [this, choice] { Q_EMIT chosen(choice); });
+    return action;
+}
+
+void ValueKindButton::setWaiting()
+{
+    setText(QStringLiteral("…"));
+    setAccessibleName(tr("Format of the value"));
+}
+
+void ValueKindButton::setView(const ValueView &view, const ValueChoice &choice)
+{
+    const QString kind = displayKind(view.kind);
+    setText(view.packing.isEmpty() ? kind : tr("%1 → %2").arg(view.packing, kind));
+    setAccessibleName(tr("Format of the value: %1").arg(text()));
+    for (const auto &[action, actionChoice] : m_choices)
+        action->setChecked(actionChoice == choice);
+    m_asStored->setVisible(!view.packing.isEmpty() || choice.isAsStored);
+}
+
+} // namespace dynakv::admin

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/views/changes_page.h"
+
+#include "admin-gui/models/display_text.h"
+#include "admin-gui/session/session.h"
+#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/line_diff.h"
+#include "admin-gui/values/value_view.h"
+#include "admin-gui/widgets/parts.h"
+#include "shared/base/api/key_text.h"
+#include "shared/base/api/timestamp.h"
+#include "shared/client/answer_reader.h"
+
+#include <QJsonDocument>
+#include <QLabel>
+#include <QLineEdit>
+#include <QPushButton>
+#include <QTreeWidget>
+
+namespace dynakv::admin {
+
+constexpr int kChangeRowsMax = 500;
+constexpr int kChangeBytesMax = 64 << 10;
+constexpr int kBeforeCell = 3; ///< The two cells after the visible ones hold the values.
+
+static QString comparedText(const client::Value &value)
+{
+    if (value.bytes.size() > kChangeBytesMax || !value.bytes.isValidUtf8())
+        return ChangesPage::tr("(%1 of data)").arg(displaySize(value.bytes.size()));
+    const auto plain = value.isRaw ? value.bytes : text::fromJsonString(value.bytes);
+    return QString::fromUtf8(plain ? *plain : prettyJson(value.bytes).left(2 * kChangeBytesMax));
+}
+
+ChangesPage::ChangesPage(Session &session, QWidget *parent)
+    : QWidget(parent)
+    , m_session(session)
+    , m_prefix(newField("changePrefix", tr("Follow keys that begin with… (Enter)"), this))
+    , m_filter(newField("changeFilter", tr("Show only keys that contain…"), this))
+    , m_pause(named(new QPushButton(tr("&Pause"), this), "changePause"))
+    , m_list(newList("changeList", {tr("Key"), tr("Change"), tr("Time")}, this))
+    , m_difference(named(new JsonEditor(this), "changeDifference"))
+    , m_state(named(newHelpLabel({}, this), "changeState", "muted"))
+{
+    m_pause->setCheckable(true);
+    m_difference->setReadOnly(true);
+    m_difference->setPlain(true);
+    m_difference->setAccessibleName(tr("Difference"));
+    fillBox(new QVBoxLayout(this), QMargins() + space::kMedium, space::kMedium,
+            {fillBox(new QHBoxLayout, {}, space::kSmall, {m_prefix, m_filter, m_pause}),
+             {fillBox(new QHBoxLayout, {}, space::kSmall, {{m_list, 1}, {m_difference, 1}}), 1},
+             m_state});
+    connect(m_prefix, &QLineEdit::returnPressed, this, &ChangesPage::follow);
+    connect(m_filter, &QLineEdit::textChanged, this, &ChangesPage::showRows);
+    connect(m_pause, &QPushButton::toggled, this, &ChangesPage::showRows);
+    connect(m_list, &QTreeWidget::currentItemChanged, this, &ChangesPage::showDifference);
+}
+
+void ChangesPage::stop()
+{
+    m_source.reset();
+    m_values.clear();
+    m_waiting.clear();
+    m_list->clear();
+}
+
+void ChangesPage::showEvent(QShowEvent *)
+{
+    if (!m_source && m_session.isOpen())
+        follow();
+}
+
+void ChangesPage::follow()
+{
+    stop();
+    const QByteArray prefix = keyFromDisplay(m_prefix->text()).value_or(m_prefix->text().toUtf8());
+    m_state->setText(tr("Connecting…"));
+    m_source = std::make_unique<QObject>();
+    m_session.client()->values(
+        {.prefix = prefix, .limit = 1000}, m_source.get(), [=, this](const auto &page) {
+            for (const client::ListedValue &each : page.value.value_or(client::ValuePage()).keys) {
+                const QString value = comparedText(each.value);
+                m_values.insert(each.entry.key, new QString(value), value.size() + 1024);
+            }
+            m_source = std::make_unique<client::Watch>(*m_session.client(), prefix, true,
+                                                       [this](const auto &event) { add(event); });
+        });
+}
+
+void ChangesPage::add(const client::Event &event)
+{
+    m_state->setText(event.name == "error"
+                         ? tr("Not following. %1").arg(displaySentence(event.data))
+                         : tr("Following. The last %1 changes are kept.").arg(kChangeRowsMax));
+    if (event.name == "error" || event.name == "bookmark")
+        return;
+    if (m_waiting.isEmpty())
+        QTimer::singleShot(200, this, &ChangesPage::showRows);
+    if (m_waiting.size() == kChangeRowsMax)
+        m_waiting.removeFirst();
+    const QJsonObject fields = QJsonDocument::fromJson(event.data).object();
+    const auto key = base::api::takeKey(fields);
+    if (!key) {
+        m_values.clear();
+        return m_waiting.append({tr("Some changes are missing here")});
+    }
+    const auto value = client::readValue({.body = event.data});
+    const bool isPut = event.name == "put";
+    const QString after = value   ? comparedText(*value)
+                          : isPut ? tr("(too large, or already replaced)")
+                                  : QString();
+    const auto at = base::api::timestampFromText(fields[u"updated_at"].toString().toUtf8());
+    m_waiting.append({displayKey(*key),
+                      isPut                    ? tr("Written")
+                      : event.name == "delete" ? tr("Deleted")
+                                               : tr("Expired"),
+                      displayTime(at && event.name != "expire" ? *at : m_session.status().timeMs),
+                      m_values.contains(*key) ? *m_values[*key] : tr("(new, or not seen before)"),
+                      after});
+    m_values.insert(*key, new QString(after), after.size() + 1024);
+}
+
+void ChangesPage::showRows()
+{
+    m_pause->setText(m_pause->isChecked() ? tr("&Resume") : tr("&Pause"));
+    while (!m_pause->isChecked() && !m_waiting.isEmpty()) {
+        m_list->insertTopLevelItem(0, new QTreeWidgetItem(m_waiting.takeFirst()));
+        delete m_list->topLevelItem(kChangeRowsMax);
+    }
+    for (int i = 0; QTreeWidgetItem *row = m_list->topLevelItem(i); ++i)
+        row->setHidden(row->columnCount() > 1 &&
+                       !row->text(0).contains(m_filter->text(), Qt::CaseInsensitive));
+}
+
+void ChangesPage::showDifference()
+{
+    const auto linesIn = [row = m_list->currentItem()](int cell) {
+        QByteArrayList lines;
+        if (row && !row->text(cell).isEmpty())
+            for (const QString &line : row->text(cell).split(u'\n'))
+                lines += "  " + line.left(kLineBytesMax).toUtf8();
+        return lines;
+    };
+    const QByteArrayList before = linesIn(kBeforeCell);
+    const QByteArrayList after = linesIn(kBeforeCell + 1);
+    QByteArrayList lines = after;
+    for (const Difference &each : differencesOf(before, after)) {
+        qsizetype at = each.right + lines.size() - after.size();
+        for (const QByteArray &line : before.mid(each.left, each.leftCount))
+            lines.insert(at++, '-' + line.mid(1));
+        for (qsizetype i = 0; i < each.rightCount; ++i)
+            lines[at + i][0] = '+';
+    }
+    m_difference->setPlainText(toEditorText(lines.join('\n')));
+    m_difference->markChangesSince(after.join('\n'));
+}
+
+} // namespace dynakv::admin

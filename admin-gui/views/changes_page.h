@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/client/watch.h"
+
+#include <QCache>
+#include <QWidget>
+
+class QLabel;
+class QLineEdit;
+class QPushButton;
+class QTreeWidget;
+
+namespace dynakv::admin {
+
+class JsonEditor;
+class Session;
+
+/// Lists the changes under a prefix as they happen, the newest first, each with its difference.
+/// Nodes keep no history, so the page remembers the values that it has seen.
+class ChangesPage final : public QWidget
+{
+    Q_OBJECT
+public:
+    ChangesPage(Session &session, QWidget *parent);
+    void stop();
+
+protected:
+    void showEvent(QShowEvent *event) override;
+
+private:
+    void follow();
+    void add(const client::Event &event);
+    void showRows();
+    void showDifference();
+
+    Session &m_session;
+    QLineEdit *m_prefix;
+    QLineEdit *m_filter;
+    QPushButton *m_pause;
+    QTreeWidget *m_list;
+    JsonEditor *m_difference;
+    QLabel *m_state;
+    std::unique_ptr<QObject> m_source; ///< The context of the first request, and then the watch.
+    QCache<QByteArray, QString> m_values{8 << 20}; ///< The cost is the number of characters.
+    QList<QStringList> m_waiting;                  ///< Rows that are not shown yet.
+};
+
+} // namespace dynakv::admin

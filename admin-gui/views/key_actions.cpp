@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/views/key_actions.h"
+
+#include "admin-gui/dialogs/question_dialog.h"
+#include "admin-gui/models/display_text.h"
+#include "admin-gui/session/session.h"
+#include "admin-gui/widgets/expiry_field.h"
+#include "admin-gui/widgets/parts.h"
+#include "shared/client/node_job.h"
+#include "shared/text/strict_json.h"
+#include "shared/transfer/export_file.h"
+#include "shared/transfer/import_source.h"
+
+#include <QClipboard>
+#include <QGuiApplication>
+#include <QLineEdit>
+
+#include <utility>
+
+namespace dynakv::admin {
+
+namespace {
+
+using Item = client::ListedValue;
+using Next = KeyJob::Next;
+
+/// Returns a callback that ends a step. \a conflict is the error if a condition does not hold.
+auto endStep(const Next &next, const QByteArray &conflict = "Another client has changed it")
+{
+    return [=](const auto &answer) {
+        const client::Failure &failure = answer.failure;
+        next(failure.problem.status == 412 && !failure.outcomeUnknown ? conflict : failure.message);
+    };
+}
+
+QString describeRanges(const KeyActions::Ranges &ranges)
+{
+    qint64 count = 0;
+    for (const KeyRange &range : ranges)
+        count += range.count;
+    const QString keys =
+        displayKeyCount(count, std::ranges::any_of(ranges, &KeyRange::isEstimated));
+    const QString name = displayKey(ranges[0].name);
+    return ranges.size() > 1      ? keys
+           : ranges[0].isFolder() ? KeyActions::tr("%1 under %2").arg(keys, name)
+                                  : KeyActions::tr("“%1”").arg(name);
+}
+
+/// Quotes \a bytes for a shell. Unreadable bytes need the form `$'\xHH'` of bash and zsh.
+QString shellWord(const QByteArray &bytes)
+{
+    QString text = displayKey(bytes);
+    return text.contains(u'\\')
+               ? QLatin1String("$'%1'").arg(text.replace(u'\'', QLatin1String("\\x27")))
+               : QLatin1String("'%1'").arg(text.replace(u'\'', QLatin1String("'\\''")));
+}
+
+KeyJob::Source recordsIn(const QString &path)
+{
+    using File = base::Result<std::unique_ptr<transfer::ImportSource>>;
+    const auto file =
+        std::make_shared<File>(transfer::ImportSource::open(base::realFileSystem(), path));
+    return [file](KeyJob::Items &items, const Next &next) {
+        const auto read = file->ok() ? file->value()->next() : file->error();
+        if (read && !*read)
+            return false;
+        if (const transfer::ExportRecord *each = read ? &**read : nullptr)
+            items.push_back({{.key = each->key, .expiresAtMs = each->expiresAtMs},
+                             {each->value, !each->contentType.isEmpty(), each->contentType}});
+        next(read ? QByteArray() : read.error().message);
+        return true;
+    };
+}
+
+} // namespace
+
+KeyActions::KeyActions(Session &session, QWidget *parent)
+    : QObject(parent)
+    , m_session(session)
+    , m_page(parent)
+{
+}
+
+void KeyActions::copyText(const Ranges &ranges, Text form, const QString &accessFile)
+{
+    const bool isOpen = accessFile.isEmpty();
+    const QByteArray node = m_session.nodeInUse().toString();
+    const QString access =
+        isOpen ? QString()
+               : QLatin1String(form == Text::Curl ? " --cacert %1 -H @%1" : " --access-file %1")
+                     .arg(shellWord(accessFile.toUtf8()));
+    QStringList lines;
+    for (const KeyRange &range : ranges) {
+        const QByteArray url =
+            (isOpen ? "http://" : "https://") + node +
+            (range.isFolder() ? QByteArray("/v1/keys?prefix=" + range.name.toPercentEncoding())
+                              : client::keyTarget(range.name));
+        const QLatin1String verb(range.isFolder() ? "list" : "get");
+        lines += form == Text::Name ? displayKey(range.name)
+                 : form == Text::Curl
+                     ? QLatin1String("curl%1 %2").arg(access, shellWord(url))
+                     : QLatin1String("dynakv %1 --node %2%3 -- %4")
+                           .arg(verb, shellWord(node), access, shellWord(range.name));
+    }
+    QGuiApplication::clipboard()->setText(lines.join(u'\n'));
+}
+
+void KeyActions::copyValue(const QByteArray &key)
+{
+    m_session.client()->get(key, this, [this](const client::Answer<client::Value> &found) {
+        const client::Value value = found.value.value_or(client::Value());
+        if (!found.ok() || !value.bytes.isValidUtf8())
+            return showError(m_page, tr("The value was not copied"),
+                             found.ok() ? tr("It is not text. Save it to a file.")
+                                        : displaySentence(found.failure.message));
+        const auto string = value.isRaw ? std::nullopt : text::fromJsonString(value.bytes);
+        QGuiApplication::clipboard()->setText(QString::fromUtf8(string.value_or(value.bytes)));
+    });
+}
+
+void KeyActions::change(const QString &title, KeyJob::Source source, KeyJob::Step step,
+                        const QByteArray &newKey)
+{
+    new KeyJob(m_page, title, std::move(source), std::move(step),
+               [=, this](qint64 count, bool isComplete) {
+                   if (isComplete)
+                       Q_EMIT statusMessage(
+                           (count > 0 ? tr("%1: done") : tr("%1: no key was found")).arg(title));
+                   Q_EMIT keysChanged(isComplete && count > 0 ? newKey : QByteArray());
+               });
+}
+
+client::Value KeyActions::withExpiry(const Item &item) const
+{
+    client::Value value = item.value;
+    if (const auto at = item.entry.expiresAtMs)
+        value.ttlSeconds = std::max<qint64>(1, (*at - m_session.status().timeMs) / 1000);
+    return value;
+}
+
+void KeyActions::duplicate(const KeyRange &range, bool isMove)
+{
+    QLineEdit *field = newField("newName", tr("New name"), nullptr);
+    field->setText(displayKey(range.name));
+    const QString verb = isMove ? tr("Rename") : tr("Duplicate");
+    const Question question{Tone::Accent,
+                            verb + u' ' + describeRanges({range}),
+                            tr("Value and expiry stay the same. No existing key is replaced."),
+                            {{verb, Question::Kind::Main}, {tr("Cancel")}},
+                            field};
+    ask(m_page, question, [=, this](int choice) {
+        const QByteArray name = keyFromDisplay(field->text()).value_or("");
+        const auto step = [=, this](const Item &item, const Next &next) {
+            const QByteArray target = name + item.entry.key.mid(range.name.size());
+            if (name.isEmpty())
+                return next("The new name is empty or has a single backslash");
+            if (range.isFolder() && target.startsWith(range.name))
+                return next("The new name must be outside of the folder");
+            m_session.client()->create(target, withExpiry(item), this, [=, this](const auto &copy) {
+                if (!copy.ok() || !isMove)
+                    return endStep(next, "A key with the new name exists already")(copy);
+                m_session.client()->remove(
+                    item.entry.key, this,
+                    endStep(next, "It was changed after it was copied. Both keys exist"),
+                    item.entry.version);
+            });
+        };
+        if (choice == 0)
+            change(verb, KeyJob::valuesOf(m_session, {range}), step,
+                   range.isFolder() ? QByteArray() : name);
+    });
+}
+
+void KeyActions::changeExpiry(const Ranges &ranges)
+{
+    auto *field = new ExpiryField(nullptr);
+    field->clear();
+    const Question question{
+        Tone::Accent,
+        tr("Change the expiry of %1").arg(describeRanges(ranges)),
+        tr("Type a time from now up to ten years, such as 90s, 15m, 12h or 7d, or “never”."),
+        {{tr("Change"), Question::Kind::Main}, {tr("Cancel")}},
+        field};
+    ask(m_page, question, [=, this](int choice) {
+        const auto step = [this, seconds = field->seconds()](Item item, const Next &next) {
+            QByteArray target = client::keyTarget(item.entry.key);
+            target += (target.contains('?') ? "&ttl=" : "?ttl=") + QByteArray::number(seconds);
+            if (seconds > 0) // PATCH keeps the version, but cannot remove an expiry.
+                return runToEnd(*m_session.client(), {client::Method::Patch, target}, this,
+                                endStep(next));
+            item.value.ttlSeconds = 0;
+            m_session.client()->replace(item.entry.key, item.entry.version, item.value, this,
+                                        endStep(next));
+        };
+        if (choice == 0)
+            change(tr("Change expiry"), KeyJob::valuesOf(m_session, ranges), step);
+    });
+}
+
+void KeyActions::remove(const Ranges &ranges)
+{
+    const auto source = [rest = ranges](KeyJob::Items &items, const Next &next) mutable {
+        if (rest.empty())
+            return false;
+        for (const KeyRange &range : std::exchange(rest, {}))
+            items.push_back({{range.name, range.version}});
+        next({});
+        return true;
+    };
+    const auto step = [this](const Item &item, const Next &next) {
+        if (!item.entry.version.isEmpty())
+            return m_session.client()->remove(item.entry.key, this, endStep(next),
+                                              item.entry.version);
+        runToEnd(*m_session.client(),
+                 {client::Method::Delete, "/v1/keys?prefix=" + item.entry.key.toPercentEncoding()},
+                 this, endStep(next));
+    };
+    const Question question{Tone::Bad,
+                            tr("Delete %1?").arg(describeRanges(ranges)),
+                            std::ranges::any_of(ranges, &KeyRange::isFolder)
+                                ? tr("Keys added to a folder since it was counted are deleted too. "
+                                     "This cannot be undone.")
+                                : tr("This happens on every node and cannot be undone."),
+                            {{tr("Delete"), Question::Kind::Destructive}, {tr("Cancel")}}};
+    ask(m_page, question, [=, this](int choice) {
+        if (choice == 0)
+            change(tr("Delete"), source, step);
+    });
+}
+
+void KeyActions::exportTo(const Ranges &ranges, const QString &path)
+{
+    const auto file = std::make_shared<transfer::ExportFile>(base::realFileSystem(), path);
+    const auto isWritten = [this](const auto &result) {
+        if (!result)
+            showError(m_page, tr("The file was not written"),
+                      displaySentence(result.error().message));
+        return result.ok();
+    };
+    const base::api::ClusterStatus &status = m_session.status();
+    if (!isWritten(file->create({status.clusterId, status.nodeId, {}, status.timeMs})))
+        return;
+    const auto step = [file](const Item &item, const Next &next) {
+        const auto added =
+            file->add({item.entry.key, item.value.bytes, item.value.contentType, item.entry.version,
+                       item.entry.updatedAtMs, item.entry.expiresAtMs});
+        const auto written = added ? file->flush() : added;
+        next(written ? QByteArray() : written.error().message);
+    };
+    new KeyJob(m_page, tr("Export"), KeyJob::valuesOf(m_session, ranges), step,
+               [=, this](qint64 count, bool isComplete) {
+                   if (isComplete && isWritten(file->finish()))
+                       Q_EMIT statusMessage(
+                           tr("Exported %1 to %2").arg(displayKeyCount(count), path));
+               });
+}
+
+/// Reads the file twice, so that a damaged file changes nothing.
+void KeyActions::importFrom(const QString &path)
+{
+    const auto write = [this, path](int choice) {
+        const auto step = [this, choice](const Item &item, const Next &next) {
+            if (item.entry.expiresAtMs && *item.entry.expiresAtMs <= m_session.status().timeMs)
+                next({});
+            else if (choice == 0)
+                m_session.client()->create(item.entry.key, withExpiry(item), this,
+                                           endStep(next, {}));
+            else
+                m_session.client()->put(item.entry.key, withExpiry(item), this, endStep(next));
+        };
+        if (choice != 2)
+            change(tr("Import"), recordsIn(path), step);
+    };
+    const auto confirm = [this, write](qint64 count, bool isComplete) {
+        const Question question{Tone::Accent,
+                                tr("Import %1?").arg(displayKeyCount(count)),
+                                tr("Choose what happens to keys that exist already."),
+                                {{tr("Keep them"), Question::Kind::Main},
+                                 {tr("Replace them"), Question::Kind::Destructive},
+                                 {tr("Cancel")}}};
+        if (isComplete)
+            ask(m_page, question, write);
+    };
+    const auto skip = [](const Item &, const Next &next) { next({}); };
+    new KeyJob(m_page, tr("Check the file"), recordsIn(path), skip, confirm);
+}
+
+} // namespace dynakv::admin

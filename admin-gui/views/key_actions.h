@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "admin-gui/dialogs/key_job.h"
+
+namespace dynakv::admin {
+
+/// The commands for selected keys and folders. Only an import can replace a key, and it asks first.
+class KeyActions final : public QObject
+{
+    Q_OBJECT
+public:
+    using Ranges = std::vector<KeyRange>; ///< In order, and at least one.
+    enum class Text : quint8 { Name, Curl, Dynakv };
+
+    KeyActions(Session &session, QWidget *parent);
+
+    void copyText(const Ranges &ranges, Text form, const QString &accessFile = {});
+    void copyValue(const QByteArray &key);
+    /// Asks for a new name and copies the keys. With \a isMove, deletes each after its copy.
+    void duplicate(const KeyRange &range, bool isMove);
+    void changeExpiry(const Ranges &ranges);
+    void remove(const Ranges &ranges);
+    void exportTo(const Ranges &ranges, const QString &path);
+    void importFrom(const QString &path);
+
+Q_SIGNALS:
+    void statusMessage(const QString &text);
+    /// \a newKey is set if a single key has got a new name or a copy.
+    void keysChanged(const QByteArray &newKey);
+
+private:
+    void change(const QString &title, KeyJob::Source source, KeyJob::Step step,
+                const QByteArray &newKey = {});
+    [[nodiscard]] client::Value withExpiry(const client::ListedValue &item) const;
+
+    Session &m_session;
+    QWidget *m_page;
+};
+
+} // namespace dynakv::admin

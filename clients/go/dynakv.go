@@ -1,0 +1,475 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+
+// Package dynakv is a client for DynaKV with fail-over, safe retries and a watched cache.
+// Keys are text, and values are JSON.
+package dynakv
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	answerTime     = 5 * time.Second  // A node gives up after 3 seconds.
+	silenceTime    = 35 * time.Second // A watch sends something every 15 seconds.
+	answerBytesMax = 32 << 20
+	eventBytesMax  = 64 << 10
+	batchKeysMax   = 1000
+)
+
+// Kinds of errors, for errors.Is.
+var (
+	ErrNotFound       = errors.New("the key does not exist")
+	ErrConflict       = errors.New("a condition did not hold")
+	ErrOutcomeUnknown = errors.New("the write may have taken effect, or may still do so")
+)
+
+// Error is a failed request. Code is that of the REST API, or "unavailable" if no node answered.
+type Error struct {
+	Status                int
+	Code, Detail, Outcome string
+	RequestID             string `json:"request_id"`
+}
+
+func (e *Error) Error() string { return e.Code + ": " + e.Detail }
+
+func (e *Error) Is(kind error) bool {
+	return kind == ErrNotFound && e.Code == "not_found" || kind == ErrConflict && e.Status == 412 ||
+		kind == ErrOutcomeUnknown && e.Outcome == "unknown"
+}
+
+// Entry is a value with its version. Both are empty for a missing key.
+type Entry struct {
+	Value   json.RawMessage
+	Version string
+}
+
+// Options has the optional parts of a request.
+type Options struct {
+	R, W       string // A number, "quorum" or "all".
+	TTLSeconds int
+	IfVersion  string
+	IfAbsent   bool
+}
+
+// Client uses one node until it fails, then the next one. Set its fields before the first request.
+// After that, goroutines can share it.
+type Client struct {
+	Nodes     []string
+	Token     string
+	RetryTime time.Duration
+	Transport *http.Transport
+	current   atomic.Int32
+}
+
+// New returns a client for addresses such as http://127.0.0.1:6660.
+func New(nodes ...string) *Client {
+	return &Client{Nodes: nodes, RetryTime: 15 * time.Second, Transport: &http.Transport{
+		DialContext:           (&net.Dialer{Timeout: answerTime}).DialContext,
+		TLSHandshakeTimeout:   answerTime,
+		ResponseHeaderTimeout: answerTime,
+		MaxIdleConnsPerHost:   32,
+	}}
+}
+
+// FromAccessFile takes token, certificate and nodes from a file of `dynakv token`.
+func FromAccessFile(path string) (*Client, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	found := regexp.MustCompile(`^Authorization: Bearer (\S+)\s+DynaKV-Nodes: (.*\S)`).FindStringSubmatch(string(text))
+	authority := x509.NewCertPool()
+	if found == nil || !authority.AppendCertsFromPEM(text) {
+		return nil, fmt.Errorf("%s was not made by `dynakv token`", path)
+	}
+	c := New()
+	for _, node := range strings.Split(found[2], ", ") {
+		c.Nodes = append(c.Nodes, "https://"+node)
+	}
+	c.Token = found[1]
+	c.Transport.TLSClientConfig = &tls.Config{RootCAs: authority, ServerName: "node.dynakv.internal"}
+	return c, nil
+}
+
+// Get returns the entry of a key, or ErrNotFound.
+func (c *Client) Get(ctx context.Context, key string, options Options) (Entry, error) {
+	answer, err := c.keyRequest(ctx, "GET", key, nil, options)
+	return answer.Entry, err
+}
+
+// Put stores a value as JSON and returns its version.
+func (c *Client) Put(ctx context.Context, key string, value any, options Options) (string, error) {
+	body, err := json.Marshal(map[string]any{"value": value})
+	if err != nil {
+		return "", err
+	}
+	answer, err := c.keyRequest(ctx, "PUT", key, body, options)
+	return answer.Version, err
+}
+
+// Delete deletes a key and returns whether it existed.
+func (c *Client) Delete(ctx context.Context, key string, options Options) (bool, error) {
+	answer, err := c.keyRequest(ctx, "DELETE", key, nil, options)
+	return answer.Existed, err
+}
+
+// Touch lets a key expire options.TTLSeconds from now, and returns whether it exists.
+func (c *Client) Touch(ctx context.Context, key string, options Options) (bool, error) {
+	_, err := c.keyRequest(ctx, "PATCH", key, nil, options)
+	if errors.Is(err, ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// Update stores and returns change(old value or zero). It starts again if another client wrote in between.
+func Update[T any](ctx context.Context, c *Client, key string, change func(T) T, options Options) (T, error) {
+	for deadline := time.Now().Add(c.RetryTime); ; sleepUpTo(ctx, 50*time.Millisecond) {
+		var value T
+		old, err := c.Get(ctx, key, Options{R: "quorum"})
+		if err == nil {
+			err = json.Unmarshal(old.Value, &value)
+		}
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			return value, err
+		}
+		value = change(value)
+		options.IfVersion, options.IfAbsent = old.Version, old.Version == ""
+		if _, err = c.Put(ctx, key, value, options); !errors.Is(err, ErrConflict) || time.Now().After(deadline) {
+			return value, err
+		}
+	}
+}
+
+// List returns all keys that begin with prefix.
+func (c *Client) List(ctx context.Context, prefix string) (entries map[string]Entry, err error) {
+	err = c.atAnyNode(ctx, func(node string) error {
+		entries, err = c.list(ctx, node, prefix)
+		return err
+	})
+	return entries, err
+}
+
+type row struct {
+	Entry
+	Key     string
+	Status  int
+	Size    *int
+	Existed bool
+}
+
+// escape avoids "+", which a node does not read as a space.
+func escape(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
+
+func sleepUpTo(ctx context.Context, most time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(most/2 + time.Duration(rand.Int63n(int64(most/2)))):
+	}
+}
+
+func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte, o Options) (answer row, err error) {
+	// Proxies change keys such as "a/../b" in a path.
+	query := url.Values{"k64": {base64.RawURLEncoding.EncodeToString([]byte(key))}}
+	header := map[string]string{}
+	if method == "GET" {
+		query.Set("meta", "true")
+	}
+	if o.R != "" {
+		query.Set("r", o.R)
+	}
+	if o.W != "" {
+		query.Set("w", o.W)
+	}
+	if o.TTLSeconds != 0 {
+		query.Set("ttl", fmt.Sprint(o.TTLSeconds))
+	}
+	if o.IfVersion != "" {
+		header["If-Match"] = `"` + o.IfVersion + `"`
+	}
+	if o.IfAbsent {
+		header["If-None-Match"] = "*"
+	}
+	err = c.atAnyNode(ctx, func(node string) error {
+		var maybeSent atomic.Bool
+		traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+			GotConn: func(httptrace.GotConnInfo) { maybeSent.Store(true) },
+		})
+		err := c.send(traced, method, node+"/key?"+query.Encode(), header, body, &answer)
+		if _, isOfNode := err.(*Error); err != nil && !isOfNode && method != "GET" && maybeSent.Load() {
+			return &Error{Status: 503, Code: "unavailable", Detail: err.Error(), Outcome: "unknown"}
+		}
+		return err
+	})
+	return answer, err
+}
+
+func (c *Client) atAnyNode(ctx context.Context, attempt func(node string) error) error {
+	if len(c.Nodes) == 0 {
+		return errors.New("the client has no nodes")
+	}
+	deadline := time.Now().Add(c.RetryTime)
+	for pause := 20 * time.Millisecond; ctx.Err() == nil; sleepUpTo(ctx, pause) {
+		index := c.current.Load()
+		err := attempt(strings.TrimSuffix(c.Nodes[index], "/"))
+		if err == nil {
+			return nil
+		}
+		failure := &Error{Status: 503, Code: "unavailable", Detail: err.Error()}
+		if errors.As(err, &failure) && failure.Status != 503 {
+			return failure
+		}
+		c.current.Store((index + 1) % int32(len(c.Nodes)))
+		if failure.Is(ErrOutcomeUnknown) || time.Now().After(deadline) {
+			return failure
+		}
+		if pause < time.Second {
+			pause *= 2
+		}
+	}
+	return ctx.Err()
+}
+
+func (c *Client) open(ctx context.Context, method, url string, header map[string]string, body []byte) (io.ReadCloser, error) {
+	request, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	for name, value := range header {
+		request.Header.Set(name, value)
+	}
+	if c.Token != "" {
+		request.Header.Set("Authorization", "Bearer "+c.Token)
+	}
+	answer, err := c.Transport.RoundTrip(request)
+	if err != nil {
+		return nil, err
+	}
+	if answer.StatusCode == 200 {
+		return answer.Body, nil
+	}
+	defer answer.Body.Close()
+	refusal := &Error{Status: answer.StatusCode}
+	if json.NewDecoder(io.LimitReader(answer.Body, eventBytesMax)).Decode(refusal) != nil || refusal.RequestID == "" {
+		return nil, fmt.Errorf("status %d did not come from a node", answer.StatusCode)
+	}
+	return nil, refusal
+}
+
+// send decodes one JSON value of the answer into each of the results.
+func (c *Client) send(ctx context.Context, method, url string, header map[string]string, body []byte, results ...any) error {
+	ctx, cancel := context.WithTimeout(ctx, silenceTime)
+	defer cancel()
+	answer, err := c.open(ctx, method, url, header, body)
+	if err != nil {
+		return err
+	}
+	defer answer.Close()
+	decoder := json.NewDecoder(io.LimitReader(answer, answerBytesMax))
+	for i := 0; i < len(results) && err == nil; i++ {
+		err = decoder.Decode(results[i])
+	}
+	return err
+}
+
+func (c *Client) list(ctx context.Context, node, prefix string) (map[string]Entry, error) {
+	entries := map[string]Entry{}
+	first := node + "/v1/keys?values=true&limit=1000&prefix=" + escape(prefix)
+	for next := first; ; {
+		var page struct {
+			Keys []row
+			Next string
+		}
+		if err := c.send(ctx, "GET", next, nil, nil, &page); err != nil {
+			return nil, err
+		}
+		for _, each := range page.Keys {
+			if each.Key != "" {
+				entries[each.Key] = each.Entry
+			}
+		}
+		if page.Next == "" {
+			return entries, nil
+		}
+		next = first + "&after=" + escape(page.Next)
+	}
+}
+
+// Cache is a copy of all keys with a prefix, which a goroutine keeps current.
+// An event only says which key to read again, so a late event cannot bring back an old value.
+type Cache struct {
+	client   *Client
+	onChange func(string, Entry)
+	mutex    sync.RWMutex
+	entries  map[string]Entry
+	err      error
+}
+
+// Watch returns a loaded cache, which stays current until ctx ends.
+// It calls onChange, which may be nil, for each key and then for each change.
+func (c *Client) Watch(ctx context.Context, prefix string, onChange func(string, Entry)) (*Cache, error) {
+	cache := &Cache{client: c, onChange: onChange, entries: map[string]Entry{}}
+	var node string
+	var stream io.ReadCloser
+	load := func(next string) (err error) {
+		node = next
+		stream, err = cache.load(ctx, node, prefix)
+		return err
+	}
+	if err := c.atAnyNode(ctx, load); err != nil {
+		return nil, err
+	}
+	go func() {
+		for ctx.Err() == nil {
+			if cache.Err() == nil {
+				cache.setErr(cache.follow(ctx, node, stream))
+			}
+			sleepUpTo(ctx, time.Second)
+			cache.setErr(c.atAnyNode(ctx, load))
+		}
+	}()
+	return cache, nil
+}
+
+// Get returns a value from memory, or nil. The caller must not change it.
+func (c *Cache) Get(key string) json.RawMessage {
+	c.mutex.RLock()
+	defer c.mutex.RUnlock()
+	return c.entries[key].Value
+}
+
+// Snapshot returns all keys and values.
+func (c *Cache) Snapshot() map[string]json.RawMessage {
+	c.mutex.RLock()
+	defer c.mutex.RUnlock()
+	values := map[string]json.RawMessage{}
+	for key, entry := range c.entries {
+		values[key] = entry.Value
+	}
+	return values
+}
+
+// Err returns why the cache is not connected, or nil. The cache keeps the last values and tries again.
+func (c *Cache) Err() error {
+	c.mutex.RLock()
+	defer c.mutex.RUnlock()
+	return c.err
+}
+
+func (c *Cache) setErr(err error) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.err = err
+}
+
+// load begins the watch before it lists the keys, so no change is missed.
+func (c *Cache) load(ctx context.Context, node, prefix string) (io.ReadCloser, error) {
+	// A node that is behind answers listings through other nodes, but its events are late.
+	if err := c.client.send(ctx, "GET", node+"/readyz?reads&current", nil, nil); err != nil {
+		return nil, err
+	}
+	stream, err := c.client.open(ctx, "GET", node+"/v1/watch?prefix="+escape(prefix), nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	listed, err := c.client.list(ctx, node, prefix)
+	if err != nil {
+		stream.Close()
+		return nil, err
+	}
+	for key := range c.Snapshot() {
+		c.apply(key, listed[key])
+	}
+	for key, entry := range listed {
+		c.apply(key, entry)
+	}
+	return stream, nil
+}
+
+func (c *Cache) follow(ctx context.Context, node string, stream io.ReadCloser) error {
+	defer stream.Close()
+	silence := time.AfterFunc(silenceTime, func() { stream.Close() })
+	defer silence.Stop()
+	reader := bufio.NewReaderSize(stream, eventBytesMax)
+	for keys := map[string]row{}; ; silence.Reset(silenceTime) {
+		line, err := reader.ReadSlice('\n')
+		if err != nil || string(line) == "event: reset\n" {
+			return fmt.Errorf("%s: the watch was interrupted", node)
+		}
+		var event row
+		if bytes.HasPrefix(line, []byte("data:")) && json.Unmarshal(line[5:], &event) == nil && event.Key != "" {
+			keys[event.Key] = event
+		}
+		if len(keys) == batchKeysMax || len(keys) > 0 && reader.Buffered() == 0 {
+			if err := c.refresh(ctx, node, keys); err != nil {
+				return err
+			}
+			keys = map[string]row{}
+		}
+	}
+}
+
+func (c *Cache) refresh(ctx context.Context, node string, keys map[string]row) error {
+	var body bytes.Buffer
+	var rows []any
+	for key := range keys {
+		json.NewEncoder(&body).Encode(map[string]string{"op": "get", "key": key})
+		rows = append(rows, &row{})
+	}
+	header := map[string]string{"Content-Type": "application/x-ndjson"}
+	if err := c.client.send(ctx, "POST", node+"/v1/batch?r=1", header, body.Bytes(), rows...); err != nil {
+		return err
+	}
+	for _, each := range rows {
+		found := each.(*row)
+		if found.Status != 200 && found.Status != 404 {
+			return fmt.Errorf("%s did not return all values", node)
+		}
+		entry, event := found.Entry, keys[found.Key]
+		// A load balancer may have chosen a node that lacks this change. Only a put has a size.
+		if entry.Version < event.Version && (found.Status == 200 || event.Size != nil) {
+			entry = Entry{}
+			url := node + "/key?meta=true&k64=" + base64.RawURLEncoding.EncodeToString([]byte(found.Key))
+			err := c.client.send(ctx, "GET", url, map[string]string{"DynaKV-At-Least": event.Version}, nil, &entry)
+			if err != nil && !errors.Is(err, ErrNotFound) {
+				return err
+			}
+		}
+		c.apply(found.Key, entry)
+	}
+	return nil
+}
+
+func (c *Cache) apply(key string, entry Entry) {
+	c.mutex.Lock()
+	isChanged := c.entries[key].Version != entry.Version
+	if entry.Version == "" {
+		delete(c.entries, key)
+	} else {
+		c.entries[key] = entry
+	}
+	c.mutex.Unlock()
+	if isChanged && c.onChange != nil {
+		c.onChange(key, entry)
+	}
+}

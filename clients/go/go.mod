@@ -1,0 +1,3 @@
+module dynakv
+
+go 1.19

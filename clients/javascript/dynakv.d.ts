@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+
+export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
+export type Replicas = number | "quorum" | "all";
+
+export interface Entry<T = Json> {
+  value: T;
+  version: string;
+}
+
+export interface WriteOptions {
+  w?: Replicas | "reachable";
+  /** Changes only this version. Otherwise the write fails with a Conflict. */
+  ifVersion?: string;
+}
+
+/** A copy of all keys with a prefix, which stays current. */
+export interface Cache<T = Json> {
+  /** Why the cache is not connected. It keeps the last values and tries again. */
+  readonly error: Error | undefined;
+  get(key: string): T | undefined;
+  snapshot(): Map<string, T>;
+  close(): void;
+}
+
+export class DynaKVError extends Error {
+  /** The code of the REST API, or `unavailable` if no node answered. */
+  code: string;
+  status: number;
+}
+/** A condition did not hold. Nothing was changed. */
+export class Conflict extends DynaKVError {}
+/** The write may have taken effect, or may still do so. */
+export class OutcomeUnknown extends DynaKVError {}
+
+/** Uses one node until it fails, then the next one. Values are not checked against the type T. */
+export class Client {
+  constructor(nodes?: string[], options?: { token?: string; retrySeconds?: number });
+  /** Takes token, certificate and nodes from a file of `dynakv token`. Only in Node.js. */
+  static fromAccessFile(path: string, options?: { nodes?: string[]; retrySeconds?: number }): Promise<Client>;
+
+  get<T = Json>(key: string, options?: { r?: Replicas }): Promise<Entry<T> | undefined>;
+  /** Stores a value and returns its version. `ttl` is in seconds. */
+  put(key: string, value: Json | object, options?: WriteOptions & { ttl?: number; ifAbsent?: boolean }): Promise<string>;
+  /** Deletes a key and returns whether it existed. */
+  delete(key: string, options?: WriteOptions): Promise<boolean>;
+  /** Lets a key expire `ttl` seconds from now. Returns whether it exists. */
+  touch(key: string, ttl: number, options?: { ifVersion?: string }): Promise<boolean>;
+  /** Stores and returns the result of `change`. Starts again if another client wrote in between. */
+  update<T = Json>(key: string, change: (old: T | undefined) => T | Promise<T>, options?: { ttl?: number }): Promise<T>;
+  list<T = Json>(prefix?: string): Promise<Map<string, Entry<T>>>;
+  /** Returns a loaded cache. It calls `onChange` for each key, then for each change. */
+  watch<T = Json>(prefix?: string, onChange?: (key: string, entry: Entry<T> | undefined) => void): Promise<Cache<T>>;
+}

@@ -1,0 +1,290 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// A client for DynaKV, for Node.js and browsers. dynakv.d.ts describes its interface.
+
+const ANSWER_MS = 5000; // A node gives up after 3 seconds.
+const SILENCE_MS = 35000; // A watch sends something every 15 seconds.
+const PROBE_AFTER_MS = 1000;
+const ANSWER_LENGTH_MAX = 32 << 20;
+const EVENT_LENGTH_MAX = 64 << 10;
+
+export class DynaKVError extends Error {
+  constructor(code, detail, status = 503) {
+    super(`${code}: ${detail}`);
+    this.code = code;
+    this.status = status;
+  }
+}
+export class Conflict extends DynaKVError {}
+export class OutcomeUnknown extends DynaKVError {}
+
+const sleepUpTo = (ms) => new Promise((resolve) => setTimeout(resolve, (ms * (1 + Math.random())) / 2));
+const entryOf = ({ value, version }) => ({ value, version });
+
+function target(path, query) {
+  const pairs = Object.entries(query).filter(([, value]) => value !== undefined);
+  return `${path}?${pairs.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join("&")}`;
+}
+
+// Browsers and proxies change keys such as ".." in a path.
+function keyTarget(key, query) {
+  const base64 = btoa(String.fromCharCode(...new TextEncoder().encode(key)));
+  return target("/key", { k64: base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", ""), ...query });
+}
+
+function conditions(ifVersion, ifAbsent) {
+  return { ...(ifVersion !== undefined && { "If-Match": `"${ifVersion}"` }), ...(ifAbsent && { "If-None-Match": "*" }) };
+}
+
+function errorOf(status, text) {
+  const problem = JSON.parse(text);
+  if (!problem.request_id) return new Error(`status ${status} did not come from a node`);
+  const Kind = problem.outcome === "unknown" ? OutcomeUnknown : status === 412 ? Conflict : DynaKVError;
+  return new Kind(problem.code, problem.detail, status);
+}
+
+function ignoreNotFound(error) {
+  if (error.code !== "not_found") throw error;
+}
+
+async function join(parts) {
+  let text = "";
+  for await (const part of parts) {
+    text += part;
+    if (text.length > ANSWER_LENGTH_MAX) throw new DynaKVError("too_large", "the answer is too large", 502);
+  }
+  return text;
+}
+
+// A transport returns the status of the answer, and a function that reads the next part of its body.
+async function fetchTransport(url, request) {
+  const answer = await fetch(url, { ...request, redirect: "error", cache: "no-store" });
+  const reader = answer.body.getReader();
+  return { status: answer.status, read: () => reader.read() };
+}
+
+// fetch() cannot trust a certificate authority for one server only.
+function httpsTransport(https, ca) {
+  const agent = new https.Agent({ ca, servername: "node.dynakv.internal", keepAlive: true });
+  return (url, { body, ...request }) =>
+    new Promise((resolve, reject) => {
+      const onAnswer = (answer) => {
+        const parts = answer[Symbol.asyncIterator]();
+        resolve({ status: answer.statusCode, read: () => parts.next() });
+      };
+      https.request(url, { ...request, agent }, onAnswer).on("error", reject).end(body);
+    });
+}
+
+export class Client {
+  #nodes;
+  #headers;
+  #retryMs;
+  #current = 0;
+  #transport = fetchTransport;
+
+  constructor(nodes = ["http://127.0.0.1:6660"], { token, retrySeconds = 15 } = {}) {
+    if (!Array.isArray(nodes) || !nodes.length || !nodes.every((node) => /^https?:\/\//.test(node)))
+      throw new TypeError("nodes must be a list of addresses such as http://127.0.0.1:6660");
+    this.#nodes = nodes.map((node) => ({ url: new URL(node).origin, answeredMs: -Infinity }));
+    this.#headers = token ? { Authorization: `Bearer ${token}` } : {};
+    this.#retryMs = retrySeconds * 1000;
+  }
+
+  static async fromAccessFile(path, { nodes, retrySeconds } = {}) {
+    // The computed names keep these modules out of bundles for browsers.
+    const load = (name) => import(/* webpackIgnore: true */ /* @vite-ignore */ `node:${name}`);
+    const text = await (await load("fs/promises")).readFile(path, "utf8");
+    const [, token, named] = /^Authorization: Bearer (\S+)\s+DynaKV-Nodes: (.+)/.exec(text) ?? [];
+    if (!token) throw new TypeError(`${path} was not made by \`dynakv token\``);
+    const client = new Client(nodes ?? named.split(", ").map((node) => `https://${node}`), { token, retrySeconds });
+    client.#transport = httpsTransport(await load("https"), text);
+    return client;
+  }
+
+  async get(key, { r } = {}) {
+    const found = await this.#request("GET", keyTarget(key, { meta: true, r }));
+    return found && entryOf(found);
+  }
+
+  async put(key, value, { ttl, w, ifVersion, ifAbsent } = {}) {
+    const body = JSON.stringify({ value });
+    return (await this.#request("PUT", keyTarget(key, { ttl, w }), conditions(ifVersion, ifAbsent), body)).version;
+  }
+
+  async delete(key, { w, ifVersion } = {}) {
+    return (await this.#request("DELETE", keyTarget(key, { w }), conditions(ifVersion))).existed;
+  }
+
+  async touch(key, ttl, { ifVersion } = {}) {
+    return (await this.#request("PATCH", keyTarget(key, { ttl }), conditions(ifVersion))) !== undefined;
+  }
+
+  async update(key, change, { ttl } = {}) {
+    for (const deadline = performance.now() + this.#retryMs; ; await sleepUpTo(50)) {
+      const old = await this.get(key, { r: "quorum" });
+      const value = await change(old?.value);
+      try {
+        await this.put(key, value, { ttl, ifVersion: old?.version, ifAbsent: !old });
+        return value;
+      } catch (error) {
+        if (!(error instanceof Conflict) || performance.now() >= deadline) throw error;
+      }
+    }
+  }
+
+  list(prefix = "") {
+    return this.#atAnyNode((node) => this.#list(node, prefix));
+  }
+
+  async watch(prefix = "", onChange = () => {}) {
+    const entries = new Map();
+    const closing = new AbortController();
+    const cache = {
+      error: undefined,
+      get: (key) => entries.get(key)?.value,
+      snapshot: () => new Map([...entries].map(([key, entry]) => [key, entry.value])),
+      close: () => closing.abort(),
+    };
+    const apply = (found, keys = new Set([...entries.keys(), ...found.keys()])) => {
+      cache.error = undefined;
+      for (const key of keys) {
+        const entry = found.get(key);
+        if (entry?.version === entries.get(key)?.version || closing.signal.aborted) continue;
+        if (entry) entries.set(key, entry);
+        else entries.delete(key);
+        queueMicrotask(() => onChange(key, entry)); // Its exceptions must not look like a lost node.
+      }
+    };
+    const load = async (node) => {
+      const steps = this.#follow(node, prefix, apply, closing.signal);
+      await steps.next();
+      return steps;
+    };
+    const run = async (steps) => {
+      while (!closing.signal.aborted) {
+        try {
+          steps ??= await this.#atAnyNode(load);
+          await steps.next();
+        } catch (error) {
+          [cache.error, steps] = [error, undefined];
+          if (!closing.signal.aborted) await sleepUpTo(1000);
+        }
+      }
+    };
+    run(await this.#atAnyNode(load));
+    return cache;
+  }
+
+  // Loads all keys in its first step. The second step applies changes until the watch fails.
+  // An event only says which key to read again, so a late event cannot bring back an old value.
+  async *#follow(node, prefix, apply, signal) {
+    // A node that is behind answers listings through other nodes, but its events are late.
+    if (!signal.aborted) await join(this.#stream(node, "/readyz?reads&current"));
+    if (signal.aborted) return;
+    const parts = this.#stream(node, target("/v1/watch", { prefix }), { signal, silenceMs: SILENCE_MS });
+    try {
+      await parts.next(); // The watch begins before the listing, so no change is missed.
+      apply(await this.#list(node, prefix));
+      yield;
+      let rest = "";
+      for await (const part of parts) {
+        const lines = (rest + part).split("\n");
+        rest = lines.pop();
+        if (lines.includes("event: reset") || rest.length > EVENT_LENGTH_MAX) break;
+        const events = lines.filter((line) => line.startsWith("data:")).map((line) => JSON.parse(line.slice(5)));
+        const last = new Map(events.filter((event) => event.key).map((event) => [event.key, event]));
+        if (last.size) apply(await this.#readChanged(node, last), last.keys());
+      }
+      throw new DynaKVError("unavailable", `${node.url}: the watch was interrupted`);
+    } finally {
+      await parts.return();
+    }
+  }
+
+  #request(method, path, headers, body) {
+    const isWrite = method !== "GET";
+    return this.#atAnyNode(async (node) => {
+      // A browser does not say whether a failed request was sent. So find a dead node with a read.
+      if (isWrite && performance.now() - node.answeredMs > PROBE_AFTER_MS) await join(this.#stream(node, "/livez"));
+      return JSON.parse(await join(this.#stream(node, path, { method, headers, body, isWrite })));
+    }).catch(ignoreNotFound);
+  }
+
+  async #atAnyNode(attempt) {
+    const deadline = performance.now() + this.#retryMs;
+    for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
+      const index = this.#current;
+      try {
+        return await attempt(this.#nodes[index]);
+      } catch (error) {
+        if (error.status !== 503) throw error;
+        this.#current = (index + 1) % this.#nodes.length;
+        if (error instanceof OutcomeUnknown || performance.now() >= deadline) throw error;
+      }
+      await sleepUpTo(pauseMs);
+    }
+  }
+
+  // Sends a request. Yields an empty text when the head of the answer has arrived, then the body in parts.
+  async *#stream(node, path, { headers, isWrite, signal, silenceMs = ANSWER_MS, ...request } = {}) {
+    const controller = new AbortController();
+    const abort = () => controller.abort();
+    const within = (ms, promise) => {
+      const timer = setTimeout(abort, ms);
+      return promise.finally(() => clearTimeout(timer));
+    };
+    let part;
+    async function* textOf(answer) {
+      const decoder = new TextDecoder();
+      while (!(part = await within(silenceMs, answer.read())).done) yield decoder.decode(part.value, { stream: true });
+    }
+    signal?.addEventListener("abort", abort);
+    try {
+      Object.assign(request, { headers: { ...this.#headers, ...headers }, signal: controller.signal });
+      const answer = await within(ANSWER_MS, this.#transport(node.url + path, request));
+      node.answeredMs = performance.now();
+      if (answer.status !== 200) throw errorOf(answer.status, await join(textOf(answer)));
+      yield "";
+      yield* textOf(answer);
+    } catch (error) {
+      if (error instanceof DynaKVError) throw error;
+      node.answeredMs = -Infinity;
+      const cause = error.cause ?? error;
+      const Kind = isWrite && cause.code !== "ECONNREFUSED" ? OutcomeUnknown : DynaKVError;
+      throw new Kind("unavailable", `${node.url}: ${cause.message}`);
+    } finally {
+      signal?.removeEventListener("abort", abort);
+      if (!part?.done) abort();
+    }
+  }
+
+  async #list(node, prefix) {
+    const entries = new Map();
+    let after;
+    do {
+      const path = target("/v1/keys", { prefix, values: true, limit: 1000, after });
+      const page = JSON.parse(await join(this.#stream(node, path)));
+      for (const row of page.keys) if (row.key) entries.set(row.key, entryOf(row));
+      after = page.next;
+    } while (after);
+    return entries;
+  }
+
+  async #readChanged(node, events) {
+    const body = [...events.keys()].map((key) => `${JSON.stringify({ op: "get", key })}\n`).join("");
+    const headers = { "Content-Type": "application/x-ndjson" };
+    const text = await join(this.#stream(node, "/v1/batch?r=1", { method: "POST", headers, body }));
+    const rows = text.trimEnd().split("\n").map((line) => JSON.parse(line));
+    if (rows.some((row) => row.status !== 200 && row.status !== 404))
+      throw new DynaKVError("unavailable", `${node.url} did not return all values`);
+    const found = new Map(rows.filter((row) => row.status === 200).map((row) => [row.key, entryOf(row)]));
+    for (const [key, { version, size }] of events) {
+      // A load balancer may have chosen a node that lacks this change. Only a put has a size.
+      if (found.has(key) ? found.get(key).version >= version : size === undefined) continue;
+      const atLeast = { headers: { "DynaKV-At-Least": version } };
+      const row = await join(this.#stream(node, keyTarget(key, { meta: true }), atLeast)).catch(ignoreNotFound);
+      found.set(key, row && entryOf(JSON.parse(row)));
+    }
+    return found;
+  }
+}

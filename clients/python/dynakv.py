@@ -1,0 +1,319 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A client for DynaKV with fail-over, safe retries and a watched cache. Keys are text, and values are JSON."""
+
+import base64
+import contextlib
+import http.client
+import json
+import logging
+import random
+import re
+import selectors
+import socket
+import ssl
+import threading
+import time
+from typing import Any, NamedTuple
+from urllib.parse import quote, urlencode, urlsplit
+
+_ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
+_SILENCE_SECONDS = 35  # A watch sends something every 15 seconds.
+_ANSWER_BYTES_MAX = 32 << 20
+_EVENT_BYTES_MAX = 64 << 10
+_TRANSPORT_ERRORS = (OSError, ValueError, http.client.HTTPException)
+
+
+class Error(Exception):
+    """A request failed. `code` is that of the REST API, or `unavailable` if no node answered."""
+
+    def __init__(self, code, detail, status=503):
+        super().__init__(f"{code}: {detail}")
+        self.code = code
+        self.status = status
+
+
+class Conflict(Error):
+    """A condition did not hold. Nothing was changed."""
+
+
+class OutcomeUnknown(Error):
+    """The write may have taken effect, or may still do so."""
+
+
+class Entry(NamedTuple):
+    value: Any
+    version: str
+
+
+class _ClusterTls(ssl.SSLContext):
+    """Checks the name that all nodes share, so that translated addresses work."""
+
+    def wrap_socket(self, sock, **_):
+        return super().wrap_socket(sock, server_hostname="node.dynakv.internal")
+
+
+def _target(path, **query):
+    return path + "?" + urlencode({name: value for name, value in query.items() if value is not None}, quote_via=quote)
+
+
+def _key_target(key, **query):
+    # Proxies change keys such as "a/../b" in a path.
+    return _target("/key", k64=base64.urlsafe_b64encode(key.encode()).rstrip(b"="), **query)
+
+
+def _conditions(if_version, if_absent=False):
+    headers = {} if if_version is None else {"If-Match": f'"{if_version}"'}
+    return {**headers, "If-None-Match": "*"} if if_absent else headers
+
+
+def _error_of(status, body):
+    problem = json.loads(body)
+    if not isinstance(problem, dict) or "request_id" not in problem:
+        raise ValueError(f"status {status} did not come from a node")
+    kind = OutcomeUnknown if problem.get("outcome") == "unknown" else Conflict if status == 412 else Error
+    return kind(problem.get("code"), problem.get("detail"), status)
+
+
+def _is_open(connection):
+    with selectors.DefaultSelector() as selector:
+        selector.register(connection.sock, selectors.EVENT_READ)
+        return not selector.select(0)
+
+
+class Client:
+    """Uses one node until it fails, then the next one. Threads can share a client, forked processes cannot."""
+
+    def __init__(self, nodes=("http://127.0.0.1:6660",), *, token=None, tls=None, retry_seconds=15):
+        self._nodes = [urlsplit(node) for node in nodes]
+        if not self._nodes or any(node.scheme not in ("http", "https") for node in self._nodes):
+            raise ValueError("nodes must be a list of addresses such as http://127.0.0.1:6660")
+        self._headers = {"Authorization": f"Bearer {token}"} if token else {}
+        self._tls = tls
+        self._retry_seconds = retry_seconds
+        self._current = 0
+        self._idle = {node: [] for node in self._nodes}
+
+    @classmethod
+    def from_access_file(cls, path, nodes=None, **options):
+        """Takes token, certificate and nodes from a file of `dynakv token`."""
+        with open(path, encoding="ascii") as file:
+            found = re.match(r"Authorization: Bearer (\S+)\nDynaKV-Nodes: (.+)", file.read())
+        if not found:
+            raise ValueError(f"{path} was not made by `dynakv token`")
+        tls = _ClusterTls(ssl.PROTOCOL_TLS_CLIENT)
+        tls.load_verify_locations(path)
+        return cls(nodes or ["https://" + node for node in found[2].split(", ")], token=found[1], tls=tls, **options)
+
+    def get(self, key, *, r=None):
+        """Returns an Entry, or None if the key does not exist."""
+        found = self._request("GET", _key_target(key, meta="true", r=r))
+        return found and Entry(found["value"], found["version"])
+
+    def put(self, key, value, *, ttl=None, w=None, if_version=None, if_absent=False):
+        """Stores a value and returns its version. `ttl` is in seconds."""
+        body = json.dumps({"value": value}, allow_nan=False).encode()
+        return self._request("PUT", _key_target(key, ttl=ttl, w=w), body, _conditions(if_version, if_absent))["version"]
+
+    def delete(self, key, *, w=None, if_version=None):
+        """Deletes a key and returns whether it existed."""
+        return self._request("DELETE", _key_target(key, w=w), None, _conditions(if_version))["existed"]
+
+    def touch(self, key, ttl, *, if_version=None):
+        """Lets a key expire `ttl` seconds from now. Returns whether it exists."""
+        return self._request("PATCH", _key_target(key, ttl=ttl), None, _conditions(if_version)) is not None
+
+    def update(self, key, change, *, ttl=None):
+        """Stores and returns `change(old value or None)`. Starts again if another client wrote in between."""
+        deadline = time.monotonic() + self._retry_seconds
+        while True:
+            old = self.get(key, r="quorum")
+            value = change(old and old.value)
+            try:
+                self.put(key, value, ttl=ttl, if_version=old and old.version, if_absent=not old)
+                return value
+            except Conflict:
+                if time.monotonic() >= deadline:
+                    raise
+            time.sleep(random.uniform(0, 0.05))
+
+    def list(self, prefix=""):
+        """Returns a dictionary with an Entry for each key that begins with `prefix`."""
+        return self._at_any_node(lambda node: self._list(node, prefix))
+
+    def watch(self, prefix="", on_change=None):
+        """Returns a loaded Cache. It calls `on_change(key, Entry or None)` for each key, then for each change."""
+        return Cache(self, prefix, on_change)
+
+    def close(self):
+        """Closes the idle connections."""
+        for idle in self._idle.values():
+            while idle:
+                idle.pop().close()
+
+    def _request(self, *request):
+        body = self._at_any_node(lambda node: self._send(node, *request, is_write=request[0] != "GET"))
+        return None if body is None else json.loads(body)
+
+    def _at_any_node(self, attempt):
+        deadline = time.monotonic() + self._retry_seconds
+        pause = 0.02
+        while True:
+            index = self._current
+            try:
+                return attempt(self._nodes[index])
+            except Error as error:
+                if error.status != 503:
+                    raise
+                self._current = (index + 1) % len(self._nodes)
+                if isinstance(error, OutcomeUnknown) or time.monotonic() >= deadline:
+                    raise
+            time.sleep(random.uniform(pause / 2, pause))
+            pause = min(2 * pause, 1)
+
+    def _connect(self, node):
+        with contextlib.suppress(IndexError):
+            while not _is_open(connection := self._idle[node].pop()):
+                connection.close()
+            return connection
+        if node.scheme == "https":
+            connection = http.client.HTTPSConnection(node.netloc, timeout=_ANSWER_SECONDS, context=self._tls)
+        else:
+            connection = http.client.HTTPConnection(node.netloc, timeout=_ANSWER_SECONDS)
+        try:
+            connection.connect()
+        except OSError as error:
+            raise Error("unavailable", f"{node.netloc}: {error}") from error
+        return connection
+
+    def _send(self, node, method, target, body=None, headers=None, is_write=False):
+        """Returns the body of the answer, or None for a missing key."""
+        connection = self._connect(node)
+        try:
+            connection.request(method, target, body, {**self._headers, **(headers or {})})
+            answer = connection.getresponse()
+            text = answer.read(_ANSWER_BYTES_MAX)
+            if answer.length or answer.read(1):
+                raise ValueError("the answer is incomplete or too large")
+            refusal = None if answer.status == 200 else _error_of(answer.status, text)
+        except _TRANSPORT_ERRORS as error:
+            connection.close()
+            raise (OutcomeUnknown if is_write else Error)("unavailable", f"{node.netloc}: {error}") from error
+        if connection.sock:
+            self._idle[node].append(connection)
+        if refusal and refusal.code != "not_found":
+            raise refusal
+        return None if refusal else text
+
+    def _list(self, node, prefix):
+        entries, after = {}, None
+        while True:
+            target = _target("/v1/keys", prefix=prefix, values="true", limit=1000, after=after)
+            page = json.loads(self._send(node, "GET", target))
+            entries.update((row["key"], Entry(row["value"], row["version"])) for row in page["keys"] if "key" in row)
+            if not (after := page.get("next")):
+                return entries
+
+    def _read_changed(self, node, events):
+        lines = "".join(json.dumps({"op": "get", "key": key}) + "\n" for key in events).encode()
+        text = self._send(node, "POST", "/v1/batch?r=1", lines, {"Content-Type": "application/x-ndjson"})
+        rows = [json.loads(line) for line in text.splitlines()]
+        if any(row["status"] not in (200, 404) for row in rows):
+            raise ValueError("the node did not return all values")
+        found = {row["key"]: row for row in rows if row["status"] == 200}
+        for key, event in events.items():
+            # A load balancer may have chosen a node that lacks this change. Only a put has a size.
+            if found[key]["version"] < event["version"] if key in found else "size" in event:
+                at_least = {"DynaKV-At-Least": event["version"]}
+                found[key] = json.loads(self._send(node, "GET", _key_target(key, meta="true"), None, at_least) or "null")
+        return {key: Entry(row["value"], row["version"]) for key, row in found.items() if row}
+
+
+class Cache:
+    """A copy of all keys with a prefix, which a thread keeps current.
+
+    An event only says which key to read again, so a late event cannot bring back an old value.
+    `error` is None while the cache is connected. Otherwise it says why not, and the last values stay.
+    """
+
+    def __init__(self, client, prefix, on_change):
+        self.error = None
+        self._client = client
+        self._prefix = prefix
+        self._on_change = on_change or (lambda key, entry: None)
+        self._entries = {}
+        self._socket = None
+        self._closed = threading.Event()
+        threading.Thread(target=self._run, args=[client._at_any_node(self._load)], daemon=True).start()
+
+    def get(self, key, default=None):
+        """Returns a value from memory."""
+        entry = self._entries.get(key)
+        return entry.value if entry else default
+
+    def snapshot(self):
+        """Returns a dictionary of all keys and values."""
+        return {key: entry.value for key, entry in self._entries.copy().items()}
+
+    def close(self):
+        """Stops watching."""
+        self._closed.set()
+        with contextlib.suppress(OSError):
+            self._socket.shutdown(socket.SHUT_RDWR)
+
+    def _run(self, steps):
+        while not self._closed.is_set():
+            try:
+                steps = steps or self._client._at_any_node(self._load)
+                next(steps, None)
+            except Error as error:
+                self.error, steps = error, None
+                self._closed.wait(random.uniform(0.1, 1))
+
+    def _load(self, node):
+        # A node that is behind answers listings through other nodes, but its events are late.
+        self._client._send(node, "GET", "/readyz?reads&current")
+        steps = self._follow(node)
+        next(steps, None)
+        return steps
+
+    def _follow(self, node):
+        """Loads all keys in its first step. Each further step applies some changes."""
+        connection = self._client._connect(node)
+        self._socket = connection.sock
+        try:
+            connection.request("GET", _target("/v1/watch", prefix=self._prefix), headers=self._client._headers)
+            with connection.getresponse() as stream:
+                if stream.status != 200:
+                    raise _error_of(stream.status, stream.read(_EVENT_BYTES_MAX))
+                self._socket.settimeout(_SILENCE_SECONDS)
+                # The watch has begun before the listing, so no change is missed.
+                listed = self._client._list(node, self._prefix)
+                self._apply({**self._entries, **listed}, listed)
+                self.error, rest = None, b""
+                while True:
+                    yield
+                    part = stream.read1(_EVENT_BYTES_MAX)
+                    *lines, rest = (rest + part).split(b"\n")
+                    if not part or b"event: reset" in lines or len(rest) > _EVENT_BYTES_MAX:
+                        raise ValueError("the watch was interrupted")
+                    events = [json.loads(line[5:]) for line in lines if line.startswith(b"data:")]
+                    if last := {event["key"]: event for event in events if "key" in event}:
+                        self._apply(last, self._client._read_changed(node, last))
+        except _TRANSPORT_ERRORS as error:
+            raise Error("unavailable", f"{node.netloc}: {error}") from error
+        finally:
+            connection.close()
+
+    def _apply(self, keys, found):
+        for key in keys:
+            entry = found.get(key)
+            if entry == self._entries.get(key) or self._closed.is_set():
+                continue
+            if entry:
+                self._entries[key] = entry
+            else:
+                del self._entries[key]
+            try:
+                self._on_change(key, entry)
+            except Exception:
+                logging.getLogger("dynakv").exception("on_change failed")

@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/cli/lease.h"
+
+#include "daemon/cli/output.h"
+#include "daemon/cli/process_group.h"
+#include "daemon/cli/value_text.h"
+#include "shared/client/answer_reader.h"
+#include "shared/client/event_reader.h"
+
+#include <QRandomGenerator>
+#include <QUuid>
+
+#include <algorithm>
+#include <utility>
+
+namespace dynakv::cli {
+namespace {
+
+constexpr qint64 kRenewPercent = 20;
+/// A new lease that is older than this is renewed before it is used.
+constexpr qint64 kFreshPercent = 40;
+/// Interval of reads while waiting, because the watched node may be cut off.
+constexpr int kLockPollMs = 3000;
+constexpr int kLockSpreadMsMax = 500;
+constexpr int kLockRetryMs = 250;
+constexpr int kLockMembersMs = 60'000;
+/// Time for the cluster to answer a client that does not wait for the lock.
+constexpr qint64 kNoWaitPatienceMs = 15'000;
+constexpr int kReleaseAttemptsMax = 8;
+
+bool isMismatch(const Exchange &exchange)
+{
+    return (exchange.status == 404 || exchange.status == 412) && !exchange.requestId.isEmpty();
+}
+
+/// Returns whether the lock \a key may be free after \a event.
+bool seemsFreeAfter(const client::Event &event, const QByteArray &key, bool before)
+{
+    if (event.name == "reset")
+        return true;
+    const auto data = text::parseJsonObject(event.data);
+    return data && bytesMember(*data, "key") == key ? event.name != "put" : before;
+}
+
+} // namespace
+
+Lease::Lease(const Access &access, LeaseOptions options)
+    : m_options(std::move(options))
+    , m_value(R"({"holder":)" + text::toJsonString(m_options.holder) + R"(,"id":")" +
+              QUuid::createUuid().toByteArray(QUuid::Id128) + R"("})")
+    , m_startMs(sinceBootMs())
+    , m_timeoutMs(static_cast<int>(std::clamp<qint64>(m_options.ttlSeconds * 100, 1000, 3000)))
+    , m_client(access.nodes)
+{
+    m_client.setCredentials(access.credentials);
+    m_client.setCluster(access.cluster);
+    m_next.setSingleShot(true);
+    connect(&m_next, &QTimer::timeout, this, &Lease::sendNext);
+    connect(&m_members, &QTimer::timeout, this,
+            [this] { m_client.cluster(this, [](const auto &) {}); });
+}
+
+void Lease::acquire()
+{
+    m_members.start(kLockMembersMs);
+    m_client.cluster(this, [this](const client::Answer<base::api::ClusterStatus> &answer) {
+        m_hasReachedNode = answer.ok();
+        m_client.setSilenceTimeoutMs(m_timeoutMs);
+        sendNext();
+    });
+}
+
+void Lease::release()
+{
+    m_state = State::Releasing;
+    m_failures = 0;
+    // A request that is under way may still take the lock, so its answer comes first.
+    if (m_next.isActive())
+        m_next.start(0);
+}
+
+qint64 Lease::usedPercent() const
+{
+    return (sinceBootMs() - m_confirmedMs) / (m_options.ttlSeconds * 10);
+}
+
+QByteArray Lease::renewalProblem() const
+{
+    return m_failures > 0 ? m_problem : "no node answered, or this process was paused";
+}
+
+void Lease::sendNext()
+{
+    client::Request wanted = request(Method::Get, client::keyTarget(m_options.key));
+    if (!m_version.isEmpty()) {
+        wanted.ifMatch = '"' + m_version + '"';
+        if (m_state == State::Releasing) {
+            wanted.method = Method::Delete;
+            return send(wanted, &Lease::onDeleted);
+        }
+        wanted.method = Method::Patch;
+        addParameter(wanted.target, "ttl", QByteArray::number(m_options.ttlSeconds));
+        send(wanted, &Lease::onRenewed);
+    } else if (m_state == State::Releasing) {
+        Q_EMIT released();
+    } else if (std::exchange(m_seemsFree, false)) {
+        wanted = client::putRequest(m_options.key,
+                                    {.bytes = m_value, .ttlSeconds = m_options.ttlSeconds});
+        wanted.ifNoneMatch = "*";
+        send(wanted, &Lease::onCreated);
+    } else {
+        send(wanted, &Lease::onRead);
+    }
+}
+
+void Lease::send(client::Request wanted, Handler handler)
+{
+    addParameter(wanted.target, wanted.isWrite() ? "w" : "r", "quorum");
+    addParameter(wanted.target, "timeout", QByteArray::number(m_timeoutMs));
+    m_sentMs = sinceBootMs();
+    m_client.ask(std::move(wanted), this, [this, handler](const Exchange &exchange) {
+        m_hasReachedNode = m_hasReachedNode || !exchange.requestId.isEmpty();
+        if (!isDone(exchange) && !isMismatch(exchange))
+            return onFailure(exchange);
+        if (exchange.status != 404) // Otherwise the write that follows decides.
+            m_failures = 0;
+        (this->*handler)(exchange);
+    });
+}
+
+void Lease::onCreated(const Exchange &exchange)
+{
+    if (exchange.failure.outcomeUnknown)
+        return m_next.start(0); // An attempt at another node may have taken the lock.
+    if (!isDone(exchange)) {
+        m_spreadMs = std::min(m_spreadMs * 2, kLockSpreadMsMax);
+        return waitForRelease();
+    }
+    const auto receipt = client::readReceipt(exchange);
+    if (!receipt) {
+        Q_EMIT failed(failToRead(exchange, receipt.error()));
+        return;
+    }
+    m_version = receipt->version;
+    confirm();
+}
+
+void Lease::onRead(const Exchange &exchange)
+{
+    if (!isDone(exchange))
+        m_seemsFree = true;
+    else if (const auto value = client::readValue(exchange); value && value->bytes == m_value)
+        m_version = value->version; // Its age is unknown, so a renewal must confirm it.
+    else
+        return waitForRelease();
+    m_next.start(0);
+}
+
+void Lease::onRenewed(const Exchange &exchange)
+{
+    if (isDone(exchange))
+        return confirm();
+    m_version.clear();
+    if (m_state == State::Holding)
+        Q_EMIT lost();
+    else
+        m_next.start(0);
+}
+
+void Lease::onDeleted(const Exchange &)
+{
+    Q_EMIT released();
+}
+
+void Lease::onFailure(const Exchange &exchange)
+{
+    ++m_failures;
+    m_problem = exchange.failure.message;
+    if (m_state == State::Releasing && m_failures >= kReleaseAttemptsMax) {
+        printNote("cannot release the lock, so it stays until it expires: " + m_problem);
+        Q_EMIT released();
+        return;
+    }
+    if (m_state == State::Waiting) {
+        const bool mayPass = m_hasReachedNode && (exchange.status == 0 || exchange.status >= 500);
+        const qint64 limitMs =
+            m_options.waitSeconds == 0 ? kNoWaitPatienceMs : m_options.waitSeconds * 1000;
+        if (!mayPass || (limitMs > 0 && sinceBootMs() - m_startMs >= limitMs)) {
+            Q_EMIT failed(fail(exchange));
+            return;
+        }
+        if (m_failures == 1)
+            printNote("trying again: " + m_problem);
+    }
+    // The client stays with a node that answers, but that node may be cut off from the others.
+    const auto nodes = m_client.nodes().candidates(client::NodeList::Time::clock::now());
+    if (const auto count = static_cast<quint32>(nodes.size()); count > 1)
+        m_client.use(nodes[QRandomGenerator::global()->bounded(1U, count)]);
+    m_next.start(kLockRetryMs);
+}
+
+/// Records that the last request has started the TTL again.
+void Lease::confirm()
+{
+    m_confirmedMs = m_sentMs;
+    if (m_state == State::Releasing || usedPercent() >= kFreshPercent)
+        return m_next.start(0);
+    const qint64 leftPercent = std::max<qint64>(kRenewPercent - usedPercent(), 0);
+    m_next.start(static_cast<int>(leftPercent * m_options.ttlSeconds * 10));
+    if (std::exchange(m_state, State::Holding) == State::Waiting)
+        Q_EMIT acquired();
+}
+
+void Lease::waitForRelease()
+{
+    if (m_state == State::Releasing)
+        return m_next.start(0);
+    if (m_options.waitSeconds >= 0 && sinceBootMs() - m_startMs >= m_options.waitSeconds * 1000) {
+        Q_EMIT failed(fail(ExitCode::Conflict,
+                           "the lock " + m_options.key + " is taken; the command did not run"));
+        return;
+    }
+    if (m_watchNumber == 0)
+        printNote("waiting for the lock " + m_options.key);
+    if (m_watchedNode != m_client.nodeInUse())
+        watch();
+    scheduleAttempt();
+}
+
+void Lease::scheduleAttempt()
+{
+    qint64 pauseMs = m_seemsFree ? QRandomGenerator::global()->bounded(m_spreadMs) : kLockPollMs;
+    if (m_options.waitSeconds >= 0) {
+        pauseMs = std::clamp<qint64>(m_startMs + m_options.waitSeconds * 1000 - sinceBootMs(), 0,
+                                     pauseMs);
+    }
+    m_next.start(static_cast<int>(pauseMs));
+}
+
+/// Follows the changes of the key. They only decide when to try, never who has the lock.
+void Lease::watch()
+{
+    m_watchedNode = m_client.nodeInUse();
+    const quint64 number = ++m_watchNumber;
+    client::Request wanted = request(Method::Get, "/v1/watch");
+    addParameter(wanted.target, "prefix", m_options.key);
+    wanted.sink = [this, number, reader = client::EventReader(),
+                   isFirst = true](const QByteArray &piece) mutable {
+        const auto events = reader.read(piece);
+        if (!events || number != m_watchNumber || m_state != State::Waiting)
+            return false;
+        const bool seemedFree = m_seemsFree;
+        if (std::exchange(isFirst, false))
+            m_seemsFree = true; // The lock may have been released before the watch began.
+        for (const client::Event &event : *events)
+            m_seemsFree = seemsFreeAfter(event, m_options.key, m_seemsFree);
+        if (seemedFree && !m_seemsFree)
+            m_spreadMs -= m_spreadMs / 20;
+        if (m_seemsFree != seemedFree && m_next.isActive() && m_version.isEmpty())
+            scheduleAttempt();
+        return true;
+    };
+    m_client.ask(std::move(wanted), this, [this, number](const Exchange &) {
+        if (number == m_watchNumber)
+            m_watchedNode = {};
+    });
+}
+
+} // namespace dynakv::cli

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/result.h"
+
+#include <memory>
+
+class QProcess;
+
+namespace dynakv::cli {
+
+/// A command and all processes that it starts. They are killed when this process ends in any way.
+class ProcessGroup
+{
+public:
+    ProcessGroup();
+    ~ProcessGroup();
+    Q_DISABLE_COPY_MOVE(ProcessGroup)
+
+    /// Starts \a command in the group. Call it once.
+    base::Result<void> start(QProcess &command);
+    /// Sends SIGTERM to all processes. Does nothing on Windows, which has no such signal.
+    void terminate();
+    void kill();
+
+private:
+    struct Impl;
+    std::unique_ptr<Impl> m_impl;
+};
+
+/// Returns the exit code of \a command as a shell reports it.
+int exitCodeOf(const QProcess &command);
+
+/// Returns the time of a monotonic clock that also runs while the machine is suspended.
+qint64 sinceBootMs();
+
+} // namespace dynakv::cli

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/cli/process_group.h"
+
+#include <QProcess>
+
+#include <array>
+#include <charconv>
+#include <csignal>
+#include <ctime>
+#include <utility>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace dynakv::cli {
+
+struct ProcessGroup::Impl
+{
+    /// Reads the id of the group, and kills the group when the pipe from this process is closed.
+    QProcess guard;
+    std::array<int, 2> pipe = {-1, -1};
+    pid_t id = 0; ///< 0 unless the command has been started and the group still exists.
+    bool hasTerminal = false;
+};
+
+ProcessGroup::ProcessGroup()
+    : m_impl(std::make_unique<Impl>())
+{
+    if (::pipe(m_impl->pipe.data()) != 0)
+        return; // start() reports it.
+    for (const int end : m_impl->pipe)
+        ::fcntl(end, F_SETFD, FD_CLOEXEC);
+    m_impl->guard.setChildProcessModifier([this] {
+        ::dup2(m_impl->pipe[0], STDIN_FILENO);
+        ::setsid();
+        for (const int number : {SIGTERM, SIGINT, SIGHUP})
+            std::signal(number, SIG_IGN);
+    });
+    m_impl->guard.start(QStringLiteral("/bin/sh"),
+                        {QStringLiteral("-c"),
+                         QStringLiteral("read -r id && { read -r end; kill -s KILL -- -$id; }")});
+}
+
+ProcessGroup::~ProcessGroup()
+{
+    kill();
+    m_impl->guard.waitForFinished();
+    for (const int end : m_impl->pipe)
+        ::close(end);
+}
+
+base::Result<void> ProcessGroup::start(QProcess &command)
+{
+    if (!m_impl->guard.waitForStarted())
+        return {base::ErrorCode::Io, "/bin/sh: " + m_impl->guard.errorString().toUtf8()};
+    // The terminal must not stop this process while the command goes on, or the other way round.
+    for (const int number : {SIGTSTP, SIGTTIN, SIGTTOU})
+        std::signal(number, SIG_IGN);
+    // Only one group can read from the terminal. In a pipeline, a pager may need it.
+    m_impl->hasTerminal = ::tcgetpgrp(STDIN_FILENO) == ::getpgrp() && ::isatty(STDOUT_FILENO) == 1;
+    // The command leads the group. Otherwise a program such as `timeout` would leave it.
+    command.setChildProcessModifier([this] {
+        ::setpgid(0, 0);
+        std::array<char, 24> line = {};
+        char *end = std::to_chars(line.data(), &line.back(), ::getpid()).ptr;
+        *end++ = '\n';
+        (void)!::write(m_impl->pipe[1], line.data(), static_cast<std::size_t>(end - line.data()));
+        if (m_impl->hasTerminal)
+            ::tcsetpgrp(STDIN_FILENO, ::getpid());
+    });
+    command.start();
+    m_impl->id = static_cast<pid_t>(command.processId());
+    if (!command.waitForStarted())
+        return {base::ErrorCode::Io, command.errorString().toUtf8()};
+    return {};
+}
+
+void ProcessGroup::terminate()
+{
+    if (m_impl->id != 0)
+        ::killpg(m_impl->id, SIGTERM);
+}
+
+void ProcessGroup::kill()
+{
+    if (m_impl->id != 0)
+        ::killpg(std::exchange(m_impl->id, 0), SIGKILL);
+    m_impl->guard.kill();
+    if (std::exchange(m_impl->hasTerminal, false))
+        ::tcsetpgrp(STDIN_FILENO, ::getpgrp());
+}
+
+int exitCodeOf(const QProcess &command)
+{
+    // After a signal, Qt has its number as the exit code.
+    return command.exitCode() + (command.exitStatus() == QProcess::CrashExit ? 128 : 0);
+}
+
+qint64 sinceBootMs()
+{
+    timespec now = {};
+#ifdef CLOCK_BOOTTIME
+    ::clock_gettime(CLOCK_BOOTTIME, &now);
+#else
+    ::clock_gettime(CLOCK_MONOTONIC, &now); // On macOS, it runs during sleep.
+#endif
+    return qint64{now.tv_sec} * 1000 + now.tv_nsec / 1'000'000;
+}
+
+} // namespace dynakv::cli

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/health.h"
+
+#include "shared/base/api/timestamp.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+namespace dynakv::core {
+namespace {
+
+using base::api::durationText;
+
+constexpr qint64 kNearlyFullPermille = 900;
+/// Versions are stamped with the clocks of the nodes, so large differences confuse people.
+constexpr qint64 kClockOffsetMs = 1000;
+constexpr qint64 kPushLagMs = 10'000;
+
+/// Rounded up, so that a full member never shows less than 100 %.
+QByteArray percentText(qint64 permille)
+{
+    return QByteArray::number((permille + 9) / 10) + " %";
+}
+
+void addProblem(MemberView &row, ProblemKind kind, const QByteArray &text)
+{
+    row.problems.push_back({kind, row.address + ' ' + text});
+}
+
+} // namespace
+
+/// Returns whether \a member is up, but this node has no connection to it.
+bool Health::isCutOffFrom(const MemberRecord &member, Time now) const
+{
+    return isUp(member) && member.id != m_state.node && !m_links.isLinked(member.id) &&
+           m_detector.isSilent(member.id, now.monoMs);
+}
+
+quint32 Health::ownProblems(Time now) const
+{
+    const auto bitIf = [](bool isSo, ProblemKind kind) { return isSo ? bitOf(kind) : 0; };
+    const bool isCutOff =
+        !m_state.isForgotten &&
+        std::any_of(m_members.all().begin(), m_members.all().end(),
+                    [&](const auto &each) { return isCutOffFrom(each.second, now); });
+    return bitIf(!m_disk.whyFull().isEmpty(), ProblemKind::DiskFull) |
+           bitIf(!diskFault(now).isEmpty(), ProblemKind::FileBroken) |
+           bitIf(!m_requests.clockFault().isEmpty(), ProblemKind::ClockWrong) |
+           bitIf(m_requests.failsReads(now.monoMs), ProblemKind::Behind) |
+           bitIf(isCutOff, ProblemKind::ConnectionBroken);
+}
+
+/// Returns why the disk of this node takes no writes. Empty: it does.
+QByteArray Health::diskFault(Time now) const
+{
+    constexpr qint64 kStuckMs = 5000;
+    const qint64 waitMs = m_requests.diskWaitMs(now.monoMs);
+    if (!m_disk.broken().isEmpty() || waitMs < kStuckMs)
+        return m_disk.broken();
+    return "its disk has not answered for " + durationText(waitMs);
+}
+
+void Health::addProblems(const MemberRecord &member, const ClusterView &view, MemberView &row,
+                         Time now) const
+{
+    const bool isReady = view.readiness == Readiness::Ready;
+    if (row.isSelf && !isReady) // One of the others can be the reason.
+        addProblem(row, ProblemKind::NotReady, "does not serve: " + view.detail);
+    if (row.state == MemberState::Left)
+        return;
+    if (row.state == MemberState::Down) {
+        constexpr qint64 kLostMs = 60'000;
+        const qint64 downMs = now.wallMs - row.sinceMs;
+        const QByteArray advice =
+            downMs >= kLostMs ? "; if it will not come back, run: dynakv forget " + row.address
+                              : QByteArray();
+        return addProblem(row, ProblemKind::Down,
+                          "has been down for " + durationText(downMs) +
+                              m_dialer.faultOf({Dialer::Key::Kind::Member, member.id}) + advice);
+    }
+    if (row.isSelf)
+        addOwnProblems(isReady, row, now);
+    else
+        addProblemsOfPeer(member, row, now);
+    const qint64 memory = row.memoryUsedPermille.value_or(0);
+    const qint64 disk = row.diskUsedPermille.value_or(0);
+    if (memory > OwnMemory::kFullPermille)
+        addProblem(row, ProblemKind::MemoryFull,
+                   "uses " + percentText(memory) +
+                       " of its memory limit, so all nodes refuse values; delete keys, or raise "
+                       "--max-memory");
+    else if (memory >= kNearlyFullPermille)
+        addProblem(row, ProblemKind::MemoryNearlyFull,
+                   "uses " + percentText(memory) + " of its memory limit");
+    if (disk >= kNearlyFullPermille &&
+        std::ranges::count(row.problems, ProblemKind::DiskFull, &Problem::kind) == 0)
+        addProblem(row, ProblemKind::DiskNearlyFull, "uses " + percentText(disk) + " of its disk");
+    if (row.mayLack)
+        addProblem(row, ProblemKind::Repairing, "had a damaged data file and is being repaired");
+}
+
+void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
+{
+    if (const QByteArray fault = diskFault(now); !fault.isEmpty())
+        addProblem(row, ProblemKind::FileBroken, "refuses writes: " + fault);
+    if (!m_disk.whyFull().isEmpty())
+        addProblem(row, ProblemKind::DiskFull, "refuses values: " + m_disk.whyFull());
+    if (const QByteArray fault = m_requests.clockFault(); !fault.isEmpty())
+        addProblem(row, ProblemKind::ClockWrong, "refuses writes: " + fault);
+    if (!isReady)
+        return;
+    if (m_requests.failsReads(now.monoMs)) {
+        addProblem(row, ProblemKind::Behind,
+                   "cannot answer reads: it lacks writes and has no steady connection to another "
+                   "member; check the network and its MTU");
+        row.problems.back().stopsReads = true;
+    }
+    const int replicas = m_members.replicaCount();
+    const int reached = m_requests.reachableMembers(now.monoMs);
+    const bool stopsWrites = reached < requiredOf(m_config.writeConcern, replicas);
+    const bool stopsReads = reached < requiredOf(m_config.readConcern, replicas);
+    if (!stopsWrites && !stopsReads && reached >= majorityOf(replicas))
+        return;
+    const char *const effect = stopsReads    ? "too few for --read-replicas"
+                               : stopsWrites ? "too few for --write-replicas"
+                                             : "so it refuses conditional writes and w=quorum";
+    row.problems.push_back({ProblemKind::NoMajority,
+                            row.address + " reaches only " + QByteArray::number(reached) + " of " +
+                                QByteArray::number(replicas) + " members, itself included, " +
+                                effect,
+                            stopsWrites, stopsReads});
+}
+
+void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const
+{
+    const Link *const link = m_links.to(member.id);
+    const quint32 told = link != nullptr ? link->last.problems : 0;
+    const auto addTold = [told, &row](ProblemKind kind, const QByteArray &text) {
+        if ((told & bitOf(kind)) != 0)
+            addProblem(row, kind, text);
+    };
+    if (row.state != MemberState::Alive)
+        addProblem(
+            row, row.state == MemberState::Suspect ? ProblemKind::Suspect : ProblemKind::NotReady,
+            "has been " + toText(row.state) + " for " + durationText(now.wallMs - row.sinceMs));
+    addTold(ProblemKind::FileBroken, "refuses writes, because its data file is broken");
+    addTold(ProblemKind::DiskFull, "refuses values, because its disk is full");
+    addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
+    if (isCutOffFrom(member, now))
+        addProblem(row, ProblemKind::ConnectionBroken,
+                   "is up, but cannot be reached from " + m_members.self().api.toString());
+    else
+        addTold(ProblemKind::ConnectionBroken, "does not reach all members that are up");
+    // If this node's clock is wrong, those of all others seem to be.
+    const qint64 offsetMs = row.clockOffsetMs.value_or(0);
+    const qint64 errorMs = link != nullptr && link->rttMs ? link->clockErrorMs : 0;
+    if (std::abs(offsetMs) - errorMs >= kClockOffsetMs && !m_links.isClockOff())
+        addProblem(row, ProblemKind::ClockOffset,
+                   "has a clock that is " + durationText(std::abs(offsetMs)) +
+                       (offsetMs > 0 ? " ahead" : " behind"));
+    if (row.pushLagMs.value_or(0) >= kPushLagMs)
+        addProblem(row, ProblemKind::Behind,
+                   "is " + durationText(*row.pushLagMs) + " behind with writes");
+    else
+        addTold(ProblemKind::Behind, "lacks writes and cannot answer reads");
+}
+
+} // namespace dynakv::core

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/membership/admission.h"
+
+namespace dynakv::core {
+namespace {
+
+/// Returns whether \a one gives up its cluster for that of \a other. Only a single member does: if
+/// its operator told it to join, or if it is empty and the other cluster has data or more members.
+bool yieldsTo(const Hello &one, const Hello &other)
+{
+    if (one.memberCount > 1)
+        return false;
+    return one.wantsToJoin || (!one.hasData && (other.memberCount > 1 || other.hasData));
+}
+
+} // namespace
+
+Admission admit(const Hello &mine, const Hello &theirs)
+{
+    if (mine.clusterId == theirs.clusterId)
+        return mine.clusterId == 0 ? Admission::NotYet : Admission::Accept;
+    if (mine.clusterId == 0)
+        return Admission::AdoptTheirs;
+    if (theirs.clusterId == 0)
+        return Admission::Accept;
+    const bool mineYields = yieldsTo(mine, theirs);
+    const bool theirsYields = yieldsTo(theirs, mine);
+    if (mineYields && theirsYields)
+        return mine.clusterId < theirs.clusterId ? Admission::AdoptTheirs : Admission::Accept;
+    if (mineYields)
+        return Admission::AdoptTheirs;
+    return theirsYields ? Admission::Accept : Admission::Refuse;
+}
+
+} // namespace dynakv::core

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/membership/departure.h"
+
+#include <algorithm>
+
+namespace dynakv::core {
+
+namespace {
+
+/// After this time it is enough if one member has everything.
+constexpr qint64 kLeavePatienceMs = 10'000;
+/// After this time a node that could hand over nothing stays in the cluster.
+constexpr qint64 kLeaveMsMax = 60'000;
+
+} // namespace
+
+Departure::Step Departure::tick(const Turn &turn)
+{
+    if (!m_leave)
+        return Step::None;
+    const qint64 tookMs = turn.now.monoMs - m_leave->startMs;
+    if (tookMs >= kLeaveMsMax) {
+        end({OperatorOutcome::Status::NotInTime,
+             "no member that is caught up could take over in time what this node holds; it stays"},
+            turn);
+        turn.log(Log::Level::Warning, "no member took over the data in time: this node stays");
+        return Step::GaveUp;
+    }
+    if (!m_leave->isDrained) {
+        // Only clients' writes matter. Peers may never stop pushing theirs.
+        if (m_requests.hasWrites())
+            return Step::None;
+        m_leave->isDrained = true;
+        m_sync.abandon(); // It may have missed what was written since it began.
+    }
+    if (!m_leave->handedTo.empty() && (isHandedToAll() || tookMs >= kLeavePatienceMs)) {
+        end({OperatorOutcome::Status::Done,
+             "the other nodes have all of its data. Stop it now. To use its data directory for a "
+             "new node, run `dynakvd set-aside` there",
+             static_cast<int>(m_leave->handedTo.size())},
+            turn);
+        for (const LinkId link : m_links.established())
+            turn.send(link, Gossip{{asForgotten(m_members.self())}, false});
+        return Step::Left;
+    }
+    for (const auto &[peer, link] : m_links.byPeer()) {
+        if (m_links.at(link).last.caughtUp && !m_leave->handedTo.contains(peer) &&
+            !m_sync.isRunningWith(peer))
+            m_sync.plan(peer, turn.now.monoMs);
+    }
+    return Step::None;
+}
+
+/// Members that are down get the data from the others later.
+bool Departure::isHandedToAll() const
+{
+    return std::all_of(m_members.all().begin(), m_members.all().end(), [this](const auto &each) {
+        return each.first == m_members.self().id || m_leave->handedTo.contains(each.first) ||
+               !isUp(each.second);
+    });
+}
+
+void Departure::comparedWith(NodeId peer)
+{
+    if (m_leave && m_leave->isDrained)
+        m_leave->handedTo.insert(peer);
+}
+
+void Departure::end(OperatorOutcome outcome, const Turn &turn)
+{
+    turn.out.push_back(Answered<OperatorRequest>{m_leave->request, std::move(outcome)});
+    m_leave.reset();
+}
+
+} // namespace dynakv::core

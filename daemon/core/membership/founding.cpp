@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/membership/founding.h"
+
+#include "daemon/core/key_hash.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace dynakv::core {
+namespace {
+
+quint64 hashOf(const std::set<NodeId> &ids)
+{
+    quint64 hash = 0;
+    for (const NodeId id : ids)
+        hash = hashBytes(toHex16(id), hash);
+    return hash;
+}
+
+/// Joins \a names as in "a, b and c".
+QByteArray listed(const QByteArrayList &names)
+{
+    if (names.size() <= 1)
+        return names.join();
+    return names.first(names.size() - 1).join(", ") + " and " + names.last();
+}
+
+/// Returns whether this is a host name, not an IP address.
+bool isName(const QByteArray &host)
+{
+    return !host.contains(':') && std::any_of(host.begin(), host.end(), [](char c) {
+        return c != '.' && (c < '0' || c > '9');
+    });
+}
+
+} // namespace
+
+bool Founding::Answer::isCertain() const
+{
+    const std::set<QByteArray> distinct(hosts.begin(), hosts.end());
+    return isSettled() && distinct.size() == static_cast<std::size_t>(addresses);
+}
+
+void Founding::answered(std::size_t join, NodeId node, const QByteArray &host)
+{
+    Answer &answer = m_answers[join];
+    if (answer.node != node) {
+        answer.hasChanged = answer.node != 0;
+        answer.node = node;
+        answer.hosts.clear();
+    }
+    answer.hosts.append(host);
+    while (answer.hosts.size() > answer.addresses)
+        answer.hosts.removeFirst();
+}
+
+const Founding::Answer *Founding::answerAt(std::size_t join) const
+{
+    const auto answer = m_answers.find(join);
+    return answer == m_answers.end() || answer->second.node == 0 ? nullptr : &answer->second;
+}
+
+bool Founding::isSelf(std::size_t join) const
+{
+    const Answer *const answer = answerAt(join);
+    // A name that leads to all founders leads to other nodes too.
+    return m_size == 0 && answer != nullptr && answer->node == m_state.node && answer->isSettled();
+}
+
+base::Endpoint Founding::ownName(const base::Endpoint &last) const
+{
+    if (isName(m_listedAs.host))
+        return m_listedAs;
+    for (std::size_t join = 0; join < m_join.size(); ++join) {
+        const base::Endpoint &name = m_join[join].api;
+        if (isSelf(join) && m_answers.at(join).isCertain() && isName(name.host) &&
+            !name.isLoopback())
+            return name;
+    }
+    return m_size == 0 && isUnanswered(last) ? last : base::Endpoint();
+}
+
+bool Founding::isUnanswered(const base::Endpoint &name) const
+{
+    for (std::size_t join = 0; join < m_join.size(); ++join) {
+        if (m_join[join].api == name)
+            return answerAt(join) == nullptr;
+    }
+    return false;
+}
+
+bool Founding::hasOthers() const
+{
+    for (std::size_t join = 0; join < m_join.size(); ++join) {
+        if (!isSelf(join))
+            return true;
+    }
+    return false;
+}
+
+bool Founding::mayLeadElsewhere(std::size_t join) const
+{
+    const Answer *const answer = answerAt(join);
+    return m_size > 1 || (answer != nullptr && !answer->isSettled());
+}
+
+bool Founding::isForeignEverywhere() const
+{
+    for (std::size_t join = 0; join < m_join.size(); ++join) {
+        if (!isSelf(join) && !m_foreign.contains(m_join[join].cluster.toString()))
+            return false;
+    }
+    return hasOthers();
+}
+
+void Founding::met(const Hello &hello, qint64 nowMs)
+{
+    m_others[hello.node] = {hello.founders, hello.hasAgreed, nowMs};
+}
+
+const Founding::Other *Founding::otherAt(std::size_t join) const
+{
+    const Answer *const answer = answerAt(join);
+    if (answer == nullptr || !answer->isSettled())
+        return nullptr;
+    const auto other = m_others.find(answer->node);
+    return other == m_others.end() ? nullptr : &other->second;
+}
+
+std::set<NodeId> Founding::ids() const
+{
+    std::set<NodeId> ids{m_state.node};
+    if (m_size != 0) {
+        for (const auto &[id, other] : m_others)
+            ids.insert(id);
+        return ids.size() == static_cast<std::size_t>(m_size) ? ids : std::set<NodeId>{};
+    }
+    if (!hasCertainAddress() || isAloneUnderAName())
+        return {};
+    for (std::size_t join = 0; join < m_join.size(); ++join) {
+        if (isSelf(join))
+            continue;
+        if (otherAt(join) == nullptr)
+            return {};
+        ids.insert(m_answers.at(join).node);
+    }
+    return ids;
+}
+
+/// Returns whether names are all that this node was given, and all lead to itself. The name of
+/// several nodes leads to the first of them alone, until the others have started.
+bool Founding::isAloneUnderAName() const
+{
+    return !hasOthers() && std::any_of(m_join.begin(), m_join.end(),
+                                       [](const auto &target) { return isName(target.api.host); });
+}
+
+/// Returns whether a join address can lead only to one machine. Without one, two groups of nodes
+/// behind the same names could found two clusters.
+bool Founding::hasCertainAddress() const
+{
+    return !m_listedAs.isEmpty() ||
+           std::ranges::any_of(m_answers, [](const auto &each) { return each.second.isCertain(); });
+}
+
+bool Founding::isBound() const
+{
+    return m_state.founders != 0 && m_state.founders != hashOf({m_state.node});
+}
+
+quint64 Founding::founders() const
+{
+    return m_state.founders != 0 ? m_state.founders : hashOf(ids());
+}
+
+Founding::Step Founding::next(quint64 agreed, qint64 nowMs)
+{
+    const qint64 freshMs = m_size != 0 ? kFreshByNameMs : kFreshMs;
+    std::erase_if(m_others,
+                  [&](const auto &each) { return nowMs - each.second.heardMs > freshMs; });
+    const std::set<NodeId> ids = this->ids();
+    const quint64 founders = hashOf(ids);
+    if (ids.empty() || founders != this->founders())
+        return Step::Wait;
+    const auto doAllOthers = [&](const auto &condition) {
+        return std::all_of(ids.begin(), ids.end(), [&](NodeId id) {
+            return id == m_state.node || condition(m_others.at(id));
+        });
+    };
+    if (!doAllOthers([&](const Other &other) { return other.founders == founders; }))
+        return Step::Wait;
+    if (m_state.founders == 0)
+        return Step::Agree;
+    const bool isAgreed =
+        agreed == founders && doAllOthers([](const Other &other) { return other.hasAgreed; });
+    return isAgreed && m_state.node == *ids.begin() ? Step::Found : Step::Wait;
+}
+
+bool Founding::hasNews(quint64 agreed)
+{
+    const std::pair news{founders(), agreed};
+    return std::exchange(m_told, news) != news;
+}
+
+bool Founding::hasNewDetail()
+{
+    const QByteArray detail = this->detail();
+    return std::exchange(m_toldDetail, detail) != detail;
+}
+
+QByteArray Founding::detail() const
+{
+    const auto namesOf = [this](const auto &condition) {
+        QByteArrayList names;
+        for (std::size_t join = 0; join < m_join.size(); ++join) {
+            if (!isSelf(join) && condition(join))
+                names.append(m_join[join].api.toString() +
+                             m_dialer.faultOf({Dialer::Key::Kind::Join, join}));
+        }
+        return listed(names);
+    };
+    const auto isHere = [](const base::JoinTarget &target) { return target.api.isLoopback(); };
+    QByteArray hint;
+    if (m_listen.isLoopback() && !std::ranges::all_of(m_join, isHere))
+        hint = "; this node listens on " + m_listen.host + ", which other machines cannot reach";
+    if (m_size != 0 && m_others.size() + 1 != static_cast<std::size_t>(m_size)) {
+        return "waiting to found a new cluster of " + QByteArray::number(m_size) +
+               " nodes (--cluster-size): found " + QByteArray::number(m_others.size() + 1) + hint;
+    }
+    const auto missing = namesOf([this](std::size_t join) { return otherAt(join) == nullptr; });
+    QByteArrayList unclear;
+    for (const auto &[join, answer] : m_answers) {
+        const bool isShared = answer.hasChanged && !answer.isSettled();
+        if (isShared || (missing.isEmpty() && !hasCertainAddress()))
+            unclear.append(m_join[join].api.toString());
+    }
+    if (m_size == 0 && !unclear.isEmpty()) {
+        return "these names have several IP addresses, which can belong to several machines: " +
+               listed(unclear) +
+               "; to found a new cluster, say how many nodes it has: start all of them with "
+               "--cluster-size N";
+    }
+    if (m_size == 0 && isAloneUnderAName()) {
+        return "its join address leads to this node itself: start it without one to found a new "
+               "cluster, or with --cluster-size N if the name stands for several nodes";
+    }
+    if (m_size == 0 && !missing.isEmpty())
+        return "waiting for " + missing + " to found a new cluster" + hint;
+    const quint64 founders = this->founders();
+    if (hashOf(ids()) != founders) {
+        return "this node has agreed to found a cluster with other nodes than those that it "
+               "reaches now; if a data directory or an address has changed since, stop this node, "
+               "delete its data directory, which holds nothing yet, and start it again";
+    }
+    const auto others = namesOf([&](std::size_t join) {
+        const Other *other = otherAt(join);
+        return other != nullptr && other->founders != 0 && other->founders != founders;
+    });
+    if (!others.isEmpty())
+        return others +
+               " would found a new cluster with other nodes than this one: start all nodes "
+               "with the same addresses";
+    return "waiting for the other nodes to found a new cluster";
+}
+
+} // namespace dynakv::core

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/membership/dialer.h"
+#include "daemon/core/membership/member.h"
+#include "daemon/core/message.h"
+#include "daemon/core/node.h"
+#include "shared/base/endpoint.h"
+
+#include <QByteArrayList>
+
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+namespace dynakv::core {
+
+/// Makes one new cluster of empty nodes that were all started with the same list of addresses.
+///
+/// 1. A node without a cluster dials all its join addresses. If a node there belongs to a cluster,
+///    it joins that one, and the rest does not happen.
+/// 2. Once each address has answered, it proposes to found a cluster of exactly these nodes.
+/// 3. Once each of them proposes the same, it agrees: it stores this, and never agrees to other
+///    founders.
+/// 4. Once each of them has agreed, the one with the smallest id founds the cluster, and the others
+///    join it.
+///
+/// So there are never two new clusters with a founder in common, whatever is cut off or crashes.
+/// For names with several IP addresses, see docs/decisions/0020-names-with-several-addresses.md.
+///
+/// Nodes tell each other in each Hello what they propose or have agreed to, and dial again until
+/// they have a cluster.
+class Founding
+{
+public:
+    /// What another node said more than this time ago does not count.
+    static constexpr qint64 kFreshMs = 15'000;
+    /// The same if one name leads to all founders. It takes a while to meet all of them by chance.
+    static constexpr qint64 kFreshByNameMs = 60'000;
+    /// How often that name is tried at least.
+    static constexpr qint64 kDialByNameMs = 1000;
+
+    /// All three must outlive this object.
+    Founding(const NodeConfig &config, const PersistedState &state, const Dialer &dialer)
+        : m_listen(config.api)
+        , m_join(config.join)
+        , m_listedAs(config.listedAs)
+        , m_size(config.clusterSize)
+        , m_state(state)
+        , m_dialer(dialer)
+    {
+    }
+
+    /// The join address with this index leads to so many IP addresses, which may belong to as many
+    /// machines.
+    void setAddresses(std::size_t join, int count) { m_answers[join].addresses = count; }
+    /// \a node, which may be this one, has answered there. \a host: the IP address.
+    void answered(std::size_t join, NodeId node, const QByteArray &host);
+    /// Whether this join address leads to this node itself.
+    [[nodiscard]] bool isSelf(std::size_t join) const;
+    /// Returns the host name in the list that leads to this machine alone. Empty: none is known.
+    /// \a last: the name before. It is kept until something answers there.
+    [[nodiscard]] base::Endpoint ownName(const base::Endpoint &last) const;
+    /// Whether \a name is in the list, and nothing has answered there yet.
+    [[nodiscard]] bool isUnanswered(const base::Endpoint &name) const;
+    /// Whether a join address may lead to another node.
+    [[nodiscard]] bool hasOthers() const;
+    /// Whether the next dial of this join address may reach another node than the last one.
+    [[nodiscard]] bool mayLeadElsewhere(std::size_t join) const;
+
+    /// A node of another cluster has answered at \a address.
+    void markForeign(const base::Endpoint &address) { m_foreign.insert(address.toString()); }
+    void forgetForeign() { m_foreign.clear(); }
+    /// Whether another cluster runs at all join addresses of other nodes.
+    [[nodiscard]] bool isForeignEverywhere() const;
+
+    /// A node without a cluster has sent \a hello.
+    void met(const Hello &hello, qint64 nowMs);
+
+    enum class Step : quint8 { Wait, Agree, Found };
+    /// Returns what to do now. \a agreed: the founders in the last stored state.
+    [[nodiscard]] Step next(quint64 agreed, qint64 nowMs);
+    /// Returns the founders that this node has agreed to, else those that it proposes: the hash of
+    /// their ids. 0: it does not know all of them yet.
+    [[nodiscard]] quint64 founders() const;
+
+    /// Whether the others should hear from this node soon: it proposes or has \a agreed to
+    /// something else than at the last call.
+    bool hasNews(quint64 agreed);
+
+    /// The id of the cluster that \a founders found.
+    static quint64 clusterIdOf(quint64 founders) { return founders | 1; }
+    /// Whether this node has agreed to found a cluster with others, which join no other one.
+    [[nodiscard]] bool isBound() const;
+    /// Whether this node, which has no cluster yet, may join this one.
+    [[nodiscard]] bool mayJoin(quint64 clusterId) const
+    {
+        return !isBound() || clusterId == clusterIdOf(m_state.founders);
+    }
+
+    /// Says what this node waits for, for an operator.
+    [[nodiscard]] QByteArray detail() const;
+    /// Whether detail() has changed since the last call.
+    bool hasNewDetail();
+
+private:
+    /// What has answered at a join address.
+    struct Answer
+    {
+        int addresses = 1;
+        NodeId node = 0;
+        /// Where the last dials have reached this node, at most `addresses` of them.
+        QByteArrayList hosts = {};
+        bool hasChanged = false; ///< Another node has answered before.
+
+        /// Whether this node alone has answered since each IP address was tried.
+        [[nodiscard]] bool isSettled() const { return hosts.size() == addresses; }
+        /// Whether each IP address leads to this node.
+        [[nodiscard]] bool isCertain() const;
+    };
+    struct Other
+    {
+        quint64 founders = 0;
+        bool hasAgreed = false;
+        qint64 heardMs = 0;
+    };
+    /// Returns the ids of all founders, this node's too. Empty if it does not know all of them yet.
+    [[nodiscard]] std::set<NodeId> ids() const;
+    [[nodiscard]] bool isAloneUnderAName() const;
+    [[nodiscard]] bool hasCertainAddress() const;
+    [[nodiscard]] const Answer *answerAt(std::size_t join) const;
+    [[nodiscard]] const Other *otherAt(std::size_t join) const;
+
+    const base::Endpoint &m_listen;
+    const std::vector<base::JoinTarget> &m_join;
+    const base::Endpoint &m_listedAs;
+    int m_size;
+    const PersistedState &m_state;
+    const Dialer &m_dialer;
+    std::set<QByteArray> m_foreign = {};
+    std::map<std::size_t, Answer> m_answers = {}; ///< By the index of the join address.
+    std::map<NodeId, Other> m_others = {};        ///< What each node has said last.
+    std::pair<quint64, quint64> m_told = {};      ///< Proposed and agreed at the last hasNews().
+    QByteArray m_toldDetail = {};
+};
+
+} // namespace dynakv::core

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/membership/links.h"
+
+#include "daemon/core/key_hash.h"
+#include "daemon/core/membership/failure_detector.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+namespace dynakv::core {
+namespace {
+
+constexpr qint64 kClockOffMsMax = 60'000;
+
+} // namespace
+
+void Link::noteClock(qint64 offsetMs, qint64 errorMs, qint64 nowMs)
+{
+    constexpr qint64 kKeptMs = 60'000;
+    const bool isBetter = errorMs <= clockErrorMs || nowMs - clockNotedMs >= kKeptMs;
+    const bool isOther = std::abs(offsetMs - clockOffsetMs) > errorMs + clockErrorMs;
+    if (!isBetter && !isOther)
+        return;
+    clockOffsetMs = offsetMs;
+    clockErrorMs = errorMs;
+    clockNotedMs = nowMs;
+}
+
+Link &Links::open(const LinkOpened &opened, qint64 nowMs)
+{
+    Link &link = m_links[opened.link];
+    link.id = opened.link;
+    link.isOutgoing = opened.isOutgoing;
+    link.dial = opened.dial;
+    link.peerHost = opened.peerHost;
+    link.localHost = opened.localHost;
+    link.openedMs = nowMs;
+    return link;
+}
+
+void Links::establish(Link &link, bool isStranger, qint64 nowMs)
+{
+    link.isEstablished = true;
+    m_monitors.clear();
+    m_byPeer[link.theirs->node] = link.id;
+    if (isStranger)
+        m_strangers[link.theirs->node] = nowMs;
+}
+
+std::optional<Link> Links::close(LinkId id)
+{
+    const auto at = m_links.find(id);
+    if (at == m_links.end())
+        return std::nullopt;
+    Link link = std::move(at->second);
+    m_links.erase(at);
+    if (!link.isEstablished)
+        return link;
+    const auto byPeer = m_byPeer.find(link.theirs->node);
+    if (byPeer != m_byPeer.end() && byPeer->second == id) {
+        m_byPeer.erase(byPeer);
+        m_strangers.erase(link.theirs->node);
+    }
+    m_beats.erase({link.heartbeatDueMs, id});
+    m_monitors.clear();
+    return link;
+}
+
+Link *Links::to(NodeId peer)
+{
+    const auto at = m_byPeer.find(peer);
+    return at == m_byPeer.end() ? nullptr : &m_links.at(at->second);
+}
+
+std::vector<LinkId> Links::established() const
+{
+    std::vector<LinkId> links;
+    links.reserve(m_byPeer.size());
+    for (const auto &[peer, link] : m_byPeer)
+        links.push_back(link);
+    return links;
+}
+
+bool Links::isClockOff() const
+{
+    const auto off = std::count_if(m_byPeer.begin(), m_byPeer.end(), [this](const auto &each) {
+        return std::abs(at(each.second).clockOffsetMs) > kClockOffMsMax;
+    });
+    return off > 0 && static_cast<size_t>(off) * 2 > m_byPeer.size();
+}
+
+qint64 Links::clockCorrectionMs() const
+{
+    std::vector<qint64> offsets{0}; // This node's own clock.
+    for (const auto &[peer, link] : m_byPeer)
+        offsets.push_back(at(link).clockOffsetMs);
+    std::sort(offsets.begin(), offsets.end());
+    const qint64 low = offsets[(offsets.size() - 1) / 2];
+    const qint64 high = offsets[offsets.size() / 2];
+    return std::abs(low) < std::abs(high) ? low : high;
+}
+
+void Links::markAllStrangers(qint64 nowMs)
+{
+    for (const auto &[peer, link] : m_byPeer)
+        m_strangers[peer] = nowMs;
+}
+
+std::optional<qint64> Links::strangerSinceMs(NodeId peer) const
+{
+    const auto at = m_strangers.find(peer);
+    return at == m_strangers.end() ? std::nullopt : std::optional(at->second);
+}
+
+void Links::beatAt(Link &link, qint64 dueMs)
+{
+    m_beats.erase({link.heartbeatDueMs, link.id});
+    link.heartbeatDueMs = dueMs;
+    m_beats.emplace(dueMs, link.id);
+}
+
+void Links::beatToAll(qint64 dueMs)
+{
+    for (const auto &[peer, link] : m_byPeer)
+        beatAt(m_links.at(link), dueMs);
+}
+
+Link *Links::nextBeat(qint64 nowMs)
+{
+    const bool isDue = !m_beats.empty() && m_beats.begin()->first <= nowMs;
+    return isDue ? &m_links.at(m_beats.begin()->second) : nullptr;
+}
+
+std::vector<NodeId> Links::monitorsOf(NodeId subject) const
+{
+    std::vector<std::pair<quint64, NodeId>> ranked;
+    ranked.reserve(m_byPeer.size());
+    const QByteArray name = toHex16(subject);
+    for (const auto &[peer, link] : m_byPeer) {
+        if (peer != subject)
+            ranked.emplace_back(hashBytes(name, peer), peer);
+    }
+    const std::size_t count = std::min(ranked.size(), kMonitorsMax);
+    std::partial_sort(ranked.begin(), ranked.begin() + static_cast<std::ptrdiff_t>(count),
+                      ranked.end(), std::greater<>());
+    std::vector<NodeId> monitors;
+    for (std::size_t i = 0; i < count; ++i)
+        monitors.push_back(ranked[i].second);
+    return monitors;
+}
+
+void Links::updateMonitors(NodeId self, qint64 nowMs)
+{
+    if (!m_monitors.empty())
+        return;
+    m_monitors = monitorsOf(self);
+    for (const NodeId monitor : m_monitors) {
+        if (Link &link = *to(monitor); link.isSeldom)
+            beatAt(link, nowMs);
+    }
+}
+
+bool Links::isMonitor(NodeId peer) const
+{
+    return std::find(m_monitors.begin(), m_monitors.end(), peer) != m_monitors.end();
+}
+
+std::vector<LinkId> Links::idle(quint64 tableHash, qint64 nowMs,
+                                const std::function<qint64(const Link &)> &idleAfterMs)
+{
+    if (m_idleTable == tableHash && nowMs < m_idleDueMs)
+        return {};
+    m_idleTable = tableHash;
+    // Whatever happens from now on, no link becomes idle sooner than this.
+    m_idleDueMs = nowMs + FailureDetector::kProbeAfterMs;
+    std::vector<LinkId> links;
+    for (const auto &[id, link] : m_links) {
+        const qint64 lastMs = idleAfterMs(link);
+        if (nowMs > lastMs)
+            links.push_back(id);
+        else if (lastMs < m_idleDueMs) // It can be the greatest number there is.
+            m_idleDueMs = lastMs + 1;
+    }
+    return links;
+}
+
+} // namespace dynakv::core

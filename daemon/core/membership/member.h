@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/cluster_view.h"
+#include "daemon/core/version.h"
+#include "shared/base/endpoint.h"
+
+#include <limits>
+#include <vector>
+
+namespace dynakv::core {
+
+/// Whether a member counts for quorums. Each member says it of itself.
+///
+/// The table shows the life of a member. Readiness is the node's own view. The others learn
+/// MemberState and Standing by gossip.
+///
+/// | the member       | Readiness  | MemberState | Standing | in N | acks | reads | writes |
+/// |------------------|------------|-------------|----------|------|------|-------|--------|
+/// | copies the data  | Joining    | Joining     | New      |      |      |       |        |
+/// | compares again   | Joining    | Joining     | Entering | yes  |      |       |        |
+/// | serves           | Ready      | Alive       | Sound    | yes  | yes  | yes   | yes    |
+/// | has restarted    | CatchingUp | Joining     | Sound    | yes  | yes  |       |        |
+/// | may lack records | CatchingUp | Joining     | Lacking  | yes  |      |       |        |
+/// | hands over       | Leaving    | Leaving     | Sound    | yes  | yes  | yes   |        |
+/// | is forgotten     | Left       | Left        | any      |      |      |       |        |
+///
+/// - *in N*: quorums are made of these members, see isReplica().
+/// - *acks*: its copy of a write counts towards `w`, see isCounted().
+/// - *reads*: it answers from its own table, unless it is behind (ClusterView::isBehind).
+/// - *writes*: it takes the writes of its clients, unless Health finds a full disk or the like.
+///
+/// Other members call a silent member Suspect or Down. That changes none of the four columns.
+enum class Standing : quint8 {
+    Sound = 0,    ///< It holds every write that it has acknowledged. It counts.
+    Lacking = 1,  ///< It may have lost some. It belongs to N, but its answers do not count.
+    Entering = 2, ///< A new member that belongs to N now. Its answers do not count yet.
+    New = 3,      ///< A new member that still copies the cluster's data. It does not belong to N.
+};
+
+/// What the cluster knows of one node. Nodes send these records to each other and store them. Only
+/// the node itself raises its generation (it counts starts) and its incarnation (it counts
+/// refutations).
+struct MemberRecord
+{
+    NodeId id = 0;
+    quint64 generation = 0;
+    quint32 incarnation = 0;
+    MemberState state = MemberState::Joining;
+    base::Endpoint api = {};
+    base::Endpoint cluster = {};
+    QByteArray programVersion = {};
+    quint64 claim = 0; ///< Of the process that wrote this record, see Hello.
+    /// Another process with this id has written a record that this one refutes: the claim of that
+    /// process. It shows the other process that this one runs too. 0: none.
+    quint64 outranks = 0;
+    Standing standing = Standing::Sound;
+    /// The name in the node's own list of join addresses that leads to it alone. Empty: none.
+    /// A new machine with this name replaces a lost one, see Replacement.
+    base::Endpoint name = {};
+    bool operator==(const MemberRecord &) const = default;
+};
+
+/// Returns whether \a member belongs to N.
+inline bool isReplica(const MemberRecord &member)
+{
+    return member.state != MemberState::Left && member.standing != Standing::New;
+}
+/// Returns whether a write that \a member has acknowledged counts.
+inline bool isCounted(const MemberRecord &member)
+{
+    return isReplica(member) && member.standing == Standing::Sound;
+}
+/// Returns whether \a member serves, or did so a moment ago.
+inline bool isUp(const MemberRecord &member)
+{
+    return member.state == MemberState::Alive || member.state == MemberState::Suspect;
+}
+
+/// Generation of a member that was forgotten. No start of the node has a greater one, so that this
+/// record is never replaced.
+inline constexpr quint64 kForgottenGeneration = std::numeric_limits<quint64>::max();
+inline bool isForgotten(const MemberRecord &member)
+{
+    return member.state == MemberState::Left && member.generation == kForgottenGeneration;
+}
+/// Returns the record that removes \a member for ever.
+inline MemberRecord asForgotten(MemberRecord member)
+{
+    member.generation = kForgottenGeneration;
+    member.incarnation = 0;
+    member.state = MemberState::Left;
+    return member;
+}
+
+/// What must survive a restart, stored in storage.db. A new generation is stored before the first
+/// message is sent.
+struct PersistedState
+{
+    NodeId node = 0;
+    quint64 generation = 0;
+    quint64 clusterId = 0; ///< 0: the node belongs to no cluster yet.
+    /// After a restart every new version is above this clock. Promises for purging are never above
+    /// it, see PurgeWatermark.
+    quint64 clockFloor = 0;
+    bool caughtUpOnce = false; ///< Whether the node has held everything that its cluster held.
+    std::vector<MemberRecord> members = {}; ///< Sorted by id, this node included.
+    /// Whether records that the node has acknowledged may be missing, for example because its file
+    /// was damaged. Until it has been compared with the others, the node does not answer from it.
+    bool mayLack = false;
+    /// Deleted keys were purged up to this clock, see PurgeWatermark.
+    quint64 watermark = 0;
+    /// Whether the node brings records along from before it joined this cluster.
+    bool isMerging = false;
+    /// Whether the cluster has forgotten this node. It never takes part again under this id.
+    bool isForgotten = false;
+    /// The greatest clock up to which the node has said that it holds everything. If the
+    /// others have purged more than that, this directory was restored from an old copy. 0: not
+    /// known.
+    quint64 heldUpTo = 0;
+    quint64 claim = 0; ///< The last claim, see IdentityGuard.
+    /// The nodes with which this one has agreed to found a cluster, see Founding. 0: none.
+    quint64 founders = 0;
+    std::vector<RevokedToken> revokedTokens = {}; ///< Sorted by id, see Revocations.
+    quint64 ballotLimit = 0; ///< Every ballot that the node has promised is below this clock.
+
+    /// Whether this node has Standing::Sound.
+    [[nodiscard]] bool isSound() const { return caughtUpOnce && !mayLack; }
+    bool operator==(const PersistedState &) const = default;
+};
+
+/// Returns the generation of a start with the stored \a state. None may repeat, since the peers
+/// would ignore the new records as old ones. If the end of the file was lost, the last generations
+/// may be missing in it, so a million of them are skipped.
+inline quint64 nextGeneration(const PersistedState &state)
+{
+    constexpr quint64 kLostGenerationsMax = quint64{1} << 20;
+    return state.generation + (state.mayLack ? kLostGenerationsMax : 1);
+}
+
+} // namespace dynakv::core

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/membership/member_table.h"
+
+#include "daemon/core/key_hash.h"
+
+#include <tuple>
+
+namespace dynakv::core {
+namespace {
+
+/// Returns everything that decides which record is newer. The fields after the state only matter if
+/// a restored directory has used a generation twice.
+auto rankOf(const MemberRecord &record)
+{
+    return std::tie(record.generation, record.incarnation, record.state, record.api.host,
+                    record.api.port, record.cluster.host, record.cluster.port,
+                    record.programVersion, record.claim, record.outranks, record.standing,
+                    record.name.host, record.name.port);
+}
+
+quint64 hashOf(const MemberRecord &record)
+{
+    QByteArray bytes =
+        toHex16(record.id) + toHex16(record.generation) + toHex16(record.incarnation);
+    bytes += toHex16(record.claim) + toHex16(record.outranks);
+    bytes += static_cast<char>(record.state);
+    bytes += static_cast<char>(record.standing);
+    bytes += record.api.toString() + ' ' + record.cluster.toString() + ' ' + record.programVersion;
+    bytes += ' ' + record.name.toString();
+    return hashBytes(bytes, 0);
+}
+
+} // namespace
+
+bool isNewer(const MemberRecord &left, const MemberRecord &right)
+{
+    return rankOf(left) > rankOf(right);
+}
+
+bool MemberTable::merge(const MemberRecord &record)
+{
+    const MemberRecord *known = find(record.id);
+    if (known != nullptr && !isNewer(record, *known))
+        return false;
+    put(record);
+    return true;
+}
+
+void MemberTable::setSelf(const MemberRecord &record)
+{
+    put(record);
+}
+
+void MemberTable::put(const MemberRecord &record)
+{
+    const auto [it, isNew] = m_members.try_emplace(record.id);
+    const auto count = [this](const MemberRecord &each, int change) {
+        m_hash ^= hashOf(each);
+        if (each.state == MemberState::Left)
+            return;
+        m_count += change;
+        if (isReplica(each))
+            m_replicas += change;
+    };
+    if (!isNew)
+        count(it->second, -1);
+    it->second = record;
+    count(record, 1);
+}
+
+bool MemberTable::refute(const MemberRecord &word)
+{
+    MemberRecord mine = self();
+    if (!isNewer(word, mine))
+        return false;
+    if (word.generation > mine.generation) {
+        // Only a copied or restored directory causes this. The own record goes above it all the
+        // same.
+        mine.generation = word.generation;
+    }
+    if (word.claim != 0 && word.claim != mine.claim)
+        mine.outranks = word.claim;
+    mine.incarnation = word.incarnation + 1;
+    if (mine.incarnation == 0)
+        ++mine.generation; // There is no greater incarnation.
+    put(mine);
+    return true;
+}
+
+void MemberTable::clearOthers()
+{
+    const MemberRecord mine = self();
+    m_members.clear();
+    m_hash = 0;
+    m_count = m_replicas = 0;
+    put(mine);
+}
+
+const MemberRecord &MemberTable::self() const
+{
+    return m_members.at(m_self);
+}
+
+const MemberRecord *MemberTable::find(NodeId id) const
+{
+    const auto it = m_members.find(id);
+    return it == m_members.end() ? nullptr : &it->second;
+}
+
+std::vector<MemberRecord> MemberTable::records() const
+{
+    std::vector<MemberRecord> result;
+    result.reserve(m_members.size());
+    for (const auto &[id, record] : m_members)
+        result.push_back(record);
+    return result;
+}
+
+} // namespace dynakv::core

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/membership/links.h"
+#include "daemon/core/membership/member_table.h"
+
+#include <functional>
+#include <set>
+
+namespace dynakv::core {
+
+/// Tells whether this node holds enough to answer from its own table.
+///
+/// A node that restarts lacks what was written while it was away. A new node lacks everything, and
+/// one whose file was damaged may lack any record. Each compares its table with other members:
+/// - after a restart, with one member that was caught up;
+/// - a new or damaged node, with so many that every possible majority contains one of them.
+class CatchUp
+{
+public:
+    /// After a restart, other members have this long to appear.
+    static constexpr qint64 kReturnGraceMs = 3000;
+    /// The same for members whose hosts do not answer at all: their network may still come up.
+    static constexpr qint64 kSilentGraceMs = 15'000;
+
+    CatchUp(const PersistedState &state, const MemberTable &members, const Links &links)
+        : m_state(state)
+        , m_members(members)
+        , m_links(links)
+    {
+    }
+
+    /// A comparison with \a peer is complete. \a isPeerCaughtUp: the peer held everything then.
+    void compared(NodeId peer, bool isPeerCaughtUp);
+    /// Earlier comparisons no longer count.
+    void startOver();
+    /// The process of \a member does not run: its host says so, it was down before this node's
+    /// start, or another node has its address.
+    void markGone(NodeId member) { m_gone.insert(member); }
+    void markBack(NodeId member) { m_gone.erase(member); }
+
+    /// Whether \a peer was compared when it was caught up.
+    [[nodiscard]] bool hasAsked(NodeId peer) const { return m_caughtUp.contains(peer); }
+    [[nodiscard]] bool hasAskedAny() const { return !m_caughtUp.empty(); }
+
+    /// Whether a restarted node may serve although no member was caught up. It was compared with
+    /// each linked member, and all other members are gone or had time to appear.
+    [[nodiscard]] bool mayReturnAlone(qint64 sinceStartMs) const;
+    /// Whether this node holds what every majority of the members holds.
+    [[nodiscard]] bool holdsWhatMajoritiesHold() const;
+    /// Whether at least one member is up, and each of them was compared when it was caught up.
+    [[nodiscard]] bool hasAskedAllThatAreUp() const;
+    /// Whether this node was compared with every member, so that nothing is left to learn. After a
+    /// power cut that damaged every disk, all members would otherwise wait for each other.
+    [[nodiscard]] bool hasComparedWithAll() const;
+    /// Names the members that this node needs and does not reach, for an operator. Empty if it
+    /// reaches enough.
+    [[nodiscard]] QByteArray missingMembers() const;
+
+private:
+    [[nodiscard]] bool isPartOfEveryMajority(const std::function<bool(NodeId)> &isAmong) const;
+
+    const PersistedState &m_state;
+    const MemberTable &m_members;
+    const Links &m_links;
+    std::set<NodeId> m_compared = {};
+    std::set<NodeId> m_caughtUp = {}; ///< Those of them that were caught up then.
+    std::set<NodeId> m_gone = {};
+};
+
+} // namespace dynakv::core

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/node.h"
+#include "daemon/core/repair/anti_entropy.h"
+#include "daemon/core/repair/purge_watermark.h"
+#include "daemon/core/replication/client_requests.h"
+#include "daemon/core/state_saver.h"
+
+#include <utility>
+
+namespace dynakv::core {
+
+/// Purges deleted keys and expired values once no member can bring them back.
+///
+/// PurgeWatermark explains how the members agree on that. This class makes the promises of this
+/// node, stores the watermark, and emits Purge when the watermark is on the disk.
+class Purger
+{
+public:
+    Purger(const NodeConfig &config, StateSaver &saver, const MemberTable &members,
+           const Links &links, HybridClock &clock, ClientRequests &requests, AntiEntropy &sync)
+        : m_config(config)
+        , m_saver(saver)
+        , m_members(members)
+        , m_links(links)
+        , m_clock(clock)
+        , m_requests(requests)
+        , m_sync(sync)
+    {
+    }
+
+    void start(const Turn &turn);
+    /// Raises the stored clock floor. Promises must stay below it.
+    void raiseFloor(Time now);
+    void tick(bool isReady, const Turn &turn);
+    /// Forgets every comparison, since this node is new in its cluster or may lack records.
+    void reset();
+    /// Keeps expired values for a while, because the new time may be wrong.
+    void clockJumpedAhead(qint64 nowMs) { m_clockSetMs = nowMs; }
+    void beginSave();
+    void saved(const Turn &turn);
+
+    /// Takes what \a peer says in its heartbeats.
+    void heard(NodeId peer, const Holdings &told) { m_purging.heard(peer, told); }
+    /// Takes a complete comparison.
+    void compared(const AntiEntropy::Result &result, Time now);
+    [[nodiscard]] Holdings holdings();
+    [[nodiscard]] quint64 promise(Time now);
+    [[nodiscard]] SyncSession::Terms syncTerms(Time now);
+
+    [[nodiscard]] const PurgeWatermark &watermark() const { return m_purging; }
+    [[nodiscard]] qint64 purgedUpToMs(Time now) const;
+    /// Returns whether a purge has begun since the last call.
+    bool takeNews() { return std::exchange(m_hasNews, false); }
+
+private:
+    [[nodiscard]] quint64 purgeStep() const;
+    void applyWatermark();
+    void purge(quint64 watermark, const Turn &turn);
+    [[nodiscard]] qint64 expiredUpToMs(Time now) const;
+
+    const NodeConfig &m_config;
+    StateSaver &m_saver;
+    const MemberTable &m_members;
+    const Links &m_links;
+    HybridClock &m_clock;
+    ClientRequests &m_requests;
+    AntiEntropy &m_sync;
+    const PersistedState &m_state = m_saver.state();
+    PurgeWatermark m_purging{m_state.node};
+    PurgeBound m_purged = {};
+    qint64 m_clockSetMs = 0; ///< When the wall clock last jumped ahead, or else the start.
+    bool m_hasNews = false;
+};
+
+} // namespace dynakv::core

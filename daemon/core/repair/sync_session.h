@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/purge_bound.h"
+#include "daemon/core/record_source.h"
+#include "daemon/core/replication/own_memory.h"
+#include "daemon/core/turn.h"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <vector>
+
+namespace dynakv::core {
+
+/// One comparison with one peer, led by this node (anti-entropy).
+///
+/// It compares the roots of the 256 partitions, then the leaves of those that differ, then the
+/// stamps in the leaves that differ. It fetches the records that are newer there, and pushes those
+/// that are newer here. If this node has no records in a leaf, the peer sends records instead of
+/// stamps.
+///
+/// Memory is limited on both sides: at most kPartitionsAtOnce partitions are compared at a time,
+/// and each has one message under way. No call looks at more than kVisitsMax records.
+class SyncSession
+{
+public:
+    static constexpr qint64 kReplyMsMax = 10'000; ///< It fails after this time without progress.
+    /// Extra time while the link is busy: enough for 16 MiB at 150 kbit/s.
+    static constexpr qint64 kBusyMsMax = 900'000;
+    static constexpr int kPartitionsAtOnce = 32;
+
+    enum class State : quint8 {
+        Running,
+        Complete,
+        Full, ///< Ended, but this node had no room for every record that it lacked.
+        Failed,
+    };
+    /// What this node's state means for the comparison.
+    struct Terms
+    {
+        quint64 writer = 0;
+        quint64 watermark = 0;   ///< Unknown keys up to this clock were purged here.
+        quint64 promise = 0;     ///< See PurgeWatermark.
+        qint64 expiredMs = 0;    ///< See PurgeBound.
+        quint64 membersHash = 0; ///< The members that the promise is for.
+        /// It has lost records, and may hold values whose delete is among them.
+        bool isRepairing = false;
+        bool isMerging = false; ///< It has records from before it joined this cluster.
+        /// It needs the peer's promise, to know above which clock it has to stamp.
+        bool needsPromise = false;
+    };
+    struct Totals
+    {
+        int differing = 0;   ///< Partitions whose roots differed at the start.
+        qint64 fetched = 0;  ///< Records stored here.
+        qint64 pushed = 0;   ///< Records that the peer has stored.
+        qint64 declined = 0; ///< Records that the peer had no room for.
+        qint64 refused = 0;  ///< Fetched records that this node had no room for.
+        qint64 renewed = 0;  ///< Own records with a new version, see renew().
+    };
+
+    /// \a ids numbers messages and tickets and is shared with the node.
+    SyncSession(LinkId link, NodeId peer, const Terms &terms, const RecordSource &records,
+                const OwnMemory &ownMemory, quint64 &ids);
+
+    void start(const Turn &turn);
+    void handle(const RootsReply &reply, const Turn &turn);
+    void handle(const LeavesReply &reply, const Turn &turn);
+    void handle(const StampsReply &reply, const Turn &turn);
+    void handle(const FetchReply &reply, const Turn &turn);
+    void handle(const PushAck &ack, const Turn &turn);
+    /// Returns false if \a event does not answer an Append of this session.
+    bool committed(const Committed &event, const Turn &turn);
+    /// Returns false if \a event does not answer a Resume of this session.
+    bool resumed(const Resumed &event, const Turn &turn);
+    void tick(qint64 nowMs);
+    void linkWasBusy() { m_progress.busyMs += kTickMs; }
+    /// This node purges up to \a watermark from now on.
+    void setWatermark(quint64 watermark) { m_terms.watermark = watermark; }
+
+    [[nodiscard]] State state() const { return m_state; }
+    [[nodiscard]] NodeId peer() const { return m_peer; }
+    [[nodiscard]] LinkId link() const { return m_link; }
+    [[nodiscard]] bool peerIsCaughtUp() const { return m_peerIsCaughtUp; }
+    [[nodiscard]] const Terms &terms() const { return m_terms; }
+    /// What the peer has sent with its roots.
+    [[nodiscard]] quint64 theirPromise() const { return m_theirPromise; }
+    [[nodiscard]] const Holdings &theirHoldings() const { return m_theirHoldings; }
+    /// Returns the Appends of fetched records that are under way.
+    [[nodiscard]] std::vector<Ticket> openAppends() const;
+    [[nodiscard]] const Totals &totals() const { return m_totals; }
+
+private:
+    enum class Step : quint8 { Leaves, Stamps, Fetch, Append, Push, Walk, Give };
+    struct Partition
+    {
+        LeafSet leaves = {};
+        bool isEmptyHere = false;          ///< This node has no records in these leaves.
+        QByteArray after = {};             ///< The last key that was compared.
+        bool hasMore = true;               ///< The peer has more keys behind `end`.
+        bool isComparing = false;          ///< A slice of stamps is being compared.
+        QByteArray end = {};               ///< End of that slice. Empty: the last key.
+        std::vector<KeyStamp> theirs = {}; ///< The peer's stamps in the slice.
+        std::size_t their = 0;             ///< How many of them were compared.
+        std::vector<Record> brought = {};  ///< Records that came instead of stamps.
+        std::deque<QByteArray> wanted = {};
+        std::deque<QByteArray> given = {};
+        std::deque<QByteArray> renewed = {};
+        qint64 givenOut = 0;      ///< Records in the Push under way.
+        quint64 awaited = 0;      ///< Id of the message or Append under way.
+        Step step = Step::Leaves; ///< What that one is for.
+    };
+    using Partitions = std::map<quint8, Partition>;
+
+    Partitions::iterator awaiting(quint64 id, Step step);
+    void await(Partition &partition, quint64 id, Step step);
+    void proceed(Partitions::iterator at, const Turn &turn);
+    void openNext(const Turn &turn);
+    void fetch(Partition &partition, const Turn &turn);
+    void takeBrought(Partitions::iterator at, const Turn &turn);
+    void store(Partitions::iterator at, std::vector<Record> records, const Turn &turn);
+    [[nodiscard]] bool isNews(const Record &record) const;
+    void give(Partition &partition, const Turn &turn);
+    /// Gives a new version to own records that the others would refuse as purged, or that would
+    /// win over newer writes.
+    void renew(Partition &partition, const Turn &turn);
+    void sortOwn(Partition &partition, const KeyStamp &my, bool isUnknownThere) const;
+    void compareSlice(quint8 number, Partition &partition);
+    bool isWellFormed(quint8 number, const Partition &partition, const StampsReply &reply) const;
+    /// Records that a merging node brings along are stamped above this.
+    [[nodiscard]] quint64 mergeBase() const
+    {
+        return std::max(m_theirPromise, m_theirHoldings.watermark);
+    }
+    [[nodiscard]] bool isPurgedHere(quint64 clock) const { return clock <= m_terms.watermark; }
+    [[nodiscard]] bool isPurgedThere(const Record &record) const
+    {
+        return isPurgeable(record, {m_theirHoldings.watermark, m_terms.expiredMs});
+    }
+    void fail() { m_state = State::Failed; }
+
+    LinkId m_link;
+    NodeId m_peer;
+    Terms m_terms;
+    const RecordSource &m_records;
+    const OwnMemory &m_ownMemory;
+    quint64 &m_ids;
+    State m_state = State::Running;
+    Totals m_totals;
+    struct Progress
+    {
+        qint64 lastMs = 0;
+        qint64 busyMs = 0; ///< For how long the link has been busy since then.
+    };
+    Progress m_progress = {};
+    quint64 m_rootsRequest = 0;
+    bool m_peerIsCaughtUp = false;
+    bool m_peerMayLack = false;
+    quint64 m_theirPromise = 0;
+    Holdings m_theirHoldings = {};
+    std::deque<quint8> m_waiting; ///< Differing partitions that were not begun yet.
+    Partitions m_open;
+};
+
+} // namespace dynakv::core

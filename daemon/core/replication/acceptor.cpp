@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/acceptor.h"
+
+#include "daemon/core/replication/replica_inquiry.h"
+
+#include <algorithm>
+#include <limits>
+
+namespace dynakv::core {
+
+void Acceptor::receive(LinkId link, const Push &push, Ticket ticket, const Turn &turn)
+{
+    PushAck ack{push.id, true, std::min(m_durability, m_heldAtLeast)};
+    ack.replicas = static_cast<quint32>(turn.replicas);
+    std::vector<Record> newer;
+    for (const Record &record : push.records) {
+        m_clock.observe(record.version.clock, turn.now);
+        const auto held = m_records.stampOf(record.key);
+        const bool isRestored = push.restores && record.isLive(turn.wallMs());
+        if (!isRestored && !held && record.version.clock <= m_refusedUpTo) {
+            m_refusedCount += link == kOwnLink ? 0 : 1;
+            ack.isStored = false;
+            continue;
+        }
+        const bool isAccepted = accepts(record.key, record.version);
+        const bool isOther = held && held->version == record.version && stampOf(record) < *held;
+        ack.isOutbid |= !isAccepted || isOther;
+        if (!held || *held < stampOf(record))
+            newer.emplace_back(record).isCopy = !isAccepted;
+    }
+    if (m_ownMemory.dropUnfit(newer) > 0) {
+        m_lackingMs = turn.now.monoMs;
+        ack.isStored = false;
+    }
+    if (newer.empty())
+        return send(link, ack, turn);
+    for (const Record &record : newer)
+        enter(record);
+    turn.out.push_back(Append{ticket, newer, true});
+    m_received.emplace(ticket, Received{link, ack, std::move(newer), turn.now.monoMs});
+}
+
+bool Acceptor::accepts(const QByteArray &key, const Version &version) const
+{
+    if (m_promises.allows(key, version))
+        return true;
+    const auto held = m_records.find(key);
+    return held && held->version == version && !held->isCopy;
+}
+
+std::optional<std::vector<Record>> Acceptor::committed(const Committed &event, const Turn &turn)
+{
+    const bool isDone = event.result == Committed::Result::Done;
+    if (isDone && event.ticket >= m_lastWish)
+        m_heldAtLeast = event.durability;
+    const auto received = m_received.extract(event.ticket);
+    if (!received)
+        return std::nullopt;
+    Received &push = received.mapped();
+    if (!isDone)
+        m_lackingMs = turn.now.monoMs;
+    push.ack.isStored &= isDone;
+    push.ack.durability = event.durability;
+    push.ack.replicas = static_cast<quint32>(turn.replicas);
+    if (push.link)
+        send(*push.link, push.ack, turn);
+    for (const Record &record : push.records)
+        leave(record, turn);
+    return std::move(push.records);
+}
+
+std::optional<CopyReply> Acceptor::ask(LinkId link, const CopyRequest &request, const Turn &turn)
+{
+    if (request.ballot)
+        m_clock.observe(request.ballot->clock, turn.now);
+    if (!request.ballot || request.key.isEmpty() || m_promised.size() >= kPromisedMax ||
+        !m_promises.give(request.key, *request.ballot))
+        return replyTo(request, turn);
+    Promised promised{link, request, stateOnTheWay(request.key).version, turn.now.monoMs};
+    if (!sendIfStored(promised, turn))
+        m_promised.emplace(request.key, std::move(promised));
+    return std::nullopt;
+}
+
+CopyReply Acceptor::replyTo(const CopyRequest &request, const Turn &turn)
+{
+    const auto record = m_records.find(request.key);
+    CopyReply reply{request.id, copyOf(record), static_cast<quint32>(turn.replicas)};
+    m_clock.observe(m_records.newestClock(), turn.now);
+    m_clock.observe(reply.copy.stamp.version.clock, turn.now);
+    reply.clock = m_clock.at(turn.now);
+    reply.isAccepted =
+        record && (!record->isCopy || m_promises.allows(record->key, record->version));
+    reply.isStoring = m_inFlight.contains(request.key);
+    return reply;
+}
+
+bool Acceptor::sendIfStored(const Promised &promised, const Turn &turn)
+{
+    const CopyRequest &request = promised.request;
+    // The promise of a single node matters only as long as its process runs.
+    if (turn.replicas > 1 || promised.link != kOwnLink) {
+        m_promises.makeDurable(*request.ballot);
+        if (!m_promises.isDurable(*request.ballot))
+            return false;
+    }
+    if (m_inFlight.contains(request.key) &&
+        m_records.stateOf(request.key, 0).version < promised.onTheWay)
+        return false;
+    CopyReply reply = replyTo(request, turn);
+    reply.isPromised = true;
+    send(promised.link, reply, turn);
+    return true;
+}
+
+void Acceptor::sendPromises(const Turn &turn)
+{
+    std::erase_if(m_promised, [&](const auto &each) {
+        return sendIfStored(each.second, turn) ||
+               turn.now.monoMs - each.second.sinceMs > base::limits::kRequestTimeoutMsMax;
+    });
+}
+
+void Acceptor::send(LinkId link, Message reply, const Turn &turn)
+{
+    if (link == kOwnLink)
+        m_ownReplies.push_back(std::move(reply));
+    else
+        turn.send(link, std::move(reply));
+}
+
+void Acceptor::linkLost(LinkId link)
+{
+    std::erase_if(m_promised, [link](const auto &each) { return each.second.link == link; });
+    for (auto &[ticket, received] : m_received) {
+        if (received.link == link)
+            received.link.reset(); // The records are still stored.
+    }
+}
+
+void Acceptor::enter(const Record &record)
+{
+    m_ownMemory.enter(record);
+    InFlight &flight = m_inFlight[record.key];
+    ++flight.count;
+    if (flight.state.version < record.version)
+        flight.state = {record.version, record.kind == RecordKind::Value};
+}
+
+void Acceptor::leave(const Record &record, const Turn &turn)
+{
+    m_ownMemory.leave(record);
+    if (const auto at = m_inFlight.find(record.key); --at->second.count == 0)
+        m_inFlight.erase(at);
+    for (auto [at, end] = m_promised.equal_range(record.key); at != end;)
+        at = sendIfStored(at->second, turn) ? m_promised.erase(at) : std::next(at);
+}
+
+void Acceptor::appended(Ticket ticket, Durability durability)
+{
+    m_heldAtLeast = std::min(m_heldAtLeast, durability);
+    m_lastWish = ticket;
+}
+
+KeyState Acceptor::stateOf(const QByteArray &key, qint64 wallMs) const
+{
+    const KeyState flying = stateOnTheWay(key);
+    const KeyState stored = m_records.stateOf(key, wallMs);
+    return stored.version < flying.version ? flying : stored;
+}
+
+KeyState Acceptor::stateOnTheWay(const QByteArray &key) const
+{
+    const auto flying = m_inFlight.find(key);
+    return flying == m_inFlight.end() ? KeyState{} : flying->second.state;
+}
+
+quint64 Acceptor::oldestPushed() const
+{
+    quint64 oldest = std::numeric_limits<quint64>::max();
+    for (const auto &[ticket, received] : m_received) {
+        for (const Record &record : received.records)
+            oldest = std::min(oldest, record.version.clock);
+    }
+    return oldest;
+}
+
+} // namespace dynakv::core

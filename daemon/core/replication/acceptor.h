@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/replication/hybrid_clock.h"
+#include "daemon/core/replication/own_memory.h"
+#include "daemon/core/replication/promises.h"
+
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace dynakv::core {
+
+/// This node as a replica, the acceptor of Paxos: stores pushed records, tells what it holds, and
+/// makes promises. It knows which records are on their way to the disk.
+///
+/// The greater version always wins in the table. But a record below a promise is not *accepted*: it
+/// is stored as a *copy*, and does not count towards the majority of a strong request.
+class Acceptor
+{
+public:
+    Acceptor(const RecordSource &records, OwnMemory &ownMemory, HybridClock &clock,
+             Promises &promises, Durability durability)
+        : m_records(records)
+        , m_ownMemory(ownMemory)
+        , m_clock(clock)
+        , m_promises(promises)
+        , m_durability(durability)
+    {
+    }
+
+    /// Stores the pushed records that are newer than the table. If there are none, acknowledges at
+    /// once. Records without room are left out, and the push is refused.
+    void receive(LinkId link, const Push &push, Ticket ticket, const Turn &turn);
+    /// Returns the reply to \a request. If this node makes a promise, it returns nothing, and
+    /// sends the reply when the disk has all that the promise needs.
+    std::optional<CopyReply> ask(LinkId link, const CopyRequest &request, const Turn &turn);
+    /// Takes the replies that were sent to kOwnLink.
+    std::vector<Message> takeOwnReplies() { return std::exchange(m_ownReplies, {}); }
+    /// To be called for every Append. Returns the records if it was the Append of a push.
+    std::optional<std::vector<Record>> committed(const Committed &event, const Turn &turn);
+    /// Sends the promises that waited for the node's state. Drops those that waited too long.
+    void sendPromises(const Turn &turn);
+    void linkLost(LinkId link);
+
+    /// Counts \a record as on its way to the table, until leave().
+    void enter(const Record &record);
+    void leave(const Record &record, const Turn &turn);
+    /// Notes an Append that has its own durability.
+    void appended(Ticket ticket, Durability durability);
+    /// Returns the newest state of \a key, in the table or on its way there.
+    [[nodiscard]] KeyState stateOf(const QByteArray &key, qint64 wallMs) const;
+    [[nodiscard]] KeyState stateOnTheWay(const QByteArray &key) const;
+    /// Returns whether this node accepts \a version of \a key now, or has accepted it before.
+    [[nodiscard]] bool accepts(const QByteArray &key, const Version &version) const;
+
+    /// From now on a record up to \a clock whose key is unknown here counts as purged, and is
+    /// refused: it would bring back a deleted value. Push::restores is the exception.
+    void refuseUpTo(quint64 clock) { m_refusedUpTo = clock; }
+    [[nodiscard]] qint64 refusedCount() const { return m_refusedCount; }
+    /// Returns whether this node could not store a pushed record within the last kLackingMs. After
+    /// that its peers say whether it still lacks some. Also true if one has waited so long for the
+    /// disk: then this node may no longer read what its peers say.
+    [[nodiscard]] bool lacksPushed(qint64 nowMs) const
+    {
+        return (m_lackingMs && nowMs - *m_lackingMs < kLackingMs) ||
+               diskWaitMs(nowMs) >= kLackingMs;
+    }
+    /// Returns for how long the oldest push has waited for the disk. 0: none does.
+    [[nodiscard]] qint64 diskWaitMs(qint64 nowMs) const
+    {
+        return m_received.empty() ? 0 : nowMs - m_received.begin()->second.arrivedMs;
+    }
+    /// Returns the least clock of the pushed records on their way, or the greatest number.
+    [[nodiscard]] quint64 oldestPushed() const;
+
+private:
+    struct Received
+    {
+        std::optional<LinkId> link = {}; ///< Nothing: it was lost.
+        PushAck ack = {};
+        std::vector<Record> records = {};
+        qint64 arrivedMs = 0;
+    };
+    /// A key with Appends under way.
+    struct InFlight
+    {
+        KeyState state = {}; ///< The state after all of them.
+        int count = 0;
+    };
+    /// A promise whose reply waits for the disk.
+    struct Promised
+    {
+        LinkId link = 0;
+        CopyRequest request = {};
+        Version onTheWay = {}; ///< Accepted before the promise, so the reply must not miss it.
+        qint64 sinceMs = 0;
+    };
+
+    static constexpr qint64 kLackingMs = 5000;
+    static constexpr std::size_t kPromisedMax = 50'000;
+
+    CopyReply replyTo(const CopyRequest &request, const Turn &turn);
+    bool sendIfStored(const Promised &promised, const Turn &turn);
+    void send(LinkId link, Message reply, const Turn &turn);
+
+    const RecordSource &m_records;
+    OwnMemory &m_ownMemory;
+    HybridClock &m_clock;
+    Promises &m_promises;
+    Durability m_durability;
+    std::map<Ticket, Received> m_received;
+    std::map<QByteArray, InFlight> m_inFlight;
+    std::multimap<QByteArray, Promised> m_promised;
+    std::vector<Message> m_ownReplies;
+    /// Every record in the table is at least this durable. Records are appended to one file, so
+    /// that a sync for the last one covers all before it.
+    Durability m_heldAtLeast = Durability::Sync;
+    Ticket m_lastWish = 0; ///< The last Append with its own durability.
+    quint64 m_refusedUpTo = 0;
+    qint64 m_refusedCount = 0;
+    std::optional<qint64> m_lackingMs = {}; ///< When a pushed record was last not stored.
+};
+
+} // namespace dynakv::core

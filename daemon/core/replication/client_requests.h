@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/membership/failure_detector.h"
+#include "daemon/core/membership/links.h"
+#include "daemon/core/repair/hinted_handoff.h"
+#include "daemon/core/replication/clock_round.h"
+#include "daemon/core/replication/cluster_memory.h"
+#include "daemon/core/replication/condition_judge.h"
+#include "daemon/core/replication/forwarder.h"
+#include "daemon/core/replication/group_gather.h"
+#include "daemon/core/replication/listing_reader.h"
+#include "daemon/core/replication/quorum_reader.h"
+#include "daemon/core/replication/replica_inquiry.h"
+#include "daemon/core/replication/replicator.h"
+#include "daemon/core/turn.h"
+
+namespace dynakv::core {
+
+/// Handles what clients ask, here and at other nodes: all writes, and the reads and listings that
+/// this node's own table must not answer. It decides which node does the work, which members take
+/// part, and what is refused. The classes that it owns do the work.
+///
+/// Replicator coordinates a write without a condition at the node that was asked. A conditional
+/// write is forwarded to the home of its key. That node judges the conditional writes of the key
+/// one after the other (ConditionJudge).
+class ClientRequests final : public OwnWrites
+{
+public:
+    /// The other parts of the node that it reads or tells something.
+    struct NodeParts
+    {
+        NodeId self = 0;
+        quint64 writer = 0; ///< See Replicator.
+        Durability durability = Durability::Sync;
+        const PersistedState &state;
+        const RecordSource &records;
+        const MemberTable &members;
+        const FailureDetector &detector;
+        const ClusterMemory &clusterMemory;
+        const Readiness &readiness;
+        const QByteArray &detail; ///< Why this node is not ready.
+        OwnMemory &ownMemory;
+        HybridClock &clock;
+        Promises &promises;
+        const quint32 &problems; ///< What this node tells its peers, see Heartbeat.
+        Links &links;
+        HintedHandoff &handoff;
+        quint64 &ids; ///< Numbers messages, pushes and tickets.
+    };
+
+    explicit ClientRequests(const NodeParts &node);
+
+    void handle(const Asked<WriteRequest> &write, const Turn &turn);
+    void handle(Asked<WriteGroup> &group, const Turn &turn);
+    void handle(const Asked<ReadRequest> &read, const Turn &turn);
+    void handle(const Asked<ListingRequest> &listing, const Turn &turn);
+    void handle(const Asked<ReplicaQuestion> &question, const Turn &turn);
+
+    void receive(const Link &link, const ForwardedWrite &forwarded, const Turn &turn);
+    void receive(const Link &link, const ForwardedOutcome &outcome, const Turn &turn);
+    void receive(const Link &link, const Push &push, const Turn &turn);
+    void receive(const Link &link, const PushAck &ack, const Turn &turn);
+    void receive(const Link &link, const ListRequest &request, const Turn &turn);
+    void receive(const Link &link, const ListReply &reply, const Turn &turn);
+    void receive(const Link &link, const CopyRequest &request, const Turn &turn);
+    void receive(const Link &link, const CopyReply &reply, const Turn &turn);
+    void receive(const Link &link, const FetchReply &reply, const Turn &turn);
+
+    /// Returns false if \a committed does not answer an Append of a write.
+    bool committed(const Committed &committed, const Turn &turn);
+    void stateSaved(const Turn &turn) { m_acceptor.sendPromises(turn); }
+    /// Passes questions and answers between its parts. To be called at the end of each turn.
+    void proceed(const Turn &turn);
+    /// Answers what has waited long enough. To be called at each tick.
+    void expire(const Turn &turn);
+    void linkLost(const Link &lost, const Turn &turn);
+    /// The process of \a member has ended, so waiting for its writes does not help.
+    void memberStopped(NodeId member);
+
+    /// This node was paused. Writes that came meanwhile may be old: their clients may have given up
+    /// and written something else. So writes are refused for half a second.
+    void wokeUp(qint64 nowMs);
+    /// This node purges up to \a clock. It refuses records up to \a refused whose key it does not
+    /// know: the same clock, or 0 while it may lack records itself.
+    void setPurged(quint64 clock, quint64 refused);
+
+    /// Whether a write of a client is under way.
+    [[nodiscard]] bool hasWrites() const { return m_replicator.hasWrites(); }
+    /// See Replicator::diskWaitMs().
+    [[nodiscard]] qint64 diskWaitMs(qint64 nowMs) const { return m_replicator.diskWaitMs(nowMs); }
+    [[nodiscard]] qint64 refusedRecords() const { return m_acceptor.refusedCount(); }
+    /// Whether the latest writes of another member may be missing here: this node is slow, or could
+    /// not store them.
+    [[nodiscard]] bool isBehind(qint64 nowMs) const;
+    /// Whether this node is behind and has no steady link to a member that could answer for it.
+    [[nodiscard]] bool failsReads(qint64 nowMs) const;
+    /// Returns why this node's clock is too wrong for writes. Empty: it is not.
+    [[nodiscard]] QByteArray clockFault() const;
+    /// Returns how many members that count can store a write now, this node included.
+    [[nodiscard]] int reachableMembers(qint64 nowMs) const;
+    /// See Replicator::promise().
+    [[nodiscard]] quint64 promise(quint64 wanted, qint64 nowMs)
+    {
+        return m_replicator.promise(wanted, nowMs);
+    }
+
+private:
+    /// A strong read that waits for a ConditionJudge.
+    struct Unsettled : Found
+    {
+        bool isForwarded = false;
+    };
+
+    void answered(ReplyTo to, std::vector<WriteOutcome> outcomes, const Turn &turn) override;
+
+    void coordinate(const Asked<WriteRequest> &write, const Turn &turn);
+    void coordinate(Asked<WriteGroup> &group, const Turn &turn);
+    [[nodiscard]] bool needsClocks(const WriteRequest &write, const Turn &turn) const;
+    void judgeAt(NodeId home, const Link *link, Asked<WriteRequest> write, const Turn &turn);
+    void continueWith(Found found, const Turn &turn);
+    void settleAt(NodeId home, Found found, const Turn &turn);
+    void settled(Unsettled found, const WriteOutcome &verdict, const Turn &turn);
+    [[nodiscard]] static bool isJudged(const WriteRequest &write);
+    [[nodiscard]] NodeId homeOf(QByteArrayView key) const;
+    [[nodiscard]] bool refusesWrites(NodeId id) const;
+    [[nodiscard]] const Link *linkTowards(NodeId member, qint64 nowMs) const;
+
+    [[nodiscard]] std::optional<WriteOutcome> refusalOf(const WriteRequest &write,
+                                                        const Turn &turn) const;
+    [[nodiscard]] std::optional<WriteOutcome> refusalOf(const WriteConcern &concern,
+                                                        bool isConditional, const Turn &turn) const;
+    [[nodiscard]] std::optional<WriteOutcome> refusalForSpace(const WriteRequest &write,
+                                                              const Turn &turn) const;
+    [[nodiscard]] std::optional<WriteOutcome> refusalOfAll(Time now) const;
+
+    [[nodiscard]] std::vector<Recipient> recipients(qint64 nowMs) const;
+    [[nodiscard]] std::vector<NodeId> absentMembers() const;
+    [[nodiscard]] bool isSound(NodeId id) const;
+    [[nodiscard]] bool isCaughtUp(NodeId peer, const Link &link) const;
+
+    NodeParts m_node;
+    Acceptor m_acceptor;
+    Replicator m_replicator;
+    ClockRound m_clockRound;
+    Forwarder m_forwarder;
+    GroupGather m_groups;
+    ConditionJudge m_judge;
+    ReplicaInquiry m_inquiry;
+    QuorumReader m_reader;
+    ListingReader m_listings;
+    std::map<RequestId, Unsettled> m_unsettled;
+    qint64 m_awakeMs = 0; ///< When writes are accepted again after a pause.
+    /// Until when this node counts as behind because of a lost link.
+    qint64 m_behindUntilMs = 0;
+    NodeId m_behindPeer = 0; ///< The peer of that link.
+};
+
+} // namespace dynakv::core

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/replication/quorum_reader.h"
+
+#include <deque>
+#include <variant>
+
+namespace dynakv::core {
+
+/// Holds strong writes without a condition until a majority has told its clock. The version of such
+/// a write is then above that of every strong request that ended before it began, however wrong the
+/// wall clocks are. One question serves all writes that wait. The driver limits their number.
+class ClockRound
+{
+public:
+    using Write = std::variant<Asked<WriteRequest>, Asked<WriteGroup>>;
+
+    void add(Write write, qint64 nowMs);
+    /// Returns the question that has to be asked now, if any.
+    std::optional<Asked<ReadRequest>> takeQuestion(qint64 nowMs);
+    /// Returns the writes that may be stamped now, in their order, each with the time it has left.
+    /// Refuses them if the question has failed.
+    std::vector<Write> answered(const Found &found, const Turn &turn);
+    /// Refuses the writes whose time is up.
+    void expire(const Turn &turn);
+
+private:
+    struct Waiting
+    {
+        Write write;
+        qint64 deadlineMs = 0;
+        RequestId question = 0; ///< The first one that begins after the write arrived.
+    };
+
+    std::deque<Waiting> m_waiting;
+    RequestId m_asked = 0;
+    qint64 m_nextMs = 0; ///< When the next question may begin.
+    int m_timeoutMs = 0; ///< The longest of the writes that wait for the next question.
+};
+
+/// Returns the outcome of a write for which no majority could be asked. \a why is for people.
+WriteOutcome noMajority(const QByteArray &why, const Turn &turn);
+
+} // namespace dynakv::core

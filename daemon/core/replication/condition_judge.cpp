@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/condition_judge.h"
+
+#include "daemon/core/replication/clock_round.h"
+
+namespace dynakv::core {
+namespace {
+
+constexpr const char *kUndecided = "they did not agree on this key in time";
+
+std::optional<Version> liveTagOf(const std::optional<Record> &record, const Turn &turn)
+{
+    return record && record->isLive(turn.wallMs()) ? std::optional(tagOf(*record)) : std::nullopt;
+}
+
+/// Returns the write that stores \a record again, or a tombstone if it has expired.
+WriteRequest takeOverOf(const Record &record, const Turn &turn)
+{
+    WriteRequest write{.key = record.key, .concern = {WriteConcern::Kind::Quorum}};
+    write.keepsValue = !record.isExpired(turn.wallMs());
+    write.kind = write.keepsValue ? record.kind : RecordKind::Tombstone;
+    return write;
+}
+
+} // namespace
+
+void ConditionJudge::add(Asked<WriteRequest> write, const Turn &turn)
+{
+    const auto [at, isNew] = m_queues.try_emplace(write.what.key);
+    const qint64 deadlineMs = turn.now.monoMs + write.what.timeoutMs;
+    at->second.writes.push_back({std::move(write), deadlineMs, m_lastId});
+    if (isNew)
+        ask(at, turn);
+}
+
+void ConditionJudge::ask(Queues::iterator at, const Turn &turn)
+{
+    Queue &queue = at->second;
+    if (queue.writes.empty()) {
+        m_queues.erase(at);
+        return;
+    }
+    // A key that rests is asked for by tick(), which ends its rest.
+    queue.isResting = !queue.isResting && queue.rounds >= kQuickRoundsMax;
+    if (queue.isResting)
+        return;
+    const Waiting &first = queue.writes.front();
+    ReadRequest read{at->first, {ReadConcern::Kind::Quorum}};
+    read.timeoutMs = static_cast<int>(first.deadlineMs - turn.now.monoMs);
+    // A promise disturbs other writers, and a condition that fails usually needs none.
+    if (++queue.rounds > 1 ||
+        first.write.what.condition.holds(liveTagOf(m_records.find(at->first), turn)))
+        read.ballot = m_replicator.newBallot(turn.now);
+    m_questions.push_back({++m_lastId, std::move(read), Asker::Judge});
+}
+
+void ConditionJudge::answered(const Found &found, const Turn &turn)
+{
+    const auto at = m_queues.find(found.read.what.key);
+    Queue &queue = at->second;
+    const auto &record = found.outcome.record;
+    const auto live = liveTagOf(record, turn);
+    const bool isFinal = found.outcome.isSettled && !(record && record->isExpired(turn.wallMs()));
+    while (!queue.writes.empty() && queue.writes.front().arrived < found.read.request) {
+        const Waiting &first = queue.writes.front();
+        const bool holds =
+            first.write.what.condition.holds(live) && (live || !first.write.what.keepsValue);
+        if (found.outcome.status != ReadOutcome::Status::Done) {
+            if (turn.now.monoMs >= found.deadlineMs && first.deadlineMs > found.deadlineMs)
+                break; // It has more time than the write for which the question was asked.
+            answerFirst(queue, noMajority(found.outcome.detail, turn), turn);
+        } else if (!holds && isFinal) {
+            answerFirst(queue,
+                        {.status = WriteOutcome::Status::ConditionFailed,
+                         .version = record ? record->version : Version{},
+                         .existed = live.has_value(),
+                         .tag = live},
+                        turn);
+        } else if (record && record->version.clock >= HybridClock::kFollowedMax) {
+            answerFirst(
+                queue,
+                {.status = WriteOutcome::Status::ClockOff,
+                 .detail = "this key was written by a broken clock; write it without a condition"},
+                turn);
+        } else if (turn.now.monoMs >= first.deadlineMs) {
+            answerFirst(queue, noMajority(kUndecided, turn), turn);
+        } else {
+            WriteRequest write = holds ? first.write.what : takeOverOf(*record, turn);
+            write.timeoutMs = static_cast<int>(first.deadlineMs - turn.now.monoMs);
+            const auto client = holds ? std::optional(first.write.replyTo()) : std::nullopt;
+            if (auto refused = m_refusal(write, turn))
+                answerFirst(queue, *std::move(refused), turn);
+            else if (found.isPromised && propose(at, std::move(write), found, client, turn))
+                return;
+            else
+                break;
+        }
+    }
+    ask(at, turn);
+}
+
+bool ConditionJudge::propose(Queues::iterator at, WriteRequest write, const Found &found,
+                             std::optional<ReplyTo> client, const Turn &turn)
+{
+    const auto &old = found.outcome.record;
+    const Version ballot = *found.read.what.ballot;
+    Record record = write.keepsValue ? *old : recordOf(WriteRequest(write), ballot, turn);
+    if (write.keepsValue) {
+        record.takeOver(ballot);
+        if (write.ttlMs)
+            record.expiresAtMs = turn.wallMs() + *write.ttlMs;
+    }
+    const KeyState judged = old ? KeyState{old->version, old->isLive(turn.wallMs())} : KeyState{};
+    if (!m_replicator.propose({++m_lastId, std::move(write), Asker::Judge}, std::move(record),
+                              judged, turn))
+        return false;
+    m_proposals.emplace(m_lastId, Proposal{at, client});
+    if (client)
+        at->second.writes.pop_front();
+    return true;
+}
+
+void ConditionJudge::answered(RequestId proposal, const WriteOutcome &outcome, const Turn &turn)
+{
+    const Proposal done = m_proposals.extract(proposal).mapped();
+    Queue &queue = done.queue->second;
+    if (done.client)
+        turn.answer(*done.client, outcome);
+    if (done.client || outcome.status == WriteOutcome::Status::Done)
+        queue.rounds = 0;
+    else if (queue.rounds >= kQuickRoundsMax && !queue.writes.empty())
+        answerFirst(queue, noMajority(outcome.detail, turn), turn);
+    ask(done.queue, turn);
+}
+
+void ConditionJudge::answerFirst(Queue &queue, WriteOutcome outcome, const Turn &turn)
+{
+    turn.answer(queue.writes.front().write.replyTo(), std::move(outcome));
+    queue.writes.pop_front();
+    queue.rounds = 0;
+}
+
+void ConditionJudge::tick(const Turn &turn)
+{
+    for (auto it = m_queues.begin(); it != m_queues.end();) {
+        const auto at = it++;
+        std::erase_if(at->second.writes, [&turn](const Waiting &each) {
+            if (turn.now.monoMs < each.deadlineMs)
+                return false;
+            turn.answer(each.write.replyTo(), noMajority(kUndecided, turn));
+            return true;
+        });
+        if (at->second.isResting)
+            ask(at, turn);
+    }
+}
+
+} // namespace dynakv::core

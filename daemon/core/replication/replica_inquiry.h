@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/membership/member_table.h"
+#include "daemon/core/record_source.h"
+#include "daemon/core/turn.h"
+
+#include <map>
+
+namespace dynakv::core {
+
+/// Describes a record of the table without its value.
+ReplicaCopy copyOf(const std::optional<Record> &record);
+
+/// Asks every member for its copy of a key, and collects the answers until all have come or the
+/// time is up. A member without a link is reported as such at once. The driver limits the number of
+/// questions.
+class ReplicaInquiry
+{
+public:
+    /// \a ids numbers messages and is shared with the node, so that a reply names one message.
+    ReplicaInquiry(NodeId self, const RecordSource &records, quint64 &ids)
+        : m_self(self)
+        , m_records(records)
+        , m_ids(ids)
+    {
+    }
+
+    /// \a links: the established link with each peer.
+    void ask(const Asked<ReplicaQuestion> &question, const MemberTable &members,
+             const std::map<NodeId, LinkId> &links, const Turn &turn);
+    void answered(LinkId link, const CopyReply &reply, const Turn &turn);
+    void linkLost(LinkId link, const Turn &turn);
+    /// Answers the questions whose time is up.
+    void expire(const Turn &turn);
+
+private:
+    struct Open
+    {
+        RequestId request = 0;
+        qint64 deadlineMs = 0;
+        std::vector<ReplicaView> replicas = {};
+        std::map<quint64, std::size_t> awaited = {}; ///< Message to place in replicas.
+    };
+    using Questions = std::map<quint64, Open>;
+
+    void settle(Questions::iterator at, const Turn &turn);
+
+    NodeId m_self;
+    const RecordSource &m_records;
+    quint64 &m_ids;
+    Questions m_questions = {}; ///< Under numbers of this class.
+    /// By message: its link, and the question that it belongs to.
+    std::map<quint64, std::pair<LinkId, quint64>> m_messages = {};
+};
+
+} // namespace dynakv::core

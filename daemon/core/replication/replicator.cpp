@@ -1,0 +1,380 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/replicator.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace dynakv::core {
+namespace {
+
+using Pace = Recipient::Pace;
+
+/// Splits \a records into pushes. Returns the end of each.
+std::vector<std::size_t> pushEnds(const std::vector<Record> &records)
+{
+    std::vector<std::size_t> ends;
+    std::size_t first = 0;
+    qsizetype bytes = 0;
+    for (std::size_t i = 0; i < records.size(); ++i) {
+        if (i > first && (bytes >= kPushBytesTarget || i - first >= kPushRecordsMax)) {
+            ends.push_back(i);
+            first = i;
+            bytes = 0;
+        }
+        bytes += records[i].key.size() + records[i].value.size();
+    }
+    ends.push_back(records.size());
+    return ends;
+}
+
+} // namespace
+
+Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn)
+{
+    Record record{std::move(write.key), write.kind, version};
+    record.setUpdatedAt(turn.now.wallMs);
+    record.contentType = std::move(write.contentType);
+    record.value = std::move(write.value);
+    record.expiresAtMs = write.ttlMs ? turn.wallMs() + *write.ttlMs : 0;
+    return record;
+}
+
+void Replicator::write(const Asked<WriteRequest> &write, Ticket ticket, const Turn &turn)
+{
+    Pending pending = begin(write.replyTo(), write.what, turn);
+    stamp(pending, WriteRequest(write.what), turn);
+    append(std::move(pending), write.what.durability, ticket, turn);
+}
+
+void Replicator::writeGroup(Asked<WriteGroup> group, const Refusal &refusal, Ticket ticket,
+                            const Turn &turn)
+{
+    Pending pending = begin(group.replyTo(), group.what.writes.front(), turn);
+    const auto durability = group.what.writes.front().durability;
+    pending.isGroup = true;
+    pending.records.reserve(group.what.writes.size());
+    pending.outcomes.reserve(group.what.writes.size());
+    for (WriteRequest &write : group.what.writes) {
+        if (auto refused = refusal(write))
+            pending.outcomes.push_back(*std::move(refused));
+        else
+            stamp(pending, std::move(write), turn);
+    }
+    append(std::move(pending), durability, ticket, turn);
+}
+
+bool Replicator::propose(const Asked<WriteRequest> &write, Record record, const KeyState &judged,
+                         const Turn &turn)
+{
+    if (judged.version < m_acceptor.stateOf(record.key, 0).version)
+        return false;
+    if (!m_acceptor.accepts(record.key, record.version) || record.version.clock <= m_purgePromise)
+        return false;
+    Pending pending = begin(write.replyTo(), write.what, turn);
+    pending.isStrong = true;
+    raiseReplicas(pending, turn.replicas);
+    pending.outcomes.push_back({.version = record.version, .existed = judged.isLive});
+    if (write.what.keepsValue)
+        pending.shared.tag = tagOf(record);
+    m_acceptor.enter(pending.records.emplace_back(std::move(record)));
+    append(std::move(pending), write.what.durability, ++m_ids, turn);
+    return true;
+}
+
+Replicator::Pending Replicator::begin(ReplyTo replyTo, const WriteRequest &first, const Turn &turn)
+{
+    Pending pending{replyTo, first.concern,
+                    isStrong(first.concern, turn.replicas) && !first.asOfClock};
+    pending.sinceMs = turn.now.monoMs;
+    pending.deadlineMs = turn.now.monoMs + first.timeoutMs;
+    raiseReplicas(pending, turn.replicas);
+    return pending;
+}
+
+/// Raises N of a write to \a replicas, if the cluster has grown since it began. A majority needs
+/// more members then.
+void Replicator::raiseReplicas(Pending &pending, int replicas)
+{
+    WriteOutcome &shared = pending.shared;
+    shared.replicas = std::max(shared.replicas, replicas);
+    shared.required = std::max(requiredOf(pending.concern, shared.replicas),
+                               pending.isStrong ? majorityOf(shared.replicas) : 1);
+}
+
+void Replicator::stamp(Pending &pending, WriteRequest &&asked, const Turn &turn)
+{
+    const Time now = turn.now;
+    WriteOutcome &outcome = pending.outcomes.emplace_back();
+    const auto refuse = [&](WriteOutcome::Status status, const char *detail) {
+        outcome = pending.shared;
+        outcome.status = status;
+        outcome.detail = detail;
+    };
+    // If the new version is above every record in the table, the key need not be looked up.
+    const bool isAboveAll = pending.isGroup && asked.kind == RecordKind::Value &&
+                            !asked.asOfClock && m_records.newestClock() <= m_clock.at(now);
+    const KeyState newest = isAboveAll ? m_acceptor.stateOnTheWay(asked.key)
+                                       : m_acceptor.stateOf(asked.key, turn.wallMs());
+    if (asked.asOfClock && newest.version.clock >= *asked.asOfClock) {
+        // A newer value stays, but not an old one that was only taken over.
+        const auto held = m_records.find(asked.key);
+        if (!held || held->version != newest.version || tagOf(*held).clock >= *asked.asOfClock)
+            return;
+    }
+    if (asked.asOfClock && *asked.asOfClock <= m_purgePromise)
+        return refuse(WriteOutcome::Status::NotReady,
+                      "it began so long ago that its clock cannot be given any more");
+    if (newest.version.clock == std::numeric_limits<quint64>::max())
+        return refuse(
+            WriteOutcome::Status::ClockOff,
+            "this key was written by a clock at the end of time; nothing newer can be written");
+
+    const auto asOfClock = asked.asOfClock;
+    if (asOfClock)
+        m_asOfUntilMs[*asOfClock] = now.monoMs + kAsOfMs;
+    outcome.existed = newest.isLive;
+    outcome.version = {asOfClock ? std::max(*asOfClock, newest.version.clock + 1)
+                                 : m_clock.next(now, newest.version.clock),
+                       m_writer};
+    Record &record =
+        pending.records.emplace_back(recordOf(std::move(asked), outcome.version, turn));
+    record.isCopy = asOfClock.has_value(); // An old clock can be below a promise.
+    m_acceptor.enter(record);
+}
+
+void Replicator::append(Pending pending, std::optional<Durability> durability, Ticket ticket,
+                        const Turn &turn)
+{
+    if (pending.records.empty())
+        return answer(pending, WriteOutcome::Status::Done, {}, turn);
+    // A small value that is stored again may use the disk reserve, so that locks stay held.
+    constexpr qsizetype kSmallBytes = 4096;
+    const bool mayUseReserve = pending.shared.tag && pending.records[0].value.size() <= kSmallBytes;
+    turn.out.push_back(Append{ticket, pending.records, mayUseReserve, durability});
+    if (durability)
+        m_acceptor.appended(ticket, *durability);
+    m_pending.emplace(ticket, std::move(pending));
+}
+
+const std::vector<Record> *Replicator::coordinatedAs(Ticket ticket) const
+{
+    const auto it = m_pending.find(ticket);
+    return it == m_pending.end() || it->second.records.empty() ? nullptr : &it->second.records;
+}
+
+std::optional<std::vector<SentPush>> Replicator::committed(const Committed &event,
+                                                           const std::vector<Recipient> &recipients,
+                                                           const Turn &turn)
+{
+    const auto write = m_pending.find(event.ticket);
+    if (write == m_pending.end())
+        return std::nullopt;
+    Pending &pending = write->second;
+    for (const Record &record : pending.records)
+        m_acceptor.leave(record, turn);
+    const bool isDone = event.result == Committed::Result::Done;
+    auto pushes = isDone ? push(write, recipients, turn) : std::vector<SentPush>();
+    if (pending.state == State::Abandoned) {
+        m_pending.erase(write);
+    } else if (!isDone) {
+        const bool isFull = event.result == Committed::Result::NoSpace;
+        answer(pending, isFull ? WriteOutcome::Status::NoSpace : WriteOutcome::Status::Failed,
+               event.detail, turn);
+        m_pending.erase(write);
+    } else {
+        pending.state = State::Spreading;
+        pending.sinceMs = turn.now.monoMs;
+        pending.shared.acked = pending.accepted = 1;
+        pending.shared.durability = event.durability;
+        proceed(write, turn);
+    }
+    return pushes;
+}
+
+std::vector<SentPush> Replicator::push(Writes::iterator write,
+                                       const std::vector<Recipient> &recipients, const Turn &turn)
+{
+    std::vector<SentPush> pushes;
+    Pending &pending = write->second;
+    const bool isAwaited = pending.state != State::Abandoned &&
+                           (pending.isStrong || pending.concern != WriteConcern{});
+    const std::vector<Record> all = std::exchange(pending.records, {});
+    pending.pushIds.first = m_ids;
+    auto first = all.begin();
+    for (const std::size_t count : pushEnds(all)) {
+        const auto end = all.begin() + static_cast<std::ptrdiff_t>(count);
+        const std::vector<Record> records(std::exchange(first, end), end);
+        std::vector<QByteArray> keys;
+        for (const Record &record : records)
+            keys.push_back(record.key);
+        for (const Recipient &to : recipients) {
+            const quint64 id = ++m_ids;
+            if (isAwaited) {
+                m_awaited.emplace(id, Awaited{to.link, write->first});
+                Share &share = pending.shares[to.link];
+                ++share.pushes;
+                share.pace = to.pace;
+            }
+            turn.send(to.link, Push{id, records});
+            pushes.push_back({to.link, id, keys});
+        }
+    }
+    pending.pushIds.second = m_ids;
+    return pushes;
+}
+
+void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, const Turn &turn)
+{
+    const auto it = m_awaited.find(ack.id);
+    if (it == m_awaited.end() || it->second.link != link)
+        return;
+    const auto write = m_pending.find(it->second.write);
+    m_awaited.erase(it);
+    Pending &pending = write->second;
+    raiseReplicas(pending, static_cast<int>(std::min(ack.replicas, kReplicasMax)));
+    const auto at = pending.shares.find(link);
+    if (at == pending.shares.end())
+        return;
+    Share &share = at->second;
+    share.durability = std::min(share.durability, ack.durability);
+    share.isOutbid |= ack.isOutbid;
+    if (ack.isStored && isSound) {
+        if (--share.pushes > 0)
+            return;
+        ++pending.shared.acked;
+        pending.accepted += share.isOutbid ? 0 : 1;
+        pending.shared.durability = std::min(pending.shared.durability, share.durability);
+    }
+    pending.shares.erase(at);
+    proceed(write, turn);
+}
+
+/// A write without `w` waits up to kKeepUpMs for all prompt members. After that it waits only for a
+/// second copy, as long as a member that is heard can still store one.
+bool Replicator::waitsForReachable(const Pending &pending)
+{
+    const auto isAwaited = [&pending](const auto &each) {
+        return (pending.state == State::Spreading && each.second.pace == Pace::Prompt) ||
+               (pending.shared.acked == 1 && each.second.pace != Pace::Silent);
+    };
+    return pending.concern.kind == WriteConcern::Kind::Reachable &&
+           std::ranges::any_of(pending.shares, isAwaited);
+}
+
+/// Answers a write that waits for other members, if its outcome is clear or its time is up.
+void Replicator::proceed(Writes::iterator write, const Turn &turn)
+{
+    Pending &pending = write->second;
+    raiseReplicas(pending, turn.replicas);
+    const bool isDue = turn.now.monoMs >= pending.deadlineMs;
+    const int missing =
+        pending.isStrong ? majorityOf(pending.shared.replicas) - pending.accepted : 0;
+    if (missing <= 0 && pending.shared.acked >= pending.shared.required) {
+        if (!isDue && waitsForReachable(pending))
+            return;
+        answer(pending, WriteOutcome::Status::Done, {}, turn);
+    } else if (isDue || missing > std::ssize(pending.shares)) {
+        const bool isOutbid = pending.accepted < pending.shared.acked && missing > 0;
+        answer(pending, WriteOutcome::Status::TooFewReplicas,
+               isOutbid ? "another request for the same key came at the same time"
+               : isDue  ? "too few replicas answered in time"
+                        : "too few replicas could store it",
+               turn);
+    } else {
+        return;
+    }
+    m_awaited.erase(m_awaited.upper_bound(pending.pushIds.first),
+                    m_awaited.upper_bound(pending.pushIds.second));
+    m_pending.erase(write);
+}
+
+void Replicator::answer(Pending &pending, WriteOutcome::Status status, const QByteArray &detail,
+                        const Turn &turn)
+{
+    pending.shared.status = status;
+    pending.shared.detail = detail;
+    for (WriteOutcome &each : pending.outcomes) {
+        if (each.status != WriteOutcome::Status::Done)
+            continue; // Refused.
+        pending.shared.version = each.version;
+        pending.shared.existed = each.existed;
+        each = pending.shared;
+    }
+    if (pending.isGroup)
+        turn.answer(pending.replyTo, std::move(pending.outcomes));
+    else
+        turn.answer(pending.replyTo, std::move(pending.outcomes.front()));
+}
+
+void Replicator::stopWaitingFor(LinkId link, const Turn &turn)
+{
+    for (auto it = m_pending.begin(); it != m_pending.end();) {
+        const auto write = it++;
+        if (const auto at = write->second.shares.find(link); at != write->second.shares.end()) {
+            at->second.pace = Pace::Silent;
+            proceed(write, turn);
+        }
+    }
+}
+
+void Replicator::linkLost(LinkId link, const Turn &turn)
+{
+    for (auto it = m_pending.begin(); it != m_pending.end();) {
+        if (const auto write = it++; write->second.shares.erase(link) > 0)
+            proceed(write, turn);
+    }
+}
+
+std::set<LinkId> Replicator::expire(const Turn &turn)
+{
+    std::set<LinkId> slow;
+    for (auto it = m_pending.begin(); it != m_pending.end();) {
+        const auto write = it++;
+        Pending &pending = write->second;
+        if (pending.state == State::Storing && turn.now.monoMs >= pending.deadlineMs) {
+            pending.state = State::Abandoned;
+            answer(pending, WriteOutcome::Status::TooFewReplicas,
+                   "the disk of this node did not take it in time", turn);
+        }
+        if (pending.state == State::Spreading &&
+            pending.concern.kind == WriteConcern::Kind::Reachable &&
+            turn.now.monoMs - pending.sinceMs >= kKeepUpMs) {
+            pending.state = State::Late;
+            for (const auto &[link, share] : pending.shares) {
+                if (share.pace == Pace::Prompt)
+                    slow.insert(link);
+            }
+        }
+        if (pending.state >= State::Spreading)
+            proceed(write, turn);
+    }
+    return slow;
+}
+
+quint64 Replicator::promise(quint64 wanted, qint64 nowMs)
+{
+    const auto below = [&wanted](quint64 clock) {
+        wanted = std::min(wanted, std::max<quint64>(clock, 1) - 1);
+    };
+    std::erase_if(m_asOfUntilMs, [nowMs](const auto &each) { return each.second <= nowMs; });
+    if (!m_asOfUntilMs.empty())
+        below(m_asOfUntilMs.begin()->first);
+    below(m_acceptor.oldestPushed());
+    for (const auto &[ticket, pending] : m_pending) {
+        for (const Record &record : pending.records)
+            below(record.version.clock);
+    }
+    m_purgePromise = std::max(m_purgePromise, wanted);
+    return wanted;
+}
+
+qint64 Replicator::diskWaitMs(qint64 nowMs) const
+{
+    const auto oldest = std::ranges::find_if(
+        m_pending, [](const auto &each) { return each.second.state < State::Spreading; });
+    return std::max(oldest == m_pending.end() ? 0 : nowMs - oldest->second.sinceMs,
+                    m_acceptor.diskWaitMs(nowMs));
+}
+
+} // namespace dynakv::core

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/replication/acceptor.h"
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+namespace dynakv::core {
+
+/// A member that writes are pushed to.
+struct Recipient
+{
+    /// Whether a write that wants every reachable member waits for this one.
+    enum class Pace : quint8 {
+        Silent, ///< Not heard lately: no.
+        Slow,   ///< It does not keep up: only while no other member has the write.
+        Prompt, ///< Yes. After kKeepUpMs it is treated as Slow.
+    };
+    LinkId link = 0;
+    Pace pace = Pace::Prompt;
+};
+
+/// A push that was sent.
+struct SentPush
+{
+    LinkId link = 0;
+    quint64 id = 0;
+    std::vector<QByteArray> keys = {};
+};
+
+/// Returns the record that \a write stores under \a version.
+Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn);
+
+/// Coordinates writes: stamps them, appends them here, pushes them to the other members, counts who
+/// has them durably, and answers. A write has one version, and is in one State:
+///
+///     default write ---------------+
+///     w=quorum --> ClockRound -----+
+///     condition -> ConditionJudge -+
+///                                  v
+///          error <-- disk fails - Storing -- time-out: "unknown" --> Abandoned
+///                                  | stored here: push                  | stored here: push
+///                                  v                                    v
+///                              Spreading -- kKeepUpMs --> Late         end
+///                                  |                       |
+///                                  +-----------+-----------+
+///                                              v
+///                   "done" if enough members hold it, "unknown" if they cannot in time
+///
+/// Pushes that a link loses are not repeated here: hints and anti-entropy do that. Bounded by its
+/// callers: writes in flight by the driver, pushes by the link's queue.
+class Replicator
+{
+public:
+    /// A member that takes longer to store a write does not keep up.
+    static constexpr qint64 kKeepUpMs = 250;
+
+    /// \a writer is part of every version that this process stamps. \a ids numbers pushes and is
+    /// shared with the node, so that an acknowledgement names one push.
+    Replicator(quint64 writer, const RecordSource &records, Acceptor &acceptor, HybridClock &clock,
+               quint64 &ids)
+        : m_writer(writer)
+        , m_records(records)
+        , m_acceptor(acceptor)
+        , m_clock(clock)
+        , m_ids(ids)
+    {
+    }
+
+    /// Stamps and appends a write without a condition. The caller has checked that this node may
+    /// coordinate it. Refuses it if the key already has the greatest clock there is.
+    void write(const Asked<WriteRequest> &write, Ticket ticket, const Turn &turn);
+    /// Does the same for each write of \a group, with one Append for all. \a refusal is called
+    /// right before a write is stamped. A refused write does not stop the others.
+    using Refusal = std::function<std::optional<WriteOutcome>(const WriteRequest &)>;
+    void writeGroup(Asked<WriteGroup> group, const Refusal &refusal, Ticket ticket,
+                    const Turn &turn);
+    /// Returns a version above all that this node has seen.
+    Version newBallot(Time now) { return {m_clock.next(now, 0), m_writer}; }
+    /// Writes \a record, whose version a majority has promised, in place of the version \a judged.
+    /// Returns false and stores nothing if this node has seen a newer record or promise since.
+    bool propose(const Asked<WriteRequest> &write, Record record, const KeyState &judged,
+                 const Turn &turn);
+    /// Pushes what is now stored here to \a recipients. Returns the pushes, or nothing if \a event
+    /// does not answer an Append of this replicator.
+    std::optional<std::vector<SentPush>>
+    committed(const Committed &event, const std::vector<Recipient> &recipients, const Turn &turn);
+    /// Returns the records of a write, or group, whose Append is under way, or null.
+    [[nodiscard]] const std::vector<Record> *coordinatedAs(Ticket ticket) const;
+
+    /// A member answers a push. \a isSound: whether it counts, see Standing.
+    void acknowledged(LinkId link, const PushAck &ack, bool isSound, const Turn &turn);
+    /// The member on \a link is silent. Writes no longer wait for it.
+    void stopWaitingFor(LinkId link, const Turn &turn);
+    void linkLost(LinkId link, const Turn &turn);
+    /// Answers the writes whose time is up. Returns the links whose members did not keep up.
+    std::set<LinkId> expire(const Turn &turn);
+
+    /// Returns a promise for PurgeWatermark, at most \a wanted. The clock must be above \a wanted.
+    [[nodiscard]] quint64 promise(quint64 wanted, qint64 nowMs);
+    /// Whether a write of a client is under way.
+    [[nodiscard]] bool hasWrites() const { return !m_pending.empty(); }
+    /// Returns for how long the oldest write or push has waited for the disk. 0: none does.
+    [[nodiscard]] qint64 diskWaitMs(qint64 nowMs) const;
+
+private:
+    enum class State : quint8 {
+        Storing,   ///< It waits for this node's disk.
+        Abandoned, ///< The same, but the client has been answered.
+        Spreading, ///< It waits for other members.
+        Late,      ///< The same, but no longer for every reachable member.
+    };
+    /// A peer that has not acknowledged all pushes of a write yet.
+    struct Share
+    {
+        std::size_t pushes = 0;
+        Durability durability = Durability::Sync; ///< The weakest one of its acknowledgements.
+        Recipient::Pace pace = Recipient::Pace::Silent;
+        bool isOutbid = false; ///< See PushAck.
+    };
+    /// One write, or a group of them: appended, acknowledged and answered as one.
+    struct Pending
+    {
+        ReplyTo replyTo = {};
+        WriteConcern concern = {};
+        bool isStrong = false; ///< A majority has to accept it.
+        bool isGroup = false;
+        State state = State::Storing;
+        qint64 sinceMs = 0; ///< When it began to wait for the disk, or for other members.
+        qint64 deadlineMs = 0;
+        std::vector<Record> records = {}; ///< Until they are pushed.
+        /// Version and existence of each write; one that was refused has its whole outcome.
+        std::vector<WriteOutcome> outcomes = {};
+        WriteOutcome shared = {}; ///< The other fields, which are the same for all writes.
+        int accepted = 0;         ///< Members that hold it and have no greater promise.
+        std::map<LinkId, Share> shares = {};
+        std::pair<quint64, quint64> pushIds = {}; ///< Above the first, up to the second.
+    };
+    using Writes = std::map<Ticket, Pending>;
+    struct Awaited
+    {
+        LinkId link = 0;
+        Ticket write = 0;
+    };
+
+    /// A deletion by prefix may continue for this long after its last write, see `asOfClock`.
+    static constexpr qint64 kAsOfMs = 60'000;
+
+    static Pending begin(ReplyTo replyTo, const WriteRequest &first, const Turn &turn);
+    void stamp(Pending &pending, WriteRequest &&asked, const Turn &turn);
+    void append(Pending pending, std::optional<Durability> durability, Ticket ticket,
+                const Turn &turn);
+    std::vector<SentPush> push(Writes::iterator write, const std::vector<Recipient> &recipients,
+                               const Turn &turn);
+    static void raiseReplicas(Pending &pending, int replicas);
+    [[nodiscard]] static bool waitsForReachable(const Pending &pending);
+    void proceed(Writes::iterator write, const Turn &turn);
+    static void answer(Pending &pending, WriteOutcome::Status status, const QByteArray &detail,
+                       const Turn &turn);
+
+    quint64 m_writer;
+    const RecordSource &m_records;
+    Acceptor &m_acceptor;
+    HybridClock &m_clock;
+    quint64 &m_ids;
+    Writes m_pending;
+    std::map<quint64, Awaited> m_awaited;    ///< Pushes that a write waits for.
+    quint64 m_purgePromise = 0;              ///< The greatest result of promise().
+    std::map<quint64, qint64> m_asOfUntilMs; ///< Clocks that a deletion by prefix may still use.
+};
+
+} // namespace dynakv::core

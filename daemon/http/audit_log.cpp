@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/http/audit_log.h"
+
+#include <QLoggingCategory>
+
+#include <utility>
+
+namespace dynakv::http {
+namespace {
+
+Q_LOGGING_CATEGORY(lcAudit, "dynakv.http.audit", QtInfoMsg)
+
+constexpr qint64 kMinuteMs = 60'000;
+constexpr qsizetype kAddressesMax = 20;
+constexpr qsizetype kQueryBytesMax = 256;
+
+QByteArray nameOf(const QHostAddress &client, quint64 token)
+{
+    const QByteArray address = client.toString().toUtf8();
+    return token == 0 ? address : address + " with token " + security::tokenIdText(token);
+}
+
+} // namespace
+
+AuditLog::~AuditLog()
+{
+    tick(m_minuteEndMs);
+}
+
+QByteArray AuditLog::lineFor(const QByteArray &pattern, const HttpRequest &request,
+                             const QHostAddress &client)
+{
+    const QByteArray line = nameOf(client, request.rights ? request.rights->id : 0) + ": " +
+                            toText(request.method).toByteArray() + ' ' +
+                            (pattern.endsWith("{key}") ? pattern : request.path);
+    QByteArray query;
+    for (const QByteArray &part : request.query.split('&')) { // Without empty parts.
+        if (!part.isEmpty())
+            query += (query.isEmpty() ? "?" : "&") + part;
+    }
+    // A client may have sent the token itself instead of its id.
+    const bool isSafe =
+        query.size() <= kQueryBytesMax && !query.contains("dkt1") && !query.contains("dks1");
+    return line + (isSafe ? query : "?...");
+}
+
+void AuditLog::operated(const QByteArray &line, int status)
+{
+    qCInfo(lcAudit, "%s: %d", line.constData(), status);
+}
+
+void AuditLog::interrupted(const QByteArray &line)
+{
+    qCInfo(lcAudit, "%s: the node stopped before it had the result", line.constData());
+}
+
+void AuditLog::refused(const QHostAddress &client, quint64 token, int status, qint64 nowMs)
+{
+    tick(nowMs);
+    if (m_refused.isEmpty())
+        m_minuteEndMs = nowMs + kMinuteMs;
+    if (m_refused.size() >= kAddressesMax && !m_refused.contains(client)) {
+        ++m_refusedOthers;
+        return;
+    }
+    if (++m_refused[client] == 1)
+        qCInfo(lcAudit, "%s was refused: %d", nameOf(client, token).constData(), status);
+}
+
+void AuditLog::tick(qint64 nowMs)
+{
+    if (m_refused.isEmpty() || nowMs < m_minuteEndMs)
+        return;
+    const auto refused = std::exchange(m_refused, {});
+    for (auto each = refused.begin(); each != refused.end(); ++each) {
+        if (each.value() > 1)
+            qCInfo(lcAudit, "%s was refused %d times within a minute",
+                   qPrintable(each.key().toString()), each.value());
+    }
+    if (const int others = std::exchange(m_refusedOthers, 0); others > 0)
+        qCInfo(lcAudit, "more addresses were refused, %d times within a minute", others);
+}
+
+} // namespace dynakv::http

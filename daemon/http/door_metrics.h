@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/counter.h"
+
+#include <QByteArrayView>
+
+#include <algorithm>
+#include <array>
+
+namespace dynakv::http {
+
+/// Time-outs and limits for which the front door ends a connection.
+enum class Cut : quint8 {
+    HeadTimeout,   ///< The head did not arrive in time (408).
+    BodyTimeout,   ///< The body did not arrive in time (408).
+    AnswerTimeout, ///< The handler did not answer in time (503).
+    WriteTimeout,  ///< The client did not read its answer.
+    Idle,          ///< No further request; the usual end of a connection.
+    Linger,        ///< The client kept sending after the last answer.
+    Unsent,        ///< Too many unsent answers in all, and more than its share on this connection.
+    Stranger,      ///< The client had no valid token, and few connections were free.
+};
+inline constexpr std::array kCutNames{"head", "body",   "answer", "write",
+                                      "idle", "linger", "unsent", "stranger"};
+
+/// Counters of the front door.
+struct DoorMetrics
+{
+    base::Counter accepted;
+    base::Counter open;
+    base::Counter heads; ///< Complete, well-formed request heads.
+    base::Counter bytesReceived;
+    base::Counter bytesSent;
+    base::Counter atConnectionLimit; ///< How often the connection limit stopped accepting.
+    base::Counter descriptorPauses;  ///< How often a lack of descriptors stopped accepting.
+    base::Counter acceptFailures;
+    base::Counter backlogPauses; ///< How often a client had to read answers before a new request.
+    base::Counter bodyBytes;     ///< Body bytes of current requests.
+    base::Counter unsentBytes;   ///< Bytes of answers that the system has not taken yet.
+    std::array<base::Counter, kCutNames.size()> cuts;
+    void addCut(Cut cut) { cuts.at(static_cast<std::size_t>(cut)).add(); }
+
+    /// Requests that the front door refused, by the code in the answer.
+    static constexpr std::array kRefusals{"bad_request",     "bad_target",      "bad_host",
+                                          "bad_framing",     "cross_origin",    "wrong_host",
+                                          "too_large",       "target_too_long", "head_too_large",
+                                          "bad_expectation", "unknown_coding",  "unknown_method",
+                                          "http_version",    "timeout",         "no_answer",
+                                          "overload",        "unauthorized",    "other"};
+    std::array<base::Counter, kRefusals.size()> refusals;
+    void addRefusal(QByteArrayView code)
+    {
+        const auto found = std::find(kRefusals.begin(), kRefusals.end() - 1, code);
+        refusals[static_cast<std::size_t>(found - kRefusals.begin())].add();
+    }
+};
+
+} // namespace dynakv::http

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/http/server.h"
+
+#include "daemon/http/native_socket.h"
+
+#include <QThread>
+
+#include <future>
+
+namespace dynakv::http {
+namespace {
+
+constexpr int kStopGraceMs = 2000;
+
+base::Error listenError(const QTcpServer &server, const QHostAddress &address, quint16 port)
+{
+    const QByteArray where = address.toString().toUtf8() + " port " + QByteArray::number(port);
+    switch (server.serverError()) {
+    case QAbstractSocket::AddressInUseError:
+        return {base::ErrorCode::Busy,
+                where + " is in use by another program; stop that one or choose another port"};
+    case QAbstractSocket::SocketAccessError:
+        return {base::ErrorCode::Denied,
+                "not allowed to listen on " + where +
+                    "; ports below 1024 need a privilege, choose a higher one"};
+    case QAbstractSocket::SocketAddressNotAvailableError:
+        return {base::ErrorCode::Invalid,
+                where + " is no address of this machine; listen on one of its own or on 0.0.0.0"};
+    default:
+        return {base::ErrorCode::Io,
+                "cannot listen on " + where + ": " + server.errorString().toUtf8()};
+    }
+}
+
+} // namespace
+
+/// One HTTP thread.
+struct Server::Worker
+{
+    /// Everything that is made, used and destroyed on the thread.
+    struct Parts
+    {
+        base::LoopWakes wakes; ///< Destroyed last.
+        std::shared_ptr<Service> service;
+        std::unique_ptr<QObject> router;
+        FrontDoor *door = nullptr; ///< Owned by the router.
+    };
+
+    /// Starts the thread. Without an address it serves only the clients that it is handed.
+    base::Result<quint16> start(Server &server, const QHostAddress &address, quint16 port);
+    base::Result<quint16> open(Server &server, const QHostAddress &address, quint16 port);
+    /// Returns when the thread has stopped accepting.
+    void beginStop();
+    void close();
+
+    DoorMetrics *metrics = nullptr;
+    MakeService makeService;
+    QThread thread;
+    base::Mailbox mailbox;
+    std::shared_ptr<base::ReturnPath> path = std::make_shared<base::ReturnPath>(mailbox);
+    std::unique_ptr<Parts> parts;
+    std::promise<void> closed;
+};
+
+base::Result<quint16> Server::Worker::start(Server &server, const QHostAddress &address,
+                                            quint16 port)
+{
+    mailbox.moveToThread(&thread);
+    thread.start();
+    if (!thread.isRunning())
+        return {base::ErrorCode::Io, "cannot start a thread; raise the limit on processes"};
+    std::promise<base::Result<quint16>> opened;
+    mailbox.post([&] {
+        auto bound = open(server, address, port);
+        if (!bound)
+            close();
+        opened.set_value(std::move(bound));
+    });
+    return opened.get_future().get();
+}
+
+base::Result<quint16> Server::Worker::open(Server &server, const QHostAddress &address,
+                                           quint16 port)
+{
+    parts = std::make_unique<Parts>();
+    auto door = std::make_unique<FrontDoor>(server.m_config, *metrics, server.m_commons);
+    if (!address.isNull() && !door->listen(address, port))
+        return listenError(*door, address, port);
+    parts->door = door.get();
+    parts->service = makeService(*door, path);
+    Service &service = *parts->service;
+    parts->router =
+        makeRouter(std::move(door), service.rules(), [&service] { service.serveUnknown(); });
+    if (!parts->router)
+        return {base::ErrorCode::Io, "cannot open a socket; raise the limit on open files"};
+    return parts->door->serverPort();
+}
+
+void Server::Worker::beginStop()
+{
+    std::promise<void> begun;
+    mailbox.post([this, &begun] {
+        if (parts) {
+            // In a task of its own, because close() destroys the door.
+            const auto closeSoon = [this] { path->post([this] { close(); }); };
+            FrontDoor *const door = parts->door;
+            QObject::connect(door, &FrontDoor::drained, door, closeSoon);
+            parts->service->stopping();
+            door->drain();
+            QTimer::singleShot(door->connectionCount() == 0 ? 0 : kStopGraceMs, door, closeSoon);
+        }
+        begun.set_value();
+    });
+    begun.get_future().wait();
+}
+
+void Server::Worker::close()
+{
+    if (!parts)
+        return;
+    path->close();
+    if (parts->router)
+        parts->door->abortAll();
+    parts.reset();
+    closed.set_value();
+}
+
+Server::Server(FrontDoorConfig config)
+    : m_config(std::move(config))
+{
+    m_commons.handOver = [this](qintptr descriptor) {
+        Worker &next = *m_workers[m_turn++ % m_workers.size()];
+        next.mailbox.post([&next, descriptor] {
+            if (next.parts)
+                next.parts->door->adopt(descriptor);
+            else
+                native::close(descriptor);
+        });
+    };
+    m_commons.resume = [this] {
+        Worker &first = *m_workers.front();
+        first.path->post([&first] {
+            if (first.parts)
+                first.parts->door->resume();
+        });
+    };
+}
+
+Server::~Server()
+{
+    stop();
+}
+
+void Server::addThread(DoorMetrics &metrics, MakeService makeService)
+{
+    Worker &worker = *m_workers.emplace_back(std::make_unique<Worker>());
+    worker.metrics = &metrics;
+    worker.makeService = std::move(makeService);
+    const QString number = m_workers.size() == 1 ? QString() : QString::number(m_workers.size());
+    worker.thread.setObjectName(QStringLiteral("http") + number);
+}
+
+base::Result<quint16> Server::start(const base::Endpoint &listen)
+{
+    // The listening worker starts last, when the others can take its clients.
+    for (std::size_t i = m_workers.size(); --i > 0;) {
+        if (auto started = m_workers[i]->start(*this, {}, 0); !started)
+            return started;
+    }
+    // Listen on IPv4 too for `::`, as the cluster port does.
+    const QHostAddress address = listen.host == "::" ? QHostAddress(QHostAddress::Any)
+                                                     : QHostAddress(QString::fromUtf8(listen.host));
+    return m_workers.front()->start(*this, address, listen.port);
+}
+
+void Server::stop()
+{
+    // The listening worker is first, so it hands over its last client before the others close.
+    for (const auto &worker : m_workers) {
+        if (worker->thread.isRunning())
+            worker->beginStop();
+    }
+    for (const auto &worker : m_workers) {
+        if (worker->thread.isRunning())
+            worker->closed.get_future().wait();
+        worker->thread.quit();
+        worker->thread.wait();
+    }
+}
+
+} // namespace dynakv::http

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/http/connection.h"
+#include "daemon/http/front_door.h"
+#include "shared/base/endpoint.h"
+#include "shared/base/result.h"
+#include "shared/base/return_path.h"
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+namespace dynakv::http {
+
+/// Answers the requests of one HTTP thread. It outlives the connections of that thread.
+///
+/// Thread: made, used and destroyed on that thread.
+class Service
+{
+public:
+    virtual ~Service() = default;
+
+    /// Returns the routes. Their handlers take the request from FrontDoor::delivering().
+    [[nodiscard]] virtual std::vector<RoutingRule> rules() = 0;
+    /// Answers a request that matches no route.
+    virtual void serveUnknown() = 0;
+    /// Called when the server stops, before it ends the streams.
+    virtual void stopping() = 0;
+};
+
+/// An HTTP/1.1 server with optional TLS. Each of its threads ("http", "http2", ...) has a
+/// FrontDoor, a router and a Service. The first thread accepts clients for all.
+///
+/// Thread: the owner's.
+class Server
+{
+public:
+    /// Called on a new thread. \a path posts tasks to that thread.
+    using MakeService = std::function<std::shared_ptr<Service>(
+        FrontDoor &door, std::shared_ptr<base::ReturnPath> path)>;
+
+    explicit Server(FrontDoorConfig config);
+    ~Server();
+    Q_DISABLE_COPY_MOVE(Server)
+
+    /// Adds a thread. Call it at least once, before start(). \a metrics must outlive the server.
+    void addThread(DoorMetrics &metrics, MakeService makeService);
+    /// Listens on an IP address, and returns the port. Port 0 means any free port. Fails with Busy
+    /// if the port is in use, and with Denied if it may not be bound.
+    base::Result<quint16> start(const base::Endpoint &listen);
+    /// Stops accepting, gives requests in flight 2 s to finish, and closes. Idempotent.
+    void stop();
+
+private:
+    struct Worker;
+
+    const FrontDoorConfig m_config;
+    DoorCommons m_commons;
+    std::size_t m_turn = 0; ///< Chooses the next worker. Only the listening thread uses it.
+    std::vector<std::unique_ptr<Worker>> m_workers;
+};
+
+} // namespace dynakv::http

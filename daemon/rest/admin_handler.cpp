@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/handlers.h"
+
+#include "daemon/rest/handler_checks.h"
+#include "daemon/rest/http_names.h"
+#include "daemon/rest/job_view.h"
+#include "daemon/storage/file_keeper.h"
+#include "shared/base/api/key_text.h"
+
+#include <QDateTime>
+#include <QJsonArray>
+#include <QJsonObject>
+#include <QRandomGenerator>
+
+namespace dynakv::rest {
+namespace {
+
+constexpr QByteArrayView kJobsPath("/v1/jobs/");
+constexpr QByteArrayView kBackupsPath("/v1/backups/");
+
+HttpReply failureReply(const base::Error &error)
+{
+    switch (error.code) {
+    case base::ErrorCode::Invalid:
+        return problemReply(400, "bad_parameter", error.message);
+    case base::ErrorCode::Conflict:
+        return problemReply(409, "conflict", error.message);
+    case base::ErrorCode::NoSpace:
+        return unavailableReply("full", error.message);
+    case base::ErrorCode::NotFound:
+        return problemReply(404, "no_such_backup", "There is no backup of this name.");
+    default:
+        return unavailableReply("unavailable", error.message);
+    }
+}
+
+/// Returns 409 on a node without a data file. Not 503, because waiting would not help.
+std::optional<HttpReply> refusedWithoutFile(const ApiContext &context)
+{
+    if (context.settings.durability != core::Durability::Memory)
+        return std::nullopt;
+    return problemReply(
+        409, "memory_mode",
+        "This node runs with --durability memory and has no file: ask another node.");
+}
+
+HttpReply begunReply(const base::Result<quint64> &begun, const ApiContext &context)
+{
+    if (!begun)
+        return failureReply(begun.error());
+    const auto job = context.file.job(*begun);
+    return acceptedReply(job ? toJson(*job) : QJsonObject(), context);
+}
+
+/// Returns the current time in UTC as a file name.
+QByteArray nameOfNow(const ApiContext &context)
+{
+    return QDateTime::fromMSecsSinceEpoch(context.wallMs())
+        .toUTC()
+        .toString(QStringLiteral("yyyyMMdd-HHmmss"))
+        .toLatin1();
+}
+
+/// Returns the backup name at the end of the path, or nothing for a temporary backup. Names need no
+/// percent-encoding.
+QByteArray nameIn(const HttpRequest &request)
+{
+    const QByteArray name = request.path.sliced(kBackupsPath.size());
+    return name.startsWith(storage::kTemporaryBackupMark) ? QByteArray() : name;
+}
+
+HttpReply backupHead(const QByteArray &name)
+{
+    HttpReply head;
+    head.contentType = http::kBytesType;
+    head.headers = {{"Cache-Control", "no-store"},
+                    {"Content-Disposition", "attachment; filename=\"" + name + ".db\""}};
+    return head;
+}
+
+/// Returns whether the client may see \a job. A client that may delete keys may also see the job
+/// that deletes them.
+bool maySee(const security::Rights &rights, const QJsonObject &job)
+{
+    const auto prefix = base::api::takeBytes(job, QLatin1String("prefix"));
+    return rights.isUnlimited || rights.canMonitor || (prefix && rights.mayWrite(*prefix));
+}
+
+} // namespace
+
+Answer postCompact(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    if (auto refused = refusedWithoutFile(context))
+        return *std::move(refused);
+    return begunReply(context.file.compact(), context);
+}
+
+Answer postBackup(const HttpRequest &, const Query &query, const ApiContext &context)
+{
+    if (auto refused = refusedWithoutFile(context))
+        return *std::move(refused);
+    if (auto refused = refusedWhileBehind(context))
+        return *std::move(refused);
+    const QByteArray name = query.value("name").value_or(nameOfNow(context));
+    if (name.startsWith(storage::kTemporaryBackupMark)) {
+        return problemReply(400, "bad_parameter",
+                            "The name of a backup must not begin with a dot.");
+    }
+    return begunReply(context.file.backup(name), context);
+}
+
+Answer postNewBackup(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    if (auto refused = refusedWithoutFile(context))
+        return *std::move(refused);
+    if (auto refused = refusedWhileBehind(context))
+        return *std::move(refused);
+    const QByteArray name = storage::kTemporaryBackupMark +
+                            QByteArray::number(QRandomGenerator::global()->generate64(), 16);
+    const auto job = context.file.backup(name);
+    if (!job)
+        return failureReply(job.error());
+    return PendingBackup{name, backupHead(nameOfNow(context)), *job, true};
+}
+
+Answer getBackups(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    const auto backups = context.file.backups();
+    if (!backups)
+        return failureReply(backups.error());
+    QJsonArray list;
+    for (const storage::BackupFile &backup : *backups) {
+        QJsonObject each{{QStringLiteral("name"), QString::fromUtf8(backup.name)},
+                         {QStringLiteral("bytes"), backup.bytes}};
+        if (!backup.sha256.isEmpty())
+            each.insert(QStringLiteral("sha256"), QString::fromUtf8(backup.sha256));
+        list.append(each);
+    }
+    return jsonReply({{QStringLiteral("backups"), list}});
+}
+
+Answer getKeptBackup(const HttpRequest &request, const Query &, const ApiContext &context)
+{
+    const QByteArray name = nameIn(request);
+    if (const auto file = context.file.openBackup(name); !file)
+        return failureReply(file.error());
+    return PendingBackup{name, backupHead(name)};
+}
+
+Answer deleteBackup(const HttpRequest &request, const Query &, const ApiContext &context)
+{
+    if (const auto removed = context.file.removeBackup(nameIn(request)); !removed)
+        return failureReply(removed.error());
+    return HttpReply{204};
+}
+
+Answer getJobs(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    return jsonReply({{QStringLiteral("jobs"), allJobs(context)}});
+}
+
+Answer getJob(const HttpRequest &request, const Query &, const ApiContext &context)
+{
+    const auto job = findJob(context, QByteArrayView(request.path).sliced(kJobsPath.size()));
+    if (!job || !maySee(*request.rights, *job)) {
+        return problemReply(404, "no_such_job",
+                            "There is no job of this number; a node forgets them when it stops.");
+    }
+    return jsonReply(*job);
+}
+
+Answer postLogLevel(const HttpRequest &, const Query &query, const ApiContext &context)
+{
+    const auto rules = query.value("level");
+    if (rules && rules->isEmpty())
+        return problemReply(400, "bad_parameter", "The parameter 'level' is empty.");
+    const auto changed = context.settings.process.changeLogRules(rules.value_or(QByteArray()));
+    if (!changed)
+        return failureReply(changed.error());
+    return jsonReply({{QStringLiteral("level"), QString::fromUtf8(changed->now)},
+                      {QStringLiteral("before"), QString::fromUtf8(changed->before)}});
+}
+
+} // namespace dynakv::rest

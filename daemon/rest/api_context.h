@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/coordinator.h"
+#include "daemon/rest/http_metrics.h"
+#include "daemon/rest/http_names.h"
+#include "daemon/rest/process_hooks.h"
+#include "shared/base/limits.h"
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <variant>
+#include <vector>
+
+namespace dynakv::store {
+class Table;
+}
+
+namespace dynakv::storage {
+class FileKeeper;
+}
+
+namespace dynakv::rest {
+
+class PrefixDeletions;
+
+/// Settings of the REST API. Those of the HTTP server are in http::FrontDoorConfig.
+struct ApiSettings
+{
+    qsizetype valueBytesMax = base::limits::kValueBytesDefault;
+    QByteArray programVersion = {};
+    core::Durability durability = core::Durability::Sync;         ///< Default of `durability`.
+    core::WriteConcern writeConcern = core::kDefaultWriteConcern; ///< Default of `w`.
+    core::ReadConcern readConcern = {};                           ///< Default of `r`.
+    int watchBeatMs = 15'000; ///< Interval of keep-alive comments on an event stream.
+    ProcessHooks process = {};
+};
+
+/// The objects and settings that handlers use. All of them outlive the handlers, and any thread may
+/// use them.
+struct ApiContext
+{
+    const store::Table &table;
+    core::Coordinator &coordinator;
+    storage::FileKeeper &file;
+    PrefixDeletions &deletions;
+    std::function<qint64()> wallMs; ///< Unix time, decides which values have expired.
+    ApiSettings settings = {};
+    std::shared_ptr<HttpMetrics> metrics = std::make_shared<HttpMetrics>(); ///< Of this thread.
+    AllMetrics allMetrics = {{metrics}};
+};
+
+/// A request for the node thread, and a function that converts its outcome to an answer.
+template <typename Request>
+struct Pending
+{
+    Request request = {};
+    std::function<HttpReply(const typename Request::Outcome &)> toReply = {};
+};
+
+/// An endless stream of changes.
+struct PendingWatch
+{
+    QByteArray prefix = {};
+    bool hasValues = false;
+    std::optional<QByteArray> after = {}; ///< The last event id that the client has seen.
+};
+
+/// A backup that is sent as the body after \a head.
+struct PendingBackup
+{
+    QByteArray name = {};
+    HttpReply head = {};
+    quint64 job = 0;          ///< The job that writes the backup. 0: it is complete.
+    bool isTemporary = false; ///< The backup is removed after it was sent.
+};
+
+/// The result of a handler: the answer itself, or what is needed to answer.
+using Answer = core::ForEachRequest<Pending, HttpReply, PendingWatch, PendingBackup>;
+
+} // namespace dynakv::rest

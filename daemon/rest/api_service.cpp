@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/api_service.h"
+
+#include "daemon/rest/backup_stream.h"
+#include "daemon/rest/http_names.h"
+#include "daemon/rest/router.h"
+#include "shared/base/request_scope.h"
+
+#include <QPointer>
+
+namespace dynakv::rest {
+
+ApiService::ApiService(ApiContext context, http::FrontDoor &door,
+                       std::shared_ptr<base::ReturnPath> returnPath)
+    : m_context(std::move(context))
+    , m_door(door)
+    , m_log(*m_context.metrics, m_context.settings.process.slowRequestMs)
+    , m_returnPath(std::move(returnPath))
+    , m_watches(m_context, m_context.settings.watchBeatMs,
+                [path = m_returnPath](base::Mailbox::Task task) { path->post(std::move(task)); })
+{
+}
+
+ApiService::~ApiService()
+{
+    for (const QByteArray &line : m_openOperations)
+        http::AuditLog::interrupted(line);
+}
+
+std::vector<http::RoutingRule> ApiService::rules()
+{
+    std::vector<http::RoutingRule> rules;
+    for (const Route &route : routes()) {
+        const auto fitsPath = [this, &route] {
+            const http::Connection *const client = m_door.delivering();
+            return client && route.fitsPath(client->path());
+        };
+        rules.push_back({route.method, route.path, fitsPath, [this, &route] { serve(&route); }});
+    }
+    return rules;
+}
+
+void ApiService::serve(const Route *route)
+{
+    http::Connection *const client = m_door.delivering();
+    const auto request = client ? client->takeRequest() : std::nullopt;
+    if (!request)
+        return;
+    const base::RequestScope scope(request->requestId);
+    Answer made = answerBy(route, *request, m_context);
+    RequestTrace trace{endpointIndexOf(route), request->method, request->path, request->requestId,
+                       m_door.deliveredUs()};
+    if (route && (route->need == Need::Everything || route->need == Need::WritePrefix))
+        trace.audit = http::AuditLog::lineFor(route->path, *request, client->peerAddress());
+    if (auto *reply = std::get_if<HttpReply>(&made))
+        return answer(client, trace, std::move(*reply));
+    if (auto *watch = std::get_if<PendingWatch>(&made)) {
+        m_watches.watch(*watch, *client);
+        // nginx would otherwise hold back events until they fill a buffer.
+        answer(client, trace,
+               {200,
+                "text/event-stream",
+                {},
+                {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}});
+        return;
+    }
+    if (auto *backup = std::get_if<PendingBackup>(&made)) {
+        client->setBodyStream(std::make_unique<BackupStream>(
+            *client, m_context.file, *backup,
+            [path = m_returnPath](base::Mailbox::Task task) { path->post(std::move(task)); },
+            m_reader));
+        return answer(client, trace, std::move(backup->head));
+    }
+    const auto submitPending = [&](auto &pending) {
+        if constexpr (requires { pending.toReply; })
+            submit(std::move(pending), *client, std::move(trace));
+    };
+    std::visit(submitPending, made);
+}
+
+template <typename Request>
+void ApiService::submit(Pending<Request> pending, http::Connection &client, RequestTrace trace)
+{
+    using Outcome = typename Request::Outcome;
+    m_context.metrics->waitingRequests.add();
+    if (!trace.audit.isEmpty())
+        m_openOperations.append(trace.audit);
+    auto reply = [service = weak_from_this(), client = QPointer<http::Connection>(&client),
+                  trace = std::move(trace),
+                  toReply = std::move(pending.toReply)](const Outcome &outcome) {
+        if (const auto self = service.lock()) {
+            self->m_context.metrics->waitingRequests.add(-1);
+            if (!trace.audit.isEmpty())
+                self->m_openOperations.removeOne(trace.audit);
+            const base::RequestScope scope(trace.requestId);
+            self->answer(client, trace, toReply(outcome));
+        }
+    };
+    // The node thread calls this, and only carries `reply` back to this thread.
+    auto done = [path = m_returnPath, reply = std::move(reply)](Outcome outcome) mutable {
+        path->post([reply = std::move(reply), outcome = std::move(outcome)] { reply(outcome); });
+    };
+    m_context.coordinator.submit(std::move(pending.request), std::move(done));
+}
+
+void ApiService::answer(http::Connection *client, const RequestTrace &trace, HttpReply reply)
+{
+    const int status = reply.status;
+    if (client)
+        client->answer(std::move(reply));
+    if (!trace.audit.isEmpty() && status != 403) // The connection logs refusals.
+        http::AuditLog::operated(trace.audit, status);
+    m_log.answered(trace, status, m_door.nowUs());
+}
+
+} // namespace dynakv::rest

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/http/server.h"
+#include "daemon/rest/api_context.h"
+#include "daemon/rest/request_log.h"
+#include "daemon/rest/watch_hub.h"
+#include "shared/base/task_thread.h"
+
+#include <QByteArrayList>
+
+#include <memory>
+
+namespace dynakv::rest {
+
+/// The REST API on one HTTP thread. Calls the handler of each request and carries out its Answer:
+/// sends the reply, begins a stream, or submits a request to the node thread. The Coordinator
+/// limits how many requests wait.
+class ApiService final : public http::Service, public std::enable_shared_from_this<ApiService>
+{
+public:
+    ApiService(ApiContext context, http::FrontDoor &door,
+               std::shared_ptr<base::ReturnPath> returnPath);
+    ~ApiService() override;
+
+    [[nodiscard]] std::vector<http::RoutingRule> rules() override;
+    void serveUnknown() override { serve(nullptr); }
+    void stopping() override { m_watches.sendChanges(); }
+
+private:
+    /// Answers the request that the door is delivering. \a route is null if there is no match.
+    void serve(const Route *route);
+    template <typename Request>
+    void submit(Pending<Request> pending, http::Connection &client, RequestTrace trace);
+    /// \a client is null if it has left.
+    void answer(http::Connection *client, const RequestTrace &trace, HttpReply reply);
+
+    const ApiContext m_context;
+    http::FrontDoor &m_door;
+    RequestLog m_log;
+    QByteArrayList m_openOperations; ///< Audit lines that wait for their result.
+    std::shared_ptr<base::ReturnPath> m_returnPath;
+    WatchHub m_watches;
+    base::TaskThread m_reader; ///< Reads files for clients.
+};
+
+} // namespace dynakv::rest

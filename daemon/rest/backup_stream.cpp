@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/backup_stream.h"
+
+#include "daemon/storage/file_keeper.h"
+
+#include <QLoggingCategory>
+
+namespace dynakv::rest {
+namespace {
+
+Q_LOGGING_CATEGORY(lcBackup, "dynakv.http.backup", QtInfoMsg)
+
+constexpr qint64 kReadBytes = 256 * 1024;
+constexpr int kPollMs = 50;
+
+} // namespace
+
+BackupStream::BackupStream(http::Connection &client, storage::FileKeeper &files,
+                           PendingBackup request, Post post, base::TaskThread &reader)
+    : m_client(client)
+    , m_files(files)
+    , m_request(std::move(request))
+    , m_post(std::move(post))
+    , m_reader(reader)
+{
+    QObject::connect(&m_poll, &QTimer::timeout, &m_poll, [this] { awaitBackup(); });
+    m_poll.start(kPollMs);
+}
+
+BackupStream::~BackupStream()
+{
+    *m_self = nullptr;
+    if (!m_request.isTemporary)
+        return;
+    if (!m_reader.start()) {
+        (void)m_files.removeBackup(m_request.name);
+        return;
+    }
+    // Removing a large file takes a while. Some systems do not remove open files.
+    m_reader.post([&files = m_files, file = std::move(m_file), name = m_request.name]() mutable {
+        file.reset();
+        (void)files.removeBackup(name);
+    });
+}
+
+void BackupStream::awaitBackup()
+{
+    if (m_request.job != 0) {
+        const auto job = m_files.job(m_request.job);
+        if (job && job->state == storage::StorageJob::State::Running)
+            return;
+    }
+    m_poll.stop();
+    const auto started = m_reader.start();
+    auto file = started ? m_files.openBackup(m_request.name) : started.error();
+    if (!file) {
+        qCWarning(lcBackup, "a client got no backup: %s", file.error().message.constData());
+        return m_client.leave(); // Destroys this.
+    }
+    m_file = std::move(*file);
+    sendNext();
+}
+
+void BackupStream::sendNext()
+{
+    if (!m_file || m_isReading || !m_client.hasRoom())
+        return;
+    m_isReading = true;
+    m_reader.post([file = m_file, offset = m_sentBytes, self = m_self, post = m_post] {
+        post([self, part = file->readAt(offset, kReadBytes)] {
+            if (*self)
+                (*self)->onPartRead(part);
+        });
+    });
+}
+
+void BackupStream::onPartRead(const base::Result<QByteArray> &part)
+{
+    m_isReading = false;
+    if (!part) {
+        qCWarning(lcBackup, "a client got only a part of a backup: %s",
+                  part.error().message.constData());
+        return m_client.leave(); // Destroys this.
+    }
+    if (part->isEmpty())
+        return m_client.endStream(); // Destroys this.
+    m_sentBytes += part->size();
+    const auto self = m_self;
+    m_client.sendPart(*part);
+    if (*self)
+        sendNext();
+}
+
+} // namespace dynakv::rest

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/http/connection.h"
+#include "daemon/rest/api_context.h"
+#include "shared/base/file_system.h"
+#include "shared/base/task_thread.h"
+
+#include <QTimer>
+
+#include <functional>
+#include <memory>
+
+namespace dynakv::rest {
+
+/// Sends a backup to a client, once it is written. The file is read on another thread, one part at
+/// a time, whenever the client has taken the last one. If something fails, the connection is cut,
+/// so that the client sees that the body is not complete.
+///
+/// A temporary backup is removed when the client has it or leaves.
+///
+/// Thread: the HTTP thread's.
+class BackupStream final : public http::BodyStream
+{
+public:
+    /// Runs a task on this thread, or drops it if the thread has ended.
+    using Post = std::function<void(std::function<void()>)>;
+
+    /// \a client owns the stream. \a files and \a reader outlive it.
+    BackupStream(http::Connection &client, storage::FileKeeper &files, PendingBackup request,
+                 Post post, base::TaskThread &reader);
+    ~BackupStream() override;
+
+    void onSent() override { sendNext(); }
+    [[nodiscard]] bool hasEnd() const override { return true; }
+
+private:
+    void awaitBackup();
+    void sendNext();
+    void onPartRead(const base::Result<QByteArray> &part);
+
+    http::Connection &m_client;
+    storage::FileKeeper &m_files;
+    const PendingBackup m_request;
+    Post m_post;
+    base::TaskThread &m_reader;
+    QTimer m_poll; ///< Runs while the backup is being written.
+    std::shared_ptr<base::File> m_file = {};
+    qint64 m_sentBytes = 0;
+    bool m_isReading = false;
+    /// Lets tasks see whether the stream still exists.
+    std::shared_ptr<BackupStream *> m_self = std::make_shared<BackupStream *>(this);
+};
+
+} // namespace dynakv::rest

@@ -1,0 +1,304 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/batch.h"
+
+#include "daemon/rest/handler_checks.h"
+#include "daemon/rest/handlers.h"
+#include "daemon/rest/http_names.h"
+#include "daemon/rest/key_reply.h"
+#include "daemon/rest/request_options.h"
+#include "daemon/store/table.h"
+#include "shared/base/limits.h"
+#include "shared/text/strict_json.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+namespace dynakv::rest {
+namespace {
+
+using Status = core::WriteOutcome::Status;
+
+/// Above this size, an answer repeats no more keys and explains no more errors. Otherwise 10,000
+/// lines could make it many times as large as the request.
+constexpr qsizetype kRepeatBytesMax = base::limits::kBatchBytesMax / 4 * 5;
+
+/// Returns `{"key":...,"status":...`; the caller adds the rest.
+void appendHead(QByteArray &json, const QByteArray &key, int status)
+{
+    json.append('{');
+    if (!key.isEmpty() && json.size() < kRepeatBytesMax) {
+        appendKey(json, key);
+        json.append(',');
+    }
+    json.append("\"status\":").append(QByteArray::number(status));
+}
+
+void appendVersion(QByteArray &json, const core::Version &version)
+{
+    json.append(",\"version\":\"").append(version.toString()).append('"');
+}
+
+void appendFault(QByteArray &json, const QByteArray &key, const Failure &fault)
+{
+    appendHead(json, key, fault.status);
+    const QByteArray detail = json.size() < kRepeatBytesMax ? fault.detail : QByteArray();
+    json.append(",\"error\":{\"code\":\"").append(fault.code);
+    json.append("\",\"detail\":").append(text::toJsonString(detail)).append('}');
+}
+
+Failure tooMuch()
+{
+    return {413, "too_large", "The answer would be larger than 16 MiB; ask for this key again."};
+}
+
+constexpr const char *kLinesType = "application/x-ndjson";
+
+std::optional<HttpReply> refusedLines(const HttpRequest &request)
+{
+    if (!request.hasBody)
+        return lengthRequiredReply();
+    const QByteArray fault = encodingFault(request);
+    if (bareType(request.contentType) != kLinesType || !fault.isEmpty()) {
+        HttpReply reply =
+            problemReply(415, "unsupported_type",
+                         !fault.isEmpty() ? fault : "Send lines of JSON as application/x-ndjson.");
+        reply.headers.emplace_back("Accept", kLinesType);
+        return reply;
+    }
+    const qsizetype ends = request.body.count('\n');
+    const qsizetype lines = request.body.isEmpty() || request.body.endsWith('\n') ? ends : ends + 1;
+    if (lines <= base::limits::kBatchLinesMax)
+        return std::nullopt;
+    return problemReply(413, "too_many_lines",
+                        "A batch has at most " + QByteArray::number(base::limits::kBatchLinesMax) +
+                            " lines; nothing was changed.");
+}
+
+/// Returns \a line, with a fault if the client may not do it.
+BatchLine checked(BatchLine line, const security::Rights &rights)
+{
+    const bool isRead = line.op == BatchLine::Op::Get;
+    if (!line.fault && !(isRead ? rights.mayRead(line.key) : rights.mayWrite(line.key)))
+        line.fault = Failure{403, "forbidden", allowedKeysText(rights, !isRead)};
+    return line;
+}
+
+/// Returns why gets cannot be answered from the table of this node, if there is a reason.
+std::optional<Failure> faultOfGets(const Query &query, const ApiContext &context)
+{
+    if (!query.value("r") && context.settings.readConcern != core::ReadConcern{})
+        return Failure{409, "conflict",
+                       "A batch reads only this node, but --read-replicas asks for more. Use GET, "
+                       "or add r=1."};
+    if (context.coordinator.clusterView()->isBehind)
+        return Failure{503, "catching_up",
+                       "This node lacks recent writes. Use GET, or another node."};
+    return std::nullopt;
+}
+
+void addLines(Batch &batch, QByteArrayView body, qsizetype valueBytesMax,
+              const security::Rights &rights, const std::optional<Failure> &getFault)
+{
+    while (!body.isEmpty()) {
+        const qsizetype end = body.indexOf('\n');
+        BatchLine line =
+            checked(parseBatchLine(end < 0 ? body : body.first(end), valueBytesMax), rights);
+        if (!line.fault && line.op == BatchLine::Op::Get)
+            line.fault = getFault;
+        batch.add(std::move(line));
+        body = end < 0 ? QByteArrayView() : body.sliced(end + 1);
+    }
+}
+
+HttpReply linesReply(const QByteArray &lines)
+{
+    return {200, kLinesType, lines, {{"Cache-Control", "no-store"}}};
+}
+
+/// Returns the weakest durability and the fewest replicas of all writes that were done.
+std::optional<core::WriteOutcome> weakest(const std::vector<core::WriteOutcome> &outcomes)
+{
+    std::optional<core::WriteOutcome> weakest;
+    for (const core::WriteOutcome &each : outcomes) {
+        if (each.status != core::WriteOutcome::Status::Done)
+            continue;
+        if (!weakest)
+            weakest = each;
+        weakest->durability = std::min(weakest->durability, each.durability);
+        weakest->acked = std::min(weakest->acked, each.acked);
+    }
+    return weakest;
+}
+
+} // namespace
+
+void Batch::add(BatchLine line)
+{
+    Row row{std::move(line)};
+    if (!row.line.fault && row.line.op == BatchLine::Op::Get) {
+        linkWrites();
+        if (const auto last = m_lastWrite.find(row.line.key); last != m_lastWrite.end())
+            row.previous = last->second;
+        row.found = m_read(row.line.key);
+        m_readBytes += row.found ? row.found->value.size() : 0;
+        if (m_readBytes > base::limits::kBatchBytesMax) {
+            row.found.reset();
+            row.line.fault = tooMuch();
+        }
+    } else if (!row.line.fault) {
+        row.write = m_writeCount++;
+    }
+    m_rows.push_back(std::move(row));
+}
+
+void Batch::linkWrites()
+{
+    for (; m_linked < m_rows.size(); ++m_linked) {
+        Row &row = m_rows[m_linked];
+        if (row.write == kNone)
+            continue;
+        const auto [last, isFirst] = m_lastWrite.try_emplace(row.line.key, m_linked);
+        if (!isFirst)
+            row.previous = std::exchange(last->second, m_linked);
+    }
+}
+
+std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &options)
+{
+    std::set<QByteArrayView> conditional;
+    for (const Row &row : m_rows) {
+        if (row.write != kNone && !row.line.condition.isEmpty())
+            conditional.insert(row.line.key);
+    }
+    std::vector<core::WriteRequest> writes;
+    writes.reserve(m_writeCount);
+    for (const Row &row : m_rows) {
+        if (row.write == kNone)
+            continue;
+        core::WriteRequest &write = writes.emplace_back(options);
+        write.key = row.line.key;
+        write.kind = row.line.op == BatchLine::Op::Put ? core::RecordKind::Value
+                                                       : core::RecordKind::Tombstone;
+        write.value = row.line.value;
+        write.contentType = row.line.contentType;
+        write.ttlMs = row.line.ttlMs;
+        write.condition = row.line.condition;
+        // All lines of a key are handled in one place, which keeps their order.
+        write.isForHome = !conditional.empty() && conditional.contains(row.line.key);
+    }
+    return writes;
+}
+
+QByteArray Batch::answer(const std::vector<core::WriteOutcome> &outcomes,
+                         core::Readiness readiness) const
+{
+    constexpr qsizetype kUsualLineBytes = 128;
+    QByteArray json;
+    json.reserve(static_cast<qsizetype>(m_rows.size()) * kUsualLineBytes);
+    for (const Row &row : m_rows) {
+        const qsizetype before = json.size();
+        appendRow(json, row, outcomes, readiness);
+        const bool isRead = row.line.op == BatchLine::Op::Get && !row.line.fault;
+        if (isRead && json.size() > base::limits::kBatchBytesMax) {
+            json.truncate(before);
+            appendFault(json, row.line.key, tooMuch());
+        }
+        json.append("}\n");
+    }
+    return json;
+}
+
+void Batch::appendRow(QByteArray &json, const Row &row,
+                      const std::vector<core::WriteOutcome> &outcomes,
+                      core::Readiness readiness) const
+{
+    if (row.line.fault) {
+        appendFault(json, row.line.key, *row.line.fault);
+    } else if (row.line.op == BatchLine::Op::Get) {
+        appendRead(json, row, outcomes, readiness);
+    } else if (const auto &outcome = outcomes[row.write]; outcome.status == Status::Done) {
+        appendHead(json, row.line.key, 200);
+        appendVersion(json, etagOf(outcome));
+    } else {
+        appendFault(json, row.line.key, failureOf(outcome, readiness));
+        if (isUnknown(outcome))
+            json.append(",\"outcome\":\"unknown\"");
+        // The client learns the current version.
+        if (outcome.status == Status::ConditionFailed && outcome.existed)
+            appendVersion(json, etagOf(outcome));
+    }
+}
+
+void Batch::appendRead(QByteArray &json, const Row &row,
+                       const std::vector<core::WriteOutcome> &outcomes,
+                       core::Readiness readiness) const
+{
+    const Failure absent{404, "not_found", "There is no value under this key."};
+    core::Record seen = row.found.value_or(core::Record{});
+    seen.version = tagOf(seen);
+    bool isThere = row.found.has_value();
+    for (std::size_t at = row.previous; at != kNone; at = m_rows[at].previous) {
+        const Row &write = m_rows[at];
+        const core::WriteOutcome &outcome = outcomes[write.write];
+        switch (outcome.status) {
+        case Status::NotReady:
+        case Status::ClockOff:
+        case Status::NoSpace:
+        case Status::ConditionFailed:
+            continue; // It changed nothing, so the previous write counts.
+        case Status::TooFewReplicas:
+        case Status::Failed:
+            return appendFault(json, row.line.key, failureOf(outcome, readiness));
+        case Status::Done:
+            break;
+        }
+        isThere = write.line.op == BatchLine::Op::Put;
+        seen.version = outcome.version;
+        seen.contentType = write.line.contentType;
+        seen.value = write.line.value;
+        break;
+    }
+    if (!isThere)
+        return appendFault(json, row.line.key, absent);
+    appendHead(json, row.line.key, 200);
+    appendVersion(json, seen.version);
+    json.append(',');
+    appendValue(json, seen);
+}
+
+Answer postBatch(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    if (query.value("r").value_or("1") != "1")
+        return problemReply(400, "bad_parameter",
+                            "A batch reads only this node, so 'r' must be 1.");
+    if (auto refused = refusedLines(request))
+        return *std::move(refused);
+    core::WriteRequest options;
+    if (auto refused = readWriteOptions(query, context, options))
+        return *std::move(refused);
+    if (auto refused = refusedUntilCaughtUp(context))
+        return *std::move(refused);
+
+    const auto batch = std::make_shared<Batch>(
+        [&table = context.table, wallMs = context.wallMs()](const QByteArray &key) {
+            auto record = table.find(key);
+            return record && record->isLive(wallMs) ? std::move(record) : std::nullopt;
+        });
+    addLines(*batch, request.body, context.settings.valueBytesMax, *request.rights,
+             faultOfGets(query, context));
+    if (!batch->hasWrites())
+        return linesReply(batch->answer({}, core::Readiness::Ready));
+    return Pending<core::WriteGroup>{
+        {batch->takeWrites(options)},
+        [batch, &coordinator = context.coordinator](const auto &outcomes) {
+            HttpReply reply =
+                linesReply(batch->answer(outcomes, coordinator.clusterView()->readiness));
+            if (const auto held = weakest(outcomes))
+                addDurability(reply, *held);
+            return reply;
+        }};
+}
+
+} // namespace dynakv::rest

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/coordinator.h"
+#include "daemon/core/record.h"
+#include "daemon/rest/batch_line.h"
+
+#include <QByteArray>
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace dynakv::rest {
+
+/// The lines of one batch, from the request to the answer. All writes go to the coordinator as one
+/// group. A get is read when it is added. If an earlier line writes the same key, the get shows the
+/// result of that write instead, once its outcome is known.
+class Batch
+{
+public:
+    using Read = std::function<std::optional<core::Record>(const QByteArray &key)>;
+
+    /// \a read returns the live record of a key.
+    explicit Batch(Read read)
+        : m_read(std::move(read))
+    {
+    }
+
+    void add(BatchLine line);
+    /// Returns the writes in the order of their lines, with \a options. Call it once.
+    std::vector<core::WriteRequest> takeWrites(const core::WriteRequest &options);
+    [[nodiscard]] bool hasWrites() const { return m_writeCount != 0; }
+    /// Returns one line of JSON for each line of the batch. \a outcomes are those of the writes.
+    [[nodiscard]] QByteArray answer(const std::vector<core::WriteOutcome> &outcomes,
+                                    core::Readiness readiness) const;
+
+private:
+    static constexpr std::size_t kNone = ~std::size_t{0};
+
+    struct Row
+    {
+        BatchLine line = {};
+        std::size_t write = kNone;              ///< Index among the writes.
+        std::size_t previous = kNone;           ///< Row of the previous write to this key.
+        std::optional<core::Record> found = {}; ///< The record that a get found in the table.
+    };
+
+    void linkWrites();
+    void appendRow(QByteArray &json, const Row &row,
+                   const std::vector<core::WriteOutcome> &outcomes,
+                   core::Readiness readiness) const;
+    void appendRead(QByteArray &json, const Row &row,
+                    const std::vector<core::WriteOutcome> &outcomes,
+                    core::Readiness readiness) const;
+
+    Read m_read;
+    std::vector<Row> m_rows;
+    std::size_t m_writeCount = 0;
+    /// The last row that writes each key. It is only filled for batches with a get.
+    std::map<QByteArray, std::size_t> m_lastWrite;
+    std::size_t m_linked = 0;
+    qsizetype m_readBytes = 0;
+};
+
+} // namespace dynakv::rest

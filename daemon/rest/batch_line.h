@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/write_condition.h"
+#include "daemon/rest/http_names.h"
+
+#include <QByteArray>
+
+#include <optional>
+
+namespace dynakv::rest {
+
+/// One checked line of `POST /v1/batch`: an operation, or the reason why it is refused.
+struct BatchLine
+{
+    enum class Op : quint8 { Put, Get, Delete };
+
+    Op op = Op::Get;
+    QByteArray key = {};         ///< 1 to 1024 bytes. Empty if a refused line has no valid key.
+    QByteArray value = {};       ///< The value of a put: the exact JSON text, or raw bytes.
+    QByteArray contentType = {}; ///< The type of raw bytes. Empty for JSON.
+    std::optional<qint64> ttlMs = {};
+    core::WriteCondition condition = {};
+    std::optional<Failure> fault = {};
+};
+
+/// Parses one line, without its line end. A member that is unknown or does not belong to the
+/// operation makes the line fail, so that no option is silently ignored.
+BatchLine parseBatchLine(QByteArrayView text, qsizetype valueBytesMax);
+
+} // namespace dynakv::rest

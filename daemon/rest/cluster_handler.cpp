@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/handlers.h"
+
+#include "daemon/rest/handler_checks.h"
+#include "daemon/rest/http_names.h"
+#include "daemon/store/table.h"
+#include "shared/base/api/cluster_status.h"
+#include "shared/base/limits.h"
+
+#include <QJsonArray>
+#include <QJsonDocument>
+#include <QJsonObject>
+
+#include <algorithm>
+#include <set>
+
+namespace dynakv::rest {
+namespace {
+
+using core::OperatorOutcome;
+using core::OperatorRequest;
+
+base::api::MemberStatus toStatus(const core::MemberView &member)
+{
+    std::vector<base::api::MemberProblem> problems;
+    for (const core::Problem &problem : member.problems)
+        problems.push_back({core::toText(problem.kind), problem.text});
+    return {core::toHex16(member.id),
+            member.address,
+            member.clusterAddress,
+            core::toText(member.state),
+            member.sinceMs,
+            member.isSelf,
+            member.programVersion,
+            member.keys,
+            member.bytes,
+            member.rttMs,
+            member.memoryUsedPermille,
+            member.diskUsedPermille,
+            member.mayLack,
+            member.clockOffsetMs,
+            member.pushLagMs,
+            member.isSelf ? std::nullopt : std::optional(member.hintsPending),
+            member.areHintsDropped,
+            member.partitionsEqual,
+            member.comparedMs == 0 ? std::nullopt : std::optional(member.comparedMs),
+            member.holdsPurgeBack,
+            std::move(problems)};
+}
+
+base::api::ClusterStatus toStatus(const core::ClusterView &view)
+{
+    base::api::ClusterStatus status;
+    if (view.clusterId != 0)
+        status.clusterId = core::toHex16(view.clusterId);
+    status.nodeId = core::toHex16(view.self);
+    status.state = readinessCode(view.readiness);
+    if (view.readiness != core::Readiness::Ready)
+        status.detail = readinessDetail(view);
+    status.takesWrites = view.takesWrites();
+    if (view.purgedUpToMs != 0)
+        status.purgedUpToMs = view.purgedUpToMs;
+    for (const core::MemberView &member : view.members)
+        status.members.push_back(toStatus(member));
+    return status;
+}
+
+template <typename List>
+QJsonArray listOf(const List &texts)
+{
+    QJsonArray list;
+    for (const QByteArray &text : texts)
+        list.append(QString::fromUtf8(text));
+    return list;
+}
+
+/// Returns the request \a wanted for the node thread. \a describe converts the outcome to JSON if
+/// the request succeeded.
+template <typename Describe>
+Answer operate(OperatorRequest wanted, Describe describe)
+{
+    const auto toReply = [describe](const OperatorOutcome &outcome) {
+        switch (outcome.status) {
+        case OperatorOutcome::Status::UnknownMember:
+            return problemReply(404, "no_such_member", outcome.detail);
+        case OperatorOutcome::Status::Conflict:
+            return problemReply(409, "conflict", outcome.detail);
+        case OperatorOutcome::Status::NotInTime:
+            return unavailableReply("not_handed_over", outcome.detail);
+        case OperatorOutcome::Status::Done:
+            break;
+        }
+        return jsonReply(describe(outcome));
+    };
+    return Pending<OperatorRequest>{std::move(wanted), toReply};
+}
+
+} // namespace
+
+Answer getMembership(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    const auto view = context.coordinator.clusterView();
+    std::set<QByteArray> addresses;
+    for (const core::MemberView &member : view->members) {
+        if (member.state == core::MemberState::Alive || member.state == core::MemberState::Suspect)
+            addresses.insert(member.address);
+    }
+    return jsonReply(QJsonDocument(listOf(addresses)).toJson(QJsonDocument::Compact));
+}
+
+Answer getCluster(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    base::api::ClusterStatus status = toStatus(*context.coordinator.clusterView());
+    status.timeMs = context.wallMs();
+    // The view is up to a second old. A client that has just written a key expects it here.
+    const auto self = std::ranges::find(status.members, true, &base::api::MemberStatus::isSelf);
+    if (self != status.members.end()) {
+        self->keys = context.table.liveCount();
+        self->bytes = context.table.byteCount();
+    }
+    return jsonReply(toJson(status));
+}
+
+Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)
+{
+    const QByteArray node = query.value("node").value_or(QByteArray());
+    if (node == "down") {
+        return operate({OperatorRequest::Kind::Forget, 0}, [](const OperatorOutcome &outcome) {
+            return QJsonObject{{QStringLiteral("members"), outcome.members},
+                               {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
+        });
+    }
+    const auto id = core::parseHex16(node);
+    if (!id || *id == 0) {
+        return problemReply(400, "bad_parameter",
+                            "Name the member: ?node= and its id, 16 hex digits, as /v1/cluster "
+                            "lists it, or ?node=down for all that are down.");
+    }
+    return operate({OperatorRequest::Kind::Forget, *id}, [id =
+                                                              *id](const OperatorOutcome &outcome) {
+        QJsonObject object{{QStringLiteral("forgotten"), QString::fromLatin1(core::toHex16(id))},
+                           {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
+        if (outcome.contactMs)
+            object.insert(QStringLiteral("last_contact"), timeOf(*outcome.contactMs));
+        if (outcome.comparedMs) {
+            object.insert(QStringLiteral("compared_at"), timeOf(*outcome.comparedMs));
+            object.insert(QStringLiteral("partitions_equal"), outcome.partitionsEqual);
+        }
+        return object;
+    });
+}
+
+Answer postLeave(const HttpRequest &, const Query &query, const ApiContext &context)
+{
+    // The router compares it.
+    if (!query.has("node")) {
+        return problemReply(400, "bad_parameter",
+                            "Name the node that leaves: ?node= and its id, as /v1/cluster lists "
+                            "it.");
+    }
+    const core::NodeId self = context.coordinator.clusterView()->self;
+    return operate({OperatorRequest::Kind::Leave, 0}, [self](const OperatorOutcome &outcome) {
+        return QJsonObject{{QStringLiteral("left"), QString::fromLatin1(core::toHex16(self))},
+                           {QStringLiteral("handed_to"), outcome.members},
+                           {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
+    });
+}
+
+Answer postRepair(const HttpRequest &, const Query &, const ApiContext &)
+{
+    return operate({OperatorRequest::Kind::Repair, 0}, [](const OperatorOutcome &outcome) {
+        return QJsonObject{{QStringLiteral("comparing_with"), outcome.members}};
+    });
+}
+
+Answer postRevoke(const HttpRequest &, const Query &query, const ApiContext &context)
+{
+    const auto id = core::parseHex16(query.value("token").value_or(QByteArray()));
+    if (!id || *id == 0)
+        return problemReply(400, "bad_parameter",
+                            "Name the token: ?token= and its id, 16 hex digits.");
+    const qint64 now = context.wallMs() / 1000;
+    const qint64 latest = now + base::limits::kTtlMsMax / 1000;
+    const auto until = query.number("until", latest, now, latest);
+    if (!until)
+        return problemReply(400, "bad_parameter", until.error().message);
+    const OperatorRequest revoke{OperatorRequest::Kind::Revoke, 0, {*id, *until}};
+    return operate(revoke, [id = *id](const OperatorOutcome &outcome) {
+        return QJsonObject{{QStringLiteral("revoked"), QString::fromLatin1(core::toHex16(id))},
+                           {QStringLiteral("members"), outcome.members},
+                           {QStringLiteral("not_reached"), listOf(outcome.notReached)},
+                           {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
+    });
+}
+
+Answer getRevokedTokens(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    QJsonArray tokens;
+    const auto view = context.coordinator.clusterView();
+    for (const core::RevokedToken &each : view->revokedTokens) {
+        tokens.append(
+            QJsonObject{{QStringLiteral("id"), QString::fromLatin1(core::toHex16(each.id))},
+                        {QStringLiteral("expires_at"), timeOf(each.untilSeconds * 1000)}});
+    }
+    return jsonReply(QJsonObject{{QStringLiteral("tokens"), tokens}});
+}
+
+} // namespace dynakv::rest

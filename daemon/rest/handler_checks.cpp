@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/handler_checks.h"
+
+#include "daemon/rest/http_names.h"
+#include "shared/base/api/key_text.h"
+
+#include <array>
+
+namespace dynakv::rest {
+namespace {
+
+struct ReadinessText
+{
+    const char *code;
+    const char *detail;
+};
+
+const ReadinessText &textOf(core::Readiness readiness)
+{
+    static constexpr std::array texts{
+        // In the order of core::Readiness.
+        ReadinessText{"joining", "This node has not joined a cluster yet."},
+        ReadinessText{"catching_up", "This node is still fetching what it lacks."},
+        ReadinessText{"ready", "This node is ready."},
+        ReadinessText{"leaving", "This node is leaving its cluster."},
+        ReadinessText{"stopping", "This node is stopping."},
+        ReadinessText{"left", "This node has left its cluster."}};
+    return texts.at(static_cast<std::size_t>(readiness));
+}
+
+/// Returns whether a node lacks keys of its cluster, because it is joining or has left.
+bool isOutside(core::Readiness readiness)
+{
+    return readiness == core::Readiness::Joining || readiness == core::Readiness::CatchingUp ||
+           readiness == core::Readiness::Left;
+}
+
+} // namespace
+
+std::optional<HttpReply> refusedBody(const HttpRequest &request)
+{
+    if (request.body.isEmpty())
+        return std::nullopt;
+    return problemReply(400, "bad_body", "This takes its parameters from the address, no body.");
+}
+
+QByteArray allowedKeysText(const security::Rights &rights, bool isWrite)
+{
+    constexpr qsizetype shownMax = 8;
+    std::vector<QByteArray> prefixes = rights.writePrefixes;
+    if (!isWrite)
+        prefixes.insert(prefixes.end(), rights.readPrefixes.begin(), rights.readPrefixes.end());
+    const QByteArray verb = isWrite ? "changing" : "reading";
+    if (prefixes.empty())
+        return "The token does not allow " + verb + " keys.";
+    QByteArrayList shown;
+    for (const QByteArray &prefix : prefixes) {
+        if (shown.size() < shownMax)
+            shown += base::api::isPlainText(prefix) ? prefix : prefix.toPercentEncoding();
+    }
+    return "The token allows " + verb + " only keys that begin with " + shown.join(" or ") + ".";
+}
+
+bool mustAskOthers(const core::ClusterView &view)
+{
+    return view.isBehind || isOutside(view.readiness);
+}
+
+std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context)
+{
+    const auto view = context.coordinator.clusterView();
+    return isOutside(view->readiness) ? std::optional(notReadyReply(*view)) : std::nullopt;
+}
+
+std::optional<HttpReply> refusedWhileBehind(const ApiContext &context)
+{
+    if (!context.coordinator.clusterView()->isBehind)
+        return std::nullopt;
+    return unavailableReply("catching_up", "This node lacks recent writes; ask another node.");
+}
+
+HttpReply notReadyReply(const core::ClusterView &view, const QJsonObject &extra)
+{
+    // For example, a node with a full disk cannot catch up.
+    const core::Problem *const refusal = view.writeRefusal();
+    const QByteArray reason = refusal ? refusal->text + "; " : QByteArray();
+    return unavailableReply(readinessCode(view.readiness), reason + readinessDetail(view), extra);
+}
+
+QByteArray readinessCode(core::Readiness readiness)
+{
+    return textOf(readiness).code;
+}
+
+QByteArray readinessDetail(const core::ClusterView &view)
+{
+    return view.detail.isEmpty() ? textOf(view.readiness).detail : view.detail;
+}
+
+} // namespace dynakv::rest

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/coordinator.h"
+#include "daemon/rest/api_context.h"
+
+#include <QJsonObject>
+
+#include <optional>
+
+/// Checks that several handlers share, and the answers that refuse a request.
+namespace dynakv::rest {
+
+/// Returns 400 for a request with a body that the handler does not use.
+std::optional<HttpReply> refusedBody(const HttpRequest &request);
+/// Returns the reason for refusing other keys: a text that says which keys the client may read, or
+/// change if \a isWrite.
+QByteArray allowedKeysText(const security::Rights &rights, bool isWrite);
+
+/// Whether other nodes must answer a read, because this one may lack keys and could not say 404.
+bool mustAskOthers(const core::ClusterView &view);
+/// Returns 503 while this node has not caught up with the others.
+std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context);
+/// Returns 503 if this node serves, but may lack recent writes.
+std::optional<HttpReply> refusedWhileBehind(const ApiContext &context);
+/// Returns 503 with the readiness of this node.
+HttpReply notReadyReply(const core::ClusterView &view, const QJsonObject &extra = {});
+/// Returns code and text for a readiness other than Ready.
+QByteArray readinessCode(core::Readiness readiness);
+QByteArray readinessDetail(const core::ClusterView &view);
+
+} // namespace dynakv::rest

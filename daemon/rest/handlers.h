@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/rest/api_context.h"
+#include "daemon/rest/query.h"
+
+/// The handlers of all requests. router.cpp has the table of their paths and parameters.
+namespace dynakv::rest {
+
+using Handler = Answer(const HttpRequest &request, const Query &query, const ApiContext &context);
+
+// Single keys.
+Handler getKey;
+Handler putKey;
+Handler patchKey; ///< Sets a new expiry. The value and its ETag stay.
+Handler deleteKey;
+Handler getKeyReplicas; ///< What each member holds for the key, or why that is unknown.
+/// Returns the key of a request: the rest of the path, percent-decoded once, or `k64`.
+base::Result<QByteArray> keyOf(const HttpRequest &request, const Query &query);
+
+// Many keys.
+Handler getKeys;    ///< Keys in byte order, page by page.
+Handler deleteKeys; ///< Deletes the first thousand keys of a prefix at once, the rest as a job.
+Handler postBatch;  ///< Lines of puts, gets and deletes, answered line by line.
+Handler getWatch;   ///< The changes of this node as server-sent events.
+
+// The cluster.
+Handler getMembership; ///< The API addresses of the alive and suspect members, sorted bytewise.
+Handler getCluster;    ///< Every known member as this node sees it.
+Handler postForget;    ///< 404 for an unknown node, 409 for one that is not down.
+Handler postLeave;     ///< Answers when other nodes hold all data of this node.
+Handler postRepair;    ///< Compares with every connected member now.
+Handler postRevoke;    ///< All members refuse a token from now on.
+Handler getRevokedTokens;
+
+// This node.
+Handler getLiveness;  ///< 200 whenever this thread can answer.
+Handler getReadiness; ///< 200 when this node answers from its own table, else 503 with the reason.
+Handler getVersion;
+Handler getIndex;      ///< Links to all paths.
+Handler getDocument;   ///< The compiled-in resources/api/openapi.json.
+Handler getStats;      ///< Figures about this node's table, data file and requests.
+Handler getMetrics;    ///< All metrics in the Prometheus text format.
+Handler postCompact;   ///< 202 with the job that rewrites the file.
+Handler postBackup;    ///< 202 with the job that writes `backups/NAME.db`.
+Handler postNewBackup; ///< Makes a backup, sends it and removes it.
+Handler getBackups;    ///< The backups that are kept on this node.
+Handler getKeptBackup;
+Handler deleteBackup;
+Handler getJobs;
+Handler getJob;
+Handler postLogLevel; ///< Until the next start. Without `level` it only returns the current one.
+
+} // namespace dynakv::rest

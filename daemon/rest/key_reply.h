@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/coordinator.h"
+#include "daemon/rest/http_names.h"
+
+/// Answers to requests for one key, and the parts of them that other answers have too.
+namespace dynakv::rest {
+
+struct KeyViewOptions
+{
+    bool isRaw = false;
+    bool withMeta = false;
+};
+/// Returns the answer to a GET. \a record is null if the key has no live value.
+HttpReply keyReply(const HttpRequest &request, const core::Record *record, KeyViewOptions options);
+/// Returns 412 with the current \a version, if there is one.
+HttpReply conditionFailedReply(const std::optional<core::Version> &version,
+                               const QByteArray &detail);
+/// Whether an Accept field asks for bytes instead of JSON.
+bool prefersBytes(QByteArrayView accept);
+
+/// Return the answer for the outcome of a write. \a readiness is that of this node, now.
+HttpReply putReply(const QByteArray &key, const core::WriteOutcome &outcome,
+                   core::Readiness readiness);
+HttpReply deleteReply(const QByteArray &key, const core::WriteOutcome &outcome,
+                      core::Readiness readiness);
+/// Return the answer for an outcome other than Done.
+HttpReply failureReply(const core::WriteOutcome &outcome, core::Readiness readiness);
+Failure failureOf(const core::WriteOutcome &outcome, core::Readiness readiness);
+/// Returns whether a failed write may still take effect. Its answer has `"outcome": "unknown"`.
+bool isUnknown(const core::WriteOutcome &outcome);
+/// Returns the version that the client sees.
+core::Version etagOf(const core::WriteOutcome &outcome);
+
+/// Adds the header `DynaKV-Durability`.
+void addDurability(HttpReply &reply, const core::WriteOutcome &outcome);
+/// Appends the JSON members of a value: `"value":` with the exact text, or for raw bytes with
+/// base64, `encoding` and `content_type`.
+void appendValue(QByteArray &json, const core::Record &record);
+/// Appends `"key":` with \a key as text, or `"key_b64":` if it is not valid UTF-8.
+void appendKey(QByteArray &json, const QByteArray &key);
+
+} // namespace dynakv::rest

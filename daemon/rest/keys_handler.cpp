@@ -1,0 +1,303 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/handlers.h"
+
+#include "daemon/rest/handler_checks.h"
+#include "daemon/rest/http_names.h"
+#include "daemon/rest/job_view.h"
+#include "daemon/rest/key_reply.h"
+#include "daemon/rest/key_search.h"
+#include "daemon/rest/list_page.h"
+#include "daemon/rest/prefix_deletions.h"
+#include "daemon/rest/request_options.h"
+#include "daemon/rest/watch_event.h"
+#include "daemon/store/table.h"
+#include "shared/base/api/key_text.h"
+#include "shared/base/limits.h"
+
+#include <algorithm>
+
+namespace dynakv::rest {
+namespace {
+
+/// Returns everything that must be the same on each page, without ambiguity between the parts.
+QByteArray identityOf(const store::ListQuery &list)
+{
+    return QByteArray::number(list.prefix.size()) + ':' + list.prefix +
+           QByteArray::number(list.delimiter.size()) + ':' + list.delimiter +
+           (list.order == store::Order::Ascending ? '+' : '-') + list.from;
+}
+
+struct ListRequest
+{
+    store::ListQuery list = {};
+    bool hasValues = false;
+    QByteArray search = {};
+};
+
+/// Reads the parameters of a listing, except `after`.
+base::Result<ListRequest> readListRequest(const Query &query)
+{
+    const auto limit =
+        query.number("limit", base::limits::kPageKeysDefault, 1, base::limits::kPageKeysMax);
+    if (!limit)
+        return limit.error();
+    const auto hasValues = query.flag("values");
+    if (!hasValues)
+        return hasValues.error();
+    const auto isReversed = query.flag("reverse");
+    if (!isReversed)
+        return isReversed.error();
+    ListRequest asked;
+    asked.hasValues = *hasValues;
+    asked.list.limit = static_cast<int>(*limit);
+    asked.list.order = *isReversed ? store::Order::Descending : store::Order::Ascending;
+    for (const auto &[name, text] :
+         {std::pair{"prefix", &asked.list.prefix}, std::pair{"from", &asked.list.from},
+          std::pair{"delimiter", &asked.list.delimiter}, std::pair{"search", &asked.search}}) {
+        *text = query.value(name).value_or(QByteArray());
+        if (text->size() > base::limits::kKeyBytesMax)
+            return {base::ErrorCode::Invalid,
+                    QByteArray("The parameter '") + name +
+                        "' is too long: no key has more than 1024 bytes."};
+    }
+    if (!asked.search.isEmpty() && !asked.list.delimiter.isEmpty())
+        return {base::ErrorCode::Invalid, "'search' and 'delimiter' cannot be used together."};
+    return asked;
+}
+
+QByteArray linkToNext(const ListRequest &asked, const QByteArray &next)
+{
+    QByteArray link = "</v1/keys?";
+    const auto add = [&link](const char *name, const QByteArray &value) {
+        if (!value.isEmpty())
+            link += name + ('=' + base::api::toTargetSegment(value)) + '&';
+    };
+    add("prefix", asked.list.prefix);
+    add("delimiter", asked.list.delimiter);
+    add("from", asked.list.from);
+    add("search", asked.search);
+    if (asked.list.order == store::Order::Descending)
+        link += "reverse=true&";
+    if (asked.hasValues)
+        link += "values=true&";
+    return link + "limit=" + QByteArray::number(asked.list.limit) + "&after=" + next +
+           ">; rel=\"next\"";
+}
+
+HttpReply pageReply(const ListRequest &asked, const store::Listing &listing,
+                    const ReadLive &readLive, const EventId &eventId, qint64 searched = 0)
+{
+    const ListPage page = makeListPage(listing, asked.list.order, readLive);
+    QByteArray body = "{\"keys\":[" + page.keys + "],\"prefixes\":[" + page.prefixes + ']';
+    QByteArray next;
+    if (page.hasMore && !page.lastRow.isEmpty()) {
+        next = PageCursor{page.lastRow}.toText(identityOf(asked.list));
+        body += ",\"next\":\"" + next + '"';
+    }
+    if (!asked.search.isEmpty())
+        body += ",\"searched\":" + QByteArray::number(searched);
+    body += ",\"total_estimate\":" + QByteArray::number(listing.totalEstimate) + '}';
+    HttpReply reply = jsonReply(body);
+    reply.headers.emplace_back("DynaKV-Event-Id", eventId.toText());
+    if (!next.isEmpty())
+        reply.headers.emplace_back("Link", linkToNext(asked, next));
+    return reply;
+}
+
+/// Returns a function that finds keys in \a values. Keys must be asked for in order.
+ReadLive readFrom(const std::vector<core::Record> &values)
+{
+    return [next = values.begin(),
+            end = values.end()](const QByteArray &key) mutable -> std::optional<core::Record> {
+        if (next == end || next->key != key)
+            return std::nullopt;
+        return *next++;
+    };
+}
+
+/// Returns the page that another member listed. Its event id belongs to that member: a watch from
+/// there has no gap, and a watch on this node starts with a `reset`.
+HttpReply otherMemberReply(const ListRequest &asked, const core::ListingOutcome &outcome,
+                           const core::ClusterView &cluster)
+{
+    if (outcome.page) {
+        core::ListedPage page = *outcome.page;
+        KeySearch search(asked.search, asked.list.limit);
+        if (!asked.search.isEmpty()) {
+            search.add(page.listing);
+            page.listing = search.found();
+            std::erase_if(page.values, [&](const auto &each) { return !search.matches(each.key); });
+        }
+        return pageReply(asked, page.listing, asked.hasValues ? readFrom(page.values) : ReadLive(),
+                         {page.boot, page.seq}, search.searched());
+    }
+    if (cluster.readiness == core::Readiness::Ready)
+        return unavailableReply("overload", outcome.detail);
+    return unavailableReply(readinessCode(cluster.readiness),
+                            readinessDetail(cluster) + "; " + outcome.detail);
+}
+
+base::Result<QByteArray> prefixFrom(const Query &query)
+{
+    const QByteArray prefix = query.value("prefix").value_or(QByteArray());
+    const auto isAll = query.flag("all");
+    if (!isAll)
+        return isAll.error();
+    if (prefix.size() > base::limits::kKeyBytesMax)
+        return {base::ErrorCode::Invalid, "No key is longer than 1024 bytes."};
+    if (prefix.isEmpty() && !*isAll)
+        return {base::ErrorCode::Invalid, "Without a prefix this deletes every key: nothing was "
+                                          "changed. Name one, or say so with ?all=true."};
+    if (!prefix.isEmpty() && *isAll)
+        return {base::ErrorCode::Invalid, "'all' goes without a prefix only: nothing was changed."};
+    return prefix;
+}
+
+HttpReply countReply(const store::Listing &listing)
+{
+    const auto listed = static_cast<qint64>(listing.keys.size());
+    QByteArray body = "{\"count\":";
+    if (listing.hasMore)
+        body += QByteArray::number(std::max(listed + 1, listing.totalEstimate)) +
+                ",\"estimated\":true}";
+    else
+        body += QByteArray::number(listed) + '}';
+    return jsonReply(body);
+}
+
+HttpReply deletedReply(qint64 deleted, bool wasBehind)
+{
+    if (wasBehind)
+        return http::unknownOutcomeReply("catching_up", kKeysMayRemain);
+    return jsonReply("{\"deleted\":" + QByteArray::number(deleted) + '}');
+}
+
+/// Answers for the first keys, which the request itself has deleted. Leaves the rest to a job.
+HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
+                         PrefixDeletions::Order rest, bool hasMore, const ApiContext &context)
+{
+    const auto failed = std::ranges::find_if(
+        outcomes, [](const auto &each) { return each.status != core::WriteOutcome::Status::Done; });
+    if (failed != outcomes.end())
+        return failureReply(*failed, context.coordinator.clusterView()->readiness);
+    rest.deleted = std::ranges::count(outcomes, true, &core::WriteOutcome::existed);
+    if (!hasMore) {
+        HttpReply reply = deletedReply(rest.deleted, rest.wasBehind);
+        addDurability(reply, outcomes.front());
+        return reply;
+    }
+    rest.options.asOfClock = outcomes.front().version.clock;
+    if (const auto job = context.deletions.begin(rest))
+        return acceptedReply(toJson(*job), context);
+    return http::unknownOutcomeReply(
+        "overload",
+        "The node cannot start another deletion job now: " + QByteArray::number(rest.deleted) +
+            " keys were deleted, the others were not. Repeat the request.");
+}
+
+} // namespace
+
+Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &context)
+{
+    auto asked = readListRequest(query);
+    if (!asked)
+        return problemReply(400, "bad_parameter", asked.error().message);
+    store::ListQuery list = asked->list;
+    if (!asked->search.isEmpty())
+        list.limit = base::limits::kPageKeysMax;
+    // Taken before the clock and the listing, so that every later change has a later event id.
+    const quint64 heldUpTo = context.coordinator.clusterView()->heldUpTo;
+    const EventId eventId = {context.table.boot(), context.table.changes().lastSeq(), heldUpTo};
+    list.wallMs = context.wallMs();
+    if (const auto after = query.value("after")) {
+        const auto cursor = PageCursor::fromText(*after, identityOf(list));
+        if (!cursor || !cursor->lastKey.startsWith(list.prefix)) {
+            return problemReply(400, "bad_cursor",
+                                "'after' takes only the 'next' of a page of the same listing; use "
+                                "'from' to start at a key.");
+        }
+        list.after = cursor->lastKey;
+    }
+    if (mustAskOthers(*context.coordinator.clusterView())) {
+        return Pending<core::ListingRequest>{
+            {list, asked->hasValues, base::limits::kRequestTimeoutMsDefault},
+            [asked = *asked,
+             &coordinator = context.coordinator](const core::ListingOutcome &outcome) {
+                return otherMemberReply(asked, outcome, *coordinator.clusterView());
+            }};
+    }
+    ReadLive readLive;
+    if (asked->hasValues) {
+        readLive = [&context, wallMs = context.wallMs()](const QByteArray &key) {
+            auto record = context.table.find(key);
+            return record && record->isLive(wallMs) ? std::move(record) : std::nullopt;
+        };
+    }
+    if (asked->search.isEmpty())
+        return pageReply(*asked, context.table.list(list), readLive, eventId);
+    KeySearch search(asked->search, asked->list.limit);
+    while (search.add(context.table.list(list)))
+        list.after = search.found().lastRow;
+    return pageReply(*asked, search.found(), readLive, eventId, search.searched());
+}
+
+Answer getWatch(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    const auto hasValues = query.flag("values");
+    if (!hasValues)
+        return problemReply(400, "bad_parameter", hasValues.error().message);
+    const QByteArray prefix = query.value("prefix").value_or(QByteArray());
+    if (prefix.size() > base::limits::kKeyBytesMax) {
+        return problemReply(400, "bad_parameter",
+                            "The parameter 'prefix' is too long: no key has more than 1024 bytes.");
+    }
+    // While a node catches up, the changes it fetches are old.
+    if (auto refused = refusedUntilCaughtUp(context))
+        return *std::move(refused);
+    // After a reconnect Last-Event-ID is newer than the `after` of the address.
+    return PendingWatch{prefix, *hasValues,
+                        request.lastEventId ? request.lastEventId : query.value("after")};
+}
+
+Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    if (auto refused = refusedBody(request))
+        return *std::move(refused);
+    if (request.ifMatch || request.ifNoneMatch || !request.atLeast.isEmpty())
+        return problemReply(400, "bad_condition", "A prefix has no version to compare with.");
+    const auto prefix = prefixFrom(query);
+    if (!prefix)
+        return problemReply(400, "bad_parameter", prefix.error().message);
+    const auto isDryRun = query.flag("dry_run");
+    if (!isDryRun)
+        return problemReply(400, "bad_parameter", isDryRun.error().message);
+    core::WriteRequest options;
+    options.kind = core::RecordKind::Tombstone;
+    if (auto refused = readWriteOptions(query, context, options))
+        return *std::move(refused);
+    if (auto refused = refusedUntilCaughtUp(context))
+        return *std::move(refused);
+
+    const bool isBehind = context.coordinator.clusterView()->isBehind;
+    store::ListQuery list;
+    list.prefix = *prefix;
+    list.limit = base::limits::kPageKeysMax;
+    list.wallMs = context.wallMs();
+    const store::Listing listing = context.table.list(list);
+    if (*isDryRun)
+        return countReply(listing);
+    if (listing.keys.empty())
+        return deletedReply(0, isBehind);
+    Pending<core::WriteGroup> group;
+    group.request.writes.reserve(listing.keys.size());
+    for (const store::ListedKey &listed : listing.keys)
+        group.request.writes.emplace_back(options).key = listed.key;
+    const PrefixDeletions::Order rest{
+        *prefix, listing.lastRow, options, 0, listing.totalEstimate, request.rights->id, isBehind};
+    group.toReply = [&context, rest, hasMore = listing.hasMore](const auto &outcomes) {
+        return firstStepReply(outcomes, rest, hasMore, context);
+    };
+    return group;
+}
+
+} // namespace dynakv::rest

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/result.h"
+
+#include <QByteArray>
+
+#include <functional>
+#include <optional>
+
+namespace dynakv::rest {
+
+/// Figures about this process. A value is missing if the system does not report it.
+struct ProcessStats
+{
+    std::optional<qint64> residentBytes = {};
+    std::optional<qint64> virtualBytes = {};
+    std::optional<double> cpuSeconds = {};
+    std::optional<qint64> openDescriptors = {};
+    std::optional<qint64> descriptorsMax = {};
+    std::optional<double> startedSeconds = {}; ///< Unix time.
+};
+
+/// The log rules before and after a change, in the form of `--log-level`.
+struct LogRulesChange
+{
+    QByteArray before = {};
+    QByteArray now = {};
+};
+
+/// Functions and settings of the whole process. Any thread may call them.
+struct ProcessHooks
+{
+    std::function<ProcessStats()> stats = [] { return ProcessStats{}; };
+    /// Sets the log rules; an empty text changes nothing. Returns Invalid for malformed rules.
+    std::function<base::Result<LogRulesChange>(const QByteArray &rules)> changeLogRules =
+        [](const QByteArray &) -> base::Result<LogRulesChange> {
+        return {base::ErrorCode::Unsupported, "this process has no log"};
+    };
+    qint64 memoryBytesMax = 0; ///< Memory limit of the table; 0: no limit.
+    int slowRequestMs = 1000;  ///< Slower requests are logged; 0: none.
+};
+
+} // namespace dynakv::rest

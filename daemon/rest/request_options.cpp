@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/request_options.h"
+
+#include "daemon/rest/http_names.h"
+#include "shared/base/limits.h"
+#include "shared/text/field_text.h"
+#include "shared/text/strict_json.h"
+
+#include <algorithm>
+#include <array>
+
+namespace dynakv::rest {
+namespace {
+
+namespace limits = base::limits;
+
+base::Error malformed()
+{
+    return {base::ErrorCode::Invalid,
+            "A condition must be * or a list of at most 16 quoted entity tags."};
+}
+
+/// Reads `durability` into \a write, or returns the answer that refuses it.
+std::optional<HttpReply> readDurability(const Query &query, core::Durability mode,
+                                        core::WriteRequest &write)
+{
+    const auto text = query.value("durability");
+    if (!text)
+        return std::nullopt;
+    write.durability = core::parseDurability(*text);
+    if (!write.durability || *write.durability == core::Durability::Memory) {
+        return problemReply(400, "bad_parameter",
+                            "The parameter 'durability' must be sync, interval or os.");
+    }
+    if (mode != core::Durability::Memory)
+        return std::nullopt;
+    return problemReply(409, "memory_mode",
+                        "This node runs with --durability memory and writes no file: nothing was "
+                        "changed. Leave 'durability' out, or ask another node.");
+}
+
+/// Forms are not among these types, because curl sends that type with every `-d`.
+bool isNeverJson(const QByteArray &type)
+{
+    return std::ranges::any_of(std::array{"multipart/", "image/", "audio/", "video/", "font/"},
+                               [&type](const char *each) { return type.startsWith(each); });
+}
+
+HttpReply unsupported(const QByteArray &detail)
+{
+    HttpReply reply = problemReply(415, "unsupported_type", detail);
+    reply.headers.emplace_back("Accept", "application/json, application/octet-stream");
+    return reply;
+}
+
+/// Reads the time to live from the parameter `ttl` or from \a member, which the body had.
+std::optional<HttpReply> readTtl(const Query &query, const std::optional<QByteArray> &member,
+                                 core::WriteRequest &write)
+{
+    const auto parameter = query.value("ttl");
+    if (parameter && member)
+        return problemReply(400, "bad_ttl",
+                            "The time to live is given twice, as a parameter and in the body.");
+    const auto &text = parameter ? parameter : member;
+    if (!text)
+        return std::nullopt;
+    const auto ttlMs = ttlMsFrom(*text);
+    if (!ttlMs)
+        return problemReply(400, "bad_ttl", ttlMs.error().message);
+    write.ttlMs = *ttlMs;
+    return std::nullopt;
+}
+
+} // namespace
+
+base::Result<core::VersionSet> versionsOf(QByteArrayView list, bool takesWeak)
+{
+    list = text::trimmedWhiteSpace(list);
+    core::VersionSet versions;
+    if (list == "*") {
+        versions.isAny = true;
+        return versions;
+    }
+    for (int count = 0; count < core::VersionSet::kVersionsMax; ++count) {
+        const bool isWeak = list.startsWith("W/");
+        if (isWeak)
+            list = list.sliced(2);
+        const qsizetype end = list.startsWith('"') ? list.indexOf('"', 1) : -1;
+        if (end < 0)
+            return malformed();
+        const auto version = core::parseVersion(list.sliced(1, end - 1));
+        if (version && (takesWeak || !isWeak))
+            versions.versions.push_back(*version);
+        list = text::trimmedWhiteSpace(list.sliced(end + 1));
+        if (list.isEmpty())
+            return versions;
+        if (!list.startsWith(','))
+            return malformed();
+        list = text::trimmedWhiteSpace(list.sliced(1));
+    }
+    return malformed();
+}
+
+base::Result<core::WriteCondition> conditionOf(const HttpRequest &request)
+{
+    core::WriteCondition condition;
+    if (request.ifMatch) {
+        auto versions = versionsOf(*request.ifMatch, false);
+        if (!versions)
+            return versions.error();
+        condition.ifMatch = *std::move(versions);
+    }
+    if (request.ifNoneMatch) {
+        auto versions = versionsOf(*request.ifNoneMatch, true);
+        if (!versions)
+            return versions.error();
+        condition.ifNoneMatch = *std::move(versions);
+    }
+    return condition;
+}
+
+bool hasWeakMatch(const HttpRequest &request)
+{
+    return request.ifMatch && request.ifMatch->contains("W/\"");
+}
+
+base::Result<core::WriteConcern> checkedConcern(const std::optional<core::WriteConcern> &concern,
+                                                const QByteArray &words,
+                                                const core::ClusterView &view)
+{
+    if (!concern || concern->count > limits::kMembersMax)
+        return {base::ErrorCode::Invalid, "must be " + words + " or a number of replicas from 1."};
+    qint64 replicas = 0;
+    for (const core::MemberView &member : view.members)
+        replicas += member.state != core::MemberState::Left ? 1 : 0;
+    // Before this node has joined, the coordinator refuses the write with a better reason.
+    if (replicas > 0 && concern->count > replicas) {
+        return {base::ErrorCode::Invalid,
+                "asks for more replicas than the " + QByteArray::number(replicas) + " there are."};
+    }
+    return *concern;
+}
+
+base::Result<int> timeoutMsOf(const Query &query)
+{
+    const auto timeoutMs =
+        query.number("timeout", limits::kRequestTimeoutMsDefault, 1, limits::kRequestTimeoutMsMax);
+    if (!timeoutMs)
+        return timeoutMs.error();
+    return static_cast<int>(*timeoutMs);
+}
+
+std::optional<HttpReply> readWriteOptions(const Query &query, const ApiContext &context,
+                                          core::WriteRequest &write)
+{
+    write.concern = context.settings.writeConcern;
+    if (const auto text = query.value("w")) {
+        const auto concern =
+            checkedConcern(core::parseWriteConcern(*text), "reachable, quorum, all",
+                           *context.coordinator.clusterView());
+        if (!concern)
+            return problemReply(400, "bad_parameter",
+                                "The parameter 'w' " + concern.error().message);
+        write.concern = *concern;
+    }
+    const auto timeoutMs = timeoutMsOf(query);
+    if (!timeoutMs)
+        return problemReply(400, "bad_parameter", timeoutMs.error().message);
+    write.timeoutMs = *timeoutMs;
+    return readDurability(query, context.settings.durability, write);
+}
+
+base::Result<qint64> ttlMsFrom(QByteArrayView text)
+{
+    constexpr qint64 secondsMin = limits::kTtlMsMin / 1000;
+    constexpr qint64 secondsMax = limits::kTtlMsMax / 1000;
+    const auto seconds = text::decimalFrom(text);
+    if (!seconds || *seconds < secondsMin || *seconds > secondsMax)
+        return {base::ErrorCode::Invalid, "'ttl' must be a whole number of seconds from 1 to " +
+                                              QByteArray::number(secondsMax) +
+                                              ", which is ten years."};
+    return *seconds * 1000;
+}
+
+QByteArray valueTooLargeText(qsizetype valueBytesMax)
+{
+    return "A value has at most " + QByteArray::number(valueBytesMax) +
+           " bytes here; see --max-value-bytes.";
+}
+
+QByteArray bareType(const QByteArray &contentType)
+{
+    const qsizetype semicolon = contentType.indexOf(';');
+    return contentType.first(semicolon < 0 ? contentType.size() : semicolon).trimmed().toLower();
+}
+
+QByteArray encodingFault(const HttpRequest &request)
+{
+    const QByteArray &encoding = request.contentEncoding;
+    if (encoding.isEmpty() || text::equalsIgnoringCase(encoding, "identity"))
+        return {};
+    return "The body has the Content-Encoding '" + encoding + "'. Send it without one.";
+}
+
+HttpReply lengthRequiredReply()
+{
+    return problemReply(411, "length_required",
+                        "This carries a body: Content-Length or Transfer-Encoding is missing.");
+}
+
+std::optional<HttpReply> readPutBody(const HttpRequest &request, const Query &query,
+                                     qsizetype valueBytesMax, core::WriteRequest &write)
+{
+    if (!request.hasBody)
+        return lengthRequiredReply();
+    if (const QByteArray fault = encodingFault(request); !fault.isEmpty()) {
+        HttpReply reply = unsupported(fault);
+        reply.headers.emplace_back("Accept-Encoding", "identity");
+        return reply;
+    }
+    const auto raw = query.flag("raw");
+    if (!raw)
+        return problemReply(400, "bad_parameter", raw.error().message);
+    const QByteArray type = bareType(request.contentType);
+    std::optional<QByteArray> ttl;
+    if (*raw || type == http::kBytesType) {
+        write.contentType = request.contentType.isEmpty() ? http::kBytesType : request.contentType;
+        if (!text::isMediaType(write.contentType))
+            return problemReply(400, "bad_type", "Content-Type is not a media type.");
+        write.value = request.body;
+    } else {
+        if (isNeverJson(type))
+            return unsupported("Send {\"value\": <any JSON>} as JSON, or bytes as "
+                               "application/octet-stream or with ?raw.");
+        auto envelope = text::parsePutBody(request.body);
+        if (!envelope)
+            return problemReply(400, "bad_json", envelope.error().message);
+        write.value = std::move(envelope->value);
+        ttl = std::move(envelope->ttl);
+    }
+    if (write.value.size() > valueBytesMax)
+        return problemReply(413, "too_large", valueTooLargeText(valueBytesMax));
+    return readTtl(query, ttl, write);
+}
+
+} // namespace dynakv::rest

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/rest/api_context.h"
+#include "daemon/rest/query.h"
+
+#include <optional>
+
+/// Reads the options and the body of a request. Functions that return an optional answer return the
+/// one that refuses the request, or nothing if it is fine.
+namespace dynakv::rest {
+
+/// Parses a list of entity tags, or `*` (RFC 9110, 8.8.3), into versions. A tag that is not one of
+/// our versions matches nothing; a weak tag (`W/`) matches only if \a takesWeak.
+base::Result<core::VersionSet> versionsOf(QByteArrayView list, bool takesWeak);
+/// Parses If-Match and If-None-Match, with the errors of versionsOf().
+base::Result<core::WriteCondition> conditionOf(const HttpRequest &request);
+/// Whether If-Match has a weak tag, which never matches.
+bool hasWeakMatch(const HttpRequest &request);
+/// Tells the client why its If-Match with such a tag has failed.
+inline constexpr const char *kWeakMatch =
+    "If-Match has a weak tag (W/), which never matches. Proxies that compress answers make tags "
+    "weak. Send it without W/.";
+
+/// Returns \a concern if there are enough members. The error message is the end of a sentence that
+/// begins with the name of the parameter. \a words lists its valid words, for that message.
+base::Result<core::WriteConcern> checkedConcern(const std::optional<core::WriteConcern> &concern,
+                                                const QByteArray &words,
+                                                const core::ClusterView &view);
+base::Result<int> timeoutMsOf(const Query &query);
+/// Reads `w`, `durability` and `timeout` into \a write.
+std::optional<HttpReply> readWriteOptions(const Query &query, const ApiContext &context,
+                                          core::WriteRequest &write);
+
+/// Reads value, content type and time to live from a PUT into \a write. The body is raw bytes with
+/// `application/octet-stream` or `?raw`, and JSON otherwise.
+std::optional<HttpReply> readPutBody(const HttpRequest &request, const Query &query,
+                                     qsizetype valueBytesMax, core::WriteRequest &write);
+/// Converts a time to live, from one second to ten years, to milliseconds.
+base::Result<qint64> ttlMsFrom(QByteArrayView seconds);
+QByteArray valueTooLargeText(qsizetype valueBytesMax);
+/// Returns a content type without its parameters, in lower case.
+QByteArray bareType(const QByteArray &contentType);
+/// Returns why the Content-Encoding of the body is refused. Empty: it leaves the body unchanged.
+QByteArray encodingFault(const HttpRequest &request);
+/// Returns 411 for a missing body.
+HttpReply lengthRequiredReply();
+
+} // namespace dynakv::rest

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/rest_server.h"
+
+#include "daemon/rest/api_service.h"
+#include "daemon/rest/request_options.h"
+#include "daemon/store/table.h"
+
+#include <QDateTime>
+#include <QSysInfo>
+
+#include <algorithm>
+
+namespace dynakv::rest {
+namespace {
+
+/// Room for the JSON around a value.
+constexpr qsizetype kEnvelopeBytesMax = 64 * 1024;
+
+qint64 currentWallMs()
+{
+    return QDateTime::currentMSecsSinceEpoch();
+}
+
+/// Returns the clock that decides what has expired. Members must agree on that, also if the clock
+/// of this node is wrong.
+std::function<qint64()> clockOf(const core::Coordinator &coordinator)
+{
+    return
+        [&coordinator] { return currentWallMs() + coordinator.clusterView()->clockCorrectionMs; };
+}
+
+http::FrontDoorConfig doorConfigOf(const RestServerConfig &config,
+                                   const core::Coordinator &coordinator)
+{
+    http::FrontDoorConfig door = config.door;
+    door.hosts.names.push_back(QSysInfo::machineHostName().toUtf8());
+    door.openPaths = {"/livez", "/readyz"}; // For load balancers.
+    if (!config.secrets.empty()) {
+        door.tls = std::make_shared<http::TlsIdentity>(
+            config.secrets.front(), config.certificateNames, [] { return currentWallMs() / 1000; },
+            config.certificate);
+        (void)door.tls->context(); // Makes the certificate now, so that no client waits for it.
+        door.isRevoked = [&coordinator](quint64 token) {
+            return token != 0 && core::isRevoked(coordinator.clusterView()->revokedTokens, token);
+        };
+        door.rightsOf = [verifier = security::TokenVerifier(config.secrets),
+                         isRevoked = door.isRevoked,
+                         wallMs = clockOf(coordinator)](QByteArrayView token) mutable {
+            auto rights = verifier.rightsOf(token, wallMs() / 1000);
+            return rights && isRevoked(rights->id) ? nullptr : rights;
+        };
+        // The token protects better than the host check: another web site can make a browser send
+        // requests, but not with the token.
+        door.hosts.isOff = true;
+    }
+    const qsizetype valueBytesMax = config.api.valueBytesMax;
+    door.body = {valueBytesMax + kEnvelopeBytesMax, valueTooLargeText(valueBytesMax)};
+    door.bodyOf = {{"/v1/batch",
+                    {base::limits::kBatchBytesMax,
+                     "A batch has at most " + QByteArray::number(base::limits::kBatchBytesMax) +
+                         " bytes; send several."}}};
+    return door;
+}
+
+} // namespace
+
+RestServer::RestServer(const RestServerConfig &config, const store::Table &table,
+                       core::Coordinator &coordinator, storage::FileKeeper &file)
+    : m_listen(config.listen)
+    , m_deletions(table, coordinator, clockOf(coordinator))
+    , m_server(doorConfigOf(config, coordinator))
+{
+    for (int i = 0; i < std::max(config.threads, 1); ++i)
+        m_metrics.threads.push_back(std::make_shared<HttpMetrics>());
+    for (const auto &metrics : m_metrics.threads) {
+        const ApiContext context{
+            table,      coordinator, file,     m_deletions, clockOf(coordinator),
+            config.api, metrics,     m_metrics};
+        m_server.addThread(metrics->door, [context](http::FrontDoor &door, auto path) {
+            return std::make_shared<ApiService>(context, door, std::move(path));
+        });
+    }
+}
+
+RestServer::~RestServer()
+{
+    stop();
+}
+
+base::Result<void> RestServer::start()
+{
+    const auto bound = m_server.start(m_listen);
+    if (!bound)
+        return bound.error();
+    m_port = *bound;
+    return {};
+}
+
+void RestServer::stop()
+{
+    m_server.stop();
+    m_deletions.stop();
+}
+
+} // namespace dynakv::rest

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/coordinator.h"
+#include "daemon/http/server.h"
+#include "daemon/rest/api_context.h"
+#include "daemon/rest/prefix_deletions.h"
+#include "shared/base/endpoint.h"
+#include "shared/base/result.h"
+#include "shared/security/cluster_secret.h"
+
+#include <QByteArray>
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+namespace dynakv::rest {
+
+struct RestServerConfig
+{
+    base::Endpoint listen = {}; ///< An IP address. Port 0 means any free port.
+    int threads = 1;
+    ApiSettings api = {};
+    /// RestServer adds the limits of bodies, and with `secrets` also TLS and the check of tokens.
+    http::FrontDoorConfig door = {};
+    /// Secrets of the cluster. With them the API uses HTTPS and requires a token. Without them, any
+    /// client may do everything.
+    security::ClusterSecrets secrets = {};
+    /// Returns the host names and IP addresses of this node.
+    std::function<std::vector<QByteArray>()> certificateNames = {};
+    std::shared_ptr<http::CertificateFiles> certificate =
+        {}; ///< See http::TlsIdentity. Needs `secrets`.
+};
+
+/// The REST API on an http::Server. Reads go straight to the table, writes through the coordinator.
+///
+/// Thread: the owner's.
+class RestServer
+{
+public:
+    /// The references must outlive the server.
+    RestServer(const RestServerConfig &config, const store::Table &table,
+               core::Coordinator &coordinator, storage::FileKeeper &file);
+    ~RestServer();
+    Q_DISABLE_COPY_MOVE(RestServer)
+
+    /// Returns Busy if the port is in use and Denied if it may not be bound.
+    base::Result<void> start();
+    /// Stops accepting, gives requests in flight 2 s to finish, and closes. Idempotent.
+    void stop();
+    [[nodiscard]] quint16 port() const { return m_port; }
+
+private:
+    base::Endpoint m_listen;
+    quint16 m_port = 0;
+    PrefixDeletions m_deletions;
+    AllMetrics m_metrics;
+    http::Server m_server;
+};
+
+} // namespace dynakv::rest

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/rest/handlers.h"
+
+#include <span>
+
+/// The routing table, and the answers to requests without a route.
+namespace dynakv::rest {
+
+/// The right that a client needs for a request.
+enum class Need : quint8 {
+    Everything, ///< An unlimited token. The default, so that a new route is protected.
+    Monitoring,
+    WriteKey, ///< The key of the path.
+    ReadKey,
+    WritePrefix, ///< All keys with the parameter `prefix`.
+    ReadPrefix,
+    AnyToken, ///< Any valid token. Some handlers check further rights.
+    Nothing,
+};
+
+/// One method of one path, with the handler that answers it.
+struct Route
+{
+    Method method = Method::Get; ///< Get serves HEAD too.
+    const char *path = "";       ///< A parameter in braces takes the rest: `/key/{key}`.
+    Handler *handler = nullptr;
+    Need need = Need::Everything;
+    ParameterNames parameters = {}; ///< Any other is refused, so that none is silently ignored.
+
+    /// Compares bytes: \a requested is as sent, still percent-encoded.
+    [[nodiscard]] bool fitsPath(QByteArrayView requested) const;
+};
+
+/// The whole table, the most used routes first.
+std::span<const Route> routes();
+
+/// Calls the handler of \a route. Without a route it answers 404, 405 with Allow, or OPTIONS.
+Answer answerBy(const Route *route, const HttpRequest &request, const ApiContext &context);
+/// Finds the route as QHttpServer does for a client, and answers by it.
+Answer route(const HttpRequest &request, const ApiContext &context);
+
+/// Returns the index of the counters of \a route, see HttpMetrics::endpoints. It may be null.
+std::size_t endpointIndexOf(const Route *route);
+/// The index of all requests without a route: unknown paths, methods not allowed, OPTIONS.
+inline constexpr std::size_t kNoEndpoint = 0;
+
+} // namespace dynakv::rest

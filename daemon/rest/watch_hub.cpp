@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/watch_hub.h"
+
+#include "daemon/http/connection.h"
+#include "daemon/rest/watch_event.h"
+#include "daemon/store/table.h"
+
+#include <algorithm>
+
+namespace dynakv::rest {
+namespace {
+
+/// A part ends with the change that reaches this size.
+constexpr qsizetype kPartBytes = 16 * 1024;
+/// Largest number of changes to search for one part.
+constexpr int kPartChanges = 4096;
+/// Longest time before other clients of the thread get their turn.
+constexpr int kTurnMs = 5;
+/// A client gets a bookmark after this many changes that it did not want. Otherwise its last id
+/// could be too old to reconnect with: the ring holds at least four times as many changes.
+constexpr quint64 kBookmarkChanges = 16'384;
+
+} // namespace
+
+/// One client. Its connection owns it.
+class WatchHub::Watcher final : public http::BodyStream
+{
+public:
+    Watcher(WatchHub &hub, http::Connection &client, Filter wanted)
+        : connection(client)
+        , filter(std::move(wanted))
+        , m_hub(hub)
+    {
+    }
+    ~Watcher() override { m_hub.remove(*this); }
+    void onSent() override
+    {
+        if (cursor.seq < m_hub.m_passSeq || !greeting.isEmpty())
+            m_hub.enqueue(*this);
+    }
+
+    http::Connection &connection;
+    Filter filter;
+    store::ChangeCursor cursor = {};
+    quint64 sentSeq = 0;   ///< Position in the last event id that was sent.
+    quint64 sentClock = 0; ///< Clock in the last bookmark that was sent.
+    qint64 nextBeatMs = 0;
+    QByteArray greeting = {}; ///< Its first event.
+    bool isBeatDue = false;
+    bool isQueued = false;
+
+private:
+    WatchHub &m_hub;
+};
+
+bool WatchHub::InOrder::operator()(const Watcher *left, const Watcher *right) const
+{
+    return left->filter != right->filter ? left->filter < right->filter
+                                         : std::less<>()(left, right);
+}
+
+WatchHub::WatchHub(const ApiContext &context, int beatMs, Post post)
+    : m_context(context)
+    , m_changes(context.table.changes())
+    , m_beatMs(beatMs)
+    , m_post(std::move(post))
+{
+    m_clock.start();
+    m_turnTimer.setSingleShot(true);
+    QObject::connect(&m_turnTimer, &QTimer::timeout, &m_turnTimer, [this] { turn(); });
+    QObject::connect(&m_beatTimer, &QTimer::timeout, &m_beatTimer, [this] { beat(); });
+}
+
+void WatchHub::watch(const PendingWatch &request, http::Connection &connection)
+{
+    auto made =
+        std::make_unique<Watcher>(*this, connection, Filter{request.prefix, request.hasValues});
+    updateHeld();
+    Watcher &watcher = *made;
+    begin(watcher, request.after);
+    watcher.nextBeatMs = m_clock.elapsed() + m_beatMs;
+    if (m_watchers.empty()) {
+        // The value is out of date, because it is not updated without clients.
+        m_passSeq = m_changes.lastSeq();
+        m_beatTimer.start(std::clamp(m_beatMs / 8, 1, 1000));
+    }
+    m_watchers.insert(&watcher);
+    m_context.metrics->watchers.add();
+    enqueue(watcher);
+    connection.setBodyStream(std::move(made)); // Destroyed with the answer to a HEAD request.
+}
+
+void WatchHub::begin(Watcher &watcher, const std::optional<QByteArray> &after)
+{
+    const quint64 boot = m_context.table.boot();
+    const auto id = after ? EventId::fromText(*after) : std::nullopt;
+    const quint64 last = m_changes.lastSeq();
+    const bool isOfOtherNode = id && id->boot != boot && id->clock != 0;
+    if (after && !isOfOtherNode && (!id || id->boot != boot || id->seq > last))
+        return reset(watcher.greeting, watcher, "unknown_id");
+    watcher.cursor.seq = id ? id->seq : last;
+    if (isOfOtherNode) {
+        const auto place = m_changes.placeBeforeAllAbove(id->clock);
+        if (!place)
+            return reset(watcher.greeting, watcher, "too_old");
+        watcher.cursor.seq = *place;
+        watcher.filter.seenClock = id->clock;
+        watcher.filter.seenSeq = last;
+    }
+    if (!m_changes.holdsAllAfter(watcher.cursor.seq))
+        return reset(watcher.greeting, watcher, "too_old");
+    watcher.sentSeq = watcher.cursor.seq;
+    appendBookmark(watcher.greeting, idAt(watcher.sentSeq));
+}
+
+void WatchHub::reset(QByteArray &text, Watcher &watcher, QByteArrayView reason)
+{
+    watcher.cursor = {m_changes.lastSeq()};
+    watcher.sentSeq = watcher.cursor.seq;
+    appendReset(text, idAt(watcher.sentSeq), reason);
+    m_context.metrics->watchResets.add();
+}
+
+/// Notes up to which clock this node has all changes of the cluster.
+void WatchHub::updateHeld()
+{
+    constexpr std::size_t kHeldMax = 256;
+    const quint64 clock = m_context.coordinator.clusterView()->heldUpTo;
+    if (!m_held.empty() && clock < m_held.back().clock)
+        m_held.clear(); // The members have changed, and a new one may bring older records.
+    if (clock == 0 || (!m_held.empty() && clock == m_held.back().clock))
+        return;
+    // The ring is asked after the view, so that it has all of those changes.
+    m_held.push_back({m_changes.lastSeq(), clock});
+    if (m_held.size() > kHeldMax)
+        m_held.pop_front();
+}
+
+EventId WatchHub::idAt(quint64 seq) const
+{
+    const auto later = std::ranges::upper_bound(m_held, seq, {}, &Held::seq);
+    const quint64 clock = later == m_held.begin() ? 0 : std::prev(later)->clock;
+    return {m_context.table.boot(), seq, clock};
+}
+
+void WatchHub::enqueue(Watcher &watcher)
+{
+    if (watcher.isQueued)
+        return;
+    watcher.isQueued = true;
+    m_queue.push_back(&watcher);
+    if (!m_turnTimer.isActive())
+        m_turnTimer.start(0);
+}
+
+void WatchHub::remove(Watcher &watcher)
+{
+    m_watchers.erase(&watcher);
+    m_context.metrics->watchers.add(-1);
+    if (watcher.isQueued)
+        std::replace(m_queue.begin(), m_queue.end(), &watcher, static_cast<Watcher *>(nullptr));
+    if (m_watchers.empty()) {
+        m_beatTimer.stop();
+        m_held.clear(); // It is not updated without clients.
+    }
+}
+
+void WatchHub::sendChanges()
+{
+    updateHeld();
+    m_passSeq = m_changes.lastSeq();
+    for (Watcher *watcher : m_watchers)
+        enqueue(*watcher);
+    turn();
+}
+
+void WatchHub::turn()
+{
+    m_turnTimer.stop();
+    const qint64 startMs = m_clock.elapsed();
+    while (!m_queue.empty()) {
+        if (m_clock.elapsed() - startMs >= kTurnMs)
+            return m_turnTimer.start(0);
+        Watcher *const watcher = m_queue.front();
+        m_queue.pop_front();
+        if (!watcher)
+            continue;
+        watcher->isQueued = false;
+        serve(*watcher);
+    }
+    wakeWhenMore();
+}
+
+void WatchHub::wakeWhenMore()
+{
+    if (m_isArmed || m_watchers.empty())
+        return;
+    m_isArmed = true;
+    m_changes.whenMore(m_passSeq, [post = m_post, weak = std::weak_ptr(m_self)] {
+        post([weak] {
+            const auto self = weak.lock();
+            if (!self)
+                return;
+            (*self)->m_isArmed = false;
+            (*self)->sendChanges();
+        });
+    });
+}
+
+void WatchHub::beat()
+{
+    // A node that has left gets no changes. Its clients must go on at another node.
+    if (m_context.coordinator.clusterView()->readiness == core::Readiness::Left) {
+        while (!m_watchers.empty())
+            (*m_watchers.begin())->connection.endStream();
+    }
+    const qint64 nowMs = m_clock.elapsed();
+    updateHeld();
+    for (Watcher *watcher : m_watchers) {
+        if (nowMs < watcher->nextBeatMs)
+            continue;
+        watcher->nextBeatMs = nowMs + m_beatMs;
+        watcher->isBeatDue = true;
+        enqueue(*watcher);
+    }
+}
+
+/// Sends the next part to \a watcher, unless the last one has not been sent yet.
+void WatchHub::serve(Watcher &watcher)
+{
+    if (!watcher.connection.hasRoom())
+        return; // onSent() queues it again.
+    QByteArray text = std::exchange(watcher.greeting, {});
+    if (watcher.cursor.seq < m_passSeq)
+        appendChanges(text, watcher);
+    const bool isBeatDue = std::exchange(watcher.isBeatDue, false);
+    const quint64 unsent = watcher.cursor.seq - watcher.sentSeq;
+    const EventId id = idAt(watcher.cursor.seq);
+    if (unsent >= kBookmarkChanges || (isBeatDue && (unsent > 0 || id.clock > watcher.sentClock))) {
+        watcher.sentSeq = id.seq;
+        watcher.sentClock = id.clock;
+        appendBookmark(text, id);
+    } else if (isBeatDue) {
+        appendComment(text);
+    }
+    if (watcher.cursor.seq < m_passSeq)
+        enqueue(watcher);
+    // Last, because sendPart() may destroy the watcher.
+    if (!text.isEmpty())
+        watcher.connection.sendPart(text);
+}
+
+void WatchHub::appendChanges(QByteArray &text, Watcher &watcher)
+{
+    const Part &part = partFor(watcher);
+    if (part.read == store::ChangeRead::Lost)
+        return reset(text, watcher, "too_old");
+    watcher.cursor = part.end;
+    if (part.changes == 0)
+        return;
+    watcher.sentSeq = part.lastSent;
+    m_context.metrics->watchEvents.add(part.changes);
+    if (text.isEmpty())
+        text = part.text; // Shared, not copied.
+    else
+        text.append(part.text);
+}
+
+const WatchHub::Part &WatchHub::partFor(const Watcher &watcher)
+{
+    if (m_part.from == watcher.cursor.seq && m_part.end.seq > m_part.from &&
+        m_part.filter == watcher.filter)
+        return m_part;
+    const Filter &filter = watcher.filter;
+    const qint64 wallMs = m_context.wallMs();
+    Part part = {watcher.filter, watcher.cursor.seq, {}, 0, 0, watcher.cursor, {}};
+    const auto add = [&](quint64 seq, const store::KeyChange &change) {
+        const bool isSeen = seq <= filter.seenSeq && change.clock() <= filter.seenClock;
+        if (isSeen || !change.key.startsWith(filter.prefix))
+            return true;
+        std::optional<core::Record> record;
+        if (filter.hasValues && change.kind == store::ChangeKind::Put &&
+            change.valueBytes <= kWatchValueBytesMax)
+            record = m_context.table.find(change.key);
+        const bool isStill = record && tagOf(*record) == change.version && record->isLive(wallMs);
+        appendChange(part.text, idAt(seq), change, isStill ? &*record : nullptr);
+        ++part.changes;
+        part.lastSent = seq;
+        return part.text.size() < kPartBytes;
+    };
+    part.read = m_changes.read(part.end, kPartChanges, add);
+    m_part = std::move(part);
+    return m_part;
+}
+
+} // namespace dynakv::rest

@@ -1,0 +1,15 @@
+# Removes or moves the files that follow Debian's rules. cpack runs this before it makes the RPMs.
+if(CPACK_GENERATOR STREQUAL "RPM")
+    foreach(component IN LISTS CPACK_COMPONENTS_ALL)
+        set(share "${CPACK_TEMPORARY_DIRECTORY}/${component}/usr/share")
+        set(documents "${share}/doc/dynakv-${component}")
+        file(REMOVE_RECURSE "${share}/lintian" "${documents}/changelog.Debian.gz" "${documents}/copyright")
+        file(COPY "${CPACK_RESOURCE_FILE_LICENSE}" DESTINATION "${documents}" NO_SOURCE_PERMISSIONS)
+        if(EXISTS "${share}/zsh")
+            file(RENAME "${share}/zsh/vendor-completions" "${share}/zsh/site-functions")
+        endif()
+    endforeach()
+    # rpm gives the time of the commit only to files that are newer than it.
+    file(GLOB_RECURSE files "${CPACK_TEMPORARY_DIRECTORY}/*")
+    file(TOUCH_NOCREATE ${files})
+endif()

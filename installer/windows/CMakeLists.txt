@@ -1,0 +1,25 @@
+# Gives the programs a version and an icon, which Windows shows.
+set(icon "${CMAKE_BINARY_DIR}/dynakv.ico")
+find_program(RSVG_CONVERT rsvg-convert REQUIRED)
+find_program(ICOTOOL icotool REQUIRED)
+set(drawing "${CMAKE_SOURCE_DIR}/resources/icons/dynakv-admin.svg")
+set(pictures)
+set(commands)
+foreach(size IN ITEMS 16 24 32 48 64 128)
+    set(picture "${CMAKE_CURRENT_BINARY_DIR}/${size}.png")
+    list(APPEND pictures "${picture}")
+    list(APPEND commands COMMAND "${RSVG_CONVERT}" --width ${size} --output "${picture}" "${drawing}")
+endforeach()
+add_custom_command(OUTPUT "${icon}" ${commands}
+    COMMAND "${ICOTOOL}" --create --output "${icon}" ${pictures}
+    DEPENDS "${drawing}" VERBATIM)
+add_custom_target(dynakv_icon DEPENDS "${icon}")
+
+string(REPLACE "." "," version "${PROJECT_VERSION}")
+foreach(program IN ITEMS dynakvd dynakv dynakv-admin)
+    if(TARGET ${program})
+        configure_file(program.rc.in "${program}.rc" @ONLY)
+        target_sources(${program} PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/${program}.rc")
+        add_dependencies(${program} dynakv_icon)
+    endif()
+endforeach()

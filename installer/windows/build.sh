@@ -1,0 +1,95 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# Builds the installer for Windows on Debian 12: build/windows/dynakv-VERSION-x64.exe.
+#
+#   installer/windows/build.sh [--libraries PATH] [--target=NAME]...
+#
+# PATH, or DYNAKV_WINDOWS_LIBRARIES, is the archive that build-libraries.sh makes, or a directory with its
+# content. Without it, the script makes the archive first, which takes half an hour. --target also builds a
+# program with tests, for example `base_tests`.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+checkout=$PWD
+build=$checkout/build/windows
+stage=$build/stage
+libraries=${DYNAKV_WINDOWS_LIBRARIES:-}
+targets=(dynakvd dynakv dynakv-admin)
+tests=OFF
+while (($#)); do
+    case "$1" in
+    --libraries)
+        libraries=$2
+        shift
+        ;;
+    --target=*) targets+=("${1#*=}") tests=ON ;;
+    *)
+        sed -n 's/^#   /Usage: /p' "${BASH_SOURCE[0]}" >&2
+        exit 2
+        ;;
+    esac
+    shift
+done
+cmake/install-dependencies.sh build windows
+
+if [[ -z "$libraries" ]]; then
+    libraries=$checkout/build/windows-libraries.tar.xz
+    [[ -f "$libraries" ]] || installer/windows/build-libraries.sh "$libraries"
+fi
+if [[ -f "$libraries" ]]; then
+    archive=$libraries
+    libraries=$checkout/build/windows-libraries
+    if [[ ! "$libraries/.unpacked" -nt "$archive" ]]; then
+        rm -rf "$libraries"
+        mkdir -p "$libraries"
+        tar -C "$libraries" -xf "$archive"
+        touch "$libraries/.unpacked"
+    fi
+fi
+libraries=$(realpath "$libraries")
+
+# The resource compiler, the linker and strip write fixed times, so that two builds give the same files.
+export QT_RCC_SOURCE_DATE_OVERRIDE=1
+cmake -G Ninja -S "$checkout" -B "$build" -DCMAKE_BUILD_TYPE=Release -DDYNAKV_MINIMAL_QT=ON \
+    -DDYNAKV_JOIN_SOURCES=ON -DDYNAKV_PRECOMPILE=ON -DDYNAKV_BUILD_TESTS=$tests \
+    -DCMAKE_EXE_LINKER_FLAGS=-Wl,--no-insert-timestamp \
+    -DCMAKE_TOOLCHAIN_FILE="$libraries/mingw.cmake" -DOPENSSL_ROOT_DIR="$libraries"
+cmake --build "$build" --target "${targets[@]}"
+
+# Copies FILE to the folder PART of the stage, and the libraries that it needs unless `common` has them.
+add() { # PART FILE [FOLDER]
+    local target=$stage/$1/${3:-} name directory
+    mkdir -p "$target"
+    SOURCE_DATE_EPOCH=1 x86_64-w64-mingw32-strip --strip-unneeded -o "$target/${2##*/}" "$2"
+    for name in $(x86_64-w64-mingw32-objdump -p "$2" | sed -n 's/.*DLL Name: //p'); do
+        if [[ -f "$stage/common/$name" || -f "$stage/$1/$name" ]]; then continue; fi
+        for directory in "$libraries/bin" /usr/x86_64-w64-mingw32/lib /usr/lib/gcc/x86_64-w64-mingw32/*-posix; do
+            # A library that is in none of them belongs to Windows.
+            if [[ -f "$directory/$name" ]]; then add "$1" "$directory/$name"; fi
+        done
+    done
+}
+rm -rf "$stage"
+add common "$libraries/plugins/tls/qopensslbackend.dll" tls
+add server "$build/dynakvd.exe"
+add client "$build/dynakv.exe"
+add admin "$build/dynakv-admin.exe"
+add admin "$libraries/plugins/platforms/qwindows.dll" platforms
+add admin "$libraries/plugins/styles/qwindowsvistastyle.dll" styles
+for name in gif ico jpeg; do
+    add admin "$libraries/plugins/imageformats/q$name.dll" imageformats
+done
+cp LICENSE "$stage/common/LICENSE.txt"
+cp installer/windows/third-party.txt "$stage/common/THIRD-PARTY.txt"
+
+# Lets the uninstaller delete all files, then all folders.
+list() { # TYPE COMMAND
+    (cd "$stage" && find . -mindepth 2 -type "$1" -printf '%P\n') | LC_ALL=C sort -r |
+        sed -E "s|^[^/]+/||; s|/|\\\\|g; s|.*|$2 \"\$INSTDIR\\\\&\"|"
+}
+{ list f Delete && list d RMDir; } >"$build/files.nsh"
+version=$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$build/CMakeCache.txt")
+output=$build/dynakv-$version-x64.exe
+makensis -V2 -WX "-DVERSION=$version" "-DSTAGE=$stage" "-DBUILD=$build" "-DOUTPUT=$output" \
+    "-DLICENCE=$checkout/LICENSE" installer/windows/dynakv.nsi
+du -h "$output"

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/client/rest_client.h"
+
+namespace dynakv::client {
+
+/// Sends \a request. If the node begins a job for it, waits until the job has ended. \a done gets
+/// the last answer, whose failure has a message unless all went well.
+void runToEnd(RestClient &client, const Request &request, QObject *context,
+              const std::function<void(const Exchange &)> &done);
+
+} // namespace dynakv::client

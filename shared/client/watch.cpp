@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/client/watch.h"
+
+#include "shared/client/rest_client.h"
+
+namespace dynakv::client {
+
+/// Delay of the first request. A watch that is replaced at once costs no connection.
+constexpr int kWatchDelayMs = 100;
+constexpr int kWatchRetryMs = 1000;
+
+Watch::Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handler handler)
+    : m_client(&client)
+    , m_target("/v1/watch?prefix=" + prefix.toPercentEncoding() + (hasValues ? "&values=true" : ""))
+    , m_handler(std::move(handler))
+{
+    m_timer.setSingleShot(true);
+    connect(&m_timer, &QTimer::timeout, this, &Watch::request);
+    // A node that hangs does not close the stream.
+    connect(&client, &RestClient::nodeChanged, this, [this] { m_timer.start(kWatchDelayMs); });
+    m_timer.start(kWatchDelayMs);
+}
+
+void Watch::request()
+{
+    if (!m_client)
+        return;
+    m_stream = std::make_unique<QObject>();
+    Request request{.target = m_target, .mayFailOver = false};
+    if (!m_lastId.isEmpty())
+        request.target += "&after=" + m_lastId.toPercentEncoding();
+    request.sink = [this, reader = EventReader()](const QByteArray &piece) mutable {
+        const auto events = reader.read(piece);
+        if (!events)
+            return false;
+        for (const Event &event : *events) {
+            m_lastId = event.id;
+            m_handler(event);
+        }
+        return true;
+    };
+    m_client->ask(std::move(request), m_stream.get(), [this](const Exchange &exchange) {
+        // A token can be renewed. Other refusals would only be repeated.
+        if (exchange.status / 100 != 4 || exchange.status == 401)
+            m_timer.start(kWatchRetryMs);
+        m_handler({"error", {}, exchange.failure.message});
+    });
+}
+
+} // namespace dynakv::client

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/client/event_reader.h"
+
+#include <QObject>
+#include <QPointer>
+#include <QTimer>
+
+#include <functional>
+#include <memory>
+
+namespace dynakv::client {
+
+class RestClient;
+
+/// Follows the changes under a prefix until it is deleted. After a lost connection, it goes on
+/// from the last event at the node that the client uses then.
+class Watch final : public QObject
+{
+public:
+    /// Must not delete the watch. An event named `error` has a message as its data: the stream has
+    /// ended or was refused.
+    using Handler = std::function<void(const Event &)>;
+
+    Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handler handler);
+
+private:
+    void request();
+
+    QPointer<RestClient> m_client;
+    QByteArray m_target;
+    QByteArray m_lastId;
+    Handler m_handler;
+    QTimer m_timer;
+    std::unique_ptr<QObject> m_stream; ///< Context of the running request.
+};
+
+} // namespace dynakv::client

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/daemon/rest/fake_coordinator.h"
+
+#include <utility>
+
+namespace dynakv::test {
+namespace {
+
+constexpr core::NodeId kSelf = 0x5e1f;
+
+}
+
+FakeCoordinator::FakeCoordinator(store::Table &table)
+    : m_table(table)
+{
+    m_view.clusterId = 7;
+    m_view.self = kSelf;
+    m_view.readiness = core::Readiness::Ready;
+    m_thread = std::thread([this] { run(); });
+}
+
+FakeCoordinator::~FakeCoordinator()
+{
+    {
+        const std::lock_guard lock(m_mutex);
+        m_isEnding = true;
+    }
+    m_wake.notify_all();
+    m_thread.join();
+}
+
+void FakeCoordinator::begin(AnyCall call)
+{
+    std::visit([this](auto &each) { begin(std::move(each)); }, call);
+}
+
+void FakeCoordinator::begin(Call<core::WriteRequest> call)
+{
+    begin(Call<core::WriteGroup>{
+        {{std::move(call.request)}},
+        [done = std::move(call.done)](std::vector<core::WriteOutcome> outcomes) {
+            done(std::move(outcomes.front()));
+        }});
+}
+
+void FakeCoordinator::begin(Call<core::WriteGroup> call)
+{
+    {
+        const std::lock_guard lock(m_mutex);
+        ++m_submitted;
+        m_last = call.request.writes.back();
+        m_writes.push_back({std::move(call.request.writes), std::move(call.done)});
+    }
+    m_wake.notify_all();
+}
+
+core::OperatorOutcome FakeCoordinator::answerTo(const core::OperatorRequest &)
+{
+    core::OperatorOutcome outcome;
+    outcome.members = 2;
+    return outcome;
+}
+
+std::vector<core::ReplicaView> FakeCoordinator::answerTo(const core::ReplicaQuestion &)
+{
+    const std::lock_guard lock(m_mutex);
+    return m_replicas;
+}
+
+core::ReadOutcome FakeCoordinator::answerTo(const core::ReadRequest &request)
+{
+    const std::lock_guard lock(m_mutex);
+    if (m_fixedRead)
+        return *m_fixedRead;
+    if (m_view.readiness == core::Readiness::Ready)
+        return {.record = m_table.find(request.key), .acked = 1};
+    return {.status = core::ReadOutcome::Status::TooFewReplicas};
+}
+
+core::ListingOutcome FakeCoordinator::answerTo(const core::ListingRequest &request)
+{
+    const std::lock_guard lock(m_mutex);
+    if (m_fixedListing)
+        return *m_fixedListing;
+    if (m_view.readiness == core::Readiness::Ready)
+        return {core::ListedPage{m_table.list(request.query), {}, 0, 0}, {}};
+    return {{}, "no other member is reachable"};
+}
+
+void FakeCoordinator::answerListingsWith(core::ListingOutcome outcome)
+{
+    const std::lock_guard lock(m_mutex);
+    m_fixedListing = std::move(outcome);
+}
+
+void FakeCoordinator::answerReadsWith(core::ReadOutcome outcome)
+{
+    const std::lock_guard lock(m_mutex);
+    m_fixedRead = std::move(outcome);
+}
+
+void FakeCoordinator::setReplicas(std::vector<core::ReplicaView> replicas)
+{
+    const std::lock_guard lock(m_mutex);
+    m_replicas = std::move(replicas);
+}
+
+std::shared_ptr<const core::ClusterView> FakeCoordinator::clusterView() const
+{
+    const std::lock_guard lock(m_mutex);
+    return std::make_shared<const core::ClusterView>(m_view);
+}
+
+void FakeCoordinator::setReadiness(core::Readiness readiness)
+{
+    const std::lock_guard lock(m_mutex);
+    m_view.readiness = readiness;
+}
+
+void FakeCoordinator::setRevoked(std::vector<core::RevokedToken> tokens)
+{
+    const std::lock_guard lock(m_mutex);
+    m_view.revokedTokens = std::move(tokens);
+}
+
+void FakeCoordinator::setBehind()
+{
+    const std::lock_guard lock(m_mutex);
+    m_view.isBehind = true;
+}
+
+void FakeCoordinator::setHeldUpTo(quint64 clock)
+{
+    const std::lock_guard lock(m_mutex);
+    m_view.heldUpTo = clock;
+}
+
+void FakeCoordinator::setMembers(std::vector<core::MemberView> members)
+{
+    const std::lock_guard lock(m_mutex);
+    m_view.members = std::move(members);
+}
+
+void FakeCoordinator::answerWith(core::WriteOutcome outcome)
+{
+    const std::lock_guard lock(m_mutex);
+    m_fixed = std::move(outcome);
+}
+
+void FakeCoordinator::hold()
+{
+    const std::lock_guard lock(m_mutex);
+    m_isHeld = true;
+}
+
+void FakeCoordinator::release()
+{
+    {
+        const std::lock_guard lock(m_mutex);
+        m_isHeld = false;
+    }
+    m_wake.notify_all();
+}
+
+int FakeCoordinator::submittedCount() const
+{
+    const std::lock_guard lock(m_mutex);
+    return m_submitted;
+}
+
+core::WriteRequest FakeCoordinator::lastRequest() const
+{
+    const std::lock_guard lock(m_mutex);
+    return m_last;
+}
+
+void FakeCoordinator::run()
+{
+    std::unique_lock lock(m_mutex);
+    while (true) {
+        m_wake.wait(lock, [this] { return m_isEnding || (!m_isHeld && !m_writes.empty()); });
+        if (m_writes.empty())
+            return;
+        const Writes writes = std::move(m_writes.front());
+        m_writes.pop_front();
+        std::vector<core::WriteOutcome> outcomes;
+        for (const core::WriteRequest &request : writes.requests)
+            outcomes.push_back(m_fixed ? *m_fixed : apply(request));
+        lock.unlock();
+        writes.done(std::move(outcomes));
+        lock.lock();
+    }
+}
+
+core::WriteOutcome FakeCoordinator::apply(const core::WriteRequest &request)
+{
+    core::WriteOutcome outcome;
+    if (const auto held = m_table.stampOf(request.key);
+        held && request.asOfClock && held->version.clock >= *request.asOfClock)
+        return outcome;
+    outcome.version = {request.asOfClock ? *request.asOfClock : ++m_clock, kSelf};
+    outcome.acked = 1;
+    outcome.replicas = 3;
+    const auto before = m_table.find(request.key);
+    outcome.existed = before && before->isLive(outcome.version.clockMs());
+    const auto live = outcome.existed ? std::optional(before->version) : std::nullopt;
+    if (!request.condition.holds(live)) {
+        outcome.status = core::WriteOutcome::Status::ConditionFailed;
+        outcome.version = live.value_or(core::Version{});
+        return outcome;
+    }
+    const qint64 expiresAtMs = request.ttlMs ? outcome.version.clockMs() + *request.ttlMs : 0;
+    m_table.apply(core::Record{request.key,
+                               request.kind,
+                               outcome.version,
+                               expiresAtMs,
+                               request.contentType,
+                               {},
+                               request.value});
+    return outcome;
+}
+
+} // namespace dynakv::test

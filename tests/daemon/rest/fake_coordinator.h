@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/coordinator.h"
+#include "daemon/store/table.h"
+
+#include <condition_variable>
+#include <deque>
+#include <mutex>
+#include <optional>
+#include <thread>
+#include <vector>
+
+namespace dynakv::test {
+
+/// A fake node with its own thread. It applies writes immediately, holds them back, or returns the
+/// outcome that a test has set. As with the real node, callbacks run on this thread.
+class FakeCoordinator final : public core::Coordinator
+{
+public:
+    explicit FakeCoordinator(store::Table &table);
+    ~FakeCoordinator() override;
+
+    [[nodiscard]] std::shared_ptr<const core::ClusterView> clusterView() const override;
+
+    void setReadiness(core::Readiness readiness);
+    void setMembers(std::vector<core::MemberView> members);
+    void setBehind();
+    void setHeldUpTo(quint64 clock);
+    void setReplicas(std::vector<core::ReplicaView> replicas);
+    /// Makes all following writes return \a outcome without changing the table.
+    void answerWith(core::WriteOutcome outcome);
+    void answerReadsWith(core::ReadOutcome outcome);
+    void answerListingsWith(core::ListingOutcome outcome);
+    void setRevoked(std::vector<core::RevokedToken> tokens);
+    /// Makes all following writes wait until release().
+    void hold();
+    void release();
+    /// Returns the number of submitted writes. A group counts as one.
+    [[nodiscard]] int submittedCount() const;
+    [[nodiscard]] core::WriteRequest lastRequest() const;
+
+private:
+    struct Writes
+    {
+        std::vector<core::WriteRequest> requests;
+        Done<core::WriteGroup> done;
+    };
+
+    void begin(AnyCall call) override;
+    void begin(Call<core::WriteRequest> call);
+    void begin(Call<core::WriteGroup> call);
+    /// Answers all requests other than writes immediately, on the caller's thread.
+    template <typename Request>
+    void begin(Call<Request> call)
+    {
+        call.done(answerTo(call.request));
+    }
+    core::ReadOutcome answerTo(const core::ReadRequest &request);
+    core::ListingOutcome answerTo(const core::ListingRequest &request);
+    std::vector<core::ReplicaView> answerTo(const core::ReplicaQuestion &question);
+    core::OperatorOutcome answerTo(const core::OperatorRequest &request);
+
+    void run();
+    core::WriteOutcome apply(const core::WriteRequest &request);
+
+    store::Table &m_table;
+    mutable std::mutex m_mutex;
+    std::condition_variable m_wake;
+    std::deque<Writes> m_writes = {};
+    core::ClusterView m_view = {};
+    std::vector<core::ReplicaView> m_replicas = {};
+    std::optional<core::WriteOutcome> m_fixed = {};
+    std::optional<core::ReadOutcome> m_fixedRead = {};
+    std::optional<core::ListingOutcome> m_fixedListing = {};
+    core::WriteRequest m_last = {};
+    int m_submitted = 0;
+    bool m_isHeld = false;
+    bool m_isEnding = false;
+    quint64 m_clock = quint64{1'700'000'000'000} << 16;
+    std::thread m_thread;
+};
+
+} // namespace dynakv::test

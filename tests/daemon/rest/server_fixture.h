@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/rest/rest_server.h"
+#include "daemon/store/table.h"
+#include "tests/daemon/rest/fake_coordinator.h"
+#include "tests/daemon/rest/fake_file_keeper.h"
+#include "tests/daemon/rest/raw_client.h"
+
+#include <QDateTime>
+
+#include <functional>
+
+namespace dynakv::test {
+
+inline rest::RestServerConfig withDoor(const std::function<void(http::FrontDoorConfig &)> &change)
+{
+    rest::RestServerConfig config;
+    change(config.door);
+    return config;
+}
+
+/// Returns the same with TLS, but without tokens, so that the same requests get the same answers.
+inline rest::RestServerConfig encrypted(rest::RestServerConfig config,
+                                        std::shared_ptr<http::CertificateFiles> files = {})
+{
+    config.door.tls = std::make_shared<http::TlsIdentity>(
+        security::ClusterSecret::generate(), [] { return std::vector<QByteArray>{"localhost"}; },
+        [] { return QDateTime::currentSecsSinceEpoch(); }, std::move(files));
+    return config;
+}
+
+/// A real RestServer on its own port, with a real table and a fake node.
+struct ServerFixture
+{
+    static constexpr quint64 kBoot = 0xb007;
+
+    explicit ServerFixture(rest::RestServerConfig config = {})
+        : server(withAddress(std::move(config)), table, coordinator, file)
+    {
+        table.startChanges(kBoot, 0);
+        isUp = server.start().ok();
+    }
+
+    static rest::RestServerConfig withAddress(rest::RestServerConfig config)
+    {
+        config.listen = {"127.0.0.1", 0};
+        config.api.programVersion = "1.2.3";
+        return isEncrypted() ? encrypted(std::move(config)) : config;
+    }
+
+    /// Stores a value in the table, like a write from another node.
+    void put(const QByteArray &key, const QByteArray &value, const QByteArray &contentType = {},
+             qint64 expiresAtMs = 0)
+    {
+        table.apply(core::Record{
+            key, core::RecordKind::Value, {++clock, 0xab}, expiresAtMs, contentType, {}, value});
+    }
+
+    store::Table table = {};
+    quint64 clock = quint64{1'600'000'000'000} << 16;
+    FakeCoordinator coordinator{table};
+    FakeFileKeeper file = {};
+    rest::RestServer server;
+    bool isUp = false;
+};
+
+} // namespace dynakv::test

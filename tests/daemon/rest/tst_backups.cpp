@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/daemon/rest/server_fixture.h"
+
+#include <QTcpSocket>
+#include <QTest>
+
+#ifndef Q_OS_WIN
+#include <poll.h>
+#endif
+
+using namespace dynakv;
+
+namespace {
+
+constexpr int kWaitMs = 20'000;
+const QByteArray kLastChunk("0\r\n\r\n");
+
+/// Returns a backup that needs several chunks and does not fit into a socket's send buffer.
+QByteArray largeContent()
+{
+    QByteArray content;
+    for (int i = 0; content.size() < 5'000'000; ++i)
+        content += QByteArray::number(i);
+    return content;
+}
+
+} // namespace
+
+/// Tests downloads of backups.
+class TestBackups : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    void init() { m_server = std::make_unique<test::ServerFixture>(); }
+    void newBackupIsSentAndNotKept();
+    void webPageCannotStartBackup();
+    void failedBackupCutsAnswer();
+    void backupIsRemovedAfterClientLeaves();
+    void keptBackupsAreListedSentAndDeleted();
+    void incompleteBackupWithoutChunksEndsWithReset();
+
+private:
+    void request(QTcpSocket &client, const QByteArray &line)
+    {
+        client.connectToHost(QStringLiteral("127.0.0.1"), m_server->server.port());
+        client.write(line + "\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+    }
+    /// Returns the whole answer.
+    QByteArray answerTo(const QByteArray &line)
+    {
+        QTcpSocket client;
+        request(client, line);
+        while (client.state() != QAbstractSocket::UnconnectedState &&
+               client.waitForReadyRead(kWaitMs)) {
+        }
+        return client.readAll();
+    }
+    [[nodiscard]] std::size_t backupCount() const { return m_server->file.backups()->size(); }
+
+    std::unique_ptr<test::ServerFixture> m_server;
+};
+
+void TestBackups::newBackupIsSentAndNotKept()
+{
+    const QByteArray content = largeContent();
+    m_server->file.writeBackups(content);
+    const QByteArray answer = answerTo("POST /v1/backup HTTP/1.0");
+    QVERIFY(answer.startsWith("HTTP/1.1 200 "));
+    QVERIFY(answer.contains("\r\nContent-Disposition: attachment; filename=\""));
+    QVERIFY(answer.sliced(answer.indexOf("\r\n\r\n") + 4) == content);
+    QTRY_COMPARE_WITH_TIMEOUT(backupCount(), 0U, kWaitMs);
+    QVERIFY(answerTo("POST /v1/backup HTTP/1.1").endsWith(kLastChunk));
+}
+
+/// A browser sends a GET for every page that contains the address of an image.
+void TestBackups::webPageCannotStartBackup()
+{
+    for (const char *line : {"GET /v1/backup HTTP/1.1", "HEAD /v1/backup HTTP/1.1",
+                             "POST /v1/backup HTTP/1.1\r\nOrigin: http://example.org"}) {
+        const QByteArray answer = answerTo(line);
+        QVERIFY2(answer.startsWith("HTTP/1.1 40"), answer.constData());
+    }
+    QVERIFY(m_server->file.jobs().empty());
+}
+
+void TestBackups::failedBackupCutsAnswer()
+{
+    QTcpSocket client;
+    request(client, "POST /v1/backup HTTP/1.1");
+    QTRY_VERIFY_WITH_TIMEOUT(m_server->file.job(1), kWaitMs);
+    QTRY_VERIFY_WITH_TIMEOUT(client.bytesAvailable() > 0, kWaitMs); // The head is sent first.
+    storage::StorageJob job = *m_server->file.job(1);
+    job.state = storage::StorageJob::State::Failed;
+    m_server->file.setJob(job);
+    QTRY_COMPARE_WITH_TIMEOUT(client.state(), QAbstractSocket::UnconnectedState, kWaitMs);
+    const QByteArray answer = client.readAll();
+    QVERIFY(answer.startsWith("HTTP/1.1 200 "));
+    QVERIFY(!answer.endsWith(kLastChunk));
+}
+
+void TestBackups::backupIsRemovedAfterClientLeaves()
+{
+    m_server->file.writeBackups(largeContent());
+    QTcpSocket client;
+    client.setReadBufferSize(1000);
+    request(client, "POST /v1/backup HTTP/1.1");
+    QVERIFY(client.waitForReadyRead(kWaitMs));
+    QCOMPARE(backupCount(), 1U);
+    client.abort();
+    QTRY_COMPARE_WITH_TIMEOUT(backupCount(), 0U, kWaitMs);
+}
+
+void TestBackups::keptBackupsAreListedSentAndDeleted()
+{
+    m_server->file.writeBackups("content");
+    QVERIFY(answerTo("POST /v1/admin/backup?name=monday HTTP/1.1").startsWith("HTTP/1.1 202 "));
+    QVERIFY(answerTo("POST /v1/admin/backup?name=.monday HTTP/1.1").startsWith("HTTP/1.1 400 "));
+    QVERIFY(answerTo("GET /v1/backups HTTP/1.1")
+                .endsWith("{\"backups\":[{\"bytes\":7,\"name\":\"monday\"}]}"));
+    QVERIFY(answerTo("GET /v1/backups/monday HTTP/1.0").endsWith("\r\n\r\ncontent"));
+    QCOMPARE(backupCount(), 1U);
+    QVERIFY(answerTo("DELETE /v1/backups/monday HTTP/1.1").startsWith("HTTP/1.1 204 "));
+    QCOMPARE(backupCount(), 0U);
+    for (const char *line :
+         {"GET /v1/backups/monday HTTP/1.1", "DELETE /v1/backups/monday HTTP/1.1"})
+        QVERIFY2(answerTo(line).startsWith("HTTP/1.1 404 "), line);
+}
+
+/// Otherwise nginx passes half a backup on as a whole one.
+void TestBackups::incompleteBackupWithoutChunksEndsWithReset()
+{
+#ifdef Q_OS_WIN
+    QSKIP("uses POSIX socket calls, because Qt hides a reset");
+#else
+    QTcpSocket client;
+    request(client, "POST /v1/backup HTTP/1.0");
+    QTRY_VERIFY_WITH_TIMEOUT(client.bytesAvailable() > 0, kWaitMs);
+    storage::StorageJob job = *m_server->file.job(1);
+    job.state = storage::StorageJob::State::Failed;
+    m_server->file.setJob(job);
+    pollfd ended{static_cast<int>(client.socketDescriptor()), POLLIN, 0};
+    QCOMPARE(::poll(&ended, 1, kWaitMs), 1);
+    QVERIFY((ended.revents & (POLLERR | POLLHUP)) != 0);
+#endif
+}
+
+QTEST_GUILESS_MAIN(TestBackups)
+#include "tst_backups.moc"

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/daemon/rest/raw_client.h"
+#include "tests/daemon/rest/server_fixture.h"
+
+#include <QElapsedTimer>
+#include <QTest>
+#include <QThread>
+
+#include <future>
+#include <mutex>
+#include <set>
+#include <vector>
+
+using namespace dynakv;
+using test::getRequest;
+using test::putRequest;
+using test::RawClient;
+using test::ServerFixture;
+
+/// Tests the start, the stop and the threads of the server.
+class TestRestStop : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    void survivesOutcomeAfterStop();
+    void servesOnAllThreads();
+    void stopsWithClientsOnAllThreads();
+    void finishesAnswersBeforeStop();
+    void stopsInTimeWithRequestsInFlight();
+    void unfinishedOperationIsAudited();
+    void reportsPortInUse();
+};
+
+void TestRestStop::survivesOutcomeAfterStop()
+{
+    store::Table table;
+    test::FakeCoordinator coordinator(table);
+    test::FakeFileKeeper file;
+    coordinator.hold();
+    {
+        rest::RestServer server(ServerFixture::withAddress({}), table, coordinator, file);
+        QVERIFY(server.start());
+        RawClient client(server.port());
+        client.send(putRequest("/key/a", "{\"value\":1}"));
+        QTRY_COMPARE(coordinator.submittedCount(), 1);
+    }
+    coordinator.release();
+    QTRY_VERIFY(table.find("a"));
+}
+
+void TestRestStop::servesOnAllThreads()
+{
+    std::mutex mutex;
+    std::set<Qt::HANDLE> threads;
+    rest::RestServerConfig config;
+    config.threads = 3;
+    config.api.process.stats = [&] {
+        const std::lock_guard lock(mutex);
+        threads.insert(QThread::currentThreadId());
+        return rest::ProcessStats{};
+    };
+    ServerFixture fixture(config);
+    std::vector<std::unique_ptr<RawClient>> clients;
+    for (int i = 0; i < 6; ++i)
+        clients.push_back(std::make_unique<RawClient>(fixture.server.port()));
+    for (const auto &client : clients)
+        client->send(putRequest("/key/k", "{\"value\":1}") + getRequest("/key/k") +
+                     getRequest("/v1/stats"));
+    for (const auto &client : clients) {
+        for (int i = 0; i < 3; ++i) {
+            const auto answer = client->receive();
+            QVERIFY(answer);
+            QCOMPARE(answer->status, 200);
+        }
+    }
+    QCOMPARE(threads.size(), std::size_t{3});
+
+    // Every thread returns the metrics of all threads.
+    clients.front()->send(getRequest("/metrics"));
+    const auto metrics = clients.front()->receive();
+    QVERIFY(metrics);
+    for (const char *line :
+         {"\ndynakv_http_connections 6\n", "\ndynakv_http_connections_accepted_total 6\n",
+          "\ndynakv_http_requests_total{method=\"PUT\",route=\"/key/{key}\",code=\"200\"} 6\n",
+          "\ndynakv_http_request_duration_seconds_count{method=\"GET\",route=\"/key/{key}\"} 6\n"})
+        QVERIFY2(metrics->body.contains(line), line);
+}
+
+void TestRestStop::stopsWithClientsOnAllThreads()
+{
+    rest::RestServerConfig config;
+    config.threads = 3;
+    ServerFixture fixture(config);
+    fixture.coordinator.hold();
+    std::vector<std::unique_ptr<RawClient>> clients;
+    for (int i = 0; i < 9; ++i) {
+        clients.push_back(std::make_unique<RawClient>(fixture.server.port()));
+        if (i % 2 == 0)
+            clients.back()->send(putRequest("/key/k", "{\"value\":1}"));
+    }
+    QTRY_COMPARE(fixture.coordinator.submittedCount(), 5);
+    QElapsedTimer clock;
+    clock.start();
+    fixture.server.stop();
+    // The grace time of two seconds is for all clients together.
+    QVERIFY(clock.elapsed() < 3500);
+    for (const auto &client : clients)
+        QVERIFY(client->isClosedByServer());
+    fixture.coordinator.release();
+}
+
+void TestRestStop::finishesAnswersBeforeStop()
+{
+    ServerFixture fixture;
+    fixture.coordinator.hold();
+    RawClient idle(fixture.server.port());
+    idle.send(getRequest("/livez"));
+    QVERIFY(idle.receive());
+    RawClient busy(fixture.server.port());
+    busy.send(putRequest("/key/k", "{\"value\":1}"));
+    QTRY_COMPARE(fixture.coordinator.submittedCount(), 1);
+    const auto stopped = std::async(std::launch::async, [&fixture] { fixture.server.stop(); });
+    QVERIFY(idle.isClosedByServer());
+    fixture.coordinator.release();
+    const auto answer = busy.receive();
+    QVERIFY(answer);
+    QCOMPARE(answer->status, 200);
+    QCOMPARE(answer->header("connection"), "close");
+    QVERIFY(busy.isClosedByServer());
+    stopped.wait();
+    RawClient late(fixture.server.port());
+    QCOMPARE(late.socket().state(), QAbstractSocket::UnconnectedState);
+    fixture.server.stop();
+}
+
+void TestRestStop::stopsInTimeWithRequestsInFlight()
+{
+    ServerFixture fixture;
+    fixture.coordinator.hold();
+    RawClient client(fixture.server.port());
+    client.send(putRequest("/key/k", "{\"value\":1}"));
+    QTRY_COMPARE(fixture.coordinator.submittedCount(), 1);
+    fixture.server.stop();
+    QVERIFY(!client.receive());
+    QCOMPARE(client.socket().state(), QAbstractSocket::UnconnectedState);
+}
+
+void TestRestStop::unfinishedOperationIsAudited()
+{
+    ServerFixture fixture;
+    fixture.table.apply(core::Record{.key = "a1", .version = {1, 7}, .value = "1"});
+    fixture.coordinator.hold();
+    RawClient client(fixture.server.port());
+    client.send("DELETE /v1/keys?prefix=a HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    QTRY_COMPARE_WITH_TIMEOUT(fixture.coordinator.submittedCount(), 1, 60'000);
+    QTest::ignoreMessage(
+        QtInfoMsg,
+        "127.0.0.1: DELETE /v1/keys?prefix=a: the node stopped before it had the result");
+    fixture.server.stop();
+}
+
+void TestRestStop::reportsPortInUse()
+{
+    ServerFixture fixture;
+    rest::RestServerConfig config = ServerFixture::withAddress({});
+    config.listen.port = fixture.server.port();
+    rest::RestServer second(config, fixture.table, fixture.coordinator, fixture.file);
+    const auto started = second.start();
+    QVERIFY(!started);
+    QCOMPARE(started.error().code, base::ErrorCode::Busy);
+    QVERIFY(started.error().message.contains(QByteArray::number(fixture.server.port())));
+    config.listen = {"192.0.2.1", 0};
+    rest::RestServer foreign(config, fixture.table, fixture.coordinator, fixture.file);
+    QVERIFY(!foreign.start());
+}
+
+QTEST_GUILESS_MAIN(TestRestStop)
+#include "tst_rest_stop.moc"

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/daemon/rest/raw_client.h"
+#include "tests/daemon/rest/server_fixture.h"
+
+#include <QTcpSocket>
+#include <QTest>
+
+#include <openssl/ssl.h>
+
+using namespace dynakv;
+using namespace dynakv::test;
+
+namespace {
+
+/// A client whose encrypted bytes the test can change before they are sent.
+class RecordClient
+{
+public:
+    /// \a groups are the key exchanges that the client offers. Empty: the usual ones.
+    explicit RecordClient(quint16 port, const QByteArray &groups = {})
+        : m_context(SSL_CTX_new(TLS_client_method()), &SSL_CTX_free)
+        , m_tls(SSL_new(m_context.get()), &SSL_free)
+    {
+        if (!groups.isEmpty())
+            SSL_set1_groups_list(m_tls.get(), groups.constData());
+        SSL_set_bio(m_tls.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+        m_socket.connectToHost(QHostAddress::LocalHost, port);
+        m_socket.waitForConnected(5000);
+    }
+
+    /// Returns the first message of the TLS handshake.
+    QByteArray hello()
+    {
+        SSL_connect(m_tls.get());
+        return takeEncrypted();
+    }
+    bool connect()
+    {
+        while (SSL_connect(m_tls.get()) != 1) {
+            send(takeEncrypted());
+            if (!receiveEncrypted())
+                return false;
+        }
+        send(takeEncrypted());
+        return true;
+    }
+    QByteArray encrypt(const QByteArray &text)
+    {
+        SSL_write(m_tls.get(), text.constData(), static_cast<int>(text.size()));
+        return takeEncrypted();
+    }
+    void send(const QByteArray &bytes)
+    {
+        m_socket.write(bytes);
+        m_socket.flush();
+    }
+    /// Returns the first bytes of the next answer.
+    QByteArray receive()
+    {
+        QByteArray text(4096, '\0');
+        int bytes = 0;
+        while ((bytes = SSL_read(m_tls.get(), text.data(), static_cast<int>(text.size()))) <= 0) {
+            if (!receiveEncrypted())
+                return {};
+        }
+        return text.first(bytes);
+    }
+    bool isClosedByServer()
+    {
+        while (m_socket.waitForReadyRead(5000))
+            m_socket.readAll();
+        return m_socket.state() == QAbstractSocket::UnconnectedState;
+    }
+    void close() { m_socket.disconnectFromHost(); }
+
+private:
+    bool receiveEncrypted()
+    {
+        if (m_socket.bytesAvailable() == 0 && !m_socket.waitForReadyRead(5000))
+            return false;
+        const QByteArray bytes = m_socket.readAll();
+        BIO_write(SSL_get_rbio(m_tls.get()), bytes.constData(), static_cast<int>(bytes.size()));
+        return true;
+    }
+    QByteArray takeEncrypted()
+    {
+        BIO *const written = SSL_get_wbio(m_tls.get());
+        QByteArray bytes(static_cast<qsizetype>(BIO_ctrl_pending(written)), '\0');
+        if (!bytes.isEmpty())
+            BIO_read(written, bytes.data(), static_cast<int>(bytes.size()));
+        return bytes;
+    }
+
+    std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> m_context;
+    std::unique_ptr<SSL, decltype(&SSL_free)> m_tls;
+    QTcpSocket m_socket;
+};
+
+} // namespace
+
+/// Tests an attacker between client and node who changes, repeats or cuts the encrypted data.
+class TestTlsRecords : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void repeatedRequestIsNotServed();
+    void changedRequestIsNotServed();
+    void cutRequestIsNotServed();
+    void halfOpenHandshakeIsCut();
+    void onlyFastKeyExchangesAreAccepted_data();
+    void onlyFastKeyExchangesAreAccepted();
+};
+
+void TestTlsRecords::repeatedRequestIsNotServed()
+{
+    ServerFixture fixture(encrypted({}));
+    RecordClient client(fixture.server.port());
+    QVERIFY(client.connect());
+    const QByteArray request = client.encrypt(putRequest("/key/a", R"({"value":1})"));
+    client.send(request);
+    QVERIFY(client.receive().startsWith("HTTP/1.1 200 "));
+    client.send(request);
+    QVERIFY(client.isClosedByServer());
+    QCOMPARE(fixture.coordinator.submittedCount(), 1);
+}
+
+void TestTlsRecords::changedRequestIsNotServed()
+{
+    ServerFixture fixture(encrypted({}));
+    RecordClient client(fixture.server.port());
+    QVERIFY(client.connect());
+    QByteArray request = client.encrypt(putRequest("/key/a", R"({"value":1})"));
+    request[request.size() / 2] = static_cast<char>(request[request.size() / 2] ^ 1);
+    client.send(request);
+    QVERIFY(client.isClosedByServer());
+    QCOMPARE(fixture.coordinator.submittedCount(), 0);
+}
+
+void TestTlsRecords::cutRequestIsNotServed()
+{
+    ServerFixture fixture(encrypted({}));
+    RecordClient client(fixture.server.port());
+    QVERIFY(client.connect());
+    const QByteArray body = R"({"value":1})";
+    const QByteArray request = putRequest("/key/a", body);
+    // Send the head, but only a part of the record with the body.
+    client.send(client.encrypt(request.chopped(body.size())));
+    client.send(client.encrypt(body).chopped(1));
+    client.close();
+    QVERIFY(client.isClosedByServer());
+    QCOMPARE(fixture.coordinator.submittedCount(), 0);
+}
+
+void TestTlsRecords::halfOpenHandshakeIsCut()
+{
+    ServerFixture fixture(encrypted(withDoor([](auto &door) { door.headTimeoutMs = 100; })));
+    RecordClient silent(fixture.server.port());
+    RecordClient half(fixture.server.port());
+    const QByteArray hello = half.hello();
+    half.send(hello.first(hello.size() / 2));
+    RecordClient waiting(fixture.server.port());
+    waiting.send(waiting.hello()); // Never continues the handshake.
+    QVERIFY(silent.isClosedByServer());
+    QVERIFY(half.isClosedByServer());
+    QVERIFY(waiting.isClosedByServer());
+}
+
+void TestTlsRecords::onlyFastKeyExchangesAreAccepted_data()
+{
+    QTest::addColumn<bool>("isAccepted");
+    for (const char *const fast : {"X25519", "P-256", "P-384"})
+        QTest::newRow(fast) << true;
+    for (const char *const slow : {"ffdhe2048", "ffdhe8192", "P-521", "X448"})
+        QTest::newRow(slow) << false;
+}
+
+void TestTlsRecords::onlyFastKeyExchangesAreAccepted()
+{
+    QFETCH(const bool, isAccepted);
+    const ServerFixture fixture(encrypted({}));
+    QCOMPARE(RecordClient(fixture.server.port(), QTest::currentDataTag()).connect(), isAccepted);
+}
+
+QTEST_GUILESS_MAIN(TestTlsRecords)
+#include "tst_tls_records.moc"

@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/daemon/rest/raw_client.h"
+#include "tests/daemon/rest/server_fixture.h"
+
+#include <QDateTime>
+#include <QTest>
+
+#include <atomic>
+#include <latch>
+#include <mutex>
+#include <vector>
+
+using namespace dynakv;
+using test::getRequest;
+using test::putRequest;
+using test::RawClient;
+using test::ServerFixture;
+using test::withDoor;
+
+namespace {
+
+const QByteArray kAuthorization = "Authorization: Bearer x\r\n";
+
+std::shared_ptr<const security::Rights> rightsOfOneToken(QByteArrayView token)
+{
+    if (token != "x")
+        return nullptr;
+    return std::make_shared<const security::Rights>(security::Rights{
+        .id = 7, .isUnlimited = true, .untilSeconds = QDateTime::currentSecsSinceEpoch() + 1000});
+}
+
+int statusOf(ServerFixture &fixture, const QByteArray &request)
+{
+    RawClient client(fixture.server.port());
+    client.send(request);
+    return client.receive().value_or(test::RawAnswer{}).status;
+}
+
+QByteArray requestWith(const QByteArray &token)
+{
+    return "GET /key/a HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + token + "\r\n\r\n";
+}
+
+/// A server that checks one token at a time. It stops at the token "hold", until the test releases
+/// it. So the order of the tokens shows which client is next.
+struct HeldFixture
+{
+    [[nodiscard]] quint16 port() const { return fixture.server.port(); }
+    QByteArrayList checked()
+    {
+        const std::lock_guard lock(mutex);
+        return order;
+    }
+
+    std::latch isHeld{1};
+    std::latch isReleased{1};
+    std::mutex mutex = {};
+    QByteArrayList order = {};
+    ServerFixture fixture{withDoor([this](auto &door) {
+        door.isRevoked = [](quint64) { return false; };
+        door.rightsOf = [this](QByteArrayView token) {
+            if (token == "hold") {
+                isHeld.count_down();
+                isReleased.wait();
+            }
+            const std::lock_guard lock(mutex);
+            order.append(token.toByteArray());
+            return rightsOfOneToken(token);
+        };
+    })};
+};
+
+} // namespace
+
+/// Tests what clients may do with a token, and without a valid one (strangers).
+class TestTokens : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    void watchEndsWithToken();
+    void tokenIsCheckedAgainAfterTheBody();
+    void strangerMustNotSendBody();
+    void wrongTokenKeepsConnection();
+    void validTokensAreCheckedFirst();
+    void strangersTakeTurns();
+    void slowStrangersAreDisconnected();
+    void strangersWithUnreadAnswersAreDisconnected();
+    void tokenGetsHalfOfAllConnections();
+};
+
+void TestTokens::watchEndsWithToken()
+{
+    ServerFixture fixture(withDoor([](auto &door) {
+        door.rightsOf = [](QByteArrayView) {
+            return std::make_shared<const security::Rights>(security::Rights{
+                .readPrefixes = {""}, .untilSeconds = QDateTime::currentSecsSinceEpoch() + 1});
+        };
+    }));
+    RawClient client(fixture.server.port());
+    client.send("GET /v1/watch HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer x\r\n\r\n");
+    const auto stream = client.receive();
+    QVERIFY(stream);
+    QCOMPARE(stream->status, 200);
+    QTRY_COMPARE_WITH_TIMEOUT(client.socket().state(), QAbstractSocket::UnconnectedState, 30'000);
+}
+
+void TestTokens::tokenIsCheckedAgainAfterTheBody()
+{
+    const auto isRevoked = std::make_shared<std::atomic<bool>>(false);
+    ServerFixture fixture(withDoor([&](auto &door) {
+        door.rightsOf = rightsOfOneToken;
+        door.isRevoked = [isRevoked](quint64) { return isRevoked->load(); };
+    }));
+    const QByteArray body = R"({"value":1})";
+    const QByteArray request = putRequest("/key/a", body, kAuthorization);
+    RawClient client(fixture.server.port());
+    client.send(request);
+    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 200);
+    client.send(request.chopped(1));
+    // The server answers this request after it has accepted the head of the other one.
+    QCOMPARE(statusOf(fixture, getRequest("/livez")), 200);
+    *isRevoked = true;
+    client.send(request.last(1));
+    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 401);
+    QCOMPARE(fixture.coordinator.submittedCount(), 1);
+}
+
+/// A stranger could occupy a connection for as long as it sends a body.
+void TestTokens::strangerMustNotSendBody()
+{
+    ServerFixture fixture(
+        withDoor([](auto &door) { door.rightsOf = [](QByteArrayView) { return nullptr; }; }));
+    RawClient client(fixture.server.port());
+    client.send("GET /livez HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n");
+    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 413);
+}
+
+/// A client with an expired token often repeats its requests. Each new connection would need
+/// another handshake.
+void TestTokens::wrongTokenKeepsConnection()
+{
+    ServerFixture fixture(withDoor([](auto &door) {
+        door.rightsOf = rightsOfOneToken;
+        door.isRevoked = [](quint64) { return false; };
+    }));
+    RawClient client(fixture.server.port());
+    client.send(getRequest("/key/a") + getRequest("/key/a"));
+    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 401);
+    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 401);
+    client.send(putRequest("/key/a", R"({"value":1})", kAuthorization));
+    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 200);
+    // The server closes the connection, so that it need not read the body.
+    client.send(putRequest("/key/a", R"({"value":1})"));
+    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 401);
+    QTRY_COMPARE_WITH_TIMEOUT(client.socket().state(), QAbstractSocket::UnconnectedState, 30'000);
+    QCOMPARE(fixture.coordinator.submittedCount(), 1);
+}
+
+void TestTokens::validTokensAreCheckedFirst()
+{
+#ifdef Q_OS_LINUX
+    HeldFixture server;
+    RawClient stranger(server.port());
+    RawClient client(server.port());
+    stranger.send(requestWith("wrong"));
+    QCOMPARE(stranger.receive().value_or(test::RawAnswer{}).status, 401);
+    client.send(requestWith("x"));
+    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 404);
+    RawClient holder(server.port());
+    holder.send(requestWith("hold"));
+    server.isHeld.wait();
+    stranger.send(requestWith("wrong"));
+    client.send(requestWith("x"));
+    server.isReleased.count_down();
+    QVERIFY(stranger.receive());
+    QCOMPARE(server.checked(), QByteArrayList({"wrong", "x", "hold", "x", "wrong"}));
+#else
+    QSKIP("only on Linux the server chooses which client is next");
+#endif
+}
+
+/// A client that sends many requests at once must not keep others waiting.
+void TestTokens::strangersTakeTurns()
+{
+#ifdef Q_OS_LINUX
+    HeldFixture server;
+    RawClient busy(server.port());
+    RawClient other(server.port());
+    for (RawClient *stranger : {&busy, &other}) {
+        stranger->send(requestWith("wrong"));
+        QCOMPARE(stranger->receive().value_or(test::RawAnswer{}).status, 401);
+    }
+    RawClient holder(server.port());
+    holder.send(requestWith("hold"));
+    server.isHeld.wait();
+    busy.send(requestWith("busy").repeated(100));
+    other.send(requestWith("other"));
+    server.isReleased.count_down();
+    QVERIFY(other.receive());
+    const QByteArrayList checked = server.checked();
+    QVERIFY2(checked.first(checked.indexOf("other")).count("busy") <= 2,
+             checked.join(' ').constData());
+#else
+    QSKIP("only on Linux the server chooses which client is next");
+#endif
+}
+
+void TestTokens::slowStrangersAreDisconnected()
+{
+    ServerFixture fixture(withDoor([](auto &door) { door.connectionsMax = 5; }));
+    RawClient known(fixture.server.port());
+    known.send(getRequest("/livez"));
+    QVERIFY(known.receive());
+    const QByteArray upload = putRequest("/key/k", R"({"value":1})");
+    RawClient uploading(fixture.server.port());
+    uploading.send(upload.chopped(1));
+    std::vector<std::unique_ptr<RawClient>> slow;
+    for (int i = 0; i < 3; ++i) {
+        slow.push_back(std::make_unique<RawClient>(fixture.server.port()));
+        slow.back()->send("GET /livez HTTP/1.1\r\n");
+    }
+    // This client is served long before the slow heads time out.
+    RawClient outside(fixture.server.port());
+    outside.send(getRequest("/livez"));
+    QVERIFY(outside.receive());
+    known.send(getRequest("/livez"));
+    QVERIFY(known.receive());
+    uploading.send(upload.right(1));
+    const auto uploaded = uploading.receive();
+    QVERIFY(uploaded);
+    QCOMPARE(uploaded->status, 200);
+}
+
+/// Unread answers keep a connection open, even when the client has closed its side of it.
+void TestTokens::strangersWithUnreadAnswersAreDisconnected()
+{
+    ServerFixture fixture(withDoor([](auto &door) {
+        door.connectionsMax = 4;
+        door.strangerMsMax = 100;
+        door.rightsOf = rightsOfOneToken;
+        door.isRevoked = [](quint64) { return false; };
+    }));
+    std::vector<std::unique_ptr<RawClient>> strangers;
+    for (int i = 0; i < 4; ++i) {
+        strangers.push_back(std::make_unique<RawClient>(fixture.server.port()));
+        strangers.back()->setReadBufferSize(1);
+        // The answers are larger than the socket buffers.
+        strangers.back()->send(getRequest("/key/a").repeated(30'000));
+        strangers.back()->closeWriting();
+    }
+    QCOMPARE(statusOf(fixture, putRequest("/key/a", R"({"value":1})", kAuthorization)), 200);
+}
+
+void TestTokens::tokenGetsHalfOfAllConnections()
+{
+    ServerFixture fixture(withDoor([](auto &door) {
+        door.connectionsMax = 6;
+        door.rightsOf = rightsOfOneToken;
+        door.isRevoked = [](quint64) { return false; };
+    }));
+    const QByteArray watch =
+        "GET /v1/watch HTTP/1.1\r\nHost: localhost\r\n" + kAuthorization + "\r\n";
+    std::vector<std::unique_ptr<RawClient>> watching;
+    for (int i = 0; i < 3; ++i) {
+        watching.push_back(std::make_unique<RawClient>(fixture.server.port()));
+        watching.back()->send(watch);
+        QCOMPARE(watching.back()->receive().value_or(test::RawAnswer{}).status, 200);
+    }
+    RawClient refused(fixture.server.port());
+    refused.send(watch);
+    QCOMPARE(refused.receive().value_or(test::RawAnswer{}).status, 503);
+    RawClient other(fixture.server.port());
+    other.send(getRequest("/livez"));
+    QCOMPARE(other.receive().value_or(test::RawAnswer{}).status, 200);
+    watching.clear();
+    QTRY_COMPARE(statusOf(fixture, watch), 200);
+}
+
+QTEST_GUILESS_MAIN(TestTokens)
+#include "tst_tokens.moc"

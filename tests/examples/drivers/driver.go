@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+
+// Lets tst_clients.py call the Go client.
+package main
+
+import (
+	"context"
+	"dynakv"
+	"encoding/json"
+	"errors"
+	"os"
+	"strings"
+	"sync"
+	"time"
+)
+
+func main() {
+	client := dynakv.New(os.Args[1:]...)
+	if strings.HasSuffix(os.Args[1], ".access") {
+		client, _ = dynakv.FromAccessFile(os.Args[1])
+	}
+	client.RetryTime = 2 * time.Minute
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	var cache *dynakv.Cache
+	var changes [][]any
+	var mutex sync.Mutex
+	for input := json.NewDecoder(os.Stdin); input.More(); {
+		var call struct {
+			Op, Key string
+			Value   any
+			TTL     int
+			dynakv.Options
+		}
+		var result any
+		err := input.Decode(&call)
+		call.TTLSeconds = call.TTL
+		switch call.Op {
+		case "get":
+			entry, failure := client.Get(ctx, call.Key, dynakv.Options{R: "quorum"})
+			result, err = []any{entry.Value, entry.Version}, failure
+		case "put":
+			result, err = client.Put(ctx, call.Key, call.Value, call.Options)
+		case "delete":
+			result, err = client.Delete(ctx, call.Key, call.Options)
+		case "touch":
+			result, err = client.Touch(ctx, call.Key, call.Options)
+		case "increment":
+			result, err = dynakv.Update(ctx, client, call.Key, func(old int) int { return old + 1 }, call.Options)
+		case "count":
+			entries, failure := client.List(ctx, call.Key)
+			result, err = len(entries), failure
+		case "watch":
+			cache, err = client.Watch(ctx, call.Key, func(key string, entry dynakv.Entry) {
+				mutex.Lock()
+				defer mutex.Unlock()
+				changes = append(changes, []any{key, entry.Value})
+			})
+		case "snapshot":
+			result = cache.Snapshot()
+		case "changes":
+			mutex.Lock()
+			result = changes
+			mutex.Unlock()
+		case "failed":
+			result = cache.Err() != nil
+		case "close":
+			cancel()
+		}
+		switch {
+		case errors.Is(err, dynakv.ErrNotFound):
+			result = nil
+		case errors.Is(err, dynakv.ErrConflict):
+			result = "conflict"
+		case errors.Is(err, dynakv.ErrOutcomeUnknown):
+			result = "unknown"
+		case err != nil:
+			result = err.(*dynakv.Error).Code
+		}
+		json.NewEncoder(os.Stdout).Encode(result)
+	}
+}

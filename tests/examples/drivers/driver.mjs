@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Lets tst_clients.py call the JavaScript client.
+import { createInterface } from "node:readline";
+import { Client, Conflict, OutcomeUnknown } from "../../../clients/javascript/dynakv.js";
+
+const nodes = process.argv.slice(2);
+const patient = { retrySeconds: 120 };
+const client = nodes[0].endsWith(".access") ? await Client.fromAccessFile(nodes[0], patient) : new Client(nodes, patient);
+const changes = [];
+let cache;
+for await (const line of createInterface({ input: process.stdin })) {
+  const { op, key, value, ...options } = JSON.parse(line);
+  const operations = {
+    get: () => client.get(key, { r: "quorum" }).then((entry) => entry && [entry.value, entry.version]),
+    put: () => client.put(key, value, options),
+    delete: () => client.delete(key, options),
+    touch: () => client.touch(key, options.ttl),
+    increment: () => client.update(key, (old = 0) => old + 1),
+    count: async () => (await client.list(key)).size,
+    watch: async () => void (cache = await client.watch(key, (key, entry) => changes.push([key, entry?.value]))),
+    snapshot: async () => Object.fromEntries(cache.snapshot()),
+    changes: async () => changes,
+    failed: async () => cache.error !== undefined,
+    close: async () => cache.close(),
+  };
+  const nameOf = (error) =>
+    error instanceof Conflict ? "conflict" : error instanceof OutcomeUnknown ? "unknown" : (error.code ?? error.stack);
+  console.log(JSON.stringify((await operations[op]().catch(nameOf)) ?? null));
+}

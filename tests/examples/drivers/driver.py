@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Lets tst_clients.py call the Python client."""
+
+import json
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).parents[3] / "clients/python"))
+import dynakv
+
+if sys.argv[1].endswith(".access"):
+    client = dynakv.Client.from_access_file(sys.argv[1], retry_seconds=120)
+else:
+    client = dynakv.Client(sys.argv[1:], retry_seconds=120)
+caches, changes = [], []
+for line in sys.stdin:
+    call = json.loads(line)
+    key, ttl, version = call["key"], call.get("ttl"), call.get("ifVersion")
+    operations = {
+        "get": lambda: client.get(key, r="quorum"),
+        "put": lambda: client.put(key, call["value"], ttl=ttl, w=call.get("w"), if_version=version,
+                                  if_absent=call.get("ifAbsent")),
+        "delete": lambda: client.delete(key, w=call.get("w"), if_version=version),
+        "touch": lambda: client.touch(key, ttl),
+        "increment": lambda: client.update(key, lambda old: (old or 0) + 1),
+        "count": lambda: len(client.list(key)),
+        "watch": lambda: caches.append(client.watch(key, lambda key, entry: changes.append([key, entry and entry.value]))),
+        "snapshot": lambda: caches[0].snapshot(),
+        "changes": changes.copy,
+        "failed": lambda: caches[0].error is not None,
+        "close": lambda: caches[0].close(),
+    }
+    try:
+        result = operations[call["op"]]()
+    except dynakv.Error as error:
+        result = {dynakv.Conflict: "conflict", dynakv.OutcomeUnknown: "unknown"}.get(type(error), error.code)
+    print(json.dumps(result), flush=True)

@@ -1,0 +1,185 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs the same tests with each client. A driver reads one call per line, and prints the result or the error."""
+
+import http.server
+import json
+import pathlib
+import queue
+import subprocess
+import sys
+import threading
+
+import support
+from support import wait_for
+
+
+class ScriptedNode(http.server.BaseHTTPRequestHandler):
+    """Gives answers that a real node gives only by chance."""
+
+    def answer(self, status, body):
+        self.send_response(status)
+        self.end_headers()
+        self.wfile.write(json.dumps(body).encode() + b"\n")
+
+    def do_GET(self):
+        self.answer(200, self.server.stored)
+        if self.path.startswith("/v1/watch"):
+            self.wfile.write(self.server.events.get())
+            self.rfile.read()  # The client must end the connection.
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + self.server.batch)
+
+    def do_PUT(self):
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        self.server.writes.append((json.loads(body)["value"], self.headers["If-Match"]))
+        self.server.stored = {"value": 7, "version": "b"}
+        if reply := self.server.replies.pop(0):
+            self.answer(*reply)
+
+    def log_message(self, *_):
+        pass
+
+
+class ClientTests:
+    def connect(self, *nodes):
+        self.driver = self.start(*self.command, *nodes, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+    def call(self, op, key="", **options):
+        print(json.dumps({"op": op, "key": key, **options}), file=self.driver.stdin, flush=True)
+        return json.loads(self.driver.stdout.readline())
+
+    def write(self, op, key, w="quorum", **options):
+        """Repeats a write until its outcome is known. On a busy machine, any write can time out."""
+        while (result := self.call(op, key, w=w, **options)) == "unknown":
+            pass
+        return result
+
+    def connect_to_cluster(self, size):
+        nodes = self.start_cluster(size=size)
+        named, access = [], pathlib.Path("app.access")
+        while len(named) < size:  # The first node may not know the others yet.
+            access.unlink(missing_ok=True)
+            self.dynakv("token", access, "--write", "app/")
+            named = access.read_text().splitlines()[1].replace(",", "").split()[1:]
+        self.connect(access)
+        return nodes
+
+    def connect_to_script(self, *replies):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), ScriptedNode)
+        server.replies, server.writes, server.events = list(replies), [], queue.Queue()
+        server.stored = {"value": 1, "version": "a"}
+        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        self.connect("http://127.0.0.1:1", f"http://127.0.0.1:{server.server_port}")
+        return server
+
+    def test_only_refused_writes_are_repeated(self):
+        refused = {"code": "not_ready", "request_id": "1"}
+        server = self.connect_to_script((503, refused), (200, {"version": "v"}),
+                                        (503, {**refused, "outcome": "unknown"}), None, (503, {"from": "proxy"}))
+        results = [self.call("put", "k", value=value) for value in range(4)]
+        self.assertEqual(results, ["v", "unknown", "unknown", "unknown"])
+        self.assertEqual([value for value, _ in server.writes], [0, 0, 1, 2, 3])
+
+    def test_update_starts_again_after_conflict(self):
+        server = self.connect_to_script((412, {"request_id": "1"}), (200, {"version": "c"}))
+        self.assertEqual(self.call("increment", "k"), 8)
+        self.assertEqual(server.writes, [(2, '"a"'), (8, '"b"')])
+
+    def test_cache_handles_reset_late_event_and_stale_read(self):
+        server = self.connect_to_script()
+        a, b, c = ({"key": key, "value": 1, "version": "v", "status": 200} for key in "abc")
+        server.stored = {"keys": [a]}
+        self.call("watch")
+        server.stored = {"keys": [b]}
+        server.events.put(b"event: reset\ndata: {}\n\n")
+        wait_for(lambda: self.call("snapshot"), {"b": 1})
+        server.batch = f"{json.dumps(b)}\n{json.dumps(c)}\n".encode()
+        server.stored = {"value": 2, "version": "w"}
+        server.events.put(b'event: delete\ndata: {"key":"b","version":"u"}\n\n'
+                          b'event: put\ndata: {"key":"c","version":"w","size":1}\n\n')
+        wait_for(lambda: self.call("changes"), [["a", 1], ["a", None], ["b", 1], ["c", 2]])
+
+    def test_values_conditions_and_rights(self):
+        self.connect_to_cluster(1)
+        key, value = "app/../ü ?+%#", {"a": [None, "é\n"]}
+        self.assertIsNone(self.call("get", key))
+        old = self.write("put", key, value=0)
+        version = self.write("put", key, value=value)
+        self.assertEqual(self.write("put", key, value=1, ifAbsent=True), "conflict")
+        self.assertEqual(self.write("put", key, value=1, ifVersion=old), "conflict")
+        self.assertEqual(self.write("delete", key, ifVersion=old), "conflict")
+        self.assertEqual(self.call("get", key), [value, version])
+        self.assertEqual(self.call("count", key[:-1]), 1)
+        self.write("delete", key, ifVersion=version)
+        self.assertIsNone(self.call("get", key))
+        self.assertLess(self.write("increment", "app/n"), self.write("increment", "app/n"))
+        self.assertEqual(self.write("put", "other", value=1), "forbidden")
+        self.assertEqual(self.call("watch", "other"), "forbidden")
+
+    def test_touch_sets_expiry(self):
+        self.connect_to_cluster(1)
+        self.assertIs(self.write("touch", "app/s", w=None, ttl=60), False)
+        version = self.write("put", "app/s", value=1)
+        self.assertIs(self.write("touch", "app/s", w=None, ttl=3600), True)
+        self.assertEqual(self.call("get", "app/s"), [1, version])
+        self.write("touch", "app/s", w=None, ttl=1)
+        wait_for(lambda: self.call("get", "app/s"), None)
+
+    def test_cache_loads_pages_and_reports_revoked_token(self):
+        self.connect_to_cluster(1)
+        expected = {f"app/{number}": number for number in range(1001)}
+        pathlib.Path("keys").write_text("".join(json.dumps({"key": k, "value": v}) + "\n" for k, v in expected.items()))
+        self.dynakv("import", "keys", "--overwrite")
+        self.call("watch", "app/")
+        self.assertEqual(self.call("snapshot"), expected)
+        self.dynakv("put", "app/0", "[\n1\n]")
+        self.write("put", "app/1", value="x" * 100_000)
+        self.write("put", "app/2", value=0, ttl=1)
+        expected.update({"app/0": [1], "app/1": "x" * 100_000})
+        del expected["app/2"]
+        wait_for(lambda: self.call("snapshot"), expected)
+        wait_for(lambda: self.call("failed"), False)
+        self.dynakv("revoke", "app.access")
+        wait_for(lambda: self.call("failed"))
+        self.assertEqual(self.call("snapshot"), expected)
+
+    def test_client_and_cache_survive_killed_node(self):
+        nodes = self.connect_to_cluster(3)
+        self.call("watch", "app/")
+        self.write("put", "app/gone", value=1, w="all")
+        for value in range(20):
+            self.write("put", "app/n", value=value, w="all")
+        wait_for(lambda: dict(self.call("changes") or []), {"app/gone": 1, "app/n": 19})
+        before = len(self.call("changes"))
+        # Kill the node that the client uses.
+        sockets = subprocess.check_output(["ss", "-Htn", "dport = :6660"], text=True)
+        max(nodes, key=lambda node: sockets.count(node.args[1])).kill()
+        self.write("delete", "app/gone")
+        for value in range(20, 40):
+            self.write("put", "app/n", value=value)
+        wait_for(lambda: self.call("snapshot"), {"app/n": 39})
+        self.assertEqual(self.call("get", "app/n")[0], 39)
+        for key, value in self.call("changes")[before:]:
+            self.assertIn(value, range(19, 40) if key == "app/n" else (1, None))
+        self.call("close")
+        self.driver.communicate(timeout=120)
+        self.assertEqual(self.driver.returncode, 0)
+
+
+class Python(ClientTests, support.NodeTest):
+    command = [sys.executable, support.HERE / "drivers/driver.py"]
+
+
+class JavaScript(ClientTests, support.NodeTest):
+    command = ["node", support.HERE / "drivers/driver.mjs"]
+
+
+class Go(ClientTests, support.NodeTest):
+    command = [support.ROOT / "build/examples/driver"]
+
+
+support.main()

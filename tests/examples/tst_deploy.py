@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs the files of deploy/, and the generated clients of run.sh, with real nodes."""
+
+import json
+import os
+import pathlib
+import re
+import subprocess
+
+import support
+from support import wait_for
+
+
+def shell(command):
+    return subprocess.run(command, shell=True, text=True, stdout=subprocess.PIPE).stdout
+
+
+def install(name):
+    """Copies a file of deploy/ to the current directory, with shorter times."""
+    text = (support.ROOT / "deploy" / name).read_text()
+    text = re.sub("/etc/(nginx|haproxy)", os.getcwd(), text)
+    text = re.sub(r"(_interval|for): \w+", r"\1: 2s", text)
+    pathlib.Path(name).write_text(text)
+    return text
+
+
+def query(expression):
+    answer = shell(f"curl -sf 127.0.0.1:9090/api/v1/query --data-urlencode 'query={expression}'")
+    return [row["metric"] for row in json.loads(answer)["data"]["result"]] if answer else []
+
+
+class Deploy(support.NodeTest):
+    def test_generated_clients_write_and_read(self):
+        self.start("dynakvd", "127.0.0.1:6660", "--log-level", "warning")
+        shell("dynakv health --wait 2m")
+        subprocess.check_call(["node", support.ROOT / "build/examples/typed.mjs"])
+
+    def test_each_query_has_data_and_lost_node_alerts(self):
+        nodes = self.start_cluster()
+        self.dynakv("token", "prometheus.access", "--monitor")
+        pathlib.Path("prometheus.token").write_text(pathlib.Path("prometheus.access").read_text().split()[2])
+        install("prometheus.yml")
+        queries = re.findall("expr: (.*) (?:==|>) 0", install("alerts.yml"))
+        self.assertEqual(len(queries), install("alerts.yml").count("alert:"))
+        queries += [panel["targets"][0]["expr"] for panel in json.loads(install("grafana.json"))["panels"]]
+        self.start("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb", "--log.level=error")
+        wait_for(lambda: len(query("up == 1")), 3)
+        queries = [each.replace("$job", "dynakv").replace("$__rate_interval", "1m") for each in queries]
+        wait_for(lambda: [each for each in queries if not query(each)], [])
+        nodes[0].kill()
+        wait_for(lambda: {alert["alertname"] for alert in query('ALERTS{alertstate="firing",code=~"|down"}')},
+                 {"DynaKVNodeDown", "DynaKVNeedsAttention"})
+
+    def check_proxy(self, *command):
+        nodes = self.start_cluster()
+        self.dynakv("token", "app.access")
+        shell("openssl x509 -in app.access -out authority.pem; openssl req -x509 -newkey ed25519 -nodes "
+              "-subj /CN=localhost -keyout - 2>/dev/null >proxy.pem")
+        self.start(*command)
+        curl = "curl -sN --cacert proxy.pem -H @app.access https://localhost"
+        wait_for(lambda: '"key":"a//b"' in shell(curl + """/key/a//b?w=all -X PUT -d '{"value":1}'"""))
+        watch = self.start(*(curl + "/v1/watch -m 120").split(), stdout=subprocess.PIPE)
+        self.assertEqual(watch.stdout.readline(), "event: bookmark\n")
+        sockets = shell("ss -Htn dport = :6660")
+        max(nodes, key=lambda node: sockets.count(node.args[1])).kill()
+        wait_for(lambda: shell(curl + "/key/a//b"), '{"value":1}')
+
+    def test_haproxy_passes_keys_and_events_and_avoids_lost_node(self):
+        install("haproxy.cfg")
+        self.check_proxy("haproxy", "-q", "-n", "100", "-f", "haproxy.cfg")
+
+    def test_nginx_passes_keys_and_events_and_avoids_lost_node(self):
+        paths = "".join(f"{name}_temp_path .;" for name in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        pathlib.Path("main.conf").write_text("daemon off; master_process off; user root; pid pid; events {}"
+                                             f"http {{ access_log off; {paths}\n{install('nginx.conf')} }}")
+        self.check_proxy("nginx", "-p", os.getcwd(), "-e", "stderr", "-c", "main.conf")
+
+
+support.main()

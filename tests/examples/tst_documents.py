@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs the `sh` blocks of each page from top to bottom.
+
+A command that ends with `#> TEXT` must print that text, and all others must succeed. A block in another
+language is saved under the name in its first line. `tst_documents.py -k recovery` runs one page.
+"""
+
+import os
+import pathlib
+import re
+import shlex
+import subprocess
+
+import support
+
+# The pages. For each: what must happen before the first block that contains a text, see machine.sh.
+PAGES = {
+    "README.md": {"dynakv watch": "(while sleep 1; do dynakv put other 1; done) &"},
+    "docs/tutorial.md": {},
+    "docs/recipes.md": {"": "open_node"},
+    "docs/rest-api.md": {"": "open_node; echo picture >logo.png"},
+    "docs/locks.md": {
+        "./migrate.sh": "open_node; ln -s /bin/true migrate.sh; ln -s /bin/true send.sh",
+        "./app": "printf '#!/bin/sh\\nexec sleep infinity' >app; chmod +x app;"
+                 "(while sleep 1; do dynakv put locks/app2 1; done) &",
+    },
+    "docs/operations.md": {"dynakv token": "machine; start 1 2 3; healthy; export DYNAKV_ACCESS_FILE=cluster.secret;"
+                                           "dynakv use 10.0.0.1:6660; dynakv put a 1"},
+    "docs/security.md": {
+        "dynakv use": "machine; start 1 2 3; healthy",
+        "--tls-cert": "stop 1 2 3; export CURL_CA_BUNDLE=fullchain.pem",
+    },
+    "docs/recovery.md": {
+        "journalctl": "machine; start 1 3; export DYNAKV_ACCESS_FILE=cluster.secret DYNAKV_NODE=10.0.0.3:6660;"
+                      "await 10.0.0.2 'dynakv health'",
+        "df -h": "start 2; healthy; dynakv put kept yes; dynakv backup cluster.backup; fallocate -l 390m /var/lib/ballast;"
+                 "await 'not ready' 'dynakv health'",
+        "--wait": "rm /var/lib/ballast",
+        "forget down": "lose_third; rm -r /var/lib/dynakv",
+        "set-aside": "lose_third; dynakv forget down --yes --node 10.0.0.1:6660; start 3; await set-aside 'dynakv health'",
+        "before-restore": "dynakvd restore saved.db --data-dir from-saved; stop 1 2; rm -r data1 data2; join=()",
+        "s_client": "join=(${members[@]}); start 1 2; healthy; prints yes 'dynakv get kept'; certificate 90; await ok"
+                    " 'curl --cacert fullchain.pem https://db1.example.org:6660/livez --connect-to ::c:'",
+        "revoke": "dynakv token shop.access --read flags/",
+    },
+    "clients/python/README.md": {"": "open_node"},
+    "clients/javascript/README.md": {"": 'open_node; npm install --offline --prefix . "$root/clients/javascript"'},
+    "clients/go/README.md": {"": 'open_node; go mod init shop; mkdir dynakv; cp "$root/clients/go/dynakv.go" dynakv'},
+}
+# How the test changes commands that run until Ctrl-C, or whose lock could expire on a slow machine.
+CHANGES = {
+    r"^dynakvd .*(a:6660 b:6660 c:6660|--cluster-size 3)": r"on_three_machines \g<0>",
+    r"^dynakv watch (locks/app )?--values": r"\g<0> --count 1",
+    r"^(dynakv lock .*) -- ./app": r"\1 --ttl 10m -- ./app &\nawait web1 'dynakv leader locks/app'",
+    r"\?ttl=15\b": "?ttl=600",
+    r"^curl -N .*": r"\g<0> -m 5 #> event: bookmark",
+    r"--tls-key privkey.pem$": r"\g<0> &\nawait ok 'curl -k https://localhost:6660/livez'",
+}
+# Blocks that cannot run, by a text that they contain.
+NOT_RUN = {
+    "./run.sh": "builds DynaKV",
+    "cpack": "builds and installs packages",
+    "docker ": "needs Docker",
+    "consul kv": "needs Consul and etcd",
+}
+PAGES_NOT_RUN = {
+    "CONTRIBUTING.md": "builds DynaKV and runs its tests",
+    "docs/testing.md": "runs the tests",
+    "docs/benchmarks.md": "needs an idle machine and other stores",
+    "docs/admin.md": "opens a window and waits for a user",
+    "installer/README.md": "builds and installs packages, see installer/tests",
+}
+
+
+def script_of(page):
+    before = dict(PAGES[page])
+    yield f"root={shlex.quote(str(support.ROOT))}"
+    yield '. "$root/tests/examples/machine.sh"; names; cp "$root/clients/python/dynakv.py" .'
+    for language, block in re.findall(r"^```(\w*)\n(.*?)^```", (support.ROOT / page).read_text(), re.M | re.S):
+        if language != "sh":
+            if name := re.match(r"(?:#|//) (\w+\.\w+)\n", block):
+                pathlib.Path(name[1]).write_text(block)
+        elif reasons := [reason for text, reason in NOT_RUN.items() if text in block]:
+            print(f"\n  not run, {reasons[0]}: {block.splitlines()[0]:.60}", flush=True)
+        else:
+            yield from [before.pop(text) for text in list(before) if text in block]
+            for pattern, replacement in CHANGES.items():
+                block = re.sub(pattern, replacement, block, flags=re.M)
+            block = re.sub("^curl ", "curl -sS --fail-with-body ", block.replace("|\n", "|"), flags=re.M)
+            # Where the reader sleeps, the test waits for the result.
+            yield re.sub(r"(sleep \d+; )?(.*) #> (.*)",
+                         lambda found: shlex.join(["await" if found[1] else "prints", found[3], found[2]]), block)
+    assert not before, f"no block contains {list(before)}"
+
+
+def anchors_of(path):
+    headings = re.findall("^#+ (.*)", path.read_text(), re.M)
+    return [re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-") for heading in headings]
+
+
+class Documents(support.NodeTest):
+    def check(self, page):
+        os.remove("cluster.secret")
+        result = subprocess.run([*support.ISOLATED, "bash", "-c", "\n".join(script_of(page))], text=True, timeout=600,
+                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(result.returncode, 0, result.stdout[-3000:])
+
+    def test_links_have_targets(self):
+        broken = []
+        for path in [path for pattern in ("*.md", "*/*.md", "docs/*/*.md") for path in support.ROOT.glob(pattern)]:
+            page, text = str(path.relative_to(support.ROOT)), path.read_text()
+            if "```sh" in text and page not in PAGES:
+                print(f"\n  not run, {PAGES_NOT_RUN[page]}: {page}", end="", flush=True)
+            for name, anchor in re.findall(r'(?:\]\(|src=")([\w./-]*)(?:#([\w-]+))?[)"]', text):
+                target = path.parent / name if name else path
+                if not target.exists() or anchor and anchor not in anchors_of(target):
+                    broken.append(f"{page}: {name}#{anchor}")
+        self.assertFalse(broken)
+
+    def test_speed_picture_is_current(self):
+        script = support.ROOT / "docs/pictures/speed.py"
+        self.assertEqual(subprocess.check_output(script), script.with_suffix(".svg").read_bytes())
+
+
+for each in PAGES:
+    setattr(Documents, "test_" + re.sub(r"\W", "_", each), lambda self, page=each: self.check(page))
+support.main()

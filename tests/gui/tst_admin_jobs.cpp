@@ -1,0 +1,567 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/app/theme.h"
+#include "admin-gui/values/json_editor.h"
+#include "admin-gui/widgets/text_label.h"
+#include "shared/base/file_system.h"
+#include "shared/client/credentials.h"
+#include "tests/gui/window_driver.h"
+#include "tests/support/cluster_fixture.h"
+
+#include <QAbstractButton>
+#include <QApplication>
+#include <QBuffer>
+#include <QClipboard>
+#include <QComboBox>
+#include <QContextMenuEvent>
+#include <QDialog>
+#include <QFile>
+#include <QJsonArray>
+#include <QLineEdit>
+#include <QScrollArea>
+#include <QScrollBar>
+#include <QSignalSpy>
+#include <QStatusBar>
+#include <QTest>
+#include <QTreeWidget>
+
+using namespace dynakv::admin;
+using namespace dynakv::test;
+
+#define VERIFY_SOON(condition) QTRY_VERIFY_WITH_TIMEOUT(condition, 30'000)
+#define COMPARE_SOON(actual, expected) QTRY_COMPARE_WITH_TIMEOUT(actual, expected, 30'000)
+
+/// Everyday jobs in the real window, against three real nodes.
+class AdminJobsTest final : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void init();
+    void cleanup();
+
+    void openKeyIsFollowedOutsideOfList();
+    void mergeKeepsChangesOfColleague();
+    void searchFindsKeysOnLaterPages();
+    void endReachesLastKeyAndLargeFolderIsDeleted();
+    void severalKeysAreCopiedAndDeleted();
+    void renameKeepsExpiryAndReplacesNothing();
+    void newExpiryKeepsVersion();
+    void renameAsksAboutUnsavedTextFirst();
+    void exportIsImportedUnlessDamaged();
+    void textIsEditedAsText();
+    void newKeyTakesTextOrFile();
+    void foldersStayOpenAfterFilter();
+    void changesAreListedWithDifference();
+    void nodePanelOperatesSelectedNode();
+    void secondWindowHasItsOwnConnection();
+    void tokenIsCreatedCheckedAndRevoked();
+    void valueWrittenDuringQuestionIsNotDeleted();
+    void fullNodeNeedsAttention();
+    void webPImageIsShown();
+    void smallWindowShowsChangedColumnAndWholeClusterPage();
+
+private:
+    RestProbe rest() { return m_cluster->rest(1); }
+    void write(const QByteArray &key, const QByteArray &json);
+    /// Writes the keys `log/10000`, `log/10001` and so on.
+    void writeMany(int count);
+    void connectWindow() { QVERIFY(m_driver->connectTo(m_cluster->node(0).address())); }
+    /// Runs a command through the palette.
+    void command(const char *name);
+    /// Types \a text over the text of a field and presses Enter.
+    void enter(const char *field, const QString &text);
+    void chooseFile(const QString &path);
+    void confirm(const char *title, int choice = 0);
+    void waitForJob() { VERIFY_SOON(!m_driver->window().findChild<QDialog *>()); }
+    QByteArray label(const char *name) { return m_driver->find<QLabel>(name).text().toUtf8(); }
+    static QByteArray copied() { return QApplication::clipboard()->text().toUtf8(); }
+    bool expires(const QByteArray &key)
+    {
+        return rest().get("/key/" + key + "?meta&r=all").body.contains("expires_at");
+    }
+
+    std::unique_ptr<Cluster> m_cluster;
+    std::unique_ptr<WindowDriver> m_driver;
+};
+
+void AdminJobsTest::init()
+{
+    QCoreApplication::setAttribute(Qt::AA_DontUseNativeDialogs);
+    m_cluster = std::make_unique<Cluster>(3);
+    QVERIFY(m_cluster->start());
+    m_driver = std::make_unique<WindowDriver>();
+}
+
+void AdminJobsTest::cleanup()
+{
+    m_driver.reset();
+    m_cluster.reset();
+}
+
+void AdminJobsTest::write(const QByteArray &key, const QByteArray &json)
+{
+    QVERIFY(rest().putValue(key + "?w=all&timeout=60000", json));
+}
+
+void AdminJobsTest::writeMany(int count)
+{
+    for (int i = 0; i < count;) {
+        QByteArray lines;
+        do
+            lines +=
+                R"({"op":"put","value":1,"key":"log/)" + QByteArray::number(10'000 + i) + "\"}\n";
+        while (++i < count && i % 1000 != 0);
+        QCOMPARE(rest().batch(lines, "?w=all&timeout=60000", 60'000).status, 200);
+    }
+}
+
+void AdminJobsTest::command(const char *name)
+{
+    waitForJob();
+    m_driver->shortcut(Qt::Key_K);
+    enter("command", QLatin1String(name));
+}
+
+void AdminJobsTest::enter(const char *field, const QString &text)
+{
+    auto &input = m_driver->find<QWidget>(field);
+    VERIFY_SOON(QApplication::activeWindow() == input.window());
+    QTest::keyClick(&input, Qt::Key_A, Qt::ControlModifier);
+    QTest::keyClicks(&input, text);
+    QTest::keyClick(&input, Qt::Key_Return);
+}
+
+void AdminJobsTest::chooseFile(const QString &path)
+{
+    auto &field = m_driver->find<QLineEdit>("fileNameEdit");
+    VERIFY_SOON(QApplication::activeWindow() == field.window());
+    field.setText(path); // Typing would open a list of completions.
+    QTest::keyClick(&field, Qt::Key_Return);
+}
+
+void AdminJobsTest::confirm(const char *title, int choice)
+{
+    const QString asked = m_driver->questionTitle();
+    QVERIFY2(asked.contains(QLatin1String(title)), qPrintable(asked));
+    QVERIFY(m_driver->answer(choice));
+}
+
+void AdminJobsTest::openKeyIsFollowedOutsideOfList()
+{
+    write("a", "[1,\n2]");
+    connectWindow();
+    QVERIFY(m_driver->open("a"));
+    QVERIFY(m_driver->find<TextLabel>("valueFacts").fullText().startsWith(u"changed"));
+    m_driver->filter(QStringLiteral("other"));
+    write("a", "[1,\n3]");
+    COMPARE_SOON(m_driver->editor().json(), "[1,\n3]");
+    QVERIFY(m_driver->notice().contains(u"was changed"));
+    QCOMPARE(m_driver->editor().extraSelections().last().cursor.blockNumber(), 1);
+    QCOMPARE(rest().del("/key/a").status, 200);
+    VERIFY_SOON(!m_driver->editor().isVisible());
+    m_cluster->node(0).killHard();
+    QVERIFY(rest().putValue("a", "4"));
+    COMPARE_SOON(m_driver->editor().json(), "4");
+}
+
+void AdminJobsTest::mergeKeepsChangesOfColleague()
+{
+    write("a", R"({"host":"old","port":1})");
+    connectWindow();
+    QVERIFY(m_driver->open("a"));
+    m_driver->type(QStringLiteral(R"({"host":"old","port":2})"));
+    write("a", R"({"host":"new","replica":"r","port":1})");
+    m_driver->shortcut(Qt::Key_S);
+    confirm("Somebody else");
+    QVERIFY(m_cluster->waitForValue("a", R"({"host":"new","replica":"r","port":2})"));
+}
+
+void AdminJobsTest::searchFindsKeysOnLaterPages()
+{
+    writeMany(10'000);
+    write("user/Ada/mail", "2");
+    write("mail", "3");
+    connectWindow();
+    m_driver->filter(QStringLiteral("ada*MAIL"));
+    COMPARE_SOON(m_driver->editor().json(), "2");
+    m_driver->filter(QStringLiteral("mail"));
+    COMPARE_SOON(m_driver->editor().json(), "3");
+    m_driver->press("searchAll");
+    COMPARE_SOON(label("keyFooter"), "2 keys");
+    m_driver->filter(QStringLiteral("og/"));
+    VERIFY_SOON(label("keyFooter").startsWith("500 found in 500 of about"));
+    const ExitResult listed =
+        runClient(QStringLiteral("list --search ADA --node").split(u' ')
+                      << QString::fromUtf8(m_cluster->node(2).address().toString()),
+                  m_cluster->directory());
+    QCOMPARE(listed.out, "user/Ada/mail\n");
+    command("Disconnect");
+    connectWindow();
+    QVERIFY(m_driver->find<QLineEdit>("keyFilter").text().isEmpty());
+}
+
+void AdminJobsTest::endReachesLastKeyAndLargeFolderIsDeleted()
+{
+    writeMany(1600);
+    write("z", "2");
+    connectWindow();
+    QVERIFY(m_driver->clickKey("log/10000"));
+    QTest::keyClick(&m_driver->keys(), Qt::Key_End);
+    COMPARE_SOON(m_driver->editor().json(), "2");
+    m_driver->press("foldersButton");
+    QVERIFY(m_driver->clickInFolders("log/"));
+    QTest::keyClick(&m_driver->find<QWidget>("keyTree"), Qt::Key_Delete);
+    confirm("keys under log/?");
+    waitForJob();
+    QCOMPARE(m_cluster->rest(0).get("/v1/keys").object()[u"keys"].toArray().size(), 1);
+}
+
+void AdminJobsTest::severalKeysAreCopiedAndDeleted()
+{
+    for (const char *key : {"a", "b", "c's"})
+        write(key, "\"text\"");
+    connectWindow();
+    QVERIFY(m_driver->clickKey("a"));
+    QVERIFY(m_driver->waitForValue("\"text\""));
+    command("Copy value");
+    COMPARE_SOON(copied(), "text");
+    command("curl");
+    QCOMPARE(copied(), "curl 'http://" + m_cluster->node(0).address().toString() + "/key/a'");
+    QTableView &keys = m_driver->keys();
+    const QPoint third = keys.visualRect(keys.model()->index(2, 0)).center();
+    QTest::mouseClick(keys.viewport(), Qt::LeftButton, Qt::ControlModifier, third);
+    QTest::keyClick(&keys, Qt::Key_C, Qt::ControlModifier);
+    QCOMPARE(copied(), "a\nc's");
+    command("dynakv command");
+    QVERIFY(copied().endsWith(R"( -- 'c'\''s')"));
+    QContextMenuEvent click(QContextMenuEvent::Mouse, third, keys.mapToGlobal(third));
+    QApplication::sendEvent(keys.viewport(), &click);
+    QVERIFY(QApplication::activePopupWidget());
+    QTest::keyClick(QApplication::activePopupWidget(), Qt::Key_D);
+    write("c's", "\"unseen\"");
+    confirm("Delete 2 keys?");
+    confirm("done: 1");
+    QVERIFY(m_cluster->waitForValue("a", {}));
+    QCOMPARE(rest().value("b"), "\"text\"");
+    QCOMPARE(rest().value("c's"), "\"unseen\"");
+}
+
+void AdminJobsTest::renameKeepsExpiryAndReplacesNothing()
+{
+    write("old/a", "1");
+    write("old/b", "2");
+    m_driver->press("foldersButton");
+    connectWindow();
+    QVERIFY(m_driver->clickInFolders("old/"));
+    command("expiry");
+    enter("ttl", QStringLiteral("9000"));
+    command("Duplicate");
+    enter("newName", QStringLiteral("old/inside/"));
+    confirm(": stopped");
+    command("Rename");
+    enter("newName", QStringLiteral("new/"));
+    waitForJob();
+    QVERIFY(m_cluster->waitForValue("old/b", {}));
+    QVERIFY(m_cluster->waitForValue("new/a", "1"));
+    QVERIFY(expires("new/b"));
+    QVERIFY(m_driver->clickInFolders("new/"));
+    QVERIFY(m_driver->clickInFolders("new/a"));
+    waitForJob();
+    m_driver->shortcut(Qt::Key_F2, Qt::NoModifier);
+    enter("newName", QStringLiteral("new/b"));
+    confirm(": stopped");
+    command("Duplicate");
+    enter("newName", QStringLiteral("copy"));
+    QVERIFY(m_cluster->waitForValue("copy", "1"));
+    waitForJob();
+    QCOMPARE(rest().value("new/a"), "1");
+    QCOMPARE(rest().value("new/b"), "2");
+}
+
+void AdminJobsTest::newExpiryKeepsVersion()
+{
+    write("a", "1");
+    const QByteArray version = rest().get("/key/a").headers["etag"];
+    connectWindow();
+    QVERIFY(m_driver->clickKey("a"));
+    command("expiry");
+    enter("ttl", QStringLiteral("2 weeks")); // Not valid, so the question stays open.
+    enter("ttl", QStringLiteral("2h"));
+    waitForJob();
+    QVERIFY(expires("a"));
+    QCOMPARE(rest().get("/key/a?r=all").headers["etag"], version);
+    command("expiry");
+    enter("ttl", QStringLiteral("never"));
+    waitForJob();
+    QVERIFY(!expires("a"));
+}
+
+void AdminJobsTest::renameAsksAboutUnsavedTextFirst()
+{
+    write("a", "1");
+    connectWindow();
+    QVERIFY(m_driver->clickKey("a"));
+    QVERIFY(m_driver->waitForValue("1"));
+    m_driver->type(QStringLiteral("2"));
+    command("Rename");
+    confirm("Save the changes?");
+    VERIFY_SOON(m_driver->window().findChild<QLineEdit *>(QStringLiteral("newName")));
+    QVERIFY(m_cluster->waitForValue("a", "2"));
+    enter("newName", QStringLiteral("b"));
+    waitForJob();
+    QVERIFY(m_cluster->waitForValue("b", "2"));
+}
+
+void AdminJobsTest::exportIsImportedUnlessDamaged()
+{
+    write("a", "1");
+    QCOMPARE(rest().put("/key/b?raw&ttl=9000&w=all", "\xff").status, 200);
+    connectWindow();
+    QVERIFY(m_driver->waitForKeys(2));
+    QTest::keyClick(&m_driver->keys(), Qt::Key_A, Qt::ControlModifier);
+    QFile file(m_cluster->directory() + QLatin1String("/export"));
+    command("Export");
+    chooseFile(file.fileName());
+    VERIFY_SOON(file.exists());
+    write("a", "2");
+    QCOMPARE(rest().del("/key/b?w=all").status, 200);
+    for (const int choice : {0, 1}) {
+        command("Import");
+        chooseFile(file.fileName());
+        confirm("Import 2 keys?", choice);
+        waitForJob();
+        QCOMPARE(rest().value("a?r=all"), choice == 0 ? "2" : "1");
+        QCOMPARE(rest().get("/key/b?raw&r=all").body, "\xff");
+        QVERIFY(expires("b"));
+    }
+    write("a", "3");
+    QVERIFY(file.resize(file.size() - 10));
+    command("Import");
+    chooseFile(file.fileName());
+    confirm("Stopped");
+    QCOMPARE(rest().value("a"), "3");
+}
+
+void AdminJobsTest::textIsEditedAsText()
+{
+    write("string", R"("a\n\"b\"")");
+    QCOMPARE(rest().put("/key/conf?raw&w=all", "a {\r\n}\r\n").status, 200);
+    QCOMPARE(rest().put("/key/mixed?raw&w=all", "a\r\nb\n").status, 200);
+    connectWindow();
+    QVERIFY(m_driver->open("mixed"));
+    QVERIFY(m_driver->notice().contains(u"read only"));
+    QVERIFY(m_driver->open("string"));
+    QCOMPARE(m_driver->editor().json(), "a\n\"b\"");
+    QTest::keyClick(&m_driver->editor(), 'x');
+    write("string", R"("a\n\"b\"\nc")");
+    m_driver->shortcut(Qt::Key_S);
+    confirm("Somebody else");
+    QVERIFY(m_cluster->waitForValue("string", R"("xa\n\"b\"\nc")"));
+    VERIFY_SOON(!m_driver->window().isWindowModified());
+    QVERIFY(m_driver->open("conf"));
+    QTest::keyClick(&m_driver->editor(), Qt::Key_Return);
+    m_driver->shortcut(Qt::Key_S);
+    COMPARE_SOON(rest().get("/key/conf?raw").body, "\r\na {\r\n}\r\n");
+}
+
+void AdminJobsTest::newKeyTakesTextOrFile()
+{
+    connectWindow();
+    m_driver->press("newKeyButton");
+    QTest::keyClick(&m_driver->find<QComboBox>("newKeyKind"), Qt::Key_Down);
+    QTest::keyClicks(&m_driver->find<QWidget>("newKeyValue"), QStringLiteral("{ no JSON"));
+    enter("newKeyName", QStringLiteral("text"));
+    QVERIFY(m_cluster->waitForValue("text", "\"{ no JSON\""));
+    waitForJob();
+    QFile file(m_cluster->directory() + QLatin1String("/picture.png"));
+    QVERIFY(m_driver->window().grab({0, 0, 4, 4}).save(file.fileName()));
+    m_driver->press("newKeyButton");
+    QTest::keyClick(&m_driver->find<QComboBox>("newKeyKind"), Qt::Key_End);
+    chooseFile(file.fileName());
+    m_driver->find<QLineEdit>("newKeyName").setText(QStringLiteral("file"));
+    m_driver->press("newKeyCreate");
+    COMPARE_SOON(rest().get("/key/file?raw").headers["content-type"], "image/png");
+    QVERIFY(file.open(QIODevice::ReadOnly));
+    QCOMPARE(rest().get("/key/file?raw").body, file.readAll());
+}
+
+void AdminJobsTest::foldersStayOpenAfterFilter()
+{
+    write("a/only/12:00", "1");
+    write("b/x", "2");
+    m_driver->press("foldersButton");
+    connectWindow();
+    QVERIFY(m_driver->clickInFolders("a/"));
+    QVERIFY(m_driver->clickInFolders("a/only/12:00"));
+    QVERIFY(m_driver->waitForValue("1"));
+    m_driver->filter(QStringLiteral("b/x"));
+    QVERIFY(m_driver->waitForValue("2"));
+    m_driver->find<QLineEdit>("keyFilter").clear();
+    const auto &tree = m_driver->find<QTreeView>("keyTree");
+    COMPARE_SOON(tree.currentIndex().data().toByteArray(), "x");
+    QVERIFY(m_driver->clickInFolders("a/only/12:00"));
+}
+
+void AdminJobsTest::changesAreListedWithDifference()
+{
+    write("p/a", "[1,2]");
+    connectWindow();
+    m_driver->shortcut(Qt::Key_3);
+    enter("changePrefix", QStringLiteral("p/"));
+    VERIFY_SOON(label("changeState").startsWith("Following"));
+    write("other", "1");
+    write("p/a", "[1,3]");
+    auto &list = m_driver->find<QTreeWidget>("changeList");
+    COMPARE_SOON(list.topLevelItemCount(), 1);
+    QTest::mouseClick(list.viewport(), Qt::LeftButton, {}, {5, 5});
+    QCOMPARE(m_driver->find<JsonEditor>("changeDifference").json(),
+             "  [\n    1,\n-   2\n+   3\n  ]");
+    m_driver->press("changePause");
+    write("p/b", "1");
+    QTest::qWait(400); // Time for the row to appear if the pause does not work.
+    QCOMPARE(list.topLevelItemCount(), 1);
+    m_driver->press("changePause");
+    enter("changeFilter", QStringLiteral("B"));
+    COMPARE_SOON(list.topLevelItemCount(), 2);
+    QVERIFY(!list.topLevelItem(0)->isHidden() && list.topLevelItem(1)->isHidden());
+}
+
+void AdminJobsTest::nodePanelOperatesSelectedNode()
+{
+    connectWindow();
+    m_driver->press("healthPill");
+    auto &table = m_driver->find<QTableView>("memberTable");
+    QVERIFY(table.isVisible());
+    const auto select = [&](int node) {
+        QTest::keyClick(&table, Qt::Key_Home);
+        for (int i = 0;
+             i < 3 && !label("nodeTitle").endsWith(m_cluster->node(node).address().toString()); ++i)
+            QTest::keyClick(&table, Qt::Key_Down);
+    };
+    const auto press = [this](const char *name) {
+        VERIFY_SOON(m_driver->find<QWidget>(name).isEnabled());
+        m_driver->press(name);
+    };
+    select(1);
+    VERIFY_SOON(rest().putValue("a", "1") && label("nodeRate").split(' ')[0].toDouble() > 0);
+    for (const char *operation : {"backup", "compact", "repair"}) {
+        press(operation);
+        COMPARE_SOON(label("nodeResult").split(')').last(),
+                     QByteArray(operation) == "repair" ? ": started" : ": done");
+    }
+    QCOMPARE(rest().get("/v1/backups").object()[u"backups"].toArray().size(), 1);
+    QVERIFY(!m_driver->find<QWidget>("forget").isEnabled());
+    press("leave");
+    confirm("Remove");
+    COMPARE_SOON(m_driver->memberState(m_cluster->node(1).address()), "left");
+    m_cluster->node(2).killHard();
+    select(2);
+    press("forget");
+    confirm("Remove");
+    COMPARE_SOON(m_driver->memberState(m_cluster->node(2).address()), "left");
+}
+
+void AdminJobsTest::secondWindowHasItsOwnConnection()
+{
+    Cluster other(1);
+    other.node(0).protect();
+    QVERIFY(other.start());
+    Theme theme(*qApp);
+    theme.attach(m_driver->window());
+    connectWindow();
+    m_driver->shortcut(Qt::Key_N, Qt::ControlModifier | Qt::ShiftModifier);
+    std::unique_ptr<MainWindow> second;
+    for (QWidget *widget : QApplication::topLevelWidgets())
+        if (auto *window = qobject_cast<MainWindow *>(widget);
+            window && window != &m_driver->window())
+            second.reset(window);
+    QVERIFY(second);
+    second->connectTo(other.node(0).address());
+    const auto *message = second->findChild<QLabel *>(QStringLiteral("connectMessage"));
+    VERIFY_SOON(message->text().endsWith(u"Choose its access file."));
+    QVERIFY(m_driver->isConnected());
+}
+
+void AdminJobsTest::tokenIsCreatedCheckedAndRevoked()
+{
+    m_cluster = std::make_unique<Cluster>(3);
+    for (int i = 0; i < 3; ++i)
+        m_cluster->node(i).protect();
+    QVERIFY(m_cluster->start());
+    const QString secret = m_cluster->directory() + QLatin1String("/own.secret");
+    const QString path = m_cluster->directory() + QLatin1String("/ci.access");
+    QVERIFY(dynakv::base::writeFile(dynakv::base::realFileSystem(), secret, kTestSecret));
+    m_driver->window().setAccessFile(secret);
+    connectWindow();
+    command("Tokens");
+    enter("tokenKey", QStringLiteral("config/a"));
+    m_driver->press("tokenCreate");
+    QTest::keyClick(&m_driver->find<QWidget>("tokenRead"), '*');
+    enter("tokenWrite", QStringLiteral("config/"));
+    chooseFile(path);
+    auto &list = m_driver->find<QTreeWidget>("tokenList");
+    const auto verdict = [&list] { return list.model()->index(0, 3).data().toByteArray(); };
+    COMPARE_SOON(verdict(), "Read and write");
+    const auto access = dynakv::client::readAccessFile(path);
+    QVERIFY(access);
+    const RestProbe user(m_cluster->node(2).address(), access->credentials->token);
+    QVERIFY(user.putValue("config/a", "1"));
+    QCOMPARE(user.del("/key/config").status, 403);
+    m_driver->find<QLineEdit>("tokenKey").setText(QStringLiteral("config"));
+    COMPARE_SOON(verdict(), "Read only");
+    QTest::mouseClick(list.viewport(), Qt::LeftButton, {}, {5, 5});
+    m_driver->press("tokenRevoke");
+    confirm("Revoke");
+    COMPARE_SOON(verdict(), "No access");
+    COMPARE_SOON(user.get("/key/config/a").status, 401);
+}
+
+void AdminJobsTest::valueWrittenDuringQuestionIsNotDeleted()
+{
+    write("a", "1");
+    connectWindow();
+    QVERIFY(m_driver->open("a"));
+    const QSignalSpy messages(m_driver->window().statusBar(), &QStatusBar::messageChanged);
+    m_driver->press("deleteButton");
+    write("a", "2");
+    QTest::qWait(500); // Time for the new value to be loaded behind the question by mistake.
+    confirm("Delete");
+    VERIFY_SOON(messages.contains(QVariantList{QStringLiteral("The key was not deleted")}));
+    QCOMPARE(rest().value("a"), "2");
+}
+
+void AdminJobsTest::fullNodeNeedsAttention()
+{
+    Cluster tight(1);
+    tight.node(0).setOptions({QStringLiteral("--max-memory=16M")});
+    QVERIFY(tight.start());
+    const QByteArray value = '"' + QByteArray(500'000, 'x') + '"';
+    for (int i = 0; tight.rest(0).putValue(QByteArray::number(i), value); ++i)
+        QVERIFY(i < 100);
+    QVERIFY(m_driver->connectTo(tight.node(0).address()));
+    COMPARE_SOON(m_driver->find<QAbstractButton>("healthPill").text().toUtf8(), "Needs attention");
+}
+
+void AdminJobsTest::smallWindowShowsChangedColumnAndWholeClusterPage()
+{
+    QVERIFY(rest().putValue("a?ttl=9000&w=all", "1"));
+    connectWindow();
+    m_driver->window().resize(900, 480);
+    QVERIFY(m_driver->open("a"));
+    VERIFY_SOON(!m_driver->keys().isColumnHidden(KeyRows::UpdatedColumn));
+    m_driver->press("page1");
+    VERIFY_SOON(m_driver->find<QScrollArea>("clusterPage").verticalScrollBar()->maximum() > 0);
+}
+
+void AdminJobsTest::webPImageIsShown()
+{
+    QBuffer file;
+    if (!m_driver->window().grab({0, 0, 200, 100}).save(&file, "webp"))
+        QSKIP("the image format plugins of Qt are not installed");
+    QCOMPARE(rest().put("/key/a?raw&w=all", file.data()).status, 200);
+    connectWindow();
+    QVERIFY(m_driver->open("a"));
+    QVERIFY(m_driver->find<QWidget>("valueImage").isVisible());
+}
+
+QTEST_MAIN(AdminJobsTest)
+#include "tst_admin_jobs.moc"

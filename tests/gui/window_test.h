@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "tests/gui/window_driver.h"
+#include "tests/shared/client/fake_cluster.h"
+
+#include <QObject>
+
+#include <memory>
+
+namespace dynakv::test {
+
+/// A test of the real window with a new fake cluster for each function.
+class WindowTest : public QObject
+{
+    Q_OBJECT
+protected:
+    /// With \a pollIntervalMs, the window asks for the state of the cluster more often than usual.
+    explicit WindowTest(int nodeCount = 1, int pollIntervalMs = 0);
+
+    void connectToCluster();
+    /// Stores \a value, connects, and opens its key.
+    void openValue(const client::Value &value, const QByteArray &key = "k");
+    /// Presses a key in the focused widget.
+    static void pressKey(Qt::Key key, Qt::KeyboardModifiers modifiers = {});
+    /// Returns the selected text of a widget by copying it. Restores the focus.
+    static QString copySelection(QWidget &widget);
+
+    std::unique_ptr<FakeCluster> m_cluster;
+    std::unique_ptr<WindowDriver> m_driver;
+
+protected Q_SLOTS:
+    void init();
+    void cleanup();
+
+private:
+    int m_nodeCount;
+    int m_pollIntervalMs;
+};
+
+} // namespace dynakv::test

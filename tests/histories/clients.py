@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Clients that send strong requests, and what their answers say about a key."""
+
+import itertools
+import json
+import random
+import time
+from dataclasses import dataclass
+from http.client import HTTPConnection, HTTPException
+from math import inf
+
+from checker import ABSENT, ANY, Step, first_unexplained
+from hosts import PORT
+
+UNSEEN = "unseen"  # Stands for all values whose version no client has learned.
+SHORT_TTL_S = 1
+CLOCK_ERROR_S = 0.1
+
+values = itertools.count()
+
+
+@dataclass
+class Request:
+    key: str
+    method: str
+    condition: str = ANY  # ANY, ABSENT or a version.
+    expires: bool = False
+    value: str = ABSENT  # The value that was sent or read.
+    host: str = ""
+    start: float = 0
+    end: float = 0
+    outcome: str = "refused"  # Or done, mismatch, unknown, unexpected.
+    version: str = ABSENT  # The version of the key, according to the answer.
+    detail: str = ""
+
+    def __str__(self):
+        return (f"{self.start:.4f} {self.end:.4f} {self.host} {self.method} {self.key} if {self.condition}: "
+                f"{self.outcome} {self.value}{' with ttl' * self.expires} {self.version} {self.detail}")
+
+
+def random_request(key, version):
+    """Returns a request of a client that last saw `version`."""
+    method, condition = random.choice(
+        [("GET", ANY)] * 6 + [("PUT", version)] * 4 + [("PUT", ANY)] * 2 + [("PUT", ABSENT), ("DELETE", ANY)] +
+        ([] if version == ABSENT else [("DELETE", version), ("PATCH", version)]))
+    if method != "PUT":
+        return Request(key, method, condition)
+    return Request(key, method, condition, random.random() < 0.2, f"v{next(values)}")
+
+
+class Client:
+    """Sends each request exactly once, and adds it to the history."""
+
+    def __init__(self, hosts, history):
+        self.connections = {host.name: HTTPConnection(host.address, PORT, timeout=0.7) for host in hosts}
+        self.history = history
+
+    def send(self, request):
+        request.host, connection = random.choice(list(self.connections.items()))
+        target = f"/key/{request.key}?timeout=500&{'r' if request.method == 'GET' else 'w'}=quorum"
+        if request.expires or request.method == "PATCH":
+            target += f"&ttl={SHORT_TTL_S if request.expires else 1_000_000}"
+        headers = {ANY: {}, ABSENT: {"If-None-Match": "*"}}.get(
+            request.condition, {"If-Match": f'"{request.condition}"'})
+        body = json.dumps({"value": request.value}) if request.method == "PUT" else None
+        request.start = time.monotonic()
+        try:
+            if connection.sock is None:
+                connection.connect()
+            request.outcome = "unknown"
+            connection.request(request.method, target, body, headers)
+            read_answer(request, connection.getresponse())
+        except (OSError, HTTPException) as error:
+            request.detail = type(error).__name__
+            connection.close()
+        request.end = time.monotonic()
+        self.history.append(request)
+        return request
+
+
+def read_answer(request, answer):
+    body = json.loads(answer.read())
+    request.detail = body.get("detail", "") if answer.status not in (404, 412) else ""
+    if answer.status == 200:
+        request.outcome = "done"
+        if request.method != "DELETE":
+            request.version = answer.headers["ETag"].strip('"')
+        if request.method == "GET":
+            request.value = body["value"]
+    elif answer.status == 404 and request.method == "GET":
+        request.outcome = "done"
+    elif answer.status == 412 or (answer.status == 404 and request.method == "PATCH"):
+        request.outcome = "mismatch"
+        request.version = body.get("version") or ABSENT
+    elif answer.status == 503:
+        request.outcome = body.get("outcome", "refused")
+    else:
+        request.outcome = "unexpected"
+
+
+def violation(requests):
+    """Returns why the requests of one key are not linearizable, or None."""
+    version_of = {ABSENT: ABSENT}
+    for request in requests:
+        if request.outcome == "done" and request.method in ("GET", "PUT"):
+            if version_of.setdefault(request.value, request.version) != request.version:
+                return f"a value has two versions: {request}"
+    value_of = {version: value for value, version in version_of.items()}
+    if len(value_of) != len(version_of):
+        return "two values have the same version"
+    value_of[ANY] = ANY
+
+    steps = {}
+    for request in requests:
+        shown = value_of.get(request.version, UNSEEN)
+        wanted = value_of.get(request.condition, UNSEEN)
+        if request.outcome == "mismatch" and request.condition in (ANY, request.version):
+            return f"the condition holds: {request}"
+        if request.outcome == "done" and request.method == "PATCH" and request.condition != request.version:
+            return f"a renewal changed the version: {request}"
+        is_write = request.method in ("PUT", "DELETE")
+        if is_write and request.outcome in ("done", "unknown"):
+            written = request.value if request.value in version_of else UNSEEN
+            steps[Step(request.start, request.end if request.outcome == "done" else inf, wanted, written)] = request
+            if request.expires:
+                steps[Step(request.start + SHORT_TTL_S - CLOCK_ERROR_S, inf, written, ABSENT)] = request
+        elif request.outcome in ("done", "mismatch"):
+            steps[Step(request.start, request.end, shown, shown)] = request
+    step = first_unexplained(steps)
+    return step and f"no order explains: {steps[step]}"

@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/shared/client/fake_node.h"
+#include "tests/support/cluster_fixture.h"
+
+#include <QFile>
+#include <QTest>
+
+using namespace dynakv;
+
+namespace {
+
+constexpr int kPatienceMs = 60'000;
+
+/// Prints its token and runs until its standard input ends.
+constexpr char kHold[] = "echo $DYNAKV_FENCING_TOKEN; cat";
+/// Starts a second process. Both ignore SIGTERM and keep the pipe `alive` open.
+constexpr char kStubborn[] = "trap '' TERM; exec 3>alive; sleep 600 & echo started; wait";
+
+/// Waits for the end of \a process and returns its exit code, or -1.
+int codeOf(QProcess &process)
+{
+    const bool isOver =
+        test::waitUntil([&] { return process.state() == QProcess::NotRunning; }, kPatienceMs);
+    return isOver && process.exitStatus() == QProcess::NormalExit ? process.exitCode() : -1;
+}
+
+QByteArray nextLine(QProcess &process)
+{
+    test::waitUntil([&] { return process.canReadLine(); }, kPatienceMs);
+    return process.readLine().trimmed();
+}
+
+bool beginsToWait(QProcess &process)
+{
+    QByteArray notes;
+    return test::waitUntil(
+        [&] {
+            return notes.append(process.readAllStandardError()).contains("waiting for the lock");
+        },
+        kPatienceMs);
+}
+
+QByteArray fakeAnswer(int status, const QByteArray &body = R"({"version":"v1"})")
+{
+    return test::FakeNode::response(status, body, "X-Request-Id: 1\r\nETag: \"v1\"\r\n");
+}
+
+} // namespace
+
+/// Tests `dynakv lock` and `dynakv leader`.
+class TestLocks : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void initTestCase();
+    void exitCodeIsThatOfCommand();
+    void takenLockMakesOthersWait();
+    void holdersNeverOverlap();
+    void signalEndsCommandAndReleasesLock();
+    void commandEndsWithKilledClient();
+    void unknownOutcomeIsLookedUp_data();
+    void unknownOutcomeIsLookedUp();
+    void commandEndsWithoutRenewal();
+    void lockOutlivesItsNodeButNotItsKey();
+
+private:
+    std::unique_ptr<QProcess> start(const char *line, const base::Endpoint &node,
+                                    const char *script = nullptr);
+    /// Returns a process that ends when all processes of kStubborn have ended.
+    std::unique_ptr<QProcess> watchStubborn();
+    const base::Endpoint &address(int node) { return m_cluster.node(node).address(); }
+
+    test::Cluster m_cluster{3};
+};
+
+std::unique_ptr<QProcess> TestLocks::start(const char *line, const base::Endpoint &node,
+                                           const char *script)
+{
+    QStringList words =
+        QProcess::splitCommand(QString::fromLatin1("--node " + node.toString() + ' ' + line));
+    if (script)
+        words << QProcess::splitCommand(u"-- sh -c") << QString::fromLatin1(script);
+    return test::startClient(words, m_cluster.directory());
+}
+
+std::unique_ptr<QProcess> TestLocks::watchStubborn()
+{
+    auto reader = std::make_unique<QProcess>();
+    reader->start(QStringLiteral("cat"), {m_cluster.directory() + QStringLiteral("/alive")});
+    return reader;
+}
+
+void TestLocks::initTestCase()
+{
+#ifndef Q_OS_UNIX
+    QSKIP("needs a POSIX shell");
+#endif
+    QVERIFY(m_cluster.start());
+    const QString pipe = m_cluster.directory() + QStringLiteral("/alive");
+    QCOMPARE(QProcess::execute(QStringLiteral("mkfifo"), {pipe}), 0);
+}
+
+void TestLocks::exitCodeIsThatOfCommand()
+{
+    // Each run also shows that the one before has released the lock.
+    QCOMPARE(codeOf(*start("lock code --ttl 1h -- ./missing", address(0))), 127);
+    QCOMPARE(codeOf(*start("lock code --ttl 1h", address(1), "kill -s KILL $$")), 128 + 9);
+    QCOMPARE(codeOf(*start("lock code --ttl 1h", address(2), "exit 42")), 42);
+    QCOMPARE(codeOf(*start("leader code", address(0))), 1);
+    QCOMPARE(codeOf(*start("lock code", address(0))), 2);
+    QCOMPARE(codeOf(*start("lock code -- true", test::freeAddress())), 7);
+}
+
+void TestLocks::takenLockMakesOthersWait()
+{
+    const auto first = start("lock taken --ttl 1h --holder one", address(0), kHold);
+    const QByteArray token = nextLine(*first);
+    QCOMPARE(m_cluster.rest(1).get("/key/taken?r=quorum").headers["etag"], '"' + token + '"');
+    QCOMPARE(codeOf(*start("lock taken --no-wait -- true", address(1))), 3);
+    QVERIFY(codeOf(*start("lock taken --wait 1s -- true", address(1))) > 0);
+
+    const auto impatient = start("lock taken -- true", address(1));
+    QVERIFY(beginsToWait(*impatient));
+    impatient->terminate();
+    QCOMPARE(codeOf(*impatient), 130);
+
+    const auto second = start("lock taken --ttl 1h", address(2), kHold);
+    QVERIFY(beginsToWait(*second));
+    const auto leader = start("leader taken", address(1));
+    QCOMPARE(codeOf(*leader), 0);
+    QCOMPARE(nextLine(*leader), QByteArray("one"));
+    first->closeWriteChannel();
+    QCOMPARE(codeOf(*first), 0);
+    QVERIFY(nextLine(*second) > token);
+    second->closeWriteChannel();
+    QCOMPARE(codeOf(*second), 0);
+}
+
+void TestLocks::holdersNeverOverlap()
+{
+    constexpr int kClients = 6;
+    std::vector<std::unique_ptr<QProcess>> clients;
+    for (int i = 0; i < kClients; ++i) {
+        clients.push_back(start(
+            "lock many --ttl 1h", address(i % 3),
+            "mkdir inside && echo $DYNAKV_FENCING_TOKEN >>tokens && sleep 0.1 && rmdir inside"));
+    }
+    for (const auto &client : clients)
+        QCOMPARE(codeOf(*client), 0);
+    QFile file(m_cluster.directory() + QStringLiteral("/tokens"));
+    QVERIFY(file.open(QIODevice::ReadOnly));
+    const QByteArrayList tokens = file.readAll().trimmed().split('\n');
+    QCOMPARE(tokens.size(), kClients);
+    for (int i = 1; i < kClients; ++i)
+        QVERIFY(tokens[i - 1] < tokens[i]);
+}
+
+void TestLocks::signalEndsCommandAndReleasesLock()
+{
+    const auto holder =
+        start("lock signal --ttl 1h", address(0),
+              "trap 'echo stopping; cat; exit 9' TERM; echo started; while :; do sleep 0.1; done");
+    QCOMPARE(nextLine(*holder), QByteArray("started"));
+    holder->terminate();
+    QCOMPARE(nextLine(*holder), QByteArray("stopping"));
+    QCOMPARE(codeOf(*start("leader signal", address(1))), 0);
+    holder->closeWriteChannel();
+    QCOMPARE(codeOf(*holder), 9);
+    QCOMPARE(codeOf(*start("leader signal", address(1))), 1);
+}
+
+void TestLocks::commandEndsWithKilledClient()
+{
+    const auto alive = watchStubborn();
+    const auto holder = start("lock killed --ttl 1h", address(0), kStubborn);
+    QCOMPARE(nextLine(*holder), QByteArray("started"));
+    holder->kill();
+    QVERIFY(holder->waitForFinished(kPatienceMs));
+    QCOMPARE(codeOf(*alive), 0);
+
+    // The next client gets the lock when it expires.
+    QCOMPARE(m_cluster.rest(0).begin("PATCH", "/key/killed?ttl=1").finish().status, 200);
+    QCOMPARE(codeOf(*start("lock killed --ttl 1h -- true", address(1))), 0);
+}
+
+void TestLocks::unknownOutcomeIsLookedUp_data()
+{
+    QTest::addColumn<bool>("isStored");
+    QTest::newRow("the write took effect") << true;
+    QTest::newRow("another client of that name won") << false;
+}
+
+void TestLocks::unknownOutcomeIsLookedUp()
+{
+    QFETCH(const bool, isStored);
+    QByteArray stored = R"({"value":{"holder":"one","id":"other"}})";
+    QByteArrayList changes;
+    const test::FakeNode node([&](const test::FakeRequest &request) {
+        if (request.method == "PUT") {
+            stored = isStored ? request.body : stored;
+            return fakeAnswer(503, R"({"status":503,"code":"timeout","outcome":"unknown"})");
+        }
+        const QByteArray change = request.method + ' ' + request.headers.value("if-match");
+        if (request.method != "GET" && !changes.endsWith(change))
+            changes += change;
+        return fakeAnswer(200, stored);
+    });
+    QCOMPARE(codeOf(*start("lock k --ttl 1h --no-wait --holder one -- true", node.endpoint())),
+             isStored ? 0 : 3);
+    QCOMPARE(changes.join(' '), QByteArray(isStored ? R"(PATCH "v1" DELETE "v1")" : ""));
+}
+
+void TestLocks::commandEndsWithoutRenewal()
+{
+    test::FakeNode node([](const test::FakeRequest &) { return fakeAnswer(200); });
+    const auto holder =
+        start("lock k --ttl 3s", node.endpoint(), "trap '' TERM; echo started; sleep 600");
+    QVERIFY(test::waitUntil(
+        [&] { return holder->canReadLine() || holder->state() == QProcess::NotRunning; },
+        kPatienceMs));
+    node.setSilent(true);
+    QCOMPARE(codeOf(*holder), 75);
+    QVERIFY(holder->readAllStandardError().contains("not renewed in time"));
+}
+
+void TestLocks::lockOutlivesItsNodeButNotItsKey()
+{
+    const auto expiry = [this] {
+        const auto answer = m_cluster.rest(1).get("/key/long?meta=true");
+        return answer.object().value(QLatin1String("expires_at")).toString();
+    };
+    const auto alive = watchStubborn();
+    const auto holder = start("lock long --ttl 40s", address(0), kStubborn);
+    QCOMPARE(nextLine(*holder), QByteArray("started"));
+    QString first;
+    QVERIFY(test::waitUntil([&] { return !(first = expiry()).isEmpty(); }, kPatienceMs));
+    m_cluster.node(0).killHard();
+    QVERIFY(test::waitUntil([&] { return expiry() > first; }, kPatienceMs));
+    QCOMPARE(holder->state(), QProcess::Running);
+
+    QVERIFY(test::waitUntil(
+        [this] { return m_cluster.rest(1).del("/key/long?w=quorum").status == 200; }, kPatienceMs));
+    QCOMPARE(codeOf(*holder), 75);
+    QVERIFY(holder->readAllStandardError().contains("was deleted"));
+    QCOMPARE(codeOf(*alive), 0);
+}
+
+QTEST_GUILESS_MAIN(TestLocks)
+#include "tst_locks.moc"

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/sim/sim_questions.h"
+
+#include <QTest>
+
+#include <numeric>
+#include <set>
+
+using namespace dynakv::core;
+using namespace dynakv::sim;
+
+namespace {
+
+/// Where each name in the list leads.
+using Names = std::vector<std::vector<QByteArray>>;
+
+QByteArray secondHostOf(int node)
+{
+    return "10.8.0." + QByteArray::number(node + 1);
+}
+
+/// Adds \a count empty machines with two addresses each. All have the same list of \a names.
+void addNodes(SimCluster &cluster, int count, const Names &names)
+{
+    std::vector<int> list(names.size());
+    std::iota(list.begin(), list.end(), 0);
+    for (int node = 0; node < count; ++node) {
+        cluster.addNode({}, true);
+        cluster.addAddress(node, secondHostOf(node));
+    }
+    for (int node = 0; node < count; ++node)
+        cluster.setJoinNames(node, list);
+    for (size_t name = 0; name < names.size(); ++name)
+        cluster.setAddressesOfName(static_cast<int>(name), names[name]);
+}
+
+/// Cuts the network into two random parts.
+void splitNetwork(SimCluster &cluster)
+{
+    cluster.healAll();
+    std::vector<int> parts[2];
+    for (int node = 0; node < cluster.count(); ++node)
+        parts[cluster.randomBelow(2)].push_back(node);
+    for (const int one : parts[0]) {
+        for (const int other : parts[1])
+            cluster.setCutBothWays(one, other, true);
+    }
+}
+
+/// Returns how many clusters are stored on all disks.
+size_t clusterCount(const SimCluster &cluster)
+{
+    std::set<quint64> clusters;
+    for (int node = 0; node < cluster.count(); ++node)
+        clusters.insert(cluster.diskState(node).clusterId);
+    clusters.erase(0);
+    return clusters.size();
+}
+
+} // namespace
+
+/// Empty nodes found a cluster with a list of names, of which some have several IP addresses.
+class TestNames : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    void nodesFoundOneCluster_data();
+    void nodesFoundOneCluster();
+    void nodesAskForSizeIfNamesMayBeShared_data();
+    void nodesAskForSizeIfNamesMayBeShared();
+    void listedNodesIgnoreDeadAddresses();
+    void oneListNeverLeadsToTwoClusters();
+};
+
+void TestNames::nodesFoundOneCluster_data()
+{
+    QTest::addColumn<Names>("names");
+    QTest::newRow("two networks") << Names{
+        {"10.0.0.1", "10.8.0.1"}, {"10.0.0.2", "10.8.0.2"}, {"10.0.0.3", "10.8.0.3"}};
+    QTest::newRow("one dead address")
+        << Names{{"10.0.0.1"}, {"10.0.0.2"}, {"10.9.9.9", "10.0.0.3"}};
+    QTest::newRow("two networks, one dead address")
+        << Names{{"10.0.0.1", "10.8.0.1"}, {"10.0.0.2", "10.8.0.2"}, {"10.0.0.3", "10.9.9.9"}};
+}
+
+void TestNames::nodesFoundOneCluster()
+{
+    QFETCH(const Names, names);
+    for (quint64 seed = 0; seed < 50; ++seed) {
+        SimCluster cluster(seed);
+        addNodes(cluster, 3, names);
+        for (int node = 0; node < 3; ++node) {
+            cluster.start(node);
+            cluster.run(cluster.randomBelow(5000));
+        }
+        const bool isOne = cluster.runUntil(20'000, [&] { return cluster.isFormed(); });
+        QVERIFY2(isOne, cluster.view(0).detail.constData());
+        QCOMPARE(clusterCount(cluster), 1U);
+    }
+}
+
+void TestNames::nodesAskForSizeIfNamesMayBeShared_data()
+{
+    QTest::addColumn<int>("nodes");
+    QTest::addColumn<Names>("names");
+    QTest::newRow("one name for all") << 3 << Names{{"10.0.0.1", "10.0.0.2", "10.0.0.3"}};
+    QTest::newRow("the first node, and one name for all")
+        << 3 << Names{{"10.0.0.1"}, {"10.0.0.1", "10.0.0.2", "10.0.0.3"}};
+    QTest::newRow("two names for two nodes each")
+        << 4 << Names{{"10.0.0.1", "10.0.0.2"}, {"10.0.0.3", "10.0.0.4"}};
+    QTest::newRow("a dead address at each name")
+        << 2 << Names{{"10.0.0.1", "10.9.9.1"}, {"10.0.0.2", "10.9.9.2"}};
+}
+
+void TestNames::nodesAskForSizeIfNamesMayBeShared()
+{
+    QFETCH(const int, nodes);
+    QFETCH(const Names, names);
+    for (quint64 seed = 0; seed < 50; ++seed) {
+        SimCluster cluster(seed);
+        addNodes(cluster, nodes, names);
+        cluster.startAll();
+        cluster.run(60'000);
+        QCOMPARE(clusterCount(cluster), 0U);
+        for (int node = 0; node < nodes; ++node) {
+            const QByteArray detail = cluster.view(node).detail;
+            QVERIFY2(detail.contains("--cluster-size N"), detail.constData());
+        }
+    }
+}
+
+/// The daemon leaves the own host name out, and says so to the node.
+void TestNames::listedNodesIgnoreDeadAddresses()
+{
+    SimCluster cluster(1);
+    const Names names{{"10.0.0.1", "10.9.9.1"}, {"10.0.0.2", "10.9.9.2"}};
+    addNodes(cluster, 2, names);
+    cluster.setJoinNames(0, {1});
+    cluster.setJoinNames(1, {0});
+    for (int node = 0; node < 2; ++node) {
+        cluster.setAddressesOfName(node, names[static_cast<size_t>(node)]);
+        cluster.setListed(node);
+    }
+    cluster.startAll();
+    QVERIFY(cluster.runUntil(20'000, [&] { return cluster.isFormed(); }));
+}
+
+/// Each name leads to one or two machines and maybe to a dead address. Nodes start late or
+/// crash, and the network is cut.
+void TestNames::oneListNeverLeadsToTwoClusters()
+{
+    int founded = 0;
+    for (quint64 seed = 0; seed < 1000; ++seed) {
+        SimCluster cluster(seed);
+        Names names(static_cast<size_t>(1 + cluster.randomBelow(3)));
+        int nodes = 0;
+        for (std::vector<QByteArray> &hosts : names) {
+            for (int machines = 1 + cluster.randomBelow(2); machines > 0; --machines) {
+                ++nodes;
+                hosts.push_back("10.0.0." + QByteArray::number(nodes));
+                if (cluster.randomBelow(3) == 0)
+                    hosts.push_back(secondHostOf(nodes - 1));
+            }
+            if (cluster.randomBelow(3) == 0)
+                hosts.push_back("10.9.9.9");
+        }
+        addNodes(cluster, nodes, names);
+        for (int step = 0; step < 30; ++step) {
+            const int node = cluster.randomBelow(nodes);
+            switch (cluster.randomBelow(8)) {
+            case 0:
+            case 1:
+            case 2:
+                if (!cluster.isRunning(node))
+                    cluster.start(node);
+                break;
+            case 3:
+                if (cluster.isRunning(node))
+                    cluster.crash(node);
+                break;
+            case 4:
+                splitNetwork(cluster);
+                break;
+            case 5:
+                cluster.healAll();
+                break;
+            default:
+                break;
+            }
+            cluster.run(cluster.randomBelow(10'000));
+            QVERIFY2(clusterCount(cluster) <= 1, QByteArray::number(seed).constData());
+        }
+        founded += static_cast<int>(clusterCount(cluster));
+    }
+    qInfo("%d of 1000 lists founded a cluster", founded);
+    QVERIFY(founded > 100);
+}
+
+QTEST_APPLESS_MAIN(TestNames)
+#include "tst_names.moc"
