@@ -15,18 +15,17 @@ dynakv_tests(sim_tests
         tst_cluster_sim tst_common_list tst_conditional_writes tst_copies tst_false_downs
         tst_fenced_reads tst_forget tst_founding tst_full_members tst_joining_node tst_large_cluster
         tst_later_writes tst_leave tst_linearizable tst_lone_accuser tst_missed_writes tst_monitors
-        tst_names tst_new_addresses tst_purge tst_purge_faults tst_quorum_reads tst_random_faults tst_repair tst_replaced_nodes
-        tst_returns tst_revocations tst_slow_members tst_truncated_files
+        tst_names tst_new_addresses tst_purge tst_purge_faults tst_quorum_reads tst_random_faults tst_repair
+        tst_replaced_nodes tst_returns tst_revocations tst_slow_members tst_truncated_files
     LINK dynakv_sim dynakv_real_parts
     LABELS sim
-    TIMEOUT 300)
-set_tests_properties(tst_purge_faults tst_random_faults PROPERTIES TIMEOUT 600)
-# The seeds take half a minute, and several times as long on a busy machine.
-set_property(TEST tst_random_faults APPEND PROPERTY ENVIRONMENT QTEST_FUNCTION_TIMEOUT=580000)
+    TIMEOUT 900)
+# Qt Test ends a function after 300 s. The sanitizers and a busy machine can make a test 30 times slower.
+get_property(tests DIRECTORY PROPERTY TESTS)
+set_property(TEST ${tests} APPEND PROPERTY ENVIRONMENT QTEST_FUNCTION_TIMEOUT=880000)
 if(DYNAKV_SANITIZE)
     set_property(TEST tst_linearizable APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_false_downs APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_NODES=25)
     set_property(TEST tst_random_faults APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
-    set_property(TEST tst_purge_faults APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=10)
-    set_property(TEST tst_lone_accuser APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_TIMES=8)
+    set_property(TEST tst_names tst_purge_faults APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=10)
 endif()

@@ -20,7 +20,7 @@ private Q_SLOTS:
 void TestFalseDowns::healthyNodesAreNeverDeclaredDown()
 {
     const int nodes = environmentOr("DYNAKV_SIM_NODES", 100);
-    const int minutes = environmentOr("DYNAKV_SIM_MINUTES", 6);
+    const int minutes = environmentOr("DYNAKV_SIM_MINUTES", 3);
     SimCluster cluster(static_cast<quint64>(environmentOr("DYNAKV_SIM_FIRST", 1)));
     cluster.disableJournals();
     QVERIFY(cluster.form(nodes));

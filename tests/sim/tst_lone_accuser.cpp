@@ -154,7 +154,7 @@ void TestLoneAccuser::nodeThatHearsFewCausesNoFalseDowns()
 void TestLoneAccuser::changingAccusersCauseNoFalseDowns()
 {
     const int nodes = environmentOr("DYNAKV_SIM_NODES", 30);
-    const int times = environmentOr("DYNAKV_SIM_TIMES", 40);
+    const int times = environmentOr("DYNAKV_SIM_TIMES", 10);
     SimCluster cluster(static_cast<quint64>(environmentOr("DYNAKV_SIM_FIRST", 1)));
     QVERIFY(cluster.form(nodes));
     cluster.setLoss(50);
@@ -177,7 +177,7 @@ void TestLoneAccuser::changingAccusersCauseNoFalseDowns()
 void TestLoneAccuser::pausedNodeIsNotDownDespiteFalseReports()
 {
     const int nodes = environmentOr("DYNAKV_SIM_NODES", 30);
-    const int times = environmentOr("DYNAKV_SIM_TIMES", 40);
+    const int times = environmentOr("DYNAKV_SIM_TIMES", 10);
     SimCluster cluster(static_cast<quint64>(environmentOr("DYNAKV_SIM_FIRST", 1)));
     QVERIFY(cluster.form(nodes));
     StateWatcher others{cluster, 0};

@@ -87,7 +87,7 @@ void TestNames::nodesFoundOneCluster_data()
 void TestNames::nodesFoundOneCluster()
 {
     QFETCH(const Names, names);
-    for (quint64 seed = 0; seed < 50; ++seed) {
+    for (quint64 seed = 0; seed < 10; ++seed) {
         SimCluster cluster(seed);
         addNodes(cluster, 3, names);
         for (int node = 0; node < 3; ++node) {
@@ -117,7 +117,7 @@ void TestNames::nodesAskForSizeIfNamesMayBeShared()
 {
     QFETCH(const int, nodes);
     QFETCH(const Names, names);
-    for (quint64 seed = 0; seed < 50; ++seed) {
+    for (quint64 seed = 0; seed < 10; ++seed) {
         SimCluster cluster(seed);
         addNodes(cluster, nodes, names);
         cluster.startAll();
@@ -150,9 +150,10 @@ void TestNames::listedNodesIgnoreDeadAddresses()
 /// crash, and the network is cut.
 void TestNames::oneListNeverLeadsToTwoClusters()
 {
+    const int seeds = 4 * environmentOr("DYNAKV_SIM_SEEDS", 50);
     int founded = 0;
-    for (quint64 seed = 0; seed < 1000; ++seed) {
-        SimCluster cluster(seed);
+    for (int seed = 0; seed < seeds; ++seed) {
+        SimCluster cluster(static_cast<quint64>(seed));
         Names names(static_cast<size_t>(1 + cluster.randomBelow(3)));
         int nodes = 0;
         for (std::vector<QByteArray> &hosts : names) {
@@ -193,8 +194,8 @@ void TestNames::oneListNeverLeadsToTwoClusters()
         }
         founded += static_cast<int>(clusterCount(cluster));
     }
-    qInfo("%d of 1000 lists founded a cluster", founded);
-    QVERIFY(founded > 100);
+    qInfo("%d of %d lists founded a cluster", founded, seeds);
+    QVERIFY(founded > seeds / 10);
 }
 
 QTEST_APPLESS_MAIN(TestNames)

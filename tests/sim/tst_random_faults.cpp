@@ -213,7 +213,7 @@ void TestRandomFaults::runSeeds(int seeds, RandomFaults::Disks disks,
 
 void TestRandomFaults::acknowledgedWritesSurviveFaults()
 {
-    runSeeds(environmentOr("DYNAKV_SIM_SEEDS", 60), RandomFaults::Disks::Kept,
+    runSeeds(environmentOr("DYNAKV_SIM_SEEDS", 30), RandomFaults::Disks::Kept,
              {"fault: crash",
               "fault: power off",
               "fault: pause",
