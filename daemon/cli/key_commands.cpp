@@ -207,7 +207,8 @@ Command getCommand()
                            "write the value to FILE"),
                     option("read-replicas", "N", into(options->replicas, asBytes),
                            "ask N nodes and print the newest value: quorum, all or a number "
-                           "(default: --read-replicas of the node)"),
+                           "(default: --read-replicas of the node). With quorum, the value is "
+                           "never older than one that was written or read with quorum"),
                     toggle("json", options->isJson, "print the value with its version and times")},
         .examples = {{"get greeting", "print the value"},
                      {"get photos/1 --output 1.jpg", "save it to a file"},

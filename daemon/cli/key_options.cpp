@@ -81,7 +81,8 @@ Option writeReplicasOption(WriteOptions &options)
 {
     return option("write-replicas", "N", into(options.replicas, console::asBytes),
                   "wait until N nodes have stored it: reachable, quorum, all or a number "
-                  "(default: --write-replicas of the node)");
+                  "(default: --write-replicas of the node). After quorum, every read with quorum "
+                  "sees the write");
 }
 
 void applyTo(client::Request &request, const WriteOptions &options)
@@ -89,6 +90,9 @@ void applyTo(client::Request &request, const WriteOptions &options)
     if (!options.version.isEmpty())
         request.ifMatch = '"' + options.version + '"';
     addParameter(request.target, "w", options.replicas);
+    // A second attempt could replace what another client has written after the first one.
+    request.mayRepeat = !options.version.isEmpty() || options.replicas.isEmpty() ||
+                        options.replicas == "reachable" || options.replicas == "1";
 }
 
 Result<qint64> parseDuration(const QByteArray &text)

@@ -256,23 +256,20 @@ void Call::finishAttempt()
     if (!isAnswer) {
         const bool wasClosed =
             m_abortReason.isEmpty() && error == QNetworkReply::RemoteHostClosedError;
-        if (wasClosed && !m_retriedClosed && !m_hasDelivered) {
+        // Also after "connection refused": Qt connects again by itself if the node has died.
+        m_outcomeUnknown = m_outcomeUnknown || (m_request.isWrite() && m_wasSent);
+        if (wasClosed && !m_retriedClosed && maySendAgain()) {
             // The node may have closed an idle connection. That is normal, so try it once more.
             m_retriedClosed = true;
-            m_outcomeUnknown = m_outcomeUnknown || (m_request.isWrite() && m_wasSent);
             return attempt();
         }
-        const bool notSent = error == QNetworkReply::ConnectionRefusedError ||
-                             error == QNetworkReply::HostNotFoundError || !m_wasSent;
         if (!m_abortReason.isEmpty())
-            return failAttempt(m_abortKind, m_abortReason, !notSent);
+            return failAttempt(m_abortKind, m_abortReason);
         if (std::exchange(m_isClockWrong, false))
             return failAttempt(FailureKind::Unreachable,
                                "its certificate is not valid today: the clock of that node or of "
-                               "this machine is wrong",
-                               !notSent);
-        return failAttempt(FailureKind::Unreachable, describeError(error, reply->errorString()),
-                           !notSent);
+                               "this machine is wrong");
+        return failAttempt(FailureKind::Unreachable, describeError(error, reply->errorString()));
     }
     Exchange exchange{.status = status,
                       .body = std::exchange(m_body, {}),
@@ -290,20 +287,25 @@ void Call::finishAttempt()
     tryNextOrReport(std::move(exchange));
 }
 
-void Call::failAttempt(FailureKind kind, const QByteArray &why, bool mayHaveArrived)
+/// The sink cannot take an answer from its beginning again.
+bool Call::maySendAgain() const
+{
+    return !m_hasDelivered && (m_request.mayRepeat || !m_outcomeUnknown);
+}
+
+void Call::failAttempt(FailureKind kind, const QByteArray &why)
 {
     const base::Endpoint node = m_nodes[m_next];
-    m_outcomeUnknown = m_outcomeUnknown || (m_request.isWrite() && mayHaveArrived);
     Exchange exchange{.failure = {kind, node.toString() + ": " + why},
                       .node = node,
                       .latencyMs = static_cast<int>(m_elapsed.elapsed())};
-    // Every node would send the same large answer, and the sink cannot take one from its beginning.
-    if (kind == FailureKind::TooLarge || m_hasDelivered)
+    // Every node would send the same large answer.
+    if (kind == FailureKind::TooLarge || !maySendAgain())
         return tryNextOrReport(std::move(exchange)); // Reports it.
     m_failed.emplace_back(node, why);
     if (m_failure.status == 0)
         m_failure = std::move(exchange);
-    if (kind == FailureKind::TimedOut && !mayHaveArrived && m_request.mayFailOver)
+    if (kind == FailureKind::TimedOut && !m_wasSent && m_request.mayFailOver)
         return addOtherAddresses(node);
     tryNextOrReport({});
 }

@@ -45,7 +45,8 @@ private:
     void abortAttempt(FailureKind kind, const QByteArray &why);
     void addOtherAddresses(const base::Endpoint &node);
     void finishAttempt();
-    void failAttempt(FailureKind kind, const QByteArray &why, bool mayHaveArrived);
+    [[nodiscard]] bool maySendAgain() const;
+    void failAttempt(FailureKind kind, const QByteArray &why);
     void tryNextOrReport(Exchange exchange);
 
     QNetworkAccessManager &m_network;

@@ -39,6 +39,8 @@ private Q_SLOTS:
     void failureNamesAllNodesThatFailed();
     void unansweredWriteHasUnknownOutcome();
     void refusalAfterUnansweredWriteIsExplained();
+    void writeThatKillsNodeHasUnknownOutcome();
+    void singleWriteFailsOverOnlyIfUnsent();
     void unsentWriteHasKnownOutcome();
     void unknownOutcomeFromNodeIsReported();
 
@@ -231,6 +233,37 @@ void ClientFailoverTest::refusalAfterUnansweredWriteIsExplained()
     QCOMPARE(written.wait().failure.message,
              QByteArray("a node did not answer, and the next attempt was refused: too few; nothing "
                         "was changed"));
+}
+
+/// Qt connects again by itself, and reports only that the connection was refused.
+void ClientFailoverTest::writeThatKillsNodeHasUnknownOutcome()
+{
+    FakeNode node([&node](const FakeRequest &) {
+        node.kill();
+        return QByteArray();
+    });
+    m_client = clientOf({node.endpoint()});
+    Waiter<Receipt> written;
+    m_client->put("k", {"1", false, {}, {}}, &written, written.callback());
+    QVERIFY(written.wait().failure.outcomeUnknown);
+}
+
+void ClientFailoverTest::singleWriteFailsOverOnlyIfUnsent()
+{
+    FakeNode node([&node](const FakeRequest &) {
+        node.kill();
+        return QByteArray();
+    });
+    Request write = putRequest("k", {"1"});
+    write.mayRepeat = false;
+    for (const bool isNodeUp : {true, false}) {
+        std::optional<Exchange> answer;
+        m_client = clientOf({node.endpoint(), m_cluster->endpoint(1)});
+        m_client->ask(write, this, [&answer](const Exchange &exchange) { answer = exchange; });
+        QTRY_VERIFY_WITH_TIMEOUT(answer, 60'000);
+        QCOMPARE(answer->failure.outcomeUnknown, isNodeUp);
+        QCOMPARE(m_cluster->node(1).seen().empty(), isNodeUp);
+    }
 }
 
 void ClientFailoverTest::unsentWriteHasKnownOutcome()
