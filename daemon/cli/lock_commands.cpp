@@ -126,6 +126,8 @@ void LockedCommand::onFinished()
     }
     m_code = fail(ExitCode::LockLost,
                   "lost the lock " + m_key + " and ended the command: " + m_lossReason);
+    if (!m_lease.version().isEmpty() && m_lease.usedPercent() < kTerminatePercent)
+        return m_lease.release(); // A late renewal has succeeded.
     m_loop.quit();
 }
 

@@ -77,8 +77,10 @@ base::Result<void> ProcessGroup::start(QProcess &command)
 
 void ProcessGroup::terminate()
 {
-    if (m_impl->id != 0)
-        ::killpg(m_impl->id, SIGTERM);
+    if (m_impl->id == 0)
+        return;
+    ::killpg(m_impl->id, SIGTERM);
+    ::killpg(m_impl->id, SIGCONT); // A stopped process would not handle the signal.
 }
 
 void ProcessGroup::kill()

@@ -8,7 +8,8 @@
 namespace dynakv::console {
 
 /// Emits a Qt signal on SIGTERM, SIGINT and SIGHUP, or on Windows on Ctrl-C, Ctrl-Break, a closed
-/// console and shutdown. A second one ends the process immediately with code 130.
+/// console and shutdown. Ctrl-C after that ends the process immediately with code 130. Under
+/// `nohup`, SIGHUP stays ignored.
 ///
 /// Create at most one object at a time, on the main thread.
 class StopSignals final : public QObject

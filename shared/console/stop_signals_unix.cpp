@@ -19,10 +19,11 @@ constexpr std::array kSignals{SIGTERM, SIGINT, SIGHUP};
 int g_writeEnd = -1;
 volatile std::sig_atomic_t g_wasSignalled = 0;
 
-extern "C" void handleStopSignal(int)
+extern "C" void handleStopSignal(int number)
 {
     constexpr int codeOfInterrupt = 130;
-    if (g_wasSignalled != 0)
+    // The other signals often come twice, for example from `timeout` or a closed terminal.
+    if (g_wasSignalled != 0 && number == SIGINT)
         ::_exit(codeOfInterrupt);
     g_wasSignalled = 1;
     const int savedErrno = errno;
@@ -56,8 +57,11 @@ public:
         action.sa_handler = handleStopSignal;
         sigemptyset(&action.sa_mask);
         action.sa_flags = SA_RESTART;
-        for (std::size_t i = 0; i < kSignals.size(); ++i)
-            ::sigaction(kSignals[i], &action, &m_previous[i]);
+        for (std::size_t i = 0; i < kSignals.size(); ++i) {
+            ::sigaction(kSignals[i], nullptr, &m_previous[i]);
+            if (kSignals[i] != SIGHUP || m_previous[i].sa_handler != SIG_IGN)
+                ::sigaction(kSignals[i], &action, nullptr);
+        }
     }
 
     ~Impl()

@@ -18,7 +18,9 @@ class TestStopSignals : public QObject
 private Q_SLOTS:
     void signalRequestsStop_data();
     void signalRequestsStop();
-    void secondSignalEndsTheProcess();
+    void nohupKeepsSighupIgnored();
+    void onlyCtrlCEndsTheProcessAtOnce_data() { signalRequestsStop_data(); }
+    void onlyCtrlCEndsTheProcessAtOnce();
     void destructorRestoresTheSignalHandlers();
 };
 
@@ -33,6 +35,7 @@ void TestStopSignals::signalRequestsStop_data()
 void TestStopSignals::signalRequestsStop()
 {
     QFETCH(const int, number);
+    std::signal(SIGHUP, SIG_DFL); // The test may run under `nohup`.
     console::StopSignals signalsOfProcess;
     const QSignalSpy spy(&signalsOfProcess, &console::StopSignals::stopRequested);
     QCOMPARE(std::raise(number), 0);
@@ -40,20 +43,29 @@ void TestStopSignals::signalRequestsStop()
     QTRY_COMPARE(spy.count(), 1);
 }
 
-void TestStopSignals::secondSignalEndsTheProcess()
+void TestStopSignals::nohupKeepsSighupIgnored()
 {
+    std::signal(SIGHUP, SIG_IGN);
+    const console::StopSignals signalsOfProcess;
+    QVERIFY(std::signal(SIGHUP, SIG_IGN) == SIG_IGN);
+}
+
+void TestStopSignals::onlyCtrlCEndsTheProcessAtOnce()
+{
+    QFETCH(const int, number);
+    std::signal(SIGHUP, SIG_DFL);
     const pid_t child = ::fork();
     QVERIFY(child >= 0);
     if (child == 0) {
         const console::StopSignals signalsOfProcess;
         std::raise(SIGTERM);
-        std::raise(SIGINT);
+        std::raise(number);
         ::_exit(0); // Only reached if the second signal has no effect.
     }
     int status = 0;
     QCOMPARE(::waitpid(child, &status, 0), child);
     QVERIFY(WIFEXITED(status));
-    QCOMPARE(WEXITSTATUS(status), 130);
+    QCOMPARE(WEXITSTATUS(status), number == SIGINT ? 130 : 0);
 }
 
 void TestStopSignals::destructorRestoresTheSignalHandlers()
