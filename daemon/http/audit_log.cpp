@@ -27,12 +27,11 @@ AuditLog::~AuditLog()
     tick(m_minuteEndMs);
 }
 
-QByteArray AuditLog::lineFor(const QByteArray &pattern, const HttpRequest &request,
+QByteArray AuditLog::lineFor(const QByteArray &path, const HttpRequest &request,
                              const QHostAddress &client)
 {
     const QByteArray line = nameOf(client, request.rights ? request.rights->id : 0) + ": " +
-                            toText(request.method).toByteArray() + ' ' +
-                            (pattern.endsWith("{key}") ? pattern : request.path);
+                            toText(request.method).toByteArray() + ' ' + path;
     QByteArray query;
     for (const QByteArray &part : request.query.split('&')) { // Without empty parts.
         if (!part.isEmpty())

@@ -19,8 +19,8 @@ public:
     ~AuditLog();
     Q_DISABLE_COPY_MOVE(AuditLog)
 
-    /// Returns the line for an operation, without its result. \a pattern: the path of its route.
-    static QByteArray lineFor(const QByteArray &pattern, const HttpRequest &request,
+    /// Returns the line for an operation, without its result. \a path: as it may be logged.
+    static QByteArray lineFor(const QByteArray &path, const HttpRequest &request,
                               const QHostAddress &client);
     static void operated(const QByteArray &line, int status);
     /// Logs an operation that had no result yet when the node stopped.

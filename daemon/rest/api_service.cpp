@@ -51,7 +51,8 @@ void ApiService::serve(const Route *route)
     RequestTrace trace{endpointIndexOf(route), request->method, request->path, request->requestId,
                        m_door.deliveredUs()};
     if (route && (route->need == Need::Everything || route->need == Need::WritePrefix))
-        trace.audit = http::AuditLog::lineFor(route->path, *request, client->peerAddress());
+        trace.audit = http::AuditLog::lineFor(route->loggedPath(request->path), *request,
+                                              client->peerAddress());
     if (auto *reply = std::get_if<HttpReply>(&made))
         return answer(client, trace, std::move(*reply));
     if (auto *watch = std::get_if<PendingWatch>(&made)) {

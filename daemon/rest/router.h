@@ -31,6 +31,11 @@ struct Route
 
     /// Compares bytes: \a requested is as sent, still percent-encoded.
     [[nodiscard]] bool fitsPath(QByteArrayView requested) const;
+    /// Returns \a requested, or `path` if it contains a key. Keys can be personal data.
+    [[nodiscard]] QByteArray loggedPath(const QByteArray &requested) const
+    {
+        return QByteArrayView(path).endsWith("{key}") ? path : requested;
+    }
 };
 
 /// The whole table, the most used routes first.

@@ -61,8 +61,9 @@ QByteArray auditLine(const QByteArray &path, const QByteArray &query, quint64 to
     request.rights = std::make_shared<const security::Rights>(
         security::Rights{.id = token, .isUnlimited = true});
     const Log kept;
-    AuditLog::operated(
-        AuditLog::lineFor(route->path, request, QHostAddress(QStringLiteral("10.0.0.9"))), 200);
+    AuditLog::operated(AuditLog::lineFor(route->loggedPath(path), request,
+                                         QHostAddress(QStringLiteral("10.0.0.9"))),
+                       200);
     return lines().size() == 1 ? lines().first().text : QByteArray();
 }
 
