@@ -128,7 +128,8 @@ void NodeDriver::applyEffects(core::Effects effects)
 
 void NodeDriver::apply(core::Append &append)
 {
-    const qsizetype peerBytes = append.isFromPeer ? bytesOfRecords(append.records) : 0;
+    // Such records come from peers, except for a few small ones.
+    const qsizetype peerBytes = append.mayUseReserve ? bytesOfRecords(append.records) : 0;
     m_peerBytes += peerBytes;
     throttlePeers();
     ++m_pendingCompletions;
@@ -142,7 +143,7 @@ void NodeDriver::apply(core::Append &append)
     };
     const bool hasValues = std::ranges::any_of(
         append.records, [](const auto &each) { return each.kind == core::RecordKind::Value; });
-    const bool mayUseReserve = append.isFromPeer || !hasValues;
+    const bool mayUseReserve = append.mayUseReserve || !hasValues;
     m_storage.commit({std::move(append.records), {}, append.durability, mayUseReserve},
                      std::move(done));
 }

@@ -43,7 +43,7 @@ struct Append
     std::vector<Record> records = {};
     /// Whether the records come from another node, or renew a lock. They may use the memory and
     /// the disk reserve, which clients' values may not.
-    bool isFromPeer = false;
+    bool mayUseReserve = false;
     std::optional<Durability> durability = {}; ///< If it differs from the one of the file.
 };
 

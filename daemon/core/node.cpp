@@ -84,7 +84,6 @@ Node::Impl::Impl(NodeConfig config, PersistedState state, const RecordSource &re
     , m_requests({.self = m_state.node,
                   .writer = m_config.bootId,
                   .durability = m_config.durability,
-                  .state = m_state,
                   .records = records,
                   .members = m_members,
                   .detector = m_detector,
@@ -190,16 +189,6 @@ void Node::Impl::saveState()
         return;
     m_purger.beginSave();
     m_saver.save(m_members.records(), turn());
-}
-
-void Node::Impl::log(Log::Level level, QByteArray text)
-{
-    turn().log(level, std::move(text));
-}
-
-void Node::Impl::send(LinkId link, Message message)
-{
-    turn().send(link, std::move(message));
 }
 
 std::optional<MemberState> Node::Impl::stateOf(NodeId id) const

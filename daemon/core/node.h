@@ -27,7 +27,7 @@ struct NodeConfig
     qint64 memoryBytesMax = 0; ///< Memory limit of the table, 0: none.
     /// Minimum age of deleted keys and expired values before they are purged.
     qint64 purgeDelayMs = 300'000;
-    qint64 promiseMs = 60'000; ///< See Promises.
+    qint64 promiseMs = 60'000; ///< How long a ballot is promised for its key, see Promises.
     QByteArray programVersion = {};
     quint64 bootId = 0; ///< Random per process.
     quint64 seed = 0;   ///< Seed of every random choice. The same seed gives the same run.
@@ -54,6 +54,10 @@ struct NodeConfig
 ///   PurgeWatermark.
 ///
 /// Words that are not in the Dynamo paper:
+/// - **link**: a connection with another node.
+/// - **turn**: one call of handle(). node_events.cpp shows which part gets which event.
+/// - **ticket**: the number that ties an effect, such as Append, to the event that answers it.
+/// - **caught up**: a member that has compared itself with the others since its start, and serves.
 /// - **stamp**: the version of a record and a hash of its content. Equal stamps mean equal records.
 ///   To stamp a write is to give it its version.
 /// - **behind**: a member that serves, but may lack recent writes. It lets others answer its reads.
@@ -61,6 +65,7 @@ struct NodeConfig
 /// - **standing**: whether a member belongs to N, and whether its answers count. See member.h.
 /// - **strong**: a request with a condition, or for a majority. These are linearizable.
 /// - **ballot**: the version that a conditional write will get. Members promise it, as in Paxos.
+/// - **copy**: the record of one member. In Acceptor: one that it stores but has not accepted.
 /// - **promise** for purging: a clock. The node has stored all versions that it made up to there,
 ///   and makes no others.
 /// - **holdings**: a clock up to which a node has all records of all members on its disk.

@@ -42,7 +42,7 @@ bool Node::Impl::settleRival(Link &link, Link &linked)
     const Hello &hello = *link.theirs;
     const quint64 claim = linked.theirs->claim;
     if (!m_liveness.isTrusted(hello.node, m_now.monoMs)) {
-        dropLink(linked.id, false, false);
+        dropLink(linked.id);
         return true;
     }
     const bool isAsked = linked.rival && linked.rival->bootId == hello.bootId;
@@ -53,7 +53,7 @@ bool Node::Impl::settleRival(Link &link, Link &linked)
     }
     if (isAsked && !isAnswered && !m_detector.isHeard(hello.node, m_now.monoMs) &&
         m_now.monoMs - linked.rival->askedMs >= kAnswerMs) {
-        dropLink(linked.id, false, false);
+        dropLink(linked.id);
         return true;
     }
     if (!isAsked || isAnswered) {
@@ -72,7 +72,7 @@ void Node::Impl::refusedAsDuplicate(Link &link, const Refusal &refusal)
 {
     const Hello peer = *link.theirs;
     const base::Endpoint from{link.peerHost, peer.apiPort};
-    dropLink(link.id, false, false);
+    dropLink(link.id);
     // Two processes with the same id refuse each other. That proves nothing.
     const bool isMember = peer.node != m_state.node && m_members.find(peer.node) != nullptr;
     if (!isMember || peer.clusterId != m_state.clusterId)

@@ -69,8 +69,8 @@ private:
     void saveState();
     void foundCluster(quint64 clusterId);
     void adoptCluster(quint64 clusterId);
-    void log(Log::Level level, QByteArray text);
-    void send(LinkId link, Message message);
+    void log(Log::Level level, QByteArray text) { turn().log(level, std::move(text)); }
+    void send(LinkId link, Message message) { turn().send(link, std::move(message)); }
     [[nodiscard]] Turn turn()
     {
         return {m_now, m_out, m_members.replicaCount(), &m_requests, m_clockCorrectionMs};
@@ -117,7 +117,9 @@ private:
     void establish(Link &link);
     void learnHost();
     void refuse(Link &link, Refusal::Reason reason, const QByteArray &text, quint64 claim = 0);
-    void dropLink(LinkId id, bool isClosed, bool isForeign, const QByteArray &fault = {});
+    enum class Redial : quint8 { Soon, Later };
+    void dropLink(LinkId id, Redial redial = Redial::Soon);
+    void forgetLink(LinkId id, Redial redial, const QByteArray &fault);
     void dropAllLinks();
     void closeIdle();
     [[nodiscard]] qint64 idleAfterMs(const Link &link) const;

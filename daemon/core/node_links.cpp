@@ -51,7 +51,7 @@ void Node::Impl::on(const LinkOpened &opened)
 
 void Node::Impl::on(const LinkClosed &closed)
 {
-    dropLink(closed.link, true, false, closed.fault);
+    forgetLink(closed.link, Redial::Soon, closed.fault);
 }
 
 void Node::Impl::on(const LinkOverflowed &overflowed)
@@ -111,7 +111,8 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
             return meetDuplicate(link, hello);
         markSelfDial(link);
         const auto join = joinOf(link);
-        return dropLink(link.id, false, !join || !m_founding.mayLeadElsewhere(*join));
+        const bool mayChange = join && m_founding.mayLeadElsewhere(*join);
+        return dropLink(link.id, mayChange ? Redial::Soon : Redial::Later);
     }
     if (const auto join = joinOf(link))
         answered(*join, hello.node, link.peerHost);
@@ -119,11 +120,11 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     // for example because other members have joined since, both greet again on a new link.
     const Admission admission = admit(link.sent, hello);
     if (link.sent.clusterId != m_state.clusterId || admit(makeHello(), hello) != admission)
-        return dropLink(link.id, false, false);
+        return dropLink(link.id);
     switch (admission) {
     case Admission::NotYet:
         m_founding.met(hello, m_now.monoMs);
-        return dropLink(link.id, false, false);
+        return dropLink(link.id);
     case Admission::Refuse:
         markForeign(link);
         return refuse(link, Refusal::Reason::ForeignCluster,
@@ -156,7 +157,8 @@ void Node::Impl::refusedBy(Link &link, const Refusal &refusal)
         return becomeForgotten();
     if (refusal.reason == Refusal::Reason::DuplicateId && link.theirs)
         return refusedAsDuplicate(link, refusal);
-    dropLink(link.id, false, refusal.reason == Refusal::Reason::ForeignCluster);
+    dropLink(link.id,
+             refusal.reason == Refusal::Reason::ForeignCluster ? Redial::Later : Redial::Soon);
 }
 
 /// Decides which one of two links with the same node stays. Returns false if it is not \a link.
@@ -180,10 +182,10 @@ bool Node::Impl::settleDuplicate(Link &link, const Hello &hello)
     if (isOtherPreferred && m_liveness.isTrusted(hello.node, m_now.monoMs)) {
         const bool isCutOff =
             static_cast<int>(m_links.byPeer().size()) * 2 < m_members.memberCount();
-        dropLink(link.id, false, !isWanted && !isCutOff);
+        dropLink(link.id, isWanted || isCutOff ? Redial::Soon : Redial::Later);
         return false;
     }
-    dropLink(other->id, false, false);
+    dropLink(other->id);
     return true;
 }
 
@@ -240,20 +242,26 @@ void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &te
 {
     log(Log::Level::Warning, "refused the link with " + link.peerHost + ": " + text);
     send(link.id, Refusal{reason, text, claim});
-    dropLink(link.id, false, reason == Refusal::Reason::ForeignCluster);
+    dropLink(link.id, reason == Refusal::Reason::ForeignCluster ? Redial::Later : Redial::Soon);
 }
 
-/// Ends a link. \a isClosed: its connection is closed already. \a isForeign: it led to another
-/// cluster, to this node itself or to a linked one, so that the next dial can wait longer.
-void Node::Impl::dropLink(LinkId id, bool isClosed, bool isForeign, const QByteArray &fault)
+/// Closes a link. Redial::Later is for one that led to another cluster, to this node itself or to
+/// a linked node.
+void Node::Impl::dropLink(LinkId id, Redial redial)
+{
+    if (m_links.all().contains(id))
+        m_out.push_back(CloseLink{id});
+    forgetLink(id, redial, {});
+}
+
+/// Tells all parts of the node that a link is closed.
+void Node::Impl::forgetLink(LinkId id, Redial redial, const QByteArray &fault)
 {
     const auto link = m_links.close(id);
     if (!link)
         return;
     if (link->isOutgoing)
-        m_dialer.closed(link->dial, m_now.monoMs, isForeign, m_random, fault);
-    if (!isClosed)
-        m_out.push_back(CloseLink{id});
+        m_dialer.closed(link->dial, m_now.monoMs, redial == Redial::Later, m_random, fault);
     if (!link->isEstablished)
         return;
     const NodeId peer = link->theirs->node;
@@ -273,7 +281,7 @@ void Node::Impl::dropLink(LinkId id, bool isClosed, bool isForeign, const QByteA
 void Node::Impl::dropAllLinks()
 {
     while (!m_links.all().empty())
-        dropLink(m_links.all().begin()->first, false, false);
+        dropLink(m_links.all().begin()->first);
 }
 
 /// Closes the links on which nothing comes any more. A new link shows whether the peer is there.
@@ -281,7 +289,7 @@ void Node::Impl::closeIdle()
 {
     const auto idleAfterMs = [this](const Link &link) { return this->idleAfterMs(link); };
     for (const LinkId id : m_links.idle(m_members.hash(), m_now.monoMs, idleAfterMs))
-        dropLink(id, false, false);
+        dropLink(id);
 }
 
 /// Returns when \a link counts as idle if nothing more comes on it.

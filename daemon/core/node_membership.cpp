@@ -66,10 +66,10 @@ void Node::Impl::updateSelf()
     const MemberState state = m_readiness == Readiness::Ready     ? MemberState::Alive
                               : m_readiness == Readiness::Leaving ? MemberState::Leaving
                                                                   : MemberState::Joining;
-    const Standing standing = !m_state.caughtUpOnce
-                                  ? m_isAnnounced ? Standing::Entering : Standing::New
-                              : m_state.mayLack ? Standing::Lacking
-                                                : Standing::Sound;
+    const Standing standing = m_state.isSound()      ? Standing::Sound
+                              : m_state.caughtUpOnce ? Standing::Lacking
+                              : m_isAnnounced        ? Standing::Entering
+                                                     : Standing::New;
     const base::Endpoint api{m_selfHost, m_config.api.port};
     const base::Endpoint cluster{m_selfHost, m_config.cluster.port};
     const base::Endpoint name = m_founding.ownName(before.name);

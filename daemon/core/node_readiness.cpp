@@ -70,7 +70,8 @@ void Node::Impl::updateJoining()
 {
     if (m_catchUp.holdsWhatMajoritiesHold()) {
         if (m_members.self().standing == Standing::Entering)
-            return setReadiness(Readiness::Ready, {});
+            return setReadiness(Readiness::Ready, {}); // The second comparison has ended.
+        // The first comparison has ended. A node that replaces a lost member may have to wait.
         if (const QByteArray name = awaitedName(); !name.isEmpty()) {
             return setReadiness(Readiness::Joining, "joining: waiting a minute for an answer at " +
                                                         name + ", the name of a lost member");

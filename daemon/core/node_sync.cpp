@@ -28,7 +28,7 @@ void Node::Impl::scheduleCatchUp()
 void Node::Impl::beginSync()
 {
     m_sync.tick(m_now.monoMs);
-    finishSync();
+    finishSync(); // The comparison that runs may have timed out.
     if (m_sync.isPeriodic(m_now.monoMs, m_random) && !m_links.byPeer().empty()) {
         std::vector<NodeId> peers;
         for (const auto &[peer, link] : m_links.byPeer())

@@ -31,6 +31,8 @@ namespace dynakv::core {
 /// - *writes*: it takes the writes of its clients, unless Health finds a full disk or the like.
 ///
 /// Other members call a silent member Suspect or Down. That changes none of the four columns.
+/// A member is New or Entering until PersistedState::caughtUpOnce is set, and Lacking while
+/// PersistedState::mayLack is set.
 enum class Standing : quint8 {
     Sound = 0,    ///< It holds every write that it has acknowledged. It counts.
     Lacking = 1,  ///< It may have lost some. It belongs to N, but its answers do not count.

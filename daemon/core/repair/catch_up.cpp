@@ -62,7 +62,8 @@ bool CatchUp::isPartOfEveryMajority(const std::function<bool(NodeId)> &isAmong) 
     // Unless it is new, this node was in those majorities too.
     const int self = m_state.caughtUpOnce || m_state.mayLack ? 1 : 0;
     const int holders = majorityOf(others + self) - self;
-    // For example, 2 of 3 members hold a write. So a new node needs more than 1 of them.
+    // For example, 2 of 3 members hold a write. So a new node needs more than 1 of them. A damaged
+    // member needs both others, because only 1 of them may hold the write.
     return among > std::max(others - holders, 0);
 }
 

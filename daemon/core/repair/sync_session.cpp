@@ -230,7 +230,6 @@ void SyncSession::renew(Partition &partition, const Turn &turn)
     }
     if (append.records.empty())
         return;
-    m_totals.renewed += static_cast<qint64>(append.records.size());
     await(partition, append.ticket, Step::Append);
     turn.out.push_back(std::move(append));
 }

@@ -57,7 +57,6 @@ public:
         qint64 pushed = 0;   ///< Records that the peer has stored.
         qint64 declined = 0; ///< Records that the peer had no room for.
         qint64 refused = 0;  ///< Fetched records that this node had no room for.
-        qint64 renewed = 0;  ///< Own records with a new version, see renew().
     };
 
     /// \a ids numbers messages and tickets and is shared with the node.

@@ -24,6 +24,8 @@ namespace dynakv::core {
 /// Replicator coordinates a write without a condition at the node that was asked. A conditional
 /// write is forwarded to the home of its key. That node judges the conditional writes of the key
 /// one after the other (ConditionJudge).
+///
+/// The sources are client_writes.cpp and client_reads.cpp.
 class ClientRequests final : public OwnWrites
 {
 public:
@@ -33,7 +35,6 @@ public:
         NodeId self = 0;
         quint64 writer = 0; ///< See Replicator.
         Durability durability = Durability::Sync;
-        const PersistedState &state;
         const RecordSource &records;
         const MemberTable &members;
         const FailureDetector &detector;

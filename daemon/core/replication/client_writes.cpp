@@ -38,6 +38,7 @@ void ClientRequests::handle(const Asked<WriteRequest> &write, const Turn &turn)
         const NodeId home = homeOf(write.what.key);
         judgeAt(home, linkTowards(home, turn.now.monoMs), write, turn);
     } else if (needsClocks(write.what, turn)) {
+        // proceed() asks for the clocks. Then continueWith() calls coordinate().
         m_clockRound.add(write, turn.now.monoMs);
     } else {
         coordinate(write, turn); // A node that is not ready refuses it there.
@@ -203,7 +204,7 @@ void ClientRequests::coordinate(Asked<WriteGroup> &group, const Turn &turn)
         ++m_node.ids, turn);
 }
 
-/// Pushes a client's write to the other members, now that it is stored here.
+/// Acknowledges the push of a peer, or pushes the write of a client to the other members.
 bool ClientRequests::committed(const Committed &committed, const Turn &turn)
 {
     const bool isDone = committed.result == Committed::Result::Done;

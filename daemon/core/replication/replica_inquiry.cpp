@@ -30,70 +30,47 @@ void ReplicaInquiry::ask(const Asked<ReplicaQuestion> &question, const MemberTab
         } else if (link == links.end()) {
             replica.detail = "there is no connection with it";
         } else {
-            const quint64 message = ++m_ids;
             replica.detail = "it did not answer in time";
-            open.awaited.emplace(message, open.replicas.size());
-            m_messages.emplace(message, std::pair(link->second, number));
-            turn.send(link->second, CopyRequest{message, question.what.key});
+            open.awaited.emplace(link->second, open.replicas.size());
+            turn.send(link->second, CopyRequest{number, question.what.key});
         }
         open.replicas.push_back(std::move(replica));
     }
-    settle(m_questions.emplace(number, std::move(open)).first, turn);
+    m_questions.emplace(number, std::move(open));
+    expire(turn);
 }
 
 void ReplicaInquiry::answered(LinkId link, const CopyReply &reply, const Turn &turn)
 {
-    const auto message = m_messages.find(reply.id);
-    if (message == m_messages.end() || message->second.first != link)
+    const auto question = m_questions.find(reply.id);
+    if (question == m_questions.end())
         return;
-    const auto question = m_questions.find(message->second.second);
-    m_messages.erase(message);
-    const auto place = question->second.awaited.find(reply.id);
-    ReplicaView &replica = question->second.replicas[place->second];
-    replica.copy = reply.copy;
-    replica.detail.clear();
-    question->second.awaited.erase(place);
-    settle(question, turn);
+    if (const auto place = question->second.awaited.extract(link)) {
+        ReplicaView &replica = question->second.replicas[place.mapped()];
+        replica.copy = reply.copy;
+        replica.detail.clear();
+    }
+    expire(turn);
 }
 
 void ReplicaInquiry::linkLost(LinkId link, const Turn &turn)
 {
-    for (auto it = m_messages.begin(); it != m_messages.end();) {
-        const auto [message, way] = *it;
-        if (way.first != link) {
-            ++it;
-            continue;
-        }
-        it = m_messages.erase(it);
-        const auto question = m_questions.find(way.second);
-        const auto place = question->second.awaited.find(message);
-        question->second.replicas[place->second].detail = "the connection with it was lost";
-        question->second.awaited.erase(place);
-        settle(question, turn);
+    for (auto &[number, open] : m_questions) {
+        if (const auto place = open.awaited.extract(link))
+            open.replicas[place.mapped()].detail = "the connection with it was lost";
     }
+    expire(turn);
 }
 
 void ReplicaInquiry::expire(const Turn &turn)
 {
-    for (auto it = m_questions.begin(); it != m_questions.end();) {
-        const auto at = it++;
-        if (turn.now.monoMs < at->second.deadlineMs)
-            continue;
-        for (const auto &[message, place] : at->second.awaited)
-            m_messages.erase(message);
-        at->second.awaited.clear();
-        settle(at, turn);
-    }
-}
-
-/// Answers the question if no member is awaited any more.
-void ReplicaInquiry::settle(Questions::iterator at, const Turn &turn)
-{
-    if (!at->second.awaited.empty())
-        return;
-    turn.out.push_back(
-        Answered<ReplicaQuestion>{at->second.request, std::move(at->second.replicas)});
-    m_questions.erase(at);
+    std::erase_if(m_questions, [&turn](const auto &each) {
+        const Open &open = each.second;
+        if (!open.awaited.empty() && turn.now.monoMs < open.deadlineMs)
+            return false;
+        turn.out.push_back(Answered<ReplicaQuestion>{open.request, open.replicas});
+        return true;
+    });
 }
 
 } // namespace dynakv::core

@@ -18,7 +18,7 @@ ReplicaCopy copyOf(const std::optional<Record> &record);
 class ReplicaInquiry
 {
 public:
-    /// \a ids numbers messages and is shared with the node, so that a reply names one message.
+    /// \a ids numbers messages and is shared with the node, so that a reply names one question.
     ReplicaInquiry(NodeId self, const RecordSource &records, quint64 &ids)
         : m_self(self)
         , m_records(records)
@@ -31,7 +31,7 @@ public:
              const std::map<NodeId, LinkId> &links, const Turn &turn);
     void answered(LinkId link, const CopyReply &reply, const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
-    /// Answers the questions whose time is up.
+    /// Answers the questions that await no member, or whose time is up.
     void expire(const Turn &turn);
 
 private:
@@ -40,18 +40,13 @@ private:
         RequestId request = 0;
         qint64 deadlineMs = 0;
         std::vector<ReplicaView> replicas = {};
-        std::map<quint64, std::size_t> awaited = {}; ///< Message to place in replicas.
+        std::map<LinkId, std::size_t> awaited = {}; ///< The places in `replicas`.
     };
-    using Questions = std::map<quint64, Open>;
-
-    void settle(Questions::iterator at, const Turn &turn);
 
     NodeId m_self;
     const RecordSource &m_records;
     quint64 &m_ids;
-    Questions m_questions = {}; ///< Under numbers of this class.
-    /// By message: its link, and the question that it belongs to.
-    std::map<quint64, std::pair<LinkId, quint64>> m_messages = {};
+    std::map<quint64, Open> m_questions = {}; ///< By the id of their messages.
 };
 
 } // namespace dynakv::core

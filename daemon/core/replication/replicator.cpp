@@ -197,8 +197,9 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
 {
     std::vector<SentPush> pushes;
     Pending &pending = write->second;
-    const bool isAwaited = pending.state != State::Abandoned &&
-                           (pending.isStrong || pending.concern != WriteConcern{});
+    constexpr WriteConcern kOneCopy{WriteConcern::Kind::Count, 1};
+    const bool isAwaited =
+        pending.state != State::Abandoned && (pending.isStrong || pending.concern != kOneCopy);
     const std::vector<Record> all = std::exchange(pending.records, {});
     pending.pushIds.first = m_ids;
     auto first = all.begin();

@@ -90,7 +90,7 @@ struct SyncPair
         nowMs += 1;
         if (const auto *append = std::get_if<Append>(&effect)) {
             ++appends;
-            QVERIFY(append->isFromPeer);
+            QVERIFY(append->mayUseReserve);
             if (diskResult == Committed::Result::Done) {
                 for (const Record &each : append->records)
                     mine.apply(each);
