@@ -5,7 +5,6 @@
 #include "daemon/http/problem_reply.h"
 #include "shared/base/request_scope.h"
 
-#include <QDateTime>
 #include <QLoggingCategory>
 
 #include <limits>
@@ -233,10 +232,10 @@ void Connection::deliver(HttpRequest &request)
     m_isRead = request.method == Method::Get;
     m_isKnown = m_isKnown || request.rights;
     m_client.setOthersFirst(!m_isKnown);
-    m_tokenEndsMs = request.rights && request.rights->untilSeconds > 0
-                        ? m_door.nowMs() + request.rights->untilSeconds * 1000 -
-                              QDateTime::currentMSecsSinceEpoch()
-                        : std::numeric_limits<qint64>::max();
+    m_tokenEndsMs =
+        request.rights && request.rights->untilSeconds > 0
+            ? m_door.nowMs() + request.rights->untilSeconds * 1000 - m_door.config().wallMs()
+            : std::numeric_limits<qint64>::max();
     dispatch(m_reader.exchange().isHead ? Method::Head : request.method, request.path);
     m_door.endDelivery();
     if (std::exchange(m_untaken, nullptr)) {

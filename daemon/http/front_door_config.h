@@ -7,6 +7,7 @@
 #include "shared/security/access_token.h"
 
 #include <QByteArray>
+#include <QDateTime>
 
 #include <functional>
 #include <memory>
@@ -34,6 +35,8 @@ struct FrontDoorConfig
     std::function<std::shared_ptr<const security::Rights>(QByteArrayView token)> rightsOf = {};
     /// Whether a token was revoked. Only needed with rightsOf.
     std::function<bool(quint64 token)> isRevoked = {};
+    /// The Unix time in ms by which tokens expire.
+    std::function<qint64()> wallMs = QDateTime::currentMSecsSinceEpoch;
     std::vector<QByteArray> openPaths = {}; ///< Paths that need no token.
     BodyLimit body = {};
     std::vector<std::pair<QByteArray, BodyLimit>> bodyOf = {}; ///< Paths with another limit.

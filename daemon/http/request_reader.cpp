@@ -2,8 +2,6 @@
 #include "daemon/http/request_reader.h"
 #include "shared/text/field_text.h"
 
-#include <QDateTime>
-
 #include <algorithm>
 #include <utility>
 
@@ -48,8 +46,7 @@ bool isStillValid(const security::Rights *rights, const FrontDoorConfig &config)
 {
     if (!rights || rights->id == 0)
         return true;
-    return QDateTime::currentSecsSinceEpoch() < rights->untilSeconds &&
-           !config.isRevoked(rights->id);
+    return config.wallMs() / 1000 < rights->untilSeconds && !config.isRevoked(rights->id);
 }
 
 bool isOpenToAll(const RequestHead &head, const FrontDoorConfig &config)

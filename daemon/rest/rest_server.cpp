@@ -43,9 +43,10 @@ http::FrontDoorConfig doorConfigOf(const RestServerConfig &config,
         door.isRevoked = [&coordinator](quint64 token) {
             return token != 0 && core::isRevoked(coordinator.clusterView()->revokedTokens, token);
         };
+        door.wallMs = clockOf(coordinator);
         door.rightsOf = [verifier = security::TokenVerifier(config.secrets),
                          isRevoked = door.isRevoked,
-                         wallMs = clockOf(coordinator)](QByteArrayView token) mutable {
+                         wallMs = door.wallMs](QByteArrayView token) mutable {
             auto rights = verifier.rightsOf(token, wallMs() / 1000);
             return rights && isRevoked(rights->id) ? nullptr : rights;
         };

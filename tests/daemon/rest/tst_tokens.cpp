@@ -80,6 +80,7 @@ class TestTokens : public QObject
 private Q_SLOTS:
     void watchEndsWithToken();
     void tokenIsCheckedAgainAfterTheBody();
+    void tokenExpiresByClockOfCluster();
     void strangerMustNotSendBody();
     void wrongTokenKeepsConnection();
     void validTokensAreCheckedFirst();
@@ -124,6 +125,19 @@ void TestTokens::tokenIsCheckedAgainAfterTheBody()
     client.send(request.last(1));
     QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 401);
     QCOMPARE(fixture.coordinator.submittedCount(), 1);
+}
+
+void TestTokens::tokenExpiresByClockOfCluster()
+{
+    ServerFixture fixture(withDoor([](auto &door) {
+        door.rightsOf = [](QByteArrayView) {
+            return std::make_shared<const security::Rights>(
+                security::Rights{.id = 7, .isUnlimited = true, .untilSeconds = 2000});
+        };
+        door.isRevoked = [](quint64) { return false; };
+        door.wallMs = [] { return 1'000'000; }; // The clock of this machine is decades ahead.
+    }));
+    QCOMPARE(statusOf(fixture, putRequest("/key/a", R"({"value":1})", kAuthorization)), 200);
 }
 
 /// A stranger could occupy a connection for as long as it sends a body.
