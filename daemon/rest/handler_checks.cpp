@@ -66,6 +66,11 @@ bool mustAskOthers(const core::ClusterView &view)
     return view.isBehind || isOutside(view.readiness);
 }
 
+bool missesChanges(const core::ClusterView &view)
+{
+    return view.isBehind && view.writeRefusal() != nullptr;
+}
+
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();

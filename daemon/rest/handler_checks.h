@@ -19,6 +19,8 @@ QByteArray allowedKeysText(const security::Rights &rights, bool isWrite);
 
 /// Whether other nodes must answer a read, because this one may lack keys and could not say 404.
 bool mustAskOthers(const core::ClusterView &view);
+/// Whether this node lacks writes of others and cannot store them. Its watches would stay silent.
+bool missesChanges(const core::ClusterView &view);
 /// Returns 503 while this node has not caught up with the others.
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context);
 /// Returns 503 if this node serves, but may lack recent writes.

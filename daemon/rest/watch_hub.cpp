@@ -2,6 +2,7 @@
 #include "daemon/rest/watch_hub.h"
 
 #include "daemon/http/connection.h"
+#include "daemon/rest/handler_checks.h"
 #include "daemon/rest/watch_event.h"
 #include "daemon/store/table.h"
 
@@ -209,8 +210,9 @@ void WatchHub::wakeWhenMore()
 
 void WatchHub::beat()
 {
-    // A node that has left gets no changes. Its clients must go on at another node.
-    if (m_context.coordinator.clusterView()->readiness == core::Readiness::Left) {
+    // The clients of a node that gets no changes must go on at another node.
+    const auto view = m_context.coordinator.clusterView();
+    if (view->readiness == core::Readiness::Left || missesChanges(*view)) {
         while (!m_watchers.empty())
             (*m_watchers.begin())->connection.endStream();
     }

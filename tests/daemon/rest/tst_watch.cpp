@@ -100,6 +100,7 @@ private Q_SLOTS:
     void stoppingNodeEndsStream();
     void manyWatchersGetSameChanges();
     void nodeThatHasLeftEndsStream();
+    void nodeThatCannotStoreChangesEndsStream();
 };
 
 void TestWatch::sendsChanges()
@@ -534,6 +535,20 @@ void TestWatch::nodeThatHasLeftEndsStream()
     node.coordinator.setReadiness(core::Readiness::Left);
     QTRY_COMPARE_WITH_TIMEOUT(node.metric("watchers"), 0, 30'000);
     QVERIFY(stream.isEndedCleanly());
+}
+
+void TestWatch::nodeThatCannotStoreChangesEndsStream()
+{
+    Watched node;
+    node.coordinator.setBehind(); // A slow node gets the changes a little later.
+    EventStream stream = node.watchFromNow();
+    QCOMPARE(node.metric("watchers"), 1);
+    core::MemberView self{.isSelf = true};
+    self.problems = {{core::ProblemKind::DiskFull, "its disk is full"}};
+    node.coordinator.setMembers({self});
+    QTRY_COMPARE_WITH_TIMEOUT(node.metric("watchers"), 0, 30'000);
+    QVERIFY(stream.isEndedCleanly());
+    QVERIFY(node.watch().head().startsWith("HTTP/1.1 503 "));
 }
 
 QTEST_GUILESS_MAIN(TestWatch)
