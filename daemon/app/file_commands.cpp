@@ -228,7 +228,7 @@ base::Result<QString> newNameFor(const storage::Metas &metas)
 QByteArray nextSteps(const QString &path)
 {
     return path.toUtf8() + " holds the node's data; read it with `dynakvd export`. To use "
-                           "the directory for a new node, start it with a member as JOIN.\n";
+                           "the directory for a new node, start it with the address of a member.\n";
 }
 
 } // namespace

@@ -187,6 +187,7 @@ void ImportWriter::tryAgain(qint64 number, const QByteArray &why, int retryAfter
 
 void ImportWriter::sendAgain()
 {
+    m_client.useOtherNode();
     for (const qint64 number : std::exchange(m_again, {}))
         collect(number);
     Q_EMIT progressed();

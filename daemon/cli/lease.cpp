@@ -192,10 +192,7 @@ void Lease::onFailure(const Exchange &exchange)
         if (m_failures == 1)
             printNote("trying again: " + m_problem);
     }
-    // The client stays with a node that answers, but that node may be cut off from the others.
-    const auto nodes = m_client.nodes().candidates(client::NodeList::Time::clock::now());
-    if (const auto count = static_cast<quint32>(nodes.size()); count > 1)
-        m_client.use(nodes[QRandomGenerator::global()->bounded(1U, count)]);
+    m_client.useOtherNode(); // The last one may be cut off from the others.
     m_next.start(kLockRetryMs);
 }
 

@@ -10,6 +10,7 @@
 
 #include <QDateTime>
 #include <QFileInfo>
+#include <QHostAddress>
 #include <QJsonArray>
 #include <QRandomGenerator>
 
@@ -45,8 +46,8 @@ ExitCode runSecret(const QString &path)
     return save(
         path, security::ClusterSecret::generate().toText() + '\n',
         "Copy " + path.toUtf8() +
-            " to all nodes and start them with --cluster-secret-file. Whoever has this file "
-            "controls the cluster.");
+            " to all nodes and start them with --cluster-secret-file. Keep it private: it gives "
+            "full control of the cluster.");
 }
 
 /// Returns the secrets of the cluster that the session uses, or says that there are none.
@@ -73,14 +74,18 @@ Option::Store intoAllKeys(std::vector<QByteArray> &prefixes)
     };
 }
 
-/// Returns the nodes to name in a file for others: all, or the known ones if no node answers.
+/// Returns the nodes to name in a file for others: all, or the known ones if no node answers. Host
+/// names come first, because they stay valid when the addresses change.
 std::vector<base::Endpoint> nodesFor(Session &session)
 {
-    std::vector<base::Endpoint> nodes;
-    const Exchange exchange =
-        session.askOnly(session.nodes().front(), request(Method::Get, "/v1/cluster"));
-    if (const auto status = client::readCluster(exchange); status && isDone(exchange))
+    std::vector<base::Endpoint> nodes = session.nodes();
+    const Exchange exchange = session.askOnly(nodes.front(), request(Method::Get, "/v1/cluster"));
+    if (const auto status = client::readCluster(exchange); status && isDone(exchange)) {
+        std::erase_if(nodes, [](const base::Endpoint &node) {
+            return node.isLoopback() || !QHostAddress(QString::fromUtf8(node.host)).isNull();
+        });
         addMembers(nodes, *status);
+    }
     return nodes.empty() ? session.nodes() : nodes;
 }
 

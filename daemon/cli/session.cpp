@@ -175,13 +175,14 @@ void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStat
 
 void warnIfCutOff(const base::api::ClusterStatus &status)
 {
-    for (const auto &member : status.members) {
-        if (member.isSelf && std::ranges::count(member.problems, QByteArray("no_majority"),
-                                                &base::api::MemberProblem::code) > 0)
-            printNote("warning: " + member.address +
-                      " reaches too few members, so its data may lack recent writes; see `dynakv "
-                      "status`");
-    }
+    const auto showsCut = [](const base::api::MemberStatus &member) {
+        const QByteArray code = member.isSelf ? "no_majority" : "connection_broken";
+        return !member.rttMs &&
+               std::ranges::count(member.problems, code, &base::api::MemberProblem::code) > 0;
+    };
+    if (std::ranges::any_of(status.members, showsCut))
+        printNote("warning: the node is cut off from other members, so its data may lack recent "
+                  "writes; see `dynakv status`");
 }
 
 ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb)

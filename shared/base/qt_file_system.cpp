@@ -153,7 +153,10 @@ public:
         platform::clearLastError();
         if (QDir().mkdir(directory, kOwnerDirectory))
             return {};
-        return {platform::lastErrorCode(), "cannot create the directory " + directory.toUtf8()};
+        const ErrorCode code = platform::lastErrorCode();
+        const bool hasParent = QFileInfo(directory).dir().exists();
+        return {code, "cannot create the directory " + directory.toUtf8() +
+                          (hasParent ? "" : ": the directory above it does not exist")};
     }
 
     Result<void> rename(const QString &from, const QString &to) override

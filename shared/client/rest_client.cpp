@@ -8,6 +8,7 @@
 
 #include <QNetworkProxy>
 #include <QPointer>
+#include <QRandomGenerator>
 
 #include <algorithm>
 
@@ -53,6 +54,13 @@ RestClient::RestClient(std::vector<base::Endpoint> seeds, QObject *parent)
 {
     m_network.setProxy(QNetworkProxy(QNetworkProxy::NoProxy));
     m_network.setAutoDeleteReplies(false);
+}
+
+void RestClient::useOtherNode()
+{
+    const auto nodes = m_nodes.candidates(NodeList::Time::clock::now());
+    if (const auto count = static_cast<quint32>(nodes.size()); count > 1)
+        use(nodes[QRandomGenerator::global()->bounded(1U, count)]);
 }
 
 void RestClient::ask(Request request, QObject *context, std::function<void(const Exchange &)> done)

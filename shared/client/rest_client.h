@@ -41,6 +41,9 @@ public:
     [[nodiscard]] const NodeList &nodes() const { return m_nodes; }
     /// Makes \a node the node in use. The other nodes remain known for failover.
     void use(const base::Endpoint &node) { m_nodes.use(node); }
+    /// Does the same with a random other node, if there is one. Call it if the node in use
+    /// answers, but cannot do the work.
+    void useOtherNode();
     /// Turns failover off or on (default: on). Without it, only the node in use is asked.
     void setFailover(bool isOn) { m_failover = isOn; }
     /// Sets how long a node may be silent before the next one is asked. Writes get one more second,

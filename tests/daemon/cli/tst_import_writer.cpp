@@ -81,6 +81,7 @@ private Q_SLOTS:
     void bytesInFlightAreLimited();
     void unavailableNodeIsTriedAgain();
     void unavailableLinesAreSentAgain();
+    void unavailableLinesGoToOtherNode();
     void invalidAnswerStopsTheImport();
     void refusedRecordDoesNotStopTheImport();
     void errorForAllRecordsStopsTheImport();
@@ -252,6 +253,19 @@ void TestImportWriter::unavailableLinesAreSentAgain()
     QCOMPARE(writer->counts(), (ImportCounts{100, 0, 0, 0}));
     QCOMPARE(node.seen().size(), std::size_t(2));
     QCOMPARE(keysOf(node.seen()[1]).size(), 10); // Only the refused ones.
+}
+
+void TestImportWriter::unavailableLinesGoToOtherNode()
+{
+    const FakeNode full([](const FakeRequest &request) {
+        return lineByLine(request, [](const QByteArray &) { return 503; });
+    });
+    const FakeNode healthy(takenWhole);
+    ImportWriter writer({{full.endpoint(), healthy.endpoint()}}, ImportMode::Overwrite, {},
+                        [] { return kNowMs; });
+    writer.add(record(1), 0);
+    QVERIFY(idles(writer));
+    QCOMPARE(writer.counts(), (ImportCounts{1, 0, 0, 0}));
 }
 
 void TestImportWriter::invalidAnswerStopsTheImport()
