@@ -55,6 +55,8 @@ QByteArray toText(ProblemKind kind)
         return "clock_offset";
     case ProblemKind::Behind:
         return "behind";
+    case ProblemKind::DiskSlow:
+        return "disk_slow";
     }
     return {};
 }

@@ -22,8 +22,8 @@ enum class MemberState : quint8 {
 };
 QByteArray toText(MemberState state);
 
-/// Kinds of problems that an operator should look at. A member finds the first four and Behind
-/// itself, and tells its peers: their numbers are bits of Heartbeat::problems.
+/// Kinds of problems that an operator should look at. A member finds the first four and the last
+/// two itself, and tells its peers: their numbers are bits of Heartbeat::problems.
 enum class ProblemKind : quint8 {
     DiskFull,         ///< It refuses values.
     FileBroken,       ///< It refuses writes until its data file is repaired.
@@ -39,8 +39,9 @@ enum class ProblemKind : quint8 {
     DiskNearlyFull,
     ClockOffset,
     Behind, ///< It does not keep up with writes.
+    DiskSlow,
 };
-inline constexpr std::size_t kProblemKinds = 14;
+inline constexpr std::size_t kProblemKinds = 15;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {
@@ -49,6 +50,8 @@ constexpr quint32 bitOf(ProblemKind kind)
 /// A member with one of these refuses writes.
 inline constexpr quint32 kRefusesWrites =
     bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken) | bitOf(ProblemKind::ClockWrong);
+/// A bit of Heartbeat::problems that operators do not see. See DiskSpace::lags().
+inline constexpr quint32 kDiskLags = 1U << 31;
 /// Returns the name in snake_case.
 QByteArray toText(ProblemKind kind);
 

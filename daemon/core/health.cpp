@@ -15,6 +15,7 @@ constexpr qint64 kNearlyFullPermille = 900;
 /// Versions are stamped with the clocks of the nodes, so large differences confuse people.
 constexpr qint64 kClockOffsetMs = 1000;
 constexpr qint64 kPushLagMs = 10'000;
+constexpr const char *kSlowDisk = "has a slow disk: writes wait for more than a second";
 
 /// Rounded up, so that a full member never shows less than 100 %.
 QByteArray percentText(qint64 permille)
@@ -47,7 +48,9 @@ quint32 Health::ownProblems(Time now) const
            bitIf(!diskFault(now).isEmpty(), ProblemKind::FileBroken) |
            bitIf(!m_requests.clockFault().isEmpty(), ProblemKind::ClockWrong) |
            bitIf(m_requests.failsReads(now.monoMs), ProblemKind::Behind) |
-           bitIf(isCutOff, ProblemKind::ConnectionBroken);
+           bitIf(isCutOff, ProblemKind::ConnectionBroken) |
+           bitIf(m_disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
+           (m_disk.lags() ? kDiskLags : 0);
 }
 
 /// Returns why the disk of this node takes no writes. Empty: it does.
@@ -103,6 +106,8 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
 {
     if (const QByteArray fault = diskFault(now); !fault.isEmpty())
         addProblem(row, ProblemKind::FileBroken, "refuses writes: " + fault);
+    else if (m_disk.isSlow())
+        addProblem(row, ProblemKind::DiskSlow, kSlowDisk);
     if (!m_disk.whyFull().isEmpty())
         addProblem(row, ProblemKind::DiskFull, "refuses values: " + m_disk.whyFull());
     if (const QByteArray fault = m_requests.clockFault(); !fault.isEmpty())
@@ -145,6 +150,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
             "has been " + toText(row.state) + " for " + durationText(now.wallMs - row.sinceMs));
     addTold(ProblemKind::FileBroken, "refuses writes, because its data file is broken");
     addTold(ProblemKind::DiskFull, "refuses values, because its disk is full");
+    addTold(ProblemKind::DiskSlow, kSlowDisk);
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,

@@ -129,7 +129,7 @@ void Node::Impl::dispatch(Link &link, const Message &message)
 void Node::Impl::on(const Tick &tick)
 {
     constexpr qint64 kViewPeriodMs = 1000;
-    m_clockCorrectionMs = m_links.clockCorrectionMs();
+    m_clockCorrectionMs = m_links.clockCorrectionMs(m_clockCorrectionMs);
     for (const LinkId link : tick.busyLinks) {
         m_handoff.linkWasBusy(link);
         m_sync.linkWasBusy(link);
@@ -155,7 +155,7 @@ void Node::Impl::on(const Tick &tick)
     updateReadiness();
     m_purger.tick(m_readiness == Readiness::Ready, turn());
     m_isViewDirty = m_clusterMemory.tick(turn()) || m_isViewDirty;
-    m_disk.tick(tick.disk, turn());
+    m_isViewDirty |= m_disk.tick(tick.disk, m_requests.diskWaitMs(m_now.monoMs), turn());
     if (m_now.monoMs - m_viewMs >= kViewPeriodMs)
         m_isViewDirty = true; // Round trips and key counts are worth showing once a second.
 }
@@ -170,6 +170,10 @@ void Node::Impl::on(const Resumed &resumed)
 /// An Append is on the disk, or has failed.
 void Node::Impl::on(const Committed &committed)
 {
+    // Probe the disk, since a load balancer sends no more writes. A save of the state is repeated
+    // until it succeeds.
+    if (committed.result != Committed::Result::Done && m_disk.whyFull().isEmpty())
+        m_saver.edit();
     if (committed.result == Committed::Result::NoSpace)
         m_disk.refused(committed.detail, turn());
     else
@@ -177,6 +181,7 @@ void Node::Impl::on(const Committed &committed)
                      turn());
     // Clients must not read what this node could not replace.
     m_isViewDirty |= committed.result != Committed::Result::Done;
+    m_isViewDirty |= (m_problems & bitOf(ProblemKind::FileBroken)) != 0; // It may work again.
     if (!m_requests.committed(committed, turn()) && m_sync.committed(committed, turn()))
         finishSync();
 }
@@ -189,6 +194,7 @@ void Node::Impl::on(const StateSaved &saved)
         m_disk.refused("the disk is full: the state of this node cannot be stored", turn());
     if (!m_saver.answered(saved, turn()))
         return;
+    m_isViewDirty |= (m_problems & bitOf(ProblemKind::FileBroken)) != 0;
     m_purger.saved(turn());
     m_requests.stateSaved(turn());
     m_isFounding = m_isFounding && m_saver.stored().clusterId != m_state.clusterId;

@@ -16,6 +16,7 @@ constexpr qint64 kHeartbeatMs = 500;
 constexpr qint64 kSeldomMsMin = 15'000;
 constexpr qint64 kSeldomMsPerLink = 50;
 constexpr qint64 kSeldomMsMax = 60'000;
+constexpr qint64 kClockStepMs = 1000; ///< Smaller changes of a wall clock are noise.
 
 /// Returns the round trip that a heartbeat shows, or nothing if its numbers cannot be true.
 std::optional<qint64> roundTripOf(const Heartbeat &heartbeat, qint64 nowMs)
@@ -45,6 +46,9 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
     const qint64 wallMs = std::clamp<qint64>(heartbeat.wallMs, 0, qint64{1} << 48);
     link.noteClock(wallMs + rttMs.value_or(0) / 2 - m_now.wallMs,
                    rttMs ? *rttMs / 2 : Link::kClockErrorUnknownMs, m_now.monoMs);
+    // Until the next tick, values would expire by a time that is known to be wrong.
+    if (std::abs(link.clockOffsetMs - m_clockCorrectionMs) >= kClockStepMs)
+        m_clockCorrectionMs = m_links.clockCorrectionMs(m_clockCorrectionMs);
     m_clock.observe(heartbeat.clock, m_now);
     compareTrees(link, heartbeat);
     m_clusterMemory.heard(heartbeat.memoryUsedPermille);
@@ -130,13 +134,13 @@ void Node::Impl::tellProblems()
 /// If this node's wall clock was set, every measured offset has changed by as much.
 void Node::Impl::followWallClock(Time now)
 {
-    constexpr qint64 kStepMs = 1000;
     const qint64 stepMs = (now.wallMs - m_now.wallMs) - (now.monoMs - m_now.monoMs);
-    if (std::abs(stepMs) < kStepMs)
+    if (std::abs(stepMs) < kClockStepMs)
         return;
     for (auto &[id, link] : m_links.all())
         link.clockOffsetMs -= stepMs;
-    m_clockCorrectionMs = m_links.clockCorrectionMs();
+    m_clockCorrectionMs = m_links.clockCorrectionMs(0); // In doubt, the new time is right.
+    m_isViewDirty = true;
     if (stepMs > 0)
         m_purger.clockJumpedAhead(now.monoMs);
 }

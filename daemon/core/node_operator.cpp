@@ -72,9 +72,8 @@ OperatorOutcome Node::Impl::forgetAllDown()
     for (const MemberRecord &member : lost)
         applyUpdate(asForgotten(member));
     return {OperatorOutcome::Status::Done,
-            "this assumes that these nodes do not run any more, not even behind a cut of the "
-            "network: " +
-                names + ". What only they held is not in the cluster any more",
+            "removed " + names +
+                ". Make sure that these nodes never run again. Writes that only they had are lost",
             static_cast<int>(lost.size())};
 }
 

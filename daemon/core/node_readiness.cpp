@@ -22,10 +22,8 @@ void Node::Impl::updateReadiness()
     if (m_state.isForgotten) {
         return setReadiness(
             Readiness::Left,
-            "forgotten: the cluster goes on without this node, which left it or was "
-            "given up by an operator; it takes no part in it any more. Stop it; "
-            "`dynakvd set-aside` keeps what it held for an export, and a new node can take its "
-            "directory");
+            "forgotten: this node was removed from its cluster. Stop it. To use the machine for a "
+            "new node, run `dynakvd set-aside`, which keeps the old data for an export");
     }
     if (m_state.clusterId == 0)
         return setReadiness(Readiness::Joining, m_founding.detail());

@@ -133,7 +133,7 @@ void TestDeadNodes::leavingNodeHandsOverAndIsNotCounted()
     QCOMPARE(all.status, 200);
     QCOMPARE(all.headers.at("dynakv-durability"), "sync; replicas=2/2");
     QCOMPARE(cluster.rest(2).put("/key/k", R"({"value":3})").status, 503);
-    QVERIFY(cluster.rest(2).get("/readyz?verbose").body.contains("left it"));
+    QVERIFY(cluster.rest(2).get("/readyz?verbose").body.contains("was removed"));
     // The second node can leave too, but the last one cannot.
     QCOMPARE(cluster.rest(1).leave().status, 200);
     QVERIFY(isKnownTo(0, 2));

@@ -290,8 +290,7 @@ void TestForgottenNode::directoryOfNodeThatLeftCanBeSetAside()
     QVERIFY(victim().start({seed()}));
     const HttpAnswer readiness = m_cluster->rest(kVictim).get("/readyz");
     QCOMPARE(readiness.object().value(QLatin1String("code")).toString(), QStringLiteral("left"));
-    QTRY_VERIFY_WITH_TIMEOUT(victim().log().contains("the cluster goes on without this node"),
-                             30'000);
+    QTRY_VERIFY_WITH_TIMEOUT(victim().log().contains("this node was removed"), 30'000);
     QVERIFY(!victim().log().contains("is down"));
     QCOMPARE(victim().terminate(), 0);
 

@@ -100,6 +100,8 @@ public:
     void setDrift(int node, qint64 ppm) { m_nodes[at(node)].driftPpm = ppm; }
     /// While the disk is full, every write to it fails.
     void setDiskFull(int node, bool isFull) { m_nodes[at(node)].isDiskFull = isFull; }
+    /// Each write to the disk takes \a ms from now on. 0: 1 to 5 ms.
+    void setSyncMs(int node, qint64 ms) { m_nodes[at(node)].syncMs = ms; }
     /// Encodes and decodes a message. Nothing means an error, which becomes a violation().
     using Codec = std::function<std::optional<core::Message>(core::LinkId, const core::Message &)>;
     void setCodec(Codec codec) { m_codec = std::move(codec); }
@@ -307,6 +309,7 @@ private:
         qint64 wallOffsetMs = 0;
         qint64 driftPpm = 0;
         qint64 appended = 0;
+        qint64 syncMs = 0;
         qint64 diskFreeMs = 0; ///< When the disk has finished its queue.
         std::map<core::LinkId, size_t> wires = {};
         std::vector<std::function<void()>> heldBack = {}; ///< Events during a pause.
@@ -350,6 +353,8 @@ private:
     void append(Machine &machine, core::Append append);
     void apply(Machine &machine, const core::Record &record);
     void writeDisk(Machine &machine, DiskWrite write) const;
+    /// Adds a write to the queue of the disk. Returns the time until it is stored.
+    qint64 queueWrite(Machine &machine);
     void save(Machine &machine, core::SaveState save);
     void note(QByteArray line);
     [[nodiscard]] core::Time timeAt(const Machine &machine) const;

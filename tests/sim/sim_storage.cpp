@@ -151,6 +151,13 @@ void SimCluster::checkStores()
         checkStore(machine);
 }
 
+qint64 SimCluster::queueWrite(Machine &machine)
+{
+    const qint64 takesMs = std::max(machine.syncMs, 1 + static_cast<qint64>(m_random.below(5)));
+    machine.diskFreeMs = std::max(machine.diskFreeMs, m_nowMs + takesMs);
+    return machine.diskFreeMs - m_nowMs;
+}
+
 void SimCluster::append(Machine &machine, core::Append append)
 {
     machine.appended += static_cast<qint64>(append.records.size());
@@ -158,10 +165,8 @@ void SimCluster::append(Machine &machine, core::Append append)
         trace({record.version.clock, record.version.writer});
     if (machine.store)
         machine.unfinished.push_back(append.records);
-    machine.diskFreeMs =
-        std::max(machine.diskFreeMs, m_nowMs + 1 + static_cast<qint64>(m_random.below(5)));
-    schedule(machine.diskFreeMs - m_nowMs, [this, node = machine.index, boot = machine.boot,
-                                            append = std::move(append)] {
+    schedule(queueWrite(machine), [this, node = machine.index, boot = machine.boot,
+                                   append = std::move(append)] {
         Machine &on = m_nodes[at(node)];
         if (on.boot != boot)
             return; // It crashed before the sync.
@@ -195,10 +200,8 @@ void SimCluster::apply(Machine &machine, const core::Record &record)
 
 void SimCluster::save(Machine &machine, core::SaveState save)
 {
-    machine.diskFreeMs =
-        std::max(machine.diskFreeMs, m_nowMs + 1 + static_cast<qint64>(m_random.below(5)));
-    schedule(machine.diskFreeMs - m_nowMs, [this, node = machine.index, boot = machine.boot,
-                                            save = std::move(save)]() mutable {
+    schedule(queueWrite(machine), [this, node = machine.index, boot = machine.boot,
+                                   save = std::move(save)]() mutable {
         Machine &on = m_nodes[at(node)];
         if (on.boot != boot)
             return;

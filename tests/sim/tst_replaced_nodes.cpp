@@ -225,7 +225,7 @@ void TestReplacedNodes::operatorReplacesTwoLostMembers()
     const OperatorOutcome outcome = forget(cluster, 0, kAllDown);
     QCOMPARE(outcome.status, OperatorStatus::Done);
     QCOMPARE(outcome.members, 2);
-    QVERIFY(outcome.detail.contains("not even behind a cut"));
+    QVERIFY(outcome.detail.contains("never run again"));
     QVERIFY(cluster.runUntil(30'000, [&] { return hasMembers(cluster, 3); }));
     QCOMPARE(valueOn(cluster, 2, "k"), "1");
     QCOMPARE(forget(cluster, 0, kAllDown).status, OperatorStatus::Conflict);

@@ -29,6 +29,7 @@ private Q_SLOTS:
     void nodeRejoinsInSecondsAfterHours();
     void nodeWithoutAddressesIsFoundByTheOthers();
     void rolledBackDirectoryIsAccepted();
+    void rolledBackDirectoryRestoresNoDeletedKeys_data();
     void rolledBackDirectoryRestoresNoDeletedKeys();
     void rolledBackMajorityAgreesWithTheOthers_data();
     void rolledBackMajorityAgreesWithTheOthers();
@@ -109,38 +110,48 @@ void TestReturns::rolledBackDirectoryIsAccepted()
     QCOMPARE(cluster.violation(), QByteArray());
 }
 
+void TestReturns::rolledBackDirectoryRestoresNoDeletedKeys_data()
+{
+    QTest::addColumn<int>("node");
+    QTest::addColumn<int>("ageMs");
+    QTest::newRow("a member that has joined") << 2 << 60'000;
+    QTest::newRow("the founder, before it has told what it holds") << 0 << 50;
+}
+
 /// The restored directory lacks a delete that all members have purged. The generation does not show
 /// that the directory is old, because the node was not restarted since.
 void TestReturns::rolledBackDirectoryRestoresNoDeletedKeys()
 {
+    QFETCH(const int, node);
+    QFETCH(const int, ageMs);
     SimCluster cluster(4);
     cluster.setPurgeDelay(5000);
     QVERIFY(cluster.form(3));
     cluster.put(0, "deleted", "1");
     cluster.put(0, "kept", "1");
-    cluster.run(60'000);
+    cluster.run(ageMs);
     cluster.addNode({}); // Never started. Its disk keeps the old directory.
-    cluster.copyDisk(2, 3);
+    cluster.copyDisk(node, 3);
     cluster.remove(0, "deleted");
     QVERIFY(cluster.runUntil(300'000, [&] {
-        const auto isPurged = [&](int node) { return !cluster.records(node).stampOf("deleted"); };
+        const auto isPurged = [&](int each) { return !cluster.records(each).stampOf("deleted"); };
         return isPurged(0) && isPurged(1) && isPurged(2);
     }));
     cluster.run(20'000);
-    cluster.crash(2);
+    cluster.crash(node);
     cluster.run(1000);
-    cluster.copyDisk(3, 2);
+    cluster.copyDisk(3, node);
     cluster.wipe(3);
-    cluster.start(2);
+    cluster.start(node);
     bool hasServedIt = false;
     QVERIFY(cluster.runUntil(20'000, [&] {
-        hasServedIt |= valueOn(cluster, 2, "deleted") == "1" && isReady(cluster, 2);
+        hasServedIt |= valueOn(cluster, node, "deleted") == "1" && isReady(cluster, node);
         return cluster.isConverged();
     }));
     QVERIFY(!hasServedIt);
     QVERIFY(isLogged(cluster, "an older state of itself"));
-    QVERIFY(valueOn(cluster, 0, "deleted") != "1");
-    QVERIFY(cluster.records(2).find("kept"));
+    QVERIFY(valueOn(cluster, 1, "deleted") != "1");
+    QVERIFY(cluster.records(node).find("kept"));
 
     // Purging continues, also for the repeated delete.
     cluster.remove(1, "kept");

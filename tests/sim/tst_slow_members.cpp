@@ -26,6 +26,7 @@ private Q_SLOTS:
     void pausedMemberDelaysOneWrite();
     void resumedMemberReadsThroughOthersUntilItKeepsUp();
     void slowMemberServesWhenItsOnlyPeerStops();
+    void memberWithSlowDiskJudgesNoConditions();
 };
 
 void TestSlowMembers::pausedMemberDelaysOneWrite()
@@ -77,6 +78,38 @@ void TestSlowMembers::slowMemberServesWhenItsOnlyPeerStops()
     QVERIFY(cluster.view(1).isBehind);
     cluster.crash(0);
     QVERIFY(cluster.runUntil(2000, [&] { return !cluster.view(1).isBehind; }));
+}
+
+void TestSlowMembers::memberWithSlowDiskJudgesNoConditions()
+{
+    SimCluster cluster(4);
+    QVERIFY(cluster.form(3));
+    const auto countProblems = [&cluster](int node) {
+        std::size_t count = 0;
+        for (const MemberView &member : cluster.view(node).members)
+            count += member.problems.size();
+        return count;
+    };
+    cluster.setSyncMs(2, 2000);
+    cluster.put(2, "k", "v");
+    cluster.run(1500);
+    QCOMPARE(countProblems(0), 0U); // One slow write is no reason for an alert.
+    for (int i = 0; i < 30; ++i) {
+        WriteRequest create{QByteArray::number(i), RecordKind::Value, "v"};
+        create.condition.ifNoneMatch = VersionSet{true, {}};
+        const size_t write = cluster.write(0, create);
+        cluster.run(500);
+        QVERIFY(cluster.result(write).isAnswered);
+        QCOMPARE(cluster.result(write).outcome.status, WriteOutcome::Status::Done);
+    }
+    for (const int node : {0, 2}) {
+        const auto members = cluster.view(node).members;
+        const auto slow = std::ranges::find(members, cluster.idOf(2), &MemberView::id);
+        QCOMPARE(countProblems(node), 1U);
+        QCOMPARE(slow->problems.at(0).kind, ProblemKind::DiskSlow);
+    }
+    cluster.setSyncMs(2, 0);
+    QVERIFY(cluster.runUntil(15'000, [&] { return countProblems(0) == 0; }));
 }
 
 QTEST_APPLESS_MAIN(TestSlowMembers)

@@ -8,11 +8,11 @@
 #include <cstdlib>
 
 namespace dynakv::core {
-namespace {
 
-constexpr qint64 kClockOffMsMax = 60'000;
-
-} // namespace
+bool Link::isClockOff() const
+{
+    return std::abs(clockOffsetMs) > kClockOffMsMax;
+}
 
 void Link::noteClock(qint64 offsetMs, qint64 errorMs, qint64 nowMs)
 {
@@ -83,21 +83,25 @@ std::vector<LinkId> Links::established() const
 
 bool Links::isClockOff() const
 {
-    const auto off = std::count_if(m_byPeer.begin(), m_byPeer.end(), [this](const auto &each) {
-        return std::abs(at(each.second).clockOffsetMs) > kClockOffMsMax;
-    });
-    return off > 0 && static_cast<size_t>(off) * 2 > m_byPeer.size();
+    int surplus = 0;
+    for (const auto &[peer, id] : m_byPeer) {
+        if (const Link &link = at(id); link.last.sequence != 0)
+            surplus += link.isClockOff() ? 1 : -1;
+    }
+    return surplus > 0;
 }
 
-qint64 Links::clockCorrectionMs() const
+qint64 Links::clockCorrectionMs(qint64 lastMs) const
 {
     std::vector<qint64> offsets{0}; // This node's own clock.
-    for (const auto &[peer, link] : m_byPeer)
-        offsets.push_back(at(link).clockOffsetMs);
+    for (const auto &[peer, id] : m_byPeer) {
+        if (const Link &link = at(id); link.last.sequence != 0)
+            offsets.push_back(link.clockOffsetMs);
+    }
+    if (offsets.size() == 1)
+        return lastMs;
     std::sort(offsets.begin(), offsets.end());
-    const qint64 low = offsets[(offsets.size() - 1) / 2];
-    const qint64 high = offsets[offsets.size() / 2];
-    return std::abs(low) < std::abs(high) ? low : high;
+    return std::clamp(lastMs, offsets[(offsets.size() - 1) / 2], offsets[offsets.size() / 2]);
 }
 
 void Links::markAllStrangers(qint64 nowMs)

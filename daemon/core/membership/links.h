@@ -28,6 +28,7 @@ struct Link
     /// After this many heartbeats in a row with another table hash, the tables really differ (it is
     /// not just a change in flight).
     static constexpr int kTableMismatchesMax = 2;
+    static constexpr qint64 kClockOffMsMax = 60'000; ///< Wall clocks may differ by this much.
 
     LinkId id = 0;
     bool isOutgoing = false;
@@ -60,6 +61,7 @@ struct Link
     std::optional<qint64> comparedMs = {}; ///< When either node last began a comparison.
     std::optional<Rival> rival = {};
 
+    [[nodiscard]] bool isClockOff() const;
     /// Takes a measurement of clockOffsetMs, unless a better one is less than a minute old and
     /// agrees with it: on a full line, one direction can take seconds longer than the other.
     void noteClock(qint64 offsetMs, qint64 errorMs, qint64 nowMs);
@@ -91,11 +93,12 @@ public:
     [[nodiscard]] Link *to(NodeId peer);
     [[nodiscard]] const Link *to(NodeId peer) const { return const_cast<Links *>(this)->to(peer); }
     [[nodiscard]] std::vector<LinkId> established() const;
-    /// Whether this node's wall clock differs too much from those of more than half its peers.
+    /// Whether this node's wall clock differs too much from those of more than half its peers. Here
+    /// and in the next function, a peer counts from its first heartbeat on.
     [[nodiscard]] bool isClockOff() const;
-    /// Returns the median of the differences to the clocks of all nodes, this one included. With a
-    /// single peer, it cannot tell which clock is wrong, and returns 0.
-    [[nodiscard]] qint64 clockCorrectionMs() const;
+    /// Returns the median of the differences to the clocks of all nodes, this one included. Without
+    /// peers, or between two medians, it stays at \a lastMs. So a lost link makes no value expire.
+    [[nodiscard]] qint64 clockCorrectionMs(qint64 lastMs) const;
 
     /// @name Strangers: linked peers that are not in the member table
     /// @{

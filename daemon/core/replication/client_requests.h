@@ -124,7 +124,6 @@ private:
     void settled(Unsettled found, const WriteOutcome &verdict, const Turn &turn);
     [[nodiscard]] static bool isJudged(const WriteRequest &write);
     [[nodiscard]] NodeId homeOf(QByteArrayView key) const;
-    [[nodiscard]] bool refusesWrites(NodeId id) const;
     [[nodiscard]] const Link *linkTowards(NodeId member, qint64 nowMs) const;
 
     [[nodiscard]] std::optional<WriteOutcome> refusalOf(const WriteRequest &write,

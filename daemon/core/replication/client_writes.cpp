@@ -57,25 +57,23 @@ bool ClientRequests::needsClocks(const WriteRequest &write, const Turn &turn) co
 }
 
 /// Returns the member that judges conditional writes of \a key: the one that ranks highest for it
-/// (rendezvous hashing) among those that are up and take writes, as far as this node knows.
+/// (rendezvous hashing) among those that are up. Members that refuse writes come last, after slow
+/// ones.
 NodeId ClientRequests::homeOf(QByteArrayView key) const
 {
-    std::tuple<bool, quint64, NodeId> highest;
+    constexpr quint32 kSlow = kDiskLags | bitOf(ProblemKind::Behind);
+    std::tuple<bool, bool, quint64, NodeId> highest;
     for (const auto &[id, member] : m_node.members.all()) {
-        if (isUp(member))
-            highest = std::max(highest, {!refusesWrites(id), hashBytes(key, id), id});
+        if (!isUp(member))
+            continue;
+        const Link *const link = m_node.links.to(id);
+        const quint32 problems = id == m_node.self ? m_node.problems
+                                 : link != nullptr ? link->last.problems
+                                                   : 0;
+        highest = std::max(highest, {(problems & kRefusesWrites) == 0, (problems & kSlow) == 0,
+                                     hashBytes(key, id), id});
     }
-    return std::get<2>(highest);
-}
-
-/// Returns whether \a id has said that it takes no values, for example because its disk is full.
-bool ClientRequests::refusesWrites(NodeId id) const
-{
-    const Link *const link = m_node.links.to(id);
-    const quint32 problems = id == m_node.self ? m_node.problems
-                             : link != nullptr ? link->last.problems
-                                               : 0;
-    return (problems & kRefusesWrites) != 0;
+    return std::get<3>(highest);
 }
 
 void ClientRequests::proceed(const Turn &turn)
@@ -383,6 +381,8 @@ std::optional<WriteOutcome> ClientRequests::refusalOfAll(Time now) const
         return reason(Status::NotReady, m_node.detail);
     if (now.monoMs < m_awakeMs)
         return reason(Status::NotReady, kJustAwake);
+    if ((m_node.problems & bitOf(ProblemKind::FileBroken)) != 0)
+        return reason(Status::NotReady, "the disk of this node fails; nothing was changed");
     if (const QByteArray fault = clockFault(); !fault.isEmpty())
         return reason(Status::ClockOff, fault);
     return std::nullopt;
@@ -393,16 +393,17 @@ QByteArray ClientRequests::clockFault() const
     const Links &links = m_node.links;
     if (!links.isClockOff())
         return {};
-    if (links.byPeer().size() > 1) {
-        const qint64 correctionMs = links.clockCorrectionMs();
+    if (const qint64 correctionMs = links.clockCorrectionMs(0);
+        std::abs(correctionMs) > Link::kClockOffMsMax) {
         return "this node's clock is " + base::api::durationText(std::abs(correctionMs)) +
                (correctionMs < 0 ? " ahead of" : " behind") +
                " those of most other members; set it";
     }
-    // Either clock can be the wrong one.
-    const auto &[id, link] = *links.byPeer().begin();
+    // Neither clock has a majority, so either can be the wrong one.
+    const auto &[id, link] = *std::ranges::find_if(
+        links.byPeer(), [&links](const auto &each) { return links.at(each.second).isClockOff(); });
     const MemberRecord *const peer = m_node.members.find(id);
-    return "the clocks of this node and of " + (peer ? peer->api.toString() : "its only peer") +
+    return "the clocks of this node and of " + (peer ? peer->api.toString() : "a peer") +
            " differ by " + base::api::durationText(std::abs(links.at(link).clockOffsetMs)) +
            "; set the one that is wrong";
 }

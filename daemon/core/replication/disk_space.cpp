@@ -30,16 +30,24 @@ void DiskSpace::wrote(const QByteArray &fault, const Turn &turn)
         turn.log(Log::Level::Warning, "the disk does not take writes: " + fault);
 }
 
-void DiskSpace::tick(const DiskUse &use, const Turn &turn)
+bool DiskSpace::tick(const DiskUse &use, qint64 waitMs, const Turn &turn)
 {
+    constexpr qint64 kLongWaitMs = 1000;
+    const qint64 nowMs = turn.now.monoMs;
     m_usedPermille = use.usedPermille;
     m_broken = use.broken;
-    if (!use.whyFull.isEmpty())
-        return refused(use.whyFull, turn);
-    if (m_whyFull.isEmpty() || turn.now.monoMs - m_fullMs < kCalmMs)
-        return;
-    m_whyFull.clear();
-    turn.log(Log::Level::Info, "the disk has space again: writes are taken");
+    if (!use.whyFull.isEmpty()) {
+        refused(use.whyFull, turn);
+    } else if (!m_whyFull.isEmpty() && nowMs - m_fullMs >= kCalmMs) {
+        m_whyFull.clear();
+        turn.log(Log::Level::Info, "the disk has space again: writes are taken");
+    }
+    const bool hasLagged = lags();
+    if (waitMs >= kLongWaitMs)
+        m_lag = Lag{m_lag ? m_lag->firstMs : nowMs, nowMs};
+    else if (m_lag && nowMs - m_lag->lastMs >= kLagMs)
+        m_lag.reset();
+    return lags() != hasLagged;
 }
 
 } // namespace dynakv::core

@@ -17,8 +17,9 @@ public:
     /// An append has ended, or the state was stored. \a fault: why it failed for another reason
     /// than space. Empty: it did not.
     void wrote(const QByteArray &fault, const Turn &turn);
-    /// To be called at each tick.
-    void tick(const DiskUse &use, const Turn &turn);
+    /// To be called at each tick. \a waitMs: for how long the oldest write has waited for the disk.
+    /// Returns whether lags() has changed.
+    bool tick(const DiskUse &use, qint64 waitMs, const Turn &turn);
 
     /// Returns why clients' values are refused. Empty: the disk has space.
     [[nodiscard]] const QByteArray &whyFull() const { return m_whyFull; }
@@ -28,8 +29,21 @@ public:
         return m_broken.isEmpty() ? m_fault : m_broken;
     }
     [[nodiscard]] quint32 usedPermille() const { return m_usedPermille; }
+    /// Whether a write has waited for a second lately. Other members then judge conditional writes.
+    [[nodiscard]] bool lags() const { return m_lag.has_value(); }
+    /// Whether the disk has lagged for so long that an operator should know.
+    [[nodiscard]] bool isSlow() const { return m_lag && m_lag->lastMs - m_lag->firstMs >= kLagMs; }
 
 private:
+    /// The disk lags until no write has waited long for this time.
+    static constexpr qint64 kLagMs = 10'000;
+    struct Lag
+    {
+        qint64 firstMs = 0;
+        qint64 lastMs = 0;
+    };
+
+    std::optional<Lag> m_lag;
     quint32 m_usedPermille = 0;
     QByteArray m_whyFull;
     QByteArray m_broken;

@@ -52,6 +52,8 @@ private Q_SLOTS:
     void changedWallClockIsNoticedAtOnce();
     void wrongClockIsDescribed();
     void wrongClockIsCorrectedByThoseOfThePeers();
+    void correctionSurvivesLossOfPeers();
+    void peerWithoutHeartbeatDoesNotConfirmWrongClock();
     void oneOfTwoClocksCorrectsNothing();
     void wrongWallClockDoesNotMoveVersions();
     void wrongWallClockDoesNotMoveStoredFloor();
@@ -109,6 +111,35 @@ void TestNodeClock::wrongClockIsCorrectedByThoseOfThePeers()
     QCOMPARE(both.bench.node->view().clockCorrectionMs, 30'000);
 }
 
+/// Otherwise the time would jump, and a lock that is held would expire.
+void TestNodeClock::correctionSurvivesLossOfPeers()
+{
+    for (const qint64 offsetMs : {qint64{-59'000}, kDayMs}) {
+        TwoPeers both;
+        both.beat(offsetMs);
+        for (const Bench::Peer &peer : both.peers) {
+            both.bench.feed(LinkClosed{peer.link});
+            both.bench.tick();
+            QCOMPARE(both.bench.node->view().clockCorrectionMs, offsetMs);
+        }
+        both.bench.now.wallMs += offsetMs; // The operator sets the clock.
+        both.bench.tick();
+        QCOMPARE(both.bench.node->view().clockCorrectionMs, 0);
+    }
+}
+
+/// In that moment, a quorum read would replace live values with tombstones.
+void TestNodeClock::peerWithoutHeartbeatDoesNotConfirmWrongClock()
+{
+    TwoPeers both;
+    both.beat(-kDayMs);
+    both.bench.feed(LinkClosed{both.peers[1].link});
+    both.bench.join(21);
+    both.bench.tick();
+    QCOMPARE(both.bench.node->view().clockCorrectionMs, -kDayMs);
+    QCOMPARE(both.bench.write("k").status, WriteOutcome::Status::ClockOff);
+}
+
 void TestNodeClock::oneOfTwoClocksCorrectsNothing()
 {
     Bench bench;
@@ -148,6 +179,8 @@ void TestNodeClock::wrongWallClockDoesNotMoveStoredFloor()
 void TestNodeClock::writesAreAboveWhatOthersHavePurged()
 {
     Bench bench;
+    bench.state.clusterId = 77; // It has not founded the cluster.
+    bench.state.caughtUpOnce = true;
     bench.start();
     Bench::Peer peer = bench.join(20);
     const quint64 watermark = clockAt(bench.now.wallMs + kDayMs);

@@ -71,6 +71,8 @@ class TestNodeProblems : public QObject
 private Q_SLOTS:
     void reasonIsShownWhileNodeDoesNotServe();
     void hangingDiskIsShown();
+    void writeErrorEndsWithoutAnotherWrite();
+    void fullQuotaIsShownUntilItEnds();
     void refusedWritesAreShown_data();
     void refusedWritesAreShown();
     void problemsOfMembersAreShown_data();
@@ -94,7 +96,40 @@ void TestNodeProblems::hangingDiskIsShown()
     bench.tick(20);
     QCOMPARE(bench.row(kSelf).problems.size(), 1U);
     QVERIFY(bench.node->view().writeRefusal() != nullptr);
+    QCOMPARE(bench.write("other").status, Status::NotReady); // So the client asks another node.
+    bench.isDiskHeld = false;
     bench.releaseDisk();
+    QVERIFY(bench.row(kSelf).problems.empty());
+    QCOMPARE(bench.write("other").status, Status::Done);
+}
+
+void TestNodeProblems::writeErrorEndsWithoutAnotherWrite()
+{
+    Bench bench;
+    bench.start();
+    bench.isDiskHeld = true;
+    bench.feed(Asked<WriteRequest>{1, {.key = "k", .value = "1"}});
+    bench.isDiskFull = true; // So the state cannot be stored.
+    bench.feed(Committed{bench.appends.at(0).ticket, Committed::Result::Failed, {}, "I/O error"});
+    QCOMPARE(bench.row(kSelf).problems.at(0).kind, Kind::FileBroken);
+    bench.isDiskFull = false;
+    bench.tick(70);
+    QVERIFY(bench.row(kSelf).problems.empty());
+}
+
+/// The file system reports free space all the time.
+void TestNodeProblems::fullQuotaIsShownUntilItEnds()
+{
+    Bench bench;
+    bench.start();
+    bench.isDiskFull = true;
+    QCOMPARE(bench.write("k").status, Status::NoSpace);
+    for (int second = 0; second < 30; ++second) {
+        bench.tick(10);
+        QVERIFY(bench.node->view().writeRefusal() != nullptr);
+    }
+    bench.isDiskFull = false;
+    bench.tick(70);
     QVERIFY(bench.row(kSelf).problems.empty());
 }
 

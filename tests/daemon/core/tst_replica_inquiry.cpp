@@ -132,8 +132,9 @@ private Q_SLOTS:
         Bench bench;
         bench.ask();
         const auto asked = bench.asked();
+        bench.inquiry.answered(3, {asked[1].second.id, {}}, {{}, bench.out});
         bench.inquiry.answered(3, {asked[0].second.id, {}}, {{}, bench.out});
-        bench.inquiry.answered(2, {asked[1].second.id, {}}, {{}, bench.out});
+        bench.inquiry.answered(9, {asked[0].second.id, {}}, {{}, bench.out});
         bench.inquiry.answered(2, {424242, {}}, {{}, bench.out});
         QVERIFY(!bench.outcome());
     }
