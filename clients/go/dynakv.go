@@ -31,6 +31,7 @@ import (
 const (
 	answerTime     = 5 * time.Second  // A node gives up after 3 seconds.
 	silenceTime    = 35 * time.Second // A watch sends something every 15 seconds.
+	checkTime      = 3 * time.Second
 	answerBytesMax = 32 << 20
 	eventBytesMax  = 64 << 10
 	batchKeysMax   = 1000
@@ -163,7 +164,7 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 
 // List returns all keys that begin with prefix.
 func (c *Client) List(ctx context.Context, prefix string) (entries map[string]Entry, err error) {
-	err = c.atAnyNode(ctx, func(node string) error {
+	err = c.atAnyNode(ctx, false, func(node string) error {
 		entries, err = c.list(ctx, node, prefix)
 		return err
 	})
@@ -210,7 +211,7 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 	if o.IfAbsent {
 		header["If-None-Match"] = "*"
 	}
-	err = c.atAnyNode(ctx, func(node string) error {
+	err = c.atAnyNode(ctx, method == "PATCH", func(node string) error {
 		var maybeSent atomic.Bool
 		traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 			GotConn: func(httptrace.GotConnInfo) { maybeSent.Store(true) },
@@ -224,11 +225,12 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 	return answer, err
 }
 
-func (c *Client) atAnyNode(ctx context.Context, attempt func(node string) error) error {
+func (c *Client) atAnyNode(ctx context.Context, isRepeatable bool, attempt func(node string) error) error {
 	if len(c.Nodes) == 0 {
 		return errors.New("the client has no nodes")
 	}
 	deadline := time.Now().Add(c.RetryTime)
+	var unknown *Error
 	for pause := 20 * time.Millisecond; ctx.Err() == nil; sleepUpTo(ctx, pause) {
 		index := c.current.Load()
 		err := attempt(strings.TrimSuffix(c.Nodes[index], "/"))
@@ -240,7 +242,12 @@ func (c *Client) atAnyNode(ctx context.Context, attempt func(node string) error)
 			return failure
 		}
 		c.current.Store((index + 1) % int32(len(c.Nodes)))
-		if failure.Is(ErrOutcomeUnknown) || time.Now().After(deadline) {
+		if unknown != nil {
+			failure = unknown
+		} else if failure.Is(ErrOutcomeUnknown) {
+			unknown = failure
+		}
+		if unknown != nil && !isRepeatable || time.Now().After(deadline) {
 			return failure
 		}
 		if pause < time.Second {
@@ -315,11 +322,48 @@ func (c *Client) list(ctx context.Context, node, prefix string) (map[string]Entr
 	}
 }
 
+func (c *Client) readAtLeast(ctx context.Context, node, key, version string) (entry Entry, err error) {
+	url := node + "/key?meta=true&k64=" + base64.RawURLEncoding.EncodeToString([]byte(key))
+	err = c.send(ctx, "GET", url, map[string]string{"DynaKV-At-Least": version}, nil, &entry)
+	if refusal, isOfNode := err.(*Error); isOfNode && refusal.Code == "version_not_reached" {
+		// The version may be gone, for example after a restore. The majority decides.
+		err = c.send(ctx, "GET", url+"&r=quorum", nil, nil, &entry)
+	}
+	if errors.Is(err, ErrNotFound) {
+		return Entry{}, nil
+	}
+	return entry, err
+}
+
+// problemOf returns why a node may lack recent writes, or nil.
+func (c *Client) problemOf(ctx context.Context, node string) error {
+	var cluster struct {
+		Members []struct {
+			Self     bool
+			Problems []struct{ Code string }
+		}
+	}
+	err := c.send(ctx, "GET", node+"/readyz?reads&current", nil, nil)
+	if err == nil {
+		err = c.send(ctx, "GET", node+"/v1/cluster", nil, nil, &cluster)
+	}
+	for _, member := range cluster.Members {
+		for _, problem := range member.Problems {
+			if member.Self && problem.Code == "no_majority" {
+				return &Error{Status: 503, Code: problem.Code, Detail: node + " reaches too few members"}
+			}
+		}
+	}
+	return err
+}
+
 // Cache is a copy of all keys with a prefix, which a goroutine keeps current.
 // An event only says which key to read again, so a late event cannot bring back an old value.
 type Cache struct {
 	client   *Client
 	onChange func(string, Entry)
+	newest   string // The greatest version that the cache has seen.
+	floor    string // The same before the last load. A new key below it may be one that was deleted.
 	mutex    sync.RWMutex
 	entries  map[string]Entry
 	err      error
@@ -336,17 +380,18 @@ func (c *Client) Watch(ctx context.Context, prefix string, onChange func(string,
 		stream, err = cache.load(ctx, node, prefix)
 		return err
 	}
-	if err := c.atAnyNode(ctx, load); err != nil {
+	if err := c.atAnyNode(ctx, false, load); err != nil {
 		return nil, err
 	}
 	go func() {
-		for ctx.Err() == nil {
-			if cache.Err() == nil {
-				cache.setErr(cache.follow(ctx, node, stream))
+		for err := error(nil); ctx.Err() == nil; err = c.atAnyNode(ctx, false, load) {
+			if err == nil {
+				err = cache.follow(ctx, node, stream)
 			}
+			cache.setErr(err)
 			sleepUpTo(ctx, time.Second)
-			cache.setErr(c.atAnyNode(ctx, load))
 		}
+		cache.setErr(ctx.Err())
 	}()
 	return cache, nil
 }
@@ -369,7 +414,7 @@ func (c *Cache) Snapshot() map[string]json.RawMessage {
 	return values
 }
 
-// Err returns why the cache is not connected, or nil. The cache keeps the last values and tries again.
+// Err returns why the values may be old, or nil. The cache recovers by itself.
 func (c *Cache) Err() error {
 	c.mutex.RLock()
 	defer c.mutex.RUnlock()
@@ -397,17 +442,45 @@ func (c *Cache) load(ctx context.Context, node, prefix string) (io.ReadCloser, e
 		stream.Close()
 		return nil, err
 	}
+	c.floor = c.newest
+	c.setErr(nil)
 	for key := range c.Snapshot() {
-		c.apply(key, listed[key])
+		if _, isListed := listed[key]; !isListed {
+			c.apply(ctx, node, key, Entry{}, row{})
+		}
 	}
 	for key, entry := range listed {
-		c.apply(key, entry)
+		c.apply(ctx, node, key, entry, row{})
 	}
 	return stream, nil
 }
 
+// monitor checks the watched node. After an error, it returns as soon as any node is healthy.
+func (c *Cache) monitor(ctx context.Context, node string) {
+	nodes := c.client.Nodes
+	for sleepUpTo(ctx, checkTime); ctx.Err() == nil; sleepUpTo(ctx, checkTime) {
+		if err := c.client.problemOf(ctx, node); err != nil && ctx.Err() == nil {
+			c.setErr(err)
+		}
+		current := int(c.client.current.Load())
+		for step := 1; step <= len(nodes) && c.Err() != nil; step++ {
+			index := (current + step) % len(nodes)
+			if c.client.problemOf(ctx, strings.TrimSuffix(nodes[index], "/")) == nil {
+				c.client.current.Store(int32(index))
+				return
+			}
+		}
+	}
+}
+
 func (c *Cache) follow(ctx context.Context, node string, stream io.ReadCloser) error {
 	defer stream.Close()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		c.monitor(ctx, node)
+		stream.Close()
+	}()
 	silence := time.AfterFunc(silenceTime, func() { stream.Close() })
 	defer silence.Stop()
 	reader := bufio.NewReaderSize(stream, eventBytesMax)
@@ -445,31 +518,47 @@ func (c *Cache) refresh(ctx context.Context, node string, keys map[string]row) e
 		if found.Status != 200 && found.Status != 404 {
 			return fmt.Errorf("%s did not return all values", node)
 		}
-		entry, event := found.Entry, keys[found.Key]
-		// A load balancer may have chosen a node that lacks this change. Only a put has a size.
-		if entry.Version < event.Version && (found.Status == 200 || event.Size != nil) {
-			entry = Entry{}
-			url := node + "/key?meta=true&k64=" + base64.RawURLEncoding.EncodeToString([]byte(found.Key))
-			err := c.client.send(ctx, "GET", url, map[string]string{"DynaKV-At-Least": event.Version}, nil, &entry)
-			if err != nil && !errors.Is(err, ErrNotFound) {
-				return err
-			}
-		}
-		c.apply(found.Key, entry)
+		c.apply(ctx, node, found.Key, found.Entry, keys[found.Key])
 	}
 	return nil
 }
 
-func (c *Cache) apply(key string, entry Entry) {
+func greater(a, b string) string {
+	if a < b {
+		return b
+	}
+	return a
+}
+
+func (c *Cache) apply(ctx context.Context, node, key string, entry Entry, event row) {
+	old, version := c.entries[key], entry.Version
+	if version == "" && event.Size == nil { // Only a put has a size.
+		version = event.Version
+	}
+	c.newest = greater(c.newest, greater(version, event.Version))
+	needed := old.Version
+	if needed == "" {
+		needed = c.floor
+	}
+	// The node that answered may lack a change that the cache knows.
+	if needed = greater(needed, event.Version); version < needed {
+		err := c.Err()
+		if err == nil {
+			entry, err = c.client.readAtLeast(ctx, node, key, needed)
+		}
+		if err != nil {
+			c.setErr(err)
+			return
+		}
+	}
 	c.mutex.Lock()
-	isChanged := c.entries[key].Version != entry.Version
 	if entry.Version == "" {
 		delete(c.entries, key)
 	} else {
 		c.entries[key] = entry
 	}
 	c.mutex.Unlock()
-	if isChanged && c.onChange != nil {
+	if entry.Version != old.Version && c.onChange != nil {
 		c.onChange(key, entry)
 	}
 }

@@ -16,7 +16,7 @@ export interface WriteOptions {
 
 /** A copy of all keys with a prefix, which stays current. */
 export interface Cache<T = Json> {
-  /** Why the cache is not connected. It keeps the last values and tries again. */
+  /** Why the values may be old. The cache recovers by itself. */
   readonly error: Error | undefined;
   get(key: string): T | undefined;
   snapshot(): Map<string, T>;

@@ -3,6 +3,7 @@
 
 const ANSWER_MS = 5000; // A node gives up after 3 seconds.
 const SILENCE_MS = 35000; // A watch sends something every 15 seconds.
+const CHECK_MS = 3000;
 const PROBE_AFTER_MS = 1000;
 const ANSWER_LENGTH_MAX = 32 << 20;
 const EVENT_LENGTH_MAX = 64 << 10;
@@ -19,6 +20,7 @@ export class OutcomeUnknown extends DynaKVError {}
 
 const sleepUpTo = (ms) => new Promise((resolve) => setTimeout(resolve, (ms * (1 + Math.random())) / 2));
 const entryOf = ({ value, version }) => ({ value, version });
+const greatest = (...versions) => versions.sort().pop();
 
 function target(path, query) {
   const pairs = Object.entries(query).filter(([, value]) => value !== undefined);
@@ -40,6 +42,12 @@ function errorOf(status, text) {
   if (!problem.request_id) return new Error(`status ${status} did not come from a node`);
   const Kind = problem.outcome === "unknown" ? OutcomeUnknown : status === 412 ? Conflict : DynaKVError;
   return new Kind(problem.code, problem.detail, status);
+}
+
+// JSON.stringify would store NaN and Infinity as null.
+function refuseNonFinite(_, value) {
+  if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`JSON has no number ${value}`);
+  return value;
 }
 
 function ignoreNotFound(error) {
@@ -107,7 +115,7 @@ export class Client {
   }
 
   async put(key, value, { ttl, w, ifVersion, ifAbsent } = {}) {
-    const body = JSON.stringify({ value });
+    const body = JSON.stringify({ value }, refuseNonFinite);
     return (await this.#request("PUT", keyTarget(key, { ttl, w }), conditions(ifVersion, ifAbsent), body)).version;
   }
 
@@ -145,18 +153,31 @@ export class Client {
       snapshot: () => new Map([...entries].map(([key, entry]) => [key, entry.value])),
       close: () => closing.abort(),
     };
-    const apply = (found, keys = new Set([...entries.keys(), ...found.keys()])) => {
-      cache.error = undefined;
-      for (const key of keys) {
-        const entry = found.get(key);
-        if (entry?.version === entries.get(key)?.version || closing.signal.aborted) continue;
+    let newest = ""; // The greatest version that the cache has seen.
+    let floor = ""; // The same before the last load. A new key below it may be one that was deleted.
+    // Without events, `found` is a listing of all keys.
+    const apply = async (node, found, events) => {
+      if (!events) [cache.error, floor] = [undefined, newest];
+      for (const key of events?.keys() ?? new Set([...entries.keys(), ...found.keys()])) {
+        const old = entries.get(key);
+        const { version: announced = "", size } = events?.get(key) ?? {};
+        let entry = found.get(key);
+        const version = entry?.version ?? (size === undefined ? announced : ""); // Only a put has a size.
+        const needed = greatest(announced, old?.version ?? floor);
+        newest = greatest(newest, version, announced);
+        // The node that answered may lack a change that the cache knows.
+        if (version < needed) {
+          if (!cache.error) entry = await this.#readAtLeast(node, key, needed).catch((error) => (cache.error = error));
+          if (cache.error) continue;
+        }
+        if (entry?.version === old?.version || closing.signal.aborted) continue;
         if (entry) entries.set(key, entry);
         else entries.delete(key);
-        queueMicrotask(() => onChange(key, entry)); // Its exceptions must not look like a lost node.
+        (async () => onChange(key, entry))().catch((error) => console.error("dynakv: onChange failed:", error));
       }
     };
     const load = async (node) => {
-      const steps = this.#follow(node, prefix, apply, closing.signal);
+      const steps = this.#follow(node, prefix, cache, apply, closing.signal);
       await steps.next();
       return steps;
     };
@@ -177,14 +198,18 @@ export class Client {
 
   // Loads all keys in its first step. The second step applies changes until the watch fails.
   // An event only says which key to read again, so a late event cannot bring back an old value.
-  async *#follow(node, prefix, apply, signal) {
+  async *#follow(node, prefix, cache, apply, signal) {
     // A node that is behind answers listings through other nodes, but its events are late.
     if (!signal.aborted) await join(this.#stream(node, "/readyz?reads&current"));
     if (signal.aborted) return;
-    const parts = this.#stream(node, target("/v1/watch", { prefix }), { signal, silenceMs: SILENCE_MS });
+    const ending = new AbortController();
+    const end = () => ending.abort();
+    signal.addEventListener("abort", end);
+    const parts = this.#stream(node, target("/v1/watch", { prefix }), { signal: ending.signal, silenceMs: SILENCE_MS });
     try {
       await parts.next(); // The watch begins before the listing, so no change is missed.
-      apply(await this.#list(node, prefix));
+      await apply(node, await this.#list(node, prefix));
+      this.#monitor(node, cache, ending.signal).then(end);
       yield;
       let rest = "";
       for await (const part of parts) {
@@ -193,11 +218,42 @@ export class Client {
         if (lines.includes("event: reset") || rest.length > EVENT_LENGTH_MAX) break;
         const events = lines.filter((line) => line.startsWith("data:")).map((line) => JSON.parse(line.slice(5)));
         const last = new Map(events.filter((event) => event.key).map((event) => [event.key, event]));
-        if (last.size) apply(await this.#readChanged(node, last), last.keys());
+        if (last.size) await apply(node, await this.#readMany(node, [...last.keys()]), last);
       }
       throw new DynaKVError("unavailable", `${node.url}: the watch was interrupted`);
     } finally {
+      signal.removeEventListener("abort", end);
+      end();
       await parts.return();
+    }
+  }
+
+  // Checks the watched node. After an error, it returns as soon as any node is healthy.
+  async #monitor(node, cache, ended) {
+    let timer;
+    ended.addEventListener("abort", () => clearTimeout(timer));
+    while (!ended.aborted) {
+      await new Promise((resolve) => (timer = setTimeout(resolve, CHECK_MS)));
+      const problem = await this.#problemOf(node, ended);
+      if (problem && !ended.aborted) cache.error = problem;
+      for (let step = 1; step <= this.#nodes.length && cache.error && !ended.aborted; step++) {
+        const index = (this.#nodes.indexOf(node) + step) % this.#nodes.length;
+        if (await this.#problemOf(this.#nodes[index], ended)) continue;
+        this.#current = index;
+        return;
+      }
+    }
+  }
+
+  // Returns why a node may lack recent writes, or undefined.
+  async #problemOf(node, signal) {
+    try {
+      await join(this.#stream(node, "/readyz?reads&current", { signal }));
+      const { members } = JSON.parse(await join(this.#stream(node, "/v1/cluster", { signal })));
+      if (members.some((each) => each.self && each.problems?.some(({ code }) => code === "no_majority")))
+        return new DynaKVError("no_majority", `${node.url} reaches too few members`);
+    } catch (error) {
+      return error;
     }
   }
 
@@ -207,11 +263,12 @@ export class Client {
       // A browser does not say whether a failed request was sent. So find a dead node with a read.
       if (isWrite && performance.now() - node.answeredMs > PROBE_AFTER_MS) await join(this.#stream(node, "/livez"));
       return JSON.parse(await join(this.#stream(node, path, { method, headers, body, isWrite })));
-    }).catch(ignoreNotFound);
+    }, method === "PATCH").catch(ignoreNotFound);
   }
 
-  async #atAnyNode(attempt) {
+  async #atAnyNode(attempt, isRepeatable = false) {
     const deadline = performance.now() + this.#retryMs;
+    let failure;
     for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
       const index = this.#current;
       try {
@@ -219,8 +276,9 @@ export class Client {
       } catch (error) {
         if (error.status !== 503) throw error;
         this.#current = (index + 1) % this.#nodes.length;
-        if (error instanceof OutcomeUnknown || performance.now() >= deadline) throw error;
+        if (!(failure instanceof OutcomeUnknown)) failure = error;
       }
+      if ((failure instanceof OutcomeUnknown && !isRepeatable) || performance.now() >= deadline) throw failure;
       await sleepUpTo(pauseMs);
     }
   }
@@ -270,21 +328,22 @@ export class Client {
     return entries;
   }
 
-  async #readChanged(node, events) {
-    const body = [...events.keys()].map((key) => `${JSON.stringify({ op: "get", key })}\n`).join("");
+  async #readMany(node, keys) {
+    const body = keys.map((key) => `${JSON.stringify({ op: "get", key })}\n`).join("");
     const headers = { "Content-Type": "application/x-ndjson" };
     const text = await join(this.#stream(node, "/v1/batch?r=1", { method: "POST", headers, body }));
     const rows = text.trimEnd().split("\n").map((line) => JSON.parse(line));
     if (rows.some((row) => row.status !== 200 && row.status !== 404))
       throw new DynaKVError("unavailable", `${node.url} did not return all values`);
-    const found = new Map(rows.filter((row) => row.status === 200).map((row) => [row.key, entryOf(row)]));
-    for (const [key, { version, size }] of events) {
-      // A load balancer may have chosen a node that lacks this change. Only a put has a size.
-      if (found.has(key) ? found.get(key).version >= version : size === undefined) continue;
-      const atLeast = { headers: { "DynaKV-At-Least": version } };
-      const row = await join(this.#stream(node, keyTarget(key, { meta: true }), atLeast)).catch(ignoreNotFound);
-      found.set(key, row && entryOf(JSON.parse(row)));
-    }
-    return found;
+    return new Map(rows.filter((row) => row.status === 200).map((row) => [row.key, entryOf(row)]));
+  }
+
+  async #readAtLeast(node, key, version) {
+    const read = (r, headers) => join(this.#stream(node, keyTarget(key, { meta: true, r }), { headers }));
+    // The version may be gone, for example after a restore. Then the majority decides.
+    const text = await read(undefined, { "DynaKV-At-Least": version })
+      .catch((error) => (error.code === "version_not_reached" ? read("quorum") : Promise.reject(error)))
+      .catch(ignoreNotFound);
+    return text && entryOf(JSON.parse(text));
   }
 }

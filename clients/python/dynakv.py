@@ -18,6 +18,7 @@ from urllib.parse import quote, urlencode, urlsplit
 
 _ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
 _SILENCE_SECONDS = 35  # A watch sends something every 15 seconds.
+_CHECK_SECONDS = 3
 _ANSWER_BYTES_MAX = 32 << 20
 _EVENT_BYTES_MAX = 64 << 10
 _TRANSPORT_ERRORS = (OSError, ValueError, http.client.HTTPException)
@@ -78,6 +79,11 @@ def _is_open(connection):
     with selectors.DefaultSelector() as selector:
         selector.register(connection.sock, selectors.EVENT_READ)
         return not selector.select(0)
+
+
+def _interrupt(sock):
+    with contextlib.suppress(OSError):
+        sock.shutdown(socket.SHUT_RDWR)
 
 
 class Client:
@@ -150,13 +156,14 @@ class Client:
             while idle:
                 idle.pop().close()
 
-    def _request(self, *request):
-        body = self._at_any_node(lambda node: self._send(node, *request, is_write=request[0] != "GET"))
+    def _request(self, method, *request):
+        body = self._at_any_node(lambda node: self._send(node, method, *request, is_write=method != "GET"),
+                                 is_repeatable=method == "PATCH")
         return None if body is None else json.loads(body)
 
-    def _at_any_node(self, attempt):
+    def _at_any_node(self, attempt, is_repeatable=False):
         deadline = time.monotonic() + self._retry_seconds
-        pause = 0.02
+        pause, failure = 0.02, None
         while True:
             index = self._current
             try:
@@ -165,8 +172,9 @@ class Client:
                 if error.status != 503:
                     raise
                 self._current = (index + 1) % len(self._nodes)
-                if isinstance(error, OutcomeUnknown) or time.monotonic() >= deadline:
-                    raise
+                failure = failure if isinstance(failure, OutcomeUnknown) else error
+            if isinstance(failure, OutcomeUnknown) and not is_repeatable or time.monotonic() >= deadline:
+                raise failure
             time.sleep(random.uniform(pause / 2, pause))
             pause = min(2 * pause, 1)
 
@@ -213,26 +221,41 @@ class Client:
             if not (after := page.get("next")):
                 return entries
 
-    def _read_changed(self, node, events):
-        lines = "".join(json.dumps({"op": "get", "key": key}) + "\n" for key in events).encode()
+    def _read_many(self, node, keys):
+        lines = "".join(json.dumps({"op": "get", "key": key}) + "\n" for key in keys).encode()
         text = self._send(node, "POST", "/v1/batch?r=1", lines, {"Content-Type": "application/x-ndjson"})
         rows = [json.loads(line) for line in text.splitlines()]
         if any(row["status"] not in (200, 404) for row in rows):
             raise ValueError("the node did not return all values")
-        found = {row["key"]: row for row in rows if row["status"] == 200}
-        for key, event in events.items():
-            # A load balancer may have chosen a node that lacks this change. Only a put has a size.
-            if found[key]["version"] < event["version"] if key in found else "size" in event:
-                at_least = {"DynaKV-At-Least": event["version"]}
-                found[key] = json.loads(self._send(node, "GET", _key_target(key, meta="true"), None, at_least) or "null")
-        return {key: Entry(row["value"], row["version"]) for key, row in found.items() if row}
+        return {row["key"]: Entry(row["value"], row["version"]) for row in rows if row["status"] == 200}
+
+    def _read_at_least(self, node, key, version):
+        try:
+            text = self._send(node, "GET", _key_target(key, meta="true"), None, {"DynaKV-At-Least": version})
+        except Error as error:
+            if error.code != "version_not_reached":
+                raise
+            # The version may be gone, for example after a restore. The majority decides.
+            text = self._send(node, "GET", _key_target(key, meta="true", r="quorum"))
+        return Entry((row := json.loads(text))["value"], row["version"]) if text else None
+
+    def _problem_of(self, node):
+        """Returns why a node may lack recent writes, or None."""
+        try:
+            self._send(node, "GET", "/readyz?reads&current")
+            members = json.loads(self._send(node, "GET", "/v1/cluster"))["members"]
+            codes = [problem["code"] for each in members if each["self"] for problem in each.get("problems", [])]
+            if "no_majority" in codes:
+                return Error("no_majority", f"{node.netloc} reaches too few members")
+        except Exception as error:
+            return error
 
 
 class Cache:
     """A copy of all keys with a prefix, which a thread keeps current.
 
     An event only says which key to read again, so a late event cannot bring back an old value.
-    `error` is None while the cache is connected. Otherwise it says why not, and the last values stay.
+    `error` is None, or says why the values may be old. The cache recovers by itself.
     """
 
     def __init__(self, client, prefix, on_change):
@@ -241,6 +264,8 @@ class Cache:
         self._prefix = prefix
         self._on_change = on_change or (lambda key, entry: None)
         self._entries = {}
+        self._newest = ""  # The greatest version that the cache has seen.
+        self._floor = ""  # The same before the last load. A new key below it may be one that was deleted.
         self._socket = None
         self._closed = threading.Event()
         threading.Thread(target=self._run, args=[client._at_any_node(self._load)], daemon=True).start()
@@ -257,15 +282,14 @@ class Cache:
     def close(self):
         """Stops watching."""
         self._closed.set()
-        with contextlib.suppress(OSError):
-            self._socket.shutdown(socket.SHUT_RDWR)
+        _interrupt(self._socket)
 
     def _run(self, steps):
         while not self._closed.is_set():
             try:
                 steps = steps or self._client._at_any_node(self._load)
                 next(steps, None)
-            except Error as error:
+            except Exception as error:
                 self.error, steps = error, None
                 self._closed.wait(random.uniform(0.1, 1))
 
@@ -279,7 +303,7 @@ class Cache:
     def _follow(self, node):
         """Loads all keys in its first step. Each further step applies some changes."""
         connection = self._client._connect(node)
-        self._socket = connection.sock
+        self._socket, ended = connection.sock, threading.Event()
         try:
             connection.request("GET", _target("/v1/watch", prefix=self._prefix), headers=self._client._headers)
             with connection.getresponse() as stream:
@@ -288,8 +312,9 @@ class Cache:
                 self._socket.settimeout(_SILENCE_SECONDS)
                 # The watch has begun before the listing, so no change is missed.
                 listed = self._client._list(node, self._prefix)
-                self._apply({**self._entries, **listed}, listed)
-                self.error, rest = None, b""
+                self.error, self._floor, rest = None, self._newest, b""
+                self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed)
+                threading.Thread(target=self._monitor, args=[node, self._socket, ended], daemon=True).start()
                 while True:
                     yield
                     part = stream.read1(_EVENT_BYTES_MAX)
@@ -298,16 +323,40 @@ class Cache:
                         raise ValueError("the watch was interrupted")
                     events = [json.loads(line[5:]) for line in lines if line.startswith(b"data:")]
                     if last := {event["key"]: event for event in events if "key" in event}:
-                        self._apply(last, self._client._read_changed(node, last))
+                        self._apply(node, last, self._client._read_many(node, last))
         except _TRANSPORT_ERRORS as error:
             raise Error("unavailable", f"{node.netloc}: {error}") from error
         finally:
+            ended.set()
             connection.close()
 
-    def _apply(self, keys, found):
-        for key in keys:
-            entry = found.get(key)
-            if entry == self._entries.get(key) or self._closed.is_set():
+    def _monitor(self, node, sock, ended):
+        """Checks the watched node. After an error, it ends the watch as soon as any node is healthy."""
+        nodes = self._client._nodes
+        while not ended.wait(_CHECK_SECONDS):
+            if (problem := self._client._problem_of(node)) and not ended.is_set():
+                self.error = problem
+            for step in range(1, len(nodes) + 1):
+                index = (nodes.index(node) + step) % len(nodes)
+                if self.error and not ended.is_set() and not self._client._problem_of(nodes[index]):
+                    self._client._current = index
+                    return _interrupt(sock)
+
+    def _apply(self, node, events, found):
+        for key, event in events.items():
+            old, entry, announced = self._entries.get(key), found.get(key), event.get("version", "")
+            version = entry.version if entry else "" if "size" in event else announced  # Only a put has a size.
+            self._newest = max(self._newest, version, announced)
+            # The node that answered may lack a change that the cache knows.
+            if version < (needed := max(announced, old.version if old else self._floor)):
+                if self.error:
+                    continue
+                try:
+                    entry = self._client._read_at_least(node, key, needed)
+                except Error as error:
+                    self.error = error
+                    continue
+            if entry == old or self._closed.is_set():
                 continue
             if entry:
                 self._entries[key] = entry

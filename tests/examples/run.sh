@@ -25,6 +25,9 @@ tar -xf "$(npm pack --silent "$root/clients/javascript")" -C node_modules/dynakv
 cp -r "$root/clients/python" .
 (cd python && /usr/bin/python3 -c 'from setuptools import build_meta; build_meta.build_wheel("dist")' >/dev/null)
 PYTHONPATH=$(echo python/dist/*.whl) python3 -c 'from dynakv import Client'
+cmp "$root/LICENSE" node_modules/dynakv/LICENSE
+python3 -m zipfile -e python/dist/*.whl python/unpacked
+cmp "$root/LICENSE" "$(find python/unpacked -name LICENSE)"
 (cd "$here/drivers" && go build -buildvcs=false -o "$root/build/examples/driver")
 
 echo "== generated clients"

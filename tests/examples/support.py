@@ -58,11 +58,13 @@ class NodeTest(unittest.TestCase):
         command = ["dynakv", *arguments, "--node", node, "--access-file", "cluster.secret"]
         wait_for(lambda: (result := subprocess.run(command, capture_output=True)).returncode and result, 0)
 
+    def start_node(self, address, *options):
+        return self.start("dynakvd", address, *options, "--data-dir", address,
+                          "--cluster-secret-file", "cluster.secret", "--log-level", "error")
+
     def start_cluster(self, *options, size=3):
         addresses = ADDRESSES[:size]
-        nodes = [self.start("dynakvd", address, *(addresses if size > 1 else []), "--data-dir", address, *options,
-                            "--cluster-secret-file", "cluster.secret", "--log-level", "error")
-                 for address in addresses]
+        nodes = [self.start_node(address, *(addresses if size > 1 else []), *options) for address in addresses]
         for address in addresses:
             self.dynakv("health", node=address)
         return nodes

@@ -3,14 +3,17 @@
 
 import http.server
 import json
+import os
 import pathlib
 import queue
+import re
+import shutil
 import subprocess
 import sys
 import threading
 
 import support
-from support import wait_for
+from support import ADDRESSES, wait_for
 
 
 class ScriptedNode(http.server.BaseHTTPRequestHandler):
@@ -22,7 +25,9 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
         self.wfile.write(json.dumps(body).encode() + b"\n")
 
     def do_GET(self):
-        self.answer(200, self.server.stored)
+        if self.path.startswith("/key") and "keys" in self.server.stored:
+            return self.answer(404, {"code": "not_found", "request_id": "1"})
+        self.answer(200, {"members": []} if self.path == "/v1/cluster" else self.server.stored)
         if self.path.startswith("/v1/watch"):
             self.wfile.write(self.server.events.get())
             self.rfile.read()  # The client must end the connection.
@@ -35,6 +40,10 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         self.server.writes.append((json.loads(body)["value"], self.headers["If-Match"]))
         self.server.stored = {"value": 7, "version": "b"}
+        if reply := self.server.replies.pop(0):
+            self.answer(*reply)
+
+    def do_PATCH(self):
         if reply := self.server.replies.pop(0):
             self.answer(*reply)
 
@@ -56,13 +65,17 @@ class ClientTests:
             pass
         return result
 
+    def stop(self, *nodes):
+        for node in nodes:
+            node.kill()
+            node.wait()
+
     def connect_to_cluster(self, size):
         nodes = self.start_cluster(size=size)
-        named, access = [], pathlib.Path("app.access")
-        while len(named) < size:  # The first node may not know the others yet.
-            access.unlink(missing_ok=True)
-            self.dynakv("token", access, "--write", "app/")
-            named = access.read_text().splitlines()[1].replace(",", "").split()[1:]
+        access = pathlib.Path("app.access")
+        self.dynakv("token", access, "--write", "app/")
+        # The client begins with the first node.
+        access.write_text(re.sub("(?<=DynaKV-Nodes: ).*", ", ".join(ADDRESSES[:size]), access.read_text()))
         self.connect(access)
         return nodes
 
@@ -83,6 +96,10 @@ class ClientTests:
         results = [self.call("put", "k", value=value) for value in range(4)]
         self.assertEqual(results, ["v", "unknown", "unknown", "unknown"])
         self.assertEqual([value for value, _ in server.writes], [0, 0, 1, 2, 3])
+
+    def test_touch_is_repeated_after_unknown_outcome(self):
+        self.connect_to_script(None, (503, {"outcome": "unknown", "request_id": "1"}), (200, {"version": "v"}))
+        self.assertIs(self.call("touch", "k", ttl=60), True)
 
     def test_update_starts_again_after_conflict(self):
         server = self.connect_to_script((412, {"request_id": "1"}), (200, {"version": "c"}))
@@ -169,13 +186,76 @@ class ClientTests:
         self.driver.communicate(timeout=120)
         self.assertEqual(self.driver.returncode, 0)
 
+    def test_cache_leaves_node_with_full_disk(self):
+        os.mkdir(ADDRESSES[0])
+        subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=200m", "none", ADDRESSES[0]])
+        self.addCleanup(subprocess.call, ["umount", "--lazy", ADDRESSES[0]])
+        self.connect_to_cluster(3)
+        self.call("watch", "app/")
+        subprocess.run(["cp", "/dev/zero", ADDRESSES[0]], stderr=subprocess.DEVNULL)
+        # Fill the room that is left in its data file. This key causes no events in the cache.
+        current = f"curl -sk https://{ADDRESSES[0]}/readyz?reads&current".split()
+        wait_for(lambda: self.dynakv("put", "other", "x" * 100_000, node=ADDRESSES[1])
+                 or b"catching_up" in subprocess.run(current, capture_output=True).stdout)
+        self.dynakv("put", "app/large", "x" * 100_000, node=ADDRESSES[1])
+        wait_for(lambda: list(self.call("snapshot")), ["app/large"])
+        wait_for(lambda: self.call("failed"), False)
+
+    def test_cache_goes_back_only_after_restore(self):
+        nodes = self.connect_to_cluster(3)
+        for key in ("app/changed", "app/deleted"):
+            self.write("put", key, value=1, w="all")
+        self.dynakv("backup", "old.backup")
+        self.stop(*nodes[1:])
+        self.call("watch", "app/")
+        wait_for(lambda: self.call("failed"))  # Its node has no majority, but the cache still follows it.
+        self.dynakv("put", "app/changed", "2")
+        self.dynakv("put", "app/new", "3")
+        self.dynakv("delete", "app/deleted")
+        wait_for(lambda: dict(self.call("changes")), {"app/changed": 2, "app/new": 3, "app/deleted": None})
+        before = len(self.call("changes"))
+
+        # The second node lacks these three writes.
+        self.stop(nodes[0])
+        nodes = [self.start_node(ADDRESSES[1], *ADDRESSES)]
+        self.dynakv("put", "app/second", "4", node=ADDRESSES[1])
+        wait_for(lambda: "app/second" in self.call("snapshot"))
+        nodes.append(self.start_node(ADDRESSES[0], *ADDRESSES))
+        wait_for(lambda: self.call("failed"), False)
+        self.dynakv("put", "app/last", "5")
+        wait_for(lambda: "app/last" in dict(self.call("changes")))
+        self.assertEqual({key for key, _ in self.call("changes")[before:]}, {"app/second", "app/last"})
+
+        self.stop(*nodes)
+        shutil.rmtree(ADDRESSES[0])
+        subprocess.check_output(["dynakvd", "restore", "old.backup", "--data-dir", ADDRESSES[0]])
+        self.start_node(ADDRESSES[0])
+        wait_for(lambda: self.call("snapshot"), {"app/changed": 1, "app/deleted": 1})
+
 
 class Python(ClientTests, support.NodeTest):
     command = [sys.executable, support.HERE / "drivers/driver.py"]
 
+    def test_cache_survives_malformed_event(self):
+        server = self.connect_to_script()
+        server.stored = {"keys": []}
+        self.call("watch")
+        server.stored = {"keys": [{"key": "a", "value": 1, "version": "v"}]}
+        server.events.put(b"data: 1\n\n")
+        wait_for(lambda: self.call("snapshot"), {"a": 1})
+
 
 class JavaScript(ClientTests, support.NodeTest):
     command = ["node", support.HERE / "drivers/driver.mjs"]
+
+    def test_nan_is_refused(self):
+        self.connect_to_script((200, {"version": "v"}))
+        self.assertIn("TypeError", self.call("putNaN", "k"))
+
+    def test_cache_survives_failing_callback(self):
+        self.connect_to_script().stored = {"keys": [{"key": "throw", "value": 1, "version": "v"}]}
+        self.call("watch")
+        self.assertEqual(self.call("snapshot"), {"throw": 1})
 
 
 class Go(ClientTests, support.NodeTest):

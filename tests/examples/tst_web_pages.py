@@ -13,7 +13,7 @@ ORIGIN = "https://app.example.org"
 
 
 class WebPages(support.NodeTest):
-    def start_node(self, *options):
+    def start_with_token(self, *options):
         self.start_cluster(*options, size=1)
         self.dynakv("token", "page.access", "--write", "a")
         self.token = "Bearer " + pathlib.Path("page.access").read_text().split()[2]
@@ -30,7 +30,8 @@ class WebPages(support.NodeTest):
         return status, answer["Access-Control-Allow-Origin"]
 
     def test_only_allowed_origin_uses_api(self):
-        self.start_node("--allowed-origin", "http://localhost:3000", "--allowed-origin", "https://App.example.org:443")
+        self.start_with_token("--allowed-origin", "http://localhost:3000",
+                              "--allowed-origin", "https://App.example.org:443")
         put = ("PUT", "/key/a", '{"value": 1}')
         status, headers, _ = self.ask("OPTIONS", "/key/a", Origin=ORIGIN)
         self.assertEqual((status, headers["Access-Control-Allow-Headers"]), (204, "Authorization, *"))
@@ -51,7 +52,7 @@ class WebPages(support.NodeTest):
             self.assertIn(b"is not an origin", result.stderr)
 
     def test_start_page_hides_version_from_strangers(self):
-        self.start_node()
+        self.start_with_token()
         support.wait_for(lambda: "<b>ready</b>" in self.ask("GET", "/", Accept="text/html,*/*")[2])
         self.assertNotIn("version", self.ask("GET", "/", Accept="text/html")[2])
         self.assertIn("It runs version", self.ask("GET", "/", Accept="text/html", Authorization=self.token)[2])

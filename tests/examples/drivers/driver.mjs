@@ -7,17 +7,22 @@ const nodes = process.argv.slice(2);
 const patient = { retrySeconds: 120 };
 const client = nodes[0].endsWith(".access") ? await Client.fromAccessFile(nodes[0], patient) : new Client(nodes, patient);
 const changes = [];
+function onChange(key, entry) {
+  if (key === "throw") throw "the test wants this error";
+  changes.push([key, entry?.value]);
+}
 let cache;
 for await (const line of createInterface({ input: process.stdin })) {
   const { op, key, value, ...options } = JSON.parse(line);
   const operations = {
     get: () => client.get(key, { r: "quorum" }).then((entry) => entry && [entry.value, entry.version]),
     put: () => client.put(key, value, options),
+    putNaN: () => client.put(key, [NaN]),
     delete: () => client.delete(key, options),
     touch: () => client.touch(key, options.ttl),
     increment: () => client.update(key, (old = 0) => old + 1),
     count: async () => (await client.list(key)).size,
-    watch: async () => void (cache = await client.watch(key, (key, entry) => changes.push([key, entry?.value]))),
+    watch: async () => void (cache = await client.watch(key, onChange)),
     snapshot: async () => Object.fromEntries(cache.snapshot()),
     changes: async () => changes,
     failed: async () => cache.error !== undefined,
