@@ -6,19 +6,25 @@
 set -eE
 trap 'echo "failed: $BASH_COMMAND"; tail -n 3 ./*.log' ERR
 
-# Runs a command and checks that it prints a text.
-prints() { # TEXT COMMAND
-    local output
-    output=$(eval "$2" 2>&1) || true
+# Runs a command, checks its exit code, and checks that it prints a text as whole words.
+prints() { # TEXT COMMAND [EXIT-CODE]
+    local output code=0
+    output=$(eval "$2" 2>&1) || code=$?
     echo "$output"
-    [[ "$output" == *"$1"* ]]
+    ((code == ${3:-0})) || echo "exit code $code"
+    ((code == ${3:-0})) && grep -qwF -- "$1" <<<"$output"
 }
 
-# Repeats a command until it prints a text.
-await() { # TEXT COMMAND
+# Repeats `prints` until it succeeds.
+await() { # TEXT COMMAND [EXIT-CODE]
     local deadline=$((SECONDS + 90))
-    until prints "$@" >awaited || ((SECONDS > deadline)); do sleep 0.3; done
-    prints "$1" 'cat awaited'
+    until prints "$@" >awaited; do
+        if ((SECONDS > deadline)); then
+            cat awaited
+            return 1
+        fi
+        sleep 0.3
+    done
 }
 
 names() {
@@ -93,7 +99,7 @@ healthy() {
 lose_third() {
     healthy
     stop 3
-    await ' down ' 'dynakv members --node 10.0.0.1:6660'
+    await down 'dynakv members --node 10.0.0.1:6660'
 }
 
 systemctl() { "$1" 3; }

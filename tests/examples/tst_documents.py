@@ -1,21 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the `sh` blocks of each page from top to bottom.
 
-A command that ends with `#> TEXT` must print that text, and all others must succeed. A block in another
-language is saved under the name in its first line. `tst_documents.py -k recovery` runs one page.
+Each command must succeed. If it ends with `#> TEXT`, it must print these words. `#> TEXT (exit code N)` expects a
+failure. A block in another language is saved under the name in its first line.
+`tst_documents.py -k recovery` runs one page.
 """
 
 import os
 import pathlib
 import re
 import shlex
+import sqlite3
 import subprocess
 
 import support
 
 # The pages. For each: what must happen before the first block that contains a text, see machine.sh.
 PAGES = {
-    "README.md": {"dynakv watch": "(while sleep 1; do dynakv put other 1; done) &"},
+    "README.md": {},
     "docs/tutorial.md": {},
     "docs/recipes.md": {"": "open_node"},
     "docs/rest-api.md": {"": "open_node; echo picture >logo.png"},
@@ -32,12 +34,13 @@ PAGES = {
     },
     "docs/recovery.md": {
         "journalctl": "machine; start 1 3; export DYNAKV_ACCESS_FILE=cluster.secret DYNAKV_NODE=10.0.0.3:6660;"
-                      "await 10.0.0.2 'dynakv health'",
+                      "await 10.0.0.2 'dynakv health || true'",
         "df -h": "start 2; healthy; dynakv put kept yes; dynakv backup cluster.backup; fallocate -l 390m /var/lib/ballast;"
-                 "await 'not ready' 'dynakv health'",
+                 "await 'not ready' 'dynakv health || true'",
         "--wait": "rm /var/lib/ballast",
         "forget down": "lose_third; rm -r /var/lib/dynakv",
-        "set-aside": "lose_third; dynakv forget down --yes --node 10.0.0.1:6660; start 3; await set-aside 'dynakv health'",
+        "set-aside": "lose_third; dynakv forget down --yes --node 10.0.0.1:6660; start 3;"
+                     "await set-aside 'dynakv health || true'",
         "before-restore": "dynakvd restore saved.db --data-dir from-saved; stop 1 2; rm -r data1 data2; join=()",
         "s_client": "join=(${members[@]}); start 1 2; healthy; prints yes 'dynakv get kept'; certificate 90; await ok"
                     " 'curl --cacert fullchain.pem https://db1.example.org:6660/livez --connect-to ::c:'",
@@ -50,16 +53,19 @@ PAGES = {
 # How the test changes commands that run until Ctrl-C, or whose lock could expire on a slow machine.
 CHANGES = {
     r"^dynakvd .*(a:6660 b:6660 c:6660|--cluster-size 3)": r"on_three_machines \g<0>",
-    r"^dynakv watch (locks/app )?--values": r"\g<0> --count 1",
+    r"^\(sleep 1; (.*)\) &": r"(while sleep 1; do \1; done) >/dev/null 2>&1 &",
+    r"^dynakv watch locks/app --values": r"\g<0> --count 1",
     r"^(dynakv lock .*) -- ./app": r"\1 --ttl 10m -- ./app &\nawait web1 'dynakv leader locks/app'",
     r"\?ttl=15\b": "?ttl=600",
-    r"^curl -N .*": r"\g<0> -m 5 #> event: bookmark",
+    r"^curl -N .*": r"\g<0> -m 5 #> event: bookmark (exit code 28)",
     r"--tls-key privkey.pem$": r"\g<0> &\nawait ok 'curl -k https://localhost:6660/livez'",
 }
-# Blocks that cannot run, by a text that they contain.
+# Blocks and tables that cannot run, by a text that they contain.
 NOT_RUN = {
-    "./run.sh": "builds DynaKV",
+    "build/release": "needs ./run.sh, which builds DynaKV",
     "cpack": "builds and installs packages",
+    "| install |": "installs packages, see installer/tests",
+    ".exe /S": "needs Windows, see installer/tests",
     "docker ": "needs Docker",
     "consul kv": "needs Consul and etcd",
 }
@@ -72,24 +78,30 @@ PAGES_NOT_RUN = {
 }
 
 
+def checked(found):
+    sleep, command, text, code = found.groups()
+    # Where the reader sleeps, the test waits for the result.
+    return shlex.join(["await" if sleep else "prints", text, command, code or "0"])
+
+
 def script_of(page):
     before = dict(PAGES[page])
     yield f"root={shlex.quote(str(support.ROOT))}"
     yield '. "$root/tests/examples/machine.sh"; names; cp "$root/clients/python/dynakv.py" .'
-    for language, block in re.findall(r"^```(\w*)\n(.*?)^```", (support.ROOT / page).read_text(), re.M | re.S):
-        if language != "sh":
-            if name := re.match(r"(?:#|//) (\w+\.\w+)\n", block):
-                pathlib.Path(name[1]).write_text(block)
-        elif reasons := [reason for text, reason in NOT_RUN.items() if text in block]:
-            print(f"\n  not run, {reasons[0]}: {block.splitlines()[0]:.60}", flush=True)
+    blocks = r"^```(\w*)\n(.*?)^```|^((?:\|[^\n]*\n)+)"
+    for language, block, table in re.findall(blocks, (support.ROOT / page).read_text(), re.M | re.S):
+        if reasons := [reason for text, reason in NOT_RUN.items() if text in block + table]:
+            print(f"\n  not run, {reasons[0]}: {(block + table).splitlines()[0]:.60}", flush=True)
+        elif name := re.match(r"(?:#|//) (\w+\.\w+)\n", block):
+            pathlib.Path(name[1]).write_text(block)
+        elif language != "sh":
+            assert language in ("", "json", "sql"), f"a {language} block is not run and not listed"
         else:
             yield from [before.pop(text) for text in list(before) if text in block]
             for pattern, replacement in CHANGES.items():
                 block = re.sub(pattern, replacement, block, flags=re.M)
             block = re.sub("^curl ", "curl -sS --fail-with-body ", block.replace("|\n", "|"), flags=re.M)
-            # Where the reader sleeps, the test waits for the result.
-            yield re.sub(r"(sleep \d+; )?(.*) #> (.*)",
-                         lambda found: shlex.join(["await" if found[1] else "prints", found[3], found[2]]), block)
+            yield re.sub(r"(sleep \d+; )?(.*) #> (.*?)(?: \(exit code (\d+)\))?$", checked, block, flags=re.M)
     assert not before, f"no block contains {list(before)}"
 
 
@@ -116,6 +128,19 @@ class Documents(support.NodeTest):
                 if not target.exists() or anchor and anchor not in anchors_of(target):
                     broken.append(f"{page}: {name}#{anchor}")
         self.assertFalse(broken)
+
+    def test_check_needs_exit_code_and_whole_words(self):
+        for command, passes in {"echo ok": True, "echo token": False, "echo ok; false": False}.items():
+            script = ["bash", "-c", '. "$0"; prints ok "$1"', support.HERE / "machine.sh", command]
+            self.assertEqual(subprocess.run(script, capture_output=True).returncode == 0, passes, command)
+
+    def test_fencing_statement_refuses_old_holder(self):
+        statement = re.search("```sql\n(.*)", (support.ROOT / "docs/locks.md").read_text())[1]
+        database = sqlite3.connect(":memory:")
+        self.addCleanup(database.close)
+        database.execute("CREATE TABLE reports AS SELECT 7 AS id, '' AS body, '' AS token")
+        changed = [database.execute(statement, {"body": "", "token": token}).rowcount for token in "bbac"]
+        self.assertEqual(changed, [1, 1, 0, 1])
 
     def test_speed_picture_is_current(self):
         script = support.ROOT / "docs/pictures/speed.py"
