@@ -11,19 +11,28 @@
 
 namespace dynakv::admin {
 
-static void addCommands(QTreeWidget *list, const QWidget *menu, const QString &typed)
+/// Adds the commands that match \a typed. Those that are not possible now come last, in grey.
+static void addCommands(QTreeWidget *list, const QWidget *menu, const QString &title, QString typed)
 {
     for (QAction *action : menu->actions()) {
-        const QStringList cells = action->text().remove(u'&').split(u'\t')
-                                  << action->shortcut().toString(QKeySequence::NativeText);
+        const QString text = action->text().remove(u'&');
         if (QMenu *inner = action->menu()) {
             Q_EMIT inner->aboutToShow(); // Disables commands that are not possible now.
-            addCommands(list, inner, typed);
+            addCommands(list, inner, text + QLatin1String(": "), typed);
             Q_EMIT inner->aboutToHide();
-        } else if (action->isEnabled() && !action->isSeparator() &&
-                   cells[0].contains(typed, Qt::CaseInsensitive)) {
-            (new QTreeWidgetItem(list, cells))
-                ->setData(0, Qt::UserRole, QVariant::fromValue(action));
+        } else if (!action->isSeparator() &&
+                   QString(title + text)
+                       .remove(u' ')
+                       .contains(typed.remove(u' '), Qt::CaseInsensitive)) {
+            auto *row =
+                new QTreeWidgetItem(QString(title + text).split(u'\t')
+                                    << action->shortcut().toString(QKeySequence::NativeText));
+            row->setData(0, Qt::UserRole, QVariant::fromValue(action));
+            row->setDisabled(!action->isEnabled());
+            int at = list->topLevelItemCount();
+            while (action->isEnabled() && at > 0 && list->topLevelItem(at - 1)->isDisabled())
+                --at;
+            list->insertTopLevelItem(at, row);
         }
     }
 }
@@ -39,11 +48,11 @@ void openCommandPalette(QWidget *menus)
     fillBox(new QVBoxLayout(dialog), QMargins() + space::kMedium, space::kSmall, {field, list});
     const auto fill = [=] {
         list->clear();
-        addCommands(list, menus, field->text());
+        addCommands(list, menus, {}, field->text());
         list->setCurrentItem(list->topLevelItem(0));
     };
     const auto run = [=] {
-        if (!dialog->isVisible() || !list->currentItem())
+        if (!dialog->isVisible() || !list->currentItem() || list->currentItem()->isDisabled())
             return;
         dialog->accept();
         list->currentItem()->data(0, Qt::UserRole).value<QAction *>()->trigger();

@@ -5,7 +5,7 @@
 
 namespace dynakv::admin {
 
-/// Lists the available commands of \a menus with their shortcuts, and runs the chosen one.
+/// Lists all commands of \a menus with their shortcuts, and runs the chosen one.
 void openCommandPalette(QWidget *menus);
 
 } // namespace dynakv::admin

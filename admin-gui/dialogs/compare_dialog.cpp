@@ -104,7 +104,7 @@ CompareDialog::CompareDialog(const QString &title, const QString &text, const Va
     });
     edit->setDefault(true);
     m_table->setFocus();
-    moveByDifferences(0);
+    moveByDifferences(m_model.conflicts().value(0));
 }
 
 void CompareDialog::buildTable()
@@ -116,6 +116,8 @@ void CompareDialog::buildTable()
     m_table->setItemDelegate(new SideDelegate(m_table));
     m_table->horizontalHeader()->setSectionResizeMode(QHeaderView::Stretch);
     m_table->horizontalHeader()->setDefaultAlignment(Qt::AlignLeft | Qt::AlignVCenter);
+    m_table->verticalHeader()->setVisible(!m_model.conflicts().isEmpty());
+    m_table->verticalHeader()->setMinimumWidth(18 * fontMetrics().averageCharWidth());
     m_table->installEventFilter(this);
     connect(m_table, &QTableView::clicked, this, [this](const QModelIndex &index) {
         if (current() < 0)
@@ -167,6 +169,8 @@ void CompareDialog::update()
     const int count = m_model.differenceCount();
     m_position->setText(count == 0 ? tr("No differences")
                                    : tr("Difference %1 of %2").arg(m_difference + 1).arg(count));
+    if (const qsizetype both = m_model.conflicts().size())
+        m_position->setText(tr("%1 (%2 changed by both)").arg(m_position->text()).arg(both));
     m_theirs->setEnabled(count > 0 && m_model.chosen(m_difference) != Side::Theirs);
     m_mine->setEnabled(count > 0 && m_model.chosen(m_difference) != Side::Mine);
 }

@@ -14,18 +14,29 @@
 #include <QLineEdit>
 #include <QPushButton>
 #include <QRandomGenerator>
+#include <QRegularExpressionValidator>
 #include <QSettings>
 #include <QSpinBox>
 #include <QTreeWidget>
 
 namespace dynakv::admin {
 
+static QString displayPrefixes(const std::vector<QByteArray> &prefixes)
+{
+    QStringList texts;
+    for (const QByteArray &prefix : prefixes)
+        texts += displayKey(prefix + '*');
+    return texts.join(QLatin1String(", "));
+}
+
 TokenDialog::TokenDialog(Session &session, const QString &accessFile, QWidget *parent)
     : QDialog(parent)
     , m_session(session)
     , m_setting(QString::fromUtf8("tokens/" + session.status().clusterId.toPercentEncoding()))
-    , m_list(newList("tokenList",
-                     {tr("Token"), tr("Prefix"), tr("Valid until"), tr("For this key")}, this))
+    , m_list(newList(
+          "tokenList",
+          {tr("Token"), tr("May read"), tr("May write"), tr("Valid until"), tr("For this key")},
+          this))
     , m_key(newField("tokenKey", tr("Type a key to see what each token may do with it"), this))
 {
     setAttribute(Qt::WA_DeleteOnClose);
@@ -58,7 +69,7 @@ TokenDialog::TokenDialog(Session &session, const QString &accessFile, QWidget *p
                       button("tokenRevoke", tr("&Revoke…"), mayChange, &TokenDialog::revoke),
                       spring()})});
     connect(m_key, &QLineEdit::textChanged, this, &TokenDialog::refresh);
-    resize(720, 400);
+    resize(880, 400);
     refresh();
 }
 
@@ -90,7 +101,9 @@ void TokenDialog::createToken(const security::ClusterSecrets &secrets)
                                       .writePrefixes = prefixIn(write),
                                       .untilSeconds = m_session.status().timeMs / 1000 +
                                                       days->value() * qint64(86'400)};
-        if (choice == 0)
+        if (choice == 0 && rights.readPrefixes.empty() && rights.writePrefixes.empty())
+            showError(this, tr("No token was created"), tr("Type a prefix to read or to write."));
+        else if (choice == 0)
             askForFile(this, tr("Access file"), QStringLiteral("new.access"),
                        [=, this](const QString &path) {
                            const auto nodes = m_session.client()->nodes().candidates({});
@@ -118,17 +131,20 @@ void TokenDialog::remember(const security::Rights &rights)
 
 void TokenDialog::revoke()
 {
-    const QString id = m_list->currentIndex().siblingAtColumn(0).data().toString();
-    const auto rights = security::readToken(QSettings().value(m_setting).toMap()[id].toByteArray());
-    if (!rights)
-        return;
-    const QByteArray target = "/v1/admin/revoke?token=" + id.toUtf8() +
-                              "&until=" + QByteArray::number(rights->untilSeconds);
+    QLineEdit *field = newField("tokenId", tr("Token ID: 16 hexadecimal digits"), nullptr);
+    field->setValidator(
+        new QRegularExpressionValidator(QRegularExpression(QStringLiteral("[0-9a-f]{16}")), field));
+    field->setText(m_list->currentIndex().siblingAtColumn(0).data().toString());
     const Question question{Tone::Bad,
-                            tr("Revoke the token %1?").arg(id),
+                            tr("Revoke this token?"),
                             tr("Each node refuses it as soon as it is reached."),
-                            {{tr("Revoke"), Question::Kind::Destructive}, {tr("Cancel")}}};
-    ask(this, question, [this, target](int choice) {
+                            {{tr("Revoke"), Question::Kind::Destructive}, {tr("Cancel")}},
+                            field};
+    ask(this, question, [this, field](int choice) {
+        QByteArray target = "/v1/admin/revoke?token=" + field->text().toUtf8();
+        if (const auto rights = security::readToken(
+                QSettings().value(m_setting).toMap()[field->text()].toByteArray()))
+            target += "&until=" + QByteArray::number(rights->untilSeconds);
         if (choice == 0)
             m_session.client()->ask({client::Method::Post, target}, this, [this](const auto &end) {
                 if (end.status != 200)
@@ -158,7 +174,8 @@ void TokenDialog::refresh()
                                     : isValid && rights->mayRead(key) ? tr("Read only")
                                                                       : tr("No access");
                 new QTreeWidgetItem(
-                    m_list, {id, rights ? displayKey(rights->firstPrefix()) : QString(),
+                    m_list, {id, rights ? displayPrefixes(rights->readPrefixes) : QString(),
+                             rights ? displayPrefixes(rights->writePrefixes) : QString(),
                              rights ? displayTime(rights->untilSeconds * 1000) : tr("Revoked"),
                              key.isEmpty() ? QString() : may});
             }

@@ -123,6 +123,11 @@ QString displaySize(qint64 bytes)
     return QLocale().toString(size, 'f', 1) + QLatin1Char(' ') + QLatin1String(kUnits[unit]);
 }
 
+QString displayShare(const std::optional<qint64> &permille)
+{
+    return permille ? tr("%1 %").arg((*permille + 9) / 10) : QStringLiteral("–");
+}
+
 QString displayCount(qint64 count)
 {
     return QLocale().toString(count);

@@ -22,6 +22,8 @@ std::optional<QByteArray> keyFromDisplay(const QString &text);
 
 /// Returns a size such as `312 B`, `1.2 KB` or `1.0 MB`. A kilobyte has 1024 bytes.
 QString displaySize(qint64 bytes);
+/// Returns a share such as `12 %`, rounded up, or a dash if it is not known.
+QString displayShare(const std::optional<qint64> &permille);
 QString displayCount(qint64 count);
 /// Returns \a one for a count of 1, otherwise \a many with the count as `%1`.
 QString displayCount(qint64 count, const QString &one, const QString &many);

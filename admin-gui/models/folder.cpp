@@ -10,6 +10,11 @@ const QByteArray &FolderRow::name() const
     return key() ? key()->key : folder()->prefix;
 }
 
+const QByteArray &FolderRow::shownName() const
+{
+    return content ? content->prefix : name();
+}
+
 std::size_t Folder::rowFrom(const QByteArray &name) const
 {
     return static_cast<std::size_t>(std::ranges::lower_bound(rows, name, {}, &FolderRow::name) -

@@ -19,6 +19,8 @@ struct FolderRow
 
     /// Returns the whole key, or the prefix of the folder.
     [[nodiscard]] const QByteArray &name() const;
+    /// Returns name(), followed by the inner folders that are joined with it.
+    [[nodiscard]] const QByteArray &shownName() const;
     /// Returns the key, or null if the row is a folder.
     [[nodiscard]] const base::api::KeyEntry *key() const { return std::get_if<0>(&entry); }
     /// Returns the folder, or null if the row is a key.
@@ -29,7 +31,7 @@ struct FolderRow
 /// An open folder with its first rows in byte order. There are no gaps between the loaded rows.
 struct Folder
 {
-    QByteArray prefix = {};
+    QByteArray prefix = {}; ///< Longer than the name of its row if it is joined with inner folders.
     Folder *parent = nullptr; ///< Null for the outermost folder.
     std::vector<FolderRow> rows = {};
     qint64 keyCount = 0;     ///< Estimated number of keys, including those in folders inside.

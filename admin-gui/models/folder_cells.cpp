@@ -41,7 +41,8 @@ QModelIndex FolderModel::indexOfFolder(const Folder &folder) const
 {
     if (!folder.parent)
         return {};
-    return createIndex(static_cast<int>(folder.parent->rowFrom(folder.prefix)), 0, folder.parent);
+    return createIndex(static_cast<int>(folder.parent->rowTowards(folder.prefix)), 0,
+                       folder.parent);
 }
 
 QModelIndex FolderModel::indexTowards(const QByteArray &key) const
@@ -55,6 +56,12 @@ QModelIndex FolderModel::indexTowards(const QByteArray &key) const
         folder = folder->rows[row].content.get();
     }
     return innermost;
+}
+
+std::optional<KeyRange> FolderModel::rangeIfPartial() const
+{
+    return m_root.isComplete ? std::nullopt
+                             : std::optional(KeyRange{prefix(), {}, m_root.keyCount, true});
 }
 
 QString FolderModel::summary() const
@@ -125,8 +132,8 @@ QVariant FolderModel::data(const QModelIndex &index, int role) const
     // Rows do not repeat the prefix of their folder, except for a key that equals the prefix.
     const bool isShort = folder.parent && row->name().size() > folder.prefix.size();
     if (role == Qt::DisplayRole && index.column() == KeyColumn)
-        return displayKey(isShort ? row->name().sliced(folder.prefix.size()) : row->name());
-    return row->key() ? cell(*row->key(), index.column(), role) : folderCell(*row->folder(), role);
+        return displayKey(row->shownName().sliced(isShort ? folder.prefix.size() : 0));
+    return row->key() ? cell(*row->key(), index.column(), role) : folderCell(*row, role);
 }
 
 /// Fetches the next page later, because a view must not get new rows while it paints.
@@ -138,19 +145,20 @@ void FolderModel::fetchNextPageSoon(const Folder &folder) const
     m_fetchTimer.start();
 }
 
-QVariant FolderModel::folderCell(const base::api::PrefixEntry &entry, int role) const
+QVariant FolderModel::folderCell(const FolderRow &row, int role) const
 {
+    const base::api::PrefixEntry &entry = *row.folder();
     const qint64 keys = entry.isEstimated ? roundedEstimate(entry.count) : entry.count;
     const QString count = displayKeyCount(keys, entry.isEstimated);
     switch (role) {
     case RangeRole:
-        return QVariant::fromValue(KeyRange{entry.prefix, {}, keys, entry.isEstimated});
+        return QVariant::fromValue(KeyRange{row.shownName(), {}, keys, entry.isEstimated});
     case CountRole:
         return entry.isEstimated ? displayEstimate(entry.count) : displayCount(entry.count);
     case Qt::AccessibleTextRole:
-        return tr("folder %1, %2").arg(displayKey(entry.prefix), count);
+        return tr("folder %1, %2").arg(displayKey(row.shownName()), count);
     case Qt::ToolTipRole:
-        return toolTipOf(tr("%1\n%2").arg(displayKey(entry.prefix), count));
+        return toolTipOf(tr("%1\n%2").arg(displayKey(row.shownName()), count));
     default:
         return {};
     }

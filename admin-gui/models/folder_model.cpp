@@ -18,6 +18,13 @@ Folder &folderOf(const QModelIndex &index)
     return *static_cast<Folder *>(index.internalPointer());
 }
 
+/// Returns the prefix of the folder that is the only row of \a page, or an empty text.
+QByteArray onlyFolderIn(const base::api::KeyPage &page)
+{
+    const bool isAlone = page.keys.empty() && page.prefixes.size() == 1 && page.next.isEmpty();
+    return isAlone ? page.prefixes[0].prefix : QByteArray();
+}
+
 } // namespace
 
 FolderModel::FolderModel(KeySource &source, QObject *parent)
@@ -96,11 +103,40 @@ void FolderModel::fetchRows(Folder &folder, const QByteArray &from, int limit)
                   return;
               asked->requests = std::max(asked->requests - 1, 0);
               asked->hasFailed = !page;
+              if (page && from.isEmpty() && asked->parent && asked->rows.empty() &&
+                  onlyFolderIn(*page).startsWith(prefix) && onlyFolderIn(*page) != prefix)
+                  return join(*asked, onlyFolderIn(*page));
               if (page)
                   mergePage(*asked, from, *page);
               updateRestRow(*asked);
               Q_EMIT progressed();
           });
+}
+
+void FolderModel::join(Folder &folder, const QByteArray &inner)
+{
+    folder.prefix = inner;
+    folder.requests = 0;
+    Q_EMIT dataChanged(indexOfFolder(folder), indexOfFolder(folder));
+    fetchNextPage(folder);
+}
+
+/// Opens a joined folder again if one of its levels from \a outer on has other rows by now.
+void FolderModel::checkJoin(const QByteArray &outer, const QByteArray &joined)
+{
+    if (outer.size() >= joined.size())
+        return;
+    fetch({outer, {}, {}, 2, m_delimiter}, [=, this](const base::api::KeyPage *page) {
+        const Folder *folder = openFolder(joined);
+        if (!page || !folder)
+            return;
+        const QByteArray inner = onlyFolderIn(*page);
+        if (inner.size() > outer.size() && joined.startsWith(inner))
+            return checkJoin(inner, joined);
+        const QModelIndex row = indexOfFolder(*folder);
+        close(row);
+        open(row);
+    });
 }
 
 void FolderModel::fetchNextPage(Folder &folder)
@@ -137,6 +173,8 @@ void FolderModel::refreshVisible(const QModelIndexList &rows)
     for (const auto &[folder, range] : visible) {
         if (folder->requests > 0)
             continue;
+        if (folder->parent)
+            checkJoin(*folderAt(indexOfFolder(*folder)), folder->prefix);
         const std::size_t first = std::min(static_cast<std::size_t>(range.first),
                                            std::max<std::size_t>(folder->rows.size(), 1) - 1);
         fetchRows(
@@ -154,7 +192,10 @@ void FolderModel::refreshAround(const QByteArray &key)
         const bool isInside = at >= 0 && !m_delimiter.isEmpty();
         fetchRows(*folder, isInside ? key.first(at + m_delimiter.size()) : key, 1);
         const std::size_t row = folder->rowTowards(key);
-        folder = row < folder->rows.size() ? folder->rows[row].content.get() : nullptr;
+        Folder *inner = row < folder->rows.size() ? folder->rows[row].content.get() : nullptr;
+        if (inner)
+            checkJoin(folder->rows[row].name(), inner->prefix);
+        folder = inner;
     }
 }
 

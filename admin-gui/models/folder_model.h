@@ -15,6 +15,7 @@ namespace dynakv::admin {
 /// A closed folder has no rows. An open one loads its first page, and the next page when a view
 /// shows its last rows, up to kFolderRowsMax rows. As long as there are more keys, the last row of
 /// the folder stands for them. A refresh changes single rows, so that open folders stay open.
+/// If a folder opens and contains only another folder, its row shows both names and the inner rows.
 class FolderModel final : public KeyRows
 {
     Q_OBJECT
@@ -46,6 +47,7 @@ public:
 
     [[nodiscard]] QModelIndex indexTowards(const QByteArray &key) const override;
     [[nodiscard]] bool isPlaceholder(const QModelIndex &) const override { return false; }
+    [[nodiscard]] std::optional<KeyRange> rangeIfPartial() const override;
     [[nodiscard]] QString summary() const override;
     [[nodiscard]] bool isLoading() const override { return m_root.requests > 0; }
     [[nodiscard]] std::size_t loadedRows() const { return m_root.loadedRows(); }
@@ -62,6 +64,8 @@ private:
     void fetchRows(Folder &folder, const QByteArray &from, int limit);
     void fetchNextPage(Folder &folder);
     void fetchQueued();
+    void join(Folder &folder, const QByteArray &inner);
+    void checkJoin(const QByteArray &outer, const QByteArray &joined);
     void mergePage(Folder &folder, const QByteArray &from, const base::api::KeyPage &page);
     void setComplete(Folder &folder, bool isComplete);
     void updateRestRow(const Folder &folder);
@@ -72,7 +76,7 @@ private:
     /// Returns null for the last row if it stands for the keys that are not loaded.
     [[nodiscard]] static const FolderRow *rowAt(const QModelIndex &index);
     void fetchNextPageSoon(const Folder &folder) const;
-    [[nodiscard]] QVariant folderCell(const base::api::PrefixEntry &entry, int role) const;
+    [[nodiscard]] QVariant folderCell(const FolderRow &row, int role) const;
     [[nodiscard]] QVariant restCell(const Folder &folder, int role) const;
 
     QByteArray m_delimiter = ":";

@@ -369,6 +369,14 @@ QByteArray KeyModel::keyAt(int row) const
     return entry ? entry->key : QByteArray();
 }
 
+std::optional<KeyRange> KeyModel::rangeIfPartial() const
+{
+    if (m_isComplete && loadedSegments() == m_segments.size())
+        return {};
+    const qint64 count = m_isComplete ? rowCount() : std::max<qint64>(m_totalEstimate, rowCount());
+    return KeyRange{prefix(), {}, isSearch() ? 0 : count, !m_isComplete};
+}
+
 QString KeyModel::summary() const
 {
     const int shown = rowCount();

@@ -42,6 +42,7 @@ public:
     /// Returns the key in this row, or an empty text for a placeholder.
     [[nodiscard]] QByteArray keyAt(int row) const;
     [[nodiscard]] bool isPlaceholder(const QModelIndex &index) const override;
+    [[nodiscard]] std::optional<KeyRange> rangeIfPartial() const override;
     [[nodiscard]] QString summary() const override;
     [[nodiscard]] qint64 totalEstimate() const { return m_totalEstimate; }
     [[nodiscard]] bool isComplete() const { return m_isComplete; }

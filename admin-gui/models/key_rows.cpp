@@ -12,6 +12,20 @@ namespace dynakv::admin {
 using base::api::KeyEntry;
 using base::api::KeyPage;
 
+QString displayRanges(const std::vector<KeyRange> &ranges)
+{
+    qint64 count = 0;
+    for (const KeyRange &range : ranges)
+        count += range.count;
+    const QString keys =
+        displayKeyCount(count, std::ranges::any_of(ranges, &KeyRange::isEstimated));
+    const QString name = displayKey(ranges[0].name);
+    return ranges.size() > 1      ? keys
+           : name.isEmpty()       ? KeyRows::tr("everything (%1)").arg(keys)
+           : ranges[0].isFolder() ? KeyRows::tr("%1 under %2").arg(keys, name)
+                                  : KeyRows::tr("“%1”").arg(name);
+}
+
 KeyRows::KeyRows(KeySource &source, QObject *parent)
     : QAbstractItemModel(parent)
     , m_source(source)

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <functional>
 #include <iterator>
+#include <optional>
 #include <vector>
 
 namespace dynakv::admin {
@@ -23,6 +24,9 @@ struct KeyRange
 
     [[nodiscard]] bool isFolder() const { return version.isEmpty(); }
 };
+
+/// Returns a text such as `“a”`, `3 keys` or `about 3,000 keys under log/`.
+QString displayRanges(const std::vector<KeyRange> &ranges);
 
 /// The source of the pages in a list of keys. It separates the models from the network.
 class KeySource
@@ -69,6 +73,9 @@ public:
 
     /// Returns whether the row stands for a key that is not loaded yet.
     [[nodiscard]] virtual bool isPlaceholder(const QModelIndex &index) const = 0;
+    /// Returns the range of all keys, or nothing if each has a loaded row. The hits of a search are
+    /// not a range, so their count is 0.
+    [[nodiscard]] virtual std::optional<KeyRange> rangeIfPartial() const = 0;
     /// Returns the number of keys as a text for the user.
     [[nodiscard]] virtual QString summary() const = 0;
     /// Returns whether a page is being loaded. Pages of folders inside do not count.

@@ -27,11 +27,6 @@ QString roundTrip(const MemberStatus &member)
         QLocale().toString(*member.rttMs, 'f', *member.rttMs < 10 ? 1 : 0));
 }
 
-QString share(const std::optional<qint64> &permille)
-{
-    return permille ? MemberModel::tr("%1 %").arg((*permille + 9) / 10) : unknown();
-}
-
 /// Returns how many changes the node in use still has to send to \a member.
 QString behind(const MemberStatus &member)
 {
@@ -146,9 +141,9 @@ QString MemberModel::text(const MemberStatus &member, Column column) const
     case DataColumn:
         return member.bytes ? displaySize(*member.bytes) : unknown();
     case MemoryColumn:
-        return share(member.memoryUsedPermille);
+        return displayShare(member.memoryUsedPermille);
     case DiskColumn:
-        return share(member.diskUsedPermille);
+        return displayShare(member.diskUsedPermille);
     case BehindColumn:
         return behind(member);
     case ComparedColumn:

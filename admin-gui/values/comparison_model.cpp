@@ -93,7 +93,8 @@ void ComparisonModel::add(const Parts &base, const Parts &theirs, const Parts &m
     };
     if (head.isEmpty() || theirs == mine || !isAlike(theirs) || !isAlike(mine) ||
         !(base.isEmpty() || isAlike(base)))
-        return addRows(theirs, mine, mine == base ? Side::Theirs : Side::Mine);
+        return addRows(theirs, mine, mine == base ? Side::Theirs : Side::Mine,
+                       mine != base && theirs != base);
     const QByteArray tail = tree.mid(tree.lastIndexOf('\n') + 1);
     addRows({head}, {head});
     if (head.endsWith('{'))
@@ -168,11 +169,13 @@ void ComparisonModel::addSequence(const Parts &base, const Parts &theirs, const 
     addRows(base.mid(end), base.mid(end));
 }
 
-void ComparisonModel::addRows(const Parts &theirs, const Parts &mine, Side side)
+void ComparisonModel::addRows(const Parts &theirs, const Parts &mine, Side side, bool isConflict)
 {
     const int number = theirs == mine ? -1 : differenceCount();
     if (number >= 0)
         m_chosen.push_back(side);
+    if (number >= 0 && isConflict)
+        m_conflicts.append(number);
     qsizetype left = m_theirs.size();
     qsizetype right = m_mine.size();
     for (const QByteArray &part : theirs)
@@ -250,8 +253,12 @@ QVariant ComparisonModel::data(const QModelIndex &index, int role) const
 
 QVariant ComparisonModel::headerData(int section, Qt::Orientation orientation, int role) const
 {
-    if (orientation != Qt::Horizontal || role != Qt::DisplayRole)
+    if (role != Qt::DisplayRole || (orientation == Qt::Vertical && !hasIndex(section, 0)))
         return {};
+    if (orientation == Qt::Vertical)
+        return std::ranges::binary_search(m_conflicts, m_rows[std::size_t(section)].difference)
+                   ? tr("Both changed this")
+                   : QString();
     return section == 0 ? tr("Stored now") : tr("Yours");
 }
 

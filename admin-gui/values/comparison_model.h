@@ -24,6 +24,8 @@ public:
                     bool isText = false);
 
     [[nodiscard]] int differenceCount() const { return static_cast<int>(m_chosen.size()); }
+    /// Returns the numbers of the differences that both sides have changed, in order.
+    [[nodiscard]] const QList<int> &conflicts() const { return m_conflicts; }
     /// Returns the first row of a difference.
     [[nodiscard]] int rowOf(int difference) const;
     void choose(int difference, Side side);
@@ -49,12 +51,14 @@ private:
     void add(const Parts &base, const Parts &theirs, const Parts &mine);
     void addMembers(const Parts &base, const Parts &theirs, const Parts &mine);
     void addSequence(const Parts &base, const Parts &theirs, const Parts &mine);
-    void addRows(const Parts &theirs, const Parts &mine, Side side = Side::Mine);
+    void addRows(const Parts &theirs, const Parts &mine, Side side = Side::Mine,
+                 bool isConflict = false);
 
     QByteArrayList m_theirs;
     QByteArrayList m_mine;
     bool m_isText;
     std::vector<Side> m_chosen;
+    QList<int> m_conflicts;
     std::vector<Row> m_rows;
 };
 

@@ -54,7 +54,6 @@ ValueView viewOfText(const QByteArray &text, bool onRequest, bool isString)
 
 ValueView viewOfStoredJson(const QByteArray &json, bool onRequest)
 {
-
     ValueView view;
     const qsizetype longest = longestLine(json);
     if (longest > kReadableLineBytes)

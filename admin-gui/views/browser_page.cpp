@@ -86,6 +86,8 @@ void BrowserPage::buildMenu()
         QAction *action = m_menu->addAction(text, this, [=, this] {
             if (isPossible())
                 run(m_keys->selection());
+            else
+                Q_EMIT statusMessage(tr("This is not possible with the selected keys"));
         });
         connect(m_menu, &QMenu::aboutToShow, action, [=] { action->setEnabled(isPossible()); });
         connect(m_menu, &QMenu::aboutToHide, action, [=] { action->setEnabled(true); });
@@ -105,11 +107,11 @@ void BrowserPage::buildMenu()
         m_value->finishEditing([this, range = all[0], wasModified = m_value->isModified()] {
             if (wasModified) // Discarded text must leave the editor.
                 m_document.reload();
-            m_actions->duplicate(range, true);
+            m_actions->duplicate(range, true, m_keys->delimiter());
         });
     })->setShortcut(Qt::Key_F2);
     add(tr("Du&plicate…"), One | Write,
-        [this](Ranges all) { m_actions->duplicate(all[0], false); });
+        [this](Ranges all) { m_actions->duplicate(all[0], false, m_keys->delimiter()); });
     add(tr("Change e&xpiry…"), Write, [this](Ranges all) { m_actions->changeExpiry(all); });
     add(tr("&Export…"), Any, [this](Ranges all) {
         askForFile(this, tr("Export"), QStringLiteral("keys.ndjson"),
@@ -236,7 +238,7 @@ void BrowserPage::create(const QByteArray &key, const client::Value &value, NewK
                 tr("“%1” exists already. Choose another key, or edit that one.")
                     .arg(displayKey(key)));
         if (!answer.ok()) {
-            const QString why = QString::fromUtf8(answer.failure.message);
+            const QString why = displaySentence(answer.failure.message);
             dialog->showFailure(answer.failure.outcomeUnknown
                                     ? tr("It is not known whether the key was created: %1").arg(why)
                                     : tr("The key was not created: %1").arg(why));

@@ -53,6 +53,14 @@ ChangesPage::ChangesPage(Session &session, QWidget *parent)
     connect(m_filter, &QLineEdit::textChanged, this, &ChangesPage::showRows);
     connect(m_pause, &QPushButton::toggled, this, &ChangesPage::showRows);
     connect(m_list, &QTreeWidget::currentItemChanged, this, &ChangesPage::showDifference);
+    connect(&session, &Session::stateChanged, this, [this](Session::State state) {
+        if (state != Session::State::Idle)
+            return;
+        stop();
+        m_prefix->clear();
+        m_filter->clear();
+        m_pause->setChecked(false);
+    });
 }
 
 void ChangesPage::stop()

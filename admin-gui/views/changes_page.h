@@ -23,12 +23,12 @@ class ChangesPage final : public QWidget
     Q_OBJECT
 public:
     ChangesPage(Session &session, QWidget *parent);
-    void stop();
 
 protected:
     void showEvent(QShowEvent *event) override;
 
 private:
+    void stop();
     void follow();
     void add(const client::Event &event);
     void showRows();

@@ -23,7 +23,6 @@ public:
     /// Borrows the session, which must outlive the page.
     explicit ClusterPage(Session &session, QWidget *parent = nullptr);
 
-    [[nodiscard]] MemberModel &model() { return m_model; }
     void refresh();
 
 private:

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/connect_page.h"
 
+#include "admin-gui/dialogs/question_dialog.h"
+#include "admin-gui/models/display_text.h"
 #include "admin-gui/views/connection_list.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 
-#include <QFileDialog>
 #include <QLabel>
 #include <QLineEdit>
 #include <QPushButton>
@@ -59,7 +60,10 @@ ConnectPage::ConnectPage(QWidget *parent)
     connect(m_connect, &QPushButton::clicked, this, &ConnectPage::submit);
     connect(m_address, &QLineEdit::returnPressed, this, &ConnectPage::submit);
     connect(m_accessFile, &QLineEdit::returnPressed, this, &ConnectPage::submit);
-    connect(m_browse, &QPushButton::clicked, this, &ConnectPage::browseForAccessFile);
+    connect(m_browse, &QPushButton::clicked, this, [this] {
+        askForFile(this, m_accessFile->accessibleName(), {},
+                   [this](const QString &path) { setAccessFile(path); });
+    });
     connect(m_list, &ConnectionList::chosen, this, [this](const Connection &connection) {
         m_address->setText(connection.address);
         m_accessFile->setText(connection.accessFile);
@@ -87,14 +91,6 @@ void ConnectPage::setAccessFile(const QString &path)
         text ? client::nodesIn(*text) : std::vector<base::Endpoint>();
     if (!nodes.empty())
         setAddress(QString::fromUtf8(nodes.front().toString()));
-}
-
-void ConnectPage::browseForAccessFile()
-{
-    const QString path = QFileDialog::getOpenFileName(
-        this, tr("File with the cluster secret or a token"), m_accessFile->text());
-    if (!path.isEmpty())
-        setAccessFile(path);
 }
 
 base::Result<std::shared_ptr<const client::Credentials>> ConnectPage::credentials() const
@@ -151,7 +147,7 @@ void ConnectPage::submit()
     }
     const auto node = parseNodeAddress(m_address->text());
     if (!node)
-        return showFailure(QString::fromUtf8(node.error().message));
+        return showFailure(displaySentence(node.error().message));
     Q_EMIT connectRequested(*node);
 }
 

@@ -43,7 +43,6 @@ protected:
 
 private:
     void submit();
-    void browseForAccessFile();
     void setBusy(bool isBusy);
 
     QLineEdit *m_address;

@@ -33,19 +33,6 @@ auto endStep(const Next &next, const QByteArray &conflict = "Another client has 
     };
 }
 
-QString describeRanges(const KeyActions::Ranges &ranges)
-{
-    qint64 count = 0;
-    for (const KeyRange &range : ranges)
-        count += range.count;
-    const QString keys =
-        displayKeyCount(count, std::ranges::any_of(ranges, &KeyRange::isEstimated));
-    const QString name = displayKey(ranges[0].name);
-    return ranges.size() > 1      ? keys
-           : ranges[0].isFolder() ? KeyActions::tr("%1 under %2").arg(keys, name)
-                                  : KeyActions::tr("“%1”").arg(name);
-}
-
 /// Quotes \a bytes for a shell. Unreadable bytes need the form `$'\xHH'` of bash and zsh.
 QString shellWord(const QByteArray &bytes)
 {
@@ -103,6 +90,9 @@ void KeyActions::copyText(const Ranges &ranges, Text form, const QString &access
                            .arg(verb, shellWord(node), access, shellWord(range.name));
     }
     QGuiApplication::clipboard()->setText(lines.join(u'\n'));
+    Q_EMIT statusMessage(form == Text::Name && ranges[0].isFolder()
+                             ? tr("Copied the prefix. For all its keys, copy a command and run it.")
+                             : tr("Copied"));
 }
 
 void KeyActions::copyValue(const QByteArray &key)
@@ -138,18 +128,21 @@ client::Value KeyActions::withExpiry(const Item &item) const
     return value;
 }
 
-void KeyActions::duplicate(const KeyRange &range, bool isMove)
+void KeyActions::duplicate(const KeyRange &range, bool isMove, const QByteArray &delimiter)
 {
     QLineEdit *field = newField("newName", tr("New name"), nullptr);
     field->setText(displayKey(range.name));
     const QString verb = isMove ? tr("Rename") : tr("Duplicate");
     const Question question{Tone::Accent,
-                            verb + u' ' + describeRanges({range}),
+                            verb + u' ' + displayRanges({range}),
                             tr("Value and expiry stay the same. No existing key is replaced."),
                             {{verb, Question::Kind::Main}, {tr("Cancel")}},
                             field};
     ask(m_page, question, [=, this](int choice) {
-        const QByteArray name = keyFromDisplay(field->text()).value_or("");
+        QByteArray name = keyFromDisplay(field->text()).value_or("");
+        if (range.isFolder() && range.name.endsWith(delimiter) && !name.isEmpty() &&
+            field->text().back().isLetterOrNumber() && !name.endsWith(delimiter))
+            name += delimiter; // A folder stays a folder.
         const auto step = [=, this](const Item &item, const Next &next) {
             const QByteArray target = name + item.entry.key.mid(range.name.size());
             if (name.isEmpty())
@@ -177,7 +170,7 @@ void KeyActions::changeExpiry(const Ranges &ranges)
     field->clear();
     const Question question{
         Tone::Accent,
-        tr("Change the expiry of %1").arg(describeRanges(ranges)),
+        tr("Change the expiry of %1").arg(displayRanges(ranges)),
         tr("Type a time from now up to ten years, such as 90s, 15m, 12h or 7d, or “never”."),
         {{tr("Change"), Question::Kind::Main}, {tr("Cancel")}},
         field};
@@ -211,12 +204,13 @@ void KeyActions::remove(const Ranges &ranges)
         if (!item.entry.version.isEmpty())
             return m_session.client()->remove(item.entry.key, this, endStep(next),
                                               item.entry.version);
-        runToEnd(*m_session.client(),
-                 {client::Method::Delete, "/v1/keys?prefix=" + item.entry.key.toPercentEncoding()},
-                 this, endStep(next));
+        const QByteArray prefix = item.entry.key.toPercentEncoding();
+        const QByteArray query = prefix.isEmpty() ? "all=true" : QByteArray("prefix=" + prefix);
+        runToEnd(*m_session.client(), {client::Method::Delete, "/v1/keys?" + query}, this,
+                 endStep(next));
     };
     const Question question{Tone::Bad,
-                            tr("Delete %1?").arg(describeRanges(ranges)),
+                            tr("Delete %1?").arg(displayRanges(ranges)),
                             std::ranges::any_of(ranges, &KeyRange::isFolder)
                                 ? tr("Keys added to a folder since it was counted are deleted too. "
                                      "This cannot be undone.")

@@ -18,7 +18,7 @@ public:
     void copyText(const Ranges &ranges, Text form, const QString &accessFile = {});
     void copyValue(const QByteArray &key);
     /// Asks for a new name and copies the keys. With \a isMove, deletes each after its copy.
-    void duplicate(const KeyRange &range, bool isMove);
+    void duplicate(const KeyRange &range, bool isMove, const QByteArray &delimiter);
     void changeExpiry(const Ranges &ranges);
     void remove(const Ranges &ranges);
     void exportTo(const Ranges &ranges, const QString &path);

@@ -68,7 +68,6 @@ KeyPanel::KeyPanel(KeySource &source, QWidget *parent)
 
 void KeyPanel::buildFilter()
 {
-
     m_filter->setClearButtonEnabled(true);
     m_filter->addAction(icon("search", Tone::Muted), QLineEdit::LeadingPosition);
     m_filterTimer.setSingleShot(true);
@@ -112,6 +111,8 @@ KeyView *KeyPanel::addView(KeyRows &rows, QAbstractItemView *widget, QHeaderView
     connect(view, &KeyView::keyChosen, this, &KeyPanel::keyChosen);
     connect(view, &KeyView::deleteRequested, this, &KeyPanel::deleteRequested);
     connect(view, &KeyView::copyRequested, this, &KeyPanel::copyRequested);
+    connect(widget->selectionModel(), &QItemSelectionModel::selectionChanged, this,
+            &KeyPanel::updateState, Qt::QueuedConnection);
     widget->setContextMenuPolicy(Qt::CustomContextMenu);
     connect(widget, &QWidget::customContextMenuRequested, this, [this, widget](const QPoint &at) {
         Q_EMIT menuRequested(widget->viewport()->mapToGlobal(at));
@@ -293,7 +294,7 @@ void KeyPanel::updateState()
                                                                   : m_shown->widget());
     m_searchAll->setVisible(!m_typed.isEmpty() && !m_listRows.isSearch());
     m_footer->setText(rows().isLoading() && !rows().hasAnswer() ? tr("Loading…")
-                                                                : rows().summary());
+                                                                : m_shown->summary());
 }
 
 void KeyPanel::resizeEvent(QResizeEvent *event)

@@ -36,6 +36,7 @@ public:
     /// Lists only keys that begin with \a prefix.
     void setFilter(const QByteArray &prefix);
     [[nodiscard]] const QByteArray &prefix() const { return m_typed; }
+    [[nodiscard]] const QByteArray &delimiter() const { return m_folders.delimiter(); }
     /// Reloads the visible rows, or repeats the search.
     void reload();
     void showAsList(const QByteArray &prefix);

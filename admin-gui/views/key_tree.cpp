@@ -131,18 +131,16 @@ void KeyTree::keyPressEvent(QKeyEvent *event)
         QTreeView::keyPressEvent(event);
 }
 
-/// Opens folders that were open before, and a folder that is alone in its parent.
+/// Opens folders that were open before.
 void KeyTree::rowsInserted(const QModelIndex &parent, int first, int last)
 {
     QTreeView::rowsInserted(parent, first, last);
     for (int i = first; i <= last; ++i) {
         const QModelIndex index = m_folders.index(i, 0, parent);
-        if (const auto prefix = m_folders.folderAt(index))
-            QTimer::singleShot(0, this, [this, prefix, row = QPersistentModelIndex(index)] {
-                if (m_openFolders.contains(*prefix) ||
-                    (row.parent().isValid() && m_folders.rowCount(row.parent()) == 1))
-                    expand(row);
-            });
+        if (const auto prefix = m_folders.folderAt(index);
+            prefix && m_openFolders.contains(*prefix))
+            QTimer::singleShot(0, this,
+                               [this, row = QPersistentModelIndex(index)] { expand(row); });
     }
 }
 

@@ -39,17 +39,20 @@ KeyView::KeyView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header)
         if (!m_isMovedByProgram && !m_isSelecting)
             openCurrent();
     });
+    connect(m_widget->selectionModel(), &QItemSelectionModel::selectionChanged, this,
+            [this] { m_isAllSelected &= m_isMovedByProgram; });
     const auto settled = [this] {
         m_isMovedByProgram = false;
         updateCurrentRow();
     };
     connect(&m_rows, &KeyRows::rowsRemoved, this, settled);
-    connect(&m_rows, &KeyRows::modelReset, this, settled);
     connect(&m_rows, &KeyRows::rowsInserted, this, &KeyView::updateCurrentRow);
     connect(&m_rows, &KeyRows::progressed, this, &KeyView::scrollToRevealed);
     connect(&m_rows, &KeyRows::progressed, this, &KeyView::goToEnd, Qt::QueuedConnection);
-    connect(&m_rows, &KeyRows::modelReset, this,
-            [this] { m_isGoingToEnd = m_isSelecting = false; });
+    connect(&m_rows, &KeyRows::modelReset, this, [this, settled] {
+        m_isGoingToEnd = m_isSelecting = m_isAllSelected = false;
+        settled();
+    });
     // When the user scrolls, the list must not jump to a key that appears later.
     connect(m_widget->verticalScrollBar(), &QScrollBar::actionTriggered, this,
             &KeyView::stopReveal);
@@ -119,12 +122,24 @@ void KeyView::updateCurrentRow()
     const QModelIndex current = m_widget->currentIndex();
     const bool isOnFolder =
         current.isValid() && currentKey().isEmpty() && !m_rows.isPlaceholder(current);
-    const QItemSelection selected = m_widget->selectionModel()->selection();
-    const bool hasSeveral = selected.size() > 1 || selected.value(0).height() > 1;
-    if (m_isOpenPending)
+    if (m_isAllSelected)
+        selectAll();
+    else if (m_isOpenPending)
         openCurrent();
-    else if (!isOnFolder && !m_isSelecting && !hasSeveral)
+    else if (!isOnFolder && !m_isSelecting && !hasSeveral())
         markOpen(m_open);
+}
+
+bool KeyView::hasSeveral() const
+{
+    const QItemSelection selected = m_widget->selectionModel()->selection();
+    return selected.size() > 1 || selected.value(0).height() > 1;
+}
+
+void KeyView::selectAll()
+{
+    m_widget->selectAll();
+    m_isAllSelected = hasSeveral();
 }
 
 void KeyView::markOpen(const QByteArray &key)
@@ -143,6 +158,7 @@ void KeyView::markOpen(const QByteArray &key)
     if (isMarked || mayStay)
         return;
     m_isMovedByProgram = true;
+    m_isAllSelected = false;
     m_widget->setAutoScroll(false);
     selection->setCurrentIndex(index,
                                QItemSelectionModel::ClearAndSelect | QItemSelectionModel::Rows);
@@ -195,11 +211,15 @@ void KeyView::goToEnd()
 
 std::vector<KeyRange> KeyView::selection() const
 {
+    if (const auto all = m_isAllSelected ? m_rows.rangeIfPartial() : std::nullopt)
+        return std::vector(all->count > 0 ? 1U : 0U, *all);
     QMap<QByteArray, KeyRange> sorted;
     for (const QItemSelectionRange &rows : m_widget->selectionModel()->selection())
         for (int row = rows.top(); row <= rows.bottom(); ++row) {
             const auto range =
                 m_rows.index(row, 0, rows.parent()).data(KeyRows::RangeRole).value<KeyRange>();
+            if (m_widget->selectionModel()->isSelected(rows.parent()))
+                break;
             if (range.name.isEmpty())
                 return {};
             if (range.isFolder() || !sorted.contains(range.name))
@@ -211,6 +231,16 @@ std::vector<KeyRange> KeyView::selection() const
             !range.name.startsWith(ranges.back().name))
             ranges.push_back(range);
     return ranges;
+}
+
+QString KeyView::summary() const
+{
+    if (!hasSeveral())
+        return m_rows.summary();
+    const std::vector<KeyRange> ranges = selection();
+    return !ranges.empty()   ? tr("Selected: %1").arg(displayRanges(ranges))
+           : m_isAllSelected ? tr("Not all hits are loaded. Press End, then select all.")
+                             : tr("Some keys are not loaded. Select fewer, or all.");
 }
 
 bool KeyView::eventFilter(QObject *, QEvent *event)
@@ -236,6 +266,8 @@ bool KeyView::eventFilter(QObject *, QEvent *event)
         goToEnd();
     else if (press.key() == Qt::Key_Delete)
         Q_EMIT deleteRequested();
+    else if (press.matches(QKeySequence::SelectAll))
+        selectAll();
     else if (press.matches(QKeySequence::Copy))
         Q_EMIT copyRequested();
     else if ((press.key() == Qt::Key_Return || press.key() == Qt::Key_Enter) && isKey)

@@ -31,8 +31,11 @@ public:
     /// Highlights a key that was just written, and scrolls to it when its row is loaded.
     void reveal(const QByteArray &key);
     void stopReveal();
-    /// Returns the selected keys and folders in order, or nothing if some are not loaded.
+    /// Returns the selected keys and folders in order, or nothing if some are not loaded. After
+    /// Ctrl+A, includes the keys that have no row yet.
     [[nodiscard]] std::vector<KeyRange> selection() const;
+    /// Describes the selection if it has several rows, and otherwise all rows.
+    [[nodiscard]] QString summary() const;
 
 Q_SIGNALS:
     void keyChosen(const QByteArray &key);
@@ -48,6 +51,8 @@ private:
     void updateCurrentRow();
     void scrollToRevealed();
     void goToEnd();
+    void selectAll();
+    [[nodiscard]] bool hasSeveral() const;
     [[nodiscard]] QByteArray currentKey() const;
 
     KeyRows &m_rows;
@@ -56,6 +61,7 @@ private:
     QByteArray m_open;
     QByteArray m_revealPending;
     bool m_isSelecting = false; ///< The last input selects rows without opening a key.
+    bool m_isAllSelected = false;
     bool m_isGoingToEnd = false;
     bool m_isMovedByProgram = false; ///< The program changes the current row, not the user.
     bool m_isOpenPending = false;    ///< The user went to a row whose page is not loaded yet.

@@ -5,7 +5,10 @@
 #include "admin-gui/dialogs/connection_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/dialogs/token_dialog.h"
+#include "admin-gui/values/json_editor.h"
 #include "admin-gui/views/browser_page.h"
+#include "admin-gui/views/changes_page.h"
+#include "admin-gui/views/cluster_page.h"
 #include "admin-gui/views/connect_page.h"
 #include "admin-gui/views/header_bar.h"
 #include "admin-gui/views/key_panel.h"
@@ -17,6 +20,7 @@
 #include <QApplication>
 #include <QMenu>
 #include <QMenuBar>
+#include <QPushButton>
 #include <QStackedWidget>
 #include <QToolButton>
 
@@ -90,6 +94,8 @@ void MainWindow::buildMenus()
               [&value] { value.format(); });
     addAction(key, "compact", tr("&Minify"), QKeySequence(tr("Ctrl+Shift+M")), Needs::Editing,
               [&value] { value.minify(); });
+    addAction(key, "edit", tr("Edit string as &text…"), QKeySequence(tr("Ctrl+E")), Needs::Editing,
+              [&value] { value.editString(); });
     key->addSeparator();
     addAction(key, "download", tr("Save value to a f&ile…"), {}, Needs::KeysPage,
               [&value] { value.saveToFile(); });
@@ -105,6 +111,15 @@ void MainWindow::buildMenus()
               [&value] { value.askToDelete(); });
 
     menuBar()->addMenu(m_browser->menu());
+    QMenu *node = menuBar()->addMenu(tr("&Node"));
+    for (QPushButton *button : m_clusterPage->findChildren<QPushButton *>()) {
+        QAction *action = addAction(node, nullptr, button->text(), {}, Needs::Cluster, [=, this] {
+            showPage(HeaderBar::ClusterPage);
+            button->click();
+        });
+        connect(node, &QMenu::aboutToShow, action,
+                [=, this] { action->setEnabled(m_session.isOpen() && button->isEnabled()); });
+    }
     QMenu *view = menuBar()->addMenu(tr("&View"));
     addAction(view, "key", tr("&Keys"), QKeySequence(tr("Ctrl+1")), Needs::Cluster,
               [this] { showPage(HeaderBar::KeysPage); });
@@ -112,6 +127,10 @@ void MainWindow::buildMenus()
               [this] { showPage(HeaderBar::ClusterPage); });
     addAction(view, "history", tr("C&hanges"), QKeySequence(tr("Ctrl+3")), Needs::Cluster,
               [this] { showPage(HeaderBar::ChangesPage); });
+    addAction(view, nullptr, tr("Pause or resume chan&ges"), {}, Needs::Cluster, [this] {
+        showPage(HeaderBar::ChangesPage);
+        m_changes->findChild<QPushButton *>()->click();
+    });
     addAction(view, "search", tr("&Filter keys"), QKeySequence::Find, Needs::Cluster,
               [this, &keys] {
                   showPage(HeaderBar::KeysPage);
@@ -123,11 +142,14 @@ void MainWindow::buildMenus()
               Needs::KeysPage, [&value] { value.find(-1); });
     addAction(view, "folders", tr("F&olders or list"), QKeySequence(tr("Ctrl+Shift+L")),
               Needs::KeysPage, [&keys] { keys.switchView(); });
-    addAction(view, "refresh", tr("&Refresh"), QKeySequence::Refresh, Needs::Cluster, [this] {
-        m_session.pollNow();
-        m_browser->refresh();
-    });
+    QAction *refresh =
+        addAction(view, "refresh", tr("&Refresh"), QKeySequence::Refresh, Needs::Cluster, [this] {
+            m_session.pollNow();
+            m_browser->refresh();
+        });
+    connect(m_header, &HeaderBar::refreshRequested, refresh, &QAction::trigger);
     view->addSeparator();
+    view->addActions(value.findChild<JsonEditor *>()->actions());
     QAction *wrap = addAction(view, "wrap", tr("&Wrap long lines"), QKeySequence(tr("Alt+Z")),
                               Needs::Nothing, [] {});
     wrap->setCheckable(true);

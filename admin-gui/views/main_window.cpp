@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/main_window.h"
 
+#include "admin-gui/models/display_text.h"
 #include "admin-gui/views/browser_page.h"
 #include "admin-gui/views/changes_page.h"
 #include "admin-gui/views/cluster_page.h"
@@ -64,10 +65,6 @@ MainWindow::MainWindow(QWidget *parent)
     connect(m_connectPage, &ConnectPage::cancelRequested, &m_session,
             &Session::disconnectFromCluster);
     connect(m_header, &HeaderBar::pageChosen, this, &MainWindow::showPage);
-    connect(m_header, &HeaderBar::refreshRequested, m_browser, [this] {
-        m_session.pollNow();
-        m_browser->refresh();
-    });
     connect(m_browser, &BrowserPage::statusMessage, this,
             [this](const QString &what) { statusBar()->showMessage(what, kStatusMessageMs); });
     connect(m_browser, &BrowserPage::undoChanged, this, &MainWindow::updateActions);
@@ -148,7 +145,7 @@ void MainWindow::connectTo(const base::Endpoint &node)
         const auto credentials = m_connectPage->credentials();
         if (!credentials) {
             m_stack->setCurrentWidget(m_connectPage);
-            m_connectPage->showFailure(QString::fromUtf8(credentials.error().message));
+            m_connectPage->showFailure(displaySentence(credentials.error().message));
             return;
         }
         m_connection = m_connectPage->connectionTo(node);
@@ -165,7 +162,6 @@ void MainWindow::showState(Session::State state)
     statusBar()->setVisible(isOpen);
     m_header->setVisible(isOpen);
     if (!isOpen) {
-        m_changes->stop();
         m_banner->hideMessage();
         m_wasUnreachable = false;
         m_stack->setCurrentWidget(m_connectPage);

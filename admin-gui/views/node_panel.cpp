@@ -52,8 +52,9 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
     : QFrame(parent)
     , m_session(session)
     , m_title(named(newHelpLabel({}, this), "nodeTitle", "title"))
+    , m_fullness(named(newHelpLabel({}, this), "nodeFullness"))
     , m_rate(named(new Chart(this), "nodeRate"))
-    , m_latency(new Chart(this))
+    , m_latency(named(new Chart(this), "nodeLatency"))
     , m_result(named(newHelpLabel({}, this), "nodeResult"))
 {
     struct Operation
@@ -94,9 +95,15 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
     fillBox(new QVBoxLayout(setRole(this, "card")), QMargins() + space::kLarge, space::kSmall,
             {fillBox(new QHBoxLayout, {}, space::kHuge, {{m_title, 1}, {m_result, 1}}),
              fillBox(new QHBoxLayout, {}, space::kHuge,
-                     {{fillBox(new QVBoxLayout, {}, space::kSmall, {m_rate, m_latency}), 1},
+                     {{fillBox(new QVBoxLayout, {}, space::kSmall,
+                               {m_fullness, {m_rate, 1}, {m_latency, 1}}),
+                       1},
                       {buttons, 1}})});
     connect(&session, &Session::rightsChanged, this, [this] { m_member = {}; });
+    connect(&session, &Session::stateChanged, this, [this](Session::State state) {
+        if (state == Session::State::Idle)
+            m_result->clear();
+    });
 }
 
 void NodePanel::showMember(const base::api::MemberStatus &member)
@@ -109,6 +116,9 @@ void NodePanel::showMember(const base::api::MemberStatus &member)
     }
     m_member = member;
     m_title->setText(tr("Node %1").arg(displayKey(member.address)));
+    m_fullness->setText(
+        tr("Memory used: %1  ·  Disk used: %2")
+            .arg(displayShare(member.memoryUsedPermille), displayShare(member.diskUsedPermille)));
     for (QPushButton *button : findChildren<QPushButton *>())
         button->setEnabled(m_session.rights().isUnlimited &&
                            member.state == (button->objectName() == u"forget" ? "down" : "alive"));
@@ -161,8 +171,9 @@ void NodePanel::run(const QString &title, const QByteArray &operation,
     runToEnd(*node, {client::Method::Post, target}, this, [=, this](const client::Exchange &end) {
         const QString state = operation == "repair" ? tr("started") : tr("done");
         const QString why = displaySentence(end.failure.message);
-        setRole(m_result, why.isEmpty() ? "muted" : "bad")
-            ->setText(what + (why.isEmpty() ? state : why));
+        if (!m_result->text().isEmpty()) // Otherwise the window has left that cluster.
+            setRole(m_result, why.isEmpty() ? "muted" : "bad")
+                ->setText(what + (why.isEmpty() ? state : why));
         node->deleteLater();
     });
 }

@@ -31,6 +31,7 @@ private:
     base::api::MemberStatus m_member;
     std::unique_ptr<client::RestClient> m_client;
     QLabel *m_title;
+    QLabel *m_fullness;
     Chart *m_rate;
     Chart *m_latency;
     QLabel *m_result;

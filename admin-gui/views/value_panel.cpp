@@ -27,7 +27,7 @@
 namespace dynakv::admin {
 
 constexpr int kCheckDelayMs = 150;
-constexpr int kToolTextWidthMin = 820;
+constexpr int kToolTextWidthMin = 900;
 
 ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
     : QWidget(parent)
@@ -97,14 +97,18 @@ QWidget *ValuePanel::newHeader()
     auto *minifyTool =
         add("minifyButton", "compact", tr("Remove the space between the parts (Ctrl+Shift+M)"));
     minifyTool->setText(tr("Minify"));
+    auto *stringTool =
+        add("stringButton", "edit", tr("Edit the string at the cursor as text (Ctrl+E)"));
+    stringTool->setText(tr("String"));
     m_find = add("findButton", "search", tr("Find in the value (F3, or Ctrl+F in it)"));
     m_toFile = add("toFileButton", "download", tr("Save the stored value to a file"));
     auto *fromFile = add("fromFileButton", "upload", tr("Replace the value by a file"));
     auto *remove = add("deleteButton", "delete", tr("Delete this key"));
-    m_textTools = {formatTool, minifyTool};
+    m_textTools = {formatTool, minifyTool, stringTool};
     m_writeTools = {fromFile, remove};
     connect(formatTool, &QToolButton::clicked, this, &ValuePanel::format);
     connect(minifyTool, &QToolButton::clicked, this, &ValuePanel::minify);
+    connect(stringTool, &QToolButton::clicked, this, &ValuePanel::editString);
     connect(m_find, &QToolButton::clicked, &m_display->findBar(), &ValueFindBar::open);
     connect(m_toFile, &QToolButton::clicked, this, &ValuePanel::saveToFile);
     connect(fromFile, &QToolButton::clicked, this, &ValuePanel::replaceFromFile);
@@ -114,8 +118,8 @@ QWidget *ValuePanel::newHeader()
             space::kTiny,
             {fillBox(new QHBoxLayout, {}, space::kSmall, {m_key, m_modified, spring(1)}),
              fillBox(new QHBoxLayout, {}, space::kSmall,
-                     {m_kind, BoxPart(m_facts, 1), formatTool, minifyTool, m_find, m_toFile,
-                      fromFile, remove})});
+                     {m_kind, BoxPart(m_facts, 1), formatTool, minifyTool, stringTool, m_find,
+                      m_toFile, fromFile, remove})});
     return header;
 }
 

@@ -45,6 +45,8 @@ public:
     void review();
     void format();
     void minify();
+    /// Opens the JSON string at the cursor as text, or else the first string with line breaks.
+    void editString();
     void saveToFile();
     void replaceFromFile();
     void setWrapping(bool isOn);

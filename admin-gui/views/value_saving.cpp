@@ -8,6 +8,9 @@
 #include "admin-gui/values/json_text.h"
 #include "admin-gui/values/value_display.h"
 #include "admin-gui/widgets/banner.h"
+#include "admin-gui/widgets/parts.h"
+
+#include <QTextBlock>
 
 #include <utility>
 
@@ -204,8 +207,9 @@ void ValuePanel::compare(const QString &title, const QString &text, const client
         if (isNewer)
             m_document.markAsSeen(theirs, expiry);
         const bool isOneLine = !isText && !mine.contains('\n');
-        m_editor->replaceText(toEditorText(
-            isOneLine ? compactJson(merged, spacesOf(mine).value_or(JsonSpaces())) : merged));
+        if (isText || compactJson(merged) != compactJson(mine))
+            m_editor->replaceText(toEditorText(
+                isOneLine ? compactJson(merged, spacesOf(mine).value_or(JsonSpaces())) : merged));
         m_editor->document()->setModified(true);
         save();
     });
@@ -233,6 +237,48 @@ void ValuePanel::review()
                "to keep. The green lines are saved.")
                 .arg(displayKey(m_document.key())),
             m_document.value());
+}
+
+void ValuePanel::editString()
+{
+    if (!canReformat())
+        return;
+    const QString json = m_editor->document()->toRawText();
+    const QByteArray latin = json.toLatin1(); // Has the same positions as the editor.
+    QTextCursor cursor = m_editor->textCursor();
+    const qsizetype from = cursor.selectionStart();
+    const qsizetype lineEnd = cursor.block().position() + cursor.block().length();
+    cursor.clearSelection();
+    for (qsizetype at = 0, end = 0; (at = latin.indexOf('"', end)) >= 0;) {
+        end = afterString(latin, at);
+        const bool isAtCursor =
+            at < lineEnd && end >= from && !latin.mid(end, 9).trimmed().startsWith(':');
+        if (isAtCursor || (!cursor.hasSelection() && latin.mid(at, end - at).contains("\\n"))) {
+            cursor.setPosition(int(at));
+            cursor.setPosition(int(end), QTextCursor::KeepAnchor);
+        }
+        if (isAtCursor)
+            break;
+    }
+    const ValueView view = viewOf({cursor.selectedText().toUtf8()}, true, {ValueKind::Text});
+    if (!view.isString || !view.isEditable())
+        return Q_EMIT statusMessage(view.isString ? view.fault : tr("Click into a string first"));
+    auto *text = named(new JsonEditor, "stringEditor");
+    text->setAccessibleName(tr("String"));
+    text->setPlain(true);
+    text->setPlainText(toEditorText(view.text));
+    text->setMinimumSize(640, 320);
+    m_isAsking = true;
+    askAboutKey({Tone::Accent,
+                 tr("Edit the string as text"),
+                 tr("Line breaks and quotes are escaped for you."),
+                 {{tr("&Apply"), Question::Kind::Main}, {tr("Cancel")}},
+                 text},
+                [=, this](int choice) mutable {
+                    m_isAsking = false;
+                    if (choice == 0 && text->document()->isModified())
+                        cursor.insertText(toEditorText(view.toStored(text->json())));
+                });
 }
 
 void ValuePanel::askAboutConflict(KeyDocument::Conflict conflict)
