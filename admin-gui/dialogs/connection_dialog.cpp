@@ -1,30 +1,21 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/dialogs/connection_dialog.h"
 
+#include "admin-gui/models/display_text.h"
 #include "admin-gui/widgets/cluster_colour.h"
 #include "admin-gui/widgets/parts.h"
 #include "admin-gui/widgets/text_label.h"
 
 #include <QCheckBox>
 #include <QComboBox>
-#include <QCoreApplication>
 #include <QDialog>
 #include <QDialogButtonBox>
 #include <QLineEdit>
 #include <QPushButton>
 
 namespace dynakv::admin {
-namespace {
 
 constexpr int kNameMax = 40;
-constexpr int kWidth = 380;
-
-QString tr(const char *text)
-{
-    return QCoreApplication::translate("ConnectionDialog", text);
-}
-
-} // namespace
 
 void openConnectionDialog(QWidget *parent, const Connection &connection,
                           std::function<void(const Connection &)> save)
@@ -33,7 +24,7 @@ void openConnectionDialog(QWidget *parent, const Connection &connection,
     dialog->setAttribute(Qt::WA_DeleteOnClose);
     dialog->setWindowTitle(tr("Connection"));
     dialog->setWindowModality(Qt::WindowModal);
-    dialog->setMinimumWidth(kWidth);
+    dialog->setMinimumWidth(380);
     auto *name = named(new QLineEdit(connection.name, dialog), "connectionName");
     name->setAccessibleName(tr("Name"));
     name->setMaxLength(kNameMax);

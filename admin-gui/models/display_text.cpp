@@ -11,11 +11,6 @@
 namespace dynakv::admin {
 namespace {
 
-QString tr(const char *text)
-{
-    return QCoreApplication::translate("DisplayText", text);
-}
-
 void appendEscaped(QString &text, QByteArrayView bytes)
 {
     for (const char byte : bytes) {
@@ -52,6 +47,11 @@ int hexDigit(QChar c)
 }
 
 } // namespace
+
+QString tr(const char *text)
+{
+    return QCoreApplication::translate("Admin", text);
+}
 
 QString displayKey(const QByteArray &key)
 {

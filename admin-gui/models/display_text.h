@@ -9,6 +9,8 @@
 /// Converts keys, sizes and times to text for the screen.
 namespace dynakv::admin {
 
+/// Translates a text outside of a class.
+QString tr(const char *text);
 /// Returns \a key as readable text on one line. Doubles backslashes and writes unreadable bytes as
 /// `\xHH`, so that two different keys never look the same.
 QString displayKey(const QByteArray &key);

@@ -21,9 +21,9 @@ QString displayRanges(const std::vector<KeyRange> &ranges)
         displayKeyCount(count, std::ranges::any_of(ranges, &KeyRange::isEstimated));
     const QString name = displayKey(ranges[0].name);
     return ranges.size() > 1      ? keys
-           : name.isEmpty()       ? KeyRows::tr("everything (%1)").arg(keys)
-           : ranges[0].isFolder() ? KeyRows::tr("%1 under %2").arg(keys, name)
-                                  : KeyRows::tr("“%1”").arg(name);
+           : name.isEmpty()       ? tr("everything (%1)").arg(keys)
+           : ranges[0].isFolder() ? tr("%1 under %2").arg(keys, name)
+                                  : tr("“%1”").arg(name);
 }
 
 KeyRows::KeyRows(KeySource &source, QObject *parent)
@@ -92,8 +92,6 @@ QVariant KeyRows::cell(const KeyEntry &entry, int column, int role)
         return entry.key;
     case RangeRole:
         return QVariant::fromValue(KeyRange{entry.key, entry.version});
-    case VersionRole:
-        return entry.version;
     default:
         return {};
     }

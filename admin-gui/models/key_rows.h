@@ -50,9 +50,8 @@ public:
     enum Column { KeyColumn, SizeColumn, ExpiresColumn, UpdatedColumn, ColumnCount };
     enum Role {
         KeyRole = Qt::UserRole, ///< The whole key, or empty if the row is not a key.
-        VersionRole,
-        CountRole, ///< The number of keys in a folder, as text.
-        RangeRole, ///< The KeyRange of a key or folder.
+        CountRole,              ///< The number of keys in a folder, as text.
+        RangeRole,              ///< The KeyRange of a key or folder.
     };
 
     /// Starts again with the first keys of \a prefix.

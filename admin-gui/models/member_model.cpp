@@ -3,7 +3,6 @@
 
 #include "admin-gui/models/display_text.h"
 
-#include <QCoreApplication>
 #include <QLocale>
 
 #include <algorithm>
@@ -23,8 +22,7 @@ QString roundTrip(const MemberStatus &member)
 {
     if (member.isSelf || !member.rttMs || member.state == "down")
         return unknown();
-    return MemberModel::tr("%1 ms").arg(
-        QLocale().toString(*member.rttMs, 'f', *member.rttMs < 10 ? 1 : 0));
+    return tr("%1 ms").arg(QLocale().toString(*member.rttMs, 'f', *member.rttMs < 10 ? 1 : 0));
 }
 
 /// Returns how many changes the node in use still has to send to \a member.
@@ -35,7 +33,7 @@ QString behind(const MemberStatus &member)
     if (*member.hintsPending > 0)
         return displayKeyCount(*member.hintsPending);
     const qint64 seconds = member.replicationLagMs.value_or(0) / 1000;
-    return seconds > 0 ? displayDuration(seconds) : MemberModel::tr("Nothing");
+    return seconds > 0 ? displayDuration(seconds) : tr("Nothing");
 }
 
 /// Sorts by address, then by ID. A member that lost its disk returns with a new ID and its old
@@ -72,23 +70,10 @@ QString problemText(const std::vector<base::api::MemberProblem> &problems)
 
 QString displayState(const QByteArray &state)
 {
-    static const std::pair<const char *, const char *> kWords[] = {
-        {"joining", QT_TRANSLATE_NOOP("MemberState", "Joining")},
-        {"alive", QT_TRANSLATE_NOOP("MemberState", "Up")},
-        {"suspect", QT_TRANSLATE_NOOP("MemberState", "Suspect")},
-        {"down", QT_TRANSLATE_NOOP("MemberState", "Down")},
-        {"leaving", QT_TRANSLATE_NOOP("MemberState", "Leaving")},
-        {"left", QT_TRANSLATE_NOOP("MemberState", "Left")},
-    };
-    for (const auto &[name, word] : kWords)
-        if (state == name)
-            return QCoreApplication::translate("MemberState", word);
-    return displayKey(state);
-}
-
-MemberModel::MemberModel(QObject *parent)
-    : QAbstractTableModel(parent)
-{
+    const QByteArrayList known{"joining", "suspect", "down", "leaving", "left"};
+    return state == "alive"        ? tr("Up")
+           : known.contains(state) ? displaySentence(state).chopped(1)
+                                   : displayKey(state);
 }
 
 void MemberModel::setMembers(std::vector<MemberStatus> members, const QByteArray &inUse,

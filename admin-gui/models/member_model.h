@@ -32,8 +32,6 @@ public:
     /// ProblemsRole: what an operator should look at, one sentence a line.
     enum Role { StateRole = Qt::UserRole, InUseRole, AddressRole, IdRole, ProblemsRole };
 
-    explicit MemberModel(QObject *parent = nullptr);
-
     /// \a inUse is the address of the node that sent the status. \a nowMs is the time on that node.
     void setMembers(std::vector<base::api::MemberStatus> members, const QByteArray &inUse,
                     qint64 nowMs);

@@ -101,11 +101,7 @@ void JsonEditor::pressGutter(QMouseEvent *event)
 void JsonEditor::addFoldActions()
 {
     const auto add = [this](const QString &text, const QKeySequence &shortcut, auto run) {
-        auto *action = new QAction(text, this);
-        action->setShortcut(shortcut);
-        action->setShortcutContext(Qt::WidgetShortcut);
-        connect(action, &QAction::triggered, this, run);
-        addAction(action);
+        addAction(text, shortcut, this, run)->setShortcutContext(Qt::WidgetShortcut);
     };
     add(tr("&Fold"), QKeySequence::ZoomOut,
         [this] { fold(folds::containerAt(textCursor().block())); });

@@ -1,21 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/json_highlighter.h"
 
+#include "admin-gui/values/json_text.h"
 #include "admin-gui/widgets/tokens.h"
 
 namespace dynakv::admin {
 namespace {
-
-int endOfString(const QString &text, int at)
-{
-    for (++at; at < text.size(); ++at) {
-        if (text[at] == QLatin1Char('\\'))
-            ++at;
-        else if (text[at] == QLatin1Char('"'))
-            return at + 1;
-    }
-    return static_cast<int>(text.size());
-}
 
 bool isName(const QString &text, int after)
 {
@@ -40,11 +30,12 @@ QList<QTextLayout::FormatRange> jsonFormats(const QString &line)
         formats.append({start, end - start, {}});
         formats.last().format.setForeground(colour);
     };
+    const QByteArray latin = line.toLatin1(); // Has the same positions.
     const int size = static_cast<int>(line.size());
     for (int at = 0; at < size;) {
         int end = at + 1;
         if (line[at] == QLatin1Char('"')) {
-            end = endOfString(line, at);
+            end = static_cast<int>(afterString(latin, at));
             add(at, end, isName(line, end) ? colours.jsonName : colours.jsonText);
         } else if (isPartOfWord(line[at])) {
             while (end < size && isPartOfWord(line[end]))

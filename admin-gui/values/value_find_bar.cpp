@@ -35,12 +35,10 @@ void paintMatch(QPainter &painter, const QRectF &box, bool isSelected)
 
 ValueFindBar::ValueFindBar(QWidget *parent)
     : QFrame(parent)
-    , m_field(named(new QLineEdit(this), "findField"))
+    , m_field(newField("findField", tr("Find in the value"), this))
     , m_count(named(new TextLabel(this), "findCount", "muted"))
 {
     named(this, "findBar", "panelHeader");
-    m_field->setPlaceholderText(tr("Find in the value"));
-    m_field->setAccessibleName(tr("Find in the value"));
     m_field->setMaxLength(kPatternLengthMax);
     m_field->addAction(icon("search", Tone::Muted), QLineEdit::LeadingPosition);
     m_steps = {newTool("findPrevious", {}, tr("Previous match (Shift+F3)"), this),

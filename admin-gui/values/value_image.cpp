@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/value_image.h"
 
+#include "admin-gui/models/display_text.h"
 #include "admin-gui/widgets/tokens.h"
 
 #include <QBuffer>
@@ -48,22 +49,20 @@ DecodedImage decodeImage(const QByteArray &file)
     QImageReader reader(&buffer);
     reader.setAutoTransform(true);
     if (!reader.canRead())
-        return {{}, {}, ValueImage::tr("No installed Qt plugin can read this image.")};
+        return {{}, {}, tr("No installed Qt plugin can read this image.")};
     if (reader.format().startsWith("svg") && !isHarmlessDrawing(file))
-        return {{},
-                {},
-                ValueImage::tr("This drawing refers to other parts or files, so it is not drawn.")};
+        return {{}, {}, tr("This drawing refers to other parts or files, so it is not drawn.")};
     QSize size = reader.size();
     if (size.isEmpty())
-        return {{}, size, ValueImage::tr("This image is damaged.")};
+        return {{}, size, tr("This image is damaged.")};
     if (qint64{size.width()} * size.height() > kPixelsMax)
-        return {{}, size, ValueImage::tr("This image is too large to show.")};
+        return {{}, size, tr("This image is too large to show.")};
     if (std::max(size.width(), size.height()) > kShownSideMax)
         reader.setScaledSize(size.scaled(kShownSideMax, kShownSideMax, Qt::KeepAspectRatio));
     if (reader.transformation() & QImageIOHandler::TransformationRotate90)
         size.transpose();
     const QImage image = reader.read();
-    return {image, size, image.isNull() ? ValueImage::tr("This image is damaged.") : QString()};
+    return {image, size, image.isNull() ? tr("This image is damaged.") : QString()};
 }
 
 ValueImage::ValueImage(QWidget *parent)

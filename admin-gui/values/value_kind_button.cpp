@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/value_kind_button.h"
 
-#include <QActionGroup>
 #include <QMenu>
 
 namespace dynakv::admin {
 
 ValueKindButton::ValueKindButton(QWidget *parent)
     : QToolButton(parent)
-    , m_group(new QActionGroup(this))
 {
     setObjectName(QStringLiteral("valueKind"));
     setToolTip(tr("Choose how the value is shown"));
@@ -28,7 +26,6 @@ QAction *ValueKindButton::addChoice(const QString &text, const ValueChoice &choi
 {
     QAction *action = menu()->addAction(text);
     action->setCheckable(true);
-    m_group->addAction(action);
     m_choices.emplace_back(action, choice);
     connect(action, &QAction::triggered, this, [this, choice] { Q_EMIT chosen(choice); });
     return action;

@@ -5,8 +5,6 @@
 
 #include <QToolButton>
 
-class QActionGroup;
-
 namespace dynakv::admin {
 
 /// Shows the format of a value and lets the user choose another one.
@@ -25,7 +23,6 @@ Q_SIGNALS:
 private:
     QAction *addChoice(const QString &text, const ValueChoice &choice);
 
-    QActionGroup *m_group;
     std::vector<std::pair<QAction *, ValueChoice>> m_choices;
     QAction *m_asStored; ///< Available only for compressed values.
 };

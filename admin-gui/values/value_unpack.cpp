@@ -3,8 +3,6 @@
 
 #include "admin-gui/models/display_text.h"
 
-#include <QCoreApplication>
-
 #include <zlib.h>
 
 #include <algorithm>
@@ -77,12 +75,10 @@ std::optional<Unpacked> unpack(const QByteArray &bytes)
     case Outcome::Damaged:
         if (!isMarked)
             return std::nullopt;
-        result.fault = QCoreApplication::translate(
-            "Unpack", "This gzip value is damaged and cannot be unpacked.");
+        result.fault = tr("This gzip value is damaged and cannot be unpacked.");
         break;
     case Outcome::TooLarge:
-        result.fault = QCoreApplication::translate(
-                           "Unpack", "This %1 value unpacks to more than %2, so it is left packed.")
+        result.fault = tr("This %1 value unpacks to more than %2, so it is left packed.")
                            .arg(result.format, displaySize(kUnpackedBytesMax));
         break;
     }

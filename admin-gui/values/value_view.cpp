@@ -5,15 +5,8 @@
 #include "admin-gui/values/value_unpack.h"
 #include "shared/text/strict_json.h"
 
-#include <QCoreApplication>
-
 namespace dynakv::admin {
 namespace {
-
-QString tr(const char *text)
-{
-    return QCoreApplication::translate("ValueView", text);
-}
 
 ValueLines::Form formOf(ValueKind kind)
 {

@@ -55,15 +55,10 @@ ValueViewer::ValueViewer(QWidget *parent)
     setViewportMargins(0, kTextMargin, 0, 0);
     viewport()->setCursor(Qt::IBeamCursor);
     setContextMenuPolicy(Qt::ActionsContextMenu);
-    const auto add = [this](const QString &text, QKeySequence::StandardKey key, auto run) {
-        auto *action = new QAction(text, this);
-        action->setShortcut(key);
+    addAction(tr("&Copy"), QKeySequence::Copy, this, &ValueViewer::copy);
+    addAction(tr("Select &all"), QKeySequence::SelectAll, this, &ValueViewer::selectAll);
+    for (QAction *action : actions())
         action->setShortcutContext(Qt::WidgetShortcut);
-        connect(action, &QAction::triggered, this, run);
-        addAction(action);
-    };
-    add(tr("&Copy"), QKeySequence::Copy, &ValueViewer::copy);
-    add(tr("Select &all"), QKeySequence::SelectAll, &ValueViewer::selectAll);
 }
 
 void ValueViewer::setLines(ValueLines lines)

@@ -5,7 +5,6 @@ dynakv_library(dynakv_admin_views
         changes_page.h changes_page.cpp
         cluster_page.h cluster_page.cpp
         connect_page.h connect_page.cpp
-        connection_list.h connection_list.cpp
         folder_choice.h folder_choice.cpp
         header_bar.h header_bar.cpp
         key_actions.h key_actions.cpp

@@ -116,20 +116,14 @@ void ClusterPage::buildTable()
     header->setSectionResizeMode(QHeaderView::ResizeToContents);
     header->setStretchLastSection(true);
     m_table->setMinimumHeight(5 * kRowHeight);
-    auto *copyId = new QAction(tr("Copy node ID"), m_table);
-    copyId->setObjectName(QStringLiteral("copyNodeIdAction"));
-    connect(copyId, &QAction::triggered, this, [this] {
+    m_table->addAction(tr("Use this node"), this, [this] {
+        if (const auto node = base::parseEndpoint(
+                m_table->currentIndex().data(MemberModel::AddressRole).toByteArray()))
+            m_session.useNode(*node);
+    });
+    m_table->addAction(tr("Copy node ID"), this, [this] {
         QGuiApplication::clipboard()->setText(
             m_table->currentIndex().data(MemberModel::IdRole).toString());
-    });
-    auto *use = new QAction(tr("Use this node"), m_table);
-    use->setObjectName(QStringLiteral("useNodeAction"));
-    m_table->addActions({use, copyId});
-    connect(use, &QAction::triggered, this, [this] {
-        const auto node = base::parseEndpoint(
-            m_table->currentIndex().data(MemberModel::AddressRole).toByteArray());
-        if (node)
-            m_session.useNode(*node);
     });
 }
 

@@ -1,20 +1,32 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/connect_page.h"
 
+#include "admin-gui/dialogs/connection_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
-#include "admin-gui/views/connection_list.h"
+#include "admin-gui/widgets/cluster_colour.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 
 #include <QLabel>
 #include <QLineEdit>
 #include <QPushButton>
+#include <QToolButton>
 
 namespace dynakv::admin {
 
 constexpr int kCardWidth = 460;
 constexpr int kMarkSize = 56;
+
+static QString connectionText(const Connection &connection)
+{
+    QString text = connection.name.isEmpty()
+                       ? connection.address
+                       : connection.name + QStringLiteral("  ·  ") + connection.address;
+    if (connection.isReadOnly)
+        text += QStringLiteral("  ·  ") + tr("read only");
+    return text.replace(QLatin1Char('&'), QLatin1String("&&"));
+}
 
 ConnectPage::ConnectPage(QWidget *parent)
     : QScrollArea(parent)
@@ -23,7 +35,7 @@ ConnectPage::ConnectPage(QWidget *parent)
     , m_browse(new QPushButton(tr("Choose…"), this))
     , m_connect(named(new QPushButton(this), "connectButton", "primary"))
     , m_message(named(newHelpLabel({}, this), "connectMessage"))
-    , m_list(new ConnectionList(this))
+    , m_list(new QWidget(this))
 {
     setObjectName(QStringLiteral("connectPage"));
     auto *mark = new QLabel(this);
@@ -64,11 +76,8 @@ ConnectPage::ConnectPage(QWidget *parent)
         askForFile(this, m_accessFile->accessibleName(), {},
                    [this](const QString &path) { setAccessFile(path); });
     });
-    connect(m_list, &ConnectionList::chosen, this, [this](const Connection &connection) {
-        m_address->setText(connection.address);
-        m_accessFile->setText(connection.accessFile);
-        submit();
-    });
+    fillBox(new QVBoxLayout(m_list), {0, space::kSmall, 0, 0}, space::kTiny, {});
+    refreshList();
     if (const std::vector<Connection> all = connections::all(); !all.empty()) {
         m_address->setText(all.front().address);
         m_accessFile->setText(all.front().accessFile);
@@ -123,16 +132,14 @@ void ConnectPage::setBusy(bool isBusy)
 void ConnectPage::showBusy(const QString &address)
 {
     setBusy(true);
-    setRole(m_message, "muted");
-    m_message->setText(tr("Connecting to %1…").arg(address));
+    setRole(m_message, "muted")->setText(tr("Connecting to %1…").arg(address));
     m_message->show();
 }
 
 void ConnectPage::showFailure(const QString &why)
 {
     setBusy(false);
-    setRole(m_message, "bad");
-    m_message->setText(why);
+    setRole(m_message, "bad")->setText(why);
     m_message->setVisible(!why.isEmpty());
     m_address->setFocus();
     m_address->selectAll();
@@ -153,7 +160,53 @@ void ConnectPage::submit()
 
 void ConnectPage::refreshList()
 {
-    m_list->refresh();
+    while (QLayoutItem *item = m_list->layout()->takeAt(0)) {
+        delete item->widget();
+        delete item;
+    }
+    const std::vector<Connection> all = connections::all();
+    m_list->setVisible(!all.empty());
+    m_list->layout()->addWidget(setRole(new QLabel(tr("Connections"), this), "field"));
+    for (const Connection &each : all)
+        addRow(each);
+}
+
+void ConnectPage::addRow(const Connection &connection)
+{
+    auto *row = new QWidget(this);
+    auto *open =
+        named(new QPushButton(clusterIcon(connection.colour), connectionText(connection), row),
+              "savedConnection", "row");
+    open->setToolTip(connection.accessFile);
+    open->setAutoDefault(false);
+    open->setMinimumWidth(0);
+    open->setSizePolicy(QSizePolicy::Ignored, QSizePolicy::Fixed);
+    QToolButton *edit =
+        newTool("editConnection", icon("edit", Tone::Muted), tr("Name, colour and read only"), row);
+    edit->setAccessibleName(tr("Edit the connection %1").arg(connection.title()));
+    QToolButton *forget =
+        newTool("forgetConnection", icon("close", Tone::Muted), tr("Forget this connection"), row);
+    forget->setAccessibleName(tr("Forget the connection %1").arg(connection.title()));
+    fillBox(new QHBoxLayout(row), {}, space::kTiny, {{open, 1}, edit, forget});
+    m_list->layout()->addWidget(row);
+    connect(open, &QPushButton::clicked, this, [this, connection] {
+        m_address->setText(connection.address);
+        m_accessFile->setText(connection.accessFile);
+        submit();
+    });
+    connect(edit, &QToolButton::clicked, this, [this, connection] {
+        openConnectionDialog(this, connection, [this](const Connection &changed) {
+            connections::remember(changed);
+            refreshList();
+        });
+    });
+    connect(
+        forget, &QToolButton::clicked, this,
+        [this, connection] {
+            connections::forget(connection);
+            refreshList();
+        },
+        Qt::QueuedConnection);
 }
 
 void ConnectPage::showEvent(QShowEvent *event)

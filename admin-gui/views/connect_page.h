@@ -15,8 +15,6 @@ class QPushButton;
 
 namespace dynakv::admin {
 
-class ConnectionList;
-
 /// The first page: asks for the address of any node, and offers the saved connections.
 class ConnectPage final : public QScrollArea
 {
@@ -43,6 +41,7 @@ protected:
 
 private:
     void submit();
+    void addRow(const Connection &connection);
     void setBusy(bool isBusy);
 
     QLineEdit *m_address;
@@ -50,7 +49,7 @@ private:
     QPushButton *m_browse;
     QPushButton *m_connect;
     QLabel *m_message;
-    ConnectionList *m_list;
+    QWidget *m_list; ///< The saved connections.
     bool m_isBusy = false;
 };
 

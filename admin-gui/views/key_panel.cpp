@@ -149,7 +149,7 @@ KeyRows &KeyPanel::rows() const
 void KeyPanel::start(const QByteArray &clusterId, const QByteArray &scope)
 {
     m_scope = scope;
-    setFilter(scope);
+    m_filter->setText(displayKey(scope));
     m_tree->forgetOpenFolders();
     m_choice->recognise(clusterId, m_source, scope);
     applyFilter();
@@ -170,11 +170,6 @@ void KeyPanel::focusFilter()
     m_filter->selectAll();
 }
 
-void KeyPanel::setFilter(const QByteArray &prefix)
-{
-    m_filter->setText(displayKey(prefix));
-}
-
 void KeyPanel::setCanCreate(bool canCreate)
 {
     m_add->setEnabled(canCreate);
@@ -187,7 +182,7 @@ void KeyPanel::switchView()
 
 void KeyPanel::showAsList(const QByteArray &prefix)
 {
-    setFilter(prefix);
+    m_filter->setText(displayKey(prefix));
     m_choice->useList();
     m_listView->widget()->setFocus();
 }

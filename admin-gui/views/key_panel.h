@@ -33,8 +33,6 @@ public:
     void start(const QByteArray &clusterId, const QByteArray &scope);
     void stop();
     void focusFilter();
-    /// Lists only keys that begin with \a prefix.
-    void setFilter(const QByteArray &prefix);
     [[nodiscard]] const QByteArray &prefix() const { return m_typed; }
     [[nodiscard]] const QByteArray &delimiter() const { return m_folders.delimiter(); }
     /// Reloads the visible rows, or repeats the search.

@@ -149,11 +149,11 @@ void MainWindow::buildMenus()
         });
     connect(m_header, &HeaderBar::refreshRequested, refresh, &QAction::trigger);
     view->addSeparator();
-    view->addActions(value.findChild<JsonEditor *>()->actions());
+    view->addActions(value.editor()->actions());
     QAction *wrap = addAction(view, "wrap", tr("&Wrap long lines"), QKeySequence(tr("Alt+Z")),
                               Needs::Nothing, [] {});
     wrap->setCheckable(true);
-    connect(wrap, &QAction::toggled, &value, &ValuePanel::setWrapping);
+    connect(wrap, &QAction::toggled, value.editor(), &JsonEditor::setWrapping);
     QMenu *theme = view->addMenu(icon("theme", Tone::Muted), tr("&Theme"));
     auto *group = new QActionGroup(this);
     const std::pair<QString, ThemeChoice> themes[] = {

@@ -375,11 +375,6 @@ void ValuePanel::replaceLayout(const QByteArray &json)
     checkText();
 }
 
-void ValuePanel::setWrapping(bool isOn)
-{
-    m_editor->setWrapping(isOn);
-}
-
 void ValuePanel::find(int step)
 {
     if (m_stack->currentWidget() == m_page)

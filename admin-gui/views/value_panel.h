@@ -49,7 +49,7 @@ public:
     void editString();
     void saveToFile();
     void replaceFromFile();
-    void setWrapping(bool isOn);
+    [[nodiscard]] JsonEditor *editor() const { return m_editor; }
     /// Finds the next match in the value, or the previous one if \a step is -1.
     void find(int step);
     /// Reloads the open key, because another client changed it. Keeps unsaved text and shows a

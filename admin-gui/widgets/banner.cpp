@@ -5,7 +5,6 @@
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 
-#include <QEvent>
 #include <QLabel>
 #include <QPainter>
 #include <QPushButton>
@@ -15,15 +14,14 @@ namespace dynakv::admin {
 
 Banner::Banner(QWidget *parent)
     : QFrame(parent)
-    , m_icon(new QLabel(this))
     , m_text(newHelpLabel({}, this))
     , m_action(named(new QPushButton(this), "bannerAction"))
 {
     setObjectName(QStringLiteral("banner"));
     m_text->setObjectName(QStringLiteral("bannerText"));
     auto *close = newTool("bannerClose", icon("close", Tone::Muted), tr("Hide this message"), this);
-    fillBox(new QHBoxLayout(this), {space::kLarge, space::kSmall, space::kSmall, space::kSmall},
-            space::kMedium, {m_icon, {m_text, 1}, m_action, close});
+    fillBox(new QHBoxLayout(this), {3 * space::kLarge, space::kSmall, space::kSmall, space::kSmall},
+            space::kMedium, {{m_text, 1}, m_action, close});
     m_timer.setSingleShot(true);
     connect(m_action, &QPushButton::clicked, this, [this] {
         const auto run = m_run; // A copy, because the action may show another message.
@@ -44,7 +42,6 @@ void Banner::showMessage(Tone tone, const QString &text, const BannerAction &act
     m_action->setText(action.text);
     m_action->setVisible(!action.text.isEmpty());
     m_run = action.run;
-    refreshIcon();
     m_timer.stop();
     if (seconds > 0)
         m_timer.start(seconds * 1000);
@@ -63,24 +60,13 @@ QString Banner::text() const
     return m_text->text();
 }
 
-void Banner::changeEvent(QEvent *event)
-{
-    QFrame::changeEvent(event);
-    if (event->type() == QEvent::PaletteChange)
-        refreshIcon();
-}
-
 void Banner::paintEvent(QPaintEvent *)
 {
     QPainter painter(this);
     painter.fillRect(rect(), tokens().tintOf(m_tone));
     painter.fillRect(QRect(0, 0, 4, height()), tokens().of(m_tone));
     painter.fillRect(QRect(0, height() - 1, width(), 1), tokens().border);
-}
-
-void Banner::refreshIcon()
-{
-    m_icon->setPixmap(iconPixmap(toneIcon(m_tone), m_tone, 20, devicePixelRatioF()));
+    icon(toneIcon(m_tone), m_tone).paint(&painter, space::kLarge, height() / 2 - 10, 20, 20);
 }
 
 } // namespace dynakv::admin

@@ -36,14 +36,10 @@ public:
     [[nodiscard]] Tone tone() const { return m_tone; }
 
 protected:
-    void changeEvent(QEvent *event) override;
     void paintEvent(QPaintEvent *event) override;
 
 private:
-    void refreshIcon();
-
     Tone m_tone = Tone::Text;
-    QLabel *m_icon;
     QLabel *m_text;
     QPushButton *m_action;
     std::function<void()> m_run;

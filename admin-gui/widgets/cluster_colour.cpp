@@ -1,31 +1,23 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/widgets/cluster_colour.h"
 
+#include "admin-gui/models/display_text.h"
 #include "admin-gui/widgets/icon.h"
 
-#include <QCoreApplication>
 #include <QPainter>
 
 namespace dynakv::admin {
-namespace {
 
 constexpr int kDotPixels = 64;
 
-QString word(const char *text)
-{
-    return QCoreApplication::translate("ClusterColour", text);
-}
-
-} // namespace
-
 std::array<ClusterColour, 6> clusterColours()
 {
-    return {{{QString(), word("None"), QColor()},
-             {QStringLiteral("red"), word("Red"), QColor(0xd6, 0x3b, 0x3b)},
-             {QStringLiteral("orange"), word("Orange"), QColor(0xd9, 0x7a, 0x06)},
-             {QStringLiteral("green"), word("Green"), QColor(0x2b, 0x9a, 0x55)},
-             {QStringLiteral("blue"), word("Blue"), QColor(0x2f, 0x7b, 0xe0)},
-             {QStringLiteral("purple"), word("Purple"), QColor(0x93, 0x5a, 0xdb)}}};
+    return {{{QString(), tr("None"), QColor()},
+             {QStringLiteral("red"), tr("Red"), QColor(0xd6, 0x3b, 0x3b)},
+             {QStringLiteral("orange"), tr("Orange"), QColor(0xd9, 0x7a, 0x06)},
+             {QStringLiteral("green"), tr("Green"), QColor(0x2b, 0x9a, 0x55)},
+             {QStringLiteral("blue"), tr("Blue"), QColor(0x2f, 0x7b, 0xe0)},
+             {QStringLiteral("purple"), tr("Purple"), QColor(0x93, 0x5a, 0xdb)}}};
 }
 
 QColor clusterColour(const QString &id)

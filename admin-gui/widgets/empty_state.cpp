@@ -4,8 +4,8 @@
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 
-#include <QEvent>
 #include <QLabel>
+#include <QPainter>
 #include <QPushButton>
 
 #include <algorithm>
@@ -17,15 +17,14 @@ constexpr int kTextWidthMax = 380;
 
 EmptyState::EmptyState(QWidget *parent)
     : QWidget(parent)
-    , m_icon(new QLabel(this))
     , m_title(newHelpLabel({}, this, "title"))
     , m_help(newHelpLabel({}, this, "muted"))
     , m_action(named(new QPushButton(this), "emptyAction"))
 {
-    for (QLabel *label : {m_icon, m_title, m_help})
+    for (QLabel *label : {m_title, m_help})
         label->setAlignment(Qt::AlignCenter);
     fillBox(new QVBoxLayout(this), QMargins() + space::kHuge, space::kSmall,
-            {spring(2), BoxPart(m_icon, 0, Qt::AlignHCenter), BoxPart(m_title, 0, Qt::AlignHCenter),
+            {spring(2), gap(kIconSize + space::kSmall), BoxPart(m_title, 0, Qt::AlignHCenter),
              BoxPart(m_help, 0, Qt::AlignHCenter), gap(space::kSmall),
              BoxPart(m_action, 0, Qt::AlignHCenter), spring(3)});
     m_action->setAutoDefault(true); // Enter presses the focused button.
@@ -42,7 +41,7 @@ void EmptyState::setContent(const QByteArray &iconName, const QString &title, co
     m_help->setVisible(!help.isEmpty());
     m_action->setText(action);
     m_action->setVisible(!action.isEmpty());
-    refreshIcon();
+    update();
 }
 
 /// Sets fixed widths, because Qt gives a wrapped label of variable width too little height.
@@ -54,17 +53,12 @@ void EmptyState::resizeEvent(QResizeEvent *event)
     m_help->setFixedWidth(width);
 }
 
-void EmptyState::changeEvent(QEvent *event)
+void EmptyState::paintEvent(QPaintEvent *)
 {
-    QWidget::changeEvent(event);
-    if (event->type() == QEvent::PaletteChange && !m_iconName.isEmpty())
-        refreshIcon();
-}
-
-void EmptyState::refreshIcon()
-{
-    m_icon->setPixmap(
-        iconPixmap(m_iconName.constData(), Tone::Muted, kIconSize, devicePixelRatioF()));
+    QPainter painter(this);
+    icon(m_iconName.constData(), Tone::Muted)
+        .paint(&painter, (width() - kIconSize) / 2, m_title->y() - kIconSize - space::kSmall,
+               kIconSize, kIconSize);
 }
 
 } // namespace dynakv::admin

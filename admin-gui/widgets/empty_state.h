@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "admin-gui/widgets/tokens.h"
-
 #include <QByteArray>
 #include <QWidget>
 
@@ -27,13 +25,10 @@ Q_SIGNALS:
 
 protected:
     void resizeEvent(QResizeEvent *event) override;
-    void changeEvent(QEvent *event) override;
+    void paintEvent(QPaintEvent *event) override;
 
 private:
-    void refreshIcon();
-
-    QByteArray m_iconName;
-    QLabel *m_icon;
+    QByteArray m_iconName = "empty";
     QLabel *m_title;
     QLabel *m_help;
     QPushButton *m_action;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/app/theme.h"
 #include "admin-gui/session/connections.h"
+#include "admin-gui/values/json_editor.h"
 #include "admin-gui/views/connect_page.h"
 #include "tests/gui/window_driver.h"
 #include "tests/support/cluster_fixture.h"
@@ -20,15 +21,14 @@ namespace {
 
 using namespace dynakv;
 
-constexpr QSize kWindowSize(1200, 760);
-
 class Screenshots
 {
 public:
     explicit Screenshots(QString prefix)
         : m_prefix(std::move(prefix))
     {
-        m_driver.window().resize(kWindowSize);
+        // A laptop with 1920 x 1080 pixels has little room at a scale of 2.
+        m_driver.window().resize(qApp->devicePixelRatio() < 2 ? QSize(1200, 760) : QSize(960, 490));
         if (!m_cluster.start())
             qFatal("the nodes did not start");
         put("cart:1", R"({"items":3,"total":59.5})");
@@ -62,6 +62,8 @@ public:
         save("value");
         saveCommand("rename");
         saveCommand("tokens");
+        m_driver.editor().goTo(2, 1);
+        saveCommand("string");
         m_driver.press("newKeyButton");
         if (!QTest::qWaitFor([] { return QApplication::activeModalWidget() != nullptr; }))
             return false;

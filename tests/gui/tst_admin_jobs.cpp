@@ -2,6 +2,7 @@
 #include "admin-gui/app/theme.h"
 #include "admin-gui/values/json_editor.h"
 #include "admin-gui/widgets/text_label.h"
+#include "admin-gui/widgets/tokens.h"
 #include "shared/base/file_system.h"
 #include "shared/client/credentials.h"
 #include "tests/gui/window_driver.h"
@@ -42,16 +43,20 @@ private Q_SLOTS:
     void mergeKeepsChangesOfColleague();
     void searchFindsKeysOnLaterPages();
     void endReachesLastKeyAndLargeFolderIsDeleted();
+    void selectAllIncludesKeysWithoutRows();
     void severalKeysAreCopiedAndDeleted();
     void renameKeepsExpiryAndReplacesNothing();
     void newExpiryKeepsVersion();
     void renameAsksAboutUnsavedTextFirst();
     void exportIsImportedUnlessDamaged();
     void textIsEditedAsText();
+    void certificateInObjectIsEditedAsText();
     void newKeyTakesTextOrFile();
     void foldersStayOpenAfterFilter();
     void changesAreListedWithDifference();
     void nodePanelOperatesSelectedNode();
+    void paletteListsShortcutsOfDisabledCommands();
+    void eachClusterHasItsOwnSeparator();
     void secondWindowHasItsOwnConnection();
     void tokenIsCreatedCheckedAndRevoked();
     void valueWrittenDuringQuestionIsNotDeleted();
@@ -215,6 +220,37 @@ void AdminJobsTest::endReachesLastKeyAndLargeFolderIsDeleted()
     QCOMPARE(m_cluster->rest(0).get("/v1/keys").object()[u"keys"].toArray().size(), 1);
 }
 
+void AdminJobsTest::selectAllIncludesKeysWithoutRows()
+{
+    writeMany(700);
+    write("a", "2");
+    connectWindow();
+    const auto selectAll = [this](const char *filter, const char *first) {
+        m_driver->filter(QLatin1String(filter));
+        VERIFY_SOON(m_driver->keys().model()->rowCount() >= 500);
+        QVERIFY(m_driver->clickKey(first));
+        VERIFY_SOON(m_driver->find<TextLabel>("valueKey").fullText() == QLatin1String(first));
+        QTest::keyClick(&m_driver->keys(), Qt::Key_A, Qt::ControlModifier);
+    };
+    selectAll("og/", "log/10001"); // A search that has paused.
+    VERIFY_SOON(label("keyFooter").startsWith("Not all hits"));
+    selectAll("log/", "log/10002");
+    QVERIFY(m_driver->scrollUntil(700));
+    COMPARE_SOON(label("keyFooter"), "Selected: 700 keys");
+    selectAll("", "a");
+    VERIFY_SOON(label("keyFooter").startsWith("Selected: everything"));
+    QFile file(m_cluster->directory() + QLatin1String("/export"));
+    command("Export");
+    chooseFile(file.fileName());
+    VERIFY_SOON(file.exists() && file.open(QIODevice::ReadOnly));
+    QCOMPARE(file.readAll().count("\"key\":"), 701);
+    waitForJob();
+    QTest::keyClick(&m_driver->keys(), Qt::Key_Delete);
+    confirm("Delete everything (about");
+    waitForJob();
+    QCOMPARE(m_cluster->rest(0).get("/v1/keys").object()[u"keys"].toArray().size(), 0);
+}
+
 void AdminJobsTest::severalKeysAreCopiedAndDeleted()
 {
     for (const char *key : {"a", "b", "c's"})
@@ -222,6 +258,9 @@ void AdminJobsTest::severalKeysAreCopiedAndDeleted()
     connectWindow();
     QVERIFY(m_driver->clickKey("a"));
     QVERIFY(m_driver->waitForValue("\"text\""));
+    m_driver->keys().setCurrentIndex(m_driver->keys().model()->index(0, KeyRows::UpdatedColumn));
+    QTest::keyClick(&m_driver->keys(), Qt::Key_C, Qt::ControlModifier);
+    QCOMPARE(copied(), "a");
     command("Copy value");
     COMPARE_SOON(copied(), "text");
     command("curl");
@@ -257,14 +296,18 @@ void AdminJobsTest::renameKeepsExpiryAndReplacesNothing()
     command("Duplicate");
     enter("newName", QStringLiteral("old/inside/"));
     confirm(": stopped");
+    QTest::keyClick(&m_driver->find<QWidget>("keyTree"), Qt::Key_Delete);
+    confirm("Delete 2 keys under old/?", 1);
     command("Rename");
-    enter("newName", QStringLiteral("new/"));
+    enter("newName", QStringLiteral("new"));
     waitForJob();
     QVERIFY(m_cluster->waitForValue("old/b", {}));
     QVERIFY(m_cluster->waitForValue("new/a", "1"));
     QVERIFY(expires("new/b"));
     QVERIFY(m_driver->clickInFolders("new/"));
     QVERIFY(m_driver->clickInFolders("new/a"));
+    QTest::keyClick(&m_driver->find<QWidget>("keyTree"), Qt::Key_C, Qt::ControlModifier);
+    QCOMPARE(copied(), "new/a");
     waitForJob();
     m_driver->shortcut(Qt::Key_F2, Qt::NoModifier);
     enter("newName", QStringLiteral("new/b"));
@@ -363,6 +406,30 @@ void AdminJobsTest::textIsEditedAsText()
     COMPARE_SOON(rest().get("/key/conf?raw").body, "\r\na {\r\n}\r\n");
 }
 
+void AdminJobsTest::certificateInObjectIsEditedAsText()
+{
+    write("tls", R"({"näme":"x",)"
+                 "\n"
+                 R"("cert":"BEGIN\nEND"})");
+    connectWindow();
+    QVERIFY(m_driver->open("tls"));
+    const auto insert = [this](const char *before, Qt::Key key) {
+        waitForJob();
+        m_driver->shortcut(Qt::Key_E);
+        auto &text = m_driver->find<JsonEditor>("stringEditor");
+        QCOMPARE(text.json(), before);
+        QTest::keyClick(&text, key);
+        confirm("string");
+    };
+    insert("x", Qt::Key_QuoteDbl);
+    m_driver->editor().moveCursor(QTextCursor::End);
+    insert("BEGIN\nEND", Qt::Key_Return);
+    m_driver->shortcut(Qt::Key_S);
+    QVERIFY(m_cluster->waitForValue("tls", R"({"näme":"\"x",)"
+                                           "\n"
+                                           R"("cert":"\nBEGIN\nEND"})"));
+}
+
 void AdminJobsTest::newKeyTakesTextOrFile()
 {
     connectWindow();
@@ -393,6 +460,8 @@ void AdminJobsTest::foldersStayOpenAfterFilter()
     QVERIFY(m_driver->clickInFolders("a/"));
     QVERIFY(m_driver->clickInFolders("a/only/12:00"));
     QVERIFY(m_driver->waitForValue("1"));
+    QCOMPARE(m_driver->find<QTreeView>("keyTree").currentIndex().parent().data().toByteArray(),
+             "a/only/");
     m_driver->filter(QStringLiteral("b/x"));
     QVERIFY(m_driver->waitForValue("2"));
     m_driver->find<QLineEdit>("keyFilter").clear();
@@ -415,7 +484,7 @@ void AdminJobsTest::changesAreListedWithDifference()
     QTest::mouseClick(list.viewport(), Qt::LeftButton, {}, {5, 5});
     QCOMPARE(m_driver->find<JsonEditor>("changeDifference").json(),
              "  [\n    1,\n-   2\n+   3\n  ]");
-    m_driver->press("changePause");
+    command("Pause");
     write("p/b", "1");
     QTest::qWait(400); // Time for the row to appear if the pause does not work.
     QCOMPARE(list.topLevelItemCount(), 1);
@@ -423,6 +492,11 @@ void AdminJobsTest::changesAreListedWithDifference()
     enter("changeFilter", QStringLiteral("B"));
     COMPARE_SOON(list.topLevelItemCount(), 2);
     QVERIFY(!list.topLevelItem(0)->isHidden() && list.topLevelItem(1)->isHidden());
+    m_driver->press("changePause");
+    command("Disconnect");
+    QVERIFY(m_driver->find<QLineEdit>("changePrefix").text().isEmpty());
+    QVERIFY(m_driver->find<QLineEdit>("changeFilter").text().isEmpty());
+    QVERIFY(!m_driver->find<QAbstractButton>("changePause").isChecked());
 }
 
 void AdminJobsTest::nodePanelOperatesSelectedNode()
@@ -442,9 +516,12 @@ void AdminJobsTest::nodePanelOperatesSelectedNode()
         m_driver->press(name);
     };
     select(1);
-    VERIFY_SOON(rest().putValue("a", "1") && label("nodeRate").split(' ')[0].toDouble() > 0);
+    for (const char *chart : {"nodeRate", "nodeLatency"})
+        VERIFY_SOON(rest().putValue("a", "1") && label(chart).split(' ')[0].toDouble() > 0);
+    VERIFY_SOON(label("nodeFullness").count('%') == 2);
     for (const char *operation : {"backup", "compact", "repair"}) {
-        press(operation);
+        VERIFY_SOON(m_driver->find<QWidget>(operation).isEnabled());
+        command(operation);
         COMPARE_SOON(label("nodeResult").split(')').last(),
                      QByteArray(operation) == "repair" ? ": started" : ": done");
     }
@@ -458,6 +535,33 @@ void AdminJobsTest::nodePanelOperatesSelectedNode()
     press("forget");
     confirm("Remove");
     COMPARE_SOON(m_driver->memberState(m_cluster->node(2).address()), "left");
+    command("Disconnect");
+    QCOMPARE(label("nodeResult"), "");
+}
+
+void AdminJobsTest::paletteListsShortcutsOfDisabledCommands()
+{
+    m_driver->shortcut(Qt::Key_K);
+    const auto &list = m_driver->find<QTreeWidget>("commands");
+    QVERIFY(!list.topLevelItem(0)->isDisabled());
+    enter("command", QStringLiteral("new key"));
+    QVERIFY(list.isVisible() && list.topLevelItem(0)->isDisabled());
+    QCOMPARE(list.topLevelItem(0)->text(1),
+             QKeySequence(QKeySequence::New).toString(QKeySequence::NativeText));
+}
+
+void AdminJobsTest::eachClusterHasItsOwnSeparator()
+{
+    Cluster other(1);
+    QVERIFY(other.start());
+    QVERIFY(other.rest(0).putValue("x:y", "1"));
+    write("a/b", "1");
+    m_driver->press("foldersButton");
+    connectWindow();
+    QVERIFY(m_driver->clickInFolders("a/"));
+    command("Disconnect");
+    QVERIFY(m_driver->connectTo(other.node(0).address()));
+    QVERIFY(m_driver->clickInFolders("x:"));
 }
 
 void AdminJobsTest::secondWindowHasItsOwnConnection()
@@ -478,7 +582,14 @@ void AdminJobsTest::secondWindowHasItsOwnConnection()
     second->connectTo(other.node(0).address());
     const auto *message = second->findChild<QLabel *>(QStringLiteral("connectMessage"));
     VERIFY_SOON(message->text().endsWith(u"Choose its access file."));
+    const QString secret = other.directory() + QLatin1String("/own.secret");
+    QVERIFY(dynakv::base::writeFile(dynakv::base::realFileSystem(), secret, kTestSecret));
+    second->setAccessFile(secret);
+    second->connectTo(other.node(0).address());
+    COMPARE_SOON(second->session().status().members.size(), std::size_t(1));
+    second->close();
     QVERIFY(m_driver->isConnected());
+    QCOMPARE(m_driver->window().session().status().members.size(), std::size_t(3));
 }
 
 void AdminJobsTest::tokenIsCreatedCheckedAndRevoked()
@@ -495,12 +606,18 @@ void AdminJobsTest::tokenIsCreatedCheckedAndRevoked()
     command("Tokens");
     enter("tokenKey", QStringLiteral("config/a"));
     m_driver->press("tokenCreate");
+    confirm("Create a token");
+    confirm("No token was created");
+    VERIFY_SOON(!m_driver->window().findChild<QWidget *>(QStringLiteral("tokenRead")));
+    m_driver->press("tokenCreate");
     QTest::keyClick(&m_driver->find<QWidget>("tokenRead"), '*');
     enter("tokenWrite", QStringLiteral("config/"));
     chooseFile(path);
     auto &list = m_driver->find<QTreeWidget>("tokenList");
-    const auto verdict = [&list] { return list.model()->index(0, 3).data().toByteArray(); };
+    const auto verdict = [&list] { return list.model()->index(0, 4).data().toByteArray(); };
     COMPARE_SOON(verdict(), "Read and write");
+    QCOMPARE(list.topLevelItem(0)->text(1) + list.topLevelItem(0)->text(2),
+             QLatin1String("*config/*"));
     const auto access = dynakv::client::readAccessFile(path);
     QVERIFY(access);
     const RestProbe user(m_cluster->node(2).address(), access->credentials->token);
@@ -513,6 +630,10 @@ void AdminJobsTest::tokenIsCreatedCheckedAndRevoked()
     confirm("Revoke");
     COMPARE_SOON(verdict(), "No access");
     COMPARE_SOON(user.get("/key/config/a").status, 401);
+    VERIFY_SOON(!m_driver->window().findChild<QWidget *>(QStringLiteral("tokenId")));
+    m_driver->press("tokenRevoke");
+    enter("tokenId", QStringLiteral("0123456789abcdef"));
+    COMPARE_SOON(list.topLevelItemCount(), 2);
 }
 
 void AdminJobsTest::valueWrittenDuringQuestionIsNotDeleted()
@@ -539,6 +660,20 @@ void AdminJobsTest::fullNodeNeedsAttention()
         QVERIFY(i < 100);
     QVERIFY(m_driver->connectTo(tight.node(0).address()));
     COMPARE_SOON(m_driver->find<QAbstractButton>("healthPill").text().toUtf8(), "Needs attention");
+    m_driver->press("page1");
+    auto &table = m_driver->find<QTableView>("memberTable");
+    const auto stateHasColour = [&table](const QColor &colour) {
+        const QImage cell =
+            table.viewport()->grab(table.visualRect(table.model()->index(0, 0))).toImage();
+        for (int i = 0; i < cell.width() * cell.height(); ++i)
+            if (const QColor at = cell.pixelColor(i % cell.width(), i / cell.width());
+                qAbs(at.red() - colour.red()) + qAbs(at.green() - colour.green()) +
+                    qAbs(at.blue() - colour.blue()) <
+                40)
+                return true;
+        return false;
+    };
+    VERIFY_SOON(stateHasColour(tokens().warning) && !stateHasColour(tokens().good));
 }
 
 void AdminJobsTest::smallWindowShowsChangedColumnAndWholeClusterPage()

@@ -3,6 +3,7 @@
 #include "tests/gui/window_test.h"
 
 #include <QApplication>
+#include <QHeaderView>
 #include <QPushButton>
 #include <QTableView>
 #include <QTest>
@@ -20,6 +21,8 @@ private Q_SLOTS:
     void changesOfTwoClientsAreMerged();
     void mouseAndKeyboardChooseSide();
     void changesCanBeReviewedBeforeSaving();
+    void comparisonStartsWhereBothSidesChanged();
+    void reviewKeepsMyLayout();
 
 private:
     [[nodiscard]] QByteArray stored() const { return m_cluster->find("a")->bytes; }
@@ -71,6 +74,32 @@ void CompareTest::changesCanBeReviewedBeforeSaving()
     m_driver->press("compareTheirs");
     QVERIFY(m_driver->answer(0));
     QTRY_COMPARE(stored(), QByteArray(R"({"x":2,"same":0,"y":1})"));
+}
+
+void CompareTest::comparisonStartsWhereBothSidesChanged()
+{
+    m_driver->type(QStringLiteral(R"({"x":"mine","same":0,"y":"mine"})"));
+    m_cluster->putJson("a", R"({"x":1,"same":2,"y":"theirs"})");
+    m_driver->shortcut(Qt::Key_S);
+    QVERIFY(!m_driver->questionTitle().isEmpty());
+    QVERIFY(table().verticalHeader()->isVisible());
+    QCOMPARE(table().currentIndex().row(), 3);
+    for (int row = 0; row < 5; ++row)
+        QCOMPARE(table().model()->headerData(row, Qt::Vertical).toByteArray(),
+                 row == 3 ? "Both changed this" : "");
+}
+
+void CompareTest::reviewKeepsMyLayout()
+{
+    const QByteArray mine = "{ \"x\": [1, 2],\n    \"y\": 1 }\n";
+    m_driver->editor().replaceText(QString::fromUtf8(mine));
+    m_driver->shortcut(Qt::Key_S, Qt::ControlModifier | Qt::ShiftModifier);
+    QVERIFY(!m_driver->questionTitle().isEmpty());
+    // Nobody else is involved.
+    QCOMPARE(table().model()->headerData(0, Qt::Horizontal).toByteArray(), "Stored now");
+    QVERIFY(!table().verticalHeader()->isVisible());
+    QVERIFY(m_driver->answer(0));
+    QTRY_COMPARE(stored(), mine);
 }
 
 QTEST_MAIN(CompareTest)

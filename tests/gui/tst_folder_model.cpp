@@ -83,6 +83,7 @@ private Q_SLOTS:
     void refreshKeepsFoldersOpen();
     void refreshFindsNewFirstAndLastKey();
     void newKeyAppearsWithItsFolder();
+    void foldersWithOneChildAreJoinedUntilSiblingAppears();
     void lateAnswerForReopenedFolderIsIgnored();
     void failedRequestIsRepeatedOnlyByRefresh();
 
@@ -362,6 +363,34 @@ void FolderModelTest::newKeyAppearsWithItsFolder()
     model.refreshAround("m:1");
     source.answerAll();
     QCOMPARE(textsIn(model), (QByteArrayList{"a:", "z"}));
+}
+
+void FolderModelTest::foldersWithOneChildAreJoinedUntilSiblingAppears()
+{
+    FakeKeySource source;
+    source.put("a:b:c:1");
+    source.put("z");
+    FolderModel model(source);
+    const QAbstractItemModelTester tester(&model, kTest);
+    const auto shown = [&] {
+        source.answerAll();
+        return textsIn(model)[0] + ' ' + textsIn(model, model.index(0, 0)).join(' ');
+    };
+    model.setPrefix({});
+    source.answerAll();
+    model.open(model.index(0, 0));
+    QCOMPARE(shown(), "a:b:c: 1");
+    QCOMPARE(model.index(0, 0).data(KeyRows::RangeRole).value<KeyRange>().name, "a:b:c:");
+    const QPersistentModelIndex key = model.indexOf("a:b:c:1");
+    model.refreshVisible(allRows(model));
+    QCOMPARE(shown(), "a:b:c: 1");
+    QVERIFY(key.isValid());
+    source.put("a:b:d");
+    model.refreshVisible(allRows(model));
+    QCOMPARE(shown(), "a:b: c: d");
+    source.put("a:0");
+    model.refreshAround("a:0");
+    QCOMPARE(shown(), "a: 0 b:");
 }
 
 void FolderModelTest::lateAnswerForReopenedFolderIsIgnored()

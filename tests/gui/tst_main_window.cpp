@@ -39,6 +39,8 @@ private Q_SLOTS:
     void restoredWindowFitsScreen();
     void manyConnectionsFitSmallScreen();
     void lightAndDarkThemeArePainted();
+    void boxesLookLikeOtherFields();
+    void unreadableAccessFileIsExplainedInSentence();
     void aboutDialogShowsInfoIcon();
     void dataIsShownAsPlainText();
     void deleteShortcutIsOffOnClusterPage();
@@ -90,6 +92,7 @@ void MainWindowTest::firstPageExplainsFailedConnection()
     m_driver->press("connectButton");
     auto &message = m_driver->find<QLabel>("connectMessage");
     QTRY_VERIFY(message.text().contains(words));
+    QVERIFY(!message.text().front().isLower() && message.text().endsWith(u'.'));
     QVERIFY(field.isEnabled());
     QCOMPARE(field.text(), address);
     connectToCluster();
@@ -157,6 +160,31 @@ void MainWindowTest::lightAndDarkThemeArePainted()
             image.pixelColor(image.width() / 2, image.height() - 120).lightness() < 128;
         QCOMPARE(isDark, choice == Theme::Choice::Dark);
     }
+}
+
+void MainWindowTest::boxesLookLikeOtherFields()
+{
+    Theme theme(*qApp);
+    theme.apply(Theme::Choice::Light);
+    m_driver->press("foldersButton");
+    connectToCluster();
+    m_driver->press("newKeyButton");
+    m_driver->find<QAction>("editConnectionAction").trigger();
+    const auto leftEdge = [this](const char *name) {
+        auto &field = m_driver->find<QWidget>(name);
+        field.clearFocus();
+        return field.grab({0, 6, 4, field.height() - 12}).toImage().scaled(4, 1);
+    };
+    for (const char *box : {"folderDelimiter", "ttl", "connectionColour"})
+        QCOMPARE(leftEdge(box), leftEdge("keyFilter"));
+}
+
+void MainWindowTest::unreadableAccessFileIsExplainedInSentence()
+{
+    m_driver->window().setAccessFile(QStringLiteral("/no/such/file"));
+    m_driver->press("connectButton");
+    const QString message = m_driver->find<QLabel>("connectMessage").text();
+    QVERIFY2(message.endsWith(u'.') && !message.front().isLower(), qPrintable(message));
 }
 
 void MainWindowTest::aboutDialogShowsInfoIcon()
@@ -279,6 +307,7 @@ void MainWindowTest::memberTableUpdatesAndKeepsSelection()
     QTRY_COMPARE(m_driver->memberState(m_cluster->endpoint(2)), QByteArray("down"));
     m_cluster->setState(1, "suspect");
     QTRY_COMPARE(m_driver->memberState(m_cluster->endpoint(1)), QByteArray("suspect"));
+    QCOMPARE(m_driver->find<QAbstractButton>("healthPill").text().toUtf8(), "1 of 3 nodes up");
     QCOMPARE(table.currentIndex().siblingAtColumn(1).data().toString(), selected);
     QVERIFY(table.selectionModel()->hasSelection());
     m_cluster->revive(2);

@@ -270,7 +270,7 @@ void UnsavedTextTest::valueIsNotReloadedDuringQuestion()
         m_cluster->putJson("a", json);
         m_driver->find<QAbstractButton>("refreshButton").click();
         const QAbstractItemModel *keys = m_driver->keys().model();
-        QTRY_COMPARE(keys->index(0, 0).data(KeyModel::VersionRole).toByteArray(),
+        QTRY_COMPARE(keys->index(0, 0).data(KeyModel::RangeRole).value<KeyRange>().version,
                      m_cluster->find("a")->version);
     };
     chooseFile("fromFileButton", file);
