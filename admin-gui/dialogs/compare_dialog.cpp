@@ -10,6 +10,7 @@
 #include <QLabel>
 #include <QPainter>
 #include <QPushButton>
+#include <QScreen>
 #include <QStyledItemDelegate>
 
 #include <algorithm>
@@ -90,7 +91,7 @@ CompareDialog::CompareDialog(const QString &title, const QString &text, const Va
                      {m_theirs, m_mine, spring(), m_position, previous, next}),
              {m_table, 1},
              fillBox(new QHBoxLayout, {}, space::kSmall, {spring(), discard, edit, m_save})});
-    resize(900, 560);
+    resize(QSize(900, 560).boundedTo(screen()->availableSize() * 0.9));
 
     connect(previous, &QPushButton::clicked, this, [this] { moveByDifferences(-1); });
     connect(next, &QPushButton::clicked, this, [this] { moveByDifferences(1); });

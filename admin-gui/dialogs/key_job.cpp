@@ -16,6 +16,7 @@ KeyJob::KeyJob(QWidget *parent, const QString &title, Source source, Step step, 
     , m_done(std::move(done))
 {
     setWindowTitle(title);
+    setMinimumWidth(360);
     QDialog::open();
     proceed({});
 }

@@ -63,6 +63,7 @@ NewKeyDialog::NewKeyDialog(const QByteArray &suggestedKey, QWidget *parent)
     // Showing a dialog selects the text in the focused field, so typing would replace the prefix.
     QMetaObject::invokeMethod(m_key, &QLineEdit::deselect, Qt::QueuedConnection);
     m_create->setDefault(true);
+    m_create->setShortcut(Qt::CTRL | Qt::Key_Return); // Enter in the value is a line break.
     m_key->setFocus();
     m_value->document()->setModified(false);
     check();

@@ -134,6 +134,8 @@ void ChangesPage::showRows()
         m_list->insertTopLevelItem(0, new QTreeWidgetItem(m_waiting.takeFirst()));
         delete m_list->topLevelItem(kChangeRowsMax);
     }
+    if (!m_list->currentItem())
+        m_list->setCurrentItem(m_list->topLevelItem(0));
     for (int i = 0; QTreeWidgetItem *row = m_list->topLevelItem(i); ++i)
         row->setHidden(row->columnCount() > 1 &&
                        !row->text(0).contains(m_filter->text(), Qt::CaseInsensitive));

@@ -14,6 +14,7 @@
 #include <QLabel>
 #include <QLineEdit>
 #include <QPushButton>
+#include <QShortcut>
 #include <QStackedWidget>
 
 #include <utility>
@@ -81,6 +82,7 @@ void KeyPanel::buildFilter()
         applyFilter();
         m_isEnterPending = true;
     });
+    new QShortcut(Qt::Key_Down, m_filter, m_filter, &QLineEdit::returnPressed, Qt::WidgetShortcut);
 }
 
 void KeyPanel::buildLayout()

@@ -131,11 +131,10 @@ void MainWindow::buildMenus()
         showPage(HeaderBar::ChangesPage);
         m_changes->findChild<QPushButton *>()->click();
     });
-    addAction(view, "search", tr("&Filter keys"), QKeySequence::Find, Needs::Cluster,
-              [this, &keys] {
-                  showPage(HeaderBar::KeysPage);
-                  keys.focusFilter();
-              });
+    addAction(view, "search", tr("&Filter keys"), {}, Needs::Cluster, [this, &keys] {
+        showPage(HeaderBar::KeysPage);
+        keys.focusFilter();
+    })->setShortcuts({QKeySequence(tr("Ctrl+L")), QKeySequence::Find}); // The value takes Ctrl+F.
     addAction(view, nullptr, tr("Find in the &value"), QKeySequence(Qt::Key_F3), Needs::KeysPage,
               [&value] { value.find(1); });
     addAction(view, nullptr, tr("Find &previous"), QKeySequence(Qt::SHIFT | Qt::Key_F3),

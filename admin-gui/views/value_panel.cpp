@@ -175,8 +175,9 @@ void ValuePanel::showDocument()
         cancelFollowUps();
     if (state == State::Empty) {
         clearValue();
-        m_empty->setContent("key", tr("Select a key to see its value"),
-                            tr("Ctrl+F goes to the filter, Ctrl+N creates a key, Ctrl+S saves."));
+        m_empty->setContent(
+            "key", tr("Select a key to see its value"),
+            tr("Ctrl+L finds a key, Ctrl+N creates one, Ctrl+K lists all commands."));
     }
     if (state == State::Loading) {
         clearValue();

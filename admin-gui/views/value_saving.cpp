@@ -267,7 +267,7 @@ void ValuePanel::editString()
     text->setAccessibleName(tr("String"));
     text->setPlain(true);
     text->setPlainText(toEditorText(view.text));
-    text->setMinimumSize(640, 320);
+    text->setMinimumSize(640, 280);
     m_isAsking = true;
     askAboutKey({Tone::Accent,
                  tr("Edit the string as text"),

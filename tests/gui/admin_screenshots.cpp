@@ -117,7 +117,7 @@ private:
         put("user:2:name", R"("Grace Hopper")");
         put("config", R"({"theme":"light","languages":["en","de","fr"],"beta":false})");
         QTest::qWait(1000);
-        QTest::keyClick(&m_driver.find<QTreeWidget>("changeList"), Qt::Key_Down);
+        QTest::keyClick(&m_driver.find<QTreeWidget>("changeList"), Qt::Key_Home);
         save("changes");
         m_driver.press("page1");
         for (int i = 0; i < 60; ++i) { // Some load for the charts.

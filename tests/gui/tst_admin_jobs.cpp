@@ -242,7 +242,8 @@ void AdminJobsTest::selectAllIncludesKeysWithoutRows()
     QFile file(m_cluster->directory() + QLatin1String("/export"));
     command("Export");
     chooseFile(file.fileName());
-    VERIFY_SOON(file.exists() && file.open(QIODevice::ReadOnly));
+    VERIFY_SOON(file.exists());
+    QVERIFY(file.open(QIODevice::ReadOnly));
     QCOMPARE(file.readAll().count("\"key\":"), 701);
     waitForJob();
     QTest::keyClick(&m_driver->keys(), Qt::Key_Delete);
@@ -481,7 +482,6 @@ void AdminJobsTest::changesAreListedWithDifference()
     write("p/a", "[1,3]");
     auto &list = m_driver->find<QTreeWidget>("changeList");
     COMPARE_SOON(list.topLevelItemCount(), 1);
-    QTest::mouseClick(list.viewport(), Qt::LeftButton, {}, {5, 5});
     QCOMPARE(m_driver->find<JsonEditor>("changeDifference").json(),
              "  [\n    1,\n-   2\n+   3\n  ]");
     command("Pause");
@@ -489,6 +489,7 @@ void AdminJobsTest::changesAreListedWithDifference()
     QTest::qWait(400); // Time for the row to appear if the pause does not work.
     QCOMPARE(list.topLevelItemCount(), 1);
     m_driver->press("changePause");
+    m_driver->shortcut(Qt::Key_3); // Makes the window active again.
     enter("changeFilter", QStringLiteral("B"));
     COMPARE_SOON(list.topLevelItemCount(), 2);
     QVERIFY(!list.topLevelItem(0)->isHidden() && list.topLevelItem(1)->isHidden());

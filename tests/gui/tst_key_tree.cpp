@@ -37,6 +37,7 @@ private Q_SLOTS:
     void refreshKeepsScrollPosition();
     void typingHighlightsMatchingFolder();
     void enterInFilterOpensTypedKey();
+    void keyboardGoesFromValueToFilterAndKeys();
     void newKeyIsShownInItsFolder();
     void switchToFoldersShowsOpenKey();
     void folderCanBeShownAsList();
@@ -230,6 +231,18 @@ void KeyTreeTest::enterInFilterOpensTypedKey()
     QTRY_COMPARE(highlighted(), QByteArray("user:42:tags"));
 }
 
+void KeyTreeTest::keyboardGoesFromValueToFilterAndKeys()
+{
+    QVERIFY(m_driver->clickInFolders("config"));
+    QVERIFY(m_driver->waitForValue("\"config\""));
+    m_driver->find<QWidget>("valueEditor").setFocus();
+    pressKey(Qt::Key_L, Qt::ControlModifier);
+    QTest::keyClicks(QApplication::focusWidget(), QStringLiteral("cart:"));
+    pressKey(Qt::Key_Down);
+    QVERIFY(m_driver->waitForValue("\"cart:1\""));
+    QVERIFY(tree().hasFocus());
+}
+
 void KeyTreeTest::newKeyIsShownInItsFolder()
 {
     QTest::keyClick(&tree(), Qt::Key_Home);
@@ -238,7 +251,8 @@ void KeyTreeTest::newKeyIsShownInItsFolder()
     auto &name = m_driver->find<QLineEdit>("newKeyName");
     QCOMPARE(name.text(), QStringLiteral("cart:"));
     name.setText(QStringLiteral("cart:new:1"));
-    m_driver->press("newKeyCreate");
+    QTRY_COMPARE(QApplication::activeWindow(), name.window());
+    QTest::keyClick(&m_driver->find<QWidget>("newKeyValue"), Qt::Key_Return, Qt::ControlModifier);
     QTRY_COMPARE(highlighted(), QByteArray("cart:new:1"));
     const auto rows = QStringLiteral("cart: 1 2 new: 1 config user:").split(QLatin1Char(' '));
     QCOMPARE(shownRows(), rows);
