@@ -31,9 +31,7 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     splitter->setHandleWidth(1);
     splitter->addWidget(m_keys);
     splitter->addWidget(m_value);
-    splitter->setStretchFactor(0, 0);
-    splitter->setStretchFactor(1, 1);
-    splitter->setSizes({440, 840});
+    splitter->setSizes({480, 800});
     m_keys->setMinimumWidth(300);
     m_value->setMinimumWidth(420);
     fillBox(new QVBoxLayout(this), {}, 0, {splitter});

@@ -42,6 +42,7 @@ ChangesPage::ChangesPage(Session &session, QWidget *parent)
     , m_state(named(newHelpLabel({}, this), "changeState", "muted"))
 {
     m_pause->setCheckable(true);
+    m_list->setColumnWidth(1, 90);
     m_difference->setReadOnly(true);
     m_difference->setPlain(true);
     m_difference->setAccessibleName(tr("Difference"));

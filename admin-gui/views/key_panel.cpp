@@ -11,10 +11,10 @@
 #include "admin-gui/widgets/row_table.h"
 
 #include <QHeaderView>
+#include <QKeyEvent>
 #include <QLabel>
 #include <QLineEdit>
 #include <QPushButton>
-#include <QShortcut>
 #include <QStackedWidget>
 
 #include <utility>
@@ -82,7 +82,6 @@ void KeyPanel::buildFilter()
         applyFilter();
         m_isEnterPending = true;
     });
-    new QShortcut(Qt::Key_Down, m_filter, m_filter, &QLineEdit::returnPressed, Qt::WidgetShortcut);
 }
 
 void KeyPanel::buildLayout()
@@ -292,6 +291,14 @@ void KeyPanel::updateState()
     m_searchAll->setVisible(!m_typed.isEmpty() && !m_listRows.isSearch());
     m_footer->setText(rows().isLoading() && !rows().hasAnswer() ? tr("Loading…")
                                                                 : m_shown->summary());
+}
+
+void KeyPanel::keyPressEvent(QKeyEvent *event)
+{
+    if (event->key() == Qt::Key_Down && m_filter->hasFocus())
+        Q_EMIT m_filter->returnPressed();
+    else
+        QWidget::keyPressEvent(event);
 }
 
 void KeyPanel::resizeEvent(QResizeEvent *event)

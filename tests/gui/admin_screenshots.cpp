@@ -27,8 +27,7 @@ public:
     explicit Screenshots(QString prefix)
         : m_prefix(std::move(prefix))
     {
-        // A laptop with 1920 x 1080 pixels has little room at a scale of 2.
-        m_driver.window().resize(qApp->devicePixelRatio() < 2 ? QSize(1200, 760) : QSize(960, 490));
+        m_driver.window().resize(m_driver.window().size().boundedTo({1200, 760}));
         if (!m_cluster.start())
             qFatal("the nodes did not start");
         put("cart:1", R"({"items":3,"total":59.5})");
