@@ -11,11 +11,6 @@
 namespace dynakv::admin {
 namespace {
 
-QString tr(const char *text)
-{
-    return QCoreApplication::translate("DisplayText", text);
-}
-
 void appendEscaped(QString &text, QByteArrayView bytes)
 {
     for (const char byte : bytes) {
@@ -52,6 +47,11 @@ int hexDigit(QChar c)
 }
 
 } // namespace
+
+QString tr(const char *text)
+{
+    return QCoreApplication::translate("Admin", text);
+}
 
 QString displayKey(const QByteArray &key)
 {
@@ -121,6 +121,11 @@ QString displaySize(qint64 bytes)
         ++unit;
     }
     return QLocale().toString(size, 'f', 1) + QLatin1Char(' ') + QLatin1String(kUnits[unit]);
+}
+
+QString displayShare(const std::optional<qint64> &permille)
+{
+    return permille ? tr("%1 %").arg((*permille + 9) / 10) : QStringLiteral("–");
 }
 
 QString displayCount(qint64 count)

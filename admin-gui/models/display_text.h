@@ -9,6 +9,8 @@
 /// Converts keys, sizes and times to text for the screen.
 namespace dynakv::admin {
 
+/// Translates a text outside of a class.
+QString tr(const char *text);
 /// Returns \a key as readable text on one line. Doubles backslashes and writes unreadable bytes as
 /// `\xHH`, so that two different keys never look the same.
 QString displayKey(const QByteArray &key);
@@ -22,6 +24,8 @@ std::optional<QByteArray> keyFromDisplay(const QString &text);
 
 /// Returns a size such as `312 B`, `1.2 KB` or `1.0 MB`. A kilobyte has 1024 bytes.
 QString displaySize(qint64 bytes);
+/// Returns a share such as `12 %`, rounded up, or a dash if it is not known.
+QString displayShare(const std::optional<qint64> &permille);
 QString displayCount(qint64 count);
 /// Returns \a one for a count of 1, otherwise \a many with the count as `%1`.
 QString displayCount(qint64 count, const QString &one, const QString &many);

@@ -42,6 +42,7 @@ ChangesPage::ChangesPage(Session &session, QWidget *parent)
     , m_state(named(newHelpLabel({}, this), "changeState", "muted"))
 {
     m_pause->setCheckable(true);
+    m_list->setColumnWidth(1, 90);
     m_difference->setReadOnly(true);
     m_difference->setPlain(true);
     m_difference->setAccessibleName(tr("Difference"));
@@ -53,6 +54,14 @@ ChangesPage::ChangesPage(Session &session, QWidget *parent)
     connect(m_filter, &QLineEdit::textChanged, this, &ChangesPage::showRows);
     connect(m_pause, &QPushButton::toggled, this, &ChangesPage::showRows);
     connect(m_list, &QTreeWidget::currentItemChanged, this, &ChangesPage::showDifference);
+    connect(&session, &Session::stateChanged, this, [this](Session::State state) {
+        if (state != Session::State::Idle)
+            return;
+        stop();
+        m_prefix->clear();
+        m_filter->clear();
+        m_pause->setChecked(false);
+    });
 }
 
 void ChangesPage::stop()
@@ -126,6 +135,8 @@ void ChangesPage::showRows()
         m_list->insertTopLevelItem(0, new QTreeWidgetItem(m_waiting.takeFirst()));
         delete m_list->topLevelItem(kChangeRowsMax);
     }
+    if (!m_list->currentItem())
+        m_list->setCurrentItem(m_list->topLevelItem(0));
     for (int i = 0; QTreeWidgetItem *row = m_list->topLevelItem(i); ++i)
         row->setHidden(row->columnCount() > 1 &&
                        !row->text(0).contains(m_filter->text(), Qt::CaseInsensitive));

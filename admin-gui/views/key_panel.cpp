@@ -11,6 +11,7 @@
 #include "admin-gui/widgets/row_table.h"
 
 #include <QHeaderView>
+#include <QKeyEvent>
 #include <QLabel>
 #include <QLineEdit>
 #include <QPushButton>
@@ -68,7 +69,6 @@ KeyPanel::KeyPanel(KeySource &source, QWidget *parent)
 
 void KeyPanel::buildFilter()
 {
-
     m_filter->setClearButtonEnabled(true);
     m_filter->addAction(icon("search", Tone::Muted), QLineEdit::LeadingPosition);
     m_filterTimer.setSingleShot(true);
@@ -112,6 +112,8 @@ KeyView *KeyPanel::addView(KeyRows &rows, QAbstractItemView *widget, QHeaderView
     connect(view, &KeyView::keyChosen, this, &KeyPanel::keyChosen);
     connect(view, &KeyView::deleteRequested, this, &KeyPanel::deleteRequested);
     connect(view, &KeyView::copyRequested, this, &KeyPanel::copyRequested);
+    connect(widget->selectionModel(), &QItemSelectionModel::selectionChanged, this,
+            &KeyPanel::updateState, Qt::QueuedConnection);
     widget->setContextMenuPolicy(Qt::CustomContextMenu);
     connect(widget, &QWidget::customContextMenuRequested, this, [this, widget](const QPoint &at) {
         Q_EMIT menuRequested(widget->viewport()->mapToGlobal(at));
@@ -148,7 +150,7 @@ KeyRows &KeyPanel::rows() const
 void KeyPanel::start(const QByteArray &clusterId, const QByteArray &scope)
 {
     m_scope = scope;
-    setFilter(scope);
+    m_filter->setText(displayKey(scope));
     m_tree->forgetOpenFolders();
     m_choice->recognise(clusterId, m_source, scope);
     applyFilter();
@@ -169,11 +171,6 @@ void KeyPanel::focusFilter()
     m_filter->selectAll();
 }
 
-void KeyPanel::setFilter(const QByteArray &prefix)
-{
-    m_filter->setText(displayKey(prefix));
-}
-
 void KeyPanel::setCanCreate(bool canCreate)
 {
     m_add->setEnabled(canCreate);
@@ -186,7 +183,7 @@ void KeyPanel::switchView()
 
 void KeyPanel::showAsList(const QByteArray &prefix)
 {
-    setFilter(prefix);
+    m_filter->setText(displayKey(prefix));
     m_choice->useList();
     m_listView->widget()->setFocus();
 }
@@ -293,7 +290,15 @@ void KeyPanel::updateState()
                                                                   : m_shown->widget());
     m_searchAll->setVisible(!m_typed.isEmpty() && !m_listRows.isSearch());
     m_footer->setText(rows().isLoading() && !rows().hasAnswer() ? tr("Loading…")
-                                                                : rows().summary());
+                                                                : m_shown->summary());
+}
+
+void KeyPanel::keyPressEvent(QKeyEvent *event)
+{
+    if (event->key() == Qt::Key_Down && m_filter->hasFocus())
+        Q_EMIT m_filter->returnPressed();
+    else
+        QWidget::keyPressEvent(event);
 }
 
 void KeyPanel::resizeEvent(QResizeEvent *event)

@@ -33,9 +33,8 @@ public:
     void start(const QByteArray &clusterId, const QByteArray &scope);
     void stop();
     void focusFilter();
-    /// Lists only keys that begin with \a prefix.
-    void setFilter(const QByteArray &prefix);
     [[nodiscard]] const QByteArray &prefix() const { return m_typed; }
+    [[nodiscard]] const QByteArray &delimiter() const { return m_folders.delimiter(); }
     /// Reloads the visible rows, or repeats the search.
     void reload();
     void showAsList(const QByteArray &prefix);
@@ -58,6 +57,7 @@ Q_SIGNALS:
     void menuRequested(const QPoint &globalPosition);
 
 protected:
+    void keyPressEvent(QKeyEvent *event) override;
     void resizeEvent(QResizeEvent *event) override;
 
 private:

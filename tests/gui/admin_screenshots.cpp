@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/app/theme.h"
 #include "admin-gui/session/connections.h"
+#include "admin-gui/values/json_editor.h"
 #include "admin-gui/views/connect_page.h"
 #include "tests/gui/window_driver.h"
 #include "tests/support/cluster_fixture.h"
@@ -20,15 +21,13 @@ namespace {
 
 using namespace dynakv;
 
-constexpr QSize kWindowSize(1200, 760);
-
 class Screenshots
 {
 public:
     explicit Screenshots(QString prefix)
         : m_prefix(std::move(prefix))
     {
-        m_driver.window().resize(kWindowSize);
+        m_driver.window().resize(m_driver.window().size().boundedTo({1200, 760}));
         if (!m_cluster.start())
             qFatal("the nodes did not start");
         put("cart:1", R"({"items":3,"total":59.5})");
@@ -62,6 +61,8 @@ public:
         save("value");
         saveCommand("rename");
         saveCommand("tokens");
+        m_driver.editor().goTo(2, 1);
+        saveCommand("string");
         m_driver.press("newKeyButton");
         if (!QTest::qWaitFor([] { return QApplication::activeModalWidget() != nullptr; }))
             return false;
@@ -115,7 +116,7 @@ private:
         put("user:2:name", R"("Grace Hopper")");
         put("config", R"({"theme":"light","languages":["en","de","fr"],"beta":false})");
         QTest::qWait(1000);
-        QTest::keyClick(&m_driver.find<QTreeWidget>("changeList"), Qt::Key_Down);
+        QTest::keyClick(&m_driver.find<QTreeWidget>("changeList"), Qt::Key_Home);
         save("changes");
         m_driver.press("page1");
         for (int i = 0; i < 60; ++i) { // Some load for the charts.
