@@ -187,6 +187,7 @@ export class Client {
           steps ??= await this.#atAnyNode(load);
           await steps.next();
         } catch (error) {
+          if (error.status === 401 && cache.error?.status !== 401) console.warn(`dynakv: cache is stale: ${error}`);
           [cache.error, steps] = [error, undefined];
           if (!closing.signal.aborted) await sleepUpTo(1000);
         }

@@ -290,6 +290,8 @@ class Cache:
                 steps = steps or self._client._at_any_node(self._load)
                 next(steps, None)
             except Exception as error:
+                if getattr(error, "status", 0) == 401 and getattr(self.error, "status", 0) != 401:
+                    logging.getLogger("dynakv").warning("the cache keeps old values: %s", error)
                 self.error, steps = error, None
                 self._closed.wait(random.uniform(0.1, 1))
 
