@@ -90,7 +90,8 @@ void applyTo(client::Request &request, const WriteOptions &options)
     if (!options.version.isEmpty())
         request.ifMatch = '"' + options.version + '"';
     addParameter(request.target, "w", options.replicas);
-    // A second attempt could replace what another client has written after the first one.
+    // A quorum write without a condition is sent once. A second attempt could replace a newer
+    // value.
     request.mayRepeat = !options.version.isEmpty() || options.replicas.isEmpty() ||
                         options.replicas == "reachable" || options.replicas == "1";
 }

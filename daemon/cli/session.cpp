@@ -177,7 +177,8 @@ void warnIfCutOff(const base::api::ClusterStatus &status)
 {
     const auto showsCut = [](const base::api::MemberStatus &member) {
         const QByteArray code = member.isSelf ? "no_majority" : "connection_broken";
-        return !member.rttMs &&
+        const bool isLinked = member.rttMs.has_value();
+        return !isLinked &&
                std::ranges::count(member.problems, code, &base::api::MemberProblem::code) > 0;
     };
     if (std::ranges::any_of(status.members, showsCut))

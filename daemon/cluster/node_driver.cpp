@@ -128,7 +128,7 @@ void NodeDriver::applyEffects(core::Effects effects)
 
 void NodeDriver::apply(core::Append &append)
 {
-    // Such records come from peers, except for a few small ones.
+    // Nearly all records that may use the reserve come from peers.
     const qsizetype peerBytes = append.mayUseReserve ? bytesOfRecords(append.records) : 0;
     m_peerBytes += peerBytes;
     throttlePeers();

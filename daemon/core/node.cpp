@@ -141,7 +141,8 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     m_purger.start(turn());
     if (m_state.clusterId == 0 && m_config.join.empty() && m_config.clusterSize <= 1) {
         foundCluster(m_random.next() | 1);
-        // All later members know this one, so none purges more than it says. See heardWatermark().
+        // 0 would turn off the check in heardWatermark(). That check is right from the start here,
+        // because no later member purges without the founder.
         m_saver.edit().heldUpTo = std::max({m_state.heldUpTo, m_state.watermark, quint64{1}});
     }
     m_purger.raiseFloor(m_now);

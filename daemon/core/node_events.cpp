@@ -129,7 +129,8 @@ void Node::Impl::dispatch(Link &link, const Message &message)
 void Node::Impl::on(const Tick &tick)
 {
     constexpr qint64 kViewPeriodMs = 1000;
-    m_clockCorrectionMs = m_links.clockCorrectionMs(m_clockCorrectionMs);
+    const bool isAlone = m_members.memberCount() <= 1; // Then only its own clock counts.
+    m_clockCorrectionMs = m_links.clockCorrectionMs(isAlone ? 0 : m_clockCorrectionMs);
     for (const LinkId link : tick.busyLinks) {
         m_handoff.linkWasBusy(link);
         m_sync.linkWasBusy(link);
@@ -170,9 +171,11 @@ void Node::Impl::on(const Resumed &resumed)
 /// An Append is on the disk, or has failed.
 void Node::Impl::on(const Committed &committed)
 {
-    // Probe the disk, since a load balancer sends no more writes. A save of the state is repeated
-    // until it succeeds.
-    if (committed.result != Committed::Result::Done && m_disk.whyFull().isEmpty())
+    // Probe the disk with a save of the state, which is repeated until it succeeds. Clients may not
+    // write again. One probe is enough for a full disk: more would use up its reserve.
+    const bool isKnown =
+        committed.result == Committed::Result::NoSpace && !m_disk.whyFull().isEmpty();
+    if (committed.result != Committed::Result::Done && !isKnown)
         m_saver.edit();
     if (committed.result == Committed::Result::NoSpace)
         m_disk.refused(committed.detail, turn());

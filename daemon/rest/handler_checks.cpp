@@ -4,6 +4,7 @@
 #include "daemon/rest/http_names.h"
 #include "shared/base/api/key_text.h"
 
+#include <algorithm>
 #include <array>
 
 namespace dynakv::rest {
@@ -68,7 +69,13 @@ bool mustAskOthers(const core::ClusterView &view)
 
 bool missesChanges(const core::ClusterView &view)
 {
-    return view.isBehind && view.writeRefusal() != nullptr;
+    const auto hasBadDisk = [](const core::MemberView &member) {
+        return member.isSelf && std::ranges::any_of(member.problems, [](const core::Problem &each) {
+                   return each.kind == core::ProblemKind::DiskFull ||
+                          each.kind == core::ProblemKind::FileBroken;
+               });
+    };
+    return view.isBehind && std::ranges::any_of(view.members, hasBadDisk);
 }
 
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context)

@@ -254,8 +254,8 @@ Answer getWatch(const HttpRequest &request, const Query &query, const ApiContext
     // While a node catches up, the changes it fetches are old.
     if (auto refused = refusedUntilCaughtUp(context))
         return *std::move(refused);
-    if (const auto view = context.coordinator.clusterView(); missesChanges(*view))
-        return unavailableReply("catching_up", view->writeRefusal()->text + "; ask another node");
+    if (missesChanges(*context.coordinator.clusterView()))
+        return unavailableReply("catching_up", "This node cannot store changes; ask another node.");
     // After a reconnect Last-Event-ID is newer than the `after` of the address.
     return PendingWatch{prefix, *hasValues,
                         request.lastEventId ? request.lastEventId : query.value("after")};

@@ -287,7 +287,7 @@ void Call::finishAttempt()
     tryNextOrReport(std::move(exchange));
 }
 
-/// The sink cannot take an answer from its beginning again.
+/// Returns false if the sink has a part of the answer, or if the write could take effect twice.
 bool Call::maySendAgain() const
 {
     return !m_hasDelivered && (m_request.mayRepeat || !m_outcomeUnknown);

@@ -53,6 +53,7 @@ private Q_SLOTS:
     void wrongClockIsDescribed();
     void wrongClockIsCorrectedByThoseOfThePeers();
     void correctionSurvivesLossOfPeers();
+    void lastMemberFollowsItsOwnClock();
     void peerWithoutHeartbeatDoesNotConfirmWrongClock();
     void oneOfTwoClocksCorrectsNothing();
     void wrongWallClockDoesNotMoveVersions();
@@ -126,6 +127,20 @@ void TestNodeClock::correctionSurvivesLossOfPeers()
         both.bench.tick();
         QCOMPARE(both.bench.node->view().clockCorrectionMs, 0);
     }
+}
+
+void TestNodeClock::lastMemberFollowsItsOwnClock()
+{
+    TwoPeers both;
+    both.beat(kDayMs);
+    for (const Bench::Peer &peer : both.peers)
+        both.bench.feed(LinkClosed{peer.link});
+    both.bench.tick(100);
+    QCOMPARE(both.bench.node->view().clockCorrectionMs, kDayMs);
+    for (const NodeId member : {NodeId{20}, NodeId{21}})
+        both.bench.feed(Asked<OperatorRequest>{1, {OperatorRequest::Kind::Forget, member}});
+    both.bench.tick();
+    QCOMPARE(both.bench.node->view().clockCorrectionMs, 0);
 }
 
 /// In that moment, a quorum read would replace live values with tombstones.
