@@ -85,7 +85,9 @@ void BrowserPage::buildMenu()
             if (isPossible())
                 run(m_keys->selection());
             else
-                Q_EMIT statusMessage(tr("This is not possible with the selected keys"));
+                Q_EMIT statusMessage(m_session.mayWrite()
+                                         ? tr("This is not possible with the selected keys")
+                                         : tr("This connection is read only"));
         });
         connect(m_menu, &QMenu::aboutToShow, action, [=] { action->setEnabled(isPossible()); });
         connect(m_menu, &QMenu::aboutToHide, action, [=] { action->setEnabled(true); });

@@ -123,7 +123,7 @@ void ChangesPage::add(const client::Event &event)
                       : event.name == "delete" ? tr("Deleted")
                                                : tr("Expired"),
                       displayTime(at && event.name != "expire" ? *at : m_session.status().timeMs),
-                      m_values.contains(*key) ? *m_values[*key] : tr("(new, or not seen before)"),
+                      m_values.contains(*key) ? *m_values[*key] : tr("(no earlier value seen)"),
                       after});
     m_values.insert(*key, new QString(after), after.size() + 1024);
 }

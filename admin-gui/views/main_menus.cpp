@@ -169,14 +169,15 @@ void MainWindow::buildMenus()
     QMenu *help = menuBar()->addMenu(tr("&Help"));
     addAction(help, "search", tr("&Commands and shortcuts…"), QKeySequence(tr("Ctrl+K")),
               Needs::Nothing, [this] { openCommandPalette(menuBar()); });
-    addAction(help, "info", tr("What &requests promise"), {}, Needs::Nothing, [this] {
+    addAction(help, "info", tr("How &safe are my changes?"), {}, Needs::Nothing, [this] {
         const QString text =
-            tr("Save, New key and Delete of a single key need more than half of the nodes. They "
-               "never replace a change that you have not seen.\n\n"
-               "Overwriting and deleting a folder need only one node. If the network is cut, the "
-               "later write wins.\n\nValues and lists come from one node and can be out of date. "
-               "Programs get the newest value with r=quorum, if it was written with w=quorum.");
-        ask(this, {Tone::Accent, tr("What requests promise"), text, {{tr("Close")}}}, [](int) {});
+            tr("Saving, creating or deleting a key needs more than half of the nodes. It never "
+               "replaces a change that you have not seen.\n\n"
+               "\"Save anyway\", \"Replace them\" and deleting a folder need only one node. If two "
+               "people change one key that way, the earlier change is lost.\n\n"
+               "Values and lists come from one node, and can be out of date.");
+        ask(this, {Tone::Accent, tr("How safe are my changes?"), text, {{tr("Close")}}},
+            [](int) {});
     });
     addAction(help, "info", tr("&About DynaKV Admin"), {}, Needs::Nothing, [this] { showAbout(); });
 }

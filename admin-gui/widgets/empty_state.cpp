@@ -41,16 +41,18 @@ void EmptyState::setContent(const QByteArray &iconName, const QString &title, co
     m_help->setVisible(!help.isEmpty());
     m_action->setText(action);
     m_action->setVisible(!action.isEmpty());
+    resizeEvent(nullptr);
     update();
 }
 
-/// Sets fixed widths, because Qt gives a wrapped label of variable width too little height.
-void EmptyState::resizeEvent(QResizeEvent *event)
+/// Sets fixed sizes, because Qt gives a wrapped and centred label too little height.
+void EmptyState::resizeEvent(QResizeEvent *)
 {
-    QWidget::resizeEvent(event);
     const int width = std::clamp(this->width() - 2 * space::kHuge, 80, kTextWidthMax);
-    m_title->setFixedWidth(width);
-    m_help->setFixedWidth(width);
+    for (QLabel *label : {m_title, m_help}) {
+        label->setMinimumHeight(0); // heightForWidth() is never below the minimum.
+        label->setFixedSize(width, label->heightForWidth(width));
+    }
 }
 
 void EmptyState::paintEvent(QPaintEvent *)

@@ -36,6 +36,7 @@ private Q_SLOTS:
     void nodeUrlIsAcceptedAsAddress_data();
     void nodeUrlIsAcceptedAsAddress();
 
+    void hintIsNotCutOff();
     void restoredWindowFitsScreen();
     void manyConnectionsFitSmallScreen();
     void lightAndDarkThemeArePainted();
@@ -117,6 +118,21 @@ void MainWindowTest::nodeUrlIsAcceptedAsAddress()
     QTest::keyClick(&field, Qt::Key_Return);
     QTRY_VERIFY(m_driver->isConnected());
     QCOMPARE(m_driver->window().session().nodeInUse(), m_cluster->endpoint(0));
+}
+
+void MainWindowTest::hintIsNotCutOff()
+{
+    m_cluster->putJson("k", "1");
+    connectToCluster();
+    const auto labels = m_driver->window().findChildren<QLabel *>();
+    const auto hint = std::ranges::find_if(
+        labels, [](const QLabel *each) { return each->text().startsWith(u"Ctrl+L"); });
+    QVERIFY(hint != labels.end());
+    const QLabel &label = **hint;
+    QTRY_VERIFY(label.isVisible());
+    const QRect needed =
+        label.fontMetrics().boundingRect(label.contentsRect(), Qt::TextWordWrap, label.text());
+    QTRY_VERIFY(label.height() >= needed.height());
 }
 
 void MainWindowTest::restoredWindowFitsScreen()
