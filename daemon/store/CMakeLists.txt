@@ -10,6 +10,7 @@ dynakv_library(dynakv_store
         packed_record.h packed_record.cpp
         partition.h partition.cpp
         record_pool.h record_pool.cpp
+        shared_mutex.h
         table.h table.cpp
         table_impl.h
         table_loader.h table_loader.cpp

@@ -11,8 +11,6 @@ Partition::Partition(RecordPool &pool)
     , m_slots(Less(), PoolAllocator<Slot>(pool))
     , m_leaves(PoolAllocator<quint64>(pool))
 {
-    // MinGW initializes a lock on first use, which fails if two threads do it at once.
-    const std::unique_lock first(m_mutex);
 }
 
 Partition::Slots::const_iterator Partition::seek(QByteArrayView key, bool isExclusive) const

@@ -3,6 +3,7 @@
 
 #include "daemon/core/record_source.h"
 #include "daemon/store/packed_record.h"
+#include "daemon/store/shared_mutex.h"
 #include "daemon/store/table.h"
 #include "daemon/store/listing.h"
 
@@ -115,7 +116,7 @@ private:
     [[nodiscard]] Slots::const_iterator seek(QByteArrayView key, bool isExclusive) const;
 
     RecordPool &m_pool;
-    mutable std::shared_mutex m_mutex;
+    mutable SharedMutex m_mutex;
     Slots m_slots;
     /// Allocated with the first record, which saves 2 KiB for each empty partition.
     Leaves m_leaves;
@@ -152,7 +153,7 @@ public:
 
 private:
     const Partition &m_partition;
-    std::shared_lock<std::shared_mutex> m_lock;
+    std::shared_lock<SharedMutex> m_lock;
     bool m_isAscending;
     /// In descending order this is the slot after the current one.
     Slots::const_iterator m_at;
