@@ -36,7 +36,7 @@ int statusOf(ServerFixture &fixture, const QByteArray &request)
     return client.receive().value_or(test::RawAnswer{}).status;
 }
 
-QByteArray requestWith(const QByteArray &token)
+[[maybe_unused]] QByteArray requestWith(const QByteArray &token)
 {
     return "GET /key/a HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + token + "\r\n\r\n";
 }

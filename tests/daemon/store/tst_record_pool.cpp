@@ -4,6 +4,7 @@
 #include <absl/container/btree_set.h>
 
 #include <QFile>
+#include <QSysInfo>
 #include <QTest>
 
 #include <cstring>
@@ -54,6 +55,8 @@ std::vector<Block> fillPages(RecordPool &pool, std::size_t bytes, std::size_t pa
 /// Returns the memory that this process uses now, or 0 if the system does not report it.
 qint64 residentBytes()
 {
+    if (QSysInfo::kernelType() != QLatin1String("linux"))
+        return 0; // Wine has the file too, but keeps freed memory.
     QFile file(QStringLiteral("/proc/self/statm"));
     const QByteArrayList pages =
         file.open(QIODevice::ReadOnly) ? file.readAll().split(' ') : QByteArrayList();

@@ -36,7 +36,7 @@ private:
         program.setProcessChannelMode(QProcess::MergedChannels);
         program.start(QStringLiteral("openssl"), arguments);
         program.waitForFinished();
-        return program.readAll();
+        return program.readAll().replace("\r\n", "\n");
     }
     /// Verifies that \a authority has signed \a certificate. \a unixSeconds is the time of the
     /// check.
