@@ -46,6 +46,12 @@ machine() {
     fi
 }
 install() { timeout 300 wine "$@" </dev/null; }
+ends_with() { # CODE COMMAND...
+    local code=0
+    "${@:2}" || code=$?
+    echo "exit code $code"
+    ((code == $1))
+}
 # The variable names the node that `dynakv` asks. It must not reach the service.
 dynakv() { DYNAKV_LISTEN=127.0.0.1:$port timeout 60 wine "$files/dynakv.exe" "$@" </dev/null; }
 service() { timeout 180 wine net "$1" dynakvd </dev/null; }
@@ -55,6 +61,7 @@ uninstall() { # OPTION...
     within 60 test ! -e "$files" # It goes on in a process of its own.
 }
 readonly uninstall_key='HKLM\Software\Microsoft\Windows\CurrentVersion\Uninstall\DynaKV'
+readonly service_key='HKLM\SYSTEM\CurrentControlSet\Services\dynakvd'
 readonly environment_key='HKLM\SYSTEM\CurrentControlSet\Control\Session Manager\Environment'
 
 Xvfb -displayfd 3 -screen 0 1400x900x24 3>"$work/display" >/dev/null 2>&1 &
@@ -66,6 +73,7 @@ export DISPLAY
 echo "== install"
 machine first
 check "the silent installation succeeds" install "$setup" /S "/LISTEN=127.0.0.1:$port"
+((failed == 0)) || summary # Otherwise each check below waits for its limit.
 check "the service runs" within 60 prints RUNNING wine sc query dynakvd
 check "the node is ready" dynakv health --wait 30s
 check "dynakv stores a value" dynakv put greeting hello
@@ -91,12 +99,23 @@ timeout 60 wine taskkill /F /IM dynakv-admin.exe >/dev/null 2>&1 || true
 echo "== join from a second machine"
 secret=$(<"$data/cluster.secret")
 machine second
+if ((EUID == 0)); then # Only root can give a file to another user.
+    for planted in "$data"{,/dynakv.conf,/cluster.secret,/data}; do
+        mkdir -p "$data/data"
+        touch "$planted"
+        chown nobody "$planted"
+        check "it refuses a ${planted##*/} of another user" ends_with 2 install "$setup" /S
+        rm -r "$data"
+    done
+fi
 check "a part can be left out" install "$setup" /S /PARTS=server,client "/LISTEN=127.0.0.1:$((port + 1))" \
     "/JOIN=127.0.0.1:$port" "/SECRET=$secret"
 check "DynaKV Admin is not there" test ! -e "$files/dynakv-admin.exe"
 port=$((port + 1)) check "the second node has the value" within 60 prints hello dynakv get greeting
 check "uninstall /PURGE deletes the data" uninstall /PURGE
 check "nothing is left" within 60 test ! -e "$data"
+without_sc() { WINEDLLOVERRIDES="$WINEDLLOVERRIDES;sc.exe=d" "$@"; }
+check "it fails if it cannot create the service" ends_with 3 without_sc install "$setup" /S /PARTS=server
 
 echo "== crash, and a log that is too large"
 machine first
@@ -126,12 +145,15 @@ check "the configuration is kept" grep -q 'slow-request-ms = 2000' "$data/dynakv
 check "the data is served" within 60 prints hello dynakv get greeting
 
 echo "== remove, and install again"
+check "the service is registered" registry "$service_key" ImagePath
 check "uninstall removes the programs" uninstall
-check "the service is gone" not prints RUNNING wine sc query dynakvd
+check "the service is gone" within 60 not registry "$service_key" ImagePath
 check "the PATH is as before" not prints DynaKV registry "$environment_key" Path
 check "Installed apps has no DynaKV" not registry "$uninstall_key" DisplayName
 check "the data is still there" test -s "$data/data/storage.db"
-check "it can be installed again" install "$setup" /S
+traced() { WINEDEBUG=-all,+process "$@" 2>"$work/trace"; }
+check "it can be installed again" traced install "$setup" /S /FIREWALL
+check "it asks for the firewall rule" grep -q 'firewall add rule' "$work/trace"
 check "the old data is served" within 60 prints hello dynakv get greeting
 
 summary

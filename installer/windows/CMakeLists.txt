@@ -1,7 +1,11 @@
 # Gives the programs a version and an icon, which Windows shows.
 set(icon "${CMAKE_BINARY_DIR}/dynakv.ico")
-find_program(RSVG_CONVERT rsvg-convert REQUIRED)
-find_program(ICOTOOL icotool REQUIRED)
+find_program(RSVG_CONVERT rsvg-convert)
+find_program(ICOTOOL icotool)
+if(NOT RSVG_CONVERT OR NOT ICOTOOL)
+    message(STATUS "Without rsvg-convert and icotool, the programs get no icon and no version resource")
+    return()
+endif()
 set(drawing "${CMAKE_SOURCE_DIR}/resources/icons/dynakv-admin.svg")
 set(pictures)
 set(commands)

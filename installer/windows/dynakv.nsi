@@ -10,7 +10,7 @@
 ;   /SECRET=TEXT or FILE         the secret of that cluster
 ;   /FIREWALL                    let other machines through the firewall
 ;   /D=DIRECTORY                 must be the last option, without quotes
-; /LISTEN, /JOIN, /SECRET and /FIREWALL have no effect if there is a configuration already.
+; /LISTEN, /JOIN and /SECRET have no effect if there is a configuration already.
 ; `uninstall.exe /S` keeps the data. `uninstall.exe /S /PURGE` deletes it.
 
 Unicode true
@@ -34,6 +34,15 @@ Var Listen
 Var Join
 Var Secret
 Var Firewall ; 1: open the ports.
+Var Upgrade  ; 1: DynaKV is installed already.
+
+!macro Refuse TEXT
+  MessageBox MB_ICONSTOP "${TEXT}" /SD IDOK
+  SetErrorLevel 2
+  Quit
+!macroend
+
+!include "data.nsh"
 !include "service.nsh"
 !include "path.nsh"
 
@@ -55,6 +64,7 @@ VIAddVersionKey LegalCopyright "The DynaKV authors. GPL 3 or later"
 !insertmacro MUI_PAGE_WELCOME
 !insertmacro MUI_PAGE_LICENSE "${LICENCE}"
 !insertmacro MUI_PAGE_COMPONENTS
+!define MUI_PAGE_CUSTOMFUNCTION_PRE skipForUpgrade
 !insertmacro MUI_PAGE_DIRECTORY
 Page custom showNetworkPage leaveNetworkPage
 !insertmacro MUI_PAGE_INSTFILES
@@ -63,12 +73,6 @@ Page custom showNetworkPage leaveNetworkPage
 !insertmacro MUI_UNPAGE_COMPONENTS
 !insertmacro MUI_UNPAGE_INSTFILES
 !insertmacro MUI_LANGUAGE "English"
-
-!macro Refuse TEXT
-  MessageBox MB_ICONSTOP "${TEXT}" /SD IDOK
-  SetErrorLevel 2
-  Quit
-!macroend
 
 ; Windows does not replace a program that runs.
 !macro RefuseWhileRunning NAME
@@ -83,11 +87,12 @@ Page custom showNetworkPage leaveNetworkPage
 !macroend
 
 Section "-Prepare"
+  Call prepareServer ; Before any change, because it can refuse.
   !insertmacro RefuseWhileRunning dynakv.exe
   !insertmacro RefuseWhileRunning dynakv-admin.exe
   !insertmacro StopService
   !insertmacro RefuseWhileRunning dynakvd.exe
-  ${If} ${FileExists} "$INSTDIR\uninstall.exe"
+  ${If} $Upgrade = 1
     ExecWait '"$INSTDIR\uninstall.exe" /S /UPGRADE _?=$INSTDIR' ; Removes the files of the old version.
   ${EndIf}
   SetOutPath "$INSTDIR"
@@ -138,6 +143,11 @@ Section "-Finish"
     Return
   ${EndIf}
 
+  !insertmacro CreateService
+  ${If} $Firewall = 1
+    !insertmacro DeleteFirewallRule
+    !insertmacro Run '"$SYSDIR\netsh.exe" advfirewall firewall add rule name="DynaKV" dir=in action=allow protocol=TCP program="$INSTDIR\dynakvd.exe"'
+  ${EndIf}
   ReadRegDWORD $0 HKLM "SYSTEM\CurrentControlSet\Services\dynakvd" "Start"
   ${If} $0 = 2 ; Not if the administrator starts it by hand.
     !insertmacro Run '"$SYSDIR\net.exe" start dynakvd'
@@ -178,7 +188,8 @@ Function .onInit
   StrCpy $Data "$APPDATA\DynaKV"
   ReadRegStr $0 HKLM "${UNINSTALL_KEY}" "InstallLocation"
   ${If} $0 != ""
-    StrCpy $INSTDIR $0 ; An upgrade stays in its directory.
+    StrCpy $Upgrade 1
+    StrCpy $INSTDIR $0
     !insertmacro SelectPart ${Server} `${FileExists} "$INSTDIR\dynakvd.exe"`
     !insertmacro SelectPart ${Client} `${FileExists} "$INSTDIR\dynakv.exe"`
     !insertmacro SelectPart ${Admin} `${FileExists} "$INSTDIR\dynakv-admin.exe"`
@@ -227,10 +238,22 @@ Function checkSecret
   ${EndIf}
 FunctionEnd
 
-; Writes the configuration and the secret, unless there are some, and creates the service.
+; An upgrade stays in its directory, because the service and the PATH name it.
+Function skipForUpgrade
+  ${If} $Upgrade = 1
+    Abort
+  ${EndIf}
+FunctionEnd
+
+Function prepareServer
+  ${If} ${SectionIsSelected} ${Server}
+    Call protectData
+  ${EndIf}
+FunctionEnd
+
+; Writes the configuration and the secret, unless there are some.
 Function configure
   ${IfNot} ${FileExists} "$Data\dynakv.conf"
-    !insertmacro CreateDataDirectory
     StrCpy $1 $Secret 5
     ${If} $1 == "dks1_"
       FileOpen $0 "$Data\cluster.secret" w
@@ -256,11 +279,7 @@ Function configure
     FileWrite $0 "$\r$\n# All nodes of a cluster need the same secret.$\r$\n"
     FileWrite $0 "cluster-secret-file = $Data\cluster.secret$\r$\n"
     FileClose $0
-    ${If} $Firewall = 1
-      !insertmacro Run '"$SYSDIR\netsh.exe" advfirewall firewall add rule name="DynaKV" dir=in action=allow protocol=TCP program="$INSTDIR\dynakvd.exe"'
-    ${EndIf}
   ${EndIf}
-  !insertmacro CreateService
 FunctionEnd
 
 Var OthersButton
@@ -270,12 +289,29 @@ Var FirewallBox
 
 Function showNetworkPage
   ${IfNot} ${SectionIsSelected} ${Server}
-  ${OrIf} ${FileExists} "$Data\dynakv.conf"
     Abort ; Skips the page.
+  ${ElseIf} ${FileExists} "$Data\dynakv.conf"
+    Call skipForUpgrade
   ${EndIf}
   !insertmacro MUI_HEADER_TEXT "Network" "Who can use the server?"
   nsDialogs::Create 1018
   Pop $0
+  ${If} ${FileExists} "$Data\dynakv.conf"
+    ${NSD_CreateLabel} 0 0 100% 24u "The server keeps the addresses in $Data\dynakv.conf."
+    Pop $0
+    ${NSD_CreateCheckBox} 0 26u 100% 12u "Let other machines through the Windows firewall"
+  ${Else}
+    Call addAddressFields
+    ${NSD_CreateCheckBox} 12u 110u 95% 12u "Let other machines through the Windows firewall (TCP ports 6660 and 16660)"
+  ${EndIf}
+  Pop $FirewallBox
+  ${If} $Firewall = 1
+    ${NSD_Check} $FirewallBox
+  ${EndIf}
+  nsDialogs::Show
+FunctionEnd
+
+Function addAddressFields
   ${NSD_CreateRadioButton} 0 0 100% 12u "Only programs on this machine"
   Pop $0
   ${NSD_Check} $0
@@ -291,15 +327,15 @@ Function showNetworkPage
   Pop $SecretField
   ${NSD_CreateLabel} 12u 94u 95% 10u "Leave both empty to start a new cluster."
   Pop $0
-  ${NSD_CreateCheckBox} 12u 110u 95% 12u "Let other machines through the Windows firewall (TCP ports 6660 and 16660)"
-  Pop $FirewallBox
-  nsDialogs::Show
 FunctionEnd
 
 Function leaveNetworkPage
+  ${NSD_GetState} $FirewallBox $Firewall
+  ${If} ${FileExists} "$Data\dynakv.conf"
+    Return
+  ${EndIf}
   ${NSD_GetText} $JoinField $Join
   ${NSD_GetText} $SecretField $Secret
-  ${NSD_GetState} $FirewallBox $Firewall
   Call checkSecret
   StrCpy $Listen "127.0.0.1:6660"
   ${NSD_GetState} $OthersButton $1
@@ -334,7 +370,7 @@ Section "un.Programs"
   ${EndIf}
 SectionEnd
 
-Section /o "un.Data, configuration and secret" Purge
+Section /o "un.Data and settings" Purge
   RMDir /r "$Data"
 SectionEnd
 

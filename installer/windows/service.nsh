@@ -1,9 +1,5 @@
 ; The Windows service `dynakvd`.
 
-; The account of the service has a security identifier of its own, which Windows derives from the name
-; of the service. So other services cannot read the data.
-!define SERVICE_SID "S-1-5-80-208295554-3645901197-2501409531-1444005358-590339899"
-
 ; Runs a program without a window. Its exit code is in $0.
 !macro Run COMMAND
   nsExec::ExecToLog '${COMMAND}'
@@ -32,6 +28,11 @@
   !insertmacro Run '"$SYSDIR\sc.exe" query dynakvd'
   ${If} $0 != 0
     !insertmacro Run '"$SYSDIR\sc.exe" create dynakvd binPath= "\"$INSTDIR\dynakvd.exe\" --service \"$Data\dynakv.conf\"" start= auto obj= "NT AUTHORITY\LocalService" DisplayName= "DynaKV"'
+    ${If} $0 != 0
+      MessageBox MB_ICONSTOP "Windows did not create the service (error $0). Restart Windows, then try again." /SD IDOK
+      SetErrorLevel 3
+      Abort
+    ${EndIf}
     !insertmacro Run '"$SYSDIR\sc.exe" description dynakvd "Distributed key-value store"'
     !insertmacro Run '"$SYSDIR\sc.exe" sidtype dynakvd unrestricted'
     !insertmacro Run '"$SYSDIR\sc.exe" privs dynakvd SeChangeNotifyPrivilege'
@@ -39,18 +40,11 @@
   ${EndIf}
 !macroend
 
-!macro DeleteService
-  !insertmacro Run '"$SYSDIR\sc.exe" delete dynakvd'
+!macro DeleteFirewallRule
   !insertmacro Run '"$SYSDIR\netsh.exe" advfirewall firewall delete rule name="DynaKV"'
 !macroend
 
-; Creates the data directory. Only administrators can read the secret, and only the service the data.
-!macro CreateDataDirectory
-  CreateDirectory "$Data"
-  !insertmacro Run '"$SYSDIR\icacls.exe" "$Data" /setowner *S-1-5-32-544 /T /C'
-  !insertmacro Run '"$SYSDIR\icacls.exe" "$Data" /inheritance:r /grant:r *S-1-5-18:(OI)(CI)F *S-1-5-32-544:(OI)(CI)F *${SERVICE_SID}:(OI)(CI)RX'
-  CreateDirectory "$Data\data"
-  CreateDirectory "$Data\log"
-  !insertmacro Run '"$SYSDIR\icacls.exe" "$Data\data" /grant:r *${SERVICE_SID}:(OI)(CI)M'
-  !insertmacro Run '"$SYSDIR\icacls.exe" "$Data\log" /grant:r *${SERVICE_SID}:(OI)(CI)M'
+!macro DeleteService
+  !insertmacro Run '"$SYSDIR\sc.exe" delete dynakvd'
+  !insertmacro DeleteFirewallRule
 !macroend
