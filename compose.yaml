@@ -1,11 +1,13 @@
 # Three protected nodes on 127.0.0.1:6660, 6661 and 6662:
 #   docker compose up -d
 #   docker compose exec node1 dynakv status
+# This builds the image, unless you have loaded that of a release: docker load -i dynakv-image.tar.gz
 # `docker compose down` keeps the data and the secret. With `--volumes` it deletes them.
 name: dynakv
 
 x-container: &container
-  build: .
+  image: dynakv
+  pull_policy: never
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -23,6 +25,7 @@ services:
   # Creates the secret at the first start.
   secret:
     <<: *container
+    build: .
     entrypoint: [/bin/sh, -c]
     command: ["cd /run/secrets/dynakv && test -e cluster.secret || dynakv secret cluster.secret"]
     volumes: ["secret:/run/secrets/dynakv"]

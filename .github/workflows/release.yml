@@ -85,7 +85,7 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y git && git config --global safe.directory "$PWD"
       - uses: actions/checkout@v5
-      - run: .ci/run windows
+      - run: .ci/run windows # Builds the libraries too, and writes their libraries.txt.
       - name: Collect the files
         run: |
           mkdir dist
@@ -143,7 +143,7 @@ jobs:
           security list-keychains -d user -s release.keychain
           security default-keychain -s release.keychain
           security unlock-keychain -p "$PASSWORD" release.keychain
-          security import "$RUNNER_TEMP/certificates.p12" -P "$PASSWORD" -T /usr/bin/codesign -T /usr/bin/pkgbuild
+          security import "$RUNNER_TEMP/certificates.p12" -P "$PASSWORD" -T /usr/bin/codesign -T /usr/bin/productbuild
           security set-key-partition-list -S apple-tool:,apple: -k "$PASSWORD" release.keychain >/dev/null
           if [[ -n "$APPLE_ID" ]]; then
             xcrun notarytool store-credentials dynakv \
@@ -154,7 +154,7 @@ jobs:
         run: |
           installer/macos/build.sh
           mkdir dist
-          cp build/macos/*.{pkg,dmg} dist/
+          cp build/macos/dynakv*.{pkg,dmg} dist/
           cp build/macos/libraries.txt dist/macos.libraries
       - name: Install, upgrade and remove, without Homebrew's Qt
         run: |
@@ -191,7 +191,10 @@ jobs:
         with: { name: image, path: dist }
 
   publish:
-    if: github.event_name == 'push'
+    # Fedora and Homebrew change their Qt at any time. If one of them fails, the release only lacks its files.
+    if: >-
+      !cancelled() && github.event_name == 'push' &&
+      needs.debian.result == 'success' && needs.windows.result == 'success' && needs.image.result == 'success'
     needs: [debian, fedora, windows, macos, image]
     runs-on: ubuntu-24.04
     environment: github-pages

@@ -26,7 +26,7 @@ macdeployqt "$app" "-libpath=$(brew --prefix)/lib" -executable="$app"/Contents/M
 
 # Apple's processors run only signed code. Without a certificate, the signature names nobody.
 signing=(--force --sign -)
-packing=(--identifier org.dynakv.server --version "$version" --install-location /)
+packing=(--product "$build/requirements.plist" --package "$build/server.pkg")
 if [[ -n "$developer" ]]; then
     signing=(--force --sign "Developer ID Application: $developer" --timestamp --options runtime)
     packing+=(--sign "Developer ID Installer: $developer")
@@ -35,8 +35,12 @@ find "$app" -depth \( -name '*.dylib' -o -name '*.framework' \) -exec codesign "
 codesign "${signing[@]}" "$app"/Contents/MacOS/{dynakvd,dynakv} "$app"
 codesign --verify --deep --strict "$app"
 
-pkgbuild "${packing[@]}" --root "$build/root" --scripts installer/macos/scripts \
-    --component-plist installer/macos/components.plist "$pkg"
+pkgbuild --identifier org.dynakv.server --version "$version" --install-location / --root "$build/root" \
+    --scripts installer/macos/scripts --component-plist installer/macos/components.plist "$build/server.pkg"
+# Homebrew's libraries need this processor and at least this macOS. Installer then refuses other Macs.
+sed -e "s/@PROCESSOR@/$(uname -m)/" -e "s/@MACOS@/$(sw_vers -productVersion | cut -d . -f 1).0/" \
+    installer/macos/requirements.plist.in >"$build/requirements.plist"
+productbuild "${packing[@]}" "$pkg"
 ditto "$app" "$build/image/DynaKV Admin.app"
 ln -s /Applications "$build/image/"
 hdiutil create -ov -format UDZO -volname "DynaKV Admin" -srcfolder "$build/image" "$dmg"

@@ -30,6 +30,7 @@ check "the bundle names a valid icon" \
     prints 512x512 icns2png --list "$contents/Resources/$(value "$contents/Info.plist" CFBundleIconFile)"
 check "the service names the server" prints "dynakvd $version" "$root$(value "$service" ProgramArguments 0)" --version
 check "the scripts stop this service" grep -x "service=system/$(value "$service" Label)" "$root/Library/DynaKV/stop.sh"
+check "the package names its processor" value installer/macos/requirements.plist.in arch 0
 check "the scripts pass shellcheck" shellcheck installer/macos/scripts/* "$root"/usr/local/bin/*
 check "the formula is valid Ruby" ruby -c installer/macos/dynakv.rb.in
 

@@ -17,7 +17,7 @@ if (($$ != 1)); then
     trap 'rm -rf --one-file-system "$work"' EXIT
     source installer/tests/checks.sh
     for release in "$@"; do
-        make_debian "$release" "$work/$release" --include=fontconfig-config,fonts-dejavu-core,xkb-data
+        make_debian "$release" "$work/$release" --include=fonts-dejavu-core
     done
     # Go on as process 1 of new namespaces, so that all mounts and processes end with the test.
     work=$work unshare --mount --net --pid --fork --kill-child installer/tests/portable.sh "$archive" "$@"

@@ -19,7 +19,7 @@ programs=("$build"/{daemon/dynakvd,daemon/cli/dynakv,admin-gui/dynakv-admin})
 qt=$(qmake6 -query QT_INSTALL_PLUGINS)
 # No plugin for OpenGL: it would load the system's graphics driver, which needs the system's C library.
 plugins=("$qt"/{tls/libqopensslbackend,platforms/libqxcb,iconengines/libqsvgicon}.so
-    "$qt"/imageformats/libq{gif,ico,jpeg,svg}.so
+    "$qt"/imageformats/libq{gif,ico,jpeg,svg,webp}.so
     "$qt"/platforminputcontexts/lib{compose,ibus}platforminputcontextplugin.so)
 list=$(libraries_of "${programs[@]}" "${plugins[@]}")
 mapfile -t libraries <<<"$list"
