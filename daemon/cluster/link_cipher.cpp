@@ -17,6 +17,7 @@ using base::ErrorCode;
 /// Number of bytes after which the key is changed. A key of AES-GCM is safe for 2^24 records (RFC
 /// 8446, 5.5), and each small message takes one record.
 constexpr qint64 kBytesPerKey = qint64{256} << 20;
+constexpr int kNameBytes = 8; ///< Size of the name of a key.
 
 /// Ends the process if an OpenSSL call has failed. The calls that are checked with this fail only
 /// if memory is exhausted or OpenSSL is broken.
@@ -30,7 +31,7 @@ void require(bool isDone)
 /// reveal the key, because keys are random.
 QByteArray nameOf(const QByteArray &key)
 {
-    return QCryptographicHash::hash(key, QCryptographicHash::Sha256).first(8);
+    return QCryptographicHash::hash(key, QCryptographicHash::Sha256).first(kNameBytes);
 }
 
 const QByteArrayList &keysOf(const SSL *tls)
@@ -55,11 +56,12 @@ SSL_SESSION *sessionOf(SSL *tls, const QByteArray &key)
 int useKey(SSL *tls, const EVP_MD *, const unsigned char **name, std::size_t *nameBytes,
            SSL_SESSION **session)
 {
-    static thread_local QByteArray current; // OpenSSL copies it after this call.
+    // OpenSSL copies it after this call. MinGW cannot run the destructor of a thread_local safely.
+    static thread_local std::array<char, kNameBytes> current;
     const QByteArray &key = keysOf(tls).first();
-    current = nameOf(key);
-    *name = reinterpret_cast<const unsigned char *>(current.constData());
-    *nameBytes = static_cast<std::size_t>(current.size());
+    std::copy_n(nameOf(key).constData(), kNameBytes, current.data());
+    *name = reinterpret_cast<const unsigned char *>(current.data());
+    *nameBytes = current.size();
     *session = sessionOf(tls, key);
     return 1;
 }

@@ -12,6 +12,7 @@
 
 #include <array>
 #include <memory>
+#include <mutex>
 
 namespace dynakv::rest {
 namespace {
@@ -61,8 +62,11 @@ QByteArray crypted(const QByteArray &block, bool isEncrypting)
         EVP_CIPHER_CTX_set_padding(cipher.get(), 0);
         return cipher;
     };
-    static thread_local const Cipher encrypting = start(1);
-    static thread_local const Cipher decrypting = start(0);
+    // Not thread_local: MinGW frees such objects before it calls their destructors.
+    static const Cipher encrypting = start(1);
+    static const Cipher decrypting = start(0);
+    static std::mutex mutex;
+    const std::lock_guard lock(mutex);
     QByteArray result(kPlaceBytes, '\0');
     int bytes = 0;
     EVP_CipherUpdate((isEncrypting ? encrypting : decrypting).get(),
