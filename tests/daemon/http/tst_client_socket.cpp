@@ -253,6 +253,9 @@ void TestClientSocket::refusesInvalidDescriptor()
 /// Handshakes are expensive. Many new connections must not delay the known clients.
 void TestClientSocket::clientsGoBeforeHandshakes()
 {
+#ifdef Q_OS_WIN
+    QSKIP("Windows allows only one notifier for a socket, and QTcpSocket has it");
+#endif
     QFETCH_GLOBAL(const bool, isPlain);
     if (isPlain)
         QSKIP("the plain poller does not choose which client is next");
@@ -276,6 +279,9 @@ void TestClientSocket::clientsGoBeforeHandshakes()
 /// Some clients always have something to read. They must not keep others from a handshake.
 void TestClientSocket::busySocketsTakeTurns()
 {
+#ifdef Q_OS_WIN
+    QSKIP("Windows allows only one notifier for a socket, and QTcpSocket has it");
+#endif
     Ends ends(*m_poller); // These sockets are always ready for writing.
     Ends others(*m_poller);
     std::array<CountingSocket, 2> busy;

@@ -287,6 +287,9 @@ void TestRestServer::refusalNamesWhatItRefuses()
 
 void TestRestServer::neverLogsRequestFields()
 {
+#ifdef DYNAKV_MINIMAL_QT
+    QSKIP("this build has no Qt HTTP Server");
+#endif
     ServerFixture fixture;
     QLoggingCategory::setFilterRules(QStringLiteral("*=true"));
     const QLoggingCategory category("qt.httpserver");
