@@ -244,7 +244,7 @@ sync_put() {
     ratio 1 sync-dynakv sync-etcd
 }
 replicas() {
-    local node members=
+    local node column members=
     echo "== three nodes that share one core, 32 connections, values of 100 bytes, on disk before the answer"
     start_dynakv 0 "$base" --http-threads 1
     for node in 1 2; do
@@ -274,8 +274,11 @@ replicas() {
     print_results put-default put-w1 put-quorum put-etcd get-quorum get-etcd
     ratio 1 put-default put-w1
     ratio 2 put-default put-w1
-    ratio 1 put-quorum put-etcd
-    ratio 1 get-quorum get-etcd
+    for column in 1:rate 2:p50 3:p99; do
+        echo "  ${column#*:}:"
+        ratio "${column%:*}" put-quorum put-etcd
+        ratio "${column%:*}" get-quorum get-etcd
+    done
 }
 batch() {
     echo "== POST /v1/batch, 4 connections, 1000 puts of 100 bytes, on disk before the answer"

@@ -93,6 +93,8 @@ public:
         }
         if (!m_cluster.form(oneOf({3, 3, 3, 5, 5, 4, 1})))
             return "the cluster did not form";
+        if (!m_hasFaults)
+            m_cluster.run(1000); // New members are asked only after their first heartbeat.
         const int skewMs = oneOf({1, 1000, 59'000});
         for (int node = 0; node < m_cluster.count(); ++node)
             m_cluster.setWallOffset(node, random(skewMs));
