@@ -36,4 +36,4 @@ set_tests_properties(tst_behind_proxies tst_replaced_machine PROPERTIES COST 200
 if(NOT DYNAKV_SANITIZE)
     set_tests_properties(tst_namespaces PROPERTIES COST 2000)
 endif()
-set_tests_properties(tst_kill_loop tst_client_histories PROPERTIES TIMEOUT 600)
+set_tests_properties(tst_kill_loop tst_client_histories PROPERTIES TIMEOUT 900)

@@ -19,10 +19,7 @@ dynakv_tests(sim_tests
         tst_replaced_nodes tst_returns tst_revocations tst_slow_members tst_truncated_files
     LINK dynakv_sim dynakv_real_parts
     LABELS sim
-    TIMEOUT 900)
-# Qt Test ends a function after 300 s. The sanitizers and a busy machine can make a test 30 times slower.
-get_property(tests DIRECTORY PROPERTY TESTS)
-set_property(TEST ${tests} APPEND PROPERTY ENVIRONMENT QTEST_FUNCTION_TIMEOUT=880000)
+    TIMEOUT 600)
 if(DYNAKV_SANITIZE)
     set_property(TEST tst_linearizable APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_false_downs APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_NODES=25)

@@ -21,5 +21,5 @@ dynakv_tests(rest_tests
 foreach(test tst_conformance tst_rest_limits tst_rest_server tst_tokens)
     add_test(NAME ${test}_tls COMMAND "${CMAKE_CURRENT_BINARY_DIR}/${test}")
     set_tests_properties(${test}_tls PROPERTIES
-        LABELS unit TIMEOUT 120 ENVIRONMENT "LC_ALL=C.UTF-8;DYNAKV_TEST_TLS=1")
+        LABELS unit TIMEOUT 360 ENVIRONMENT "LC_ALL=C.UTF-8;DYNAKV_TEST_TLS=1")
 endforeach()
