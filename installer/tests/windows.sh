@@ -19,7 +19,8 @@ setup=$(compgen -G "$build/dynakv-*-x64.exe") || {
 cmake/install-dependencies.sh windows windows-test
 
 work=$(mktemp -d)
-export WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,mshtml=" # Wine would offer to download these two.
+# Wine would offer to download the first two. The third would wait for a click after a crash.
+export WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,mshtml,winedbg.exe="
 finish() {
     for machine in first second; do
         WINEPREFIX=$work/$machine wineserver -k || true
@@ -45,7 +46,14 @@ machine() {
         tail -f /dev/null --pid=$$ | wine cmd >/dev/null 2>&1 &
     fi
 }
-install() { timeout 300 wine "$@" </dev/null; }
+install() {
+    local code=0
+    timeout 300 wine "$@" </dev/null || code=$?
+    if ((code == 124)); then # Show what still runs.
+        pgrep -af '\.exe' | tail -n 18
+    fi
+    return "$code"
+}
 ends_with() { # CODE COMMAND...
     local code=0
     "${@:2}" || code=$?
@@ -64,7 +72,8 @@ readonly uninstall_key='HKLM\Software\Microsoft\Windows\CurrentVersion\Uninstall
 readonly service_key='HKLM\SYSTEM\CurrentControlSet\Services\dynakvd'
 readonly environment_key='HKLM\SYSTEM\CurrentControlSet\Control\Session Manager\Environment'
 
-Xvfb -displayfd 3 -screen 0 1400x900x24 3>"$work/display" >/dev/null 2>&1 &
+# Without -noreset, the server restarts each time that its last client ends.
+Xvfb -noreset -displayfd 3 -screen 0 1400x900x24 3>"$work/display" >/dev/null 2>&1 &
 screen=$!
 within 60 test -s "$work/display"
 DISPLAY=:$(<"$work/display")
@@ -93,7 +102,7 @@ has_window() { xwininfo -root -tree | grep -q 'DynaKV Admin'; }
 check "DynaKV Admin opens a window" within 60 has_window
 sleep 1 # For the picture: the keys appear when the node has answered.
 xwd -root -silent | convert xwd:- "$build/window.png"
-check "an upgrade waits until the window is closed" not install "$setup" /S
+check "an upgrade waits until the window is closed" ends_with 2 install "$setup" /S
 timeout 60 wine taskkill /F /IM dynakv-admin.exe >/dev/null 2>&1 || true
 
 echo "== join from a second machine"
