@@ -17,7 +17,7 @@ dynakv_library(dynakv_core
         node_duplicates.cpp
         node_events.cpp
         node_heartbeats.cpp
-        node_impl.h
+        node_context.h node_impl.h
         node_links.cpp
         node_membership.cpp
         node_operator.cpp
@@ -30,11 +30,10 @@ dynakv_library(dynakv_core
         requests.h requests.cpp
         state_saver.h state_saver.cpp
         time.h
-        turn.h turn.cpp
+        turn.h
         version.h version.cpp
         write_condition.h
 
-        membership/accusations.h membership/accusations.cpp
         membership/admission.h membership/admission.cpp
         membership/departure.h membership/departure.cpp
         membership/dialer.h membership/dialer.cpp
@@ -45,7 +44,6 @@ dynakv_library(dynakv_core
         membership/links.h membership/links.cpp
         membership/liveness.h membership/liveness.cpp
         membership/member.h
-        membership/member_history.h
         membership/member_table.h membership/member_table.cpp
         membership/replacement.h membership/replacement.cpp
         membership/revocations.h membership/revocations.cpp
@@ -59,7 +57,6 @@ dynakv_library(dynakv_core
         replication/condition_judge.h replication/condition_judge.cpp
         replication/disk_space.h replication/disk_space.cpp
         replication/forwarder.h replication/forwarder.cpp
-        replication/group_gather.h replication/group_gather.cpp
         replication/hybrid_clock.h replication/hybrid_clock.cpp
         replication/listing_reader.h replication/listing_reader.cpp
         replication/own_memory.h replication/own_memory.cpp

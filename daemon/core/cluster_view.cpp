@@ -7,58 +7,19 @@ namespace dynakv::core {
 
 QByteArray toText(MemberState state)
 {
-    switch (state) {
-    case MemberState::Joining:
-        return "joining";
-    case MemberState::Alive:
-        return "alive";
-    case MemberState::Suspect:
-        return "suspect";
-    case MemberState::Down:
-        return "down";
-    case MemberState::Leaving:
-        return "leaving";
-    case MemberState::Left:
-        return "left";
-    }
-    return {};
+    static constexpr std::array names{"joining", "alive", "suspect", "down", "leaving", "left"};
+    return names.at(static_cast<std::size_t>(state));
 }
 
 QByteArray toText(ProblemKind kind)
 {
-    switch (kind) {
-    case ProblemKind::DiskFull:
-        return "disk_full";
-    case ProblemKind::FileBroken:
-        return "file_broken";
-    case ProblemKind::ClockWrong:
-        return "clock_wrong";
-    case ProblemKind::ConnectionBroken:
-        return "connection_broken";
-    case ProblemKind::MemoryFull:
-        return "memory_full";
-    case ProblemKind::NoMajority:
-        return "no_majority";
-    case ProblemKind::NotReady:
-        return "not_ready";
-    case ProblemKind::Suspect:
-        return "suspect";
-    case ProblemKind::Down:
-        return "down";
-    case ProblemKind::Repairing:
-        return "repairing";
-    case ProblemKind::MemoryNearlyFull:
-        return "memory_nearly_full";
-    case ProblemKind::DiskNearlyFull:
-        return "disk_nearly_full";
-    case ProblemKind::ClockOffset:
-        return "clock_offset";
-    case ProblemKind::Behind:
-        return "behind";
-    case ProblemKind::DiskSlow:
-        return "disk_slow";
-    }
-    return {};
+    static constexpr std::array names{
+        "disk_full",    "file_broken", "clock_wrong",        "connection_broken",
+        "memory_full",  "no_majority", "not_ready",          "suspect",
+        "down",         "repairing",   "memory_nearly_full", "disk_nearly_full",
+        "clock_offset", "behind",      "disk_slow"};
+    static_assert(names.size() == kProblemKinds);
+    return names.at(static_cast<std::size_t>(kind));
 }
 
 const Problem *ClusterView::writeRefusal() const

@@ -13,26 +13,9 @@ namespace dynakv::core {
 using LinkId = quint64;    ///< Chosen by the driver, never reused in one process.
 using DialId = quint64;    ///< Chosen by core.
 using Ticket = quint64;    ///< Chosen by core.
-using RequestId = quint64; ///< Chosen by the Asker.
+using RequestId = quint64; ///< Chosen by the driver.
 
 inline constexpr LinkId kOwnLink = 0; ///< Stands for this node. Real links have numbers from 1.
-
-/// The origin of a request. All but Client are parts of this node.
-enum class Asker : quint8 {
-    Client,    ///< The driver.
-    Forwarder, ///< A write of a peer's client.
-    Group,     ///< A part of a group of writes, see GroupGather.
-    Judge,     ///< A read or write of the ConditionJudge.
-    Clock,     ///< The question of a ClockRound.
-    Reader,    ///< A strong read asks the home of its key to settle the record.
-};
-
-/// The destination of an outcome.
-struct ReplyTo
-{
-    RequestId request = 0;
-    Asker asker = Asker::Client;
-};
 
 /// The state of the data file and its disk.
 struct DiskUse
@@ -102,9 +85,6 @@ struct Asked
 {
     RequestId request = 0;
     Request what = {};
-    Asker asker = Asker::Client;
-
-    [[nodiscard]] ReplyTo replyTo() const { return {request, asker}; }
 };
 
 /// An Append has ended. On success the table holds each record, or a newer one of the same key.

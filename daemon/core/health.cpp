@@ -33,24 +33,24 @@ void addProblem(MemberView &row, ProblemKind kind, const QByteArray &text)
 /// Returns whether \a member is up, but this node has no connection to it.
 bool Health::isCutOffFrom(const MemberRecord &member, Time now) const
 {
-    return isUp(member) && member.id != m_state.node && !m_links.isLinked(member.id) &&
-           m_detector.isSilent(member.id, now.monoMs);
+    return isUp(member) && member.id != m_node.state.node && !m_node.links.isLinked(member.id) &&
+           m_node.detector.isSilent(member.id, now.monoMs);
 }
 
 quint32 Health::ownProblems(Time now) const
 {
     const auto bitIf = [](bool isSo, ProblemKind kind) { return isSo ? bitOf(kind) : 0; };
-    const bool isCutOff =
-        !m_state.isForgotten &&
-        std::any_of(m_members.all().begin(), m_members.all().end(),
-                    [&](const auto &each) { return isCutOffFrom(each.second, now); });
-    return bitIf(!m_disk.whyFull().isEmpty(), ProblemKind::DiskFull) |
+    const bool isCutOff = !m_node.state.isForgotten &&
+                          std::ranges::any_of(m_node.members.all(), [&](const auto &each) {
+                              return isCutOffFrom(each.second, now);
+                          });
+    return bitIf(!m_node.disk.whyFull().isEmpty(), ProblemKind::DiskFull) |
            bitIf(!diskFault(now).isEmpty(), ProblemKind::FileBroken) |
            bitIf(!m_requests.clockFault().isEmpty(), ProblemKind::ClockWrong) |
            bitIf(m_requests.failsReads(now.monoMs), ProblemKind::Behind) |
            bitIf(isCutOff, ProblemKind::ConnectionBroken) |
-           bitIf(m_disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
-           (m_disk.lags() ? kDiskLags : 0);
+           bitIf(m_node.disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
+           (m_node.disk.lags() ? kDiskLags : 0);
 }
 
 /// Returns why the disk of this node takes no writes. Empty: it does.
@@ -58,8 +58,8 @@ QByteArray Health::diskFault(Time now) const
 {
     constexpr qint64 kStuckMs = 5000;
     const qint64 waitMs = m_requests.diskWaitMs(now.monoMs);
-    if (!m_disk.broken().isEmpty() || waitMs < kStuckMs)
-        return m_disk.broken();
+    if (!m_node.disk.broken().isEmpty() || waitMs < kStuckMs)
+        return m_node.disk.broken();
     return "its disk has not answered for " + durationText(waitMs);
 }
 
@@ -79,7 +79,8 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
                               : QByteArray();
         return addProblem(row, ProblemKind::Down,
                           "has been down for " + durationText(downMs) +
-                              m_dialer.faultOf({Dialer::Key::Kind::Member, member.id}) + advice);
+                              m_node.dialer.faultOf({Dialer::Key::Kind::Member, member.id}) +
+                              advice);
     }
     if (row.isSelf)
         addOwnProblems(isReady, row, now);
@@ -106,10 +107,10 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
 {
     if (const QByteArray fault = diskFault(now); !fault.isEmpty())
         addProblem(row, ProblemKind::FileBroken, "refuses writes: " + fault);
-    else if (m_disk.isSlow())
+    else if (m_node.disk.isSlow())
         addProblem(row, ProblemKind::DiskSlow, kSlowDisk);
-    if (!m_disk.whyFull().isEmpty())
-        addProblem(row, ProblemKind::DiskFull, "refuses values: " + m_disk.whyFull());
+    if (!m_node.disk.whyFull().isEmpty())
+        addProblem(row, ProblemKind::DiskFull, "refuses values: " + m_node.disk.whyFull());
     if (const QByteArray fault = m_requests.clockFault(); !fault.isEmpty())
         addProblem(row, ProblemKind::ClockWrong, "refuses writes: " + fault);
     if (!isReady)
@@ -120,10 +121,10 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
                    "member; check the network and its MTU");
         row.problems.back().stopsReads = true;
     }
-    const int replicas = m_members.replicaCount();
+    const int replicas = m_node.members.replicaCount();
     const int reached = m_requests.reachableMembers(now.monoMs);
-    const bool stopsWrites = reached < requiredOf(m_config.writeConcern, replicas);
-    const bool stopsReads = reached < requiredOf(m_config.readConcern, replicas);
+    const bool stopsWrites = reached < requiredOf(m_node.config.writeConcern, replicas);
+    const bool stopsReads = reached < requiredOf(m_node.config.readConcern, replicas);
     if (!stopsWrites && !stopsReads && reached >= majorityOf(replicas))
         return;
     const char *const effect = stopsReads    ? "too few for --read-replicas"
@@ -138,7 +139,7 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
 
 void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const
 {
-    const Link *const link = m_links.to(member.id);
+    const Link *const link = m_node.links.to(member.id);
     const quint32 told = link != nullptr ? link->last.problems : 0;
     const auto addTold = [told, &row](ProblemKind kind, const QByteArray &text) {
         if ((told & bitOf(kind)) != 0)
@@ -154,13 +155,13 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,
-                   "is up, but cannot be reached from " + m_members.self().api.toString());
+                   "is up, but cannot be reached from " + m_node.members.self().api.toString());
     else
         addTold(ProblemKind::ConnectionBroken, "does not reach all members that are up");
     // If this node's clock is wrong, those of all others seem to be.
     const qint64 offsetMs = row.clockOffsetMs.value_or(0);
     const qint64 errorMs = link != nullptr && link->rttMs ? link->clockErrorMs : 0;
-    if (std::abs(offsetMs) - errorMs >= kClockOffsetMs && !m_links.isClockOff())
+    if (std::abs(offsetMs) - errorMs >= kClockOffsetMs && !m_node.links.isClockOff())
         addProblem(row, ProblemKind::ClockOffset,
                    "has a clock that is " + durationText(std::abs(offsetMs)) +
                        (offsetMs > 0 ? " ahead" : " behind"));

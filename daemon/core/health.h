@@ -1,27 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node.h"
 #include "daemon/core/replication/client_requests.h"
-#include "daemon/core/replication/disk_space.h"
 
 namespace dynakv::core {
 
 /// Decides what needs an operator's attention. `/readyz`, the metrics, `dynakv status` and DynaKV
 /// Admin all show this verdict. It only reads the other parts of the node.
-class Health
+class Health : Observer
 {
 public:
-    Health(const NodeConfig &config, const PersistedState &state, const MemberTable &members,
-           const Links &links, const FailureDetector &detector, const Dialer &dialer,
-           const DiskSpace &disk, const ClientRequests &requests)
-        : m_config(config)
-        , m_state(state)
-        , m_members(members)
-        , m_links(links)
-        , m_detector(detector)
-        , m_dialer(dialer)
-        , m_disk(disk)
+    Health(const NodeContext &node, const ClientRequests &requests)
+        : Observer(node)
         , m_requests(requests)
     {
     }
@@ -39,13 +29,6 @@ private:
     void addOwnProblems(bool isReady, MemberView &row, Time now) const;
     void addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const;
 
-    const NodeConfig &m_config;
-    const PersistedState &m_state;
-    const MemberTable &m_members;
-    const Links &m_links;
-    const FailureDetector &m_detector;
-    const Dialer &m_dialer;
-    const DiskSpace &m_disk;
     const ClientRequests &m_requests;
 };
 

@@ -111,7 +111,7 @@ bool areInOrder(const Rows &rows, Order order, NameOf nameOf)
 bool areValuesOf(const std::vector<ListedKey> &keys, const std::vector<Record> &values)
 {
     auto key = keys.begin();
-    return std::all_of(values.begin(), values.end(), [&](const Record &value) {
+    return std::ranges::all_of(values, [&](const Record &value) {
         key = std::find_if(key, keys.end(), [&](const auto &row) { return row.key == value.key; });
         return key != keys.end() && (key++, value.kind == RecordKind::Value);
     });
@@ -127,10 +127,10 @@ bool isAnswerTo(const ListQuery &query, const ListedPage &page)
     if (rows > static_cast<std::size_t>(query.limit) || listing.totalEstimate < 0 ||
         (rows == 0 && listing.hasMore) || (rows > 0 && !start))
         return false;
-    return std::all_of(listing.keys.begin(), listing.keys.end(),
-                       [&](const auto &row) { return isKeyFor(query, *start, row); }) &&
-           std::all_of(listing.prefixes.begin(), listing.prefixes.end(),
-                       [&](const auto &row) { return isGroupFor(query, *start, row); }) &&
+    return std::ranges::all_of(listing.keys,
+                               [&](const auto &row) { return isKeyFor(query, *start, row); }) &&
+           std::ranges::all_of(listing.prefixes,
+                               [&](const auto &row) { return isGroupFor(query, *start, row); }) &&
            areInOrder(listing.keys, query.order, [](const auto &row) { return row.key; }) &&
            areInOrder(listing.prefixes, query.order, [](const auto &row) { return row.prefix; }) &&
            areValuesOf(listing.keys, page.values);

@@ -10,27 +10,26 @@ void Node::Impl::on(const DialFailed &failed)
     static constexpr const char *reasons[] = {"connection refused", "timed out", "unreachable",
                                               "unknown host name", "failed"};
     const QByteArray fault = reasons[static_cast<size_t>(failed.reason)];
-    const auto key = m_dialer.failed(failed.dial, m_now.monoMs, m_random, fault);
+    const auto key = m_node.dialer.closed(failed.dial, m_now.monoMs, false, m_node.random, fault);
     if (!key)
         return;
     if (key->kind == Dialer::Key::Kind::Member) {
         // A member that has reached this node in the meantime is alive.
-        if (failed.reason == DialFailed::Reason::Refused && !m_links.isLinked(key->id)) {
-            m_detector.refused(key->id, m_now.monoMs);
+        if (failed.reason == DialFailed::Reason::Refused && !m_node.links.isLinked(key->id)) {
+            m_node.detector.refused(key->id, m_now.monoMs);
             m_catchUp.markGone(key->id);
             m_requests.memberStopped(key->id);
         }
         return;
     }
-    if (!m_links.byPeer().empty())
+    if (!m_node.links.byPeer().empty())
         return; // It has joined.
     // Logged at the first failure and then at every twelfth.
-    const int failures = m_dialer.failureCount(*key);
-    if ((failures == 1 || failures % 12 == 0) && key->id < m_config.join.size()) {
-        const base::JoinTarget &target = m_config.join[static_cast<size_t>(key->id)];
-        log(Log::Level::Warning,
-            "cannot reach " + target.api.toString() + " to join (its cluster port " +
-                QByteArray::number(target.cluster.port) + "): " + fault + "; it keeps trying");
+    const int failures = m_node.dialer.failureCount(*key);
+    if ((failures == 1 || failures % 12 == 0) && key->id < m_node.config.join.size()) {
+        const base::JoinTarget &target = m_node.config.join[static_cast<size_t>(key->id)];
+        warn("cannot reach " + target.api.toString() + " to join (its cluster port " +
+             QByteArray::number(target.cluster.port) + "): " + fault + "; it keeps trying");
     }
 }
 
@@ -39,29 +38,28 @@ void Node::Impl::markSelfDial(const Link &link)
 {
     if (!link.isOutgoing)
         return;
-    m_dialer.outdate();
+    m_node.dialer.outdate();
     const auto join = joinOf(link);
     if (!join)
         return;
-    const QByteArray address = m_config.join[*join].api.toString();
+    const QByteArray address = m_node.config.join[*join].api.toString();
     // Somebody between the nodes can lead a connection back here, so that this node founds a
     // cluster of its own. Then the addresses differ. They also do on the loopback, where the own
     // name of a Debian machine leads to 127.0.1.1.
     if (link.localHost != link.peerHost && !base::Endpoint{link.peerHost, 0}.isLoopback())
-        return log(Log::Level::Warning,
-                   address + " leads back to this node from " + link.localHost +
-                       "; if it is an address of this node, remove it from JOIN");
+        return warn(address + " leads back to this node from " + link.localHost +
+                    "; if it is an address of this node, remove it from JOIN");
     const bool wasSelf = m_founding.isSelf(*join);
-    answered(*join, m_state.node, link.peerHost);
+    answered(*join, m_node.state.node, link.peerHost);
     if (!wasSelf && m_founding.isSelf(*join))
-        log(Log::Level::Info, address + " is this node itself: ignored as a join address");
+        info(address + " is this node itself: ignored as a join address");
 }
 
 /// \a node, which may be this one, has answered at a join address. So this node may learn its name.
 void Node::Impl::answered(size_t join, NodeId node, const QByteArray &host)
 {
     m_founding.answered(join, node, host);
-    const base::Endpoint &name = m_members.self().name;
+    const base::Endpoint &name = m_node.members.self().name;
     if (m_founding.ownName(name) != name)
         updateSelf();
 }
@@ -78,8 +76,8 @@ std::optional<size_t> Node::Impl::joinOf(const Link &link)
 void Node::Impl::markForeign(const Link &link)
 {
     if (const auto join = joinOf(link))
-        m_founding.markForeign(m_config.join[*join].cluster);
-    else if (const auto *member = link.dialled ? m_members.find(link.dialled->id) : nullptr)
+        m_founding.markForeign(m_node.config.join[*join].cluster);
+    else if (const auto *member = link.dialled ? m_node.members.find(link.dialled->id) : nullptr)
         m_founding.markForeign(member->cluster);
 }
 
@@ -88,7 +86,7 @@ void Node::Impl::markForeign(const Link &link)
 /// started with JOIN to it.
 bool Node::Impl::isLostToOtherCluster() const
 {
-    return m_members.memberCount() > 1 && m_links.byPeer().empty() &&
+    return m_node.members.memberCount() > 1 && m_node.links.byPeer().empty() &&
            m_founding.isForeignEverywhere();
 }
 
@@ -96,29 +94,29 @@ bool Node::Impl::isLostToOtherCluster() const
 void Node::Impl::proceedFounding()
 {
     constexpr qint64 kPatienceMs = 2000;
-    if (m_state.clusterId != 0)
+    if (m_node.state.clusterId != 0)
         return;
-    const quint64 agreed = m_saver.stored().founders;
+    const quint64 agreed = m_node.saver.stored().founders;
     const Founding::Step step = m_founding.next(agreed, m_now.monoMs);
     if (step == Founding::Step::Found)
         return foundCluster(Founding::clusterIdOf(agreed));
     if (step == Founding::Step::Agree)
-        m_saver.edit().founders = m_founding.founders();
+        m_node.saver.edit().founders = m_founding.founders();
     if (m_founding.hasNews(agreed))
-        m_dialer.hurry(m_now.monoMs);
+        m_node.dialer.hurry(m_now.monoMs);
     if (m_now.monoMs - m_started.monoMs >= kPatienceMs && m_founding.hasNewDetail())
-        log(Log::Level::Info, m_founding.detail());
+        info(m_founding.detail());
 }
 
 void Node::Impl::dialDue()
 {
-    if (m_state.isForgotten || isSilent())
+    if (m_node.state.isForgotten || isSilent())
         return;
-    if (m_dialer.isOutdated(m_members.hash()) || m_state.clusterId == 0) {
+    if (m_node.dialer.isOutdated(m_node.members.hash()) || m_node.state.clusterId == 0) {
         learnHost(); // The links that used the last address may be gone.
-        m_dialer.want(wantedDials(), m_now.monoMs);
+        m_node.dialer.want(wantedDials(), m_now.monoMs);
     }
-    for (Dial &dial : m_dialer.due(m_now.monoMs))
+    for (Dial &dial : m_node.dialer.due(m_now.monoMs))
         m_out.push_back(std::move(dial));
 }
 
@@ -129,28 +127,30 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
 {
     std::map<Dialer::Key, Dialer::Wanted> wanted;
     int members = 0;
-    auto linked = m_links.byPeer().begin(); // Both maps have the same order: no search is needed.
-    const auto end = m_links.byPeer().end();
-    for (const auto &[id, member] : m_members.all()) {
-        if (id == m_state.node || member.state == MemberState::Left || member.cluster.isEmpty())
+    auto linked =
+        m_node.links.byPeer().begin(); // Both maps have the same order: no search is needed.
+    const auto end = m_node.links.byPeer().end();
+    for (const auto &[id, member] : m_node.members.all()) {
+        if (id == m_node.state.node || member.state == MemberState::Left ||
+            member.cluster.isEmpty())
             continue;
         ++members;
         while (linked != end && linked->first < id)
             ++linked;
         if (linked == end || linked->first != id) {
             // The smaller id dials first, so that two nodes seldom open two links at once.
-            wanted[{Dialer::Key::Kind::Member, id}] = {member.cluster, m_state.node < id ? 0 : 300};
+            wanted[{Dialer::Key::Kind::Member, id}] = {member.cluster,
+                                                       m_node.state.node < id ? 0 : 300};
         }
     }
-    const bool needsSeeds = members == 0 || m_readiness != Readiness::Ready ||
-                            static_cast<int>(m_links.byPeer().size()) < members;
-    for (size_t i = 0; needsSeeds && i < m_config.join.size(); ++i) {
-        const base::Endpoint &target = m_config.join[i].cluster;
-        const bool isKnown =
-            std::any_of(m_members.all().begin(), m_members.all().end(), [&](const auto &each) {
-                return each.first != m_state.node && each.second.state != MemberState::Left &&
-                       each.second.cluster == target;
-            });
+    const bool needsSeeds = members == 0 || m_node.readiness != Readiness::Ready ||
+                            static_cast<int>(m_node.links.byPeer().size()) < members;
+    for (size_t i = 0; needsSeeds && i < m_node.config.join.size(); ++i) {
+        const base::Endpoint &target = m_node.config.join[i].cluster;
+        const bool isKnown = std::ranges::any_of(m_node.members.all(), [&](const auto &each) {
+            return each.first != m_node.state.node && each.second.state != MemberState::Left &&
+                   each.second.cluster == target;
+        });
         if (!isKnown)
             wanted[{Dialer::Key::Kind::Join, i}] = {target, 0};
     }

@@ -20,7 +20,8 @@ QByteArray duplicateText(NodeId id)
 
 void Node::Impl::claimId()
 {
-    m_saver.edit().claim = m_identity.claimId(m_state.claim, m_config.bootId, m_now.wallMs);
+    m_node.saver.edit().claim =
+        m_identity.claimId(m_node.state.claim, m_node.config.bootId, m_now.wallMs);
 }
 
 /// The peer on \a link is another process of this node's id. Each of the two decides for itself
@@ -29,7 +30,8 @@ void Node::Impl::meetDuplicate(Link &link, const Hello &hello)
 {
     const base::Endpoint api{link.peerHost, hello.apiPort};
     refuse(link, Refusal::Reason::DuplicateId, duplicateText(hello.node));
-    if (hello.clusterId == m_state.clusterId && isEarlierClaim(hello.claim, m_identity.claim()))
+    if (hello.clusterId == m_node.state.clusterId &&
+        isEarlierClaim(hello.claim, m_identity.claim()))
         standDown("it is at " + api.toString());
 }
 
@@ -51,13 +53,13 @@ bool Node::Impl::settleRival(Link &link, Link &linked)
         refuse(linked, Refusal::Reason::DuplicateId, duplicateText(hello.node), hello.claim);
         return true;
     }
-    if (isAsked && !isAnswered && !m_detector.isHeard(hello.node, m_now.monoMs) &&
+    if (isAsked && !isAnswered && !m_node.detector.isHeard(hello.node, m_now.monoMs) &&
         m_now.monoMs - linked.rival->askedMs >= kAnswerMs) {
         dropLink(linked.id);
         return true;
     }
     if (!isAsked || isAnswered) {
-        linked.rival = Link::Rival{hello.bootId, ++m_ids, m_now.monoMs};
+        linked.rival = Link::Rival{hello.bootId, ++m_node.ids, m_now.monoMs};
         send(linked.id, ProbeRequest{linked.rival->probe, hello.node});
     }
     const base::Endpoint other{linked.peerHost, linked.theirs->apiPort};
@@ -74,8 +76,9 @@ void Node::Impl::refusedAsDuplicate(Link &link, const Refusal &refusal)
     const base::Endpoint from{link.peerHost, peer.apiPort};
     dropLink(link.id);
     // Two processes with the same id refuse each other. That proves nothing.
-    const bool isMember = peer.node != m_state.node && m_members.find(peer.node) != nullptr;
-    if (!isMember || peer.clusterId != m_state.clusterId)
+    const bool isMember =
+        peer.node != m_node.state.node && m_node.members.find(peer.node) != nullptr;
+    if (!isMember || peer.clusterId != m_node.state.clusterId)
         return;
     m_identity.refusedBy(peer.node, m_now.monoMs);
     if (isEarlierClaim(refusal.claim, m_identity.claim()))
@@ -95,10 +98,10 @@ void Node::Impl::updateAboutSelf(const MemberRecord &update)
         return standDown("it is known at " + update.api.toString());
     // An earlier process of this id had a later generation. So had the process whose directory was
     // copied.
-    if (update.generation > m_members.self().generation && isEarlier)
-        distrustDirectory("its generation is " + QByteArray::number(m_state.generation) +
+    if (update.generation > m_node.members.self().generation && isEarlier)
+        distrustDirectory("its generation is " + QByteArray::number(m_node.state.generation) +
                           ", and a later one is known");
-    if (m_members.refute(update)) {
+    if (m_node.members.refute(update)) {
         m_dissemination.setSource({}); // The sender must hear the refutation too.
         updateSelf();
     }
@@ -108,11 +111,11 @@ void Node::Impl::updateAboutSelf(const MemberRecord &update)
 /// must have said before that it holds everything up to there.
 void Node::Impl::heardWatermark(const Link &link, quint64 watermark)
 {
-    if (m_links.isStranger(link.theirs->node))
+    if (m_node.links.isStranger(link.theirs->node))
         return;
     // What is stamped below it would be refused as purged.
-    m_clock.observe(watermark, m_now);
-    if (m_state.heldUpTo != 0 && watermark > m_state.heldUpTo)
+    m_node.clock.observe(watermark, m_now);
+    if (m_node.state.heldUpTo != 0 && watermark > m_node.state.heldUpTo)
         distrustDirectory("it never said that it holds what the others purge by now");
 }
 
@@ -120,13 +123,13 @@ void Node::Impl::heardWatermark(const Link &link, quint64 watermark)
 /// machine. It may lack what was acknowledged since, and hold what was deleted and purged since.
 void Node::Impl::distrustDirectory(const QByteArray &why)
 {
-    if (!m_state.isSound())
+    if (!m_node.state.isSound())
         return;
-    log(Log::Level::Warning, "its data directory is an older state of itself: " + why);
+    warn("its data directory is an older state of itself: " + why);
     loseTrust();
     m_sync.abandon();
     logDamage();
-    for (const auto &[peer, link] : m_links.byPeer())
+    for (const auto &[peer, link] : m_node.links.byPeer())
         scheduleSync(peer, 0);
     updateReadiness();
 }
@@ -134,8 +137,8 @@ void Node::Impl::distrustDirectory(const QByteArray &why)
 /// From now on this directory may lack what was acknowledged in the name of this node.
 void Node::Impl::loseTrust()
 {
-    if (!m_state.mayLack)
-        m_saver.edit().mayLack = true;
+    if (!m_node.state.mayLack)
+        m_node.saver.edit().mayLack = true;
     if (m_departure.isRunning())
         m_departure.end(
             {OperatorOutcome::Status::Conflict,
@@ -155,7 +158,7 @@ void Node::Impl::standDown(const QByteArray &where)
     loseTrust();
     updateReadiness();
     if (isNews)
-        log(Log::Level::Warning, m_detail);
+        warn(m_node.detail);
     dropAllLinks();
 }
 

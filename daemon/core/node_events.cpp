@@ -5,17 +5,6 @@
 
 /// Passes each event and each message to the parts of the node that handle it.
 namespace dynakv::core {
-namespace {
-
-template <typename... Case>
-struct Cases : Case...
-{
-    using Case::operator()...;
-};
-template <typename... Case>
-Cases(Case...) -> Cases<Case...>;
-
-} // namespace
 
 Effects Node::Impl::handle(Event event, Time now)
 {
@@ -36,7 +25,7 @@ void Node::Impl::finish()
     m_requests.proceed(turn());
     if (m_dissemination.hasChanges()) {
         m_isViewDirty = true;
-        m_saver.membersChanged(m_now.monoMs);
+        m_node.saver.membersChanged(m_now.monoMs);
         m_dissemination.spread(turn()); // A peer must know this node before they compare.
     }
     if (std::exchange(m_isSyncUrgent, false))
@@ -52,8 +41,8 @@ void Node::Impl::finish()
 
 void Node::Impl::on(const Received &received)
 {
-    const auto at = m_links.all().find(received.link);
-    if (at == m_links.all().end())
+    const auto at = m_node.links.all().find(received.link);
+    if (at == m_node.links.all().end())
         return; // This node has just closed it.
     Link &link = at->second;
     const bool isGreeting = std::holds_alternative<Hello>(received.message) ||
@@ -61,18 +50,19 @@ void Node::Impl::on(const Received &received)
     if (!isGreeting && !link.isEstablished)
         return refuse(link, Refusal::Reason::Protocol, "a message came before the greeting");
     if (!isGreeting) {
-        m_detector.heard(link.theirs->node, m_now.monoMs);
+        m_node.detector.heard(link.theirs->node, m_now.monoMs);
         link.heardMs = m_now.monoMs;
     }
     dispatch(link, received.message);
 }
 
-/// A reply that several parts may have asked for goes to all of them. Each knows its own ids.
+/// The messages of membership and repair. ClientRequests::receive() has those of reads and writes.
 void Node::Impl::dispatch(Link &link, const Message &message)
 {
     const auto toComparison = [&](const auto &reply) {
-        if (m_sync.handle(link.id, reply, turn()))
-            finishSync();
+        if (SyncSession *const session = m_sync.running(link.id))
+            session->handle(reply, turn());
+        finishSync();
     };
     const Cases table{
         // Membership
@@ -87,27 +77,17 @@ void Node::Impl::dispatch(Link &link, const Message &message)
         },
         [&](const RevokedTokensKept &kept) { m_revocations.receive(link.theirs->node, kept); },
 
-        // Replication
-        [&](const Push &push) { m_requests.receive(link, push, turn()); },
+        // Repair
         [&](const PushAck &ack) {
-            m_requests.receive(link, ack, turn());
             m_handoff.acknowledged(link.theirs->node, ack, turn());
             answerRoots(link.id);
             toComparison(ack);
         },
-        [&](const ForwardedWrite &write) { m_requests.receive(link, write, turn()); },
-        [&](const ForwardedOutcome &outcome) { m_requests.receive(link, outcome, turn()); },
-        [&](const CopyRequest &request) { m_requests.receive(link, request, turn()); },
-        [&](const CopyReply &reply) { m_requests.receive(link, reply, turn()); },
-        [&](const ListRequest &request) { m_requests.receive(link, request, turn()); },
-        [&](const ListReply &reply) { m_requests.receive(link, reply, turn()); },
-
-        // Repair
         [&](const RootsRequest &request) { askedForRoots(link, request); },
         [&](const RootsReply &reply) {
             heardWatermark(link, reply.holdings.watermark);
-            m_clock.observe(reply.greatestBallot.clock, m_now);
-            m_promises.inherit(reply.greatestBallot);
+            m_node.clock.observe(reply.greatestBallot.clock, m_now);
+            m_node.promises.inherit(reply.greatestBallot);
             toComparison(reply);
         },
         [&](const LeavesRequest &request) { m_responder.receive(link.id, request, turn()); },
@@ -118,22 +98,22 @@ void Node::Impl::dispatch(Link &link, const Message &message)
             toComparison(reply);
         },
         [&](const FetchRequest &request) { m_responder.receive(link.id, request, turn()); },
-        [&](const FetchReply &reply) {
-            m_requests.receive(link, reply, turn());
-            toComparison(reply);
-        },
+        [&](const FetchReply &reply) { toComparison(reply); },
+        [](const auto &) {},
     };
+    m_requests.receive(link, message, turn());
     std::visit(table, message);
 }
 
 void Node::Impl::on(const Tick &tick)
 {
     constexpr qint64 kViewPeriodMs = 1000;
-    const bool isAlone = m_members.memberCount() <= 1; // Then only its own clock counts.
-    m_clockCorrectionMs = m_links.clockCorrectionMs(isAlone ? 0 : m_clockCorrectionMs);
+    const bool isAlone = m_node.members.memberCount() <= 1; // Then only its own clock counts.
+    m_clockCorrectionMs = m_node.links.clockCorrectionMs(isAlone ? 0 : m_clockCorrectionMs);
     for (const LinkId link : tick.busyLinks) {
         m_handoff.linkWasBusy(link);
-        m_sync.linkWasBusy(link);
+        if (SyncSession *const session = m_sync.running(link))
+            session->linkWasBusy();
     }
     judgeMembers();
     closeIdle();
@@ -142,7 +122,7 @@ void Node::Impl::on(const Tick &tick)
     sendHeartbeats();
     m_dissemination.tick(turn());
     m_requests.expire(turn());
-    for (const NodeId peer : m_handoff.tick(m_members, turn()))
+    for (const NodeId peer : m_handoff.tick(turn()))
         scheduleSync(peer, 0);
     m_revocations.tick(turn());
     for (auto at = m_waitingRoots.begin(); at != m_waitingRoots.end();)
@@ -154,17 +134,17 @@ void Node::Impl::on(const Tick &tick)
     beginSync();
     m_purger.raiseFloor(m_now);
     updateReadiness();
-    m_purger.tick(m_readiness == Readiness::Ready, turn());
+    m_purger.tick(m_node.readiness == Readiness::Ready, turn());
     m_isViewDirty = m_clusterMemory.tick(turn()) || m_isViewDirty;
-    m_isViewDirty |= m_disk.tick(tick.disk, m_requests.diskWaitMs(m_now.monoMs), turn());
+    m_isViewDirty |= m_node.disk.tick(tick.disk, m_requests.diskWaitMs(m_now.monoMs), turn());
     if (m_now.monoMs - m_viewMs >= kViewPeriodMs)
         m_isViewDirty = true; // Round trips and key counts are worth showing once a second.
 }
 
 void Node::Impl::on(const Resumed &resumed)
 {
-    if (!m_responder.resumed(resumed, m_state.watermark, turn()) &&
-        !m_handoff.resumed(resumed, turn()) && m_sync.resumed(resumed, turn()))
+    if (!m_responder.resumed(resumed, turn()) && !m_handoff.resumed(resumed, turn()) &&
+        m_sync.running() && m_sync.running()->resumed(resumed, turn()))
         finishSync();
 }
 
@@ -174,17 +154,17 @@ void Node::Impl::on(const Committed &committed)
     // Probe the disk with a save of the state, which is repeated until it succeeds. Clients may not
     // write again. One probe is enough for a full disk: more would use up its reserve.
     const bool isKnown =
-        committed.result == Committed::Result::NoSpace && !m_disk.whyFull().isEmpty();
+        committed.result == Committed::Result::NoSpace && !m_node.disk.whyFull().isEmpty();
     if (committed.result != Committed::Result::Done && !isKnown)
-        m_saver.edit();
+        m_node.saver.edit();
     if (committed.result == Committed::Result::NoSpace)
-        m_disk.refused(committed.detail, turn());
+        m_node.disk.refused(committed.detail, turn());
     else
-        m_disk.wrote(committed.result == Committed::Result::Done ? QByteArray() : committed.detail,
-                     turn());
+        m_node.disk.wrote(
+            committed.result == Committed::Result::Done ? QByteArray() : committed.detail, turn());
     // Clients must not read what this node could not replace.
     m_isViewDirty |= committed.result != Committed::Result::Done;
-    m_isViewDirty |= (m_problems & bitOf(ProblemKind::FileBroken)) != 0; // It may work again.
+    m_isViewDirty |= (m_node.problems & bitOf(ProblemKind::FileBroken)) != 0; // It may work again.
     if (!m_requests.committed(committed, turn()) && m_sync.committed(committed, turn()))
         finishSync();
 }
@@ -192,15 +172,15 @@ void Node::Impl::on(const Committed &committed)
 void Node::Impl::on(const StateSaved &saved)
 {
     if (saved.isSaved)
-        m_disk.wrote({}, turn());
+        m_node.disk.wrote({}, turn());
     if (saved.isDiskFull)
-        m_disk.refused("the disk is full: the state of this node cannot be stored", turn());
-    if (!m_saver.answered(saved, turn()))
+        m_node.disk.refused("the disk is full: the state of this node cannot be stored", turn());
+    if (!m_node.saver.answered(saved, turn()))
         return;
-    m_isViewDirty |= (m_problems & bitOf(ProblemKind::FileBroken)) != 0;
+    m_isViewDirty |= (m_node.problems & bitOf(ProblemKind::FileBroken)) != 0;
     m_purger.saved(turn());
     m_requests.stateSaved(turn());
-    m_isFounding = m_isFounding && m_saver.stored().clusterId != m_state.clusterId;
+    m_isFounding = m_isFounding && m_node.saver.stored().clusterId != m_node.state.clusterId;
     updateReadiness();
 }
 

@@ -34,10 +34,10 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
     m_isViewDirty |= link.last.isReceiverBehind != heartbeat.isReceiverBehind ||
                      link.last.problems != heartbeat.problems;
     link.last = heartbeat;
-    if (!m_links.isStranger(link.theirs->node))
+    if (!m_node.links.isStranger(link.theirs->node))
         m_purger.heard(link.theirs->node, heartbeat.holdings);
     heardWatermark(link, heartbeat.holdings.watermark);
-    m_detector.expectWithin(link.theirs->node, heartbeat.intervalMs, m_now.monoMs);
+    m_node.detector.expectWithin(link.theirs->node, heartbeat.intervalMs, m_now.monoMs);
     link.peerSentMs = heartbeat.sentMs;
     link.peerSentAtMs = m_now.monoMs;
     const auto rttMs = roundTripOf(heartbeat, m_now.monoMs);
@@ -48,11 +48,11 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
                    rttMs ? *rttMs / 2 : Link::kClockErrorUnknownMs, m_now.monoMs);
     // Until the next tick, values would expire by a time that is known to be wrong.
     if (std::abs(link.clockOffsetMs - m_clockCorrectionMs) >= kClockStepMs)
-        m_clockCorrectionMs = m_links.clockCorrectionMs(m_clockCorrectionMs);
-    m_clock.observe(heartbeat.clock, m_now);
+        m_clockCorrectionMs = m_node.links.clockCorrectionMs(m_clockCorrectionMs);
+    m_node.clock.observe(heartbeat.clock, m_now);
     compareTrees(link, heartbeat);
     m_clusterMemory.heard(heartbeat.memoryUsedPermille);
-    if (heartbeat.tableHash == m_members.hash())
+    if (heartbeat.tableHash == m_node.members.hash())
         link.tableMismatches = 0;
     else if (++link.tableMismatches >= Link::kTableMismatchesMax &&
              m_dissemination.sendTable(link.id, turn()))
@@ -69,13 +69,13 @@ void Node::Impl::compareTrees(Link &link, const Heartbeat &heartbeat)
     const bool isFrequent = heartbeat.intervalMs <= kHeartbeatMs;
     if (heartbeat.treeHash == 0 || !isFrequent)
         return;
-    const bool areCaughtUp = heartbeat.caughtUp && m_readiness == Readiness::Ready;
-    if (!areCaughtUp || heartbeat.treeHash == treeHashOf(m_records.treeRoots())) {
+    const bool areCaughtUp = heartbeat.caughtUp && m_node.readiness == Readiness::Ready;
+    if (!areCaughtUp || heartbeat.treeHash == treeHashOf(m_node.records.treeRoots())) {
         link.treeMismatches = 0;
         return;
     }
     const NodeId peer = link.theirs->node;
-    const int mismatchesMax = m_state.node < peer ? kMismatchesMax : 2 * kMismatchesMax;
+    const int mismatchesMax = m_node.state.node < peer ? kMismatchesMax : 2 * kMismatchesMax;
     const bool isFresh =
         link.comparedMs && m_now.monoMs - *link.comparedMs < AntiEntropy::kPeriodMs;
     if (++link.treeMismatches >= mismatchesMax && !isFresh)
@@ -84,31 +84,31 @@ void Node::Impl::compareTrees(Link &link, const Heartbeat &heartbeat)
 
 void Node::Impl::sendHeartbeats()
 {
-    m_links.updateMonitors(m_state.node, m_now.monoMs);
+    m_node.links.updateMonitors(m_node.state.node, m_now.monoMs);
     if (m_clusterMemory.hasNews())
-        m_links.beatToAll(m_now.monoMs);
-    if (m_links.nextBeat(m_now.monoMs) == nullptr)
+        m_node.links.beatToAll(m_now.monoMs);
+    if (m_node.links.nextBeat(m_now.monoMs) == nullptr)
         return;
-    const auto linkCount = static_cast<qint64>(m_links.byPeer().size());
+    const auto linkCount = static_cast<qint64>(m_node.links.byPeer().size());
     const qint64 seldomMs = std::clamp(linkCount * kSeldomMsPerLink, kSeldomMsMin, kSeldomMsMax);
     Heartbeat beat;
-    beat.tableHash = m_members.hash();
-    beat.clock = m_clock.at(m_now);
+    beat.tableHash = m_node.members.hash();
+    beat.clock = m_node.clock.at(m_now);
     beat.wallMs = m_now.wallMs;
     beat.sentMs = m_now.monoMs;
-    beat.keys = m_records.liveCount();
-    beat.bytes = m_records.byteCount();
-    beat.caughtUp = m_readiness == Readiness::Ready;
-    beat.memoryUsedPermille = m_ownMemory.usedPermille();
-    beat.diskUsedPermille = m_disk.usedPermille();
-    beat.mayLack = m_state.mayLack;
-    beat.treeHash = treeHashOf(m_records.treeRoots());
+    beat.keys = m_node.records.liveCount();
+    beat.bytes = m_node.records.byteCount();
+    beat.caughtUp = m_node.readiness == Readiness::Ready;
+    beat.memoryUsedPermille = m_node.ownMemory.usedPermille();
+    beat.diskUsedPermille = m_node.disk.usedPermille();
+    beat.mayLack = m_node.state.mayLack;
+    beat.treeHash = treeHashOf(m_node.records.treeRoots());
     beat.holdings = m_purger.holdings();
-    beat.problems = m_problems;
-    while (Link *const link = m_links.nextBeat(m_now.monoMs)) {
-        link->isSeldom = !m_links.isMonitor(link->theirs->node);
-        const qint64 intervalMs = link->isSeldom ? m_random.around(seldomMs) : kHeartbeatMs;
-        m_links.beatAt(*link, m_now.monoMs + intervalMs);
+    beat.problems = m_node.problems;
+    while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
+        link->isSeldom = !m_node.links.isMonitor(link->theirs->node);
+        const qint64 intervalMs = link->isSeldom ? m_node.random.around(seldomMs) : kHeartbeatMs;
+        m_node.links.beatAt(*link, m_now.monoMs + intervalMs);
         beat.sequence = ++link->sequence;
         beat.echoMs = link->peerSentMs;
         beat.echoHeldMs = m_now.monoMs - link->peerSentAtMs;
@@ -123,12 +123,12 @@ void Node::Impl::sendHeartbeats()
 void Node::Impl::tellProblems()
 {
     const quint32 problems = m_health.ownProblems(m_now);
-    const quint32 added = problems & ~m_problems;
-    if (std::exchange(m_problems, problems) == problems)
+    const quint32 added = problems & ~m_node.problems;
+    if (std::exchange(m_node.problems, problems) == problems)
         return;
-    m_links.beatToAll(m_now.monoMs);
+    m_node.links.beatToAll(m_now.monoMs);
     if ((added & bitOf(ProblemKind::ClockWrong)) != 0)
-        log(Log::Level::Warning, "refusing writes: " + m_requests.clockFault());
+        warn("refusing writes: " + m_requests.clockFault());
 }
 
 /// If this node's wall clock was set, every measured offset has changed by as much.
@@ -137,9 +137,9 @@ void Node::Impl::followWallClock(Time now)
     const qint64 stepMs = (now.wallMs - m_now.wallMs) - (now.monoMs - m_now.monoMs);
     if (std::abs(stepMs) < kClockStepMs)
         return;
-    for (auto &[id, link] : m_links.all())
+    for (auto &[id, link] : m_node.links.all())
         link.clockOffsetMs -= stepMs;
-    m_clockCorrectionMs = m_links.clockCorrectionMs(0); // In doubt, the new time is right.
+    m_clockCorrectionMs = m_node.links.clockCorrectionMs(0); // In doubt, the new time is right.
     m_isViewDirty = true;
     if (stepMs > 0)
         m_purger.clockJumpedAhead(now.monoMs);

@@ -3,28 +3,14 @@
 
 #include "daemon/core/health.h"
 #include "daemon/core/membership/departure.h"
-#include "daemon/core/membership/dialer.h"
 #include "daemon/core/membership/dissemination.h"
-#include "daemon/core/membership/failure_detector.h"
 #include "daemon/core/membership/founding.h"
 #include "daemon/core/membership/identity_guard.h"
-#include "daemon/core/membership/links.h"
-#include "daemon/core/membership/liveness.h"
-#include "daemon/core/membership/member_history.h"
-#include "daemon/core/membership/member_table.h"
 #include "daemon/core/membership/replacement.h"
 #include "daemon/core/membership/revocations.h"
-#include "daemon/core/node.h"
-#include "daemon/core/random.h"
-#include "daemon/core/repair/anti_entropy.h"
 #include "daemon/core/repair/catch_up.h"
 #include "daemon/core/repair/purger.h"
 #include "daemon/core/repair/sync_responder.h"
-#include "daemon/core/replication/client_requests.h"
-#include "daemon/core/replication/disk_space.h"
-#include "daemon/core/replication/hybrid_clock.h"
-#include "daemon/core/state_saver.h"
-#include "daemon/core/turn.h"
 #include "shared/base/limits.h"
 
 #include <map>
@@ -33,25 +19,8 @@
 
 namespace dynakv::core {
 
-/// Dispatches events to the parts of a node, and connects the parts. Each technique is a class of
-/// its own that owns its state; its header explains it:
-///
-/// | question | part |
-/// |---|---|
-/// | who founds the cluster | Founding |
-/// | who belongs to the cluster | MemberTable, Dissemination |
-/// | who is alive | Liveness, with FailureDetector and Accusations |
-/// | who takes the place of a lost machine | Replacement |
-/// | how is a request of a client handled | ClientRequests, with Replicator for writes |
-/// | how does a member get a write it missed | HintedHandoff, then AntiEntropy |
-/// | when is a deleted key purged | Purger, with PurgeWatermark |
-/// | when may this node answer by itself | CatchUp, IdentityGuard |
-/// | which tokens are refused | Revocations |
-/// | is there room for another value | ClusterMemory, DiskSpace |
-/// | how does this node leave | Departure |
-/// | what needs attention | Health |
-///
-/// Begin with node_events.cpp. It has the table of which part handles which message.
+/// Dispatches events to the parts of a node, and connects the parts. They are listed at the end of
+/// this class. Begin with node_events.cpp: it shows which part handles which event.
 class Node::Impl final
 {
 public:
@@ -60,20 +29,21 @@ public:
     Effects start(Time now, quint64 newestClock);
     Effects handle(Event event, Time now);
     [[nodiscard]] ClusterView view() const;
-    [[nodiscard]] Readiness readiness() const { return m_readiness; }
+    [[nodiscard]] Readiness readiness() const { return m_node.readiness; }
     [[nodiscard]] std::optional<MemberState> stateOf(NodeId id) const;
-    [[nodiscard]] const PersistedState &persistedState() const { return m_state; }
+    [[nodiscard]] const PersistedState &persistedState() const { return m_node.state; }
 
 private:
     // node.cpp
     void saveState();
     void foundCluster(quint64 clusterId);
     void adoptCluster(quint64 clusterId);
-    void log(Log::Level level, QByteArray text) { turn().log(level, std::move(text)); }
+    void info(QByteArray text) { turn().info(std::move(text)); }
+    void warn(QByteArray text) { turn().warn(std::move(text)); }
     void send(LinkId link, Message message) { turn().send(link, std::move(message)); }
     [[nodiscard]] Turn turn()
     {
-        return {m_now, m_out, m_members.replicaCount(), &m_requests, m_clockCorrectionMs};
+        return {m_now, m_out, m_node.members.replicaCount(), m_clockCorrectionMs};
     }
 
     // node_events.cpp
@@ -103,7 +73,6 @@ private:
     [[nodiscard]] OperatorOutcome forget(NodeId id);
     [[nodiscard]] OperatorOutcome forgetAllDown();
     void beginLeave(RequestId request);
-    [[nodiscard]] OperatorOutcome repairNow();
     void becomeForgotten();
 
     // node_links.cpp
@@ -171,57 +140,35 @@ private:
     void beginSync();
     void finishSync();
 
-    NodeConfig m_config;
-    const RecordSource &m_records;
-    StateSaver m_saver;
-    const PersistedState &m_state; ///< The one in m_saver, which changes it.
-
+    NodeContext m_node;
     Time m_now;
     Time m_started;
     qint64 m_clockCorrectionMs = 0; ///< See Links.
     Effects m_out;
-    quint64 m_ids = 0; ///< The last number given to a ticket, a request or a push: one series.
-    Random m_random;
-    HybridClock m_clock;
 
-    Readiness m_readiness = Readiness::Joining;
-    QByteArray m_detail; ///< Why this node is not ready.
+    Founding m_founding{m_node};           ///< Who founds the cluster?
+    Dissemination m_dissemination{m_node}; ///< Who belongs to it?
+    Liveness m_liveness{m_node};           ///< Who is alive?
+    Replacement m_replacement{m_node};     ///< Who takes the place of a lost machine?
+    Revocations m_revocations{m_node};     ///< Which tokens are refused?
+    IdentityGuard m_identity;              ///< Does another process have this node's id?
+    CatchUp m_catchUp{m_node};             ///< May this node answer from its own table?
+    ClusterMemory m_clusterMemory{m_node}; ///< Is there room for another value?
+    HintedHandoff m_handoff{m_node};       ///< How does a member get a write that it missed?
+    AntiEntropy m_sync{m_node};            ///< How is everything else repaired?
+    SyncResponder m_responder{m_node};
+    ClientRequests m_requests{m_node, m_clusterMemory, m_handoff};
+    Purger m_purger{m_node, m_requests, m_sync};
+    Departure m_departure{m_node, m_requests, m_sync};
+    Health m_health{m_node, m_requests};
 
-    MemberTable m_members;
-    FailureDetector m_detector;
-    Links m_links;
-    Liveness m_liveness;
-    MemberHistories m_history;
-    Replacement m_replacement;
-    Dissemination m_dissemination;
-    Dialer m_dialer;
     QByteArray m_selfHost;
-    Founding m_founding;
-
-    OwnMemory m_ownMemory;
-    DiskSpace m_disk;
-    ClusterMemory m_clusterMemory;
-
-    HintedHandoff m_handoff;
-    Promises m_promises;
-    ClientRequests m_requests;
-    AntiEntropy m_sync;
-    SyncResponder m_responder;
     /// Requests for a comparison that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;
     bool m_isSyncUrgent = false; ///< At the end of this turn the next comparison begins.
-
-    Revocations m_revocations;
-    Purger m_purger;
-    Departure m_departure;
-    Health m_health;
-    IdentityGuard m_identity;
-    CatchUp m_catchUp;
-    bool m_isLost = false;      ///< See isLostToOtherCluster().
-    bool m_isAnnounced = false; ///< As a new member that belongs to N from now on.
-    bool m_isFounding = false;  ///< This node made its cluster id, which is not stored yet.
-
-    quint32 m_problems = 0; ///< What the heartbeats tell the peers, see Health.
+    bool m_isLost = false;       ///< See isLostToOtherCluster().
+    bool m_isAnnounced = false;  ///< As a new member that belongs to N from now on.
+    bool m_isFounding = false;   ///< This node made its cluster id, which is not stored yet.
     bool m_isViewDirty = false;
     qint64 m_viewMs = 0;
 };

@@ -30,17 +30,14 @@ void Node::Impl::on(const LinkOpened &opened)
     // adopt it yet; they dial again.
     if (m_isFounding || isSilent()) {
         if (opened.isOutgoing)
-            m_dialer.closed(opened.dial, m_now.monoMs, false, m_random);
-        m_out.push_back(CloseLink{opened.link});
-        return;
+            m_node.dialer.closed(opened.dial, m_now.monoMs, false, m_node.random);
+        return m_out.push_back(CloseLink{opened.link});
     }
-    if (m_state.isForgotten) {
-        m_out.push_back(CloseLink{opened.link});
-        return;
-    }
-    Link &link = m_links.open(opened, m_now.monoMs);
+    if (m_node.state.isForgotten)
+        return m_out.push_back(CloseLink{opened.link});
+    Link &link = m_node.links.open(opened, m_now.monoMs);
     if (opened.isOutgoing)
-        link.dialled = m_dialer.opened(opened.dial);
+        link.dialled = m_node.dialer.opened(opened.dial);
     if (const auto join = joinOf(link))
         m_founding.setAddresses(*join, opened.addresses);
     link.sent = makeHello();
@@ -56,8 +53,8 @@ void Node::Impl::on(const LinkClosed &closed)
 
 void Node::Impl::on(const LinkOverflowed &overflowed)
 {
-    const auto at = m_links.all().find(overflowed.link);
-    if (at == m_links.all().end() || !at->second.isEstablished)
+    const auto at = m_node.links.all().find(overflowed.link);
+    if (at == m_node.links.all().end() || !at->second.isEstablished)
         return;
     const NodeId peer = at->second.theirs->node;
     m_handoff.overflowed(peer, m_now.monoMs);
@@ -67,28 +64,28 @@ void Node::Impl::on(const LinkOverflowed &overflowed)
 Hello Node::Impl::makeHello() const
 {
     // A peer that has only sent its Hello counts as a member too.
-    const auto members = static_cast<quint32>(m_members.memberCount()) +
-                         static_cast<quint32>(m_links.strangerCount());
+    const auto members = static_cast<quint32>(m_node.members.memberCount()) +
+                         static_cast<quint32>(m_node.links.strangerCount());
     Hello hello;
-    hello.clusterId = m_state.clusterId;
-    hello.node = m_state.node;
-    hello.generation = m_state.generation;
-    hello.bootId = m_config.bootId;
-    hello.advertisedHost = m_config.advertisedHost;
-    hello.apiPort = m_config.api.port;
-    hello.clusterPort = m_config.cluster.port;
-    hello.memberCount = m_state.clusterId == 0 ? 0 : members;
+    hello.clusterId = m_node.state.clusterId;
+    hello.node = m_node.state.node;
+    hello.generation = m_node.state.generation;
+    hello.bootId = m_node.config.bootId;
+    hello.advertisedHost = m_node.config.advertisedHost;
+    hello.apiPort = m_node.config.api.port;
+    hello.clusterPort = m_node.config.cluster.port;
+    hello.memberCount = m_node.state.clusterId == 0 ? 0 : members;
     // The other founders join no other cluster, so this one must not give it up.
-    if (hello.memberCount == 1 && m_founding.isBound() && m_members.all().size() == 1 &&
-        m_state.clusterId == Founding::clusterIdOf(m_state.founders))
+    if (hello.memberCount == 1 && m_founding.isBound() && m_node.members.all().size() == 1 &&
+        m_node.state.clusterId == Founding::clusterIdOf(m_node.state.founders))
         hello.memberCount = 2;
-    hello.hasData = m_records.recordCount() > 0;
+    hello.hasData = m_node.records.recordCount() > 0;
     hello.wantsToJoin = m_founding.hasOthers() && members <= 1;
-    hello.programVersion = m_config.programVersion;
+    hello.programVersion = m_node.config.programVersion;
     hello.claim = m_identity.claim();
-    if (m_state.clusterId == 0) {
+    if (m_node.state.clusterId == 0) {
         hello.founders = m_founding.founders();
-        hello.hasAgreed = hello.founders != 0 && hello.founders == m_saver.stored().founders;
+        hello.hasAgreed = hello.founders != 0 && hello.founders == m_node.saver.stored().founders;
     }
     return hello;
 }
@@ -101,13 +98,13 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member &&
         link.dialled->id != hello.node)
         m_catchUp.markGone(link.dialled->id); // Another node has its address.
-    if (const MemberRecord *known = m_members.find(hello.node); known && isForgotten(*known))
+    if (const MemberRecord *known = m_node.members.find(hello.node); known && isForgotten(*known))
         return refuse(link, Refusal::Reason::Forgotten,
                       "this cluster was told to forget node " + toHex16(hello.node));
     if (hello.protocol != kProtocol)
         return refuse(link, Refusal::Reason::Protocol, otherProtocol(link.sent, hello));
-    if (hello.node == m_state.node) {
-        if (hello.bootId != m_config.bootId)
+    if (hello.node == m_node.state.node) {
+        if (hello.bootId != m_node.config.bootId)
             return meetDuplicate(link, hello);
         markSelfDial(link);
         const auto join = joinOf(link);
@@ -119,7 +116,7 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     // The peer decides by the Hello that this node sent when the link opened. If that is outdated,
     // for example because other members have joined since, both greet again on a new link.
     const Admission admission = admit(link.sent, hello);
-    if (link.sent.clusterId != m_state.clusterId || admit(makeHello(), hello) != admission)
+    if (link.sent.clusterId != m_node.state.clusterId || admit(makeHello(), hello) != admission)
         return dropLink(link.id);
     switch (admission) {
     case Admission::NotYet:
@@ -128,14 +125,14 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     case Admission::Refuse:
         markForeign(link);
         return refuse(link, Refusal::Reason::ForeignCluster,
-                      "this node belongs to cluster " + toHex16(m_state.clusterId) + " and " +
+                      "this node belongs to cluster " + toHex16(m_node.state.clusterId) + " and " +
                           link.peerHost + " to " + toHex16(hello.clusterId) +
                           "; grown clusters never merge: empty one data directory to join it");
     case Admission::AdoptTheirs:
-        if (m_state.clusterId == 0 && !m_founding.mayJoin(hello.clusterId)) {
+        if (m_node.state.clusterId == 0 && !m_founding.mayJoin(hello.clusterId)) {
             return refuse(
                 link, Refusal::Reason::ForeignCluster,
-                "node " + toHex16(m_state.node) +
+                "node " + toHex16(m_node.state.node) +
                     " has agreed to found another cluster; to have it join this one, stop "
                     "it, delete its data directory, which holds nothing yet, and start it "
                     "again");
@@ -151,9 +148,9 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
 
 void Node::Impl::refusedBy(Link &link, const Refusal &refusal)
 {
-    log(Log::Level::Warning, "refused by " + link.peerHost + ": " + refusal.text);
+    warn("refused by " + link.peerHost + ": " + refusal.text);
     if (refusal.reason == Refusal::Reason::Forgotten && link.theirs &&
-        link.theirs->clusterId == m_state.clusterId)
+        link.theirs->clusterId == m_node.state.clusterId)
         return becomeForgotten();
     if (refusal.reason == Refusal::Reason::DuplicateId && link.theirs)
         return refusedAsDuplicate(link, refusal);
@@ -169,19 +166,19 @@ void Node::Impl::refusedBy(Link &link, const Refusal &refusal)
 /// since the other node may have lost it.
 bool Node::Impl::settleDuplicate(Link &link, const Hello &hello)
 {
-    Link *other = m_links.to(hello.node);
+    Link *other = m_node.links.to(hello.node);
     if (other == nullptr)
         return true;
     if (hello.bootId != other->theirs->bootId)
         return settleRival(link, *other);
     const bool isWanted =
-        link.isOutgoing ? link.sent.wanted == hello.node : hello.wanted == m_state.node;
+        link.isOutgoing ? link.sent.wanted == hello.node : hello.wanted == m_node.state.node;
     const bool isOtherPreferred = other->isOutgoing == link.isOutgoing
                                       ? !isWanted
-                                      : other->isOutgoing == (m_state.node < hello.node);
+                                      : other->isOutgoing == (m_node.state.node < hello.node);
     if (isOtherPreferred && m_liveness.isTrusted(hello.node, m_now.monoMs)) {
         const bool isCutOff =
-            static_cast<int>(m_links.byPeer().size()) * 2 < m_members.memberCount();
+            static_cast<int>(m_node.links.byPeer().size()) * 2 < m_node.members.memberCount();
         dropLink(link.id, isWanted || isCutOff ? Redial::Soon : Redial::Later);
         return false;
     }
@@ -192,15 +189,15 @@ bool Node::Impl::settleDuplicate(Link &link, const Hello &hello)
 void Node::Impl::establish(Link &link)
 {
     const NodeId peer = link.theirs->node;
-    m_links.establish(link, m_members.find(peer) == nullptr, m_now.monoMs);
+    m_node.links.establish(link, m_node.members.find(peer) == nullptr, m_now.monoMs);
     m_catchUp.markBack(peer);
     m_founding.forgetForeign();
     learnHost();
-    m_dialer.outdate();
+    m_node.dialer.outdate();
     m_identity.acceptedBy(peer);
-    m_detector.heard(peer, m_now.monoMs);
-    m_links.beatAt(link, m_now.monoMs);
-    m_dissemination.introduce(link, m_state.clusterId, turn());
+    m_node.detector.heard(peer, m_now.monoMs);
+    m_node.links.beatAt(link, m_now.monoMs);
+    m_dissemination.introduce(link, turn());
     // Tell the peer that it is behind before the replay begins. On a line that loses large packets,
     // the replay blocks all later messages.
     if (m_handoff.isBehind(peer))
@@ -209,10 +206,10 @@ void Node::Impl::establish(Link &link)
     m_revocations.introduce(link.id, turn());
     // One of the two nodes begins the comparison: at once if it lacks something, else the one with
     // the smaller id, after the first heartbeat has told whether the peer lacks something.
-    const bool lacks = m_readiness != Readiness::Ready;
-    scheduleSync(peer, lacks                 ? 0
-                       : m_state.node < peer ? AntiEntropy::kSoonMs
-                                             : AntiEntropy::kPeriodMs / 2);
+    const bool lacks = m_node.readiness != Readiness::Ready;
+    scheduleSync(peer, lacks                      ? 0
+                       : m_node.state.node < peer ? AntiEntropy::kSoonMs
+                                                  : AntiEntropy::kPeriodMs / 2);
     m_isViewDirty = true;
 }
 
@@ -220,11 +217,11 @@ void Node::Impl::establish(Link &link)
 /// link uses it, and never goes back to one that only this machine can reach.
 void Node::Impl::learnHost()
 {
-    if (!m_config.advertisedHost.isEmpty() || !m_config.api.isWildcard())
+    if (!m_node.config.advertisedHost.isEmpty() || !m_node.config.api.isWildcard())
         return;
     QByteArray learned;
-    for (const auto &[peer, link] : m_links.byPeer()) {
-        const QByteArray &host = m_links.at(link).localHost;
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
+        const QByteArray &host = link->localHost;
         if (host.isEmpty() || base::Endpoint{host, 0}.isLoopback())
             continue;
         if (host == m_selfHost)
@@ -235,12 +232,12 @@ void Node::Impl::learnHost()
         return;
     m_selfHost = learned;
     updateSelf();
-    log(Log::Level::Info, "reachable at " + base::Endpoint{learned, m_config.api.port}.toString());
+    info("reachable at " + base::Endpoint{learned, m_node.config.api.port}.toString());
 }
 
 void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &text, quint64 claim)
 {
-    log(Log::Level::Warning, "refused the link with " + link.peerHost + ": " + text);
+    warn("refused the link with " + link.peerHost + ": " + text);
     send(link.id, Refusal{reason, text, claim});
     dropLink(link.id, reason == Refusal::Reason::ForeignCluster ? Redial::Later : Redial::Soon);
 }
@@ -249,7 +246,7 @@ void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &te
 /// a linked node.
 void Node::Impl::dropLink(LinkId id, Redial redial)
 {
-    if (m_links.all().contains(id))
+    if (m_node.links.all().contains(id))
         m_out.push_back(CloseLink{id});
     forgetLink(id, redial, {});
 }
@@ -257,38 +254,40 @@ void Node::Impl::dropLink(LinkId id, Redial redial)
 /// Tells all parts of the node that a link is closed.
 void Node::Impl::forgetLink(LinkId id, Redial redial, const QByteArray &fault)
 {
-    const auto link = m_links.close(id);
+    const auto link = m_node.links.close(id);
     if (!link)
         return;
     if (link->isOutgoing)
-        m_dialer.closed(link->dial, m_now.monoMs, redial == Redial::Later, m_random, fault);
+        m_node.dialer.closed(link->dial, m_now.monoMs, redial == Redial::Later, m_node.random,
+                             fault);
     if (!link->isEstablished)
         return;
     const NodeId peer = link->theirs->node;
-    if (link->heardMs != 0 && m_members.find(peer) != nullptr)
-        m_history[peer].contactMs = link->heardMs;
-    if (!m_links.isLinked(peer))
+    if (link->heardMs != 0 && m_node.members.find(peer) != nullptr)
+        m_node.history[peer].contactMs = link->heardMs;
+    if (!m_node.links.isLinked(peer))
         m_sync.cancel(peer); // The next link with that peer plans a new one.
     m_waitingRoots.erase(id);
-    m_dialer.outdate();
+    m_node.dialer.outdate();
     m_requests.linkLost(*link, turn());
     m_responder.linkLost(id);
     m_handoff.linkLost(peer);
-    m_sync.linkLost(id);
+    if (m_sync.running(id) != nullptr)
+        m_sync.abandon();
     m_isViewDirty = true;
 }
 
 void Node::Impl::dropAllLinks()
 {
-    while (!m_links.all().empty())
-        dropLink(m_links.all().begin()->first);
+    while (!m_node.links.all().empty())
+        dropLink(m_node.links.all().begin()->first);
 }
 
 /// Closes the links on which nothing comes any more. A new link shows whether the peer is there.
 void Node::Impl::closeIdle()
 {
     const auto idleAfterMs = [this](const Link &link) { return this->idleAfterMs(link); };
-    for (const LinkId id : m_links.idle(m_members.hash(), m_now.monoMs, idleAfterMs))
+    for (const LinkId id : m_node.links.idle(m_node.members.hash(), m_now.monoMs, idleAfterMs))
         dropLink(id);
 }
 
@@ -299,14 +298,14 @@ qint64 Node::Impl::idleAfterMs(const Link &link) const
     constexpr qint64 kStrangerMsMax = 10'000;
     if (!link.isEstablished)
         return link.openedMs + kHandshakeMsMax;
-    const MemberRecord *const peer = m_members.find(link.theirs->node);
+    const MemberRecord *const peer = m_node.members.find(link.theirs->node);
     if (peer == nullptr) {
         // It has not sent its own record, or the member table is full.
-        const auto sinceMs = m_links.strangerSinceMs(link.theirs->node);
+        const auto sinceMs = m_node.links.strangerSinceMs(link.theirs->node);
         return sinceMs ? *sinceMs + kStrangerMsMax : std::numeric_limits<qint64>::max();
     }
-    return peer->state == MemberState::Down ? m_detector.heardUntilMs(peer->id)
-                                            : m_detector.silentAfterMs(peer->id);
+    return peer->state == MemberState::Down ? m_node.detector.heardUntilMs(peer->id)
+                                            : m_node.detector.silentAfterMs(peer->id);
 }
 
 } // namespace dynakv::core

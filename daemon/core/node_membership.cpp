@@ -11,8 +11,8 @@ void Node::Impl::applyGossip(Link &link, const Gossip &gossip)
     m_dissemination.setSource(link.id);
     const NodeId from = link.theirs->node; // An update about this node may end the link.
     for (const MemberRecord &update : gossip.members) {
-        const MemberRecord *known = m_members.find(update.id);
-        if (known != nullptr && update.id != m_state.node && !isNewer(update, *known))
+        const MemberRecord *known = m_node.members.find(update.id);
+        if (known != nullptr && update.id != m_node.state.node && !isNewer(update, *known))
             continue; // That is nearly all of a whole table.
         const Liveness::Verdict verdict = m_liveness.judge(update, from, m_now.monoMs);
         if (verdict == Liveness::Verdict::Believed)
@@ -20,58 +20,58 @@ void Node::Impl::applyGossip(Link &link, const Gossip &gossip)
         // The accused hears of it, and refutes it for everybody. If a whole table says it, others
         // know it too, and one of those that hear the accused tells it.
         else if (verdict == Liveness::Verdict::Contradicted || !gossip.isWholeTable)
-            send(m_links.to(update.id)->id, Gossip{{update}, false});
+            send(m_node.links.to(update.id)->id, Gossip{{update}, false});
     }
 }
 
 /// Takes \a update into the member table if it is newer.
 void Node::Impl::applyUpdate(const MemberRecord &update)
 {
-    if (update.id == m_state.node)
+    if (update.id == m_node.state.node)
         return updateAboutSelf(update);
-    const MemberRecord *known = m_members.find(update.id);
-    if (known == nullptr && m_members.all().size() >= base::limits::kMembersMax) {
-        log(Log::Level::Warning, "ignored a member: the cluster has its greatest size");
+    const MemberRecord *known = m_node.members.find(update.id);
+    if (known == nullptr && m_node.members.all().size() >= base::limits::kMembersMax) {
+        warn("ignored a member: the cluster has its greatest size");
         return;
     }
     const bool isSameState = known != nullptr && known->state == update.state;
     // Who belongs to the cluster is stored at once; the members' states can wait.
     const bool isRosterChange =
         known == nullptr || update.state == MemberState::Left || known->standing != update.standing;
-    if (!m_members.merge(update))
+    if (!m_node.members.merge(update))
         return;
     m_dissemination.add(update.id);
-    m_links.markMember(update.id);
+    m_node.links.markMember(update.id);
     if (isRosterChange)
-        m_saver.edit();
+        m_node.saver.edit();
     // Only the member itself says so: it was there a moment ago.
     if (update.state == MemberState::Alive || update.state == MemberState::Joining)
-        m_detector.vouched(update.id, m_now.monoMs);
-    if (Link *link = m_links.to(update.id); link && isForgotten(update))
+        m_node.detector.vouched(update.id, m_now.monoMs);
+    if (Link *link = m_node.links.to(update.id); link && isForgotten(update))
         refuse(*link, Refusal::Reason::Forgotten,
                "this cluster was told to forget node " + toHex16(update.id));
     if (isSameState)
         return;
-    m_history[update.id].sinceMs = m_now.monoMs;
-    log(update.state == MemberState::Down ? Log::Level::Warning : Log::Level::Info,
-        "member " + toHex16(update.id) + " at " + update.api.toString() + " is " +
-            toText(update.state));
+    m_node.history[update.id].sinceMs = m_now.monoMs;
+    const QByteArray news = "member " + toHex16(update.id) + " at " + update.api.toString() +
+                            " is " + toText(update.state);
+    update.state == MemberState::Down ? warn(news) : info(news);
 }
 
 /// Renews this node's own record after something that it tells has changed.
 void Node::Impl::updateSelf()
 {
-    MemberRecord self = m_members.self();
+    MemberRecord self = m_node.members.self();
     const MemberRecord before = self;
-    const MemberState state = m_readiness == Readiness::Ready     ? MemberState::Alive
-                              : m_readiness == Readiness::Leaving ? MemberState::Leaving
-                                                                  : MemberState::Joining;
-    const Standing standing = m_state.isSound()      ? Standing::Sound
-                              : m_state.caughtUpOnce ? Standing::Lacking
-                              : m_isAnnounced        ? Standing::Entering
-                                                     : Standing::New;
-    const base::Endpoint api{m_selfHost, m_config.api.port};
-    const base::Endpoint cluster{m_selfHost, m_config.cluster.port};
+    const MemberState state = m_node.readiness == Readiness::Ready     ? MemberState::Alive
+                              : m_node.readiness == Readiness::Leaving ? MemberState::Leaving
+                                                                       : MemberState::Joining;
+    const Standing standing = m_node.state.isSound()      ? Standing::Sound
+                              : m_node.state.caughtUpOnce ? Standing::Lacking
+                              : m_isAnnounced             ? Standing::Entering
+                                                          : Standing::New;
+    const base::Endpoint api{m_selfHost, m_node.config.api.port};
+    const base::Endpoint cluster{m_selfHost, m_node.config.cluster.port};
     const base::Endpoint name = m_founding.ownName(before.name);
     // Of two records with one incarnation the others keep the one with the higher state. Any other
     // change needs a higher incarnation to replace the record that they have.
@@ -85,19 +85,18 @@ void Node::Impl::updateSelf()
     self.api = api;
     self.cluster = cluster;
     self.name = name;
-    self.programVersion = m_config.programVersion;
     self.claim = m_identity.claim();
-    m_members.setSelf(self);
-    MemberHistory &history = m_history[self.id];
+    m_node.members.setSelf(self);
+    MemberHistory &history = m_node.history[self.id];
     if (before.state != state || history.sinceMs == 0)
         history.sinceMs = m_now.monoMs;
     m_dissemination.add(self.id);
-    m_saver.edit();
+    m_node.saver.edit();
 }
 
 void Node::Impl::judgeMembers()
 {
-    if (m_state.isForgotten)
+    if (m_node.state.isForgotten)
         return;
     for (const MemberRecord &report : m_liveness.takeOldReports(m_now.monoMs))
         applyUpdate(report);
@@ -107,7 +106,7 @@ void Node::Impl::judgeMembers()
             probe(finding.id);
             continue;
         }
-        MemberRecord report = *m_members.find(finding.id);
+        MemberRecord report = *m_node.members.find(finding.id);
         report.state = finding.kind == Kind::Suspect ? MemberState::Suspect : MemberState::Down;
         applyUpdate(report);
     }
@@ -118,12 +117,12 @@ void Node::Impl::judgeMembers()
 void Node::Impl::probe(NodeId subject)
 {
     std::vector<LinkId> others;
-    for (const NodeId monitor : m_links.monitorsOf(subject))
-        others.push_back(m_links.byPeer().at(monitor));
+    for (const NodeId monitor : m_node.links.monitorsOf(subject))
+        others.push_back(m_node.links.to(monitor)->id);
     for (size_t asked = 0; asked < 3 && !others.empty(); ++asked) {
-        const size_t pick = m_random.below(others.size());
-        const quint64 id = ++m_ids;
-        m_detector.probed(id, subject);
+        const size_t pick = m_node.random.below(others.size());
+        const quint64 id = ++m_node.ids;
+        m_node.detector.probed(id, subject);
         send(others[pick], ProbeRequest{id, subject});
         others.erase(others.begin() + static_cast<std::ptrdiff_t>(pick));
     }
@@ -131,8 +130,8 @@ void Node::Impl::probe(NodeId subject)
 
 void Node::Impl::answerProbe(Link &link, const ProbeRequest &request)
 {
-    const bool isHeard =
-        m_links.isLinked(request.subject) && m_detector.isHeard(request.subject, m_now.monoMs);
+    const bool isHeard = m_node.links.isLinked(request.subject) &&
+                         m_node.detector.isHeard(request.subject, m_now.monoMs);
     send(link.id, ProbeReply{request.id, request.subject, isHeard});
 }
 
@@ -140,8 +139,8 @@ void Node::Impl::probeAnswered(Link &link, const ProbeReply &reply)
 {
     if (link.rival && link.rival->probe == reply.id)
         link.rival->isAnswered = true;
-    m_detector.probeAnswered(reply.id, reply.subject, reply.isHeard ? link.theirs->node : 0,
-                             m_now.monoMs);
+    m_node.detector.probeAnswered(reply.id, reply.subject, reply.isHeard ? link.theirs->node : 0,
+                                  m_now.monoMs);
 }
 
 } // namespace dynakv::core

@@ -5,22 +5,21 @@ namespace dynakv::core {
 
 void Node::Impl::on(Asked<OperatorRequest> &client)
 {
+    const auto answer = [&](OperatorOutcome outcome) {
+        turn().answer<OperatorRequest>(client.request, std::move(outcome));
+    };
     switch (client.what.kind) {
     case OperatorRequest::Kind::Forget:
-        m_out.push_back(Answered<OperatorRequest>{
-            client.request,
-            client.what.member == 0 ? forgetAllDown() : forget(client.what.member)});
-        return;
+        return answer(client.what.member == 0 ? forgetAllDown() : forget(client.what.member));
     case OperatorRequest::Kind::Repair:
-        m_out.push_back(Answered<OperatorRequest>{client.request, repairNow()});
-        return;
+        for (const auto &[peer, link] : m_node.links.byPeer())
+            scheduleSync(peer, 0);
+        return answer({.members = static_cast<int>(m_node.links.byPeer().size())});
     case OperatorRequest::Kind::Revoke:
-        m_revocations.revoke(client, turn());
         m_isViewDirty = true;
-        return;
+        return m_revocations.revoke(client, turn());
     case OperatorRequest::Kind::Leave:
-        beginLeave(client.request);
-        return;
+        return beginLeave(client.request);
     }
 }
 
@@ -29,24 +28,24 @@ void Node::Impl::on(Asked<OperatorRequest> &client)
 OperatorOutcome Node::Impl::forget(NodeId id)
 {
     using Status = OperatorOutcome::Status;
-    const MemberRecord *const member = m_members.find(id);
+    const MemberRecord *const member = m_node.members.find(id);
     if (member == nullptr)
         return {Status::UnknownMember, "there is no member of this id"};
     if (isForgotten(*member))
         return {Status::Done, "it was forgotten before"};
-    if (id == m_state.node)
+    if (id == m_node.state.node)
         return {Status::Conflict, "a node does not forget itself: ask another one"};
-    if (!m_liveness.isGone(*member, m_now.monoMs)) {
+    if (!isGone(m_node, *member, m_now.monoMs)) {
         return {Status::Conflict, "this member is " + toText(member->state) +
                                       ": stop it first, and wait until it is down"};
     }
     OperatorOutcome outcome;
-    const MemberHistory &history = m_history[id];
+    const MemberHistory &history = m_node.history[id];
     if (history.contactMs)
         outcome.contactMs = m_now.wallOf(*history.contactMs);
-    if (history.compared) {
-        outcome.comparedMs = m_now.wallOf(history.compared->beganMs);
-        outcome.partitionsEqual = history.compared->partitionsEqual;
+    if (history.partitionsEqual) {
+        outcome.comparedMs = m_now.wallOf(history.compareBeganMs);
+        outcome.partitionsEqual = *history.partitionsEqual;
     }
     outcome.detail =
         "it can never come back with its old data. Its last writes may exist only in its "
@@ -60,9 +59,9 @@ OperatorOutcome Node::Impl::forgetAllDown()
 {
     std::vector<MemberRecord> lost;
     QByteArray names;
-    for (const auto &[id, member] : m_members.all()) {
-        if (id == m_state.node || member.state == MemberState::Left ||
-            !m_liveness.isGone(member, m_now.monoMs))
+    for (const auto &[id, member] : m_node.members.all()) {
+        if (id == m_node.state.node || member.state == MemberState::Left ||
+            !isGone(m_node, member, m_now.monoMs))
             continue;
         names += (names.isEmpty() ? "" : ", ") + toHex16(id) + " at " + member.api.toString();
         lost.push_back(member);
@@ -77,15 +76,6 @@ OperatorOutcome Node::Impl::forgetAllDown()
             static_cast<int>(lost.size())};
 }
 
-OperatorOutcome Node::Impl::repairNow()
-{
-    for (const auto &[peer, link] : m_links.byPeer())
-        scheduleSync(peer, 0);
-    OperatorOutcome outcome;
-    outcome.members = static_cast<int>(m_links.byPeer().size());
-    return outcome;
-}
-
 void Node::Impl::beginLeave(RequestId request)
 {
     using Status = OperatorOutcome::Status;
@@ -94,12 +84,12 @@ void Node::Impl::beginLeave(RequestId request)
     };
     if (m_departure.isRunning())
         return refuse("this node is leaving already");
-    if (m_readiness != Readiness::Ready)
-        return refuse("a node that is not ready has nothing to hand over: " + m_detail);
-    if (m_members.memberCount() <= 1)
+    if (m_node.readiness != Readiness::Ready)
+        return refuse("a node that is not ready has nothing to hand over: " + m_node.detail);
+    if (m_node.members.memberCount() <= 1)
         return refuse("this node is the only member: nobody could take its data over; stop it");
     m_departure.begin(request, m_now.monoMs);
-    log(Log::Level::Info, "leaving the cluster: it hands over what it holds");
+    info("leaving the cluster: it hands over what it holds");
     setReadiness(Readiness::Leaving, "leaving: an operator asked this node to leave its cluster; "
                                      "it hands over what it holds and takes no writes");
 }
@@ -108,9 +98,9 @@ void Node::Impl::beginLeave(RequestId request)
 /// nor after a restart.
 void Node::Impl::becomeForgotten()
 {
-    if (m_state.isForgotten)
+    if (m_node.state.isForgotten)
         return;
-    m_saver.edit().isForgotten = true;
+    m_node.saver.edit().isForgotten = true;
     m_isViewDirty = true;
     updateReadiness();
     dropAllLinks();

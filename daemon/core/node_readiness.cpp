@@ -19,43 +19,43 @@ constexpr const char *kLostToOtherCluster =
 /// each other, since otherwise none of them would ever answer.
 void Node::Impl::updateReadiness()
 {
-    if (m_state.isForgotten) {
+    if (m_node.state.isForgotten) {
         return setReadiness(
             Readiness::Left,
             "forgotten: this node was removed from its cluster. Stop it. To use the machine for a "
             "new node, run `dynakvd set-aside`, which keeps the old data for an export");
     }
-    if (m_state.clusterId == 0)
+    if (m_node.state.clusterId == 0)
         return setReadiness(Readiness::Joining, m_founding.detail());
     const bool isLost = isLostToOtherCluster();
     if (isLost != m_isLost)
         m_catchUp.startOver();
     if (isLost && !m_isLost)
-        log(Log::Level::Warning, kLostToOtherCluster);
+        warn(kLostToOtherCluster);
     m_isLost = isLost;
     if (m_isLost)
         return setReadiness(Readiness::CatchingUp, kLostToOtherCluster);
-    const bool isDuplicate = m_identity.isDuplicate(m_members.memberCount(), m_now.monoMs);
+    const bool isDuplicate = m_identity.isDuplicate(m_node.members.memberCount(), m_now.monoMs);
     const bool isBegun =
-        m_departure.isRunning() || (m_readiness == Readiness::Ready && m_state.isSound());
+        m_departure.isRunning() || (m_node.readiness == Readiness::Ready && m_node.state.isSound());
     if (isBegun && !isDuplicate)
         return;
-    if (!m_saver.hasStored()) {
+    if (m_node.saver.storedRevision() == 0) {
         return setReadiness(Readiness::Joining,
-                            !m_disk.whyFull().isEmpty()
+                            !m_node.disk.whyFull().isEmpty()
                                 ? "starting: the disk is full, so that its state cannot "
                                   "be stored; it goes on when there is space again"
                                 : "starting: storing its state");
     }
-    if (isDuplicate || m_identity.isRefused(m_members, m_now.monoMs)) {
-        return setReadiness(m_state.caughtUpOnce ? Readiness::CatchingUp : Readiness::Joining,
-                            m_identity.detail(m_state.node));
+    if (isDuplicate || m_identity.isRefused(m_node.members, m_now.monoMs)) {
+        return setReadiness(m_node.state.caughtUpOnce ? Readiness::CatchingUp : Readiness::Joining,
+                            m_identity.detail(m_node.state.node));
     }
-    if (!m_state.caughtUpOnce)
+    if (!m_node.state.caughtUpOnce)
         return updateJoining();
-    if (m_state.mayLack)
+    if (m_node.state.mayLack)
         return updateRepair();
-    const bool isAlone = m_members.memberCount() <= 1;
+    const bool isAlone = m_node.members.memberCount() <= 1;
     if (isAlone || m_catchUp.hasAskedAny() ||
         m_catchUp.mayReturnAlone(m_now.monoMs - m_started.monoMs))
         return setReadiness(Readiness::Ready, {});
@@ -67,7 +67,7 @@ void Node::Impl::updateReadiness()
 void Node::Impl::updateJoining()
 {
     if (m_catchUp.holdsWhatMajoritiesHold()) {
-        if (m_members.self().standing == Standing::Entering)
+        if (m_node.members.self().standing == Standing::Entering)
             return setReadiness(Readiness::Ready, {}); // The second comparison has ended.
         // The first comparison has ended. A node that replaces a lost member may have to wait.
         if (const QByteArray name = awaitedName(); !name.isEmpty()) {
@@ -78,13 +78,13 @@ void Node::Impl::updateJoining()
                 m_replacement.replacedMember(m_now.monoMs - m_started.monoMs, m_now)) {
             const QByteArray name =
                 "node " + toHex16(lost->id) + ", which had this " +
-                (lost->cluster == m_members.self().cluster ? "address" : "name");
+                (lost->cluster == m_node.members.self().cluster ? "address" : "name");
             if (!m_catchUp.hasAskedAllThatAreUp() || !m_replacement.mayReplace(*lost, m_now)) {
                 return setReadiness(Readiness::Joining,
                                     "joining: it replaces " + name +
                                         ", when that one has been down for a minute");
             }
-            log(Log::Level::Info, "it replaces " + name);
+            info("it replaces " + name);
             applyUpdate(asForgotten(*lost)); // The others learn both changes from one message.
         }
         m_sync.abandon(); // It began before the announcement.
@@ -100,10 +100,11 @@ void Node::Impl::updateJoining()
 /// name can be that of a new machine whose address is not known everywhere yet.
 QByteArray Node::Impl::awaitedName() const
 {
-    if (!m_members.self().name.isEmpty() || m_now.monoMs - m_started.monoMs >= Replacement::kLostMs)
+    if (!m_node.members.self().name.isEmpty() ||
+        m_now.monoMs - m_started.monoMs >= Replacement::kLostMs)
         return {};
-    for (const auto &[id, member] : m_members.all()) {
-        if (member.state != MemberState::Left && !m_links.isLinked(id) &&
+    for (const auto &[id, member] : m_node.members.all()) {
+        if (member.state != MemberState::Left && !m_node.links.isLinked(id) &&
             m_founding.isUnanswered(member.name))
             return member.name.toString();
     }
@@ -114,22 +115,21 @@ QByteArray Node::Impl::awaitedName() const
 /// and one member is not enough: any of them may be the only one that holds a record.
 void Node::Impl::updateRepair()
 {
-    if (m_members.memberCount() <= 1) {
+    if (m_node.members.memberCount() <= 1) {
         // It may have lost the list of members too, so the join addresses are tried first.
         const bool hasNobodyToAsk =
             !m_founding.hasOthers() || m_now.monoMs - m_started.monoMs >= CatchUp::kReturnGraceMs;
         if (hasNobodyToAsk) {
-            log(Log::Level::Warning,
-                "there is no other member that could hold what its data file lost: it serves what "
-                "is left");
+            warn("there is no other member that could hold what its data file lost: it serves what "
+                 "is left");
             return setReadiness(Readiness::Ready, {});
         }
     } else if (m_catchUp.hasAskedAllThatAreUp() && m_catchUp.holdsWhatMajoritiesHold()) {
-        log(Log::Level::Info, "repaired: compared with every member that is up");
+        info("repaired: compared with every member that is up");
         return setReadiness(Readiness::Ready, {});
     } else if (m_catchUp.hasComparedWithAll()) {
-        log(Log::Level::Warning, "compared with every member, but too few of them were sound: what "
-                                 "all of them lost is gone");
+        warn("compared with every member, but too few of them were sound: what "
+             "all of them lost is gone");
         return setReadiness(Readiness::Ready, {});
     }
     setReadiness(
@@ -141,7 +141,7 @@ void Node::Impl::updateRepair()
 
 void Node::Impl::logDamage()
 {
-    log(Log::Level::Warning,
+    warn(
         "its data file was damaged or cut or is an older one, or another process has gone on under "
         "its id, so that it may lack what was acknowledged; it answers no reads from it and takes "
         "no writes until it has been compared with the other members");
@@ -149,18 +149,18 @@ void Node::Impl::logDamage()
 
 void Node::Impl::setReadiness(Readiness readiness, const QByteArray &detail)
 {
-    m_detail = detail;
-    if (m_readiness == readiness)
+    m_node.detail = detail;
+    if (m_node.readiness == readiness)
         return;
-    m_readiness = readiness;
+    m_node.readiness = readiness;
     m_isViewDirty = true;
-    m_links.beatToAll(m_now.monoMs); // The others count its answers once they know.
+    m_node.links.beatToAll(m_now.monoMs); // The others count its answers once they know.
     if (readiness == Readiness::Left)
-        log(Log::Level::Warning, detail);
+        warn(detail);
     if (readiness == Readiness::Ready) {
-        log(Log::Level::Info, "ready: " + QByteArray::number(m_records.recordCount()) +
-                                  " records, cluster " + toHex16(m_state.clusterId));
-        PersistedState &state = m_saver.edit();
+        info("ready: " + QByteArray::number(m_node.records.recordCount()) + " records, cluster " +
+             toHex16(m_node.state.clusterId));
+        PersistedState &state = m_node.saver.edit();
         state.caughtUpOnce = true;
         state.mayLack = false;
         state.isMerging = false;

@@ -15,10 +15,11 @@ void Node::Impl::scheduleSync(NodeId peer, qint64 delayMs)
 /// A node that is not ready yet asks each member as soon as that is caught up.
 void Node::Impl::scheduleCatchUp()
 {
-    if (m_readiness != Readiness::Joining && m_readiness != Readiness::CatchingUp)
+    if (m_node.readiness != Readiness::Joining && m_node.readiness != Readiness::CatchingUp)
         return;
-    for (const auto &[peer, link] : m_links.byPeer()) {
-        if (m_links.at(link).last.caughtUp && !m_catchUp.hasAsked(peer) && !m_sync.isPlanned(peer))
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
+        if (link->last.caughtUp && !m_catchUp.hasAsked(peer) && !m_sync.isPlanned(peer) &&
+            !m_sync.isRunningWith(peer))
             scheduleSync(peer, 0);
     }
 }
@@ -27,11 +28,12 @@ void Node::Impl::scheduleCatchUp()
 /// compared without a reason.
 void Node::Impl::beginSync()
 {
-    m_sync.tick(m_now.monoMs);
+    if (SyncSession *const session = m_sync.running())
+        session->tick(m_now.monoMs);
     finishSync(); // The comparison that runs may have timed out.
-    if (m_sync.isPeriodic(m_now.monoMs, m_random) && !m_links.byPeer().empty()) {
+    if (m_sync.isPeriodic(m_now.monoMs) && !m_node.links.byPeer().empty()) {
         std::vector<NodeId> peers;
-        for (const auto &[peer, link] : m_links.byPeer())
+        for (const auto &[peer, link] : m_node.links.byPeer())
             peers.push_back(peer);
         scheduleSync(m_purger.watermark().longestAgo(peers), 0);
     }
@@ -42,11 +44,11 @@ void Node::Impl::beginSync()
     const NodeId peer = *due;
     if (m_handoff.isReplaying(peer, m_now.monoMs))
         return scheduleSync(peer, kTickMs); // Afterwards there is less to compare.
-    Link *const link = m_links.to(peer);
+    Link *const link = m_node.links.to(peer);
     if (link == nullptr)
         return; // The next link with that peer plans a new one.
     const Heartbeat &heartbeat = link->last;
-    if (m_readiness == Readiness::Ready && !heartbeat.caughtUp) {
+    if (m_node.readiness == Readiness::Ready && !heartbeat.caughtUp) {
         // The peer is catching up, or has sent no heartbeat yet. Compare with it later.
         const bool isUnknown = heartbeat.sequence == 0;
         scheduleSync(peer, isUnknown ? AntiEntropy::kSoonMs : AntiEntropy::kPeriodMs / 2);
@@ -54,47 +56,48 @@ void Node::Impl::beginSync()
     }
     // Two new members must not exchange records from before they came to this cluster: those are
     // stamped anew first, when they are compared with a member that is caught up.
-    if (!m_state.caughtUpOnce && !heartbeat.caughtUp)
+    if (!m_node.state.caughtUpOnce && !heartbeat.caughtUp)
         return;
     link->comparedMs = m_now.monoMs;
-    m_sync.begin(link->id, peer, m_purger.syncTerms(m_now), turn());
+    m_sync.begin(*link, m_purger.syncTerms(m_now), turn());
 }
 
 /// Draws the conclusions if the comparison that runs has ended.
 void Node::Impl::finishSync()
 {
-    const auto result = m_sync.takeResult();
+    const auto result = m_sync.takeEnded();
     if (!result)
         return;
     const NodeId peer = result->peer;
-    const SyncSession::Totals &totals = result->totals;
-    if (result->state == SyncSession::State::Full)
+    const SyncSession &session = result->session;
+    const SyncSession::Totals &totals = session.totals();
+    if (session.state() == SyncSession::State::Full)
         return scheduleSync(peer, AntiEntropy::kPeriodMs); // Room does not appear at once.
-    if (result->state != SyncSession::State::Complete) {
-        log(Log::Level::Info, "comparing with " + toHex16(peer) + " broke off; it is tried again");
+    if (session.state() != SyncSession::State::Complete) {
+        info("comparing with " + toHex16(peer) + " broke off; it is tried again");
         return scheduleSync(peer, AntiEntropy::kSoonMs);
     }
     const bool isWhole = totals.declined == 0;
-    m_purger.compared(*result, m_now);
+    m_purger.compared(peer, session, m_now);
     if (totals.fetched + totals.pushed > 0)
-        log(Log::Level::Info, "compared with " + toHex16(peer) + ": fetched " +
-                                  QByteArray::number(totals.fetched) + ", gave " +
-                                  QByteArray::number(totals.pushed) + " records");
-    m_history[peer].compared = {kPartitionCount - totals.differing, result->began.monoMs,
-                                m_now.monoMs};
-    m_handoff.compared(peer, result->began.monoMs, result->beganId, isWhole);
-    const bool isRejected = result->terms.isMerging && !isWhole;
+        info("compared with " + toHex16(peer) + ": fetched " + QByteArray::number(totals.fetched) +
+             ", gave " + QByteArray::number(totals.pushed) + " records");
+    MemberHistory &history = m_node.history[peer];
+    history.partitionsEqual = kPartitionCount - totals.differing;
+    history.compareBeganMs = result->beganMs;
+    history.compareEndedMs = m_now.monoMs;
+    m_handoff.compared(peer, result->beganMs, result->beganId, isWhole);
+    const bool isRejected = session.terms().isMerging && !isWhole;
     if (isRejected) {
-        log(Log::Level::Warning, toHex16(peer) + " did not take " +
-                                     QByteArray::number(totals.declined) +
-                                     " records that this node brings along; it is tried again");
+        warn(toHex16(peer) + " did not take " + QByteArray::number(totals.declined) +
+             " records that this node brings along; it is tried again");
         scheduleSync(peer, AntiEntropy::kPeriodMs);
     }
-    m_catchUp.compared(peer, result->isPeerCaughtUp && !isRejected);
-    if (result->isPeerCaughtUp && isWhole)
+    m_catchUp.compared(peer, session.theirs().caughtUp && !isRejected);
+    if (session.theirs().caughtUp && isWhole)
         m_departure.comparedWith(peer);
     updateReadiness();
-    m_isSyncUrgent = m_readiness != Readiness::Ready;
+    m_isSyncUrgent = m_node.readiness != Readiness::Ready;
 }
 
 /// A peer begins a comparison. First it gets the writes that it missed, as far as this node knows
@@ -110,13 +113,11 @@ void Node::Impl::answerRoots(LinkId link)
 {
     const auto waiting = m_waitingRoots.find(link);
     if (waiting == m_waitingRoots.end() ||
-        m_handoff.isReplaying(m_links.at(link).theirs->node, m_now.monoMs))
+        m_handoff.isReplaying(m_node.links.at(link).theirs->node, m_now.monoMs))
         return;
-    RootsReply reply = answer(waiting->second, m_records, m_readiness == Readiness::Ready,
-                              m_purger.promise(m_now), m_purger.holdings());
-    reply.mayLack = m_state.mayLack;
-    reply.greatestBallot = m_promises.greatest();
-    send(link, std::move(reply));
+    send(link, RootsReply{waiting->second.id, m_node.records.treeRoots(),
+                          m_node.readiness == Readiness::Ready, m_purger.promise(m_now),
+                          m_purger.holdings(), m_node.state.mayLack, m_node.promises.greatest()});
     m_waitingRoots.erase(waiting);
 }
 

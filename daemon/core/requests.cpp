@@ -5,17 +5,8 @@ namespace dynakv::core {
 
 QByteArray toText(Durability durability)
 {
-    switch (durability) {
-    case Durability::Memory:
-        return "memory";
-    case Durability::Os:
-        return "os";
-    case Durability::Interval:
-        return "interval";
-    case Durability::Sync:
-        return "sync";
-    }
-    return {};
+    static constexpr std::array names{"memory", "os", "interval", "sync"};
+    return names.at(static_cast<std::size_t>(durability));
 }
 
 std::optional<Durability> parseDurability(QByteArrayView text)
@@ -70,23 +61,10 @@ std::optional<ReadConcern> parseReadConcern(QByteArrayView text)
 
 QByteArray toText(WriteOutcome::Status status)
 {
-    switch (status) {
-    case WriteOutcome::Status::Done:
-        return "done";
-    case WriteOutcome::Status::TooFewReplicas:
-        return "too_few_replicas";
-    case WriteOutcome::Status::NotReady:
-        return "not_ready";
-    case WriteOutcome::Status::ClockOff:
-        return "clock_off";
-    case WriteOutcome::Status::NoSpace:
-        return "full";
-    case WriteOutcome::Status::Failed:
-        return "failed";
-    case WriteOutcome::Status::ConditionFailed:
-        return "condition_failed";
-    }
-    return {};
+    static constexpr std::array names{"done", "too_few_replicas", "not_ready",       "clock_off",
+                                      "full", "failed",           "condition_failed"};
+    static_assert(names.size() == kWriteStatuses);
+    return names.at(static_cast<std::size_t>(status));
 }
 
 WriteOutcome refusalOf(const WriteRequest &, const QByteArray &why)

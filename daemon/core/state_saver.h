@@ -16,17 +16,6 @@ public:
     static constexpr qint64 kMembersMs = 1000; ///< Delay of a save for a member's new state.
     static constexpr qint64 kRetryMs = 1000;
 
-    /// The part of the last stored state that others rely on.
-    struct Stored
-    {
-        quint64 clusterId = 0;
-        quint64 clockFloor = 0;
-        quint64 watermark = 0;
-        quint64 founders = 0;
-        quint64 revision = 0; ///< See revision().
-        quint64 ballotLimit = 0;
-    };
-
     explicit StateSaver(PersistedState state)
         : m_state(std::move(state))
     {
@@ -44,7 +33,7 @@ public:
     /// Has the member table saved within kMembersMs.
     void membersChanged(qint64 nowMs);
 
-    /// Returns the revision that has all changes up to now. They are stored once stored().revision
+    /// Returns the revision that has all changes up to now. They are stored once storedRevision()
     /// is not lower.
     [[nodiscard]] quint64 revision() const { return m_revision + (m_isChanged ? 1 : 0); }
 
@@ -54,20 +43,19 @@ public:
     /// Returns whether \a event says that the state was stored.
     bool answered(const StateSaved &event, const Turn &turn);
 
-    /// Whether this process has stored its state yet.
-    [[nodiscard]] bool hasStored() const { return m_hasStored; }
-    /// All 0 before that.
-    [[nodiscard]] const Stored &stored() const { return m_stored; }
+    /// Returns the last state that this process has stored, and its revision. All 0 before the
+    /// first.
+    [[nodiscard]] const PersistedState &stored() const { return m_stored; }
+    [[nodiscard]] quint64 storedRevision() const { return m_storedRevision; }
 
 private:
     PersistedState m_state;
     bool m_isChanged = false;
     std::optional<qint64> m_membersDueMs = {};
     quint64 m_revision = 0;
-    bool m_isSaving = false;
-    Stored m_saving = {};
-    Stored m_stored = {};
-    bool m_hasStored = false;
+    std::optional<PersistedState> m_saving = {};
+    PersistedState m_stored = {};
+    quint64 m_storedRevision = 0;
     qint64 m_retryMs = 0;
     bool m_isFailing = false; ///< The log says so already.
 };

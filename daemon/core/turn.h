@@ -3,38 +3,49 @@
 
 #include "daemon/core/effect.h"
 
-#include <vector>
+#include <functional>
+#include <utility>
 
 namespace dynakv::core {
-
-struct Turn;
-
-/// Gets the outcomes of the writes that the node requests itself.
-class OwnWrites
-{
-public:
-    virtual ~OwnWrites() = default;
-    virtual void answered(ReplyTo to, std::vector<WriteOutcome> outcomes, const Turn &turn) = 0;
-};
 
 /// One call into the node: the current time, and the effects that the call emits.
 struct Turn
 {
     Time now = {};
     Effects &out;
-    int replicas = 1; ///< N, see MemberTable::replicaCount().
-    OwnWrites *own = nullptr;
+    int replicas = 1;             ///< N, see MemberTable::replicaCount().
     qint64 clockCorrectionMs = 0; ///< See Links::clockCorrectionMs().
 
     /// Returns the time by which values expire, so that they do so on all members at once.
     [[nodiscard]] qint64 wallMs() const { return now.wallMs + clockCorrectionMs; }
 
-    /// Answers a write, or a group of them: to the client, or to the part of the node that
-    /// requested it.
-    void answer(ReplyTo to, WriteOutcome outcome) const;
-    void answer(ReplyTo to, std::vector<WriteOutcome> outcomes) const;
-    void send(LinkId link, Message message) const;
-    void log(Log::Level level, QByteArray text) const;
+    /// Answers a client.
+    template <typename Request>
+    void answer(RequestId request, typename Request::Outcome outcome) const
+    {
+        out.push_back(Answered<Request>{request, std::move(outcome)});
+    }
+    void send(LinkId link, Message message) const { out.push_back(Send{link, std::move(message)}); }
+    void info(QByteArray text) const { out.push_back(Log{Log::Level::Info, std::move(text)}); }
+    void warn(QByteArray text) const { out.push_back(Log{Log::Level::Warning, std::move(text)}); }
 };
+
+/// A request on its way through the node. `answer` is called once, in this turn or a later one.
+template <typename Request, typename Outcome = typename Request::Outcome>
+struct Job
+{
+    using Answer = std::function<void(Outcome, const Turn &)>;
+    Request what = {};
+    Answer answer = {};
+};
+
+/// Joins lambdas to a table for std::visit().
+template <typename... Case>
+struct Cases : Case...
+{
+    using Case::operator()...;
+};
+template <typename... Case>
+Cases(Case...) -> Cases<Case...>;
 
 } // namespace dynakv::core

@@ -76,9 +76,9 @@ struct Comparison
 {
     store::Table &mine;
     store::Table &theirs;
-    quint64 ids = 0;
-    core::OwnMemory ownMemory{mine, 0};
-    core::SyncSession session{1, 2, {}, mine, ownMemory, ids};
+    core::NodeContext node{{}, mine, core::StateSaver({})};
+    std::set<core::Ticket> tickets = {};
+    core::SyncSession session{node, 1, {}, tickets};
     std::deque<core::Effect> waiting = {};
     qint64 bytes = 0;
     qint64 messages = 0;
@@ -103,7 +103,7 @@ struct Comparison
     core::Message answerOf(const core::Message &message)
     {
         if (const auto *roots = std::get_if<core::RootsRequest>(&message))
-            return core::answer(*roots, theirs, true, 0, {});
+            return core::RootsReply{roots->id, theirs.treeRoots(), true};
         if (const auto *leaves = std::get_if<core::LeavesRequest>(&message))
             return core::answer(*leaves, theirs);
         if (const auto *stamps = std::get_if<core::StampsRequest>(&message))
@@ -264,8 +264,8 @@ void measureHints()
         table.apply(recordAt(i, 1));
         keys.push_back(keyAt(i));
     }
-    quint64 ids = 0;
-    core::HintedHandoff hints(table, ids);
+    core::NodeContext node{{}, table, core::StateSaver({})};
+    core::HintedHandoff hints(node);
     const double beforeMiB = residentMiB();
     double startMs = busyMs();
     for (const QByteArray &key : keys)

@@ -23,7 +23,7 @@ Departure::Step Departure::tick(const Turn &turn)
         end({OperatorOutcome::Status::NotInTime,
              "no member that is caught up could take over in time what this node holds; it stays"},
             turn);
-        turn.log(Log::Level::Warning, "no member took over the data in time: this node stays");
+        turn.warn("no member took over the data in time: this node stays");
         return Step::GaveUp;
     }
     if (!m_leave->isDrained) {
@@ -39,13 +39,12 @@ Departure::Step Departure::tick(const Turn &turn)
              "new node, run `dynakvd set-aside` there",
              static_cast<int>(m_leave->handedTo.size())},
             turn);
-        for (const LinkId link : m_links.established())
-            turn.send(link, Gossip{{asForgotten(m_members.self())}, false});
+        for (const LinkId link : m_node.links.established())
+            turn.send(link, Gossip{{asForgotten(m_node.members.self())}, false});
         return Step::Left;
     }
-    for (const auto &[peer, link] : m_links.byPeer()) {
-        if (m_links.at(link).last.caughtUp && !m_leave->handedTo.contains(peer) &&
-            !m_sync.isRunningWith(peer))
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
+        if (link->last.caughtUp && !m_leave->handedTo.contains(peer) && !m_sync.isRunningWith(peer))
             m_sync.plan(peer, turn.now.monoMs);
     }
     return Step::None;
@@ -54,8 +53,8 @@ Departure::Step Departure::tick(const Turn &turn)
 /// Members that are down get the data from the others later.
 bool Departure::isHandedToAll() const
 {
-    return std::all_of(m_members.all().begin(), m_members.all().end(), [this](const auto &each) {
-        return each.first == m_members.self().id || m_leave->handedTo.contains(each.first) ||
+    return std::ranges::all_of(m_node.members.all(), [this](const auto &each) {
+        return each.first == m_node.members.self().id || m_leave->handedTo.contains(each.first) ||
                !isUp(each.second);
     });
 }
@@ -68,7 +67,7 @@ void Departure::comparedWith(NodeId peer)
 
 void Departure::end(OperatorOutcome outcome, const Turn &turn)
 {
-    turn.out.push_back(Answered<OperatorRequest>{m_leave->request, std::move(outcome)});
+    turn.answer<OperatorRequest>(m_leave->request, std::move(outcome));
     m_leave.reset();
 }
 

@@ -11,13 +11,11 @@ namespace dynakv::core {
 
 /// Hands this node's data over when an operator asks it to leave. The node takes no writes, and
 /// compares its table with the members that stay. It never comes back under its id.
-class Departure
+class Departure : Observer
 {
 public:
-    Departure(const MemberTable &members, const Links &links, const ClientRequests &requests,
-              AntiEntropy &sync)
-        : m_members(members)
-        , m_links(links)
+    Departure(const NodeContext &node, const ClientRequests &requests, AntiEntropy &sync)
+        : Observer(node)
         , m_requests(requests)
         , m_sync(sync)
     {
@@ -45,8 +43,6 @@ private:
 
     [[nodiscard]] bool isHandedToAll() const;
 
-    const MemberTable &m_members;
-    const Links &m_links;
     const ClientRequests &m_requests;
     AntiEntropy &m_sync;
     std::optional<Leave> m_leave = {};

@@ -43,9 +43,8 @@ std::vector<Dial> Dialer::due(qint64 nowMs)
 {
     if (nowMs < m_dueMs)
         return {}; // That is the usual case.
-    auto inFlight = std::count_if(m_targets.begin(), m_targets.end(), [](const auto &each) {
-        return each.second.dial != 0 && !each.second.isOpen;
-    });
+    auto inFlight = std::ranges::count_if(
+        m_targets, [](const auto &each) { return each.second.dial != 0 && !each.second.isOpen; });
     // The target that has waited longest comes first. Else a few addresses that never answer could
     // keep all others waiting for ever.
     std::vector<Target *> waiting;
@@ -72,16 +71,6 @@ std::vector<Dial> Dialer::due(qint64 nowMs)
     return dials;
 }
 
-std::optional<Dialer::Key> Dialer::failed(DialId dial, qint64 nowMs, Random &random,
-                                          const QByteArray &fault)
-{
-    const auto it = byDial(dial);
-    if (it == m_targets.end())
-        return std::nullopt;
-    closed(dial, nowMs, false, random, fault);
-    return it->first;
-}
-
 std::optional<Dialer::Key> Dialer::opened(DialId dial)
 {
     const auto it = byDial(dial);
@@ -92,12 +81,12 @@ std::optional<Dialer::Key> Dialer::opened(DialId dial)
     return it->first;
 }
 
-void Dialer::closed(DialId dial, qint64 nowMs, bool isForeign, Random &random,
-                    const QByteArray &fault)
+std::optional<Dialer::Key> Dialer::closed(DialId dial, qint64 nowMs, bool isForeign, Random &random,
+                                          const QByteArray &fault)
 {
     const auto it = byDial(dial);
     if (it == m_targets.end())
-        return;
+        return std::nullopt;
     Target &target = it->second;
     target.dial = 0;
     target.isOpen = false;
@@ -107,6 +96,7 @@ void Dialer::closed(DialId dial, qint64 nowMs, bool isForeign, Random &random,
     const qint64 retryMsMax = it->first.kind == Key::Kind::Join ? m_joinRetryMsMax : kRetryMsMax;
     m_dueMs = nowMs;
     target.dueMs = nowMs + random.around(isForeign ? kForeignRetryMs : std::min(grown, retryMsMax));
+    return it->first;
 }
 
 void Dialer::hurry(qint64 nowMs)
@@ -133,8 +123,8 @@ QByteArray Dialer::faultOf(const Key &key) const
 
 std::map<Dialer::Key, Dialer::Target>::iterator Dialer::byDial(DialId dial)
 {
-    return std::find_if(m_targets.begin(), m_targets.end(),
-                        [dial](const auto &each) { return dial != 0 && each.second.dial == dial; });
+    return std::ranges::find_if(
+        m_targets, [dial](const auto &each) { return dial != 0 && each.second.dial == dial; });
 }
 
 } // namespace dynakv::core

@@ -45,15 +45,13 @@ public:
     /// Returns the dials that are due.
     std::vector<Dial> due(qint64 nowMs);
 
-    /// A dial has failed. Returns its target. \a fault: see faultOf().
-    std::optional<Key> failed(DialId dial, qint64 nowMs, Random &random,
-                              const QByteArray &fault = {});
     /// A dial has opened a link. If its target is still wanted after kForeignRetryMs, the link has
     /// led to another node, and the target is dialled again. Returns the target.
     std::optional<Key> opened(DialId dial);
-    /// The link of \a dial is closed. \a isForeign: it led to a node that was not meant.
-    void closed(DialId dial, qint64 nowMs, bool isForeign, Random &random,
-                const QByteArray &fault = {});
+    /// \a dial has failed, or its link is closed. \a isForeign: it led to a node that was not
+    /// meant. \a fault: see faultOf(). Returns the target.
+    std::optional<Key> closed(DialId dial, qint64 nowMs, bool isForeign, Random &random,
+                              const QByteArray &fault = {});
 
     /// Sets the longest pause between two dials of a join address.
     void setJoinRetryMsMax(qint64 ms) { m_joinRetryMsMax = ms; }

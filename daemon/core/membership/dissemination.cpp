@@ -8,11 +8,9 @@ namespace dynakv::core {
 
 void Dissemination::spread(const Turn &turn)
 {
-    if (m_changed.empty())
-        return;
     const std::set<NodeId> changed = std::exchange(m_changed, {});
     if (!m_source)
-        return send(changed, m_links.established(), turn);
+        return send(changed, m_node.links.established(), turn);
     // Many nodes that return at once would each cause a message of their own.
     if (m_forwardedMs && turn.now.monoMs - *m_forwardedMs < kTickMs)
         m_kept.insert(changed.begin(), changed.end());
@@ -29,11 +27,11 @@ void Dissemination::tick(const Turn &turn)
 void Dissemination::forward(const std::set<NodeId> &changed, const Turn &turn)
 {
     m_forwardedMs = turn.now.monoMs;
-    std::vector<LinkId> links = m_links.established();
+    std::vector<LinkId> links = m_node.links.established();
     if (m_source)
         std::erase(links, *m_source);
     for (std::size_t i = 0; links.size() > kForwardsMax && i < kForwardsMax; ++i)
-        std::swap(links[i], links[i + m_random.below(links.size() - i)]);
+        std::swap(links[i], links[i + m_node.random.below(links.size() - i)]);
     links.resize(std::min(links.size(), kForwardsMax));
     send(changed, links, turn);
 }
@@ -43,19 +41,19 @@ void Dissemination::send(const std::set<NodeId> &members, const std::vector<Link
 {
     Gossip gossip;
     for (const NodeId id : members) {
-        if (const MemberRecord *member = m_members.find(id))
+        if (const MemberRecord *member = m_node.members.find(id))
             gossip.members.push_back(*member);
     }
     for (const LinkId link : links)
         turn.send(link, gossip);
 }
 
-void Dissemination::introduce(const Link &link, quint64 clusterId, const Turn &turn) const
+void Dissemination::introduce(const Link &link, const Turn &turn) const
 {
-    if (link.theirs->clusterId != clusterId)
-        turn.send(link.id, Gossip{m_members.records(), true}); // It is new here.
+    if (link.theirs->clusterId != m_node.state.clusterId)
+        turn.send(link.id, Gossip{m_node.members.records(), true}); // It is new here.
     else
-        send({m_members.self().id, link.theirs->node}, {link.id}, turn);
+        send({m_node.members.self().id, link.theirs->node}, {link.id}, turn);
 }
 
 bool Dissemination::sendTable(LinkId link, const Turn &turn)
@@ -63,9 +61,9 @@ bool Dissemination::sendTable(LinkId link, const Turn &turn)
     const qint64 nowMs = turn.now.monoMs;
     if (m_tablesDueMs > nowMs + kTablesAheadMs)
         return false;
-    const auto members = static_cast<qint64>(m_members.all().size());
+    const auto members = static_cast<qint64>(m_node.members.all().size());
     m_tablesDueMs = std::max(m_tablesDueMs, nowMs) + members * 1000 / kTableRecordsPerSecond;
-    turn.send(link, Gossip{m_members.records(), true});
+    turn.send(link, Gossip{m_node.members.records(), true});
     return true;
 }
 

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/links.h"
-#include "daemon/core/membership/member_table.h"
-#include "daemon/core/random.h"
-#include "daemon/core/turn.h"
+#include "daemon/core/node_context.h"
 
 #include <optional>
 #include <set>
@@ -17,7 +14,7 @@ namespace dynakv::core {
 /// What this node found out itself goes to each linked peer. What a peer told goes on to at most
 /// kForwardsMax others, because the node that found it out has told all its peers. A node that
 /// still misses something has another table hash in its heartbeats; it is sent the whole table.
-class Dissemination
+class Dissemination : Part
 {
 public:
     static constexpr std::size_t kForwardsMax = 16;
@@ -25,12 +22,7 @@ public:
     static constexpr qint64 kTableRecordsPerSecond = 4000;
     static constexpr qint64 kTablesAheadMs = 250; ///< Burst allowed beyond that limit.
 
-    Dissemination(const MemberTable &members, const Links &links, Random &random)
-        : m_members(members)
-        , m_links(links)
-        , m_random(random)
-    {
-    }
+    using Part::Part;
 
     /// Until the next call, changes count as told by the peer on \a link; without one as found out
     /// by this node.
@@ -46,7 +38,7 @@ public:
     /// Sends the first gossip on a new link. A peer that was a member before knows nearly the same
     /// table, and gets only the records of the two nodes: with whole tables, a thousand nodes that
     /// start together would send two thousand million records.
-    void introduce(const Link &link, quint64 clusterId, const Turn &turn) const;
+    void introduce(const Link &link, const Turn &turn) const;
     /// Sends the whole table, unless that exceeds the limit. Returns whether it was sent.
     bool sendTable(LinkId link, const Turn &turn);
 
@@ -55,9 +47,6 @@ private:
     void send(const std::set<NodeId> &members, const std::vector<LinkId> &links,
               const Turn &turn) const;
 
-    const MemberTable &m_members;
-    const Links &m_links;
-    Random &m_random;
     std::optional<LinkId> m_source = {};
     std::set<NodeId> m_changed = {};
     std::set<NodeId> m_kept = {};

@@ -28,9 +28,8 @@ QByteArray listed(const QByteArrayList &names)
 /// Returns whether this is a host name, not an IP address.
 bool isName(const QByteArray &host)
 {
-    return !host.contains(':') && std::any_of(host.begin(), host.end(), [](char c) {
-        return c != '.' && (c < '0' || c > '9');
-    });
+    return !host.contains(':') &&
+           std::ranges::any_of(host, [](char c) { return c != '.' && (c < '0' || c > '9'); });
 }
 
 } // namespace
@@ -64,13 +63,14 @@ bool Founding::isSelf(std::size_t join) const
 {
     const Answer *const answer = answerAt(join);
     // A name that leads to all founders leads to other nodes too.
-    return m_size == 0 && answer != nullptr && answer->node == m_state.node && answer->isSettled();
+    return m_size == 0 && answer != nullptr && answer->node == m_node.state.node &&
+           answer->isSettled();
 }
 
 base::Endpoint Founding::ownName(const base::Endpoint &last) const
 {
-    if (isName(m_listedAs.host))
-        return m_listedAs;
+    if (isName(m_node.config.listedAs.host))
+        return m_node.config.listedAs;
     for (std::size_t join = 0; join < m_join.size(); ++join) {
         const base::Endpoint &name = m_join[join].api;
         if (isSelf(join) && m_answers.at(join).isCertain() && isName(name.host) &&
@@ -129,7 +129,7 @@ const Founding::Other *Founding::otherAt(std::size_t join) const
 
 std::set<NodeId> Founding::ids() const
 {
-    std::set<NodeId> ids{m_state.node};
+    std::set<NodeId> ids{m_node.state.node};
     if (m_size != 0) {
         for (const auto &[id, other] : m_others)
             ids.insert(id);
@@ -151,26 +151,26 @@ std::set<NodeId> Founding::ids() const
 /// several nodes leads to the first of them alone, until the others have started.
 bool Founding::isAloneUnderAName() const
 {
-    return !hasOthers() && std::any_of(m_join.begin(), m_join.end(),
-                                       [](const auto &target) { return isName(target.api.host); });
+    return !hasOthers() &&
+           std::ranges::any_of(m_join, [](const auto &target) { return isName(target.api.host); });
 }
 
 /// Returns whether a join address can lead only to one machine. Without one, two groups of nodes
 /// behind the same names could found two clusters.
 bool Founding::hasCertainAddress() const
 {
-    return !m_listedAs.isEmpty() ||
+    return !m_node.config.listedAs.isEmpty() ||
            std::ranges::any_of(m_answers, [](const auto &each) { return each.second.isCertain(); });
 }
 
 bool Founding::isBound() const
 {
-    return m_state.founders != 0 && m_state.founders != hashOf({m_state.node});
+    return m_node.state.founders != 0 && m_node.state.founders != hashOf({m_node.state.node});
 }
 
 quint64 Founding::founders() const
 {
-    return m_state.founders != 0 ? m_state.founders : hashOf(ids());
+    return m_node.state.founders != 0 ? m_node.state.founders : hashOf(ids());
 }
 
 Founding::Step Founding::next(quint64 agreed, qint64 nowMs)
@@ -183,17 +183,16 @@ Founding::Step Founding::next(quint64 agreed, qint64 nowMs)
     if (ids.empty() || founders != this->founders())
         return Step::Wait;
     const auto doAllOthers = [&](const auto &condition) {
-        return std::all_of(ids.begin(), ids.end(), [&](NodeId id) {
-            return id == m_state.node || condition(m_others.at(id));
-        });
+        return std::ranges::all_of(
+            ids, [&](NodeId id) { return id == m_node.state.node || condition(m_others.at(id)); });
     };
     if (!doAllOthers([&](const Other &other) { return other.founders == founders; }))
         return Step::Wait;
-    if (m_state.founders == 0)
+    if (m_node.state.founders == 0)
         return Step::Agree;
     const bool isAgreed =
         agreed == founders && doAllOthers([](const Other &other) { return other.hasAgreed; });
-    return isAgreed && m_state.node == *ids.begin() ? Step::Found : Step::Wait;
+    return isAgreed && m_node.state.node == *ids.begin() ? Step::Found : Step::Wait;
 }
 
 bool Founding::hasNews(quint64 agreed)
@@ -215,14 +214,15 @@ QByteArray Founding::detail() const
         for (std::size_t join = 0; join < m_join.size(); ++join) {
             if (!isSelf(join) && condition(join))
                 names.append(m_join[join].api.toString() +
-                             m_dialer.faultOf({Dialer::Key::Kind::Join, join}));
+                             m_node.dialer.faultOf({Dialer::Key::Kind::Join, join}));
         }
         return listed(names);
     };
     const auto isHere = [](const base::JoinTarget &target) { return target.api.isLoopback(); };
     QByteArray hint;
-    if (m_listen.isLoopback() && !std::ranges::all_of(m_join, isHere))
-        hint = "; this node listens on " + m_listen.host + ", which other machines cannot reach";
+    if (m_node.config.api.isLoopback() && !std::ranges::all_of(m_join, isHere))
+        hint = "; this node listens on " + m_node.config.api.host +
+               ", which other machines cannot reach";
     if (m_size != 0 && m_others.size() + 1 != static_cast<std::size_t>(m_size)) {
         return "waiting to found a new cluster of " + QByteArray::number(m_size) +
                " nodes (--cluster-size): found " + QByteArray::number(m_others.size() + 1) + hint;

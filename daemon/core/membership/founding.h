@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/dialer.h"
-#include "daemon/core/membership/member.h"
-#include "daemon/core/message.h"
-#include "daemon/core/node.h"
-#include "shared/base/endpoint.h"
+#include "daemon/core/node_context.h"
 
 #include <QByteArrayList>
 
@@ -31,7 +27,7 @@ namespace dynakv::core {
 ///
 /// Nodes tell each other in each Hello what they propose or have agreed to, and dial again until
 /// they have a cluster.
-class Founding
+class Founding : Observer
 {
 public:
     /// What another node said more than this time ago does not count.
@@ -41,16 +37,7 @@ public:
     /// How often that name is tried at least.
     static constexpr qint64 kDialByNameMs = 1000;
 
-    /// All three must outlive this object.
-    Founding(const NodeConfig &config, const PersistedState &state, const Dialer &dialer)
-        : m_listen(config.api)
-        , m_join(config.join)
-        , m_listedAs(config.listedAs)
-        , m_size(config.clusterSize)
-        , m_state(state)
-        , m_dialer(dialer)
-    {
-    }
+    using Observer::Observer;
 
     /// The join address with this index leads to so many IP addresses, which may belong to as many
     /// machines.
@@ -96,7 +83,7 @@ public:
     /// Whether this node, which has no cluster yet, may join this one.
     [[nodiscard]] bool mayJoin(quint64 clusterId) const
     {
-        return !isBound() || clusterId == clusterIdOf(m_state.founders);
+        return !isBound() || clusterId == clusterIdOf(m_node.state.founders);
     }
 
     /// Says what this node waits for, for an operator.
@@ -132,12 +119,8 @@ private:
     [[nodiscard]] const Answer *answerAt(std::size_t join) const;
     [[nodiscard]] const Other *otherAt(std::size_t join) const;
 
-    const base::Endpoint &m_listen;
-    const std::vector<base::JoinTarget> &m_join;
-    const base::Endpoint &m_listedAs;
-    int m_size;
-    const PersistedState &m_state;
-    const Dialer &m_dialer;
+    const std::vector<base::JoinTarget> &m_join = m_node.config.join;
+    const int m_size = m_node.config.clusterSize;
     std::set<QByteArray> m_foreign = {};
     std::map<std::size_t, Answer> m_answers = {}; ///< By the index of the join address.
     std::map<NodeId, Other> m_others = {};        ///< What each node has said last.

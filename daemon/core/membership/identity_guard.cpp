@@ -46,7 +46,7 @@ bool IdentityGuard::isDuplicate(int members, qint64 nowMs) const
 
 bool IdentityGuard::isRefused(const MemberTable &members, qint64 nowMs) const
 {
-    return std::any_of(m_refusalsMs.begin(), m_refusalsMs.end(), [&](const auto &each) {
+    return std::ranges::any_of(m_refusalsMs, [&](const auto &each) {
         const MemberRecord *const member = members.find(each.first);
         const bool isMember = member != nullptr && member->state != MemberState::Left;
         return isMember && nowMs - each.second < kRefusalMs;

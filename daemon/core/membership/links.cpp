@@ -4,15 +4,7 @@
 #include "daemon/core/key_hash.h"
 #include "daemon/core/membership/failure_detector.h"
 
-#include <algorithm>
-#include <cstdlib>
-
 namespace dynakv::core {
-
-bool Link::isClockOff() const
-{
-    return std::abs(clockOffsetMs) > kClockOffMsMax;
-}
 
 void Link::noteClock(qint64 offsetMs, qint64 errorMs, qint64 nowMs)
 {
@@ -28,21 +20,19 @@ void Link::noteClock(qint64 offsetMs, qint64 errorMs, qint64 nowMs)
 
 Link &Links::open(const LinkOpened &opened, qint64 nowMs)
 {
-    Link &link = m_links[opened.link];
-    link.id = opened.link;
-    link.isOutgoing = opened.isOutgoing;
-    link.dial = opened.dial;
-    link.peerHost = opened.peerHost;
-    link.localHost = opened.localHost;
-    link.openedMs = nowMs;
-    return link;
+    return m_links[opened.link] = {.id = opened.link,
+                                   .isOutgoing = opened.isOutgoing,
+                                   .dial = opened.dial,
+                                   .peerHost = opened.peerHost,
+                                   .localHost = opened.localHost,
+                                   .openedMs = nowMs};
 }
 
 void Links::establish(Link &link, bool isStranger, qint64 nowMs)
 {
     link.isEstablished = true;
     m_monitors.clear();
-    m_byPeer[link.theirs->node] = link.id;
+    m_byPeer[link.theirs->node] = &link;
     if (isStranger)
         m_strangers[link.theirs->node] = nowMs;
 }
@@ -52,24 +42,21 @@ std::optional<Link> Links::close(LinkId id)
     const auto at = m_links.find(id);
     if (at == m_links.end())
         return std::nullopt;
-    Link link = std::move(at->second);
-    m_links.erase(at);
-    if (!link.isEstablished)
-        return link;
-    const auto byPeer = m_byPeer.find(link.theirs->node);
-    if (byPeer != m_byPeer.end() && byPeer->second == id) {
-        m_byPeer.erase(byPeer);
-        m_strangers.erase(link.theirs->node);
+    if (const Link &link = at->second; link.isEstablished) {
+        if (to(link.theirs->node) == &link) {
+            m_byPeer.erase(link.theirs->node);
+            m_strangers.erase(link.theirs->node);
+        }
+        m_beats.erase({link.heartbeatDueMs, id});
+        m_monitors.clear();
     }
-    m_beats.erase({link.heartbeatDueMs, id});
-    m_monitors.clear();
-    return link;
+    return std::move(m_links.extract(at).mapped());
 }
 
-Link *Links::to(NodeId peer)
+Link *Links::to(NodeId peer) const
 {
     const auto at = m_byPeer.find(peer);
-    return at == m_byPeer.end() ? nullptr : &m_links.at(at->second);
+    return at == m_byPeer.end() ? nullptr : at->second;
 }
 
 std::vector<LinkId> Links::established() const
@@ -77,16 +64,16 @@ std::vector<LinkId> Links::established() const
     std::vector<LinkId> links;
     links.reserve(m_byPeer.size());
     for (const auto &[peer, link] : m_byPeer)
-        links.push_back(link);
+        links.push_back(link->id);
     return links;
 }
 
 bool Links::isClockOff() const
 {
     int surplus = 0;
-    for (const auto &[peer, id] : m_byPeer) {
-        if (const Link &link = at(id); link.last.sequence != 0)
-            surplus += link.isClockOff() ? 1 : -1;
+    for (const auto &[peer, link] : m_byPeer) {
+        if (link->last.sequence != 0)
+            surplus += link->isClockOff() ? 1 : -1;
     }
     return surplus > 0;
 }
@@ -94,9 +81,9 @@ bool Links::isClockOff() const
 qint64 Links::clockCorrectionMs(qint64 lastMs) const
 {
     std::vector<qint64> offsets{0}; // This node's own clock.
-    for (const auto &[peer, id] : m_byPeer) {
-        if (const Link &link = at(id); link.last.sequence != 0)
-            offsets.push_back(link.clockOffsetMs);
+    for (const auto &[peer, link] : m_byPeer) {
+        if (link->last.sequence != 0)
+            offsets.push_back(link->clockOffsetMs);
     }
     if (offsets.size() == 1)
         return lastMs;
@@ -126,7 +113,7 @@ void Links::beatAt(Link &link, qint64 dueMs)
 void Links::beatToAll(qint64 dueMs)
 {
     for (const auto &[peer, link] : m_byPeer)
-        beatAt(m_links.at(link), dueMs);
+        beatAt(*link, dueMs);
 }
 
 Link *Links::nextBeat(qint64 nowMs)
@@ -162,11 +149,6 @@ void Links::updateMonitors(NodeId self, qint64 nowMs)
         if (Link &link = *to(monitor); link.isSeldom)
             beatAt(link, nowMs);
     }
-}
-
-bool Links::isMonitor(NodeId peer) const
-{
-    return std::find(m_monitors.begin(), m_monitors.end(), peer) != m_monitors.end();
 }
 
 std::vector<LinkId> Links::idle(quint64 tableHash, qint64 nowMs,

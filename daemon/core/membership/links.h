@@ -4,6 +4,8 @@
 #include "daemon/core/event.h"
 #include "daemon/core/membership/dialer.h"
 
+#include <algorithm>
+#include <cstdlib>
 #include <functional>
 #include <map>
 #include <optional>
@@ -61,7 +63,7 @@ struct Link
     std::optional<qint64> comparedMs = {}; ///< When either node last began a comparison.
     std::optional<Rival> rival = {};
 
-    [[nodiscard]] bool isClockOff() const;
+    [[nodiscard]] bool isClockOff() const { return std::abs(clockOffsetMs) > kClockOffMsMax; }
     /// Takes a measurement of clockOffsetMs, unless a better one is less than a minute old and
     /// agrees with it: on a full line, one direction can take seconds longer than the other.
     void noteClock(qint64 offsetMs, qint64 errorMs, qint64 nowMs);
@@ -84,14 +86,12 @@ public:
     [[nodiscard]] const std::map<LinkId, Link> &all() const { return m_links; }
     [[nodiscard]] std::map<LinkId, Link> &all() { return m_links; }
     [[nodiscard]] Link &at(LinkId id) { return m_links.at(id); }
-    [[nodiscard]] const Link &at(LinkId id) const { return m_links.at(id); }
 
     /// The established link with each peer.
-    [[nodiscard]] const std::map<NodeId, LinkId> &byPeer() const { return m_byPeer; }
+    [[nodiscard]] const std::map<NodeId, Link *> &byPeer() const { return m_byPeer; }
     [[nodiscard]] bool isLinked(NodeId peer) const { return m_byPeer.contains(peer); }
     /// Returns null if there is no established link with \a peer.
-    [[nodiscard]] Link *to(NodeId peer);
-    [[nodiscard]] const Link *to(NodeId peer) const { return const_cast<Links *>(this)->to(peer); }
+    [[nodiscard]] Link *to(NodeId peer) const;
     [[nodiscard]] std::vector<LinkId> established() const;
     /// Whether this node's wall clock differs too much from those of more than half its peers. Here
     /// and in the next function, a peer counts from its first heartbeat on.
@@ -123,7 +123,10 @@ public:
     /// Finds the monitors of \a self anew if links have changed. A new one gets a heartbeat now.
     void updateMonitors(NodeId self, qint64 nowMs);
     /// Whether \a peer monitors this node.
-    [[nodiscard]] bool isMonitor(NodeId peer) const;
+    [[nodiscard]] bool isMonitor(NodeId peer) const
+    {
+        return std::ranges::count(m_monitors, peer) > 0;
+    }
     /// @}
 
     /// Returns the links for which \a idleAfterMs has passed. That time may change with the member
@@ -133,7 +136,7 @@ public:
 
 private:
     std::map<LinkId, Link> m_links = {};
-    std::map<NodeId, LinkId> m_byPeer = {};
+    std::map<NodeId, Link *> m_byPeer = {};
     std::map<NodeId, qint64> m_strangers = {};
     std::set<std::pair<qint64, LinkId>> m_beats = {};
     std::vector<NodeId> m_monitors = {}; ///< Of this node. Empty: they have to be found.

@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/accusations.h"
-#include "daemon/core/membership/failure_detector.h"
-#include "daemon/core/membership/links.h"
-#include "daemon/core/membership/member_table.h"
-
-#include <optional>
-#include <vector>
+#include "daemon/core/node_context.h"
 
 namespace dynakv::core {
 
@@ -15,17 +9,14 @@ namespace dynakv::core {
 /// what other members report.
 ///
 /// A report that a member is suspect or down can be wrong, because the reporter has lost its own
-/// way to it. So it does not count while this node hears the member, and waits for a second
-/// reporter while only one says so (Accusations).
-class Liveness
+/// way to it. So it does not count while this node hears the member. Else it counts once a second
+/// member confirms it, or after kLoneMs: perhaps only one member can tell.
+class Liveness : Part
 {
 public:
-    Liveness(FailureDetector &detector, const MemberTable &members, const Links &links)
-        : m_detector(detector)
-        , m_members(members)
-        , m_links(links)
-    {
-    }
+    static constexpr qint64 kLoneMs = FailureDetector::kProbeAfterMs;
+
+    using Part::Part;
 
     enum class Verdict : quint8 { Believed, Contradicted, Unconfirmed };
     /// Judges a \a report of the member \a reporter.
@@ -38,20 +29,25 @@ public:
     /// Whether a link with \a id works, as far as this node knows: it was heard just now, or it is
     /// due to be heard later and the members that monitor it do not suspect it.
     [[nodiscard]] bool isTrusted(NodeId id, qint64 nowMs) const;
-    /// Whether \a member does not take part any more, so that it can be forgotten or replaced.
-    [[nodiscard]] bool isGone(const MemberRecord &member, qint64 nowMs) const;
-    /// Whether \a member has fallen silent while it was leaving. It counts as down then, although
-    /// no report of another member outranks its own record.
-    [[nodiscard]] bool isLostWhileLeaving(const MemberRecord &member, qint64 nowMs) const;
 
 private:
+    struct Accusation
+    {
+        MemberRecord report = {};
+        NodeId accuser = 0;
+        qint64 sinceMs = 0;
+    };
+
     [[nodiscard]] bool isContradicted(const MemberRecord &report, qint64 nowMs) const;
 
-    FailureDetector &m_detector;
-    const MemberTable &m_members;
-    const Links &m_links;
-    Accusations m_accusations = {};
+    std::map<NodeId, Accusation> m_accusations = {}; ///< Unconfirmed reports, by the accused.
     std::optional<quint64> m_judgedTable = {}; ///< Hash of the table that findings() last saw.
 };
+
+/// Returns the state of \a member for operators. One that has fallen silent while it was leaving is
+/// down, although no report of another member outranks its own record.
+MemberState shownStateOf(const NodeContext &node, const MemberRecord &member, qint64 nowMs);
+/// Returns whether \a member does not take part any more, so that it can be forgotten or replaced.
+bool isGone(const NodeContext &node, const MemberRecord &member, qint64 nowMs);
 
 } // namespace dynakv::core

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/membership/replacement.h"
 
-#include "daemon/core/requests.h"
-
 #include <algorithm>
 
 namespace dynakv::core {
 
 NodeId Replacement::replaceableBy(NodeId peer, Time now) const
 {
-    const MemberRecord *const member = m_members.find(peer);
+    const MemberRecord *const member = m_node.members.find(peer);
     if (member == nullptr || member->standing != Standing::New)
         return 0;
     const MemberRecord *const lost = predecessorOf(*member);
@@ -18,24 +16,22 @@ NodeId Replacement::replaceableBy(NodeId peer, Time now) const
 
 const MemberRecord *Replacement::replacedMember(qint64 sinceStartMs, Time now) const
 {
-    const MemberRecord *const lost = predecessorOf(m_members.self());
+    const MemberRecord *const lost = predecessorOf(m_node.members.self());
     // One that is not gone after so long runs somewhere, although it names the same address.
     const bool isLate = sinceStartMs >= 2 * kLostMs;
-    return lost != nullptr && isLate && !m_liveness.isGone(*lost, now.monoMs) ? nullptr : lost;
+    return lost != nullptr && isLate && !isGone(m_node, *lost, now.monoMs) ? nullptr : lost;
 }
 
 bool Replacement::mayReplace(const MemberRecord &lost, Time now) const
 {
     const auto isDown = [&](const auto &each) {
         const MemberRecord &member = each.second;
-        return isReplica(member) && m_liveness.isGone(member, now.monoMs);
+        return isReplica(member) && isGone(m_node, member, now.monoMs);
     };
-    const auto saysSo = [&](const auto &each) {
-        return m_links.at(each.second).last.replaceable == lost.id;
-    };
-    const auto down = std::ranges::count_if(m_members.all(), isDown);
-    return down < majorityOf(m_members.replicaCount()) &&
-           (isReplaceable(lost, now) || std::ranges::any_of(m_links.byPeer(), saysSo));
+    const auto saysSo = [&](const auto &each) { return each.second->last.replaceable == lost.id; };
+    const auto down = std::ranges::count_if(m_node.members.all(), isDown);
+    return down < majorityOf(m_node.members.replicaCount()) &&
+           (isReplaceable(lost, now) || std::ranges::any_of(m_node.links.byPeer(), saysSo));
 }
 
 /// Returns the member that had the name or the address of \a member. Null: there is none.
@@ -44,12 +40,12 @@ const MemberRecord *Replacement::predecessorOf(const MemberRecord &member) const
     const MemberRecord *atAddress = nullptr;
     const MemberRecord *namesake = nullptr;
     int namesakes = 0;
-    for (const auto &[id, other] : m_members.all()) {
+    for (const auto &[id, other] : m_node.members.all()) {
         if (id == member.id || other.state == MemberState::Left)
             continue;
         // One that was lost while it was new does not count for quorums, so it comes last.
         const bool isNew = other.standing == Standing::New;
-        if (other.cluster == member.cluster && !m_links.isLinked(id) && (!isNew || !atAddress))
+        if (other.cluster == member.cluster && !m_node.links.isLinked(id) && (!isNew || !atAddress))
             atAddress = &other;
         if (!isNew && !member.name.isEmpty() && other.name == member.name) {
             namesake = &other;
@@ -57,14 +53,14 @@ const MemberRecord *Replacement::predecessorOf(const MemberRecord &member) const
         }
     }
     // If several members have had the name, it is not clear which one to replace.
-    return namesakes == 1 && !m_links.isLinked(namesake->id) ? namesake : atAddress;
+    return namesakes == 1 && !m_node.links.isLinked(namesake->id) ? namesake : atAddress;
 }
 
 /// Returns whether \a member has been down for long enough, as far as this node knows.
 bool Replacement::isReplaceable(const MemberRecord &member, Time now) const
 {
-    const auto history = m_histories.find(member.id);
-    return m_liveness.isGone(member, now.monoMs) && history != m_histories.end() &&
+    const auto history = m_node.history.find(member.id);
+    return isGone(m_node, member, now.monoMs) && history != m_node.history.end() &&
            now.monoMs - history->second.sinceMs >= kLostMs;
 }
 

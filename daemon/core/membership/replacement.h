@@ -2,7 +2,6 @@
 #pragma once
 
 #include "daemon/core/membership/liveness.h"
-#include "daemon/core/membership/member_history.h"
 
 namespace dynakv::core {
 
@@ -10,20 +9,13 @@ namespace dynakv::core {
 ///
 /// A machine was lost with its disk, and an empty node was started at its address or with its name.
 /// The new node replaces the old one, so that the cluster does not grow with each lost disk.
-class Replacement
+class Replacement : Observer
 {
 public:
     /// A member that is down for a shorter time may just be restarting.
     static constexpr qint64 kLostMs = 60'000;
 
-    Replacement(const MemberTable &members, const Links &links, const Liveness &liveness,
-                const MemberHistories &histories)
-        : m_members(members)
-        , m_links(links)
-        , m_liveness(liveness)
-        , m_histories(histories)
-    {
-    }
+    using Observer::Observer;
 
     /// Returns the member that \a peer may replace, as far as this node knows, or 0. A new node
     /// does not know for how long others have been down, so it is told.
@@ -38,11 +30,6 @@ public:
 private:
     [[nodiscard]] const MemberRecord *predecessorOf(const MemberRecord &member) const;
     [[nodiscard]] bool isReplaceable(const MemberRecord &member, Time now) const;
-
-    const MemberTable &m_members;
-    const Links &m_links;
-    const Liveness &m_liveness;
-    const MemberHistories &m_histories;
 };
 
 } // namespace dynakv::core

@@ -19,15 +19,15 @@ bool isOver(const RevokedToken &token, qint64 wallMs)
 /// entries whose token has expired: if the clock is wrong, the token may still be valid.
 bool Revocations::add(const RevokedToken &token, qint64 wallMs)
 {
-    const auto known = std::lower_bound(tokens().begin(), tokens().end(), token, hasSmallerId);
-    if (known != tokens().end() && known->id == token.id) {
+    const auto known = std::lower_bound(m_tokens.begin(), m_tokens.end(), token, hasSmallerId);
+    if (known != m_tokens.end() && known->id == token.id) {
         if (token.untilSeconds <= known->untilSeconds)
             return false;
-        const auto index = known - tokens().begin();
-        m_saver.edit().revokedTokens[static_cast<std::size_t>(index)] = token;
+        const auto index = known - m_tokens.begin();
+        m_node.saver.edit().revokedTokens[static_cast<std::size_t>(index)] = token;
         return true;
     }
-    auto &list = m_saver.edit().revokedTokens;
+    auto &list = m_node.saver.edit().revokedTokens;
     if (list.size() >= kRevokedTokensMax)
         std::erase_if(list, [wallMs](const RevokedToken &each) { return isOver(each, wallMs); });
     if (list.size() >= kRevokedTokensMax)
@@ -40,28 +40,28 @@ void Revocations::revoke(const Asked<OperatorRequest> &client, const Turn &turn)
 {
     const RevokedToken &token = client.what.token;
     const bool isNew = add(token, turn.now.wallMs);
-    if (!isNew && !isRevoked(tokens(), token.id)) {
-        turn.out.push_back(Answered<OperatorRequest>{
-            client.request,
-            {OperatorOutcome::Status::Conflict,
-             "too many tokens are revoked; a new secret for the cluster ends all tokens"}});
-        return;
+    if (!isNew && !isRevoked(m_tokens, token.id)) {
+        const QByteArray why =
+            "too many tokens are revoked; a new secret for the cluster ends all tokens";
+        return turn.answer<OperatorRequest>(client.request,
+                                            {OperatorOutcome::Status::Conflict, why});
     }
     if (isNew)
-        turn.log(Log::Level::Info, "token " + toHex16(token.id) + " was revoked");
-    m_open.push_back({client.request, ++m_ids, m_saver.revision(), turn.now.monoMs + kPatienceMs});
-    sendToAll({m_ids, {token}}, 0, turn);
+        turn.info("token " + toHex16(token.id) + " was revoked");
+    m_open.push_back(
+        {client.request, ++m_node.ids, m_node.saver.revision(), turn.now.monoMs + kPatienceMs});
+    sendToAll({m_node.ids, {token}}, 0, turn);
 }
 
 void Revocations::introduce(LinkId link, const Turn &turn)
 {
-    if (!tokens().empty())
-        turn.send(link, RevokedTokens{++m_ids, tokens()});
+    if (!m_tokens.empty())
+        turn.send(link, RevokedTokens{++m_node.ids, m_tokens});
 }
 
 bool Revocations::receive(LinkId link, const RevokedTokens &told, const Turn &turn)
 {
-    RevokedTokens news{++m_ids, {}};
+    RevokedTokens news{++m_node.ids, {}};
     for (const RevokedToken &token : told.tokens) {
         if (add(token, turn.now.wallMs))
             news.tokens.push_back(token);
@@ -83,9 +83,9 @@ void Revocations::receive(NodeId peer, const RevokedTokensKept &answer)
 
 void Revocations::sendToAll(const RevokedTokens &message, LinkId except, const Turn &turn)
 {
-    for (const auto &[peer, link] : m_links.byPeer()) {
-        if (link != except)
-            turn.send(link, message);
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
+        if (link->id != except)
+            turn.send(link->id, message);
     }
 }
 
@@ -97,24 +97,24 @@ void Revocations::tick(const Turn &turn)
 /// Returns false if it is too early.
 bool Revocations::answer(const Open &open, const Turn &turn)
 {
-    const bool isStored = m_saver.stored().revision >= open.revision;
+    const bool isStored = m_node.saver.storedRevision() >= open.revision;
     bool isWaiting = !isStored;
     OperatorOutcome outcome;
-    for (const auto &[id, member] : m_members.all()) {
+    for (const auto &[id, member] : m_node.members.all()) {
         if (member.state == MemberState::Left)
             continue;
-        if (id == m_saver.state().node || open.toldTo.contains(id)) {
+        if (id == m_node.state.node || open.toldTo.contains(id)) {
             ++outcome.members;
             continue;
         }
         outcome.notReached.push_back(member.api.toString());
-        isWaiting = isWaiting || m_links.isLinked(id);
+        isWaiting = isWaiting || m_node.links.isLinked(id);
     }
     if (isWaiting && turn.now.monoMs < open.deadlineMs)
         return false;
     if (!isStored)
         outcome.detail = "this node could not store it yet, and keeps trying";
-    turn.out.push_back(Answered<OperatorRequest>{open.request, std::move(outcome)});
+    turn.answer<OperatorRequest>(open.request, std::move(outcome));
     return true;
 }
 

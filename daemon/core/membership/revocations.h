@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/links.h"
-#include "daemon/core/membership/member_table.h"
-#include "daemon/core/state_saver.h"
-#include "daemon/core/turn.h"
+#include "daemon/core/node_context.h"
 
 #include <set>
 #include <vector>
@@ -16,19 +13,12 @@ namespace dynakv::core {
 /// Every node has the whole list. It sends new entries to all linked members, and the whole list to
 /// each new link. An entry is never taken back. Entries of expired tokens are dropped if the list
 /// is full.
-class Revocations
+class Revocations : Part
 {
 public:
     static constexpr qint64 kPatienceMs = 1000;
 
-    /// \a ids numbers messages and is shared with the node.
-    Revocations(StateSaver &saver, const MemberTable &members, const Links &links, quint64 &ids)
-        : m_saver(saver)
-        , m_members(members)
-        , m_links(links)
-        , m_ids(ids)
-    {
-    }
+    using Part::Part;
 
     /// Revokes a token for an operator.
     void revoke(const Asked<OperatorRequest> &client, const Turn &turn);
@@ -51,18 +41,11 @@ private:
         std::set<NodeId> toldTo = {}; ///< Members that have confirmed the entry.
     };
 
-    [[nodiscard]] const std::vector<RevokedToken> &tokens() const
-    {
-        return m_saver.state().revokedTokens;
-    }
     bool add(const RevokedToken &token, qint64 wallMs);
     void sendToAll(const RevokedTokens &message, LinkId except, const Turn &turn);
     bool answer(const Open &open, const Turn &turn);
 
-    StateSaver &m_saver;
-    const MemberTable &m_members;
-    const Links &m_links;
-    quint64 &m_ids;
+    const std::vector<RevokedToken> &m_tokens = m_node.state.revokedTokens;
     std::vector<Open> m_open = {};
 };
 

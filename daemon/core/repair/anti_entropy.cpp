@@ -1,133 +1,62 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/repair/anti_entropy.h"
 
-#include <utility>
-
 namespace dynakv::core {
 
 void AntiEntropy::plan(NodeId peer, qint64 dueMs)
 {
-    const auto at = m_dueMs.find(peer);
-    if (at != m_dueMs.end() && at->second <= dueMs)
-        return;
-    cancel(peer);
-    m_dueMs[peer] = dueMs;
-    m_plan.emplace(dueMs, peer);
+    qint64 &plannedMs = m_dueMs.try_emplace(peer, dueMs).first->second;
+    plannedMs = std::min(plannedMs, dueMs);
 }
 
-void AntiEntropy::cancel(NodeId peer)
-{
-    const auto at = m_dueMs.find(peer);
-    if (at == m_dueMs.end())
-        return;
-    m_plan.erase({at->second, peer});
-    m_dueMs.erase(at);
-}
-
-bool AntiEntropy::isPlanned(NodeId peer) const
-{
-    return isRunningWith(peer) || m_dueMs.contains(peer);
-}
-
-bool AntiEntropy::isPeriodic(qint64 nowMs, Random &random)
+bool AntiEntropy::isPeriodic(qint64 nowMs)
 {
     if (nowMs < m_periodicMs)
         return false;
-    m_periodicMs = nowMs + random.around(kPeriodMs);
+    m_periodicMs = nowMs + m_node.random.around(kPeriodMs);
     return true;
 }
 
 std::optional<NodeId> AntiEntropy::takeDue(qint64 nowMs)
 {
-    if (m_session || m_plan.empty() || m_plan.begin()->first > nowMs)
+    const auto first =
+        std::ranges::min_element(m_dueMs, {}, [](auto &each) { return each.second; });
+    if (m_running || first == m_dueMs.end() || first->second > nowMs)
         return std::nullopt;
-    const NodeId peer = m_plan.begin()->second;
-    cancel(peer);
-    return peer;
+    return m_dueMs.extract(first).key();
 }
 
-void AntiEntropy::begin(LinkId link, NodeId peer, const SyncSession::Terms &terms, const Turn &turn)
+void AntiEntropy::begin(const Link &link, const SyncSession::Terms &terms, const Turn &turn)
 {
-    m_session = std::make_unique<SyncSession>(link, peer, terms, m_records, m_ownMemory, m_ids);
-    m_began = turn.now;
-    m_beganId = m_ids;
-    m_session->start(turn);
+    m_running = std::make_unique<Comparison>(Comparison{
+        link.theirs->node, turn.now.monoMs, m_node.ids, {m_node, link.id, terms, m_appends}});
+    m_running->session.start(turn);
 }
 
-bool AntiEntropy::isRunningWith(NodeId peer) const
+SyncSession *AntiEntropy::running(std::optional<LinkId> link) const
 {
-    return m_session && m_session->peer() == peer;
+    return m_running && (!link || m_running->session.link() == link) ? &m_running->session
+                                                                     : nullptr;
 }
 
 bool AntiEntropy::committed(const Committed &event, const Turn &turn)
 {
-    m_strayAppends.erase(event.ticket);
-    return m_session && m_session->committed(event, turn);
+    m_appends.erase(event.ticket);
+    return m_running && m_running->session.committed(event, turn);
 }
 
-bool AntiEntropy::resumed(const Resumed &event, const Turn &turn)
+std::unique_ptr<AntiEntropy::Comparison> AntiEntropy::takeEnded()
 {
-    return m_session && m_session->resumed(event, turn);
-}
-
-void AntiEntropy::tick(qint64 nowMs)
-{
-    if (m_session)
-        m_session->tick(nowMs);
-}
-
-void AntiEntropy::abandon()
-{
-    if (!m_session)
-        return;
-    for (const Ticket ticket : m_session->openAppends())
-        m_strayAppends.insert(ticket);
-    m_session.reset();
-}
-
-void AntiEntropy::linkWasBusy(LinkId link)
-{
-    if (m_session && m_session->link() == link)
-        m_session->linkWasBusy();
-}
-
-void AntiEntropy::linkLost(LinkId link)
-{
-    if (m_session && m_session->link() == link)
-        abandon();
-}
-
-void AntiEntropy::setWatermark(quint64 watermark)
-{
-    if (m_session)
-        m_session->setWatermark(watermark);
-}
-
-std::optional<AntiEntropy::Result> AntiEntropy::takeResult()
-{
-    if (!m_session || m_session->state() == SyncSession::State::Running)
-        return std::nullopt;
-    Result result{m_session->peer(),
-                  m_session->state(),
-                  m_session->totals(),
-                  m_session->terms(),
-                  m_session->peerIsCaughtUp(),
-                  m_session->theirPromise(),
-                  m_session->theirHoldings(),
-                  m_began,
-                  m_beganId};
-    abandon();
-    m_counts.fetched += result.totals.fetched;
-    m_counts.pushed += result.totals.pushed;
-    m_counts.completed += result.state == SyncSession::State::Complete ? 1 : 0;
-    m_counts.outOfRoom += result.state == SyncSession::State::Full ? 1 : 0;
-    m_counts.failed += result.state == SyncSession::State::Failed ? 1 : 0;
-    return result;
-}
-
-bool AntiEntropy::isStoring() const
-{
-    return !m_strayAppends.empty() || (m_session && !m_session->openAppends().empty());
+    using State = SyncSession::State;
+    if (!m_running || m_running->session.state() == State::Running)
+        return nullptr;
+    const SyncSession &ended = m_running->session;
+    m_counts.fetched += ended.totals().fetched;
+    m_counts.pushed += ended.totals().pushed;
+    m_counts.completed += ended.state() == State::Complete ? 1 : 0;
+    m_counts.outOfRoom += ended.state() == State::Full ? 1 : 0;
+    m_counts.failed += ended.state() == State::Failed ? 1 : 0;
+    return std::move(m_running);
 }
 
 } // namespace dynakv::core

@@ -31,11 +31,11 @@ bool CatchUp::mayReturnAlone(qint64 sinceStartMs) const
     const auto isCompared = [this](const auto &each) { return m_compared.contains(each.first); };
     const auto isAway = [&](const auto &each) {
         const auto &[id, member] = each;
-        return id == m_state.node || member.state == MemberState::Left || m_links.isLinked(id) ||
-               m_gone.contains(id) || sinceStartMs >= kSilentGraceMs;
+        return id == m_node.state.node || member.state == MemberState::Left ||
+               m_node.links.isLinked(id) || m_gone.contains(id) || sinceStartMs >= kSilentGraceMs;
     };
-    return std::all_of(m_links.byPeer().begin(), m_links.byPeer().end(), isCompared) &&
-           std::all_of(m_members.all().begin(), m_members.all().end(), isAway);
+    return std::ranges::all_of(m_node.links.byPeer(), isCompared) &&
+           std::ranges::all_of(m_node.members.all(), isAway);
 }
 
 bool CatchUp::holdsWhatMajoritiesHold() const
@@ -49,18 +49,18 @@ bool CatchUp::isPartOfEveryMajority(const std::function<bool(NodeId)> &isAmong) 
 {
     int others = 0;
     int among = 0;
-    for (const auto &[id, member] : m_members.all()) {
+    for (const auto &[id, member] : m_node.members.all()) {
         // An entering member without a link may count by now.
         const bool mayHaveCounted =
             member.standing == Standing::Sound || member.standing == Standing::Lacking ||
-            (member.standing == Standing::Entering && !m_links.isLinked(id));
-        if (id == m_state.node || member.state == MemberState::Left || !mayHaveCounted)
+            (member.standing == Standing::Entering && !m_node.links.isLinked(id));
+        if (id == m_node.state.node || member.state == MemberState::Left || !mayHaveCounted)
             continue;
         ++others;
         among += isAmong(id) ? 1 : 0;
     }
     // Unless it is new, this node was in those majorities too.
-    const int self = m_state.caughtUpOnce || m_state.mayLack ? 1 : 0;
+    const int self = m_node.state.caughtUpOnce || m_node.state.mayLack ? 1 : 0;
     const int holders = majorityOf(others + self) - self;
     // For example, 2 of 3 members hold a write. So a new node needs more than 1 of them. A damaged
     // member needs both others, because only 1 of them may hold the write.
@@ -70,8 +70,8 @@ bool CatchUp::isPartOfEveryMajority(const std::function<bool(NodeId)> &isAmong) 
 bool CatchUp::hasAskedAllThatAreUp() const
 {
     bool isAnyUp = false;
-    for (const auto &[id, member] : m_members.all()) {
-        if (id == m_state.node || !isUp(member))
+    for (const auto &[id, member] : m_node.members.all()) {
+        if (id == m_node.state.node || !isUp(member))
             continue;
         if (!m_caughtUp.contains(id))
             return false;
@@ -82,21 +82,22 @@ bool CatchUp::hasAskedAllThatAreUp() const
 
 bool CatchUp::hasComparedWithAll() const
 {
-    return std::all_of(m_members.all().begin(), m_members.all().end(), [this](const auto &each) {
+    return std::ranges::all_of(m_node.members.all(), [this](const auto &each) {
         const auto &[id, member] = each;
-        return id == m_state.node || !isReplica(member) ||
+        return id == m_node.state.node || !isReplica(member) ||
                (isUp(member) ? m_caughtUp : m_compared).contains(id);
     });
 }
 
 QByteArray CatchUp::missingMembers() const
 {
-    if (isPartOfEveryMajority([this](NodeId id) { return m_links.isLinked(id); }))
+    if (isPartOfEveryMajority([this](NodeId id) { return m_node.links.isLinked(id); }))
         return {};
     QByteArray names;
     int missing = 0;
-    for (const auto &[id, member] : m_members.all()) {
-        if (id == m_state.node || member.state == MemberState::Left || m_links.isLinked(id))
+    for (const auto &[id, member] : m_node.members.all()) {
+        if (id == m_node.state.node || member.state == MemberState::Left ||
+            m_node.links.isLinked(id))
             continue;
         if (++missing <= kNamedMax)
             names += (names.isEmpty() ? "" : ", ") + member.api.toString();

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/links.h"
-#include "daemon/core/membership/member_table.h"
+#include "daemon/core/node_context.h"
 
 #include <functional>
 #include <set>
@@ -15,7 +14,7 @@ namespace dynakv::core {
 /// one whose file was damaged may lack any record. Each compares its table with other members:
 /// - after a restart, with one member that was caught up;
 /// - a new or damaged node, with so many that every possible majority contains one of them.
-class CatchUp
+class CatchUp : Observer
 {
 public:
     /// After a restart, other members have this long to appear.
@@ -23,12 +22,7 @@ public:
     /// The same for members whose hosts do not answer at all: their network may still come up.
     static constexpr qint64 kSilentGraceMs = 15'000;
 
-    CatchUp(const PersistedState &state, const MemberTable &members, const Links &links)
-        : m_state(state)
-        , m_members(members)
-        , m_links(links)
-    {
-    }
+    using Observer::Observer;
 
     /// A comparison with \a peer is complete. \a isPeerCaughtUp: the peer held everything then.
     void compared(NodeId peer, bool isPeerCaughtUp);
@@ -60,9 +54,6 @@ public:
 private:
     [[nodiscard]] bool isPartOfEveryMajority(const std::function<bool(NodeId)> &isAmong) const;
 
-    const PersistedState &m_state;
-    const MemberTable &m_members;
-    const Links &m_links;
     std::set<NodeId> m_compared = {};
     std::set<NodeId> m_caughtUp = {}; ///< Those of them that were caught up then.
     std::set<NodeId> m_gone = {};

@@ -81,7 +81,7 @@ void HintedHandoff::missed(const std::vector<NodeId> &absent, const std::vector<
 {
     if (absent.empty())
         return;
-    const quint64 number = ++m_ids;
+    const quint64 number = ++m_node.ids;
     for (const NodeId peer : absent) {
         Member &member = edit(peer);
         for (const Record &record : records)
@@ -183,17 +183,17 @@ void HintedHandoff::compared(NodeId peer, qint64 beganMs, quint64 beganId, bool 
         member.dropped = 0;
 }
 
-std::vector<NodeId> HintedHandoff::tick(const MemberTable &members, const Turn &turn)
+std::vector<NodeId> HintedHandoff::tick(const Turn &turn)
 {
     if (std::exchange(m_isIdle, true))
         return {};
-    std::erase_if(m_members, [this, &members](const auto &each) {
+    std::erase_if(m_members, [this](const auto &each) {
         if (each.second.link.id != 0)
             return false;
-        const MemberRecord *const known = members.find(each.first);
-        const bool isGone = known == nullptr || known->state == MemberState::Left;
-        m_bytes -= isGone ? each.second.bytes : 0;
-        return isGone;
+        const MemberRecord *const known = m_node.members.find(each.first);
+        const bool hasLeft = known == nullptr || known->state == MemberState::Left;
+        m_bytes -= hasLeft ? each.second.bytes : 0;
+        return hasLeft;
     });
     const qint64 nowMs = turn.now.monoMs;
     std::vector<NodeId> toCompare;
@@ -232,7 +232,7 @@ void HintedHandoff::proceed(Member &member, const Turn &turn)
         link.isLossy = false;
         return;
     }
-    link.resume = ++m_ids;
+    link.resume = ++m_node.ids;
     turn.out.push_back(Resume{link.resume});
 }
 
@@ -255,7 +255,7 @@ void HintedHandoff::sendBatch(Member &member, const Turn &turn)
     qsizetype bytes = 0;
     auto next = member.hints.begin();
     while (next != member.hints.end() && bytes < kPushBytesTarget && keys.size() < kPieceRecords) {
-        auto record = m_records.find(next->first);
+        auto record = m_node.records.find(next->first);
         if (!record) {
             next = erase(member, next);
             continue;
@@ -266,7 +266,7 @@ void HintedHandoff::sendBatch(Member &member, const Turn &turn)
     }
     if (keys.empty())
         return proceed(member, turn);
-    push.id = ++m_ids;
+    push.id = ++m_node.ids;
     member.link.batch = {push.id, turn.now.monoMs, std::move(keys)};
     member.link.repeatMs = turn.now.monoMs + kAckMsMax;
     turn.send(member.link.id, std::move(push));

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/cluster_counts.h"
-#include "daemon/core/membership/member_table.h"
-#include "daemon/core/record_source.h"
-#include "daemon/core/turn.h"
+#include "daemon/core/node_context.h"
 
 #include <deque>
 #include <map>
@@ -24,7 +21,7 @@ namespace dynakv::core {
 /// Anti-entropy repairs the keys without a hint.
 ///
 /// Hints and pushes share one counter. A stored push settles the hints with a number up to its own.
-class HintedHandoff
+class HintedHandoff : Part
 {
 public:
     static constexpr std::size_t kHintsMax = 100'000;          ///< For one member.
@@ -51,12 +48,7 @@ public:
         qint64 ageMs = 0; ///< Of the oldest push, or for how long there have been hints.
     };
 
-    /// \a ids numbers pushes and is shared with the node.
-    HintedHandoff(const RecordSource &records, quint64 &ids)
-        : m_records(records)
-        , m_ids(ids)
-    {
-    }
+    using Part::Part;
 
     /// Notes that \a absent, members without a link, miss \a records.
     void missed(const std::vector<NodeId> &absent, const std::vector<Record> &records);
@@ -74,9 +66,9 @@ public:
     /// A comparison with \a peer has repaired what it missed before \a beganMs, when the counter
     /// was at \a beganId. \a isWhole: the peer had room for all of it.
     void compared(NodeId peer, qint64 beganMs, quint64 beganId, bool isWhole);
-    /// Continues the replays. Hints for nodes that are no longer in \a members are dropped.
+    /// Continues the replays. Hints for nodes that are no longer members are dropped.
     /// Returns the members that need a comparison now, because not all their hints found room.
-    std::vector<NodeId> tick(const MemberTable &members, const Turn &turn);
+    std::vector<NodeId> tick(const Turn &turn);
     /// Sends the next batch. Returns false if \a event is not for a replay.
     bool resumed(const Resumed &event, const Turn &turn);
 
@@ -136,8 +128,6 @@ private:
     void proceed(Member &member, const Turn &turn);
     void sendBatch(Member &member, const Turn &turn);
 
-    const RecordSource &m_records;
-    quint64 &m_ids;
     std::map<NodeId, Member> m_members = {};
     qint64 m_bytes = 0;
     bool m_isIdle = true; ///< A tick has nothing to do.

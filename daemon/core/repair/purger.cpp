@@ -9,33 +9,33 @@ void Purger::start(const Turn &turn)
 {
     m_clockSetMs = turn.now.monoMs;
     applyWatermark();
-    purge(m_state.watermark, turn);
+    purge(m_node.state.watermark, turn);
 }
 
 void Purger::raiseFloor(Time now)
 {
     constexpr qint64 kStepMsMin = 1000;
-    if (m_links.isClockOff())
+    if (m_node.links.isClockOff())
         return;
-    const qint64 delayMs = m_config.purgeDelayMs;
-    m_clock.note(now, delayMs);
-    const quint64 floor = m_clock.before(now, delayMs / 2);
+    const qint64 delayMs = m_node.config.purgeDelayMs;
+    m_node.clock.note(now, delayMs);
+    const quint64 floor = m_node.clock.before(now, delayMs / 2);
     const quint64 step = clockAt(std::max(delayMs / 4, kStepMsMin));
-    if (floor < m_state.clockFloor + step)
+    if (floor < m_node.state.clockFloor + step)
         return;
-    m_saver.edit().clockFloor = floor;
+    m_node.saver.edit().clockFloor = floor;
 }
 
 void Purger::reset()
 {
-    m_purged.clock = std::min(m_purged.clock, m_state.watermark); // It is 0 in a new cluster.
+    m_purged.clock = std::min(m_purged.clock, m_node.state.watermark); // It is 0 in a new cluster.
     m_purging.reset();
     applyWatermark();
 }
 
 void Purger::beginSave()
 {
-    PersistedState &state = m_saver.editLazily();
+    PersistedState &state = m_node.saver.editLazily();
     state.heldUpTo = std::max(state.heldUpTo, m_purging.holdsUpTo());
     m_purging.beginSave();
 }
@@ -43,28 +43,28 @@ void Purger::beginSave()
 void Purger::saved(const Turn &turn)
 {
     m_purging.saved();
-    purge(m_saver.stored().watermark, turn);
+    purge(m_node.saver.stored().watermark, turn);
 }
 
-void Purger::compared(const AntiEntropy::Result &result, Time now)
+void Purger::compared(NodeId peer, const SyncSession &session, Time now)
 {
-    if (result.totals.declined == 0) {
-        m_purging.follow(m_members);
-        m_purging.compared(result.peer, result.terms.membersHash, result.terms.promise,
-                           result.theirPromise, result.theirHoldings);
+    if (session.totals().declined == 0) {
+        m_purging.follow(m_node.members);
+        m_purging.compared(peer, session.terms().membersHash, session.terms().promise,
+                           session.theirs().promise, session.theirs().holdings);
     }
-    if (!m_state.isSound()) {
+    if (!m_node.state.isSound()) {
         // No watermark that was agreed on without this node is above what any member promises now.
-        PersistedState &state = m_saver.editLazily();
-        state.heldUpTo = std::max(state.heldUpTo, result.theirPromise);
-        m_clock.observe(result.theirPromise, now);
+        PersistedState &state = m_node.saver.editLazily();
+        state.heldUpTo = std::max(state.heldUpTo, session.theirs().promise);
+        m_node.clock.observe(session.theirs().promise, now);
     }
 }
 
 Holdings Purger::holdings()
 {
-    m_purging.follow(m_members);
-    return {m_purging.storedUpTo(), m_purging.membersHash(), m_state.watermark};
+    m_purging.follow(m_node.members);
+    return {m_purging.storedUpTo(), m_purging.membersHash(), m_node.state.watermark};
 }
 
 /// Returns a clock up to which everything that this node has stamped is in its table, and up to
@@ -75,39 +75,39 @@ quint64 Purger::promise(Time now)
     if (m_sync.isStoring())
         return 0;
     // The floor limits the damage of a wrong wall clock: it does not follow that.
-    const quint64 before = m_clock.before(now, m_config.purgeDelayMs);
-    const quint64 wanted = std::max<quint64>(1, std::min(before, m_saver.stored().clockFloor));
-    m_clock.observe(wanted, now);
+    const quint64 before = m_node.clock.before(now, m_node.config.purgeDelayMs);
+    const quint64 wanted = std::max<quint64>(1, std::min(before, m_node.saver.stored().clockFloor));
+    m_node.clock.observe(wanted, now);
     return m_requests.promise(wanted, now.monoMs);
 }
 
 SyncSession::Terms Purger::syncTerms(Time now)
 {
-    m_purging.follow(m_members);
+    m_purging.follow(m_node.members);
     SyncSession::Terms terms;
-    terms.writer = m_config.bootId;
-    terms.watermark = m_state.isSound() ? m_state.watermark : 0;
+    terms.writer = m_node.config.bootId;
+    terms.watermark = m_node.state.isSound() ? m_node.state.watermark : 0;
     terms.promise = promise(now);
     terms.expiredMs = expiredUpToMs(now);
     terms.membersHash = m_purging.membersHash();
-    terms.isRepairing = m_state.mayLack && m_state.caughtUpOnce;
-    terms.isMerging = m_state.isMerging;
-    terms.needsPromise = !m_state.isSound();
+    terms.isRepairing = m_node.state.mayLack && m_node.state.caughtUpOnce;
+    terms.isMerging = m_node.state.isMerging;
+    terms.needsPromise = !m_node.state.isSound();
     return terms;
 }
 
 void Purger::tick(bool isReady, const Turn &turn)
 {
-    m_purging.follow(m_members);
+    m_purging.follow(m_node.members);
     if (!isReady)
         return;
-    if (m_members.memberCount() <= 1)
+    if (m_node.members.memberCount() <= 1)
         m_purging.promised(promise(turn.now));
     if (m_purging.holdsUpTo() >= m_purging.storedUpTo() + purgeStep())
-        m_saver.edit(); // The others are told once it is on the disk.
+        m_node.saver.edit(); // The others are told once it is on the disk.
     const quint64 agreed = m_purging.agreed();
-    if (agreed >= m_state.watermark + purgeStep())
-        m_saver.edit().watermark = agreed;
+    if (agreed >= m_node.state.watermark + purgeStep())
+        m_node.saver.edit().watermark = agreed;
     applyWatermark();
     purge(m_purged.clock, turn);
 }
@@ -116,28 +116,29 @@ void Purger::tick(bool isReady, const Turn &turn)
 quint64 Purger::purgeStep() const
 {
     constexpr quint64 kStep = quint64{10'000} << 16;
-    return std::min(kStep, std::max<quint64>(clockAt(m_config.purgeDelayMs), 1));
+    return std::min(kStep, std::max<quint64>(clockAt(m_node.config.purgeDelayMs), 1));
 }
 
 /// From now on a record up to the watermark that is unknown here counts as purged, and is refused.
 /// A node that is new or may lack records still needs the old records of the others.
 void Purger::applyWatermark()
 {
-    const quint64 refused = m_state.isSound() ? m_state.watermark : 0;
-    m_requests.setPurged(m_state.watermark, refused);
-    m_sync.setWatermark(refused);
+    const quint64 refused = m_node.state.isSound() ? m_node.state.watermark : 0;
+    m_requests.setPurged(m_node.state.watermark, refused);
+    if (SyncSession *const session = m_sync.running())
+        session->setWatermark(refused);
 }
 
 /// Purges up to \a watermark, which is on the disk.
 void Purger::purge(quint64 watermark, const Turn &turn)
 {
-    if (watermark > m_state.watermark)
+    if (watermark > m_node.state.watermark)
         return; // It belonged to another cluster.
     PurgeBound upTo{std::max(watermark, m_purged.clock), expiredUpToMs(turn.now)};
     // A member that is away may hold an unfinished renewal, which only a tombstone can outbid. All
     // members were compared at least a purge delay after the watermark.
-    if (m_members.memberCount() > 1) {
-        const qint64 comparedMs = purgedUpToMs(turn.now) + m_config.purgeDelayMs / 2;
+    if (m_node.members.memberCount() > 1) {
+        const qint64 comparedMs = purgedUpToMs(turn.now) + m_node.config.purgeDelayMs / 2;
         upTo.expiredMs = std::min(upTo.expiredMs, comparedMs / 1000 * 1000);
     }
     if (upTo == m_purged)
@@ -154,18 +155,20 @@ qint64 Purger::expiredUpToMs(Time now) const
 {
     // Members purge the same values at about the same time, so that their hash trees stay equal.
     const auto stepMs = static_cast<qint64>(std::max<quint64>(purgeStep() >> 16, 1));
-    const qint64 agoMs = std::max<qint64>(0, now.wallMs - m_config.purgeDelayMs) / stepMs * stepMs;
-    const bool isSteady = now.monoMs - m_clockSetMs >= m_config.purgeDelayMs;
-    const bool isAgreed = !m_links.isClockOff() && m_requests.reachableMembers(now.monoMs) >=
-                                                       majorityOf(m_members.replicaCount());
+    const qint64 agoMs =
+        std::max<qint64>(0, now.wallMs - m_node.config.purgeDelayMs) / stepMs * stepMs;
+    const bool isSteady = now.monoMs - m_clockSetMs >= m_node.config.purgeDelayMs;
+    const bool isAgreed =
+        !m_node.links.isClockOff() &&
+        m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
     return isSteady && isAgreed ? agoMs : std::min(agoMs, m_purged.expiredMs);
 }
 
 /// Returns the Unix time up to which deletions are purged, 0 if none are.
 qint64 Purger::purgedUpToMs(Time now) const
 {
-    const qint64 aheadMs = static_cast<qint64>(m_clock.at(now) >> 16) - now.wallMs;
-    const auto watermarkMs = static_cast<qint64>(m_state.watermark >> 16);
+    const qint64 aheadMs = static_cast<qint64>(m_node.clock.at(now) >> 16) - now.wallMs;
+    const auto watermarkMs = static_cast<qint64>(m_node.state.watermark >> 16);
     return std::max<qint64>(0, watermarkMs - std::max<qint64>(0, aheadMs));
 }
 

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node.h"
 #include "daemon/core/repair/anti_entropy.h"
 #include "daemon/core/repair/purge_watermark.h"
 #include "daemon/core/replication/client_requests.h"
-#include "daemon/core/state_saver.h"
 
 #include <utility>
 
@@ -15,16 +13,11 @@ namespace dynakv::core {
 ///
 /// PurgeWatermark explains how the members agree on that. This class makes the promises of this
 /// node, stores the watermark, and emits Purge when the watermark is on the disk.
-class Purger
+class Purger : Part
 {
 public:
-    Purger(const NodeConfig &config, StateSaver &saver, const MemberTable &members,
-           const Links &links, HybridClock &clock, ClientRequests &requests, AntiEntropy &sync)
-        : m_config(config)
-        , m_saver(saver)
-        , m_members(members)
-        , m_links(links)
-        , m_clock(clock)
+    Purger(NodeContext &node, ClientRequests &requests, AntiEntropy &sync)
+        : Part(node)
         , m_requests(requests)
         , m_sync(sync)
     {
@@ -44,7 +37,7 @@ public:
     /// Takes what \a peer says in its heartbeats.
     void heard(NodeId peer, const Holdings &told) { m_purging.heard(peer, told); }
     /// Takes a complete comparison.
-    void compared(const AntiEntropy::Result &result, Time now);
+    void compared(NodeId peer, const SyncSession &session, Time now);
     [[nodiscard]] Holdings holdings();
     [[nodiscard]] quint64 promise(Time now);
     [[nodiscard]] SyncSession::Terms syncTerms(Time now);
@@ -60,15 +53,9 @@ private:
     void purge(quint64 watermark, const Turn &turn);
     [[nodiscard]] qint64 expiredUpToMs(Time now) const;
 
-    const NodeConfig &m_config;
-    StateSaver &m_saver;
-    const MemberTable &m_members;
-    const Links &m_links;
-    HybridClock &m_clock;
     ClientRequests &m_requests;
     AntiEntropy &m_sync;
-    const PersistedState &m_state = m_saver.state();
-    PurgeWatermark m_purging{m_state.node};
+    PurgeWatermark m_purging{m_node.state.node};
     PurgeBound m_purged = {};
     qint64 m_clockSetMs = 0; ///< When the wall clock last jumped ahead, or else the start.
     bool m_hasNews = false;

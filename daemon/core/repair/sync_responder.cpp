@@ -1,20 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/repair/sync_responder.h"
 
-#include "daemon/core/event.h"
-
 namespace dynakv::core {
 
 void SyncResponder::receive(LinkId link, Request request, const Turn &turn)
 {
-    if (const auto *fetch = std::get_if<FetchRequest>(&request); fetch && fetch->keys.size() == 1) {
-        turn.send(link, answer(*fetch, m_records));
+    if (const auto *fetch = std::get_if<FetchRequest>(&request); fetch && fetch->keys.size() == 1)
+        return turn.send(link, answer(*fetch, m_node.records));
+    if (std::ranges::count(m_waiting, link, &Waiting::first) >= kWaitingMaxPerLink)
         return;
-    }
-    int &count = m_perLink[link];
-    if (count >= kWaitingMaxPerLink)
-        return;
-    ++count;
     m_waiting.emplace_back(link, std::move(request));
     resumeNext(turn);
 }
@@ -23,11 +17,11 @@ void SyncResponder::resumeNext(const Turn &turn)
 {
     if (m_ticket != 0 || m_waiting.empty())
         return;
-    m_ticket = ++m_ids;
+    m_ticket = ++m_node.ids;
     turn.out.push_back(Resume{m_ticket});
 }
 
-bool SyncResponder::resumed(const Resumed &event, quint64 watermark, const Turn &turn)
+bool SyncResponder::resumed(const Resumed &event, const Turn &turn)
 {
     if (m_ticket == 0 || event.ticket != m_ticket)
         return false;
@@ -36,28 +30,19 @@ bool SyncResponder::resumed(const Resumed &event, quint64 watermark, const Turn 
         return true;
     const auto [link, request] = std::move(m_waiting.front());
     m_waiting.pop_front();
-    if (--m_perLink[link] == 0)
-        m_perLink.erase(link);
     resumeNext(turn);
     if (const auto *stamps = std::get_if<StampsRequest>(&request))
-        turn.send(link, answer(*stamps, m_records, watermark));
+        turn.send(link, answer(*stamps, m_node.records, m_node.state.watermark));
     else if (const auto *leaves = std::get_if<LeavesRequest>(&request))
-        turn.send(link, answer(*leaves, m_records));
+        turn.send(link, answer(*leaves, m_node.records));
     else
-        turn.send(link, answer(std::get<FetchRequest>(request), m_records));
+        turn.send(link, answer(std::get<FetchRequest>(request), m_node.records));
     return true;
 }
 
 void SyncResponder::linkLost(LinkId link)
 {
     std::erase_if(m_waiting, [link](const auto &each) { return each.first == link; });
-    m_perLink.erase(link);
-}
-
-RootsReply answer(const RootsRequest &request, const RecordSource &records, bool caughtUp,
-                  quint64 promise, const Holdings &holdings)
-{
-    return {request.id, records.treeRoots(), caughtUp, promise, holdings};
 }
 
 LeavesReply answer(const LeavesRequest &request, const RecordSource &records)

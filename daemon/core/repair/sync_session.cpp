@@ -5,21 +5,10 @@
 
 namespace dynakv::core {
 
-SyncSession::SyncSession(LinkId link, NodeId peer, const Terms &terms, const RecordSource &records,
-                         const OwnMemory &ownMemory, quint64 &ids)
-    : m_link(link)
-    , m_peer(peer)
-    , m_terms(terms)
-    , m_records(records)
-    , m_ownMemory(ownMemory)
-    , m_ids(ids)
-{
-}
-
 void SyncSession::start(const Turn &turn)
 {
     m_progress = {turn.now.monoMs};
-    m_rootsRequest = ++m_ids;
+    m_rootsRequest = ++m_node.ids;
     turn.send(m_link, RootsRequest{m_rootsRequest});
 }
 
@@ -29,13 +18,11 @@ void SyncSession::handle(const RootsReply &reply, const Turn &turn)
         return;
     m_rootsRequest = 0;
     m_progress = {turn.now.monoMs};
-    m_peerIsCaughtUp = reply.caughtUp;
-    m_theirPromise = reply.promise;
-    m_theirHoldings = reply.holdings;
-    m_peerMayLack = reply.mayLack;
+    m_theirs = reply;
+    m_theirWatermark = reply.holdings.watermark;
     if (m_terms.needsPromise && reply.promise == 0)
         return fail();
-    const TreeRoots mine = m_records.treeRoots();
+    const TreeRoots mine = m_node.records.treeRoots();
     for (size_t i = 0; i < mine.size(); ++i) {
         if (mine[i] != reply.roots[i])
             m_waiting.push_back(static_cast<quint8>(i));
@@ -49,9 +36,7 @@ void SyncSession::openNext(const Turn &turn)
     while (m_open.size() < kPartitionsAtOnce && !m_waiting.empty()) {
         const quint8 number = m_waiting.front();
         m_waiting.pop_front();
-        Partition &partition = m_open[number];
-        await(partition, ++m_ids, Step::Leaves);
-        turn.send(m_link, LeavesRequest{partition.awaited, number});
+        turn.send(m_link, LeavesRequest{await(m_open[number], Step::Leaves), number});
     }
     if (m_open.empty() && m_state == State::Running)
         m_state = m_totals.refused > 0 ? State::Full : State::Complete;
@@ -59,13 +44,13 @@ void SyncSession::openNext(const Turn &turn)
 
 void SyncSession::handle(const LeavesReply &reply, const Turn &turn)
 {
-    const auto at = awaiting(reply.id, Step::Leaves);
-    if (at == m_open.end() || at->first != reply.partition)
+    const auto at = take(reply.id, Step::Leaves, turn);
+    if (at == m_open.end())
         return;
-    m_progress = {turn.now.monoMs};
+    if (at->first != reply.partition)
+        return fail();
     Partition &partition = at->second;
-    partition.awaited = 0;
-    const TreeLeaves mine = m_records.treeLeaves(at->first);
+    const TreeLeaves mine = m_node.records.treeLeaves(at->first);
     partition.isEmptyHere = true;
     for (size_t i = 0; i < mine.size(); ++i) {
         partition.leaves[i] = mine[i] != reply.leaves[i];
@@ -89,15 +74,10 @@ void SyncSession::proceed(Partitions::iterator at, const Turn &turn)
         renew(partition, turn);
         if (partition.awaited == 0)
             proceed(at, turn);
-    } else if (!partition.given.empty()) {
-        await(partition, ++m_ids, Step::Give);
-        turn.out.push_back(Resume{partition.awaited});
-    } else if (partition.isComparing) {
-        await(partition, ++m_ids, Step::Walk);
-        turn.out.push_back(Resume{partition.awaited});
+    } else if (!partition.given.empty() || partition.isComparing) {
+        turn.out.push_back(Resume{await(partition, Step::Resume)});
     } else if (partition.hasMore) {
-        await(partition, ++m_ids, Step::Stamps);
-        turn.send(m_link, StampsRequest{partition.awaited, at->first, partition.leaves,
+        turn.send(m_link, StampsRequest{await(partition, Step::Stamps), at->first, partition.leaves,
                                         partition.after, partition.isEmptyHere});
     } else {
         m_open.erase(at);
@@ -130,14 +110,12 @@ bool SyncSession::isWellFormed(quint8 number, const Partition &partition,
 
 void SyncSession::handle(const StampsReply &reply, const Turn &turn)
 {
-    const auto at = awaiting(reply.id, Step::Stamps);
-    if (at == m_open.end() || at->first != reply.partition)
+    const auto at = take(reply.id, Step::Stamps, turn);
+    if (at == m_open.end())
         return;
     Partition &partition = at->second;
-    if (!isWellFormed(at->first, partition, reply))
+    if (at->first != reply.partition || !isWellFormed(at->first, partition, reply))
         return fail();
-    m_progress = {turn.now.monoMs};
-    partition.awaited = 0;
     partition.hasMore = !reply.reached.isEmpty();
     partition.theirs = reply.stamps;
     partition.brought = reply.records;
@@ -146,7 +124,7 @@ void SyncSession::handle(const StampsReply &reply, const Turn &turn)
     partition.their = 0;
     partition.end = reply.reached;
     partition.isComparing = true;
-    m_theirHoldings.watermark = std::max(m_theirHoldings.watermark, reply.watermark);
+    m_theirWatermark = std::max(m_theirWatermark, reply.watermark);
     compareSlice(at->first, partition);
     proceed(at, turn);
 }
@@ -161,7 +139,8 @@ void SyncSession::compareSlice(quint8 number, Partition &partition)
         if (!isPurgedHere(unknown.stamp.version.clock))
             partition.wanted.push_back(unknown.key);
     };
-    const StampSlice mine = m_records.stamps(number, partition.leaves, partition.after, kVisitsMax);
+    const StampSlice mine =
+        m_node.records.stamps(number, partition.leaves, partition.after, kVisitsMax);
     for (const KeyStamp &my : mine.stamps) {
         if (!end.isEmpty() && my.key > end)
             break;
@@ -190,8 +169,7 @@ void SyncSession::compareSlice(quint8 number, Partition &partition)
 void SyncSession::sortOwn(Partition &partition, const KeyStamp &my, bool isUnknownThere) const
 {
     const quint64 clock = my.stamp.version.clock;
-    const bool wasPurgedThere =
-        isUnknownThere && !m_peerMayLack && clock <= m_theirHoldings.watermark;
+    const bool wasPurgedThere = isUnknownThere && !m_theirs.mayLack && clock <= m_theirWatermark;
     if ((m_terms.isRepairing && wasPurgedThere) || (m_terms.isMerging && clock <= mergeBase()))
         partition.renewed.push_back(my.key);
     else
@@ -204,12 +182,12 @@ void SyncSession::sortOwn(Partition &partition, const KeyStamp &my, bool isUnkno
 ///   They get versions right above those, so that recent writes of the members still win.
 void SyncSession::renew(Partition &partition, const Turn &turn)
 {
-    Append append{++m_ids, {}, true};
+    std::vector<Record> renewed;
     qsizetype bytes = 0;
     while (!partition.renewed.empty() && bytes < kPushBytesTarget &&
-           append.records.size() < kPushRecordsMax) {
-        if (auto record = m_records.find(partition.renewed.front())) {
-            const quint64 base = m_terms.isMerging ? mergeBase() : m_theirHoldings.watermark;
+           renewed.size() < kPushRecordsMax) {
+        if (auto record = m_node.records.find(partition.renewed.front())) {
+            const quint64 base = m_terms.isMerging ? mergeBase() : m_theirWatermark;
             if (!m_terms.isMerging && isPurgedThere(*record)) {
                 partition.renewed.pop_front();
                 continue; // Deleted here too, and purged soon.
@@ -222,39 +200,31 @@ void SyncSession::renew(Partition &partition, const Turn &turn)
                 record->isCopy = true;
                 record->setUpdatedAt(updatedAtMs);
                 bytes += record->key.size() + record->value.size();
-                append.records.push_back(*std::move(record));
+                renewed.push_back(*std::move(record));
             }
             partition.given.push_back(partition.renewed.front());
         }
         partition.renewed.pop_front();
     }
-    if (append.records.empty())
-        return;
-    await(partition, append.ticket, Step::Append);
-    turn.out.push_back(std::move(append));
+    append(partition, std::move(renewed), turn);
 }
 
 void SyncSession::fetch(Partition &partition, const Turn &turn)
 {
-    FetchRequest request{++m_ids};
-    const auto count = std::min<size_t>(partition.wanted.size(), kPieceRecords);
-    request.keys.assign(partition.wanted.begin(),
-                        partition.wanted.begin() + static_cast<std::ptrdiff_t>(count));
-    await(partition, request.id, Step::Fetch);
-    turn.send(m_link, std::move(request));
+    const auto first = partition.wanted.begin();
+    const auto count = std::min<std::ptrdiff_t>(std::ssize(partition.wanted), kPieceRecords);
+    turn.send(m_link, FetchRequest{await(partition, Step::Fetch), {first, first + count}});
 }
 
 void SyncSession::handle(const FetchReply &reply, const Turn &turn)
 {
-    const auto at = awaiting(reply.id, Step::Fetch);
+    const auto at = take(reply.id, Step::Fetch, turn);
     if (at == m_open.end())
         return;
     Partition &partition = at->second;
     const size_t asked = std::min<size_t>(partition.wanted.size(), kPieceRecords);
     if (reply.answeredKeys == 0 || reply.answeredKeys > asked)
         return fail();
-    m_progress = {turn.now.monoMs};
-    partition.awaited = 0;
     const auto answeredEnd = partition.wanted.begin() + reply.answeredKeys;
     std::vector<Record> news;
     for (const Record &record : reply.records) {
@@ -292,7 +262,7 @@ void SyncSession::takeBrought(Partitions::iterator at, const Turn &turn)
 /// since it was compared.
 bool SyncSession::isNews(const Record &record) const
 {
-    const auto held = m_records.stampOf(record.key);
+    const auto held = m_node.records.stampOf(record.key);
     return held ? *held < stampOf(record) : !isPurgedHere(record.version.clock);
 }
 
@@ -300,43 +270,38 @@ void SyncSession::store(Partitions::iterator at, std::vector<Record> records, co
 {
     for (Record &record : records)
         record.isCopy = true; // These do not pass the Acceptor.
-    Append append{++m_ids, std::move(records), true};
-    m_totals.refused += static_cast<qint64>(m_ownMemory.dropUnfit(append.records));
-    if (append.records.empty())
-        return proceed(at, turn);
-    m_totals.fetched += static_cast<qint64>(append.records.size());
-    await(at->second, append.ticket, Step::Append);
-    turn.out.push_back(std::move(append));
+    m_totals.refused += static_cast<qint64>(m_node.ownMemory.dropUnfit(records));
+    m_totals.fetched += std::ssize(records);
+    append(at->second, std::move(records), turn);
+    proceed(at, turn);
+}
+
+void SyncSession::append(Partition &partition, std::vector<Record> records, const Turn &turn)
+{
+    if (records.empty())
+        return;
+    m_appends.insert(await(partition, Step::Append));
+    turn.out.push_back(Append{partition.awaited, std::move(records), true});
 }
 
 bool SyncSession::committed(const Committed &event, const Turn &turn)
 {
-    const auto at = awaiting(event.ticket, Step::Append);
+    const auto at = take(event.ticket, Step::Append, turn);
     if (at == m_open.end())
         return false;
-    at->second.awaited = 0; // The Append has ended.
-    if (event.result != Committed::Result::Done) {
+    if (event.result != Committed::Result::Done)
         m_state = event.result == Committed::Result::NoSpace ? State::Full : State::Failed;
-        return true;
-    }
-    m_progress = {turn.now.monoMs};
     proceed(at, turn);
     return true;
 }
 
 bool SyncSession::resumed(const Resumed &event, const Turn &turn)
 {
-    const auto at = std::find_if(m_open.begin(), m_open.end(), [&](const auto &each) {
-        const Partition &partition = each.second;
-        return partition.awaited == event.ticket &&
-               (partition.step == Step::Walk || partition.step == Step::Give);
-    });
-    if (at == m_open.end() || event.ticket == 0)
+    const auto at = take(event.ticket, Step::Resume, turn);
+    if (at == m_open.end())
         return false;
-    m_progress = {turn.now.monoMs};
     Partition &partition = at->second;
-    partition.awaited = 0;
-    if (partition.step == Step::Give)
+    if (!partition.given.empty())
         give(partition, turn);
     else
         compareSlice(at->first, partition);
@@ -346,11 +311,11 @@ bool SyncSession::resumed(const Resumed &event, const Turn &turn)
 
 void SyncSession::give(Partition &partition, const Turn &turn)
 {
-    Push push{.id = ++m_ids, .restores = m_terms.watermark != 0};
+    Push push{.restores = m_terms.watermark != 0};
     qsizetype bytes = 0;
     while (!partition.given.empty() && bytes < kPushBytesTarget &&
            push.records.size() < kPieceRecords) {
-        auto record = m_records.find(partition.given.front());
+        auto record = m_node.records.find(partition.given.front());
         // The peer has purged these already, and this node does so soon.
         if (record && !isPurgedThere(*record)) {
             bytes += record->key.size() + record->value.size();
@@ -361,18 +326,16 @@ void SyncSession::give(Partition &partition, const Turn &turn)
     if (push.records.empty())
         return;
     partition.givenOut = static_cast<qint64>(push.records.size());
-    await(partition, push.id, Step::Push);
+    push.id = await(partition, Step::Push);
     turn.send(m_link, std::move(push));
 }
 
 void SyncSession::handle(const PushAck &ack, const Turn &turn)
 {
-    const auto at = awaiting(ack.id, Step::Push);
+    const auto at = take(ack.id, Step::Push, turn);
     if (at == m_open.end())
         return;
-    m_progress = {turn.now.monoMs};
     Partition &partition = at->second;
-    partition.awaited = 0;
     if (ack.isStored) {
         m_totals.pushed += partition.givenOut;
     } else {
@@ -382,16 +345,6 @@ void SyncSession::handle(const PushAck &ack, const Turn &turn)
     proceed(at, turn);
 }
 
-std::vector<Ticket> SyncSession::openAppends() const
-{
-    std::vector<Ticket> tickets;
-    for (const auto &[number, partition] : m_open) {
-        if (partition.awaited != 0 && partition.step == Step::Append)
-            tickets.push_back(partition.awaited);
-    }
-    return tickets;
-}
-
 void SyncSession::tick(qint64 nowMs)
 {
     const qint64 idleMs = nowMs - m_progress.lastMs - std::min(m_progress.busyMs, kBusyMsMax);
@@ -399,19 +352,25 @@ void SyncSession::tick(qint64 nowMs)
         fail();
 }
 
-void SyncSession::await(Partition &partition, quint64 id, Step step)
+/// Returns the id for the next message, Append or Resume of \a partition.
+quint64 SyncSession::await(Partition &partition, Step step)
 {
-    partition.awaited = id;
     partition.step = step;
+    return partition.awaited = ++m_node.ids;
 }
 
-/// Returns the partition that waits for \a id in \a step. The step is checked because a peer can
-/// guess ids: a message must never pass for the answer of this node's disk.
-SyncSession::Partitions::iterator SyncSession::awaiting(quint64 id, Step step)
+/// Returns the partition that has waited for \a id in \a step, or the end. The step is checked
+/// because a peer can guess ids: a message must never pass for the answer of this node's disk.
+SyncSession::Partitions::iterator SyncSession::take(quint64 id, Step step, const Turn &turn)
 {
-    return std::find_if(m_open.begin(), m_open.end(), [&](const auto &each) {
+    const auto at = std::ranges::find_if(m_open, [&](const auto &each) {
         return id != 0 && each.second.awaited == id && each.second.step == step;
     });
+    if (at != m_open.end()) {
+        at->second.awaited = 0;
+        m_progress = {turn.now.monoMs};
+    }
+    return at;
 }
 
 } // namespace dynakv::core

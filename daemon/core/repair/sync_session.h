@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/purge_bound.h"
-#include "daemon/core/record_source.h"
-#include "daemon/core/replication/own_memory.h"
-#include "daemon/core/turn.h"
+#include "daemon/core/node_context.h"
 
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <set>
 #include <vector>
 
 namespace dynakv::core {
@@ -22,7 +20,7 @@ namespace dynakv::core {
 ///
 /// Memory is limited on both sides: at most kPartitionsAtOnce partitions are compared at a time,
 /// and each has one message under way. No call looks at more than kVisitsMax records.
-class SyncSession
+class SyncSession : Part
 {
 public:
     static constexpr qint64 kReplyMsMax = 10'000; ///< It fails after this time without progress.
@@ -59,9 +57,14 @@ public:
         qint64 refused = 0;  ///< Fetched records that this node had no room for.
     };
 
-    /// \a ids numbers messages and tickets and is shared with the node.
-    SyncSession(LinkId link, NodeId peer, const Terms &terms, const RecordSource &records,
-                const OwnMemory &ownMemory, quint64 &ids);
+    /// Adds the ticket of each of its Appends to \a appends.
+    SyncSession(NodeContext &node, LinkId link, const Terms &terms, std::set<Ticket> &appends)
+        : Part(node)
+        , m_link(link)
+        , m_terms(terms)
+        , m_appends(appends)
+    {
+    }
 
     void start(const Turn &turn);
     void handle(const RootsReply &reply, const Turn &turn);
@@ -79,19 +82,13 @@ public:
     void setWatermark(quint64 watermark) { m_terms.watermark = watermark; }
 
     [[nodiscard]] State state() const { return m_state; }
-    [[nodiscard]] NodeId peer() const { return m_peer; }
     [[nodiscard]] LinkId link() const { return m_link; }
-    [[nodiscard]] bool peerIsCaughtUp() const { return m_peerIsCaughtUp; }
     [[nodiscard]] const Terms &terms() const { return m_terms; }
-    /// What the peer has sent with its roots.
-    [[nodiscard]] quint64 theirPromise() const { return m_theirPromise; }
-    [[nodiscard]] const Holdings &theirHoldings() const { return m_theirHoldings; }
-    /// Returns the Appends of fetched records that are under way.
-    [[nodiscard]] std::vector<Ticket> openAppends() const;
+    [[nodiscard]] const RootsReply &theirs() const { return m_theirs; }
     [[nodiscard]] const Totals &totals() const { return m_totals; }
 
 private:
-    enum class Step : quint8 { Leaves, Stamps, Fetch, Append, Push, Walk, Give };
+    enum class Step : quint8 { Leaves, Stamps, Fetch, Append, Push, Resume };
     struct Partition
     {
         LeafSet leaves = {};
@@ -112,8 +109,9 @@ private:
     };
     using Partitions = std::map<quint8, Partition>;
 
-    Partitions::iterator awaiting(quint64 id, Step step);
-    void await(Partition &partition, quint64 id, Step step);
+    Partitions::iterator take(quint64 id, Step step, const Turn &turn);
+    quint64 await(Partition &partition, Step step);
+    void append(Partition &partition, std::vector<Record> records, const Turn &turn);
     void proceed(Partitions::iterator at, const Turn &turn);
     void openNext(const Turn &turn);
     void fetch(Partition &partition, const Turn &turn);
@@ -128,23 +126,17 @@ private:
     void compareSlice(quint8 number, Partition &partition);
     bool isWellFormed(quint8 number, const Partition &partition, const StampsReply &reply) const;
     /// Records that a merging node brings along are stamped above this.
-    [[nodiscard]] quint64 mergeBase() const
-    {
-        return std::max(m_theirPromise, m_theirHoldings.watermark);
-    }
+    [[nodiscard]] quint64 mergeBase() const { return std::max(m_theirs.promise, m_theirWatermark); }
     [[nodiscard]] bool isPurgedHere(quint64 clock) const { return clock <= m_terms.watermark; }
     [[nodiscard]] bool isPurgedThere(const Record &record) const
     {
-        return isPurgeable(record, {m_theirHoldings.watermark, m_terms.expiredMs});
+        return isPurgeable(record, {m_theirWatermark, m_terms.expiredMs});
     }
     void fail() { m_state = State::Failed; }
 
     LinkId m_link;
-    NodeId m_peer;
     Terms m_terms;
-    const RecordSource &m_records;
-    const OwnMemory &m_ownMemory;
-    quint64 &m_ids;
+    std::set<Ticket> &m_appends;
     State m_state = State::Running;
     Totals m_totals;
     struct Progress
@@ -154,10 +146,8 @@ private:
     };
     Progress m_progress = {};
     quint64 m_rootsRequest = 0;
-    bool m_peerIsCaughtUp = false;
-    bool m_peerMayLack = false;
-    quint64 m_theirPromise = 0;
-    Holdings m_theirHoldings = {};
+    RootsReply m_theirs = {};
+    quint64 m_theirWatermark = 0; ///< The greatest one in any reply.
     std::deque<quint8> m_waiting; ///< Differing partitions that were not begun yet.
     Partitions m_open;
 };

@@ -8,14 +8,14 @@
 
 namespace dynakv::core {
 
-void Acceptor::receive(LinkId link, const Push &push, Ticket ticket, const Turn &turn)
+void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
 {
-    PushAck ack{push.id, true, std::min(m_durability, m_heldAtLeast)};
+    PushAck ack{push.id, true, std::min(m_node.config.durability, m_heldAtLeast)};
     ack.replicas = static_cast<quint32>(turn.replicas);
     std::vector<Record> newer;
     for (const Record &record : push.records) {
-        m_clock.observe(record.version.clock, turn.now);
-        const auto held = m_records.stampOf(record.key);
+        m_node.clock.observe(record.version.clock, turn.now);
+        const auto held = m_node.records.stampOf(record.key);
         const bool isRestored = push.restores && record.isLive(turn.wallMs());
         if (!isRestored && !held && record.version.clock <= m_refusedUpTo) {
             m_refusedCount += link == kOwnLink ? 0 : 1;
@@ -28,7 +28,7 @@ void Acceptor::receive(LinkId link, const Push &push, Ticket ticket, const Turn 
         if (!held || *held < stampOf(record))
             newer.emplace_back(record).isCopy = !isAccepted;
     }
-    if (m_ownMemory.dropUnfit(newer) > 0) {
+    if (m_node.ownMemory.dropUnfit(newer) > 0) {
         m_lackingMs = turn.now.monoMs;
         ack.isStored = false;
     }
@@ -36,15 +36,15 @@ void Acceptor::receive(LinkId link, const Push &push, Ticket ticket, const Turn 
         return send(link, ack, turn);
     for (const Record &record : newer)
         enter(record);
-    turn.out.push_back(Append{ticket, newer, true});
-    m_received.emplace(ticket, Received{link, ack, std::move(newer), turn.now.monoMs});
+    turn.out.push_back(Append{++m_node.ids, newer, true});
+    m_received.emplace(m_node.ids, Received{link, ack, std::move(newer), turn.now.monoMs});
 }
 
 bool Acceptor::accepts(const QByteArray &key, const Version &version) const
 {
-    if (m_promises.allows(key, version))
+    if (m_node.promises.allows(key, version))
         return true;
-    const auto held = m_records.find(key);
+    const auto held = m_node.records.find(key);
     return held && held->version == version && !held->isCopy;
 }
 
@@ -72,9 +72,9 @@ std::optional<std::vector<Record>> Acceptor::committed(const Committed &event, c
 std::optional<CopyReply> Acceptor::ask(LinkId link, const CopyRequest &request, const Turn &turn)
 {
     if (request.ballot)
-        m_clock.observe(request.ballot->clock, turn.now);
+        m_node.clock.observe(request.ballot->clock, turn.now);
     if (!request.ballot || request.key.isEmpty() || m_promised.size() >= kPromisedMax ||
-        !m_promises.give(request.key, *request.ballot))
+        !m_node.promises.give(request.key, *request.ballot))
         return replyTo(request, turn);
     Promised promised{link, request, stateOnTheWay(request.key).version, turn.now.monoMs};
     if (!sendIfStored(promised, turn))
@@ -84,13 +84,13 @@ std::optional<CopyReply> Acceptor::ask(LinkId link, const CopyRequest &request, 
 
 CopyReply Acceptor::replyTo(const CopyRequest &request, const Turn &turn)
 {
-    const auto record = m_records.find(request.key);
+    const auto record = m_node.records.find(request.key);
     CopyReply reply{request.id, copyOf(record), static_cast<quint32>(turn.replicas)};
-    m_clock.observe(m_records.newestClock(), turn.now);
-    m_clock.observe(reply.copy.stamp.version.clock, turn.now);
-    reply.clock = m_clock.at(turn.now);
+    m_node.clock.observe(m_node.records.newestClock(), turn.now);
+    m_node.clock.observe(reply.copy.stamp.version.clock, turn.now);
+    reply.clock = m_node.clock.at(turn.now);
     reply.isAccepted =
-        record && (!record->isCopy || m_promises.allows(record->key, record->version));
+        record && (!record->isCopy || m_node.promises.allows(record->key, record->version));
     reply.isStoring = m_inFlight.contains(request.key);
     return reply;
 }
@@ -100,12 +100,12 @@ bool Acceptor::sendIfStored(const Promised &promised, const Turn &turn)
     const CopyRequest &request = promised.request;
     // The promise of a single node matters only as long as its process runs.
     if (turn.replicas > 1 || promised.link != kOwnLink) {
-        m_promises.makeDurable(*request.ballot);
-        if (!m_promises.isDurable(*request.ballot))
+        m_node.promises.makeDurable(*request.ballot);
+        if (!m_node.promises.isDurable(*request.ballot))
             return false;
     }
     if (m_inFlight.contains(request.key) &&
-        m_records.stateOf(request.key, 0).version < promised.onTheWay)
+        m_node.records.stateOf(request.key, 0).version < promised.onTheWay)
         return false;
     CopyReply reply = replyTo(request, turn);
     reply.isPromised = true;
@@ -140,7 +140,7 @@ void Acceptor::linkLost(LinkId link)
 
 void Acceptor::enter(const Record &record)
 {
-    m_ownMemory.enter(record);
+    m_node.ownMemory.enter(record);
     InFlight &flight = m_inFlight[record.key];
     ++flight.count;
     if (flight.state.version < record.version)
@@ -149,7 +149,7 @@ void Acceptor::enter(const Record &record)
 
 void Acceptor::leave(const Record &record, const Turn &turn)
 {
-    m_ownMemory.leave(record);
+    m_node.ownMemory.leave(record);
     if (const auto at = m_inFlight.find(record.key); --at->second.count == 0)
         m_inFlight.erase(at);
     for (auto [at, end] = m_promised.equal_range(record.key); at != end;)
@@ -165,7 +165,7 @@ void Acceptor::appended(Ticket ticket, Durability durability)
 KeyState Acceptor::stateOf(const QByteArray &key, qint64 wallMs) const
 {
     const KeyState flying = stateOnTheWay(key);
-    const KeyState stored = m_records.stateOf(key, wallMs);
+    const KeyState stored = m_node.records.stateOf(key, wallMs);
     return stored.version < flying.version ? flying : stored;
 }
 

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/replication/hybrid_clock.h"
-#include "daemon/core/replication/own_memory.h"
-#include "daemon/core/replication/promises.h"
+#include "daemon/core/node_context.h"
 
 #include <map>
 #include <optional>
@@ -17,22 +15,14 @@ namespace dynakv::core {
 ///
 /// The greater version always wins in the table. But a record below a promise is not *accepted*: it
 /// is stored as a *copy*, and does not count towards the majority of a strong request.
-class Acceptor
+class Acceptor : Part
 {
 public:
-    Acceptor(const RecordSource &records, OwnMemory &ownMemory, HybridClock &clock,
-             Promises &promises, Durability durability)
-        : m_records(records)
-        , m_ownMemory(ownMemory)
-        , m_clock(clock)
-        , m_promises(promises)
-        , m_durability(durability)
-    {
-    }
+    using Part::Part;
 
     /// Stores the pushed records that are newer than the table. If there are none, acknowledges at
     /// once. Records without room are left out, and the push is refused.
-    void receive(LinkId link, const Push &push, Ticket ticket, const Turn &turn);
+    void receive(LinkId link, const Push &push, const Turn &turn);
     /// Returns the reply to \a request. If this node makes a promise, it returns nothing, and
     /// sends the reply when the disk has all that the promise needs.
     std::optional<CopyReply> ask(LinkId link, const CopyRequest &request, const Turn &turn);
@@ -105,11 +95,6 @@ private:
     bool sendIfStored(const Promised &promised, const Turn &turn);
     void send(LinkId link, Message reply, const Turn &turn);
 
-    const RecordSource &m_records;
-    OwnMemory &m_ownMemory;
-    HybridClock &m_clock;
-    Promises &m_promises;
-    Durability m_durability;
     std::map<Ticket, Received> m_received;
     std::map<QByteArray, InFlight> m_inFlight;
     std::multimap<QByteArray, Promised> m_promised;

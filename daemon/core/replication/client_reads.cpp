@@ -8,82 +8,78 @@
 /// Reads that this node's own table must not answer: other members are asked.
 namespace dynakv::core {
 
+/// A strong read whose record could not be settled, or has expired, goes on at the home of its key.
 void ClientRequests::handle(const Asked<ReadRequest> &read, const Turn &turn)
+{
+    const auto then = [this, request = read.request](const Found &found, const Turn &later) {
+        const ReadOutcome &outcome = found.outcome;
+        if (outcome.record && isStrong(found.read.concern, outcome.replicas) &&
+            (!outcome.isSettled || outcome.record->isExpired(later.wallMs())))
+            settleAt(homeOf(found.read.key), request, found, later);
+        else
+            later.answer<ReadRequest>(request, outcome);
+    };
+    ask({read.what, then}, turn);
+}
+
+void ClientRequests::ask(ReadJob read, const Turn &turn)
 {
     std::vector<LinkId> links;
     for (const auto &[peer, link] : m_node.links.byPeer()) {
         // A member that leaves may be the only one with the latest write.
         const MemberRecord *const member = m_node.members.find(peer);
         const bool isLeaving = member != nullptr && member->state == MemberState::Leaving;
-        const bool needsNoRecord = read.asker == Asker::Clock;
-        if (isCaughtUp(peer, m_node.links.at(link)) ||
-            ((isLeaving || needsNoRecord) && isSound(peer)))
-            links.push_back(link);
+        const bool needsNoRecord = read.what.key.isEmpty(); // See ClockRound.
+        if (isCaughtUp(*link) || ((isLeaving || needsNoRecord) && isSound(peer)))
+            links.push_back(link->id);
     }
     // For a majority, this node counts even if it is behind: it has what it has acknowledged.
     const bool isMajority =
         requiredOf(read.what.concern, turn.replicas) >= majorityOf(turn.replicas);
     const bool countsItself =
         m_node.readiness == Readiness::Ready && (isMajority || !isBehind(turn.now.monoMs));
-    m_reader.read(read, links, countsItself, m_node.members.memberCount(), turn);
-}
-
-void ClientRequests::continueWith(Found found, const Turn &turn)
-{
-    if (found.read.asker == Asker::Judge)
-        return m_judge.answered(found, turn);
-    if (found.read.asker == Asker::Clock) {
-        for (ClockRound::Write &write : m_clockRound.answered(found, turn))
-            std::visit([&](auto &each) { coordinate(each, turn); }, write);
-        return;
-    }
-    const NodeId home = homeOf(found.read.what.key);
-    settleAt(home, std::move(found), turn);
+    m_reader.read(std::move(read), links, countsItself, turn);
 }
 
 /// Sends \a home a write whose condition never holds. The home settles the record of the read
-/// before it refuses that write.
-void ClientRequests::settleAt(NodeId home, Found found, const Turn &turn)
+/// before it refuses that write. If it has settled another record, the read begins again.
+void ClientRequests::settleAt(NodeId home, RequestId request, Found found, const Turn &turn)
 {
-    const Link *const link = home == m_node.self ? nullptr : linkTowards(home, turn.now.monoMs);
-    Asked<WriteRequest> probe{
-        found.read.request, {found.read.what.key, RecordKind::Tombstone}, Asker::Reader};
-    probe.what.condition.ifMatch = VersionSet{};
+    const Link *const link = linkTowards(home, turn.now.monoMs);
+    const bool isForwarded = link != nullptr;
+    WriteRequest probe{found.read.key, RecordKind::Tombstone};
+    probe.condition.ifMatch = VersionSet{};
     // If the home is silent, this node needs time to do the work itself.
-    const qint64 timeoutMs = (found.deadlineMs - turn.now.monoMs) / (link != nullptr ? 4 : 1);
-    probe.what.timeoutMs = static_cast<int>(std::max<qint64>(timeoutMs, 1));
-    m_unsettled.emplace(probe.request, Unsettled{std::move(found), link != nullptr});
-    judgeAt(home, link, std::move(probe), turn);
-}
-
-/// Answers a strong read with the record that the home has settled, or reads again to get it.
-void ClientRequests::settled(Unsettled found, const WriteOutcome &verdict, const Turn &turn)
-{
-    ReadOutcome &outcome = found.outcome;
-    const bool isDecided = verdict.status == WriteOutcome::Status::ConditionFailed;
-    if (!isDecided && found.isForwarded)
-        return settleAt(m_node.self, std::move(found), turn);
-    outcome.isSettled = isDecided && verdict.version == outcome.record->version;
-    found.read.what.timeoutMs = static_cast<int>(found.deadlineMs - turn.now.monoMs);
-    if (isDecided && !outcome.isSettled && found.read.what.timeoutMs > 0)
-        return handle(found.read, turn);
-    if (!outcome.isSettled) {
-        outcome.status = ReadOutcome::Status::TooFewReplicas;
-        outcome.detail = isDecided ? "the key changed too often" : verdict.detail;
-        outcome.record.reset();
-    }
-    turn.out.push_back(Answered<ReadRequest>{found.read.request, std::move(outcome)});
+    const qint64 timeoutMs = (found.deadlineMs - turn.now.monoMs) / (isForwarded ? 4 : 1);
+    probe.timeoutMs = static_cast<int>(std::max<qint64>(timeoutMs, 1));
+    const auto then = [=, this](const WriteOutcome &verdict, const Turn &later) mutable {
+        ReadOutcome &outcome = found.outcome;
+        const bool isDecided = verdict.status == WriteOutcome::Status::ConditionFailed;
+        if (!isDecided && isForwarded)
+            return settleAt(m_node.state.node, request, found, later);
+        outcome.isSettled = isDecided && verdict.version == outcome.record->version;
+        found.read.timeoutMs = static_cast<int>(found.deadlineMs - later.now.monoMs);
+        if (isDecided && !outcome.isSettled && found.read.timeoutMs > 0)
+            return handle(Asked<ReadRequest>{request, found.read}, later);
+        if (!outcome.isSettled) {
+            outcome.status = ReadOutcome::Status::TooFewReplicas;
+            outcome.detail = isDecided ? "the key changed too often" : verdict.detail;
+            outcome.record.reset();
+        }
+        later.answer<ReadRequest>(request, outcome);
+    };
+    judgeAt(home, link, {std::move(probe), then}, false, turn);
 }
 
 void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &turn)
 {
     // The nearest member first, but last those that refuse writes: they may lack some.
     std::vector<std::tuple<bool, double, LinkId>> best;
-    for (const auto &[peer, id] : m_node.links.byPeer()) {
-        const Link &link = m_node.links.at(id);
-        if (link.last.caughtUp)
-            best.emplace_back((link.last.problems & kRefusesWrites) != 0,
-                              link.rttMs.value_or(std::numeric_limits<double>::infinity()), id);
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
+        if (link->last.caughtUp)
+            best.emplace_back((link->last.problems & kRefusesWrites) != 0,
+                              link->rttMs.value_or(std::numeric_limits<double>::infinity()),
+                              link->id);
     }
     std::sort(best.begin(), best.end());
     std::deque<LinkId> links;
@@ -92,63 +88,20 @@ void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &tu
     m_listings.list(listing, std::move(links), turn);
 }
 
-void ClientRequests::handle(const Asked<ReplicaQuestion> &question, const Turn &turn)
+/// Returns whether the peer answers from its own table. Its gossip says so before its next
+/// heartbeat does.
+bool ClientRequests::isCaughtUp(const Link &link) const
 {
-    m_inquiry.ask(question, m_node.members, m_node.links.byPeer(), turn);
-}
-
-void ClientRequests::receive(const Link &link, const ListRequest &request, const Turn &turn)
-{
-    if (m_node.readiness == Readiness::Ready)
-        turn.out.push_back(AnswerListing{link.id, request});
-    else
-        turn.send(link.id, ListReply{request.id});
-}
-
-void ClientRequests::receive(const Link &link, const ListReply &reply, const Turn &turn)
-{
-    m_listings.answered(link.id, reply, turn);
-}
-
-void ClientRequests::receive(const Link &link, const CopyRequest &request, const Turn &turn)
-{
-    if (auto reply = m_acceptor.ask(link.id, request, turn)) {
-        reply->isBehind = isBehind(turn.now.monoMs);
-        turn.send(link.id, *reply);
-    }
-}
-
-/// Only one of the two has sent a request with this number.
-void ClientRequests::receive(const Link &link, const CopyReply &reply, const Turn &turn)
-{
-    m_node.clock.observe(reply.clock, turn.now);
-    m_inquiry.answered(link.id, reply, turn);
-    m_reader.answered(link.id, reply, turn);
-}
-
-void ClientRequests::receive(const Link &link, const FetchReply &reply, const Turn &turn)
-{
-    for (const Record &record : reply.records)
-        m_node.clock.observe(record.version.clock, turn.now);
-    m_reader.answered(link.id, reply, turn);
-}
-
-/// Returns whether \a peer answers from its own table. Its gossip says so before its next heartbeat
-/// does.
-bool ClientRequests::isCaughtUp(NodeId peer, const Link &link) const
-{
-    const MemberRecord *const member = m_node.members.find(peer);
+    const MemberRecord *const member = m_node.members.find(link.theirs->node);
     const bool isAlive = member != nullptr && member->state == MemberState::Alive;
     return link.last.caughtUp || (link.last.sequence != 0 && isAlive);
 }
 
 bool ClientRequests::isBehind(qint64 nowMs) const
 {
+    const auto saysSo = [](const auto &each) { return each.second->last.isReceiverBehind; };
     return m_acceptor.lacksPushed(nowMs) || nowMs < m_behindUntilMs ||
-           std::any_of(m_node.links.byPeer().begin(), m_node.links.byPeer().end(),
-                       [this](const auto &each) {
-                           return m_node.links.at(each.second).last.isReceiverBehind;
-                       });
+           std::ranges::any_of(m_node.links.byPeer(), saysSo);
 }
 
 /// On a line that loses large packets, each link opens, stalls at the first record, and is closed.
@@ -156,14 +109,13 @@ bool ClientRequests::failsReads(qint64 nowMs) const
 {
     constexpr qint64 kSteadyMs = 10'000;
     const auto answers = [this, nowMs](const auto &each) {
-        const Link &link = m_node.links.at(each.second);
+        const Link &link = *each.second;
         const bool hasDelivered = each.first == m_behindPeer && !link.last.isReceiverBehind;
         const bool isSteady = nowMs >= m_behindUntilMs || link.heardMs - link.openedMs >= kSteadyMs;
         const bool isInTime = link.rttMs.value_or(0) < base::limits::kRequestTimeoutMsDefault;
-        return isCaughtUp(each.first, link) && isInTime && (isSteady || hasDelivered);
+        return isCaughtUp(link) && isInTime && (isSteady || hasDelivered);
     };
-    const auto &links = m_node.links.byPeer();
-    return isBehind(nowMs) && std::none_of(links.begin(), links.end(), answers);
+    return isBehind(nowMs) && std::ranges::none_of(m_node.links.byPeer(), answers);
 }
 
 } // namespace dynakv::core

@@ -1,19 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/failure_detector.h"
-#include "daemon/core/membership/links.h"
 #include "daemon/core/repair/hinted_handoff.h"
 #include "daemon/core/replication/clock_round.h"
 #include "daemon/core/replication/cluster_memory.h"
 #include "daemon/core/replication/condition_judge.h"
 #include "daemon/core/replication/forwarder.h"
-#include "daemon/core/replication/group_gather.h"
 #include "daemon/core/replication/listing_reader.h"
-#include "daemon/core/replication/quorum_reader.h"
 #include "daemon/core/replication/replica_inquiry.h"
-#include "daemon/core/replication/replicator.h"
-#include "daemon/core/turn.h"
 
 namespace dynakv::core {
 
@@ -26,47 +20,21 @@ namespace dynakv::core {
 /// one after the other (ConditionJudge).
 ///
 /// The sources are client_writes.cpp and client_reads.cpp.
-class ClientRequests final : public OwnWrites
+class ClientRequests final : Part
 {
 public:
-    /// The other parts of the node that it reads or tells something.
-    struct NodeParts
-    {
-        NodeId self = 0;
-        quint64 writer = 0; ///< See Replicator.
-        Durability durability = Durability::Sync;
-        const RecordSource &records;
-        const MemberTable &members;
-        const FailureDetector &detector;
-        const ClusterMemory &clusterMemory;
-        const Readiness &readiness;
-        const QByteArray &detail; ///< Why this node is not ready.
-        OwnMemory &ownMemory;
-        HybridClock &clock;
-        Promises &promises;
-        const quint32 &problems; ///< What this node tells its peers, see Heartbeat.
-        Links &links;
-        HintedHandoff &handoff;
-        quint64 &ids; ///< Numbers messages, pushes and tickets.
-    };
+    ClientRequests(NodeContext &node, const ClusterMemory &clusterMemory, HintedHandoff &handoff);
 
-    explicit ClientRequests(const NodeParts &node);
-
-    void handle(const Asked<WriteRequest> &write, const Turn &turn);
+    void handle(Asked<WriteRequest> &asked, const Turn &turn);
     void handle(Asked<WriteGroup> &group, const Turn &turn);
     void handle(const Asked<ReadRequest> &read, const Turn &turn);
     void handle(const Asked<ListingRequest> &listing, const Turn &turn);
-    void handle(const Asked<ReplicaQuestion> &question, const Turn &turn);
-
-    void receive(const Link &link, const ForwardedWrite &forwarded, const Turn &turn);
-    void receive(const Link &link, const ForwardedOutcome &outcome, const Turn &turn);
-    void receive(const Link &link, const Push &push, const Turn &turn);
-    void receive(const Link &link, const PushAck &ack, const Turn &turn);
-    void receive(const Link &link, const ListRequest &request, const Turn &turn);
-    void receive(const Link &link, const ListReply &reply, const Turn &turn);
-    void receive(const Link &link, const CopyRequest &request, const Turn &turn);
-    void receive(const Link &link, const CopyReply &reply, const Turn &turn);
-    void receive(const Link &link, const FetchReply &reply, const Turn &turn);
+    void handle(const Asked<ReplicaQuestion> &asked, const Turn &turn)
+    {
+        m_inquiry.ask(asked, turn);
+    }
+    /// Passes \a message to the parts that handle it. Ignores messages of membership and repair.
+    void receive(const Link &link, const Message &message, const Turn &turn);
 
     /// Returns false if \a committed does not answer an Append of a write.
     bool committed(const Committed &committed, const Turn &turn);
@@ -107,21 +75,13 @@ public:
     }
 
 private:
-    /// A strong read that waits for a ConditionJudge.
-    struct Unsettled : Found
-    {
-        bool isForwarded = false;
-    };
-
-    void answered(ReplyTo to, std::vector<WriteOutcome> outcomes, const Turn &turn) override;
-
-    void coordinate(const Asked<WriteRequest> &write, const Turn &turn);
-    void coordinate(Asked<WriteGroup> &group, const Turn &turn);
-    [[nodiscard]] bool needsClocks(const WriteRequest &write, const Turn &turn) const;
-    void judgeAt(NodeId home, const Link *link, Asked<WriteRequest> write, const Turn &turn);
-    void continueWith(Found found, const Turn &turn);
-    void settleAt(NodeId home, Found found, const Turn &turn);
-    void settled(Unsettled found, const WriteOutcome &verdict, const Turn &turn);
+    void write(Job<WriteGroup> group, const Turn &turn);
+    void coordinate(Job<WriteGroup> group, const Turn &turn);
+    void judge(Job<WriteRequest> write, bool mayReturn, const Turn &turn);
+    void judgeAt(NodeId home, const Link *link, Job<WriteRequest> write, bool mayReturn,
+                 const Turn &turn);
+    void ask(ReadJob read, const Turn &turn);
+    void settleAt(NodeId home, RequestId request, Found found, const Turn &turn);
     [[nodiscard]] static bool isJudged(const WriteRequest &write);
     [[nodiscard]] NodeId homeOf(QByteArrayView key) const;
     [[nodiscard]] const Link *linkTowards(NodeId member, qint64 nowMs) const;
@@ -132,24 +92,22 @@ private:
                                                         bool isConditional, const Turn &turn) const;
     [[nodiscard]] std::optional<WriteOutcome> refusalForSpace(const WriteRequest &write,
                                                               const Turn &turn) const;
-    [[nodiscard]] std::optional<WriteOutcome> refusalOfAll(Time now) const;
 
     [[nodiscard]] std::vector<Recipient> recipients(qint64 nowMs) const;
     [[nodiscard]] std::vector<NodeId> absentMembers() const;
     [[nodiscard]] bool isSound(NodeId id) const;
-    [[nodiscard]] bool isCaughtUp(NodeId peer, const Link &link) const;
+    [[nodiscard]] bool isCaughtUp(const Link &link) const;
 
-    NodeParts m_node;
-    Acceptor m_acceptor;
-    Replicator m_replicator;
+    const ClusterMemory &m_clusterMemory;
+    HintedHandoff &m_handoff;
+    Acceptor m_acceptor{m_node};
+    Replicator m_replicator{m_node, m_acceptor};
     ClockRound m_clockRound;
-    Forwarder m_forwarder;
-    GroupGather m_groups;
+    Forwarder m_forwarder{m_node};
     ConditionJudge m_judge;
-    ReplicaInquiry m_inquiry;
-    QuorumReader m_reader;
-    ListingReader m_listings;
-    std::map<RequestId, Unsettled> m_unsettled;
+    ReplicaInquiry m_inquiry{m_node};
+    QuorumReader m_reader{m_node, m_acceptor};
+    ListingReader m_listings{m_node};
     qint64 m_awakeMs = 0; ///< When writes are accepted again after a pause.
     /// Until when this node counts as behind because of a lost link.
     qint64 m_behindUntilMs = 0;

@@ -6,43 +6,69 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <memory>
 #include <tuple>
 
 namespace dynakv::core {
-namespace {
 
-constexpr const char *kJustAwake =
-    "this node was paused and refuses all writes for half a second; nothing was changed, try again";
-
-} // namespace
-
-ClientRequests::ClientRequests(const NodeParts &node)
-    : m_node(node)
-    , m_acceptor(node.records, node.ownMemory, node.clock, node.promises, node.durability)
-    , m_replicator(node.writer, node.records, m_acceptor, node.clock, node.ids)
-    , m_forwarder(node.records, node.ids)
-    , m_judge(
-          node.records, m_replicator,
-          [this](const WriteRequest &write, const Turn &turn) { return refusalOf(write, turn); })
-    , m_inquiry(node.self, node.records, node.ids)
-    , m_reader(node.records, m_acceptor, node.ids)
-    , m_listings(node.ids)
+ClientRequests::ClientRequests(NodeContext &node, const ClusterMemory &clusterMemory,
+                               HintedHandoff &handoff)
+    : Part(node)
+    , m_clusterMemory(clusterMemory)
+    , m_handoff(handoff)
+    , m_judge(node, m_replicator,
+              [this](auto &write, auto &turn) { return refusalOf(write, turn); })
 {
 }
 
 /// Writes without a condition are coordinated here. A conditional write goes to the home of its
 /// key, which judges the conditional writes of that key one after the other.
-void ClientRequests::handle(const Asked<WriteRequest> &write, const Turn &turn)
+void ClientRequests::handle(Asked<WriteRequest> &asked, const Turn &turn)
 {
-    if (isJudged(write.what) && m_node.readiness == Readiness::Ready) {
-        const NodeId home = homeOf(write.what.key);
-        judgeAt(home, linkTowards(home, turn.now.monoMs), write, turn);
-    } else if (needsClocks(write.what, turn)) {
-        // proceed() asks for the clocks. Then continueWith() calls coordinate().
-        m_clockRound.add(write, turn.now.monoMs);
-    } else {
-        coordinate(write, turn); // A node that is not ready refuses it there.
+    const auto answer = [request = asked.request](WriteOutcome outcome, const Turn &later) {
+        later.answer<WriteRequest>(request, std::move(outcome));
+    };
+    if (isJudged(asked.what))
+        return judge({std::move(asked.what), answer}, true, turn);
+    Job<WriteGroup> group{{},
+                          [answer](auto all, auto &later) { answer(std::move(all[0]), later); }};
+    group.what.writes.push_back(std::move(asked.what));
+    write(std::move(group), turn);
+}
+
+/// Conditional writes of a group are judged one by one. Writes of the same key keep their order, so
+/// none of them may come back from its home.
+void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
+{
+    const auto answer = [request = group.request](WriteGroup::Outcome all, const Turn &later) {
+        later.answer<WriteGroup>(request, std::move(all));
+    };
+    if (std::ranges::none_of(group.what.writes, isJudged))
+        return write({std::move(group.what), answer}, turn);
+    const std::size_t count = group.what.writes.size();
+    const auto all = std::make_shared<std::pair<std::size_t, WriteGroup::Outcome>>(count, count);
+    const auto gather = [all, answer](std::size_t place, WriteOutcome outcome, const Turn &later) {
+        auto &[missing, outcomes] = *all;
+        outcomes[place] = std::move(outcome);
+        if (--missing == 0)
+            answer(std::move(outcomes), later);
+    };
+    WriteGroup plain;
+    std::vector<std::size_t> places;
+    for (std::size_t place = 0; place < count; ++place) {
+        if (WriteRequest &each = group.what.writes[place]; isJudged(each)) {
+            judge({std::move(each), std::bind_front(gather, place)}, false, turn);
+        } else {
+            plain.writes.push_back(std::move(each));
+            places.push_back(place);
+        }
     }
+    const auto gatherPlain = [gather, places](WriteGroup::Outcome outcomes, const Turn &later) {
+        for (std::size_t i = 0; i < places.size(); ++i)
+            gather(places[i], std::move(outcomes[i]), later);
+    };
+    if (!places.empty())
+        write({std::move(plain), gatherPlain}, turn);
 }
 
 bool ClientRequests::isJudged(const WriteRequest &write)
@@ -50,10 +76,23 @@ bool ClientRequests::isJudged(const WriteRequest &write)
     return write.isForHome || !write.condition.isEmpty();
 }
 
-bool ClientRequests::needsClocks(const WriteRequest &write, const Turn &turn) const
+/// A strong write first waits for the clocks of a majority, see proceed().
+void ClientRequests::write(Job<WriteGroup> group, const Turn &turn)
 {
-    return turn.replicas > 1 && isStrong(write.concern, turn.replicas) && !write.asOfClock &&
-           !refusalOf(write.concern, false, turn);
+    const WriteRequest &first = group.what.writes.front();
+    if (turn.replicas > 1 && isStrong(first.concern, turn.replicas) && !first.asOfClock &&
+        !refusalOf(first.concern, false, turn))
+        m_clockRound.add(std::move(group), turn.now.monoMs);
+    else
+        coordinate(std::move(group), turn);
+}
+
+void ClientRequests::coordinate(Job<WriteGroup> group, const Turn &turn)
+{
+    if (const auto refused = refusalOf(group.what.writes.front().concern, false, turn))
+        return group.answer(std::vector(group.what.writes.size(), *refused), turn);
+    const auto refusal = [&](const WriteRequest &each) { return refusalForSpace(each, turn); };
+    m_replicator.write(std::move(group), refusal, turn);
 }
 
 /// Returns the member that judges conditional writes of \a key: the one that ranks highest for it
@@ -67,9 +106,9 @@ NodeId ClientRequests::homeOf(QByteArrayView key) const
         if (!isUp(member))
             continue;
         const Link *const link = m_node.links.to(id);
-        const quint32 problems = id == m_node.self ? m_node.problems
-                                 : link != nullptr ? link->last.problems
-                                                   : 0;
+        const quint32 problems = id == m_node.state.node ? m_node.problems
+                                 : link != nullptr       ? link->last.problems
+                                                         : 0;
         highest = std::max(highest, {(problems & kRefusesWrites) == 0, (problems & kSlow) == 0,
                                      hashBytes(key, id), id});
     }
@@ -79,11 +118,16 @@ NodeId ClientRequests::homeOf(QByteArrayView key) const
 void ClientRequests::proceed(const Turn &turn)
 {
     for (bool hasMore = true; hasMore;) {
-        for (const Asked<ReadRequest> &question : m_judge.takeQuestions())
-            handle(question, turn);
+        for (ReadJob &question : m_judge.takeQuestions())
+            ask(std::move(question), turn);
         if (auto question = m_clockRound.takeQuestion(turn.now.monoMs)) {
             question->what.ballot = m_replicator.newBallot(turn.now);
-            handle(*question, turn);
+            const auto then = [this, id = question->request](const Found &found,
+                                                             const Turn &later) {
+                for (Job<WriteGroup> &group : m_clockRound.answered(id, found.outcome, later))
+                    coordinate(std::move(group), later);
+            };
+            ask({question->what, then}, turn);
         }
         const std::vector<Message> replies = m_acceptor.takeOwnReplies();
         for (const Message &reply : replies) {
@@ -92,10 +136,7 @@ void ClientRequests::proceed(const Turn &turn)
             else
                 m_reader.answered(kOwnLink, std::get<CopyReply>(reply), turn);
         }
-        std::vector<Found> found = m_reader.takeFound();
-        for (Found &each : found)
-            continueWith(std::move(each), turn);
-        hasMore = !replies.empty() || !found.empty();
+        hasMore = m_reader.deliver(turn) || !replies.empty();
     }
 }
 
@@ -109,97 +150,73 @@ const Link *ClientRequests::linkTowards(NodeId member, qint64 nowMs) const
     return m_node.links.to(m_node.detector.heardBy(member));
 }
 
+/// Sends \a write to the home of its key. See Forwarder::receive() for \a mayReturn.
+void ClientRequests::judge(Job<WriteRequest> write, bool mayReturn, const Turn &turn)
+{
+    const NodeId home =
+        m_node.readiness == Readiness::Ready ? homeOf(write.what.key) : m_node.state.node;
+    judgeAt(home, linkTowards(home, turn.now.monoMs), std::move(write), mayReturn, turn);
+}
+
 /// Sends \a write over \a link, on its way to \a home. Without a link, this node judges it.
-void ClientRequests::judgeAt(NodeId home, const Link *link, Asked<WriteRequest> write,
+void ClientRequests::judgeAt(NodeId home, const Link *link, Job<WriteRequest> write, bool mayReturn,
                              const Turn &turn)
 {
-    const MemberRecord *const judge = m_node.members.find(home);
-    if (home != m_node.self && link != nullptr && judge != nullptr &&
-        turn.now.monoMs >= m_awakeMs) {
+    if (link != nullptr && m_node.members.find(home) != nullptr && turn.now.monoMs >= m_awakeMs) {
         // The home waits for a majority, and this node also waits for its own copy.
         if (write.what.concern.kind == WriteConcern::Kind::Reachable)
             write.what.concern = {WriteConcern::Kind::Quorum};
-        m_forwarder.forward(write, *judge, link->id, turn);
+        m_forwarder.forward(std::move(write), home, link->id, mayReturn, turn);
     } else if (auto refused = refusalOf(write.what.concern, true, turn)) {
-        turn.answer(write.replyTo(), *std::move(refused));
+        write.answer(*std::move(refused), turn);
     } else {
         m_judge.add(std::move(write), turn);
     }
 }
 
-void ClientRequests::receive(const Link &link, const ForwardedWrite &forwarded, const Turn &turn)
+/// A reply that several parts may have asked for goes to all of them. Each knows its own ids.
+void ClientRequests::receive(const Link &link, const Message &message, const Turn &turn)
 {
-    const auto request = m_forwarder.accept(link.id, forwarded);
-    if (!request) {
-        WriteOutcome outcome{.status = WriteOutcome::Status::NotReady};
-        outcome.detail = "a node that judges or passes on this write has too much to do; try again";
-        return turn.send(link.id, ForwardedOutcome{forwarded.id, outcome});
-    }
-    judgeAt(forwarded.home, m_node.links.to(forwarded.home),
-            {*request, forwarded.write, Asker::Forwarder}, turn);
-}
-
-void ClientRequests::receive(const Link &link, const ForwardedOutcome &outcome, const Turn &turn)
-{
-    if (auto refused = m_forwarder.receive(link.id, outcome, turn))
-        judgeAt(m_node.self, nullptr, *std::move(refused), turn);
-}
-
-void ClientRequests::answered(ReplyTo to, std::vector<WriteOutcome> outcomes, const Turn &turn)
-{
-    if (to.asker == Asker::Forwarder)
-        m_forwarder.answered(to.request, std::move(outcomes.front()), turn);
-    else if (to.asker == Asker::Judge)
-        m_judge.answered(to.request, outcomes.front(), turn);
-    else if (to.asker == Asker::Reader)
-        settled(std::move(m_unsettled.extract(to.request).mapped()), outcomes.front(), turn);
-    else
-        m_groups.answered(to.request, std::move(outcomes), turn);
-}
-
-void ClientRequests::coordinate(const Asked<WriteRequest> &write, const Turn &turn)
-{
-    if (auto refused = refusalOf(write.what, turn))
-        return turn.answer(write.replyTo(), *std::move(refused));
-    m_replicator.write(write, ++m_node.ids, turn);
-}
-
-/// Conditional writes of a group are handled one by one. Writes of the same key keep their order.
-void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
-{
-    if (std::ranges::none_of(group.what.writes, isJudged)) {
-        if (needsClocks(group.what.writes.front(), turn))
-            return m_clockRound.add(std::move(group), turn.now.monoMs);
-        return coordinate(group, turn);
-    }
-    m_groups.begin(group.request, group.what.writes.size());
-    Asked<WriteGroup> here{.asker = Asker::Group};
-    std::vector<std::size_t> places;
-    for (std::size_t i = 0; i < group.what.writes.size(); ++i) {
-        WriteRequest &write = group.what.writes[i];
-        if (isJudged(write)) {
-            handle(Asked<WriteRequest>{m_groups.alone(i), std::move(write), Asker::Group}, turn);
-        } else {
-            here.what.writes.push_back(std::move(write));
-            places.push_back(i);
-        }
-    }
-    if (here.what.writes.empty())
-        return;
-    here.request = m_groups.together(std::move(places));
-    handle(here, turn);
-}
-
-void ClientRequests::coordinate(Asked<WriteGroup> &group, const Turn &turn)
-{
-    if (const auto refused = refusalOf(group.what.writes.front().concern, false, turn)) {
-        turn.answer(group.replyTo(), std::vector(group.what.writes.size(), *refused));
-        return;
-    }
-    m_replicator.writeGroup(
-        std::move(group),
-        [this, &turn](const WriteRequest &write) { return refusalForSpace(write, turn); },
-        ++m_node.ids, turn);
+    const Cases table{
+        [&](const Push &push) { m_acceptor.receive(link.id, push, turn); },
+        [&](const PushAck &ack) {
+            m_replicator.acknowledged(link.id, ack, isSound(link.theirs->node), turn);
+            m_reader.answered(link.id, ack, turn);
+        },
+        [&](const ForwardedWrite &sent) {
+            if (auto write = m_forwarder.accept(link.id, sent, turn))
+                judgeAt(sent.home, m_node.links.to(sent.home), *std::move(write), false, turn);
+        },
+        [&](const ForwardedOutcome &outcome) {
+            if (auto refused = m_forwarder.receive(link.id, outcome, turn))
+                judgeAt(m_node.state.node, nullptr, *std::move(refused), false, turn);
+        },
+        [&](const CopyRequest &request) {
+            if (auto reply = m_acceptor.ask(link.id, request, turn)) {
+                reply->isBehind = isBehind(turn.now.monoMs);
+                turn.send(link.id, *reply);
+            }
+        },
+        [&](const CopyReply &reply) {
+            m_node.clock.observe(reply.clock, turn.now);
+            m_inquiry.answered(link.id, reply, turn);
+            m_reader.answered(link.id, reply, turn);
+        },
+        [&](const FetchReply &reply) {
+            for (const Record &record : reply.records)
+                m_node.clock.observe(record.version.clock, turn.now);
+            m_reader.answered(link.id, reply, turn);
+        },
+        [&](const ListRequest &request) {
+            if (m_node.readiness == Readiness::Ready)
+                turn.out.push_back(AnswerListing{link.id, request});
+            else
+                turn.send(link.id, ListReply{request.id});
+        },
+        [&](const ListReply &reply) { m_listings.answered(link.id, reply, turn); },
+        [](const auto &) {},
+    };
+    std::visit(table, message);
 }
 
 /// Acknowledges the push of a peer, or pushes the write of a client to the other members.
@@ -214,25 +231,14 @@ bool ClientRequests::committed(const Committed &committed, const Turn &turn)
         return true;
     }
     if (const auto *const written = m_replicator.coordinatedAs(committed.ticket); written && isDone)
-        m_node.handoff.missed(absentMembers(), *written);
+        m_handoff.missed(absentMembers(), *written);
     auto pushes = m_replicator.committed(committed, recipients(turn.now.monoMs), turn);
     if (!pushes)
         return false;
     for (SentPush &push : *pushes)
-        m_node.handoff.pushed(m_node.links.at(push.link).theirs->node, push.id,
-                              std::move(push.keys), turn.now.monoMs);
+        m_handoff.pushed(m_node.links.at(push.link).theirs->node, push.id, std::move(push.keys),
+                         turn.now.monoMs);
     return true;
-}
-
-void ClientRequests::receive(const Link &link, const Push &push, const Turn &turn)
-{
-    m_acceptor.receive(link.id, push, ++m_node.ids, turn);
-}
-
-void ClientRequests::receive(const Link &link, const PushAck &ack, const Turn &turn)
-{
-    m_replicator.acknowledged(link.id, ack, isSound(link.theirs->node), turn);
-    m_reader.answered(link.id, ack, turn);
 }
 
 void ClientRequests::expire(const Turn &turn)
@@ -241,10 +247,10 @@ void ClientRequests::expire(const Turn &turn)
     if (m_replicator.hasWrites()) {
         for (const auto &[peer, link] : m_node.links.byPeer()) {
             if (!m_node.detector.isOnTime(peer, nowMs))
-                m_replicator.stopWaitingFor(link, turn);
+                m_replicator.stopWaitingFor(link->id, turn);
         }
         for (const LinkId link : m_replicator.expire(turn)) {
-            m_node.handoff.tookTooLong(m_node.links.at(link).theirs->node, nowMs);
+            m_handoff.tookTooLong(m_node.links.at(link).theirs->node, nowMs);
             m_node.links.beatAt(m_node.links.at(link), nowMs); // The member has to know at once.
         }
     }
@@ -298,11 +304,13 @@ std::vector<Recipient> ClientRequests::recipients(qint64 nowMs) const
     using Pace = Recipient::Pace;
     std::vector<Recipient> recipients;
     recipients.reserve(m_node.links.byPeer().size());
-    for (const auto &[peer, id] : m_node.links.byPeer()) {
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
         // A member that is catching up reads from others, so that writes need not wait for it.
-        const bool isPrompt = isCaughtUp(peer, m_node.links.at(id)) && !m_node.handoff.isSlow(peer);
+        const bool isPrompt = isCaughtUp(*link) && !m_handoff.isSlow(peer);
         const bool isHeard = m_node.detector.isOnTime(peer, nowMs);
-        recipients.push_back({id, !isHeard ? Pace::Silent : isPrompt ? Pace::Prompt : Pace::Slow});
+        recipients.push_back({link->id, !isHeard   ? Pace::Silent
+                                        : isPrompt ? Pace::Prompt
+                                                   : Pace::Slow});
     }
     return recipients;
 }
@@ -312,7 +320,8 @@ std::vector<NodeId> ClientRequests::absentMembers() const
 {
     std::vector<NodeId> absent;
     for (const auto &[id, member] : m_node.members.all()) {
-        if (id != m_node.self && member.state != MemberState::Left && !m_node.links.isLinked(id))
+        if (id != m_node.state.node && member.state != MemberState::Left &&
+            !m_node.links.isLinked(id))
             absent.push_back(id);
     }
     return absent;
@@ -330,8 +339,7 @@ int ClientRequests::reachableMembers(qint64 nowMs) const
     const auto isReachable = [this, nowMs](const auto &each) {
         return isSound(each.first) && m_node.detector.isOnTime(each.first, nowMs);
     };
-    return 1 + static_cast<int>(std::count_if(m_node.links.byPeer().begin(),
-                                              m_node.links.byPeer().end(), isReachable));
+    return 1 + static_cast<int>(std::ranges::count_if(m_node.links.byPeer(), isReachable));
 }
 
 std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
@@ -347,45 +355,31 @@ std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
 std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteConcern &concern,
                                                       bool isConditional, const Turn &turn) const
 {
+    using Status = WriteOutcome::Status;
     const int replicas = turn.replicas;
-    if (auto reason = refusalOfAll(turn.now)) {
-        reason->replicas = replicas;
-        return reason;
-    }
-    int required = requiredOf(concern, replicas);
-    if (isConditional)
-        required = std::max(required, majorityOf(replicas));
-    WriteOutcome refused{.status = WriteOutcome::Status::NotReady, .required = required};
-    refused.replicas = replicas;
-    if (required > replicas) {
-        refused.detail = "the cluster has only " + base::api::countText(replicas, "member");
-        return refused;
-    }
+    const int required =
+        std::max(requiredOf(concern, replicas), isConditional ? majorityOf(replicas) : 1);
+    const auto refusal = [&](const QByteArray &detail, Status status = Status::NotReady) {
+        return WriteOutcome{
+            .status = status, .required = required, .replicas = replicas, .detail = detail};
+    };
+    if (m_node.readiness != Readiness::Ready)
+        return refusal(m_node.detail);
+    if (turn.now.monoMs < m_awakeMs)
+        return refusal("this node was paused and refuses all writes for half a second; nothing was "
+                       "changed, try again");
+    if ((m_node.problems & bitOf(ProblemKind::FileBroken)) != 0)
+        return refusal("the disk of this node fails; nothing was changed");
+    if (const QByteArray fault = clockFault(); !fault.isEmpty())
+        return refusal(fault, Status::ClockOff);
+    if (required > replicas)
+        return refusal("the cluster has only " + base::api::countText(replicas, "member"));
     const int reached = required > 1 ? reachableMembers(turn.now.monoMs) : 1;
     if (required <= reached)
         return std::nullopt;
-    refused.detail = QByteArray::number(required) + " of " + QByteArray::number(replicas) +
-                     " members must store this write, and this node reaches only " +
-                     QByteArray::number(reached) + ", itself included; nothing was changed";
-    return refused;
-}
-
-/// Returns why this node coordinates no write at all now.
-std::optional<WriteOutcome> ClientRequests::refusalOfAll(Time now) const
-{
-    using Status = WriteOutcome::Status;
-    const auto reason = [](Status status, const QByteArray &detail) {
-        return WriteOutcome{.status = status, .detail = detail};
-    };
-    if (m_node.readiness != Readiness::Ready)
-        return reason(Status::NotReady, m_node.detail);
-    if (now.monoMs < m_awakeMs)
-        return reason(Status::NotReady, kJustAwake);
-    if ((m_node.problems & bitOf(ProblemKind::FileBroken)) != 0)
-        return reason(Status::NotReady, "the disk of this node fails; nothing was changed");
-    if (const QByteArray fault = clockFault(); !fault.isEmpty())
-        return reason(Status::ClockOff, fault);
-    return std::nullopt;
+    return refusal(QByteArray::number(required) + " of " + QByteArray::number(replicas) +
+                   " members must store this write, and this node reaches only " +
+                   QByteArray::number(reached) + ", itself included; nothing was changed");
 }
 
 QByteArray ClientRequests::clockFault() const
@@ -401,17 +395,17 @@ QByteArray ClientRequests::clockFault() const
     }
     // Neither clock has a majority, so either can be the wrong one.
     const auto &[id, link] = *std::ranges::find_if(
-        links.byPeer(), [&links](const auto &each) { return links.at(each.second).isClockOff(); });
+        links.byPeer(), [](const auto &each) { return each.second->isClockOff(); });
     const MemberRecord *const peer = m_node.members.find(id);
     return "the clocks of this node and of " + (peer ? peer->api.toString() : "a peer") +
-           " differ by " + base::api::durationText(std::abs(links.at(link).clockOffsetMs)) +
+           " differ by " + base::api::durationText(std::abs(link->clockOffsetMs)) +
            "; set the one that is wrong";
 }
 
 std::optional<WriteOutcome> ClientRequests::refusalForSpace(const WriteRequest &write,
                                                             const Turn &turn) const
 {
-    auto reason = m_node.clusterMemory.refusalOf(write);
+    auto reason = m_clusterMemory.refusalOf(write);
     if (!reason)
         return std::nullopt;
     return WriteOutcome{.status = WriteOutcome::Status::NoSpace,

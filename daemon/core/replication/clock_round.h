@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/replication/quorum_reader.h"
+#include "daemon/core/turn.h"
 
 #include <deque>
-#include <variant>
 
 namespace dynakv::core {
 
@@ -14,23 +13,23 @@ namespace dynakv::core {
 class ClockRound
 {
 public:
-    using Write = std::variant<Asked<WriteRequest>, Asked<WriteGroup>>;
-
-    void add(Write write, qint64 nowMs);
-    /// Returns the question that has to be asked now, if any.
+    void add(Job<WriteGroup> group, qint64 nowMs);
+    /// Returns the question that has to be asked now, if any, with a number of this class.
     std::optional<Asked<ReadRequest>> takeQuestion(qint64 nowMs);
     /// Returns the writes that may be stamped now, in their order, each with the time it has left.
     /// Refuses them if the question has failed.
-    std::vector<Write> answered(const Found &found, const Turn &turn);
+    std::vector<Job<WriteGroup>> answered(RequestId question, const ReadOutcome &outcome,
+                                          const Turn &turn);
     /// Refuses the writes whose time is up.
     void expire(const Turn &turn);
 
 private:
-    struct Waiting
+    struct Waiting : Job<WriteGroup>
     {
-        Write write;
         qint64 deadlineMs = 0;
         RequestId question = 0; ///< The first one that begins after the write arrived.
+
+        void refuse(const QByteArray &why, const Turn &turn) const;
     };
 
     std::deque<Waiting> m_waiting;

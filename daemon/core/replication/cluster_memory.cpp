@@ -13,15 +13,15 @@ std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille) const
     const auto text = [](const QByteArray &member, quint32 used) {
         return member + " uses " + QByteArray::number(used / 10) + " % of its memory limit";
     };
-    if (const quint32 used = m_ownMemory.usedPermille(); used > permille)
+    if (const quint32 used = m_node.ownMemory.usedPermille(); used > permille)
         return text("this node", used);
     if (m_peersPermille <= permille)
         return std::nullopt;
-    for (const auto &[id, link] : m_links.all()) {
+    for (const auto &[id, link] : m_node.links.all()) {
         const quint32 used = link.last.memoryUsedPermille;
         if (used <= permille || !link.isEstablished)
             continue;
-        const MemberRecord *member = m_members.find(link.theirs->node);
+        const MemberRecord *member = m_node.members.find(link.theirs->node);
         if (member != nullptr && member->state < MemberState::Down)
             return text("member " + toHex16(member->id) + " at " + member->api.toString(), used);
     }
@@ -30,7 +30,7 @@ std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille) const
 
 std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write) const
 {
-    if (write.kind == RecordKind::Tombstone && m_records.stampOf(write.key))
+    if (write.kind == RecordKind::Tombstone && m_node.records.stampOf(write.key))
         return std::nullopt;
     if (const auto full = fullMember(OwnMemory::kFullPermille)) {
         return "the memory is full: " + *full +
@@ -40,7 +40,7 @@ std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write) co
     record.key = write.key;
     record.contentType = write.contentType;
     record.value = write.value;
-    if (m_ownMemory.hasRoomFor(record))
+    if (m_node.ownMemory.hasRoomFor(record))
         return std::nullopt;
     return "the memory of this node has no room for a value of " +
            QByteArray::number(write.value.size()) +
@@ -49,7 +49,7 @@ std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write) co
 
 bool ClusterMemory::hasNews()
 {
-    const quint32 permille = m_ownMemory.usedPermille();
+    const quint32 permille = m_node.ownMemory.usedPermille();
     return permille / 10 > std::exchange(m_toldPermille, permille) / 10;
 }
 
@@ -57,7 +57,7 @@ bool ClusterMemory::tick(const Turn &turn)
 {
     if (m_peersPermille > OwnMemory::kEasedPermille) {
         m_peersPermille = 0; // The fullest peer may have more room now, or be gone.
-        for (const auto &[id, link] : m_links.all())
+        for (const auto &[id, link] : m_node.links.all())
             m_peersPermille = std::max(m_peersPermille, link.last.memoryUsedPermille);
     }
     const auto full = fullMember(m_isFull ? OwnMemory::kEasedPermille : OwnMemory::kFullPermille);
@@ -65,13 +65,11 @@ bool ClusterMemory::tick(const Turn &turn)
         return false;
     m_isFull = full.has_value();
     if (m_isFull)
-        turn.log(Log::Level::Warning,
-                 "the memory is full: " + *full +
-                     " (--max-memory); values of clients are refused, deletes of "
-                     "keys that exist pass");
+        turn.warn("the memory is full: " + *full +
+                  " (--max-memory); values of clients are refused, deletes of "
+                  "keys that exist pass");
     else
-        turn.log(Log::Level::Info,
-                 "the memory is no longer full: values of clients are taken again");
+        turn.info("the memory is no longer full: values of clients are taken again");
     return true;
 }
 

@@ -1,26 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/links.h"
-#include "daemon/core/membership/member_table.h"
-#include "daemon/core/replication/own_memory.h"
-#include "daemon/core/turn.h"
+#include "daemon/core/node_context.h"
 
 namespace dynakv::core {
 
 /// Refuses clients' values as soon as the memory of one member is full, since each value needs room
 /// at every replica. OwnMemory is the part of this node.
-class ClusterMemory
+class ClusterMemory : Observer
 {
 public:
-    ClusterMemory(const RecordSource &records, const OwnMemory &ownMemory,
-                  const MemberTable &members, const Links &links)
-        : m_records(records)
-        , m_ownMemory(ownMemory)
-        , m_members(members)
-        , m_links(links)
-    {
-    }
+    using Observer::Observer;
 
     /// Returns why there is no room for \a write, or nothing. Deleting an existing key is always
     /// possible, since that frees memory.
@@ -36,10 +26,6 @@ public:
 private:
     [[nodiscard]] std::optional<QByteArray> fullMember(quint32 permille) const;
 
-    const RecordSource &m_records;
-    const OwnMemory &m_ownMemory;
-    const MemberTable &m_members;
-    const Links &m_links;
     quint32 m_peersPermille = 0; ///< No peer uses more of its limit; maybe all use less.
     quint32 m_toldPermille = 0;  ///< What the peers know of this node.
     bool m_isFull = false;       ///< Whether the log says so.

@@ -24,7 +24,7 @@ WriteRequest takeOverOf(const Record &record, const Turn &turn)
 
 } // namespace
 
-void ConditionJudge::add(Asked<WriteRequest> write, const Turn &turn)
+void ConditionJudge::add(Job<WriteRequest> write, const Turn &turn)
 {
     const auto [at, isNew] = m_queues.try_emplace(write.what.key);
     const qint64 deadlineMs = turn.now.monoMs + write.what.timeoutMs;
@@ -49,22 +49,24 @@ void ConditionJudge::ask(Queues::iterator at, const Turn &turn)
     read.timeoutMs = static_cast<int>(first.deadlineMs - turn.now.monoMs);
     // A promise disturbs other writers, and a condition that fails usually needs none.
     if (++queue.rounds > 1 ||
-        first.write.what.condition.holds(liveTagOf(m_records.find(at->first), turn)))
+        first.what.condition.holds(liveTagOf(m_node.records.find(at->first), turn)))
         read.ballot = m_replicator.newBallot(turn.now);
-    m_questions.push_back({++m_lastId, std::move(read), Asker::Judge});
+    const auto then = [this, at, question = ++m_lastId](const Found &found, const Turn &later) {
+        decide(at, question, found, later);
+    };
+    m_questions.push_back({std::move(read), then});
 }
 
-void ConditionJudge::answered(const Found &found, const Turn &turn)
+void ConditionJudge::decide(Queues::iterator at, RequestId question, const Found &found,
+                            const Turn &turn)
 {
-    const auto at = m_queues.find(found.read.what.key);
     Queue &queue = at->second;
     const auto &record = found.outcome.record;
     const auto live = liveTagOf(record, turn);
     const bool isFinal = found.outcome.isSettled && !(record && record->isExpired(turn.wallMs()));
-    while (!queue.writes.empty() && queue.writes.front().arrived < found.read.request) {
+    while (!queue.writes.empty() && queue.writes.front().arrived < question) {
         const Waiting &first = queue.writes.front();
-        const bool holds =
-            first.write.what.condition.holds(live) && (live || !first.write.what.keepsValue);
+        const bool holds = first.what.condition.holds(live) && (live || !first.what.keepsValue);
         if (found.outcome.status != ReadOutcome::Status::Done) {
             if (turn.now.monoMs >= found.deadlineMs && first.deadlineMs > found.deadlineMs)
                 break; // It has more time than the write for which the question was asked.
@@ -85,12 +87,11 @@ void ConditionJudge::answered(const Found &found, const Turn &turn)
         } else if (turn.now.monoMs >= first.deadlineMs) {
             answerFirst(queue, noMajority(kUndecided, turn), turn);
         } else {
-            WriteRequest write = holds ? first.write.what : takeOverOf(*record, turn);
+            WriteRequest write = holds ? first.what : takeOverOf(*record, turn);
             write.timeoutMs = static_cast<int>(first.deadlineMs - turn.now.monoMs);
-            const auto client = holds ? std::optional(first.write.replyTo()) : std::nullopt;
             if (auto refused = m_refusal(write, turn))
                 answerFirst(queue, *std::move(refused), turn);
-            else if (found.isPromised && propose(at, std::move(write), found, client, turn))
+            else if (found.isPromised && propose(at, std::move(write), found, holds, turn))
                 return;
             else
                 break;
@@ -100,10 +101,10 @@ void ConditionJudge::answered(const Found &found, const Turn &turn)
 }
 
 bool ConditionJudge::propose(Queues::iterator at, WriteRequest write, const Found &found,
-                             std::optional<ReplyTo> client, const Turn &turn)
+                             bool isForClient, const Turn &turn)
 {
     const auto &old = found.outcome.record;
-    const Version ballot = *found.read.what.ballot;
+    const Version ballot = *found.read.ballot;
     Record record = write.keepsValue ? *old : recordOf(WriteRequest(write), ballot, turn);
     if (write.keepsValue) {
         record.takeOver(ballot);
@@ -111,31 +112,28 @@ bool ConditionJudge::propose(Queues::iterator at, WriteRequest write, const Foun
             record.expiresAtMs = turn.wallMs() + *write.ttlMs;
     }
     const KeyState judged = old ? KeyState{old->version, old->isLive(turn.wallMs())} : KeyState{};
-    if (!m_replicator.propose({++m_lastId, std::move(write), Asker::Judge}, std::move(record),
-                              judged, turn))
+    const auto client = isForClient ? at->second.writes.front().answer : nullptr;
+    const auto then = [this, at, client](const auto &outcomes, const Turn &later) {
+        const WriteOutcome &outcome = outcomes.front();
+        Queue &queue = at->second;
+        if (client)
+            client(outcome, later);
+        if (client || outcome.status == WriteOutcome::Status::Done)
+            queue.rounds = 0;
+        else if (queue.rounds >= kQuickRoundsMax && !queue.writes.empty())
+            answerFirst(queue, noMajority(outcome.detail, later), later);
+        ask(at, later);
+    };
+    if (!m_replicator.propose({{{std::move(write)}}, then}, std::move(record), judged, turn))
         return false;
-    m_proposals.emplace(m_lastId, Proposal{at, client});
-    if (client)
+    if (isForClient)
         at->second.writes.pop_front();
     return true;
 }
 
-void ConditionJudge::answered(RequestId proposal, const WriteOutcome &outcome, const Turn &turn)
-{
-    const Proposal done = m_proposals.extract(proposal).mapped();
-    Queue &queue = done.queue->second;
-    if (done.client)
-        turn.answer(*done.client, outcome);
-    if (done.client || outcome.status == WriteOutcome::Status::Done)
-        queue.rounds = 0;
-    else if (queue.rounds >= kQuickRoundsMax && !queue.writes.empty())
-        answerFirst(queue, noMajority(outcome.detail, turn), turn);
-    ask(done.queue, turn);
-}
-
 void ConditionJudge::answerFirst(Queue &queue, WriteOutcome outcome, const Turn &turn)
 {
-    turn.answer(queue.writes.front().write.replyTo(), std::move(outcome));
+    queue.writes.front().answer(std::move(outcome), turn);
     queue.writes.pop_front();
     queue.rounds = 0;
 }
@@ -147,7 +145,7 @@ void ConditionJudge::tick(const Turn &turn)
         std::erase_if(at->second.writes, [&turn](const Waiting &each) {
             if (turn.now.monoMs < each.deadlineMs)
                 return false;
-            turn.answer(each.write.replyTo(), noMajority(kUndecided, turn));
+            each.answer(noMajority(kUndecided, turn), turn);
             return true;
         });
         if (at->second.isResting)

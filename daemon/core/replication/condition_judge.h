@@ -21,25 +21,22 @@ namespace dynakv::core {
 ///
 /// Usually one member, the home of the key, does this. Two at once are safe, but outbid each other.
 /// The driver and the Forwarder limit the number of writes.
-class ConditionJudge
+class ConditionJudge : Observer
 {
 public:
     /// Returns why this node cannot coordinate a write now.
     using Refusal = std::function<std::optional<WriteOutcome>(const WriteRequest &, const Turn &)>;
 
-    ConditionJudge(const RecordSource &records, Replicator &replicator, Refusal refusal)
-        : m_records(records)
+    ConditionJudge(const NodeContext &node, Replicator &replicator, Refusal refusal)
+        : Observer(node)
         , m_replicator(replicator)
         , m_refusal(std::move(refusal))
     {
     }
 
-    void add(Asked<WriteRequest> write, const Turn &turn);
+    void add(Job<WriteRequest> write, const Turn &turn);
     /// Takes the reads that have to be begun.
-    std::vector<Asked<ReadRequest>> takeQuestions() { return std::exchange(m_questions, {}); }
-    void answered(const Found &found, const Turn &turn);
-    /// Takes the outcome of a record that it has proposed.
-    void answered(RequestId proposal, const WriteOutcome &outcome, const Turn &turn);
+    std::vector<ReadJob> takeQuestions() { return std::exchange(m_questions, {}); }
     /// Refuses the writes whose time is up, and asks again for keys that rest.
     void tick(const Turn &turn);
 
@@ -47,9 +44,8 @@ private:
     /// After this many rounds in a row without a decision, a key gets one round in each tick.
     static constexpr int kQuickRoundsMax = 4;
 
-    struct Waiting
+    struct Waiting : Job<WriteRequest>
     {
-        Asked<WriteRequest> write = {};
         qint64 deadlineMs = 0;
         RequestId arrived = 0; ///< Only a question with a greater id can decide this write.
     };
@@ -61,23 +57,17 @@ private:
         bool isResting = false;
     };
     using Queues = std::map<QByteArray, Queue>;
-    struct Proposal
-    {
-        Queues::iterator queue;
-        std::optional<ReplyTo> client = {}; ///< Nothing for a take-over.
-    };
 
     void ask(Queues::iterator at, const Turn &turn);
-    bool propose(Queues::iterator at, WriteRequest write, const Found &found,
-                 std::optional<ReplyTo> client, const Turn &turn);
+    void decide(Queues::iterator at, RequestId question, const Found &found, const Turn &turn);
+    bool propose(Queues::iterator at, WriteRequest write, const Found &found, bool isForClient,
+                 const Turn &turn);
     static void answerFirst(Queue &queue, WriteOutcome outcome, const Turn &turn);
 
-    const RecordSource &m_records;
     Replicator &m_replicator;
     Refusal m_refusal;
     Queues m_queues;
-    std::map<RequestId, Proposal> m_proposals;
-    std::vector<Asked<ReadRequest>> m_questions;
+    std::vector<ReadJob> m_questions;
     RequestId m_lastId = 0;
 };
 

@@ -16,7 +16,7 @@ void DiskSpace::refused(const QByteArray &why, const Turn &turn)
     if (!m_whyFull.isEmpty())
         return;
     m_whyFull = why.isEmpty() ? QByteArray("the disk is full") : why;
-    turn.log(Log::Level::Warning, m_whyFull);
+    turn.warn(m_whyFull);
 }
 
 void DiskSpace::wrote(const QByteArray &fault, const Turn &turn)
@@ -25,9 +25,9 @@ void DiskSpace::wrote(const QByteArray &fault, const Turn &turn)
         return;
     m_fault = fault;
     if (fault.isEmpty())
-        turn.log(Log::Level::Info, "the disk takes writes again");
+        turn.info("the disk takes writes again");
     else
-        turn.log(Log::Level::Warning, "the disk does not take writes: " + fault);
+        turn.warn("the disk does not take writes: " + fault);
 }
 
 bool DiskSpace::tick(const DiskUse &use, qint64 waitMs, const Turn &turn)
@@ -40,7 +40,7 @@ bool DiskSpace::tick(const DiskUse &use, qint64 waitMs, const Turn &turn)
         refused(use.whyFull, turn);
     } else if (!m_whyFull.isEmpty() && nowMs - m_fullMs >= kCalmMs) {
         m_whyFull.clear();
-        turn.log(Log::Level::Info, "the disk has space again: writes are taken");
+        turn.info("the disk has space again: writes are taken");
     }
     const bool hasLagged = lags();
     if (waitMs >= kLongWaitMs)

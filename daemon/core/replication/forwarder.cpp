@@ -4,146 +4,122 @@
 namespace dynakv::core {
 namespace {
 
-constexpr std::size_t kIncomingMax = 10'000;
+using Status = WriteOutcome::Status;
+
+/// Limit for the writes of peers. Each counts with kOverheadBytes more, which limits their number.
 constexpr qsizetype kIncomingBytesMax = qsizetype{64} << 20;
+constexpr qsizetype kOverheadBytes = 4096;
 /// Time for the home's answer to arrive, beyond the time-out of the write.
 constexpr qint64 kReturnMs = 250;
 
 } // namespace
 
-void Forwarder::forward(const Asked<WriteRequest> &write, const MemberRecord &home, LinkId link,
+void Forwarder::forward(Job<WriteRequest> write, NodeId home, LinkId link, bool mayReturn,
                         const Turn &turn)
 {
-    const quint64 id = ++m_ids;
-    m_outgoing.emplace(id, Outgoing{write,
-                                    home.api.toString(),
-                                    link,
-                                    turn.now.monoMs + write.what.timeoutMs + kReturnMs,
-                                    {}});
-    turn.send(link, ForwardedWrite{id, write.what, home.id});
+    const qint64 deadlineMs = turn.now.monoMs + write.what.timeoutMs + kReturnMs;
+    turn.send(link, ForwardedWrite{++m_node.ids, write.what, home});
+    m_outgoing.emplace(m_node.ids, Outgoing{std::move(write), link, deadlineMs, mayReturn});
 }
 
-std::optional<Asked<WriteRequest>> Forwarder::receive(LinkId link, const ForwardedOutcome &outcome,
-                                                      const Turn &turn)
+std::optional<Job<WriteRequest>> Forwarder::receive(LinkId link, const ForwardedOutcome &outcome,
+                                                    const Turn &turn)
 {
-    using Status = WriteOutcome::Status;
     const auto it = m_outgoing.find(outcome.id);
-    if (it == m_outgoing.end() || it->second.link != link || it->second.done)
+    if (it == m_outgoing.end() || it->second.link != link)
         return std::nullopt;
-    const Status status = outcome.outcome.status;
-    if (status == Status::Done && !holds(it->second.what.key, outcome.outcome.version)) {
-        it->second.done = outcome.outcome;
-        m_awaited.emplace(it->second.what.key, outcome.id);
-        return std::nullopt;
-    }
     Outgoing write = std::move(m_outgoing.extract(it).mapped());
+    write.outcome = outcome.outcome;
     write.what.timeoutMs = static_cast<int>(write.deadlineMs - kReturnMs - turn.now.monoMs);
+    const Status status = write.outcome.status;
     const bool isRefused =
         status == Status::NotReady || status == Status::NoSpace || status == Status::ClockOff;
-    // Not for the writes of a group, which must keep their order.
-    if (isRefused && write.asker == Asker::Client && write.what.timeoutMs > 0)
+    if (isRefused && write.mayReturn && write.what.timeoutMs > 0)
         return write;
-    answer(write, outcome.outcome, turn);
+    if (status == Status::Done && !isStored(write))
+        m_done.emplace(QByteArray(write.what.key), std::move(write));
+    else
+        write.answer(write.outcome, turn);
     return std::nullopt;
-}
-
-/// Answers a write that was forwarded. If it was passed on for another member, that one gets the
-/// record first, because the home may not reach it.
-void Forwarder::answer(const Outgoing &write, WriteOutcome outcome, const Turn &turn)
-{
-    const bool isForPeer = write.asker == Asker::Forwarder;
-    const LinkId peer = isForPeer ? m_incoming.at(write.request).link : 0;
-    if (peer != 0 && outcome.status == WriteOutcome::Status::Done) {
-        if (auto record = m_records.find(write.what.key))
-            turn.send(peer, Push{++m_ids, {*std::move(record)}});
-    }
-    // The reason is one of the home: its disk is full, for example, not this node's.
-    if (!outcome.detail.isEmpty() && !isForPeer)
-        outcome.detail = write.home + ", which judges this write, says: " + outcome.detail;
-    turn.answer(write.replyTo(), std::move(outcome));
 }
 
 void Forwarder::stored(const Record &record, const Turn &turn)
 {
-    auto [at, end] = m_awaited.equal_range(record.key);
-    while (at != end) {
-        const auto write = m_outgoing.find(at->second);
-        if (write->second.done->version > record.version) {
-            ++at;
-            continue;
+    for (auto [at, end] = m_done.equal_range(record.key); at != end;) {
+        if (const auto write = at++; write->second.outcome.version <= record.version) {
+            write->second.answer(write->second.outcome, turn);
+            m_done.erase(write);
         }
-        answer(write->second, *write->second.done, turn);
-        m_outgoing.erase(write);
-        at = m_awaited.erase(at);
     }
 }
 
-std::optional<RequestId> Forwarder::accept(LinkId link, const ForwardedWrite &write)
+std::optional<Job<WriteRequest>> Forwarder::accept(LinkId link, const ForwardedWrite &write,
+                                                   const Turn &turn)
 {
-    const qsizetype bytes = write.write.key.size() + write.write.value.size();
-    if (m_incoming.size() >= kIncomingMax || m_incomingBytes + bytes > kIncomingBytesMax)
+    const qsizetype bytes = write.write.key.size() + write.write.value.size() + kOverheadBytes;
+    if (m_incomingBytes + bytes > kIncomingBytesMax) {
+        const char *const why =
+            "a node that judges or passes on this write has too much to do; try again";
+        turn.send(link, ForwardedOutcome{write.id, refusalOf(write.write, why)});
         return std::nullopt;
-    const RequestId request = ++m_lastIncoming;
-    m_incoming.emplace(request, Incoming{link, write.id, bytes});
+    }
     m_incomingBytes += bytes;
-    return request;
+    const bool isPassedOn = m_node.links.isLinked(write.home);
+    const auto answer = [=, this](WriteOutcome outcome, const Turn &later) {
+        m_incomingBytes -= bytes;
+        if (!m_node.links.all().contains(link))
+            return;
+        // The home may not reach the peer, so the peer gets the record from this node.
+        if (isPassedOn && outcome.status == Status::Done) {
+            if (auto record = m_node.records.find(write.write.key))
+                later.send(link, Push{++m_node.ids, {*std::move(record)}});
+        }
+        if (!isPassedOn && !outcome.detail.isEmpty())
+            outcome.detail.prepend(m_node.members.self().api.toString() +
+                                   ", which judges this write, says: ");
+        later.send(link, ForwardedOutcome{write.id, std::move(outcome)});
+    };
+    return Job<WriteRequest>{write.write, answer};
 }
 
-void Forwarder::answered(RequestId request, WriteOutcome outcome, const Turn &turn)
-{
-    const auto write = m_incoming.extract(request);
-    m_incomingBytes -= write.mapped().bytes;
-    if (write.mapped().link != 0)
-        turn.send(write.mapped().link, ForwardedOutcome{write.mapped().id, std::move(outcome)});
-}
-
+/// A write that is done stays done. Its record can still arrive from another member.
 void Forwarder::linkLost(LinkId link, const Turn &turn)
 {
-    for (auto &[request, write] : m_incoming) {
-        if (write.link == link)
-            write.link = 0; // The write continues. Its outcome is not sent.
-    }
-    std::erase_if(m_outgoing, [&, this](const auto &each) {
-        // A write that is done stays done. Its record can still arrive from another member.
-        if (each.second.link != link || each.second.done)
-            return false;
-        answerUnknown(each.second, "the node where this key is at home was lost on the way", turn);
-        return true;
-    });
+    giveUp([link](const Outgoing &write) { return write.link == link; }, "was lost on the way",
+           turn);
 }
 
 void Forwarder::expire(const Turn &turn)
 {
-    std::erase_if(m_awaited, [&, this](const auto &each) {
-        const auto write = m_outgoing.find(each.second);
-        if (turn.now.monoMs < write->second.deadlineMs &&
-            !holds(each.first, write->second.done->version))
-            return false;
-        answer(write->second, *write->second.done, turn);
-        m_outgoing.erase(write);
-        return true;
+    const auto isLate = [&turn](const Outgoing &write) {
+        return turn.now.monoMs >= write.deadlineMs;
+    };
+    std::erase_if(m_done, [&, this](const auto &each) {
+        const bool isOver = isLate(each.second) || isStored(each.second);
+        if (isOver)
+            each.second.answer(each.second.outcome, turn);
+        return isOver;
     });
-    std::erase_if(m_outgoing, [&, this](const auto &each) {
-        if (each.second.done || turn.now.monoMs < each.second.deadlineMs)
-            return false;
-        answerUnknown(each.second, "the node where this key is at home did not answer in time",
-                      turn);
-        return true;
-    });
+    giveUp(isLate, "did not answer in time", turn);
 }
 
-bool Forwarder::holds(const QByteArray &key, const Version &version) const
+bool Forwarder::isStored(const Outgoing &write) const
 {
-    const auto stamp = m_records.stampOf(key);
-    return stamp && stamp->version >= version;
+    return m_node.records.stateOf(write.what.key, 0).version >= write.outcome.version;
 }
 
-void Forwarder::answerUnknown(const Outgoing &write, const char *why, const Turn &turn)
+/// Answers the writes for which \a isLost is true: their outcome is unknown.
+void Forwarder::giveUp(const std::function<bool(const Outgoing &)> &isLost, const QByteArray &why,
+                       const Turn &turn)
 {
-    WriteOutcome outcome;
-    outcome.status = WriteOutcome::Status::TooFewReplicas;
-    outcome.detail = why;
-    turn.answer(write.replyTo(), outcome);
+    const WriteOutcome unknown{.status = Status::TooFewReplicas,
+                               .detail = "the node where this key is at home " + why};
+    std::erase_if(m_outgoing, [&](const auto &each) {
+        if (!isLost(each.second))
+            return false;
+        each.second.answer(unknown, turn);
+        return true;
+    });
 }
 
 } // namespace dynakv::core

@@ -11,14 +11,15 @@
 
 namespace dynakv::core {
 
-/// The result of a read that another part of the node continues with.
+/// The result of a read.
 struct Found
 {
-    Asked<ReadRequest> read = {};
+    ReadRequest read = {};
     qint64 deadlineMs = 0;
     ReadOutcome outcome = {};
     bool isPromised = false; ///< A majority has promised the ballot, and the record is below it.
 };
+using ReadJob = Job<ReadRequest, Found>;
 
 /// Reads that must not be answered from this node's table alone. Members are asked for the version
 /// that they hold. When enough have answered, the client gets the newest record, from this node's
@@ -34,29 +35,25 @@ struct Found
 /// that can be asked. A member that has not answered for kStalledMs is not waited for.
 ///
 /// The driver limits the number of reads, this class the bytes that are fetched at a time.
-class QuorumReader
+class QuorumReader : Part
 {
 public:
     static constexpr qint64 kStalledMs = 1000;
 
-    /// \a ids numbers messages and is shared with the node, so that a reply names one message.
-    QuorumReader(const RecordSource &records, Acceptor &acceptor, quint64 &ids)
-        : m_records(records)
+    QuorumReader(NodeContext &node, Acceptor &acceptor)
+        : Part(node)
         , m_acceptor(acceptor)
-        , m_ids(ids)
     {
     }
 
     /// \a links: to the members that are caught up. \a isReady: whether this node is.
-    /// \a members: the size of the cluster, with members that do not belong to N yet.
-    void read(const Asked<ReadRequest> &read, const std::vector<LinkId> &links, bool isReady,
-              int members, const Turn &turn);
+    void read(ReadJob read, const std::vector<LinkId> &links, bool isReady, const Turn &turn);
     void answered(LinkId link, const CopyReply &reply, const Turn &turn);
     void answered(LinkId link, const FetchReply &reply, const Turn &turn);
     void answered(LinkId link, const PushAck &ack, const Turn &turn);
-    /// Takes the results of the node's own reads, and of clients' strong reads whose record could
-    /// not be settled or has expired.
-    std::vector<Found> takeFound() { return std::exchange(m_found, {}); }
+    /// Answers the reads that have ended. Their answers may begin new ones. Returns false if there
+    /// were none.
+    bool deliver(const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
     /// This node purges up to \a clock, see PurgeWatermark.
     void setPurged(quint64 clock) { m_purgedUpTo = clock; }
@@ -66,7 +63,6 @@ public:
 private:
     struct Fetch
     {
-        quint64 id = 0;
         LinkId link = 0;
         qint64 bytes = 0;
         qint64 dueMs = 0; ///< When another member is asked for it. 0: not set yet.
@@ -78,37 +74,31 @@ private:
     };
     struct Open : Found
     {
-        int members = 0;
+        ReadJob::Answer answer = {};
+        int members = 0; ///< The size of the cluster, with members that do not belong to N yet.
         qint64 beganMs = 0;
-        std::map<quint64, LinkId> awaited = {}; ///< Questions and repairs, by message.
+        std::set<LinkId> awaited = {}; ///< Asked for their version.
         std::map<LinkId, Answer> answers = {};
         std::optional<Fetch> fetch = {};
         std::optional<Stamp> chosen = {}; ///< Of the record in the outcome, once that is known.
     };
     using Reads = std::map<quint64, Open>;
 
-    [[nodiscard]] Reads::iterator readOf(quint64 message);
-    void await(Reads::iterator at, quint64 message, LinkId link);
-    Reads::iterator takeAwaited(quint64 message, LinkId link);
     void proceed(Reads::iterator at, const Turn &turn);
     static bool isLate(Open &open, qint64 nowMs);
     void fetch(Reads::iterator at, LinkId from, const Turn &turn);
     void endFetch(Open &open);
     void choose(Reads::iterator at, std::optional<Record> newest, const Turn &turn);
     void settle(Reads::iterator at, const Turn &turn);
-    quint64 push(LinkId link, const Record &record, const Turn &turn);
-    void finish(Reads::iterator at, const Turn &turn);
-    void fail(Reads::iterator at, ReadOutcome::Status status, const char *detail, const Turn &turn);
+    void finish(Reads::iterator at) { m_ended.push_back(std::move(m_reads.extract(at).mapped())); }
+    void fail(Reads::iterator at, ReadOutcome::Status status, const char *detail);
 
-    const RecordSource &m_records;
     Acceptor &m_acceptor;
-    quint64 &m_ids;
     quint64 m_purgedUpTo = 0;
-    Reads m_reads = {};                         ///< Under numbers of this class.
-    std::map<quint64, quint64> m_messages = {}; ///< The read that a message is for.
-    std::set<LinkId> m_stalled = {};            ///< Until their next answer.
+    Reads m_reads = {};              ///< By the id of their messages.
+    std::set<LinkId> m_stalled = {}; ///< Until their next answer.
     qint64 m_fetchBytes = 0;
-    std::vector<Found> m_found = {};
+    std::vector<Open> m_ended = {};
 };
 
 } // namespace dynakv::core

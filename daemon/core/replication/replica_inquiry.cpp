@@ -15,24 +15,23 @@ ReplicaCopy copyOf(const std::optional<Record> &record)
             updatedAtMsOf(*record)};
 }
 
-void ReplicaInquiry::ask(const Asked<ReplicaQuestion> &question, const MemberTable &members,
-                         const std::map<NodeId, LinkId> &links, const Turn &turn)
+void ReplicaInquiry::ask(const Asked<ReplicaQuestion> &question, const Turn &turn)
 {
-    const quint64 number = ++m_ids;
+    const quint64 number = ++m_node.ids;
     Open open{question.request, turn.now.monoMs + question.what.timeoutMs, {}, {}};
-    for (const auto &[id, member] : members.all()) {
+    for (const auto &[id, member] : m_node.members.all()) {
         if (member.state == MemberState::Left)
             continue;
-        ReplicaView replica{id, member.api.toString(), member.state, id == m_self};
-        const auto link = links.find(id);
+        ReplicaView replica{id, member.api.toString(), member.state, id == m_node.state.node};
+        const Link *const link = m_node.links.to(id);
         if (replica.isSelf) {
-            replica.copy = copyOf(m_records.find(question.what.key));
-        } else if (link == links.end()) {
+            replica.copy = copyOf(m_node.records.find(question.what.key));
+        } else if (link == nullptr) {
             replica.detail = "there is no connection with it";
         } else {
             replica.detail = "it did not answer in time";
-            open.awaited.emplace(link->second, open.replicas.size());
-            turn.send(link->second, CopyRequest{number, question.what.key});
+            open.awaited.emplace(link->id, open.replicas.size());
+            turn.send(link->id, CopyRequest{number, question.what.key});
         }
         open.replicas.push_back(std::move(replica));
     }
@@ -68,7 +67,7 @@ void ReplicaInquiry::expire(const Turn &turn)
         const Open &open = each.second;
         if (!open.awaited.empty() && turn.now.monoMs < open.deadlineMs)
             return false;
-        turn.out.push_back(Answered<ReplicaQuestion>{open.request, open.replicas});
+        turn.answer<ReplicaQuestion>(open.request, open.replicas);
         return true;
     });
 }

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/member_table.h"
-#include "daemon/core/record_source.h"
-#include "daemon/core/turn.h"
+#include "daemon/core/node_context.h"
 
 #include <map>
 
@@ -15,20 +13,12 @@ ReplicaCopy copyOf(const std::optional<Record> &record);
 /// Asks every member for its copy of a key, and collects the answers until all have come or the
 /// time is up. A member without a link is reported as such at once. The driver limits the number of
 /// questions.
-class ReplicaInquiry
+class ReplicaInquiry : Part
 {
 public:
-    /// \a ids numbers messages and is shared with the node, so that a reply names one question.
-    ReplicaInquiry(NodeId self, const RecordSource &records, quint64 &ids)
-        : m_self(self)
-        , m_records(records)
-        , m_ids(ids)
-    {
-    }
+    using Part::Part;
 
-    /// \a links: the established link with each peer.
-    void ask(const Asked<ReplicaQuestion> &question, const MemberTable &members,
-             const std::map<NodeId, LinkId> &links, const Turn &turn);
+    void ask(const Asked<ReplicaQuestion> &question, const Turn &turn);
     void answered(LinkId link, const CopyReply &reply, const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
     /// Answers the questions that await no member, or whose time is up.
@@ -43,9 +33,6 @@ private:
         std::map<LinkId, std::size_t> awaited = {}; ///< The places in `replicas`.
     };
 
-    NodeId m_self;
-    const RecordSource &m_records;
-    quint64 &m_ids;
     std::map<quint64, Open> m_questions = {}; ///< By the id of their messages.
 };
 

@@ -40,51 +40,45 @@ Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn)
     return record;
 }
 
-void Replicator::write(const Asked<WriteRequest> &write, Ticket ticket, const Turn &turn)
+void Replicator::write(Job<WriteGroup> group, const Refusal &refusal, const Turn &turn)
 {
-    Pending pending = begin(write.replyTo(), write.what, turn);
-    stamp(pending, WriteRequest(write.what), turn);
-    append(std::move(pending), write.what.durability, ticket, turn);
-}
-
-void Replicator::writeGroup(Asked<WriteGroup> group, const Refusal &refusal, Ticket ticket,
-                            const Turn &turn)
-{
-    Pending pending = begin(group.replyTo(), group.what.writes.front(), turn);
-    const auto durability = group.what.writes.front().durability;
-    pending.isGroup = true;
-    pending.records.reserve(group.what.writes.size());
-    pending.outcomes.reserve(group.what.writes.size());
-    for (WriteRequest &write : group.what.writes) {
+    std::vector<WriteRequest> &writes = group.what.writes;
+    Pending pending = begin(std::move(group.answer), writes.front(), turn);
+    const auto durability = writes.front().durability;
+    pending.records.reserve(writes.size());
+    pending.outcomes.reserve(writes.size());
+    for (WriteRequest &write : writes) {
         if (auto refused = refusal(write))
             pending.outcomes.push_back(*std::move(refused));
         else
-            stamp(pending, std::move(write), turn);
+            stamp(pending, std::move(write), writes.size() == 1, turn);
     }
-    append(std::move(pending), durability, ticket, turn);
+    append(std::move(pending), durability, turn);
 }
 
-bool Replicator::propose(const Asked<WriteRequest> &write, Record record, const KeyState &judged,
+bool Replicator::propose(const Job<WriteGroup> &write, Record record, const KeyState &judged,
                          const Turn &turn)
 {
     if (judged.version < m_acceptor.stateOf(record.key, 0).version)
         return false;
     if (!m_acceptor.accepts(record.key, record.version) || record.version.clock <= m_purgePromise)
         return false;
-    Pending pending = begin(write.replyTo(), write.what, turn);
+    const WriteRequest &asked = write.what.writes.front();
+    Pending pending = begin(write.answer, asked, turn);
     pending.isStrong = true;
     raiseReplicas(pending, turn.replicas);
     pending.outcomes.push_back({.version = record.version, .existed = judged.isLive});
-    if (write.what.keepsValue)
+    if (asked.keepsValue)
         pending.shared.tag = tagOf(record);
     m_acceptor.enter(pending.records.emplace_back(std::move(record)));
-    append(std::move(pending), write.what.durability, ++m_ids, turn);
+    append(std::move(pending), asked.durability, turn);
     return true;
 }
 
-Replicator::Pending Replicator::begin(ReplyTo replyTo, const WriteRequest &first, const Turn &turn)
+Replicator::Pending Replicator::begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,
+                                      const Turn &turn)
 {
-    Pending pending{replyTo, first.concern,
+    Pending pending{std::move(answer), first.concern,
                     isStrong(first.concern, turn.replicas) && !first.asOfClock};
     pending.sinceMs = turn.now.monoMs;
     pending.deadlineMs = turn.now.monoMs + first.timeoutMs;
@@ -102,7 +96,7 @@ void Replicator::raiseReplicas(Pending &pending, int replicas)
                                pending.isStrong ? majorityOf(shared.replicas) : 1);
 }
 
-void Replicator::stamp(Pending &pending, WriteRequest &&asked, const Turn &turn)
+void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, const Turn &turn)
 {
     const Time now = turn.now;
     WriteOutcome &outcome = pending.outcomes.emplace_back();
@@ -112,13 +106,13 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, const Turn &turn)
         outcome.detail = detail;
     };
     // If the new version is above every record in the table, the key need not be looked up.
-    const bool isAboveAll = pending.isGroup && asked.kind == RecordKind::Value &&
-                            !asked.asOfClock && m_records.newestClock() <= m_clock.at(now);
+    const bool isAboveAll = !isAlone && asked.kind == RecordKind::Value && !asked.asOfClock &&
+                            m_node.records.newestClock() <= m_node.clock.at(now);
     const KeyState newest = isAboveAll ? m_acceptor.stateOnTheWay(asked.key)
                                        : m_acceptor.stateOf(asked.key, turn.wallMs());
     if (asked.asOfClock && newest.version.clock >= *asked.asOfClock) {
         // A newer value stays, but not an old one that was only taken over.
-        const auto held = m_records.find(asked.key);
+        const auto held = m_node.records.find(asked.key);
         if (!held || held->version != newest.version || tagOf(*held).clock >= *asked.asOfClock)
             return;
     }
@@ -135,22 +129,22 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, const Turn &turn)
         m_asOfUntilMs[*asOfClock] = now.monoMs + kAsOfMs;
     outcome.existed = newest.isLive;
     outcome.version = {asOfClock ? std::max(*asOfClock, newest.version.clock + 1)
-                                 : m_clock.next(now, newest.version.clock),
-                       m_writer};
+                                 : m_node.clock.next(now, newest.version.clock),
+                       m_node.config.bootId};
     Record &record =
         pending.records.emplace_back(recordOf(std::move(asked), outcome.version, turn));
     record.isCopy = asOfClock.has_value(); // An old clock can be below a promise.
     m_acceptor.enter(record);
 }
 
-void Replicator::append(Pending pending, std::optional<Durability> durability, Ticket ticket,
-                        const Turn &turn)
+void Replicator::append(Pending pending, std::optional<Durability> durability, const Turn &turn)
 {
     if (pending.records.empty())
         return answer(pending, WriteOutcome::Status::Done, {}, turn);
     // A small value that is stored again may use the disk reserve, so that locks stay held.
     constexpr qsizetype kSmallBytes = 4096;
     const bool mayUseReserve = pending.shared.tag && pending.records[0].value.size() <= kSmallBytes;
+    const Ticket ticket = ++m_node.ids;
     turn.out.push_back(Append{ticket, pending.records, mayUseReserve, durability});
     if (durability)
         m_acceptor.appended(ticket, *durability);
@@ -201,7 +195,7 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
     const bool isAwaited =
         pending.state != State::Abandoned && (pending.isStrong || pending.concern != kOneCopy);
     const std::vector<Record> all = std::exchange(pending.records, {});
-    pending.pushIds.first = m_ids;
+    pending.pushIds.first = m_node.ids;
     auto first = all.begin();
     for (const std::size_t count : pushEnds(all)) {
         const auto end = all.begin() + static_cast<std::ptrdiff_t>(count);
@@ -210,7 +204,7 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
         for (const Record &record : records)
             keys.push_back(record.key);
         for (const Recipient &to : recipients) {
-            const quint64 id = ++m_ids;
+            const quint64 id = ++m_node.ids;
             if (isAwaited) {
                 m_awaited.emplace(id, Awaited{to.link, write->first});
                 Share &share = pending.shares[to.link];
@@ -221,7 +215,7 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
             pushes.push_back({to.link, id, keys});
         }
     }
-    pending.pushIds.second = m_ids;
+    pending.pushIds.second = m_node.ids;
     return pushes;
 }
 
@@ -302,10 +296,7 @@ void Replicator::answer(Pending &pending, WriteOutcome::Status status, const QBy
         pending.shared.existed = each.existed;
         each = pending.shared;
     }
-    if (pending.isGroup)
-        turn.answer(pending.replyTo, std::move(pending.outcomes));
-    else
-        turn.answer(pending.replyTo, std::move(pending.outcomes.front()));
+    pending.answer(std::move(pending.outcomes), turn);
 }
 
 void Replicator::stopWaitingFor(LinkId link, const Turn &turn)

@@ -53,37 +53,28 @@ Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn);
 ///
 /// Pushes that a link loses are not repeated here: hints and anti-entropy do that. Bounded by its
 /// callers: writes in flight by the driver, pushes by the link's queue.
-class Replicator
+class Replicator : Part
 {
 public:
     /// A member that takes longer to store a write does not keep up.
     static constexpr qint64 kKeepUpMs = 250;
 
-    /// \a writer is part of every version that this process stamps. \a ids numbers pushes and is
-    /// shared with the node, so that an acknowledgement names one push.
-    Replicator(quint64 writer, const RecordSource &records, Acceptor &acceptor, HybridClock &clock,
-               quint64 &ids)
-        : m_writer(writer)
-        , m_records(records)
+    Replicator(NodeContext &node, Acceptor &acceptor)
+        : Part(node)
         , m_acceptor(acceptor)
-        , m_clock(clock)
-        , m_ids(ids)
     {
     }
 
-    /// Stamps and appends a write without a condition. The caller has checked that this node may
-    /// coordinate it. Refuses it if the key already has the greatest clock there is.
-    void write(const Asked<WriteRequest> &write, Ticket ticket, const Turn &turn);
-    /// Does the same for each write of \a group, with one Append for all. \a refusal is called
-    /// right before a write is stamped. A refused write does not stop the others.
+    /// Stamps writes without a condition, and appends them together. A single write is a group of
+    /// one. The caller has checked that this node may coordinate them. \a refusal is called right
+    /// before a write is stamped. A refused write does not stop the others.
     using Refusal = std::function<std::optional<WriteOutcome>(const WriteRequest &)>;
-    void writeGroup(Asked<WriteGroup> group, const Refusal &refusal, Ticket ticket,
-                    const Turn &turn);
+    void write(Job<WriteGroup> group, const Refusal &refusal, const Turn &turn);
     /// Returns a version above all that this node has seen.
-    Version newBallot(Time now) { return {m_clock.next(now, 0), m_writer}; }
+    Version newBallot(Time now) { return {m_node.clock.next(now, 0), m_node.config.bootId}; }
     /// Writes \a record, whose version a majority has promised, in place of the version \a judged.
     /// Returns false and stores nothing if this node has seen a newer record or promise since.
-    bool propose(const Asked<WriteRequest> &write, Record record, const KeyState &judged,
+    bool propose(const Job<WriteGroup> &write, Record record, const KeyState &judged,
                  const Turn &turn);
     /// Pushes what is now stored here to \a recipients. Returns the pushes, or nothing if \a event
     /// does not answer an Append of this replicator.
@@ -125,10 +116,9 @@ private:
     /// One write, or a group of them: appended, acknowledged and answered as one.
     struct Pending
     {
-        ReplyTo replyTo = {};
+        Job<WriteGroup>::Answer answer = {};
         WriteConcern concern = {};
         bool isStrong = false; ///< A majority has to accept it.
-        bool isGroup = false;
         State state = State::Storing;
         qint64 sinceMs = 0; ///< When it began to wait for the disk, or for other members.
         qint64 deadlineMs = 0;
@@ -150,10 +140,10 @@ private:
     /// A deletion by prefix may continue for this long after its last write, see `asOfClock`.
     static constexpr qint64 kAsOfMs = 60'000;
 
-    static Pending begin(ReplyTo replyTo, const WriteRequest &first, const Turn &turn);
-    void stamp(Pending &pending, WriteRequest &&asked, const Turn &turn);
-    void append(Pending pending, std::optional<Durability> durability, Ticket ticket,
-                const Turn &turn);
+    static Pending begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,
+                         const Turn &turn);
+    void stamp(Pending &pending, WriteRequest &&asked, bool isAlone, const Turn &turn);
+    void append(Pending pending, std::optional<Durability> durability, const Turn &turn);
     std::vector<SentPush> push(Writes::iterator write, const std::vector<Recipient> &recipients,
                                const Turn &turn);
     static void raiseReplicas(Pending &pending, int replicas);
@@ -162,11 +152,7 @@ private:
     static void answer(Pending &pending, WriteOutcome::Status status, const QByteArray &detail,
                        const Turn &turn);
 
-    quint64 m_writer;
-    const RecordSource &m_records;
     Acceptor &m_acceptor;
-    HybridClock &m_clock;
-    quint64 &m_ids;
     Writes m_pending;
     std::map<quint64, Awaited> m_awaited;    ///< Pushes that a write waits for.
     quint64 m_purgePromise = 0;              ///< The greatest result of promise().

@@ -28,7 +28,7 @@ Record recordAt(int number, quint64 clock, const QByteArray &value = "v")
 Message answerOf(const Message &message, store::Table &theirs)
 {
     if (const auto *roots = std::get_if<RootsRequest>(&message))
-        return answer(*roots, theirs, true, 0, {});
+        return RootsReply{roots->id, theirs.treeRoots(), true};
     if (const auto *leaves = std::get_if<LeavesRequest>(&message))
         return answer(*leaves, theirs);
     if (const auto *stamps = std::get_if<StampsRequest>(&message))
@@ -59,9 +59,9 @@ void deliver(const Message &message, SyncSession &session, Effects &out)
 /// differ.
 qint64 trafficOfSync(store::Table &mine, store::Table &theirs)
 {
-    quint64 ids = 0;
-    const OwnMemory ownMemory(mine, 0);
-    SyncSession session(1, 2, {}, mine, ownMemory, ids);
+    NodeContext node{{}, mine, StateSaver({})};
+    std::set<Ticket> tickets;
+    SyncSession session(node, 1, {}, tickets);
     qint64 bytes = 0;
     Effects first;
     session.start({{}, first});

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/replication/replicator.h"
-#include "tests/support/map_records.h"
+#include "tests/daemon/core/context_bench.h"
 #include "tests/support/plain_record.h"
 
 #include <QTest>
@@ -17,16 +17,10 @@ constexpr qint64 kHour = 3'600'000;
 using Status = WriteOutcome::Status;
 
 /// A replicator and its table. The test acts as disk and network.
-struct ReplicatorBench
+struct ReplicatorBench : ContextBench
 {
-    MapRecords records = {};
-    quint64 ids = 0;
-    OwnMemory capacity;
-    HybridClock clock = {};
-    StateSaver saver{{.caughtUpOnce = true}};
-    Promises promises{saver, kHour};
-    Acceptor acceptor{records, capacity, clock, promises, Durability::Sync};
-    Replicator replicator{kSelf, records, acceptor, clock, ids};
+    Acceptor acceptor{node};
+    Replicator replicator{node, acceptor};
     Time now{1000, kWallMs};
     std::vector<Recipient> links = {};
     std::map<Ticket, std::vector<Record>> appends = {};
@@ -40,7 +34,8 @@ struct ReplicatorBench
     int replicas = 1;
 
     explicit ReplicatorBench(qint64 memoryBytesMax = 0)
-        : capacity(records, memoryBytesMax)
+        : ContextBench(kSelf,
+                       {.memoryBytesMax = memoryBytesMax, .promiseMs = kHour, .bootId = kSelf})
     {
     }
 
@@ -50,12 +45,9 @@ struct ReplicatorBench
             if (auto *append = std::get_if<Append>(&effect)) {
                 requestedDurability[append->ticket] = append->durability;
                 appends[append->ticket] = std::move(append->records);
-            } else if (auto *reply = std::get_if<Answered<WriteRequest>>(&effect))
-                replies.push_back(*reply);
-            else if (auto *group = std::get_if<Answered<WriteGroup>>(&effect))
-                groupReplies.push_back(*group);
-            else if (auto *send = std::get_if<Send>(&effect))
+            } else if (auto *send = std::get_if<Send>(&effect)) {
                 takeMessage(*send);
+            }
         }
     }
     void takeMessage(const Send &send)
@@ -89,26 +81,34 @@ struct ReplicatorBench
     /// @{
     Ticket write(const WriteRequest &request, int members = 1)
     {
-        replicas = members;
-        const Ticket ticket = ++ids;
-        run([&](const Turn &turn) { replicator.write({++lastRequest, request}, ticket, turn); });
-        return ticket;
+        return begin(jobOf(request), members, {});
     }
     /// Refuses the write of the key \a refused.
     Ticket writeGroup(std::vector<WriteRequest> writes, int members = 1,
                       const QByteArray &refused = {})
     {
+        const auto answer = [this, request = ++lastRequest](auto outcomes, const Turn &) {
+            groupReplies.push_back({request, outcomes});
+        };
+        return begin({{std::move(writes)}, answer}, members, refused);
+    }
+    Job<WriteGroup> jobOf(const WriteRequest &write)
+    {
+        return {{{write}}, [this, request = ++lastRequest](auto outcomes, const Turn &) {
+                    replies.push_back({request, outcomes.front()});
+                }};
+    }
+    Ticket begin(const Job<WriteGroup> &group, int members, const QByteArray &refused)
+    {
         replicas = members;
-        const Ticket ticket = ++ids;
+        const Ticket ticket = node.ids + 1;
         const auto refusal = [&refused](const WriteRequest &write) -> std::optional<WriteOutcome> {
             if (write.key != refused)
                 return std::nullopt;
             return WriteOutcome{.status = Status::NoSpace, .detail = "full"};
         };
-        run([&](const Turn &turn) {
-            replicator.writeGroup({++lastRequest, {std::move(writes)}}, refusal, ticket, turn);
-        });
-        return ticket;
+        run([&](const Turn &turn) { replicator.write(group, refusal, turn); });
+        return node.ids = ticket;
     }
     Ticket put(const QByteArray &key, WriteConcern concern = {}, int members = 1)
     {
@@ -140,9 +140,9 @@ struct ReplicatorBench
     /// A peer pushes records. Returns the ticket of their Append.
     Ticket receive(LinkId link, const Push &push)
     {
-        const Ticket ticket = ++ids;
-        run([&](const Turn &turn) { acceptor.receive(link, push, ticket, turn); });
-        return ticket;
+        const Ticket ticket = node.ids + 1;
+        run([&](const Turn &turn) { acceptor.receive(link, push, turn); });
+        return node.ids = ticket;
     }
     /// The receiver of the push with the index \a push answers it.
     void acknowledge(size_t push, bool isStored = true, Durability durability = Durability::Sync)

@@ -4,7 +4,7 @@
 #include "daemon/core/random.h"
 #include "daemon/core/repair/sync_responder.h"
 #include "daemon/core/repair/sync_session.h"
-#include "tests/support/map_records.h"
+#include "tests/daemon/core/context_bench.h"
 #include "tests/support/plain_record.h"
 
 #include <QTest>
@@ -17,19 +17,17 @@ namespace dynakv::testing {
 using namespace core;
 
 constexpr LinkId kLink = 3;
-constexpr NodeId kPeer = 4;
 constexpr quint64 kCluster = 0xc1;
 
 using State = SyncSession::State;
 
 /// Two tables with a session on one side. The test carries its messages to the answering functions
 /// on the other side.
-struct SyncPair
+struct SyncPair : ContextBench
 {
-    MapRecords mine = {};
+    MapRecords &mine = records;
     MapRecords theirs = {};
-    quint64 ids = 100;
-    OwnMemory capacity;
+    std::set<Ticket> tickets = {};
     SyncSession session;
     std::deque<Effect> waiting = {};
     qint64 nowMs = 0;
@@ -47,8 +45,8 @@ struct SyncPair
     std::function<bool(Message &)> tamper = {};
 
     explicit SyncPair(qint64 memoryBytesMax = 0, const SyncSession::Terms &terms = {})
-        : capacity(mine, memoryBytesMax)
-        , session(kLink, kPeer, terms, mine, capacity, ids)
+        : ContextBench(1, {.memoryBytesMax = memoryBytesMax})
+        , session(node, kLink, terms, tickets)
     {
         mine.setTreeKey(kCluster);
         theirs.setTreeKey(kCluster);
@@ -90,7 +88,7 @@ struct SyncPair
         nowMs += 1;
         if (const auto *append = std::get_if<Append>(&effect)) {
             ++appends;
-            QVERIFY(append->mayUseReserve);
+            QVERIFY(append->mayUseReserve && tickets.contains(append->ticket));
             if (diskResult == Committed::Result::Done) {
                 for (const Record &each : append->records)
                     mine.apply(each);
@@ -122,7 +120,7 @@ struct SyncPair
     Message answerOf(const Message &message)
     {
         if (const auto *roots = std::get_if<RootsRequest>(&message))
-            return answer(*roots, theirs, true, 0, {});
+            return RootsReply{roots->id, theirs.treeRoots(), true};
         if (const auto *leaves = std::get_if<LeavesRequest>(&message))
             return answer(*leaves, theirs);
         if (const auto *stamps = std::get_if<StampsRequest>(&message))

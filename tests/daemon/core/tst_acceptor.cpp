@@ -239,8 +239,8 @@ void TestAcceptor::promiseWaitsForTheDisk()
     QVERIFY(!ask("k", {9, 9}) && !ask("other", {9, 9}));
     QVERIFY(bench.copyReplies.empty());
     bench.run([&bench](const Turn &turn) {
-        bench.saver.save({}, turn);
-        bench.saver.answered({1, true}, turn);
+        bench.node.saver.save({}, turn);
+        bench.node.saver.answered({1, true}, turn);
         bench.acceptor.sendPromises(turn);
     });
     QCOMPARE(bench.copyReplies.size(), 1U);
@@ -255,7 +255,7 @@ void TestAcceptor::promiseWaitsForTheDisk()
 void TestAcceptor::recordBelowPromiseIsOnlyACopy()
 {
     Bench bench;
-    QVERIFY(bench.promises.give("k", {9, 9}));
+    QVERIFY(bench.node.promises.give("k", {9, 9}));
     for (const quint64 clock : {8U, 9U}) {
         bench.commit(
             bench.receive(10, {77, {record("k", {clock, 9}), record("other", {clock, 9})}}));
@@ -270,11 +270,11 @@ void TestAcceptor::manyPromisesBecomeTheFloor()
 {
     Bench bench;
     for (quint64 i = 0; i <= 2 * Promises::kRecentMax; ++i) {
-        QVERIFY(bench.promises.allows("other", {1, 1}));
-        QVERIFY(bench.promises.give(QByteArray::number(i), {i + 2, 1}));
+        QVERIFY(bench.node.promises.allows("other", {1, 1}));
+        QVERIFY(bench.node.promises.give(QByteArray::number(i), {i + 2, 1}));
     }
-    QVERIFY(!bench.promises.allows("0", {1, 1}));
-    QVERIFY(!bench.promises.allows("other", {1, 1}));
+    QVERIFY(!bench.node.promises.allows("0", {1, 1}));
+    QVERIFY(!bench.node.promises.allows("other", {1, 1}));
 }
 
 QTEST_GUILESS_MAIN(TestAcceptor)

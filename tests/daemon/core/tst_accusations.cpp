@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/membership/accusations.h"
+#include "daemon/core/membership/liveness.h"
+#include "tests/daemon/core/context_bench.h"
 
 #include <QTest>
 
@@ -14,6 +15,22 @@ MemberRecord report(MemberState state, quint32 incarnation = 1)
     return {.id = kAccused, .generation = 1, .incarnation = incarnation, .state = state};
 }
 
+/// The accused has a link, but this node has neither heard it lately nor missed it.
+struct Accusations : dynakv::testing::ContextBench
+{
+    Accusations()
+    {
+        node.members.merge(report(MemberState::Alive));
+        addLink(kAccused, 1);
+    }
+    bool hold(const MemberRecord &report, NodeId accuser, qint64 nowMs)
+    {
+        return liveness.judge(report, accuser, nowMs) == Liveness::Verdict::Unconfirmed;
+    }
+
+    Liveness liveness{node};
+};
+
 } // namespace
 
 class TestAccusations : public QObject
@@ -26,7 +43,7 @@ private Q_SLOTS:
         QVERIFY(accusations.hold(report(MemberState::Suspect), 1, 0));
         QVERIFY(accusations.hold(report(MemberState::Down), 1, 100)); // The same member again.
         QVERIFY(!accusations.hold(report(MemberState::Suspect), 2, 200));
-        QVERIFY(accusations.takeOld(10'000).empty());
+        QVERIFY(accusations.liveness.takeOldReports(10'000).empty());
     }
 
     void refutedReportDoesNotCount()
@@ -43,11 +60,11 @@ private Q_SLOTS:
         Accusations accusations;
         QVERIFY(accusations.hold(report(MemberState::Suspect), 1, 0));
         QVERIFY(accusations.hold(report(MemberState::Down), 1, 500));
-        QVERIFY(accusations.takeOld(Accusations::kLoneMs - 1).empty());
-        const auto reports = accusations.takeOld(Accusations::kLoneMs);
+        QVERIFY(accusations.liveness.takeOldReports(Liveness::kLoneMs - 1).empty());
+        const auto reports = accusations.liveness.takeOldReports(Liveness::kLoneMs);
         QCOMPARE(reports.size(), 1U);
         QCOMPARE(reports.front().state, MemberState::Down);
-        QVERIFY(accusations.takeOld(Accusations::kLoneMs).empty());
+        QVERIFY(accusations.liveness.takeOldReports(Liveness::kLoneMs).empty());
     }
 };
 

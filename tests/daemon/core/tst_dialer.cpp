@@ -59,7 +59,7 @@ struct Bench
             {"200ms", [&] { nowMs += 200; }},
             {"hour", [&] { nowMs += 3'600'000; }},
             {"dial", [&] { QVERIFY(awaitDial() >= 0); }},
-            {"fail", [&] { QVERIFY(dialer.failed(last.dial, nowMs, random) == kMember); }},
+            {"fail", [&] { QVERIFY(dialer.closed(last.dial, nowMs, false, random) == kMember); }},
             {"open", [&] { QVERIFY(dialer.opened(last.dial) == kMember); }},
             {"close", [&] { dialer.closed(last.dial, nowMs, false, random); }},
             {"foreign", [&] { dialer.closed(last.dial, nowMs, true, random); }},
@@ -105,7 +105,7 @@ void TestDialer::changesEndTheIdleState()
     const auto second = dialer.due(100'000);
     QCOMPARE(second.size(), 1U);
     QVERIFY(!isDueFrom(100'010));
-    dialer.failed(second[0].dial, 200'000, random);
+    dialer.closed(second[0].dial, 200'000, false, random);
     QVERIFY(isDueFrom(200'010));
     dialer.opened(first[0].dial);
     dialer.want({}, 300'000);
@@ -128,7 +128,7 @@ void TestDialer::deadTargetIsDialledForever()
             QVERIFY(dials < 10 || now - lastMs >= 3500);
             lastMs = now;
             ++dials;
-            QVERIFY(dialer.failed(dial.dial, now, random) == kMember);
+            QVERIFY(dialer.closed(dial.dial, now, false, random) == kMember);
             QCOMPARE(dialer.failureCount(kMember), dials);
         }
     }
@@ -146,7 +146,7 @@ void TestDialer::dialsInFlightAreLimited()
     const auto first = dialer.due(0);
     QCOMPARE(first.size(), size_t{Dialer::kDialsMax});
     QVERIFY(dialer.due(0).empty());
-    dialer.failed(first[0].dial, 0, random);
+    dialer.closed(first[0].dial, 0, false, random);
     dialer.opened(first[1].dial); // An open link is not in flight.
     QCOMPARE(dialer.due(0).size(), 2U);
 }
@@ -168,7 +168,7 @@ void TestDialer::everyTargetIsDialled()
                 ++it;
                 continue;
             }
-            dialer.failed(it->first, now, random);
+            dialer.closed(it->first, now, false, random);
             it = inFlight.erase(it);
         }
         dialer.want(wanted, now);
@@ -190,7 +190,7 @@ void TestDialer::answersToUnknownDialsAreIgnored()
     dialer.want({{kMember, target()}}, 0);
     for (const DialId dial : {DialId{0}, DialId{99}}) {
         QVERIFY(!dialer.opened(dial));
-        QVERIFY(!dialer.failed(dial, 0, random));
+        QVERIFY(!dialer.closed(dial, 0, false, random));
         dialer.closed(dial, 0, true, random);
     }
     QCOMPARE(dialer.due(0).size(), 1U);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/repair/hinted_handoff.h"
+#include "tests/daemon/core/context_bench.h"
 #include "tests/daemon/core/node_bench.h"
 #include "tests/support/map_records.h"
 #include "tests/support/plain_record.h"
@@ -30,37 +31,34 @@ struct Waiting
 };
 
 /// Hints with their table and their effects.
-struct Bench
+struct Bench : testing::ContextBench
 {
-    testing::MapRecords records = {};
-    quint64 ids = 0;
-    Hints hints{records, ids};
+    Hints hints{node};
     Effects out = {};
-    MemberTable members{99};
 
     Bench()
     {
         for (NodeId id = 1; id <= 6; ++id)
-            members.merge(NodeBench::memberRecord(id, MemberState::Alive));
+            node.members.merge(NodeBench::memberRecord(id, MemberState::Alive));
     }
-    void tick(qint64 nowMs) { hints.tick(members, {{nowMs}, out}); }
+    void tick(qint64 nowMs) { hints.tick({{nowMs}, out}); }
     void leave(NodeId id)
     {
-        members.merge(NodeBench::memberRecord(id, MemberState::Left));
+        node.members.merge(NodeBench::memberRecord(id, MemberState::Left));
         tick(0);
     }
     void miss(const QByteArray &key, NodeId peer = kPeer) { hints.missed({peer}, {{.key = key}}); }
     Push push(std::vector<QByteArray> keys, qint64 nowMs = 0)
     {
-        hints.pushed(kPeer, ++ids, std::move(keys), nowMs);
-        return {ids};
+        hints.pushed(kPeer, ++node.ids, std::move(keys), nowMs);
+        return {node.ids};
     }
 
     /// Stores a record, as the coordinator does before it adds the hint.
     void write(const QByteArray &key, const QByteArray &value = "1",
                RecordKind kind = RecordKind::Value)
     {
-        records.apply(testing::record(key, {++ids, 1}, value, kind));
+        records.apply(testing::record(key, {++node.ids, 1}, value, kind));
     }
     void hint(const QByteArray &key, const QByteArray &value = "1",
               RecordKind kind = RecordKind::Value)
@@ -332,7 +330,7 @@ void TestHints::comparisonRemovesOlderHints()
 {
     Bench bench;
     bench.hint("a");
-    const quint64 begun = bench.ids;
+    const quint64 begun = bench.node.ids;
     bench.hint("b");
     bench.hints.compared(kOther, 0, begun, true);
     bench.hints.compared(kPeer, 0, begun, true);
@@ -551,10 +549,10 @@ void TestHints::memberWithDroppedHintsIsBehindUntilCompared()
     bench.link();
     bench.resumeAll();
     QCOMPARE(bench.waiting(), (Waiting{0, true}));
-    QCOMPARE(bench.hints.tick(bench.members, {{1}, bench.out}), std::vector{kPeer});
-    QVERIFY(bench.hints.tick(bench.members, {{2}, bench.out}).empty());
+    QCOMPARE(bench.hints.tick({{1}, bench.out}), std::vector{kPeer});
+    QVERIFY(bench.hints.tick({{2}, bench.out}).empty());
     QVERIFY(bench.hints.isBehind(kPeer));
-    bench.hints.compared(kPeer, 2, bench.ids, true);
+    bench.hints.compared(kPeer, 2, bench.node.ids, true);
     QVERIFY(!bench.hints.isBehind(kPeer));
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/listing_reader.h"
+#include "tests/daemon/core/context_bench.h"
 #include "tests/daemon/core/effects_in.h"
 
 #include <QTest>
@@ -40,7 +41,7 @@ ListedPage groupedPage()
 }
 
 /// A node that asks. The test acts as the members at links 2, 3 and 4.
-struct Bench
+struct Bench : testing::ContextBench
 {
     void list(int timeoutMs = 1000, std::deque<LinkId> links = {2, 3, 4}, bool hasValues = false)
     {
@@ -54,8 +55,7 @@ struct Bench
     }
     [[nodiscard]] auto outcome() const { return testing::outcomeIn<ListingRequest>(out, 7); }
 
-    quint64 ids = 0;
-    ListingReader reader{ids};
+    ListingReader reader{node};
     Effects out;
 };
 

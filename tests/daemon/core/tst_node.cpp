@@ -30,7 +30,6 @@ private Q_SLOTS:
     void fetchedRecordsMoveTheClock();
     void restartContinuesAtPresentTime();
     void memberStatesBeginAtStart();
-    void everyWriteStatusHasACounter();
 };
 
 /// Writes that the member accepted during the comparison may be missing here.
@@ -285,15 +284,6 @@ void TestNode::restartContinuesAtPresentTime()
     QVERIFY(writeAfterRestart().clock > bench.state.clockFloor);
     const qint64 promisedMs = before.clockMs() - bench.config.purgeDelayMs;
     QVERIFY(static_cast<qint64>(bench.state.clockFloor >> 16) >= promisedMs);
-}
-
-/// Counting a status without a counter would end the process.
-void TestNode::everyWriteStatusHasACounter()
-{
-    for (int i = 0; i < 64; ++i) {
-        const bool isStatus = !toText(static_cast<WriteOutcome::Status>(i)).isEmpty();
-        QCOMPARE(isStatus, i < static_cast<int>(kWriteStatuses));
-    }
 }
 
 QTEST_GUILESS_MAIN(TestNode)

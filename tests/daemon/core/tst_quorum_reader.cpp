@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/quorum_reader.h"
+#include "tests/daemon/core/context_bench.h"
 #include "tests/daemon/core/effects_in.h"
-#include "tests/support/map_records.h"
 
 #include <QTest>
 
@@ -25,12 +25,23 @@ ReplicaCopy copyOf(const Record &record)
 }
 
 /// A node in a cluster of three, with links 2 and 3.
-struct Bench
+struct Bench : testing::ContextBench
 {
+    Bench()
+    {
+        for (NodeId id = 1; id <= 3; ++id)
+            node.members.merge({id});
+    }
+    ReadJob jobOf(const ReadRequest &read)
+    {
+        return {read, [](const Found &found, const Turn &turn) {
+                    turn.answer<ReadRequest>(7, found.outcome);
+                }};
+    }
     void read(ReadConcern concern, std::optional<Version> atLeast = {}, bool isReady = true,
               const std::vector<LinkId> &links = {2, 3})
     {
-        reader.read({7, {"k", concern, atLeast, 1000}}, links, isReady, 3, {{5000}, out, 3});
+        reader.read(jobOf({"k", concern, atLeast, 1000}), links, isReady, {{5000}, out, 3});
     }
     template <typename T>
     [[nodiscard]] auto sent() const
@@ -56,22 +67,20 @@ struct Bench
     {
         if (const auto pushes = sent<Push>(); !pushes.empty())
             reader.answered(pushes.back().first, PushAck{pushes.back().second.id, true}, {{}, out});
-        acceptor.committed({ids}, {{}, out});
+        acceptor.committed({node.ids}, {{}, out});
         for (const Message &ack : acceptor.takeOwnReplies())
             reader.answered(kOwnLink, std::get<PushAck>(ack), {{}, out});
     }
-    [[nodiscard]] auto outcome() const { return testing::outcomeIn<ReadRequest>(out, 7); }
+    auto outcome()
+    {
+        reader.deliver({{}, out});
+        return testing::outcomeIn<ReadRequest>(out, 7);
+    }
 
-    testing::MapRecords records;
-    quint64 ids = 0;
     quint32 replicas = 3;
     LinkId behind = 0; ///< The member that says that it lacks writes.
-    OwnMemory memory{records, 0};
-    HybridClock clock;
-    StateSaver saver{{.caughtUpOnce = true}};
-    Promises promises{saver, 0};
-    Acceptor acceptor{records, memory, clock, promises, Durability::Sync};
-    QuorumReader reader{records, acceptor, ids};
+    Acceptor acceptor{node};
+    QuorumReader reader{node, acceptor};
     Effects out;
 };
 
@@ -225,7 +234,8 @@ private Q_SLOTS:
         bench.behind = 2;
         const auto read = [&bench] {
             bench.out.clear();
-            bench.reader.read({7, {"k", {}, {}, 3000}}, {2, 3}, false, 3, {{5000}, bench.out, 3});
+            bench.reader.read(bench.jobOf({"k", {}, {}, 3000}), {2, 3}, false,
+                              {{5000}, bench.out, 3});
             bench.answer(2, {});
             return bench.outcome().has_value();
         };
@@ -343,8 +353,7 @@ private Q_SLOTS:
         Bench bench;
         bench.read(kAll);
         const auto asked = bench.sent<CopyRequest>();
-        bench.reader.answered(3, CopyReply{asked[0].second.id, {}}, {{}, bench.out});
-        bench.reader.answered(2, CopyReply{asked[1].second.id, {}}, {{}, bench.out});
+        bench.reader.answered(4, CopyReply{asked[0].second.id, {}}, {{}, bench.out});
         bench.reader.answered(2, CopyReply{424242, {}}, {{}, bench.out});
         bench.answer(2, {});
         bench.answer(2, {});
@@ -361,14 +370,14 @@ private Q_SLOTS:
         int refused = 0;
         for (RequestId request = 1; request <= 10; ++request) {
             bench.out.clear();
-            bench.reader.read({request, {"k", kQuorum, {}, 1000}}, {2}, true, 3,
+            bench.reader.read(bench.jobOf({"k", kQuorum, {}, 1000}), {2}, true,
                               {{5000}, bench.out, 3});
             bench.answer(2, large);
-            for (const auto &answer : testing::answersIn<ReadRequest>(bench.out))
-                refused += answer.outcome.status == Status::NotReady ? 1 : 0;
+            refused += bench.outcome() && bench.outcome()->status == Status::NotReady ? 1 : 0;
         }
         QCOMPARE(refused, 6);
         bench.reader.linkLost(2, {{}, bench.out}); // Frees the memory of all reads.
+        bench.reader.deliver({{}, bench.out});
         bench.out.clear();
         bench.read(kQuorum);
         bench.answer(2, large);

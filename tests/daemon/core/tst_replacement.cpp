@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/membership/replacement.h"
+#include "tests/daemon/core/context_bench.h"
 
 #include <QTest>
 
@@ -17,10 +18,10 @@ MemberRecord member(NodeId id, MemberState state, const QByteArray &host)
 }
 
 /// A cluster as this node sees it: kLost is down, and kNew is at its address.
-struct Cluster
+struct Cluster : testing::ContextBench
 {
     explicit Cluster(int others = 2, NodeId self = kNew)
-        : members(self)
+        : ContextBench(self)
     {
         MemberRecord fresh = member(kNew, MemberState::Joining, "10.0.0.2");
         fresh.standing = Standing::New;
@@ -36,16 +37,12 @@ struct Cluster
     void addDown(NodeId id, qint64 sinceMs)
     {
         members.merge(member(id, MemberState::Down, "10.0.0." + QByteArray::number(id)));
-        histories[id].sinceMs = sinceMs;
+        node.history[id].sinceMs = sinceMs;
     }
     [[nodiscard]] const MemberRecord &lost() const { return *members.find(kLost); }
 
-    MemberTable members;
-    Links links = {};
-    FailureDetector detector = {};
-    Liveness liveness{detector, members, links};
-    MemberHistories histories = {};
-    Replacement replacement{members, links, liveness, histories};
+    MemberTable &members = node.members;
+    Replacement replacement{node};
 };
 
 constexpr Time at(qint64 ms)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/replica_inquiry.h"
+#include "tests/daemon/core/context_bench.h"
 #include "tests/daemon/core/effects_in.h"
-#include "tests/support/map_records.h"
 
 #include <QTest>
 
@@ -19,27 +19,25 @@ MemberRecord memberOf(NodeId id, MemberState state = MemberState::Alive)
 }
 
 /// A node in a cluster of three, with links to members 20 and 30.
-struct Bench
+struct Bench : testing::ContextBench
 {
     Bench()
+        : ContextBench(kSelf)
     {
-        members.setSelf(memberOf(kSelf));
-        members.merge(memberOf(20));
-        members.merge(memberOf(30));
-        links = {{20, 2}, {30, 3}};
+        node.members.setSelf(memberOf(kSelf));
+        node.members.merge(memberOf(20));
+        node.members.merge(memberOf(30));
+        addLink(20, 2);
+        addLink(30, 3);
     }
     void ask(const QByteArray &key = "k", int timeoutMs = 1000)
     {
-        inquiry.ask({7, {key, timeoutMs}}, members, links, {{nowMs}, out});
+        inquiry.ask({7, {key, timeoutMs}}, {{nowMs}, out});
     }
     [[nodiscard]] auto asked() const { return testing::messagesIn<CopyRequest>(out); }
     [[nodiscard]] auto outcome() const { return testing::outcomeIn<ReplicaQuestion>(out, 7); }
 
-    testing::MapRecords records;
-    MemberTable members{kSelf};
-    std::map<NodeId, LinkId> links;
-    quint64 ids = 0;
-    ReplicaInquiry inquiry{kSelf, records, ids};
+    ReplicaInquiry inquiry{node};
     qint64 nowMs = 5000;
     Effects out;
 };
@@ -85,8 +83,9 @@ private Q_SLOTS:
     void membersWithoutLinkAreNotWaitedFor()
     {
         Bench bench;
-        bench.links.clear();
-        bench.members.merge(memberOf(40, MemberState::Left));
+        bench.node.links.close(2);
+        bench.node.links.close(3);
+        bench.node.members.merge(memberOf(40, MemberState::Left));
         bench.ask();
         QVERIFY(bench.outcome());
         QCOMPARE(bench.outcome()->size(), 3U); // Without the member that left.

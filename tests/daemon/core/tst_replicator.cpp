@@ -150,11 +150,11 @@ void TestReplicator::deleteAsOfClockSparesNewerRecords()
     std::vector<WriteRequest> writes;
     for (const char *key : {"old", "same", "new", "none"})
         writes.push_back({.key = key, .kind = RecordKind::Tombstone, .asOfClock = clock});
-    const quint64 before = bench.clock.at({0, kWallMs});
+    const quint64 before = bench.node.clock.at({0, kWallMs});
     const Ticket ticket = bench.writeGroup(writes);
     QCOMPARE(bench.appends[ticket].size(), 2U);
     QCOMPARE(bench.appends[ticket][0].version, (Version{clock, kSelf}));
-    QCOMPARE(bench.clock.at({0, kWallMs}), before);
+    QCOMPARE(bench.node.clock.at({0, kWallMs}), before);
     bench.commit(ticket);
     const std::vector<WriteOutcome> &outcomes = bench.groupReplies.at(0).outcome;
     const bool existed[] = {true, false, false, false};
@@ -252,18 +252,18 @@ void TestReplicator::conditionalWriteNeedsMajority()
         bench.replicas = 3;
         const auto propose = [&](Version ballot, Version judged) {
             return bench.run([&](const Turn &turn) {
-                return bench.replicator.propose({1, {.concern = concern}}, record("k", ballot),
-                                                {judged}, turn);
+                return bench.replicator.propose(bench.jobOf({.concern = concern}),
+                                                record("k", ballot), {judged}, turn);
             });
         };
         bench.records.apply(record("k", {5, 5}));
-        QVERIFY(bench.promises.give("k", {7, 1}));
+        QVERIFY(bench.node.promises.give("k", {7, 1}));
         QVERIFY(!propose({6, 1}, {5, 5})); // It was outbid.
         QCOMPARE(bench.replicator.promise(8, 0), 8U);
         QVERIFY(!propose({8, 1}, {5, 5})); // Others may have purged up to its ballot.
         QVERIFY(!propose({9, 1}, {4, 4})); // A newer record has arrived.
         QVERIFY(propose({9, 1}, {5, 5}));
-        bench.commit(bench.ids);
+        bench.commit(bench.node.ids);
         QVERIFY(bench.replies.empty());
         bench.acknowledge(0);
         QCOMPARE(bench.outcome().status, Status::Done);
@@ -431,13 +431,13 @@ void TestReplicator::writesInFlightUseMemory()
 {
     Bench bench(100);
     const Ticket ticket = bench.put("k"); // 1 + 1 + 48 bytes.
-    QCOMPARE(bench.capacity.usedPermille(), 500U);
+    QCOMPARE(bench.node.ownMemory.usedPermille(), 500U);
     bench.commit(ticket);
-    QCOMPARE(bench.capacity.usedPermille(), 500U);
+    QCOMPARE(bench.node.ownMemory.usedPermille(), 500U);
     bench.commit(bench.put("l"), Committed::Result::NoSpace);
-    QCOMPARE(bench.capacity.usedPermille(), 500U);
+    QCOMPARE(bench.node.ownMemory.usedPermille(), 500U);
     bench.commit(bench.receive(10, {77, {record("m", {1, 1})}}));
-    QCOMPARE(bench.capacity.usedPermille(), 1000U);
+    QCOMPARE(bench.node.ownMemory.usedPermille(), 1000U);
 }
 
 void TestReplicator::requestedDurabilityAppliesToOwnCopy()

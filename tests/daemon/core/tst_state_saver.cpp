@@ -43,9 +43,9 @@ private Q_SLOTS:
         const auto save = bench.save();
         QVERIFY(save);
         QCOMPARE(save->state.watermark, 5U);
-        QVERIFY(!bench.saver.hasStored());
+        QCOMPARE(bench.saver.storedRevision(), 0U);
         QVERIFY(bench.answer(*save, true));
-        QVERIFY(bench.saver.hasStored());
+        QCOMPARE(bench.saver.storedRevision(), save->revision);
         QCOMPARE(bench.saver.stored().watermark, 5U);
         QVERIFY(!bench.save());
     }
@@ -72,7 +72,7 @@ private Q_SLOTS:
         bench.saver.edit();
         const auto save = bench.save();
         QVERIFY(!bench.answer(*save, false));
-        QVERIFY(!bench.saver.hasStored());
+        QCOMPARE(bench.saver.storedRevision(), 0U);
         QVERIFY(!bench.save());
         bench.nowMs += StateSaver::kRetryMs;
         QVERIFY(bench.save());

@@ -41,6 +41,10 @@ private Q_SLOTS:
 void TestSyncHostile::invalidReplyFailsWithoutChanges_data()
 {
     QTest::addColumn<Tamper>("tamper");
+    QTest::newRow("stamps of another partition")
+        << changing<StampsReply>([](StampsReply &r) { ++r.partition; });
+    QTest::newRow("leaves of another partition")
+        << changing<LeavesReply>([](LeavesReply &r) { ++r.partition; });
     QTest::newRow("stamps out of order") << changing<StampsReply>([](StampsReply &reply) {
         reply.stamps = {stampIn(reply.partition, true, 1), stampIn(reply.partition, true, 0)};
         if (reply.stamps[0].key < reply.stamps[1].key)
@@ -167,11 +171,7 @@ void TestSyncHostile::replyToOtherRequestIsIgnored_data()
         << changing<RootsReply>([](RootsReply &r) { ++r.id; });
     QTest::newRow("leaves of another request")
         << changing<LeavesReply>([](LeavesReply &r) { r.id += 1000; });
-    QTest::newRow("leaves of another partition")
-        << changing<LeavesReply>([](LeavesReply &r) { ++r.partition; });
     QTest::newRow("leaves of request 0") << changing<LeavesReply>([](LeavesReply &r) { r.id = 0; });
-    QTest::newRow("stamps of another partition")
-        << changing<StampsReply>([](StampsReply &r) { ++r.partition; });
     QTest::newRow("records of another request")
         << changing<FetchReply>([](FetchReply &r) { r.id += 1000; });
     QTest::newRow("acknowledgement of another push")

@@ -9,11 +9,9 @@ namespace {
 
 using Answer = std::pair<LinkId, quint64>; ///< The link and the id of the request.
 
-struct Bench
+struct Bench : ContextBench
 {
-    MapRecords records = {};
-    quint64 ids = 100;
-    SyncResponder responder{records, ids};
+    SyncResponder responder{node};
     Effects out = {};
 
     void ask(LinkId link, quint64 id) { responder.receive(link, LeavesRequest{id, 0}, {{}, out}); }
@@ -23,7 +21,7 @@ struct Bench
         if (out.size() != 1)
             return std::nullopt;
         const Ticket ticket = std::get<Resume>(std::exchange(out, {}).front()).ticket;
-        if (!responder.resumed({ticket}, 0, {{}, out}) || out.empty())
+        if (!responder.resumed({ticket}, {{}, out}) || out.empty())
             return std::nullopt;
         const Send sent = std::get<Send>(out.back());
         out.pop_back();
@@ -128,12 +126,12 @@ void TestSyncResponder::singleRecordIsSentAtOnce()
 void TestSyncResponder::unknownTicketsAreIgnored()
 {
     Bench bench;
-    QVERIFY(!bench.responder.resumed({0}, 0, {{}, bench.out}));
+    QVERIFY(!bench.responder.resumed({0}, {{}, bench.out}));
     bench.ask(1, 11);
     const Ticket ticket = std::get<Resume>(bench.out.front()).ticket;
-    QVERIFY(!bench.responder.resumed({ticket + 1}, 0, {{}, bench.out}));
+    QVERIFY(!bench.responder.resumed({ticket + 1}, {{}, bench.out}));
     QVERIFY(bench.resume());
-    QVERIFY(!bench.responder.resumed({ticket}, 0, {{}, bench.out})); // Only once.
+    QVERIFY(!bench.responder.resumed({ticket}, {{}, bench.out})); // Only once.
 }
 
 void TestSyncResponder::lostLinkGetsNoAnswers()

@@ -234,7 +234,7 @@ void TestSyncSession::sessionReportsWhetherPeerIsComplete()
         SyncPair pair;
         pair.tamper = changing<RootsReply>([&](RootsReply &roots) { roots.caughtUp = isCaughtUp; });
         QCOMPARE(pair.run(), State::Complete);
-        QCOMPARE(pair.session.peerIsCaughtUp(), isCaughtUp);
+        QCOMPARE(pair.session.theirs().caughtUp, isCaughtUp);
     }
 }
 
@@ -346,8 +346,6 @@ void TestSyncSession::failingDiskFailsTheSession()
         pair.theirs.apply(record("wanted", {2, 1}));
         pair.diskResult = result;
         QCOMPARE(pair.run(), result == Committed::Result::NoSpace ? State::Full : State::Failed);
-        // A failed append must not count as open, or it would block every later promise.
-        QVERIFY(pair.session.openAppends().empty());
     }
 }
 

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/membership/failure_detector.h"
+#include "daemon/core/membership/links.h"
+#include "daemon/core/membership/member_table.h"
+#include "daemon/core/node.h"
+#include "daemon/core/replication/disk_space.h"
+#include "daemon/core/replication/hybrid_clock.h"
+#include "daemon/core/replication/own_memory.h"
+#include "daemon/core/replication/promises.h"
+
+namespace dynakv::core {
+
+/// What this node has seen of a member since its own start. All times are monotonic.
+struct MemberHistory
+{
+    qint64 sinceMs = 0;                      ///< When it came to its state.
+    std::optional<qint64> contactMs = {};    ///< The last message on a link that is closed.
+    std::optional<int> partitionsEqual = {}; ///< At the last complete comparison, if there was one.
+    qint64 compareBeganMs = 0;
+    qint64 compareEndedMs = 0;
+};
+
+/// What a node knows of itself and of the other nodes. Never copy it: its fields refer to each
+/// other.
+struct NodeContext
+{
+    const NodeConfig config;
+    const RecordSource &records;
+    StateSaver saver;
+    const PersistedState &state = saver.state();
+    quint64 ids = 0; ///< The last number given to a ticket or a message. All share one series.
+    Random random{config.seed};
+    HybridClock clock = {};
+    Promises promises{saver, config.promiseMs};
+    OwnMemory ownMemory{records, config.memoryBytesMax};
+    DiskSpace disk = {};
+    Readiness readiness = Readiness::Joining;
+    QByteArray detail = {}; ///< Why this node is not ready.
+    quint32 problems = 0;   ///< What the heartbeats tell the peers, see health.h.
+
+    MemberTable members{state.node};
+    std::map<NodeId, MemberHistory> history = {};
+    FailureDetector detector = {};
+    Links links = {};
+    Dialer dialer = {};
+};
+
+/// One technique of a node. It owns the state of that technique, and shares the context.
+template <typename Context>
+class PartWith
+{
+public:
+    explicit PartWith(Context &node)
+        : m_node(node)
+    {
+    }
+
+protected:
+    Context &m_node;
+};
+using Part = PartWith<NodeContext>;
+using Observer = PartWith<const NodeContext>; ///< A part that only reads the context.
+
+} // namespace dynakv::core
