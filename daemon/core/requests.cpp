@@ -61,10 +61,23 @@ std::optional<ReadConcern> parseReadConcern(QByteArrayView text)
 
 QByteArray toText(WriteOutcome::Status status)
 {
-    static constexpr std::array names{"done", "too_few_replicas", "not_ready",       "clock_off",
-                                      "full", "failed",           "condition_failed"};
-    static_assert(names.size() == kWriteStatuses);
-    return names.at(static_cast<std::size_t>(status));
+    switch (status) {
+    case WriteOutcome::Status::Done:
+        return "done";
+    case WriteOutcome::Status::TooFewReplicas:
+        return "too_few_replicas";
+    case WriteOutcome::Status::NotReady:
+        return "not_ready";
+    case WriteOutcome::Status::ClockOff:
+        return "clock_off";
+    case WriteOutcome::Status::NoSpace:
+        return "full";
+    case WriteOutcome::Status::Failed:
+        return "failed";
+    case WriteOutcome::Status::ConditionFailed:
+        return "condition_failed";
+    }
+    return {};
 }
 
 WriteOutcome refusalOf(const WriteRequest &, const QByteArray &why)

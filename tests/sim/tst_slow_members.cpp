@@ -16,6 +16,22 @@ qint64 timeOfWrite(SimCluster &cluster, int node)
     return cluster.nowMs() - beganMs;
 }
 
+/// Creates \a count keys at node 0, one in each half second. Returns how many were done in that
+/// time.
+int promptCreates(SimCluster &cluster, int count)
+{
+    int done = 0;
+    for (int i = 0; i < count; ++i) {
+        WriteRequest create{QByteArray::number(i), RecordKind::Value, "v"};
+        create.condition.ifNoneMatch = VersionSet{true, {}};
+        const size_t write = cluster.write(0, create);
+        cluster.run(500);
+        const auto &result = cluster.result(write);
+        done += result.isAnswered && result.outcome.status == WriteOutcome::Status::Done ? 1 : 0;
+    }
+    return done;
+}
+
 } // namespace
 
 /// A paused member delays only one write of the others, and serves no old data when it resumes.
@@ -27,6 +43,8 @@ private Q_SLOTS:
     void resumedMemberReadsThroughOthersUntilItKeepsUp();
     void slowMemberServesWhenItsOnlyPeerStops();
     void memberWithSlowDiskJudgesNoConditions();
+    void memberBehindBadLineJudgesNoConditions();
+    void nodeThatCannotStoreDoesNotWaitForItsCopy();
 };
 
 void TestSlowMembers::pausedMemberDelaysOneWrite()
@@ -94,14 +112,7 @@ void TestSlowMembers::memberWithSlowDiskJudgesNoConditions()
     cluster.put(2, "k", "v");
     cluster.run(1500);
     QCOMPARE(countProblems(0), 0U); // One slow write is no reason for an alert.
-    for (int i = 0; i < 30; ++i) {
-        WriteRequest create{QByteArray::number(i), RecordKind::Value, "v"};
-        create.condition.ifNoneMatch = VersionSet{true, {}};
-        const size_t write = cluster.write(0, create);
-        cluster.run(500);
-        QVERIFY(cluster.result(write).isAnswered);
-        QCOMPARE(cluster.result(write).outcome.status, WriteOutcome::Status::Done);
-    }
+    QCOMPARE(promptCreates(cluster, 30), 30);
     for (const int node : {0, 2}) {
         const auto members = cluster.view(node).members;
         const auto slow = std::ranges::find(members, cluster.idOf(2), &MemberView::id);
@@ -110,6 +121,36 @@ void TestSlowMembers::memberWithSlowDiskJudgesNoConditions()
     }
     cluster.setSyncMs(2, 0);
     QVERIFY(cluster.runUntil(15'000, [&] { return countProblems(0) == 0; }));
+}
+
+/// As with a wrong MTU: a large message blocks its connection for ever, and then each new one.
+void TestSlowMembers::memberBehindBadLineJudgesNoConditions()
+{
+    SimCluster cluster(5);
+    QVERIFY(cluster.form(3));
+    std::array<bool, 3> isBlocked = {};
+    cluster.setDelay([&](int from, int to, const Message &message) {
+        bool &blocked = isBlocked.at(static_cast<size_t>(from));
+        const auto *const push = std::get_if<Push>(&message);
+        const auto isLarge = [](const Record &each) { return each.key == "large"; };
+        if (to == 2 && std::holds_alternative<Hello>(message))
+            blocked = false;
+        blocked |= to == 2 && push && std::ranges::any_of(push->records, isLarge);
+        return to == 2 && blocked ? std::nullopt : std::optional(0);
+    });
+    cluster.put(0, "large", "v");
+    cluster.run(1200);
+    QCOMPARE(promptCreates(cluster, 60), 60);
+}
+
+void TestSlowMembers::nodeThatCannotStoreDoesNotWaitForItsCopy()
+{
+    SimCluster cluster(6);
+    QVERIFY(cluster.form(3));
+    cluster.setDiskFull(0, true);
+    cluster.put(0, "k", "v");
+    cluster.run(1000);
+    QCOMPARE(promptCreates(cluster, 10), 10);
 }
 
 QTEST_APPLESS_MAIN(TestSlowMembers)

@@ -128,6 +128,9 @@ struct PersistedState
 
     /// Whether this node has Standing::Sound.
     [[nodiscard]] bool isSound() const { return caughtUpOnce && !mayLack; }
+    /// A record up to this clock whose key is unknown here counts as purged, and is refused. A node
+    /// that is new or may lack records still needs the old records of the others.
+    [[nodiscard]] quint64 refusedUpTo() const { return isSound() ? watermark : 0; }
     bool operator==(const PersistedState &) const = default;
 };
 

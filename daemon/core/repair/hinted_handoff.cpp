@@ -168,6 +168,8 @@ void HintedHandoff::linkLost(NodeId peer)
     Member &member = edit(peer);
     for (const Sent &push : member.link.pushes)
         hint(member, push);
+    if (member.lacksSinceMs == 0 && !member.link.pushes.empty())
+        member.lacksSinceMs = member.link.pushes.front().atMs;
     member.link = {};
 }
 
@@ -280,13 +282,18 @@ bool HintedHandoff::isReplaying(NodeId peer, qint64 nowMs) const
            member.link.pausedUntilMs - nowMs <= kStallMs;
 }
 
+qint64 HintedHandoff::lagMs(NodeId peer, qint64 nowMs) const
+{
+    const Member &member = at(peer);
+    return std::max(member.link.lagMs(nowMs),
+                    member.lacksSinceMs == 0 ? 0 : nowMs - member.lacksSinceMs);
+}
+
 HintedHandoff::Backlog HintedHandoff::backlogOf(NodeId peer, qint64 nowMs) const
 {
     const Member &member = at(peer);
-    const qint64 lacksMs = member.lacksSinceMs == 0 ? 0 : nowMs - member.lacksSinceMs;
     return {std::ssize(member.hints), member.dropped != 0,
-            std::ranges::count(member.link.pushes, false, &Sent::isStored),
-            std::max(member.link.lagMs(nowMs), lacksMs)};
+            std::ranges::count(member.link.pushes, false, &Sent::isStored), lagMs(peer, nowMs)};
 }
 
 } // namespace dynakv::core

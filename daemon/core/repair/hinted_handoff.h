@@ -45,7 +45,7 @@ public:
         qint64 hints = 0;
         bool areHintsDropped = false; ///< Some hints found no room.
         qint64 pushes = 0;
-        qint64 ageMs = 0; ///< Of the oldest push, or for how long there have been hints.
+        qint64 ageMs = 0; ///< See lagMs().
     };
 
     using Part::Part;
@@ -77,6 +77,8 @@ public:
     [[nodiscard]] bool isBehind(NodeId peer) const { return isSlow(peer) || at(peer).lacks(); }
     /// Whether a comparison with \a peer should wait, since it would soon find less to repair.
     [[nodiscard]] bool isReplaying(NodeId peer, qint64 nowMs) const;
+    /// Returns the age of the oldest push, or for how long there have been hints.
+    [[nodiscard]] qint64 lagMs(NodeId peer, qint64 nowMs) const;
     [[nodiscard]] Backlog backlogOf(NodeId peer, qint64 nowMs) const;
     [[nodiscard]] const HintCounts &counts() const { return m_counts; }
 

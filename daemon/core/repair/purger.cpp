@@ -8,7 +8,6 @@ namespace dynakv::core {
 void Purger::start(const Turn &turn)
 {
     m_clockSetMs = turn.now.monoMs;
-    applyWatermark();
     purge(m_node.state.watermark, turn);
 }
 
@@ -30,7 +29,6 @@ void Purger::reset()
 {
     m_purged.clock = std::min(m_purged.clock, m_node.state.watermark); // It is 0 in a new cluster.
     m_purging.reset();
-    applyWatermark();
 }
 
 void Purger::beginSave()
@@ -85,8 +83,6 @@ SyncSession::Terms Purger::syncTerms(Time now)
 {
     m_purging.follow(m_node.members);
     SyncSession::Terms terms;
-    terms.writer = m_node.config.bootId;
-    terms.watermark = m_node.state.isSound() ? m_node.state.watermark : 0;
     terms.promise = promise(now);
     terms.expiredMs = expiredUpToMs(now);
     terms.membersHash = m_purging.membersHash();
@@ -108,7 +104,6 @@ void Purger::tick(bool isReady, const Turn &turn)
     const quint64 agreed = m_purging.agreed();
     if (agreed >= m_node.state.watermark + purgeStep())
         m_node.saver.edit().watermark = agreed;
-    applyWatermark();
     purge(m_purged.clock, turn);
 }
 
@@ -117,16 +112,6 @@ quint64 Purger::purgeStep() const
 {
     constexpr quint64 kStep = quint64{10'000} << 16;
     return std::min(kStep, std::max<quint64>(clockAt(m_node.config.purgeDelayMs), 1));
-}
-
-/// From now on a record up to the watermark that is unknown here counts as purged, and is refused.
-/// A node that is new or may lack records still needs the old records of the others.
-void Purger::applyWatermark()
-{
-    const quint64 refused = m_node.state.isSound() ? m_node.state.watermark : 0;
-    m_requests.setPurged(m_node.state.watermark, refused);
-    if (SyncSession *const session = m_sync.running())
-        session->setWatermark(refused);
 }
 
 /// Purges up to \a watermark, which is on the disk.

@@ -16,7 +16,7 @@ namespace dynakv::core {
 class Purger : Part
 {
 public:
-    Purger(NodeContext &node, ClientRequests &requests, AntiEntropy &sync)
+    Purger(NodeContext &node, ClientRequests &requests, const AntiEntropy &sync)
         : Part(node)
         , m_requests(requests)
         , m_sync(sync)
@@ -49,12 +49,11 @@ public:
 
 private:
     [[nodiscard]] quint64 purgeStep() const;
-    void applyWatermark();
     void purge(quint64 watermark, const Turn &turn);
     [[nodiscard]] qint64 expiredUpToMs(Time now) const;
 
     ClientRequests &m_requests;
-    AntiEntropy &m_sync;
+    const AntiEntropy &m_sync;
     PurgeWatermark m_purging{m_node.state.node};
     PurgeBound m_purged = {};
     qint64 m_clockSetMs = 0; ///< When the wall clock last jumped ahead, or else the start.

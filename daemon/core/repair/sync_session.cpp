@@ -196,7 +196,7 @@ void SyncSession::renew(Partition &partition, const Turn &turn)
                 if (!m_terms.isMerging)
                     *record = {.key = record->key, .kind = RecordKind::Tombstone};
                 const qint64 updatedAtMs = updatedAtMsOf(*record);
-                record->version = {base + 1, m_terms.writer};
+                record->version = {base + 1, m_node.config.bootId};
                 record->isCopy = true;
                 record->setUpdatedAt(updatedAtMs);
                 bytes += record->key.size() + record->value.size();
@@ -311,7 +311,7 @@ bool SyncSession::resumed(const Resumed &event, const Turn &turn)
 
 void SyncSession::give(Partition &partition, const Turn &turn)
 {
-    Push push{.restores = m_terms.watermark != 0};
+    Push push{.restores = m_node.state.refusedUpTo() != 0};
     qsizetype bytes = 0;
     while (!partition.given.empty() && bytes < kPushBytesTarget &&
            push.records.size() < kPieceRecords) {

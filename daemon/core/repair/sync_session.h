@@ -37,8 +37,6 @@ public:
     /// What this node's state means for the comparison.
     struct Terms
     {
-        quint64 writer = 0;
-        quint64 watermark = 0;   ///< Unknown keys up to this clock were purged here.
         quint64 promise = 0;     ///< See PurgeWatermark.
         qint64 expiredMs = 0;    ///< See PurgeBound.
         quint64 membersHash = 0; ///< The members that the promise is for.
@@ -78,8 +76,6 @@ public:
     bool resumed(const Resumed &event, const Turn &turn);
     void tick(qint64 nowMs);
     void linkWasBusy() { m_progress.busyMs += kTickMs; }
-    /// This node purges up to \a watermark from now on.
-    void setWatermark(quint64 watermark) { m_terms.watermark = watermark; }
 
     [[nodiscard]] State state() const { return m_state; }
     [[nodiscard]] LinkId link() const { return m_link; }
@@ -127,7 +123,10 @@ private:
     bool isWellFormed(quint8 number, const Partition &partition, const StampsReply &reply) const;
     /// Records that a merging node brings along are stamped above this.
     [[nodiscard]] quint64 mergeBase() const { return std::max(m_theirs.promise, m_theirWatermark); }
-    [[nodiscard]] bool isPurgedHere(quint64 clock) const { return clock <= m_terms.watermark; }
+    [[nodiscard]] bool isPurgedHere(quint64 clock) const
+    {
+        return clock <= m_node.state.refusedUpTo();
+    }
     [[nodiscard]] bool isPurgedThere(const Record &record) const
     {
         return isPurgeable(record, {m_theirWatermark, m_terms.expiredMs});

@@ -17,7 +17,7 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
         m_node.clock.observe(record.version.clock, turn.now);
         const auto held = m_node.records.stampOf(record.key);
         const bool isRestored = push.restores && record.isLive(turn.wallMs());
-        if (!isRestored && !held && record.version.clock <= m_refusedUpTo) {
+        if (!isRestored && !held && record.version.clock <= m_node.state.refusedUpTo()) {
             m_refusedCount += link == kOwnLink ? 0 : 1;
             ack.isStored = false;
             continue;

@@ -45,9 +45,7 @@ public:
     /// Returns whether this node accepts \a version of \a key now, or has accepted it before.
     [[nodiscard]] bool accepts(const QByteArray &key, const Version &version) const;
 
-    /// From now on a record up to \a clock whose key is unknown here counts as purged, and is
-    /// refused: it would bring back a deleted value. Push::restores is the exception.
-    void refuseUpTo(quint64 clock) { m_refusedUpTo = clock; }
+    /// Counts the purged records that peers have pushed, see PersistedState::refusedUpTo().
     [[nodiscard]] qint64 refusedCount() const { return m_refusedCount; }
     /// Returns whether this node could not store a pushed record within the last kLackingMs. After
     /// that its peers say whether it still lacks some. Also true if one has waited so long for the
@@ -103,7 +101,6 @@ private:
     /// that a sync for the last one covers all before it.
     Durability m_heldAtLeast = Durability::Sync;
     Ticket m_lastWish = 0; ///< The last Append with its own durability.
-    quint64 m_refusedUpTo = 0;
     qint64 m_refusedCount = 0;
     std::optional<qint64> m_lackingMs = {}; ///< When a pushed record was last not stored.
 };

@@ -15,7 +15,7 @@ void ClientRequests::handle(const Asked<ReadRequest> &read, const Turn &turn)
         const ReadOutcome &outcome = found.outcome;
         if (outcome.record && isStrong(found.read.concern, outcome.replicas) &&
             (!outcome.isSettled || outcome.record->isExpired(later.wallMs())))
-            settleAt(homeOf(found.read.key), request, found, later);
+            settleAt(homeOf(found.read.key, later.now.monoMs), request, found, later);
         else
             later.answer<ReadRequest>(request, outcome);
     };

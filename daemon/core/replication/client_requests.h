@@ -50,9 +50,6 @@ public:
     /// This node was paused. Writes that came meanwhile may be old: their clients may have given up
     /// and written something else. So writes are refused for half a second.
     void wokeUp(qint64 nowMs);
-    /// This node purges up to \a clock. It refuses records up to \a refused whose key it does not
-    /// know: the same clock, or 0 while it may lack records itself.
-    void setPurged(quint64 clock, quint64 refused);
 
     /// Whether a write of a client is under way.
     [[nodiscard]] bool hasWrites() const { return m_replicator.hasWrites(); }
@@ -83,7 +80,8 @@ private:
     void ask(ReadJob read, const Turn &turn);
     void settleAt(NodeId home, RequestId request, Found found, const Turn &turn);
     [[nodiscard]] static bool isJudged(const WriteRequest &write);
-    [[nodiscard]] NodeId homeOf(QByteArrayView key) const;
+    [[nodiscard]] NodeId homeOf(QByteArrayView key, qint64 nowMs) const;
+    [[nodiscard]] bool hasBadLine(NodeId member, qint64 nowMs) const;
     [[nodiscard]] const Link *linkTowards(NodeId member, qint64 nowMs) const;
 
     [[nodiscard]] std::optional<WriteOutcome> refusalOf(const WriteRequest &write,

@@ -98,7 +98,7 @@ void ClientRequests::coordinate(Job<WriteGroup> group, const Turn &turn)
 /// Returns the member that judges conditional writes of \a key: the one that ranks highest for it
 /// (rendezvous hashing) among those that are up. Members that refuse writes come last, after slow
 /// ones.
-NodeId ClientRequests::homeOf(QByteArrayView key) const
+NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
 {
     constexpr quint32 kSlow = kDiskLags | bitOf(ProblemKind::Behind);
     std::tuple<bool, bool, quint64, NodeId> highest;
@@ -109,10 +109,24 @@ NodeId ClientRequests::homeOf(QByteArrayView key) const
         const quint32 problems = id == m_node.state.node ? m_node.problems
                                  : link != nullptr       ? link->last.problems
                                                          : 0;
-        highest = std::max(highest, {(problems & kRefusesWrites) == 0, (problems & kSlow) == 0,
-                                     hashBytes(key, id), id});
+        const bool isPrompt = (problems & kSlow) == 0 && !hasBadLine(id, nowMs);
+        highest =
+            std::max(highest, {(problems & kRefusesWrites) == 0, isPrompt, hashBytes(key, id), id});
     }
     return std::get<3>(highest);
+}
+
+/// Returns whether writes do not reach \a member although it has a link, or had one lately. A
+/// member that this node does not reach at all stays the home, and other members pass writes on to
+/// it.
+bool ClientRequests::hasBadLine(NodeId member, qint64 nowMs) const
+{
+    constexpr qint64 kLagMs = 1000;
+    constexpr qint64 kLatelyMs = 10'000;
+    if (m_handoff.lagMs(member, nowMs) < kLagMs)
+        return false;
+    const auto &contactMs = m_node.history[member].contactMs;
+    return m_node.links.isLinked(member) || (contactMs && nowMs - *contactMs < kLatelyMs);
 }
 
 void ClientRequests::proceed(const Turn &turn)
@@ -153,8 +167,9 @@ const Link *ClientRequests::linkTowards(NodeId member, qint64 nowMs) const
 /// Sends \a write to the home of its key. See Forwarder::receive() for \a mayReturn.
 void ClientRequests::judge(Job<WriteRequest> write, bool mayReturn, const Turn &turn)
 {
-    const NodeId home =
-        m_node.readiness == Readiness::Ready ? homeOf(write.what.key) : m_node.state.node;
+    const NodeId home = m_node.readiness == Readiness::Ready
+                            ? homeOf(write.what.key, turn.now.monoMs)
+                            : m_node.state.node;
     judgeAt(home, linkTowards(home, turn.now.monoMs), std::move(write), mayReturn, turn);
 }
 
@@ -258,7 +273,7 @@ void ClientRequests::expire(const Turn &turn)
     m_acceptor.sendPromises(turn);
     m_clockRound.expire(turn);
     m_judge.tick(turn);
-    m_forwarder.expire(turn);
+    m_forwarder.expire(m_acceptor.lacksPushed(nowMs), turn);
     m_inquiry.expire(turn);
     m_reader.expire(turn);
     m_listings.expire(turn);
@@ -290,12 +305,6 @@ void ClientRequests::wokeUp(qint64 nowMs)
 {
     constexpr qint64 kAwakeMs = 500;
     m_awakeMs = nowMs + kAwakeMs;
-}
-
-void ClientRequests::setPurged(quint64 clock, quint64 refused)
-{
-    m_reader.setPurged(clock);
-    m_acceptor.refuseUpTo(refused);
 }
 
 /// Returns the members that a write is pushed to.

@@ -89,13 +89,13 @@ void Forwarder::linkLost(LinkId link, const Turn &turn)
            turn);
 }
 
-void Forwarder::expire(const Turn &turn)
+void Forwarder::expire(bool isBehind, const Turn &turn)
 {
     const auto isLate = [&turn](const Outgoing &write) {
         return turn.now.monoMs >= write.deadlineMs;
     };
     std::erase_if(m_done, [&, this](const auto &each) {
-        const bool isOver = isLate(each.second) || isStored(each.second);
+        const bool isOver = isBehind || isLate(each.second) || isStored(each.second);
         if (isOver)
             each.second.answer(each.second.outcome, turn);
         return isOver;

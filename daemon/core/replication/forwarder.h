@@ -36,8 +36,9 @@ public:
                                             const Turn &turn);
 
     void linkLost(LinkId link, const Turn &turn);
-    /// Answers the writes whose time is up.
-    void expire(const Turn &turn);
+    /// Answers the writes whose time is up. \a isBehind: this node lets others answer its reads, so
+    /// no write has to wait for its record.
+    void expire(bool isBehind, const Turn &turn);
 
 private:
     struct Outgoing : Job<WriteRequest>

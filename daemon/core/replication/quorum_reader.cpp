@@ -164,9 +164,10 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
     const bool areEnough = open.outcome.acked >= open.outcome.required;
     // If no member holds the key, a version up to the watermark was deleted and purged.
     const bool isNewEnough =
-        !atLeast || (newest != open.answers.end() &&
-                     (newest->second.copy.stamp.version >= *atLeast ||
-                      (newest->second.copy.stamp == Stamp{} && atLeast->clock <= m_purgedUpTo)));
+        !atLeast ||
+        (newest != open.answers.end() &&
+         (newest->second.copy.stamp.version >= *atLeast ||
+          (newest->second.copy.stamp == Stamp{} && atLeast->clock <= m_node.state.watermark)));
     if (!areEnough || !isNewEnough) {
         if (!open.awaited.empty())
             return;

@@ -55,8 +55,6 @@ public:
     /// were none.
     bool deliver(const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
-    /// This node purges up to \a clock, see PurgeWatermark.
-    void setPurged(quint64 clock) { m_purgedUpTo = clock; }
     /// Answers the reads whose time is up.
     void expire(const Turn &turn);
 
@@ -94,7 +92,6 @@ private:
     void fail(Reads::iterator at, ReadOutcome::Status status, const char *detail);
 
     Acceptor &m_acceptor;
-    quint64 m_purgedUpTo = 0;
     Reads m_reads = {};              ///< By the id of their messages.
     std::set<LinkId> m_stalled = {}; ///< Until their next answer.
     qint64 m_fetchBytes = 0;

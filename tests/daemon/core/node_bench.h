@@ -29,6 +29,7 @@ struct NodeBench
     std::vector<core::Dial> dials = {};
     std::vector<core::LinkId> closed = {};
     std::vector<core::Answered<core::WriteRequest>> replies = {};
+    std::vector<core::Answered<core::WriteGroup>> groupReplies = {};
     std::vector<core::Log> logs = {};
     std::vector<core::Answered<core::OperatorRequest>> operated = {};
     core::LinkId lastLink = 0;
@@ -71,6 +72,8 @@ struct NodeBench
                 closed.push_back(close->link);
             else if (const auto *reply = std::get_if<core::Answered<core::WriteRequest>>(&effect))
                 replies.push_back(*reply);
+            else if (const auto *group = std::get_if<core::Answered<core::WriteGroup>>(&effect))
+                groupReplies.push_back(*group);
             else if (const auto *done = std::get_if<core::Answered<core::OperatorRequest>>(&effect))
                 operated.push_back(*done);
             else if (const auto *resume = std::get_if<core::Resume>(&effect))

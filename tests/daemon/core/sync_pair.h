@@ -45,7 +45,7 @@ struct SyncPair : ContextBench
     std::function<bool(Message &)> tamper = {};
 
     explicit SyncPair(qint64 memoryBytesMax = 0, const SyncSession::Terms &terms = {})
-        : ContextBench(1, {.memoryBytesMax = memoryBytesMax})
+        : ContextBench(1, {.memoryBytesMax = memoryBytesMax, .bootId = 9})
         , session(node, kLink, terms, tickets)
     {
         mine.setTreeKey(kCluster);

@@ -33,7 +33,7 @@ void TestAcceptor::purgedRecordIsRefused()
 {
     Bench bench;
     bench.records.apply(record("held", {50, 9}));
-    bench.acceptor.refuseUpTo(100);
+    bench.node.saver.edit().watermark = 100;
     const Ticket ticket = bench.receive(
         1, {7, {record("unknown", {100, 9}), record("held", {90, 9}), record("late", {101, 9})}});
     QCOMPARE(bench.appends[ticket].size(), 2U);
@@ -44,7 +44,7 @@ void TestAcceptor::purgedRecordIsRefused()
     QCOMPARE(bench.acceptor.refusedCount(), 1);
     bench.receive(1, {8, {record("unknown", {100, 9})}});
     QVERIFY(!bench.acks.at(1).second.isStored);
-    bench.acceptor.refuseUpTo(0); // The node does this while it may lack data.
+    bench.node.saver.edit().mayLack = true;
     QCOMPARE(bench.appends[bench.receive(1, {9, {record("unknown", {100, 9})}})].size(),
              std::size_t{1});
 }
@@ -53,7 +53,7 @@ void TestAcceptor::purgedRecordIsRefused()
 void TestAcceptor::liveValueOfAComparisonIsStoredAgain()
 {
     Bench bench;
-    bench.acceptor.refuseUpTo(100);
+    bench.node.saver.edit().watermark = 100;
     Record expired = record("expired", {100, 9});
     expired.expiresAtMs = kWallMs - 1;
     const Ticket ticket =

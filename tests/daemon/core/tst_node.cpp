@@ -30,6 +30,8 @@ private Q_SLOTS:
     void fetchedRecordsMoveTheClock();
     void restartContinuesAtPresentTime();
     void memberStatesBeginAtStart();
+    void everyWriteStatusHasACounter();
+    void mixedGroupIsAnsweredOnceAndInOrder();
 };
 
 /// Writes that the member accepted during the comparison may be missing here.
@@ -284,6 +286,34 @@ void TestNode::restartContinuesAtPresentTime()
     QVERIFY(writeAfterRestart().clock > bench.state.clockFloor);
     const qint64 promisedMs = before.clockMs() - bench.config.purgeDelayMs;
     QVERIFY(static_cast<qint64>(bench.state.clockFloor >> 16) >= promisedMs);
+}
+
+/// Counting a status without a counter would end the process.
+void TestNode::everyWriteStatusHasACounter()
+{
+    for (int i = 0; i < 64; ++i) {
+        const bool isStatus = !toText(static_cast<WriteOutcome::Status>(i)).isEmpty();
+        QCOMPARE(isStatus, i < static_cast<int>(kWriteStatuses));
+    }
+}
+
+void TestNode::mixedGroupIsAnsweredOnceAndInOrder()
+{
+    Bench bench;
+    bench.start();
+    bench.write("old");
+    const WriteCondition isNew{.ifNoneMatch = VersionSet{true}};
+    bench.feed(Asked<WriteGroup>{7,
+                                 {{{.key = "a", .condition = isNew},
+                                   {.key = "b"},
+                                   {.key = "old", .condition = isNew},
+                                   {.key = "c"}}}});
+    QCOMPARE(bench.groupReplies.size(), 1U);
+    const std::vector<WriteOutcome> &outcomes = bench.groupReplies[0].outcome;
+    QCOMPARE(outcomes.at(2).status, WriteOutcome::Status::ConditionFailed);
+    std::size_t place = 0;
+    for (const char *key : {"a", "b", "old", "c"})
+        QCOMPARE(outcomes.at(place++).version, bench.records.find(key).value().version);
 }
 
 QTEST_GUILESS_MAIN(TestNode)

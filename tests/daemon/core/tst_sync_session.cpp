@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/repair/anti_entropy.h"
 #include "tests/daemon/core/sync_pair.h"
 
 using namespace dynakv;
@@ -29,6 +30,7 @@ private Q_SLOTS:
     void silentPeerEndsInTimeout();
     void slowPeerDoesNotTimeOut();
     void failingDiskFailsTheSession();
+    void appendIsOpenUntilItEnds();
     void recordsWithoutRoomAreSkipped();
     void fullPeerDoesNotStopSession();
     void purgedRecordsAreNotFetched();
@@ -339,6 +341,26 @@ void TestSyncSession::slowPeerDoesNotTimeOut()
     QVERIFY(pair.mine.all() == pair.theirs.all());
 }
 
+/// An open Append blocks every promise for purging, also after its comparison has ended.
+void TestSyncSession::appendIsOpenUntilItEnds()
+{
+    SyncPair pair;
+    pair.theirs.apply(record("wanted", {2, 1}));
+    pair.addLink(4, kLink);
+    AntiEntropy sync(pair.node);
+    Effects out;
+    const Turn turn{{}, out};
+    sync.begin(pair.node.links.at(kLink), {}, turn);
+    const auto reply = [&] { return pair.answerOf(std::get<Send>(out.back()).message); };
+    sync.running()->handle(std::get<RootsReply>(reply()), turn);
+    sync.running()->handle(std::get<LeavesReply>(reply()), turn);
+    sync.running()->handle(std::get<StampsReply>(reply()), turn);
+    sync.abandon();
+    QVERIFY(sync.isStoring());
+    sync.committed({std::get<Append>(out.back()).ticket, Committed::Result::Failed}, turn);
+    QVERIFY(!sync.isStoring());
+}
+
 void TestSyncSession::failingDiskFailsTheSession()
 {
     for (const auto result : {Committed::Result::NoSpace, Committed::Result::Failed}) {
@@ -382,7 +404,8 @@ void TestSyncSession::fullPeerDoesNotStopSession()
 
 void TestSyncSession::purgedRecordsAreNotFetched()
 {
-    SyncPair pair(0, {.watermark = 100});
+    SyncPair pair;
+    pair.node.saver.edit().watermark = 100;
     pair.theirs.apply(record("old", {100, 1}));
     pair.theirs.apply(record("new", {101, 1}));
     pair.mine.apply(record("held", {50, 1}));
@@ -404,7 +427,7 @@ void TestSyncSession::lostDeleteIsRepeated_data()
 void TestSyncSession::lostDeleteIsRepeated()
 {
     QFETCH(const bool, isInRoots);
-    SyncPair pair(0, {.writer = 9, .isRepairing = true});
+    SyncPair pair(0, {.isRepairing = true});
     if (isInRoots)
         pair.tamper = changing<RootsReply>([](RootsReply &r) { r.holdings.watermark = 100; });
     else
@@ -462,7 +485,7 @@ void TestSyncSession::mergedRecordsAreStampedAgain()
 {
     QFETCH(const quint64, promise);
     QFETCH(const quint64, watermark);
-    SyncPair pair(0, {.writer = 9, .isMerging = true});
+    SyncPair pair(0, {.isMerging = true});
     pair.tamper = changing<RootsReply>([&](RootsReply &roots) {
         roots.promise = promise;
         roots.holdings.watermark = watermark;
@@ -483,7 +506,7 @@ void TestSyncSession::mergedRecordsAreStampedAgain()
 void TestSyncSession::mergingNeedsPromiseOfPeer()
 {
     for (const quint64 promise : {quint64{0}, quint64{60}}) {
-        SyncPair pair(0, {.writer = 9, .isMerging = true, .needsPromise = true});
+        SyncPair pair(0, {.isMerging = true, .needsPromise = true});
         pair.mine.apply(record("old", {50, 1}, "mine"));
         pair.tamper = changing<RootsReply>([&](RootsReply &roots) { roots.promise = promise; });
         QCOMPARE(pair.run(), promise != 0 ? State::Complete : State::Failed);
