@@ -118,7 +118,7 @@ struct ClusterView
     Readiness readiness = Readiness::Joining;
     QByteArray detail = {}; ///< Why it is not ready, for an operator.
     std::vector<MemberView> members = {};
-    /// Whether this node does not keep up with the writes of another one. It does not answer reads
+    /// Whether this node may lack writes of another one. It does not answer reads
     /// from its own table then.
     bool isBehind = false;
     /// To be added to the wall clock of this node: the median of the differences to all members.

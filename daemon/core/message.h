@@ -84,7 +84,7 @@ struct Heartbeat
     quint32 intervalMs = 0;         ///< Time until the next heartbeat.
     quint64 treeHash = 0; ///< See treeHashOf(). If it differs, the records are compared. 0: none.
     Holdings holdings = {};
-    bool isReceiverBehind = false; ///< The receiver does not keep up with the sender's writes.
+    bool isReceiverBehind = false; ///< The receiver may lack writes of the sender.
     quint32 diskUsedPermille = 0;  ///< Of the sender's disk. 0: not known.
     /// The member that was at the receiver's address and has been down for a minute. The receiver
     /// is new and may replace it. 0: none.

@@ -56,13 +56,16 @@ struct NodeConfig
 /// Words that are not in the Dynamo paper:
 /// - **link**: a connection with another node.
 /// - **turn**: one call of handle(). node_events.cpp shows which part gets which event.
+/// - **push**: records that another member has to store.
+/// - **sync**: in names of core, a comparison of two tables. In Durability, fsync(2).
 /// - **ticket**: the number that ties an effect, such as Append, to the event that answers it.
 /// - **caught up**: a member that has compared itself with the others since its start, and serves.
 /// - **stamp**: the version of a record and a hash of its content. Equal stamps mean equal records.
 ///   To stamp a write is to give it its version.
 /// - **behind**: a member that serves, but may lack recent writes. It lets others answer its reads.
 /// - **home** of a key: the member that judges its conditional writes.
-/// - **standing**: whether a member belongs to N, and whether its answers count. See member.h.
+/// - **standing**: whether a member belongs to N, and whether it is *sound*, so that its answers
+/// count.
 /// - **strong**: a request with a condition, or for a majority. These are linearizable.
 /// - **ballot**: the version that a conditional write will get. Members promise it, as in Paxos.
 /// - **copy**: the record of one member. In Acceptor: one that it stores but has not accepted.

@@ -3,7 +3,8 @@
 
 #include <utility>
 
-/// Passes each event and each message to the parts of the node that handle it.
+/// Passes each event and each message to the parts of the node that handle it. Requests of
+/// clients are passed on in node_impl.h, links in node_links.cpp, and dials in node_dials.cpp.
 namespace dynakv::core {
 
 Effects Node::Impl::handle(Event event, Time now)

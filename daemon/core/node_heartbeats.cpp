@@ -113,7 +113,7 @@ void Node::Impl::sendHeartbeats()
         beat.echoMs = link->peerSentMs;
         beat.echoHeldMs = m_now.monoMs - link->peerSentAtMs;
         beat.intervalMs = static_cast<quint32>(intervalMs);
-        beat.isReceiverBehind = m_handoff.isBehind(link->theirs->node);
+        beat.isReceiverBehind = m_handoff.mayLackWrites(link->theirs->node);
         beat.replaceable = m_replacement.replaceableBy(link->theirs->node, m_now);
         send(link->id, beat);
     }

@@ -200,12 +200,12 @@ void Node::Impl::establish(Link &link)
     m_dissemination.introduce(link, turn());
     // Tell the peer that it is behind before the replay begins. On a line that loses large packets,
     // the replay blocks all later messages.
-    if (m_handoff.isBehind(peer))
+    if (m_handoff.mayLackWrites(peer))
         sendHeartbeats();
     m_handoff.linked(peer, link.id, turn());
     m_revocations.introduce(link.id, turn());
-    // One of the two nodes begins the comparison: at once if it lacks something, else the one with
-    // the smaller id, after the first heartbeat has told whether the peer lacks something.
+    // Both nodes plan a comparison: at once if they lack something. Else the one with the smaller
+    // id begins, after the first heartbeat has told whether the peer lacks something.
     const bool lacks = m_node.readiness != Readiness::Ready;
     scheduleSync(peer, lacks                      ? 0
                        : m_node.state.node < peer ? AntiEntropy::kSoonMs

@@ -68,8 +68,8 @@ void Node::Impl::updateJoining()
 {
     if (m_catchUp.holdsWhatMajoritiesHold()) {
         if (m_node.members.self().standing == Standing::Entering)
-            return setReadiness(Readiness::Ready, {}); // The second comparison has ended.
-        // The first comparison has ended. A node that replaces a lost member may have to wait.
+            return setReadiness(Readiness::Ready, {}); // The second round has ended.
+        // The first round has ended. A node that replaces a lost member may have to wait.
         if (const QByteArray name = awaitedName(); !name.isEmpty()) {
             return setReadiness(Readiness::Joining, "joining: waiting a minute for an answer at " +
                                                         name + ", the name of a lost member");
@@ -90,7 +90,7 @@ void Node::Impl::updateJoining()
         m_sync.abandon(); // It began before the announcement.
         m_isAnnounced = true;
         m_catchUp.startOver();
-        updateSelf();
+        updateSelf(); // Gossips Standing::Entering. The second round of comparisons begins.
     }
     setReadiness(Readiness::Joining,
                  "joining: taking over the cluster's data" + m_catchUp.missingMembers());

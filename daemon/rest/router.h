@@ -43,7 +43,7 @@ std::span<const Route> routes();
 
 /// Calls the handler of \a route. Without a route it answers 404, 405 with Allow, or OPTIONS.
 Answer answerBy(const Route *route, const HttpRequest &request, const ApiContext &context);
-/// Finds the route as QHttpServer does for a client, and answers by it.
+/// Finds the route as QHttpServer does for a client, and answers by it. For tests.
 Answer route(const HttpRequest &request, const ApiContext &context);
 
 /// Returns the index of the counters of \a route, see HttpMetrics::endpoints. It may be null.

@@ -74,7 +74,7 @@ public:
 
     [[nodiscard]] bool isSlow(NodeId peer) const { return at(peer).link.lateMs.has_value(); }
     /// Whether \a peer may lack writes of this node.
-    [[nodiscard]] bool isBehind(NodeId peer) const { return isSlow(peer) || at(peer).lacks(); }
+    [[nodiscard]] bool mayLackWrites(NodeId peer) const { return isSlow(peer) || at(peer).lacks(); }
     /// Whether a comparison with \a peer should wait, since it would soon find less to repair.
     [[nodiscard]] bool isReplaying(NodeId peer, qint64 nowMs) const;
     /// Returns the age of the oldest push, or for how long there have been hints.

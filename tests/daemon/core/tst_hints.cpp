@@ -551,9 +551,9 @@ void TestHints::memberWithDroppedHintsIsBehindUntilCompared()
     QCOMPARE(bench.waiting(), (Waiting{0, true}));
     QCOMPARE(bench.hints.tick({{1}, bench.out}), std::vector{kPeer});
     QVERIFY(bench.hints.tick({{2}, bench.out}).empty());
-    QVERIFY(bench.hints.isBehind(kPeer));
+    QVERIFY(bench.hints.mayLackWrites(kPeer));
     bench.hints.compared(kPeer, 2, bench.node.ids, true);
-    QVERIFY(!bench.hints.isBehind(kPeer));
+    QVERIFY(!bench.hints.mayLackWrites(kPeer));
 }
 
 void TestHints::overflowEndsWhileWritesGoOn()
@@ -568,7 +568,7 @@ void TestHints::overflowEndsWhileWritesGoOn()
     bench.acknowledge(batch);
     bench.push({"c"});
     bench.acknowledge(during);
-    QVERIFY(!bench.hints.isBehind(kPeer));
+    QVERIFY(!bench.hints.mayLackWrites(kPeer));
 }
 
 /// On a slow line, repeats would fill the line, and no answer would ever come in time.
