@@ -16,15 +16,21 @@ qint64 timeOfWrite(SimCluster &cluster, int node)
     return cluster.nowMs() - beganMs;
 }
 
+WriteRequest creating(int number)
+{
+    WriteRequest create{QByteArray::number(number), RecordKind::Value, "v"};
+    create.concern = kDefaultWriteConcern;
+    create.condition.ifNoneMatch = VersionSet{true, {}};
+    return create;
+}
+
 /// Creates \a count keys at node 0, one in each half second. Returns how many were done in that
 /// time.
 int promptCreates(SimCluster &cluster, int count)
 {
     int done = 0;
     for (int i = 0; i < count; ++i) {
-        WriteRequest create{QByteArray::number(i), RecordKind::Value, "v"};
-        create.condition.ifNoneMatch = VersionSet{true, {}};
-        const size_t write = cluster.write(0, create);
+        const size_t write = cluster.write(0, creating(i));
         cluster.run(500);
         const auto &result = cluster.result(write);
         done += result.isAnswered && result.outcome.status == WriteOutcome::Status::Done ? 1 : 0;
@@ -146,11 +152,20 @@ void TestSlowMembers::memberBehindBadLineJudgesNoConditions()
 void TestSlowMembers::nodeThatCannotStoreDoesNotWaitForItsCopy()
 {
     SimCluster cluster(6);
-    QVERIFY(cluster.form(3));
+    QVERIFY(cluster.form(5));
     cluster.setDiskFull(0, true);
     cluster.put(0, "k", "v");
+    cluster.setSyncMs(4, 150);
     cluster.run(1000);
-    QCOMPARE(promptCreates(cluster, 10), 10);
+    for (int i = 0; i < 20; ++i) {
+        const qint64 beganMs = cluster.nowMs();
+        const WriteRequest create = creating(i);
+        QCOMPARE(outcomeAtOnce(cluster, cluster.write(0, create)).status,
+                 WriteOutcome::Status::Done);
+        QCOMPARE_LT(cluster.nowMs() - beganMs, 1000);
+        // Any other member may answer the next read at this node.
+        QVERIFY(cluster.view(0).isBehind && cluster.records(4).find(create.key));
+    }
 }
 
 QTEST_APPLESS_MAIN(TestSlowMembers)

@@ -101,6 +101,8 @@ void ClientRequests::coordinate(Job<WriteGroup> group, const Turn &turn)
 NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
 {
     constexpr quint32 kSlow = kDiskLags | bitOf(ProblemKind::Behind);
+    const auto isGood = [&](const auto &each) { return !hasBadLine(each.first, nowMs); };
+    const bool isOwnLineBad = std::ranges::none_of(m_node.links.byPeer(), isGood);
     std::tuple<bool, bool, quint64, NodeId> highest;
     for (const auto &[id, member] : m_node.members.all()) {
         if (!isUp(member))
@@ -109,7 +111,7 @@ NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
         const quint32 problems = id == m_node.state.node ? m_node.problems
                                  : link != nullptr       ? link->last.problems
                                                          : 0;
-        const bool isPrompt = (problems & kSlow) == 0 && !hasBadLine(id, nowMs);
+        const bool isPrompt = (problems & kSlow) == 0 && (isOwnLineBad || !hasBadLine(id, nowMs));
         highest =
             std::max(highest, {(problems & kRefusesWrites) == 0, isPrompt, hashBytes(key, id), id});
     }
@@ -178,9 +180,13 @@ void ClientRequests::judgeAt(NodeId home, const Link *link, Job<WriteRequest> wr
                              const Turn &turn)
 {
     if (link != nullptr && m_node.members.find(home) != nullptr && turn.now.monoMs >= m_awakeMs) {
-        // The home waits for a majority, and this node also waits for its own copy.
-        if (write.what.concern.kind == WriteConcern::Kind::Reachable)
-            write.what.concern = {WriteConcern::Kind::Quorum};
+        // The home waits for a majority, and this node also waits for its own copy. If it cannot
+        // store one, the home waits for all reachable members: they answer this node's reads.
+        using Kind = WriteConcern::Kind;
+        constexpr quint32 kCannotStore =
+            bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken);
+        if (Kind &kind = write.what.concern.kind; kind == Kind::Reachable || kind == Kind::Quorum)
+            kind = (m_node.problems & kCannotStore) != 0 ? Kind::Reachable : Kind::Quorum;
         m_forwarder.forward(std::move(write), home, link->id, mayReturn, turn);
     } else if (auto refused = refusalOf(write.what.concern, true, turn)) {
         write.answer(*std::move(refused), turn);
@@ -273,7 +279,7 @@ void ClientRequests::expire(const Turn &turn)
     m_acceptor.sendPromises(turn);
     m_clockRound.expire(turn);
     m_judge.tick(turn);
-    m_forwarder.expire(m_acceptor.lacksPushed(nowMs), turn);
+    m_forwarder.expire(turn);
     m_inquiry.expire(turn);
     m_reader.expire(turn);
     m_listings.expire(turn);

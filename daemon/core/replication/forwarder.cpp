@@ -36,7 +36,8 @@ std::optional<Job<WriteRequest>> Forwarder::receive(LinkId link, const Forwarded
         status == Status::NotReady || status == Status::NoSpace || status == Status::ClockOff;
     if (isRefused && write.mayReturn && write.what.timeoutMs > 0)
         return write;
-    if (status == Status::Done && !isStored(write))
+    const bool isEverywhere = write.what.concern.kind == WriteConcern::Kind::Reachable;
+    if (status == Status::Done && !isEverywhere && !isStored(write))
         m_done.emplace(QByteArray(write.what.key), std::move(write));
     else
         write.answer(write.outcome, turn);
@@ -74,9 +75,8 @@ std::optional<Job<WriteRequest>> Forwarder::accept(LinkId link, const ForwardedW
             if (auto record = m_node.records.find(write.write.key))
                 later.send(link, Push{++m_node.ids, {*std::move(record)}});
         }
-        if (!isPassedOn && !outcome.detail.isEmpty())
-            outcome.detail.prepend(m_node.members.self().api.toString() +
-                                   ", which judges this write, says: ");
+        if (!outcome.detail.isEmpty())
+            outcome.detail.prepend(m_node.members.self().api.toString() + " says: ");
         later.send(link, ForwardedOutcome{write.id, std::move(outcome)});
     };
     return Job<WriteRequest>{write.write, answer};
@@ -89,13 +89,13 @@ void Forwarder::linkLost(LinkId link, const Turn &turn)
            turn);
 }
 
-void Forwarder::expire(bool isBehind, const Turn &turn)
+void Forwarder::expire(const Turn &turn)
 {
     const auto isLate = [&turn](const Outgoing &write) {
         return turn.now.monoMs >= write.deadlineMs;
     };
     std::erase_if(m_done, [&, this](const auto &each) {
-        const bool isOver = isBehind || isLate(each.second) || isStored(each.second);
+        const bool isOver = isLate(each.second) || isStored(each.second);
         if (isOver)
             each.second.answer(each.second.outcome, turn);
         return isOver;

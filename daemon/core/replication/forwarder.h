@@ -12,7 +12,8 @@ namespace dynakv::core {
 /// those of this node's clients, and those that this node judges for others.
 ///
 /// A client must find its write at the node that answered it. So the answer waits until this node
-/// has the record too, within the time-out of the write.
+/// has the record too, within the time-out of the write. Only if the home has waited for every
+/// reachable member, it does not wait.
 ///
 /// A node that does not hear the home sends the write to another member that does. That one passes
 /// on the write, the record and the outcome.
@@ -36,9 +37,8 @@ public:
                                             const Turn &turn);
 
     void linkLost(LinkId link, const Turn &turn);
-    /// Answers the writes whose time is up. \a isBehind: this node lets others answer its reads, so
-    /// no write has to wait for its record.
-    void expire(bool isBehind, const Turn &turn);
+    /// Answers the writes whose time is up.
+    void expire(const Turn &turn);
 
 private:
     struct Outgoing : Job<WriteRequest>
