@@ -78,6 +78,15 @@ bool missesChanges(const core::ClusterView &view)
     return view.isBehind && std::ranges::any_of(view.members, hasBadDisk);
 }
 
+bool hasBrokenConnection(const core::ClusterView &view)
+{
+    return std::ranges::any_of(view.members, [](const core::MemberView &member) {
+        const bool isLinked = member.isSelf || member.rttMs.has_value();
+        return !isLinked && std::ranges::count(member.problems, core::ProblemKind::ConnectionBroken,
+                                               &core::Problem::kind) > 0;
+    });
+}
+
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();

@@ -280,7 +280,8 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
     if (auto refused = refusedUntilCaughtUp(context))
         return *std::move(refused);
 
-    const bool isBehind = context.coordinator.clusterView()->isBehind;
+    const auto view = context.coordinator.clusterView();
+    const bool isBehind = view->isBehind || hasBrokenConnection(*view);
     store::ListQuery list;
     list.prefix = *prefix;
     list.limit = base::limits::kPageKeysMax;

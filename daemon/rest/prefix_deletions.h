@@ -25,7 +25,7 @@ struct PrefixDeletion : base::Job
 
 /// A node that is behind still deletes the keys that it has: its disk may be full.
 inline constexpr char kKeysMayRemain[] =
-    "this node lacks recent writes, so it has deleted only the keys that it has; repeat the "
+    "this node may lack recent writes, so it has deleted only the keys that it has; repeat the "
     "request, or send it to another node";
 
 /// Deletes all keys of a prefix, a thousand at a time, one prefix after the other. Each tombstone

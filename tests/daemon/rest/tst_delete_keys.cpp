@@ -98,6 +98,18 @@ private Q_SLOTS:
         QCOMPARE(liveKeys(), 0);
     }
 
+    void nodeWithBrokenConnectionSaysThatKeysMayRemain()
+    {
+        core::MemberView peer{.rttMs = 1, .problems = {{core::ProblemKind::ConnectionBroken}}};
+        m_api->coordinator.setMembers({peer}); // It does not reach a third member.
+        QCOMPARE(remove("?prefix=a").status, 200);
+        peer.rttMs.reset();
+        m_api->coordinator.setMembers({peer});
+        fill("a", 3);
+        QVERIFY(remove("?prefix=a").body.contains(R"("outcome":"unknown")"));
+        QCOMPARE(liveKeys(), 0);
+    }
+
     void dryRunOnlyCounts()
     {
         fill("a", 1000);
