@@ -76,6 +76,7 @@ ExitCode LockedCommand::run()
 {
     m_lease.acquire();
     m_loop.exec();
+    m_group.passOnInterrupt(m_command);
     return m_code;
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cli/process_group.h"
 
+#include "shared/console/stop_signals.h"
+
 #include <QProcess>
 
 #include <array>
@@ -21,6 +23,7 @@ struct ProcessGroup::Impl
     std::array<int, 2> pipe = {-1, -1};
     pid_t id = 0; ///< 0 unless the command has been started and the group still exists.
     bool hasTerminal = false;
+    bool hadTerminal = false;
 };
 
 ProcessGroup::ProcessGroup()
@@ -58,6 +61,7 @@ base::Result<void> ProcessGroup::start(QProcess &command)
         std::signal(number, SIG_IGN);
     // Only one group can read from the terminal. In a pipeline, a pager may need it.
     m_impl->hasTerminal = ::tcgetpgrp(STDIN_FILENO) == ::getpgrp() && ::isatty(STDOUT_FILENO) == 1;
+    m_impl->hadTerminal = m_impl->hasTerminal;
     // The command leads the group. Otherwise a program such as `timeout` would leave it.
     command.setChildProcessModifier([this] {
         ::setpgid(0, 0);
@@ -90,6 +94,17 @@ void ProcessGroup::kill()
     m_impl->guard.kill();
     if (std::exchange(m_impl->hasTerminal, false))
         ::tcsetpgrp(STDIN_FILENO, ::getpgrp());
+}
+
+void ProcessGroup::passOnInterrupt(const QProcess &command) const
+{
+    // The terminal has signalled only the group of the command, and not the script around it.
+    const bool isForScript = m_impl->hadTerminal && command.exitStatus() == QProcess::CrashExit &&
+                             command.exitCode() == SIGINT;
+    if (!isForScript && !console::StopSignals::wasInterrupt())
+        return;
+    std::signal(SIGINT, SIG_DFL);
+    ::kill(isForScript ? 0 : ::getpid(), SIGINT);
 }
 
 int exitCodeOf(const QProcess &command)

@@ -19,6 +19,9 @@ public:
     explicit StopSignals(QObject *parent = nullptr);
     ~StopSignals() override;
 
+    /// Returns whether the signal was SIGINT. Always false on Windows.
+    [[nodiscard]] static bool wasInterrupt();
+
 Q_SIGNALS:
     void stopRequested();
 

@@ -17,15 +17,16 @@ constexpr std::array kSignals{SIGTERM, SIGINT, SIGHUP};
 
 // A signal handler can safely use only simple variables such as these.
 int g_writeEnd = -1;
-volatile std::sig_atomic_t g_wasSignalled = 0;
+volatile std::sig_atomic_t g_firstSignal = 0;
 
 extern "C" void handleStopSignal(int number)
 {
     constexpr int codeOfInterrupt = 130;
     // The other signals often come twice, for example from `timeout` or a closed terminal.
-    if (g_wasSignalled != 0 && number == SIGINT)
+    if (g_firstSignal != 0 && number == SIGINT)
         ::_exit(codeOfInterrupt);
-    g_wasSignalled = 1;
+    if (g_firstSignal == 0)
+        g_firstSignal = number;
     const int savedErrno = errno;
     const char byte = 1;
     (void)!::write(g_writeEnd, &byte, 1);
@@ -47,7 +48,7 @@ public:
             ::fcntl(end, F_SETFL, O_NONBLOCK);
         }
         g_writeEnd = m_ends[1];
-        g_wasSignalled = 0;
+        g_firstSignal = 0;
         m_notifier = std::make_unique<QSocketNotifier>(m_ends[0], QSocketNotifier::Read);
         QObject::connect(m_notifier.get(), &QSocketNotifier::activated, owner, [this, owner] {
             m_notifier->setEnabled(false);
@@ -89,5 +90,10 @@ StopSignals::StopSignals(QObject *parent)
 }
 
 StopSignals::~StopSignals() = default;
+
+bool StopSignals::wasInterrupt()
+{
+    return g_firstSignal == SIGINT;
+}
 
 } // namespace dynakv::console

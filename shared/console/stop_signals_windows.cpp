@@ -68,4 +68,9 @@ StopSignals::StopSignals(QObject *parent)
 
 StopSignals::~StopSignals() = default;
 
+bool StopSignals::wasInterrupt()
+{
+    return false;
+}
+
 } // namespace dynakv::console

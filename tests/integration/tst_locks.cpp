@@ -57,6 +57,7 @@ private Q_SLOTS:
     void takenLockMakesOthersWait();
     void holdersNeverOverlap();
     void signalEndsCommandAndReleasesLock();
+    void interruptIsPassedOnAfterRelease();
     void commandEndsWithKilledClient();
     void unknownOutcomeIsLookedUp_data();
     void unknownOutcomeIsLookedUp();
@@ -167,6 +168,16 @@ void TestLocks::signalEndsCommandAndReleasesLock()
     holder->closeWriteChannel();
     QCOMPARE(codeOf(*holder), 9);
     QCOMPARE(codeOf(*start("leader signal", address(1))), 1);
+}
+
+/// A shell ends its script after Ctrl-C only if the program has died of SIGINT.
+void TestLocks::interruptIsPassedOnAfterRelease()
+{
+    const auto holder = start("lock interrupt --ttl 1h", address(0), "kill -s INT $PPID; cat");
+    QVERIFY(holder->waitForFinished(kPatienceMs));
+    QCOMPARE(holder->exitStatus(), QProcess::CrashExit);
+    QCOMPARE(holder->exitCode(), 2); // SIGINT.
+    QCOMPARE(codeOf(*start("leader interrupt", address(1))), 1);
 }
 
 void TestLocks::commandEndsWithKilledClient()
