@@ -3,7 +3,10 @@
 
 #include "shared/console/stop_signals.h"
 
+#include <QFile>
+#include <QFileInfo>
 #include <QProcess>
+#include <QStandardPaths>
 
 #include <array>
 #include <charconv>
@@ -15,6 +18,24 @@
 #include <unistd.h>
 
 namespace dynakv::cli {
+namespace {
+
+/// Lets /bin/sh run \a command if it is a script without `#!`, as shells and `env` do.
+void useShellForPlainScript(QProcess &command)
+{
+    const QString name = command.program();
+    const QFileInfo program(name.contains(u'/') ? name : QStandardPaths::findExecutable(name));
+    QFile file(program.filePath());
+    if (!program.isFile() || !program.isExecutable() || !file.open(QIODevice::ReadOnly))
+        return;
+    const QByteArray head = file.read(80);
+    if (head.startsWith("#!") || head.contains('\0')) // Binary programs have null bytes there.
+        return;
+    command.setArguments(QStringList{program.filePath()} + command.arguments());
+    command.setProgram(QStringLiteral("/bin/sh"));
+}
+
+} // namespace
 
 struct ProcessGroup::Impl
 {
@@ -72,6 +93,7 @@ base::Result<void> ProcessGroup::start(QProcess &command)
         if (m_impl->hasTerminal)
             ::tcsetpgrp(STDIN_FILENO, ::getpid());
     });
+    useShellForPlainScript(command);
     command.start();
     m_impl->id = static_cast<pid_t>(command.processId());
     if (!command.waitForStarted())

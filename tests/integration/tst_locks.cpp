@@ -54,6 +54,7 @@ class TestLocks : public QObject
 private Q_SLOTS:
     void initTestCase();
     void exitCodeIsThatOfCommand();
+    void scriptWithoutInterpreterRuns();
     void takenLockMakesOthersWait();
     void holdersNeverOverlap();
     void signalEndsCommandAndReleasesLock();
@@ -110,6 +111,16 @@ void TestLocks::exitCodeIsThatOfCommand()
     QCOMPARE(codeOf(*start("leader code", address(0))), 1);
     QCOMPARE(codeOf(*start("lock code", address(0))), 2);
     QCOMPARE(codeOf(*start("lock code -- true", test::freeAddress())), 7);
+}
+
+void TestLocks::scriptWithoutInterpreterRuns()
+{
+    QFile script(m_cluster.directory() + QStringLiteral("/plain"));
+    QVERIFY(script.open(QIODevice::WriteOnly) && script.write("exit $1\n") > 0);
+    script.close();
+    QCOMPARE(codeOf(*start("lock plain --ttl 1h -- ./plain 42", address(0))), 127);
+    QVERIFY(script.setPermissions(QFile::ReadOwner | QFile::ExeOwner));
+    QCOMPARE(codeOf(*start("lock plain --ttl 1h -- ./plain 42", address(0))), 42);
 }
 
 void TestLocks::takenLockMakesOthersWait()
