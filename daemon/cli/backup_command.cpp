@@ -21,18 +21,15 @@ namespace {
 /// A node writes the whole backup before it begins to send it.
 constexpr int kBackupPatienceMs = 3'600'000;
 
-/// Downloads a backup into \a sink, from a node that has all data.
-Exchange tryDownload(Session &session, const std::function<bool(const QByteArray &)> &sink)
+using Sink = std::function<bool(const QByteArray &)>;
+
+Exchange downloadFrom(Session &session, const base::Endpoint &node, const Sink &sink)
 {
-    // This finds a node that has all data. A dead one would be waited for too long.
-    const Exchange found = session.ask(request(Method::Get, "/readyz?reads&current"));
-    if (!isDone(found))
-        return found;
     const auto status =
-        client::readCluster(session.askOnly(found.node, request(Method::Get, "/v1/cluster")));
+        client::readCluster(session.askOnly(node, request(Method::Get, "/v1/cluster")));
     client::Request wanted = request(Method::Post, "/v1/backup");
     wanted.sink = sink;
-    Exchange exchange = session.askOnly(found.node, wanted, kBackupPatienceMs);
+    Exchange exchange = session.askOnly(node, wanted, kBackupPatienceMs);
     exchange.failure.outcomeUnknown = false; // A backup changes nothing.
     if (!isDone(exchange) && exchange.status == 0) {
         exchange.failure.kind = client::FailureKind::Refused; // The node has just answered.
@@ -43,17 +40,31 @@ Exchange tryDownload(Session &session, const std::function<bool(const QByteArray
     return exchange;
 }
 
-/// Waits while the node compacts its data file, or while all nodes lack recent writes.
-Exchange download(Session &session, const std::function<bool(const QByteArray &)> &sink)
+/// Downloads a backup into \a sink, from a node that has all data and room for a copy of it. Waits
+/// while that node compacts its data file.
+Exchange download(Access access, const Sink &sink)
 {
     QElapsedTimer waited;
     waited.start();
-    for (;; QThread::sleep(1)) {
-        Exchange exchange = tryDownload(session, sink);
+    while (true) {
+        Session session(access);
+        // This finds a node that has all data. A dead one would be waited for too long.
+        const Exchange found = session.ask(request(Method::Get, "/readyz?reads&current"));
+        if (!isDone(found))
+            return found;
+        Exchange exchange = downloadFrom(session, found.node, sink);
         const QByteArray &code = exchange.failure.problem.code;
-        const int patienceMs = code == "conflict" ? 600'000 : code == "catching_up" ? 30'000 : 0;
+        if (code == "full" || code == "memory_mode") {
+            exchange.failure.message.prepend(found.node.toString() + ": ");
+            if (std::erase(access.nodes, found.node) == 0 || access.nodes.empty())
+                return exchange;
+            printNote(exchange.failure.message + "; asking another node");
+            continue;
+        }
+        const int patienceMs = code == "conflict" ? 600'000 : code == "catching_up" ? 15'000 : 0;
         if (waited.elapsed() >= patienceMs)
             return exchange;
+        QThread::sleep(1);
     }
 }
 
@@ -68,7 +79,7 @@ ExitCode printBackup(Session &session)
     if (console::isTerminal(stdout))
         return fail(ExitCode::Usage, "a backup is not text; write it to a file or into a pipe");
     qint64 size = 0;
-    const Exchange exchange = download(session, [&size](const QByteArray &piece) {
+    const Exchange exchange = download(session.access(), [&size](const QByteArray &piece) {
         size += piece.size();
         return print(piece) == ExitCode::Done;
     });
@@ -94,7 +105,7 @@ ExitCode saveBackup(Session &session, const QString &path)
         return fail(file.error());
     qint64 size = 0;
     std::optional<base::Error> error;
-    const Exchange exchange = download(session, [&](const QByteArray &piece) {
+    const Exchange exchange = download(session.access(), [&](const QByteArray &piece) {
         auto written = (*file)->writeAt(size, piece);
         size += written.written;
         error = std::move(written.error);

@@ -14,6 +14,25 @@
 using namespace dynakv;
 using test::ExitResult;
 
+namespace {
+
+QByteArray nodeAnswer(int status, const QByteArray &body, const QByteArray &headers = {})
+{
+    return test::FakeNode::response(status, body, "X-Request-Id: 1\r\n" + headers);
+}
+
+/// Runs `dynakv backup -` with fake \a nodes, which need the event loop of this thread.
+ExitResult backUp(const QByteArray &nodes, const QString &directory)
+{
+    const auto backup = test::startClient(
+        QProcess::splitCommand(QString::fromLatin1("backup - --node " + nodes)), directory);
+    if (!test::waitUntil([&] { return backup->state() == QProcess::NotRunning; }, 60'000))
+        return {};
+    return {backup->exitCode(), backup->readAllStandardOutput(), backup->readAllStandardError()};
+}
+
+} // namespace
+
 /// Tests twenty everyday tasks with `dynakv` on three nodes. One node is killed in the middle, and
 /// the commands must still work.
 class TestEverydayTasks : public QObject
@@ -35,6 +54,8 @@ private Q_SLOTS:
     void backupsToOneFileDoNotMix();
     void interruptedBackupLeavesNoFile();
     void failedBackupPointsToLog();
+    void backupPassesOverFullNode();
+    void backupWaitsNoLongerThanOtherCommands();
     void copyFromMinorityHasWarning();
 
 private:
@@ -393,6 +414,30 @@ void TestEverydayTasks::failedBackupPointsToLog()
     QVERIFY(test::waitUntil([&] { return backup->state() == QProcess::NotRunning; }, 60'000));
     const QByteArray error = backup->readAllStandardError();
     QVERIFY2(backup->exitCode() != 0 && error.endsWith("its log says why\n"), error.constData());
+}
+
+void TestEverydayTasks::backupPassesOverFullNode()
+{
+    const test::FakeNode full([](const test::FakeRequest &request) {
+        return request.method == "POST" ? nodeAnswer(503, R"({"status":503,"code":"full"})")
+                                        : nodeAnswer(200, "{}");
+    });
+    const test::FakeNode other([](const test::FakeRequest &) { return nodeAnswer(200, "data"); });
+    const QByteArray first = full.endpoint().toString();
+    QCOMPARE(backUp(first, m_cluster.directory()).code, 4);
+    const ExitResult result =
+        backUp(first + ',' + other.endpoint().toString(), m_cluster.directory());
+    QCOMPARE(result.code, 0);
+    QCOMPARE(result.out, "data");
+}
+
+void TestEverydayTasks::backupWaitsNoLongerThanOtherCommands()
+{
+    const test::FakeNode behind([](const test::FakeRequest &) {
+        return nodeAnswer(503, R"({"status":503,"code":"catching_up"})", "Retry-After: 20\r\n");
+    });
+    QCOMPARE(backUp(behind.endpoint().toString(), m_cluster.directory()).code, 4);
+    QVERIFY(behind.seen().size() <= 1);
 }
 
 void TestEverydayTasks::copyFromMinorityHasWarning()
