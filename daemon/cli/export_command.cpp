@@ -55,7 +55,6 @@ Exporter::Exporter(const Session &session, const TransferOptions &options)
 {
     m_query.prefix = session.prefixToRead(options.prefix);
     m_query.limit = base::limits::kPageKeysMax;
-    node().setSilenceTimeoutMs(kTransferSilenceMs);
 }
 
 void Exporter::start()
@@ -73,6 +72,7 @@ void Exporter::begin(const base::api::ClusterStatus &status)
     warnIfCutOff(status);
     onSignal([this] { stop(ExitCode::Stopped, "stopped"); });
     m_query.from = m_file.lastKey();
+    node().setSilenceTimeoutMs(kTransferSilenceMs); // Only now, to pass over a stopped node soon.
     requestPage();
 }
 
