@@ -3,6 +3,7 @@
 
 #include "daemon/cluster/node_clock.h"
 #include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/core/health.h"
 #include "daemon/storage/storage_worker.h"
 #include "daemon/store/table.h"
 
@@ -98,6 +99,7 @@ void NodeDriver::tick()
     m_table.tellExpired(currentTime().wallMs + m_clockCorrectionMs, kExpiriesPerTick);
     if (!m_isTreeRebuilding) {
         storage::FileStatus file = m_storage.keeper().status();
+        m_whyNotCompacted = std::move(file.whyNotCompacted);
         enqueue(core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken)},
                            m_transport.busyLinks()});
     }
@@ -124,6 +126,14 @@ void NodeDriver::applyEffects(core::Effects effects)
 {
     for (core::Effect &effect : effects)
         std::visit([this](auto &each) { apply(each); }, effect);
+}
+
+void NodeDriver::apply(core::Send &send)
+{
+    auto *const beat = std::get_if<core::Heartbeat>(&send.message);
+    if (beat != nullptr && !m_whyNotCompacted.isEmpty())
+        beat->problems |= core::bitOf(core::ProblemKind::CompactionFailed);
+    m_transport.send(send.link, send.message);
 }
 
 void NodeDriver::apply(core::Append &append)
@@ -273,6 +283,8 @@ void NodeDriver::publishView()
     m_clockCorrectionMs = view.clockCorrectionMs;
     m_counts.traffic = m_transport.counts();
     static_cast<core::DriverCounts &>(view.counts) = m_counts;
+    if (!m_whyNotCompacted.isEmpty())
+        core::Health::addFailedCompaction(view, m_whyNotCompacted);
     if (m_phase != Phase::Running)
         view.setStopping(kStopping);
     m_publish(std::move(view));

@@ -64,7 +64,7 @@ private:
     void applyEffects(core::Effects effects);
     void apply(core::Dial &dial) { m_transport.dial(dial.dial, dial.target, dial.turn); }
     void apply(core::CloseLink &close) { m_transport.close(close.link); }
-    void apply(core::Send &send) { m_transport.send(send.link, send.message); }
+    void apply(core::Send &send);
     void apply(core::Append &append);
     void apply(core::SaveState &save);
     void apply(core::Resume &resume);
@@ -95,7 +95,8 @@ private:
     qint64 m_lastTickUs = 0; ///< Time of the last tick.
     BackgroundPacer m_background;
     core::DriverCounts m_counts;
-    qint64 m_clockCorrectionMs = 0; ///< See core::ClusterView.
+    qint64 m_clockCorrectionMs = 0;    ///< See core::ClusterView.
+    QByteArray m_whyNotCompacted = {}; ///< See storage::FileStatus.
 
     std::vector<core::Event> m_events = {};
     bool m_isHandlingEvents = false;

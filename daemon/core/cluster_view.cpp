@@ -57,6 +57,8 @@ QByteArray toText(ProblemKind kind)
         return "behind";
     case ProblemKind::DiskSlow:
         return "disk_slow";
+    case ProblemKind::CompactionFailed:
+        return "compaction_failed";
     }
     return {};
 }

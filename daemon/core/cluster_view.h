@@ -23,7 +23,7 @@ enum class MemberState : quint8 {
 QByteArray toText(MemberState state);
 
 /// Kinds of problems that an operator should look at. A member finds the first four and the last
-/// two itself, and tells its peers: their numbers are bits of Heartbeat::problems.
+/// three itself, and tells its peers: their numbers are bits of Heartbeat::problems.
 enum class ProblemKind : quint8 {
     DiskFull,         ///< It refuses values.
     FileBroken,       ///< It refuses writes until its data file is repaired.
@@ -40,8 +40,9 @@ enum class ProblemKind : quint8 {
     ClockOffset,
     Behind, ///< It does not keep up with writes.
     DiskSlow,
+    CompactionFailed,
 };
-inline constexpr std::size_t kProblemKinds = 15;
+inline constexpr std::size_t kProblemKinds = 16;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {

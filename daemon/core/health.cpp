@@ -16,6 +16,7 @@ constexpr qint64 kNearlyFullPermille = 900;
 constexpr qint64 kClockOffsetMs = 1000;
 constexpr qint64 kPushLagMs = 10'000;
 constexpr const char *kSlowDisk = "has a slow disk: writes wait for more than a second";
+constexpr const char *kNotCompacted = "cannot compact its data file";
 
 /// Rounded up, so that a full member never shows less than 100 %.
 QByteArray percentText(qint64 permille)
@@ -102,6 +103,13 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
         addProblem(row, ProblemKind::Repairing, "had a damaged data file and is being repaired");
 }
 
+void Health::addFailedCompaction(ClusterView &view, const QByteArray &why)
+{
+    const auto self = std::ranges::find_if(view.members, &MemberView::isSelf);
+    if (self != view.members.end())
+        addProblem(*self, ProblemKind::CompactionFailed, kNotCompacted + (": " + why));
+}
+
 void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
 {
     if (const QByteArray fault = diskFault(now); !fault.isEmpty())
@@ -151,6 +159,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::FileBroken, "refuses writes, because its data file is broken");
     addTold(ProblemKind::DiskFull, "refuses values, because its disk is full");
     addTold(ProblemKind::DiskSlow, kSlowDisk);
+    addTold(ProblemKind::CompactionFailed, kNotCompacted);
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,

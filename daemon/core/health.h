@@ -32,6 +32,8 @@ public:
     /// in \a view, must be set.
     void addProblems(const MemberRecord &member, const ClusterView &view, MemberView &row,
                      Time now) const;
+    /// Adds to \a view that this node cannot compact its data file, which only its driver knows.
+    static void addFailedCompaction(ClusterView &view, const QByteArray &why);
 
 private:
     [[nodiscard]] bool isCutOffFrom(const MemberRecord &member, Time now) const;

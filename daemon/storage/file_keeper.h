@@ -44,6 +44,8 @@ struct FileStatus
     qint64 deadBytes = 0;   ///< Estimate of what a compaction would save.
     quint32 diskUsedPermille = 0; ///< Used part of the disk. 0: not known.
     QByteArray whyFull = {};      ///< Why clients' values are refused; empty if they are not.
+    /// Why a compaction that is due has failed or cannot begin; empty if it has not.
+    QByteArray whyNotCompacted = {};
     bool operator==(const FileStatus &) const = default;
 };
 

@@ -235,10 +235,18 @@ void StorageJobs::setStatus(FileStatus status)
     m_status = std::move(status);
 }
 
+void StorageJobs::setWhyNotCompacted(const QByteArray &why)
+{
+    const std::scoped_lock lock(m_mutex);
+    m_whyNotCompacted = why;
+}
+
 FileStatus StorageJobs::status() const
 {
     std::unique_lock lock(m_mutex);
     FileStatus status = m_status;
+    if (status.broken.isEmpty()) // A broken file is reported as such.
+        status.whyNotCompacted = m_whyNotCompacted;
     lock.unlock();
     if (status.generation != 0)
         status.deadBytes = std::max<qint64>(m_engine.logEnd() - m_reserve.liveBytes(), 0);
@@ -266,13 +274,13 @@ void StorageJobs::startIfNeeded(std::optional<qint64> syncUs)
     } else {
         m_healRetryUs = 0;
         if (!mustRewrite && !isCompactionWorthIt())
-            return;
+            return setWhyNotCompacted({});
         if (const auto checked = m_reserve.checkCopy(); !checked) {
             if (now >= m_nextWarningUs)
                 qCWarning(lcJobs, "cannot compact storage.db: %s",
                           checked.error().message.constData());
             m_nextWarningUs = qMax(m_nextWarningUs, now + kRetryUsMax);
-            return;
+            return setWhyNotCompacted(checked.error().message);
         }
     }
     if (const auto begun = begin(std::move(job)); !begun)
@@ -300,8 +308,10 @@ void StorageJobs::run(StorageJob job)
     bool isUnwanted = false;
     {
         const std::scoped_lock lock(m_mutex);
-        if (done && job.kind != StorageJob::Kind::Backup)
-            m_mustRewrite = false;
+        if (job.kind != StorageJob::Kind::Backup) {
+            m_mustRewrite = m_mustRewrite && !done;
+            m_whyNotCompacted = job.detail;
+        }
         m_pacer.end();
         m_isRunning = false;
         isUnwanted = m_isCancelled;

@@ -43,7 +43,7 @@ public:
     /// because the job may still need that thread to finish.
     void stop();
 
-    /// Sets what status() returns, except for the dead bytes.
+    /// Sets what status() returns, except for the dead bytes and the failure of a compaction.
     void setStatus(FileStatus status);
     /// Starts a repair if the engine is broken, or a compaction if the file holds too much
     /// superseded data. The storage thread calls it regularly. \a syncUs is the duration of the
@@ -72,6 +72,7 @@ private:
     base::Result<QByteArray> hashOf(const QString &path);
     base::Result<void> writeText(const QString &path, const QByteArray &text);
     [[nodiscard]] bool isCompactionWorthIt() const;
+    void setWhyNotCompacted(const QByteArray &why);
     void publish(const StorageJob &job);
     [[nodiscard]] base::Result<QString> backupPath(const QByteArray &name) const;
     base::Result<void> checkIsFree(const QString &path);
@@ -91,6 +92,7 @@ private:
     /// while it holds this mutex.
     mutable std::mutex m_mutex;
     FileStatus m_status;
+    QByteArray m_whyNotCompacted;
     std::condition_variable m_stopping;
     base::JobList<StorageJob> m_jobs;
     bool m_isStopping = true; ///< Until start().

@@ -7,9 +7,12 @@
 #include "daemon/store/table.h"
 #include "tests/daemon/cluster/raw_peer.h"
 
+#include <QDir>
+#include <QFile>
 #include <QTemporaryDir>
 #include <QTest>
 
+#include <algorithm>
 #include <condition_variable>
 #include <memory>
 #include <mutex>
@@ -162,6 +165,7 @@ private Q_SLOTS:
     void stoppedNodeIsDownUntilItReturns();
     void generationRisesWithEachStart();
     void incompleteDirectoryRaisesGenerationByALeap();
+    void failingCompactionIsShownByAllNodes();
     void refusedRecordsAreCounted();
     void serviceCanStartAgainAfterPortWasInUse();
     void unknownClientsChangeNothing();
@@ -328,6 +332,32 @@ void TestNodeService::incompleteDirectoryRaisesGenerationByALeap()
         QVERIFY(node.takesWrites());
     }
     QVERIFY(!mayLack());
+}
+
+void TestNodeService::failingCompactionIsShownByAllNodes()
+{
+    const QTemporaryDir directory;
+    (void)TestNode(core::Durability::Os, directory.path());
+    // The damaged superblock makes a compaction due, and the directory is in its way.
+    QFile file(directory.filePath(QStringLiteral("storage.db")));
+    QVERIFY(file.open(QIODevice::ReadWrite) && file.seek(100) && file.write("damage") > 0);
+    file.close();
+    const QString obstacle = file.fileName() + QStringLiteral(".new");
+    QVERIFY(QDir().mkdir(obstacle));
+    TestNode failing(core::Durability::Os, directory.path());
+    TestNode other;
+    QVERIFY(failing.start() && other.start(&failing));
+    const auto showsIt = [](const TestNode &node) {
+        const auto view = node.service->clusterView();
+        return std::ranges::any_of(view->members, [](const core::MemberView &member) {
+            return std::ranges::count(member.problems, core::ProblemKind::CompactionFailed,
+                                      &core::Problem::kind) > 0;
+        });
+    };
+    QTRY_VERIFY_WITH_TIMEOUT(showsIt(failing) && showsIt(other), 60'000);
+    QVERIFY(QDir().rmdir(obstacle));
+    (void)failing.storage.keeper().compact().ok(); // Otherwise it tries again after a second.
+    QTRY_VERIFY_WITH_TIMEOUT(failing.storage.keeper().status().whyNotCompacted.isEmpty(), 60'000);
 }
 
 /// A member sends a record that was purged here.
