@@ -13,6 +13,7 @@
 #include <QCoreApplication>
 #include <QDateTime>
 #include <QDir>
+#include <QHostAddress>
 #include <QLoggingCategory>
 #include <QThread>
 
@@ -261,7 +262,13 @@ std::optional<StartFailure> DaemonApp::startApi()
         config.door.hosts.names.push_back(m_options.advertise.host);
     config.secrets = m_secrets;
     config.certificate = m_certificate;
-    config.certificateNames = [allowed = config.door.hosts.names] {
+    // Only a name server could tell which name in the list is that of this node.
+    std::vector<QByteArray> allowed = config.door.hosts.names;
+    for (const base::JoinTarget &target : m_options.join) {
+        if (QHostAddress(QString::fromUtf8(target.api.host)).isNull())
+            allowed.push_back(target.api.host);
+    }
+    config.certificateNames = [allowed] {
         std::vector<QByteArray> names = ownHosts();
         names.insert(names.end(), allowed.begin(), allowed.end());
         return names;

@@ -39,6 +39,7 @@ private Q_SLOTS:
     void cleanup() { m_cluster.reset(); }
     void machinesWithNewAddressesFindEachOther();
     void ownNameMayBeLoopback();
+    void accessFileAndCertificateHaveHostName();
     void nodeOnLoopbackSaysSo();
     void listedAddressesAreReachable();
     void nameWithDeadAddressIsReached();
@@ -157,6 +158,30 @@ void TestHostNames::ownNameMayBeLoopback()
     network().setAddresses(1, {QStringLiteral("10.89.0.7/24")});
     QTRY_VERIFY_WITH_TIMEOUT(
         m_cluster->node(1).log().contains("this machine has lost the address 10.89.0.2"), 30'000);
+}
+
+void TestHostNames::accessFileAndCertificateHaveHostName()
+{
+    writeHosts(0, "10.89.0.1 a\n10.89.0.2 b\n10.89.0.3 c\n");
+    m_cluster->node(0).protect();
+    QVERIFY(launch(0, "10.89.0.1"));
+    const LocalNetwork::OnMachine at(network(), 0);
+    QTRY_COMPARE_WITH_TIMEOUT(
+        test::RestProbe({"10.89.0.1", 6660}, test::kTestToken).get("/livez").status, 200, 30'000);
+    QFile secret(m_directory.filePath(QStringLiteral("secret")));
+    QVERIFY(secret.open(QIODevice::WriteOnly) && secret.write(test::kTestSecret) > 0);
+    secret.close();
+    QVERIFY(secret.setPermissions(QFile::ReadOwner | QFile::WriteOwner));
+    const auto words = QProcess::splitCommand(u"token t.access --access-file secret --node a:6660");
+    QCOMPARE(test::runClient(words, m_directory.path()).code, 0);
+    QFile access(m_directory.filePath(QStringLiteral("t.access")));
+    QVERIFY(access.open(QIODevice::ReadOnly));
+    QVERIFY(access.readAll().contains("DynaKV-Nodes: a:6660"));
+    QCOMPARE(
+        QProcess::execute(QStringLiteral("curl"),
+                          QProcess::splitCommand(u"-sS --noproxy a https://a:6660/livez --cacert")
+                              << access.fileName()),
+        0);
 }
 
 void TestHostNames::nodeOnLoopbackSaysSo()
