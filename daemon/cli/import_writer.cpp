@@ -27,7 +27,7 @@ constexpr int kUnsupportedType = 415;
 /// Returns the time to live in whole seconds, rounded up, because requests have no smaller unit.
 qint64 ttlSeconds(const transfer::ExportRecord &record, qint64 wallMs)
 {
-    return record.expiresAtMs ? (*record.expiresAtMs - wallMs + 999) / 1000 : 0;
+    return record.expiresAtMs ? (*record.expiresAtMs - wallMs + 999) / 1000 : record.ttlSeconds;
 }
 
 } // namespace

@@ -138,7 +138,8 @@ ExportLine readTrailer(MemberReader &reader)
     return trailer;
 }
 
-void readValue(MemberReader &reader, ExportRecord &record)
+/// With \a isEncoded, `value` is base64 too.
+void readValue(MemberReader &reader, ExportRecord &record, bool isEncoded)
 {
     if (reader.has("content_type")) {
         record.contentType = reader.text("content_type");
@@ -147,12 +148,12 @@ void readValue(MemberReader &reader, ExportRecord &record)
     }
     if (reader.has("value") == reader.has("value_b64")) {
         reader.fail("it needs exactly one of 'value' and 'value_b64'");
-    } else if (reader.has("value")) {
+    } else if (reader.has("value") && !isEncoded) {
         record.value = reader.source("value").toByteArray();
         if (reader.has("content_type"))
             reader.fail("a value with a 'content_type' must be in 'value_b64'");
     } else {
-        record.value = reader.bytes("value_b64");
+        record.value = reader.bytes(reader.has("value") ? "value" : "value_b64");
         if (!reader.has("content_type") && !text::isJsonValue(record.value))
             reader.fail("its 'value_b64' is not JSON text and has no 'content_type'");
     }
@@ -168,15 +169,13 @@ void checkKey(MemberReader &reader, const QByteArray &key)
 }
 
 /// Reads the members that a record always has.
-ExportRecord readKeyAndValue(MemberReader &reader)
+ExportRecord readKeyAndValue(MemberReader &reader, bool isEncoded = false)
 {
     ExportRecord record;
     record.key = reader.textOrBytes("key", "key_b64");
-    readValue(reader, record);
+    readValue(reader, record, isEncoded);
     if (reader.has("expires_at"))
         record.expiresAtMs = reader.timestamp("expires_at");
-    reader.allowOnly({"key", "key_b64", "value", "value_b64", "content_type", "version",
-                      "updated_at", "expires_at"});
     checkKey(reader, record.key);
     return record;
 }
@@ -184,10 +183,30 @@ ExportRecord readKeyAndValue(MemberReader &reader)
 ExportLine readRecord(MemberReader &reader)
 {
     ExportRecord record = readKeyAndValue(reader);
+    reader.allowOnly({"key", "key_b64", "value", "value_b64", "content_type", "version",
+                      "updated_at", "expires_at"});
     record.version = reader.text("version");
     record.updatedAtMs = reader.timestamp("updated_at");
     if (record.version.isEmpty() || record.version.size() > kVersionBytesMax)
         reader.fail("a version has 1 to 64 bytes");
+    return record;
+}
+
+/// Reads a record that a person has written, or that `dynakv list --json --values` has printed.
+ExportRecord readPlain(MemberReader &reader)
+{
+    ExportRecord record = readKeyAndValue(reader, reader.has("encoding"));
+    if (reader.has("encoding") && reader.text("encoding") != "base64")
+        reader.fail("its member 'encoding' is not \"base64\"");
+    if (reader.has("ttl")) {
+        record.ttlSeconds = reader.number("ttl");
+        if (record.ttlSeconds < 1 || record.ttlSeconds > limits::kTtlMsMax / 1000)
+            reader.fail("its member 'ttl' is not from 1 second to ten years");
+        if (record.expiresAtMs)
+            reader.fail("it has both 'ttl' and 'expires_at'");
+    }
+    reader.allowOnly({"key", "key_b64", "value", "value_b64", "encoding", "content_type", "version",
+                      "size", "updated_at", "expires_at", "ttl"});
     return record;
 }
 
@@ -282,7 +301,7 @@ Result<OtherRecord> parseOtherRecord(QByteArrayView object)
     } else if (reader.has("flags")) {
         parsed.record = readUntyped(reader, reader.text("key"));
     } else {
-        parsed.record = readKeyAndValue(reader);
+        parsed.record = readPlain(reader);
     }
     if (!reader.ok())
         return reader.error();

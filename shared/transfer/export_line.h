@@ -35,6 +35,7 @@ struct ExportRecord
     QByteArray version = {};
     qint64 updatedAtMs = 0;
     std::optional<qint64> expiresAtMs = {};
+    qint64 ttlSeconds = 0; ///< In place of expiresAtMs, from the import on. Never in an export.
     bool operator==(const ExportRecord &) const = default;
 };
 

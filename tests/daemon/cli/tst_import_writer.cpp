@@ -77,6 +77,7 @@ private Q_SLOTS:
     void rawValuesAreWritten();
     void largeRecordGetsItsOwnRequest();
     void remainingTimeToLiveIsSent();
+    void ttlOfPlainLineIsSent();
     void openRequestsAreLimited();
     void bytesInFlightAreLimited();
     void unavailableNodeIsTriedAgain();
@@ -175,6 +176,17 @@ void TestImportWriter::remainingTimeToLiveIsSent()
     QVERIFY(lines[0].contains("\"k000002\"") && lines[0].contains("\"ttl\":1,"));
     QVERIFY(lines[1].contains("\"k000003\"") && lines[1].contains("\"ttl\":1,"));
     QVERIFY(lines[2].contains("\"k000004\"") && lines[2].contains("\"ttl\":2,"));
+}
+
+void TestImportWriter::ttlOfPlainLineIsSent()
+{
+    const auto line = transfer::parseOtherRecord(R"({"key":"k","value":1,"ttl":5})");
+    QVERIFY(line);
+    FakeNode node(takenWhole);
+    const auto writer = makeWriter(node.endpoint());
+    writer->add(line->record, 0);
+    QVERIFY(idles(*writer));
+    QVERIFY(node.seen().at(0).body.contains("\"ttl\":5,"));
 }
 
 void TestImportWriter::openRequestsAreLimited()

@@ -75,6 +75,10 @@ void TestImportSource::recordsAreFound_data()
         R"({"key_b64":"YQ==","value_b64":"/w==","content_type":"image/png","version":"0-0",)"
         R"("updated_at":"2026-01-01T00:00:00Z","expires_at":"2036-01-01T00:00:00Z"})",
         "a=\xff (image/png)");
+    row("a listing",
+        R"({"key":"a","size":1,"value":1} {"key":"b","size":1,"value":"/w==",)"
+        R"("encoding":"base64","content_type":"image/png"})",
+        "a=1 b=\xff (image/png)");
     row("an empty array", "[]", "");
     // As `consul kv export` prints it.
     row("Consul",
@@ -127,7 +131,10 @@ void TestImportSource::errorsNameTheLine_data()
     row("a bracket too many", good + "]", "line 3: a bracket is closed");
     row("arrays in an array", "[\n[{\"key\":\"a\",\"value\":1}]]", "line 2: there is an array");
     row("no value", good + R"({"key":"b"})", "line 3: it needs exactly one of 'value'");
-    row("an unknown member", good + R"({"key":"b","value":1,"ttl":5})", "line 3: its member 'ttl'");
+    row("an unknown member", good + R"({"key":"b","value":1,"tll":5})", "line 3: its member 'tll'");
+    row("no time to live", R"({"key":"b","value":1,"ttl":0})", "line 1: its member 'ttl'");
+    row("two expiries", R"({"key":"b","value":1,"ttl":5,"expires_at":"2036-01-01T00:00:00Z"})",
+        "line 1: it has both");
     row("no JSON value", good + R"({"key":"b","value":nan})", "line 3: a value is expected");
     row("no base64", "[\n{\"key\":\"a\",\"flags\":0,\"value\":\"?\"}]",
         "line 2: its member 'value'");
