@@ -15,9 +15,11 @@ constexpr QByteArrayView kByteOrderMark("\xEF\xBB\xBF");
 base::Result<std::optional<QByteArrayView>> JsonObjects::next()
 {
     while (!scan()) {
-        if (m_isOver && m_depth == 0 && !m_isEmpty)
+        if (m_isOver && m_afterKeys.contains(R"("more":true)"))
+            refuse(R"(it is incomplete, because etcd has more keys ("more":true); remove --limit)");
+        else if (m_isOver && m_depth == 0 && !m_isEmpty)
             return std::optional<QByteArrayView>();
-        if (m_isOver)
+        else if (m_isOver)
             refuse(m_isEmpty ? "the file is empty" : "it is incomplete, because the file is cut");
         else if (m_begin >= 0 && m_at - m_begin > m_objectBytesMax)
             refuse("it is too long for one key and its value");
@@ -68,7 +70,10 @@ bool JsonObjects::scan()
 
 void JsonObjects::take(char c)
 {
+    constexpr qsizetype kAfterKeysBytesMax = 256;
     m_line += c == '\n';
+    if (m_objectDepth < 0 && c > ' ' && m_afterKeys.size() < kAfterKeysBytesMax)
+        m_afterKeys += c;
     if (m_isInString) {
         if (c == '\n') // Stops here, because everything after it would be read wrongly.
             refuse("a string is not closed");
@@ -89,6 +94,7 @@ void JsonObjects::open(char bracket)
 {
     if (m_begin < 0 && m_depth == m_objectDepth) {
         m_isEmpty = false;
+        m_afterKeys.clear(); // This can be the next page.
         m_objectLine = m_line;
         if (bracket == '{')
             m_begin = m_at - 1;

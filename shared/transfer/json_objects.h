@@ -47,8 +47,9 @@ private:
     Source m_source;
     qsizetype m_objectBytesMax;
     QByteArray m_buffer = {};
-    qsizetype m_at = 0;     ///< The first byte of m_buffer that was not scanned.
-    qsizetype m_begin = -1; ///< Start of the open object in m_buffer; -1 outside of objects.
+    QByteArray m_afterKeys = {}; ///< The text after the last `kvs`, without spaces.
+    qsizetype m_at = 0;          ///< The first byte of m_buffer that was not scanned.
+    qsizetype m_begin = -1;      ///< Start of the open object in m_buffer; -1 outside of objects.
     qint64 m_line = 1;
     qint64 m_objectLine = 1;
     int m_depth = 0;       ///< Number of open brackets.

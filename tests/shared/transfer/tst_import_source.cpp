@@ -98,6 +98,10 @@ void TestImportSource::recordsAreFound_data()
         R"({"key":"Yw==","create_revision":4,"mod_revision":4,"version":1}],"count":3})"
         "\n",
         "a={\"a\":1} b=\xff (application/octet-stream) c=\"\"");
+    row("two pages of etcd",
+        R"({"kvs":[{"key":"YQ==","mod_revision":3,"value":"MQ=="}],"more":true,"count":2})"
+        R"({"kvs":[{"key":"Yg==","mod_revision":3,"value":"Mg=="}],"more":false,"count":1})",
+        "a=1 b=2");
     row("etcd without a key", R"({"header":{"cluster_id":1,"revision":4}})", "");
     row("two answers of etcd, formatted",
         "{\n \"count\": 1,\n \"header\": {\"revision\": 4},\n \"kvs\" : [\n  {\"key\": \"YQ==\",\n"
@@ -135,6 +139,8 @@ void TestImportSource::errorsNameTheLine_data()
     row("no time to live", R"({"key":"b","value":1,"ttl":0})", "line 1: its member 'ttl'");
     row("two expiries", R"({"key":"b","value":1,"ttl":5,"expires_at":"2036-01-01T00:00:00Z"})",
         "line 1: it has both");
+    row("etcd has more", R"({"kvs":[{"key":"YQ==","mod_revision":3}], "more": true, "count": 2})",
+        "line 1: it is incomplete, because etcd has more");
     row("no JSON value", good + R"({"key":"b","value":nan})", "line 3: a value is expected");
     row("no base64", "[\n{\"key\":\"a\",\"flags\":0,\"value\":\"?\"}]",
         "line 2: its member 'value'");
