@@ -8,6 +8,7 @@
 #include "shared/transfer/import_source.h"
 
 #include <QDateTime>
+#include <QFileInfo>
 #include <QTimer>
 
 namespace dynakv::cli {
@@ -322,6 +323,12 @@ Command importCommand()
                 return fail(ExitCode::Usage,
                             "import needs exactly one of --only-missing (existing keys keep their "
                             "values) and --overwrite (they get the values of the file)");
+            if (chosen.file == QLatin1String("/dev/stdin"))
+                chosen.file = QStringLiteral("-");
+            if (const QFileInfo file(chosen.file); file.exists() && !file.isFile() && !file.isDir())
+                return fail(ExitCode::Usage, chosen.file.toUtf8() +
+                                                 " is not a regular file; to read a pipe, run: "
+                                                 "COMMAND | dynakv import -");
             if (chosen.file == QLatin1String("-") && (chosen.resumes || chosen.isForced))
                 return fail(ExitCode::Usage,
                             "--resume and --force need a FILE; standard input can be read only "

@@ -51,6 +51,7 @@ private Q_SLOTS:
     void longListingsAreComplete();
     void unclearDeletesAreRefused();
     void otherServersAreRejected();
+    void importOfPipeSaysWhatToDo();
     void backupsToOneFileDoNotMix();
     void interruptedBackupLeavesNoFile();
     void failedBackupPointsToLog();
@@ -361,6 +362,15 @@ void TestEverydayTasks::otherServersAreRejected()
                  (QByteArray(command) + ": " + error).constData());
     }
     QVERIFY(!QFileInfo::exists(path("foreign.db")));
+}
+
+void TestEverydayTasks::importOfPipeSaysWhatToDo()
+{
+#ifndef Q_OS_UNIX
+    QSKIP("needs /dev");
+#endif
+    QVERIFY(run("import /dev/null --overwrite").err.contains("| dynakv import -"));
+    QVERIFY(run("import /dev/stdin --overwrite --resume").err.contains("standard input can be"));
 }
 
 void TestEverydayTasks::backupsToOneFileDoNotMix()
