@@ -11,6 +11,9 @@
 #include <QJsonDocument>
 #include <QJsonObject>
 
+#include <algorithm>
+#include <ctime>
+
 namespace dynakv::rest {
 namespace {
 
@@ -129,8 +132,10 @@ HttpReply keyReply(const HttpRequest &request, const core::Record *record, KeyVi
         reply = options.isRaw ? bytesReply(*record) : jsonViewReply(*record, options.withMeta);
     reply->headers.reserve(reply->headers.size() + 4);
     reply->headers.emplace_back(QByteArrayLiteral("ETag"), '"' + tagOf(*record).toString() + '"');
-    reply->headers.emplace_back(QByteArrayLiteral("Last-Modified"),
-                                http::toHttpDate(core::updatedAtMsOf(*record) / 1000));
+    // It must not be after Date, which comes from the same clock (RFC 9110, 8.8.2.1).
+    const qint64 modified =
+        std::min<qint64>(core::updatedAtMsOf(*record) / 1000, std::time(nullptr));
+    reply->headers.emplace_back(QByteArrayLiteral("Last-Modified"), http::toHttpDate(modified));
     reply->headers.emplace_back(QByteArrayLiteral("Cache-Control"),
                                 isByAccept ? QByteArrayLiteral("no-store")
                                            : QByteArrayLiteral("no-cache"));

@@ -23,6 +23,7 @@ private Q_SLOTS:
     void refusesBadKeys_data();
     void refusesBadKeys();
     void getReturnsExactValue();
+    void lastModifiedIsNeverInTheFuture();
     void absentKeyGives404_data();
     void absentKeyGives404();
     void browsersDoNotExecuteRawValues();
@@ -115,6 +116,14 @@ void TestApiReads::getReturnsExactValue()
     const QByteArray version = m_api->table.find("k")->version.toString();
     QCOMPARE(headerOf(answer, "ETag"), '"' + version + '"');
     QCOMPARE(headerOf(answer, "Last-Modified"), "Sun, 13 Sep 2020 12:26:40 GMT");
+}
+
+void TestApiReads::lastModifiedIsNeverInTheFuture()
+{
+    m_clock = quint64{7'260'000'000'000} << 16; // In the year 2200.
+    store("k", "1");
+    const QByteArray modified = headerOf(get("/key/k"), "Last-Modified");
+    QVERIFY2(modified.endsWith("GMT") && !modified.contains(" 2200 "), modified.constData());
 }
 
 void TestApiReads::absentKeyGives404_data()
