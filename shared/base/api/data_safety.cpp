@@ -24,13 +24,26 @@ bool missesWrites(const MemberStatus &member)
     });
 }
 
+/// Returns whether \a member has a full disk and other data than \a peer. One of the two must be
+/// the answering node.
+bool isFullAndDiffers(const MemberStatus &member, const MemberStatus &peer)
+{
+    const MemberStatus &compared = member.isSelf ? peer : member;
+    return std::ranges::count(member.problems, QByteArray("disk_full"), &MemberProblem::code) > 0 &&
+           peer.state == "alive" &&
+           (member.keys != peer.keys || member.bytes != peer.bytes ||
+            compared.partitionsEqual.value_or(kPartitions) < kPartitions);
+}
+
 /// Returns why \a member does not count as a full copy. Empty if it does.
-QByteArray whyIncomplete(const MemberStatus &member)
+QByteArray whyIncomplete(const MemberStatus &member, const MemberStatus &self)
 {
     if (member.state == "down")
         return "is down. Start it again; it then catches up by itself.";
     if (missesWrites(member))
         return "does not store new writes in time.";
+    if (isFullAndDiffers(member, self))
+        return "has a full disk, and may lack new writes.";
     if (member.mayLack || member.state == "joining" || member.hintsPending.value_or(0) > 0 ||
         member.areHintsDropped)
         return "is being brought up to date.";
@@ -59,7 +72,10 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
     const auto self = std::ranges::find(status.members, true, &MemberStatus::isSelf);
     if (status.state != "ready" || self == status.members.end() || !self->keys)
         return {DataSafety::Level::Unknown, "The node in use is not ready.", {status.detail}, {}};
-    if (missesWrites(*self))
+    const auto hasMore = [&self](const MemberStatus &peer) {
+        return isFullAndDiffers(*self, peer);
+    };
+    if (missesWrites(*self) || std::ranges::any_of(status.members, hasMore))
         return {DataSafety::Level::AtRisk, "The node in use may lack new writes.", {}, {}};
     DataSafety safety{DataSafety::Level::Safe, {}, {}, {}};
     const auto lower = [&safety](DataSafety::Level level, const QByteArray &reason) {
@@ -74,7 +90,7 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
             continue;
         ++nodes;
         isOneMachine = isOneMachine && hostOf(member) == hostOf(*self);
-        const QByteArray why = whyIncomplete(member);
+        const QByteArray why = whyIncomplete(member, *self);
         if (!why.isEmpty()) {
             lower(DataSafety::Level::AtRisk, member.address + ' ' + why);
             continue;

@@ -41,6 +41,7 @@ class DataSafetyTest final : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void equalNodesAreSafe();
+    void fullNodeWithOtherDataIsNoCopy();
     void problemIsReported_data();
     void problemIsReported();
 };
@@ -52,6 +53,20 @@ void DataSafetyTest::equalNodesAreSafe()
     QCOMPARE(safety.headline, QByteArray("All 23,008 keys are on all 3 nodes."));
     QCOMPARE(safety.comparedAgoMs, std::optional<qint64>(6000)); // The older comparison.
     QVERIFY(safety.reasons.empty());
+}
+
+void DataSafetyTest::fullNodeWithOtherDataIsNoCopy()
+{
+    ClusterStatus status = healthyCluster();
+    status.members[0].problems = {{"disk_full"}};
+    QCOMPARE(dataSafetyOf(status).level, Level::Safe);
+    status.members[0].keys = 1;
+    QCOMPARE(dataSafetyOf(status).headline, "The node in use may lack new writes.");
+
+    status = healthyCluster();
+    status.members[2].problems = {{"disk_full"}};
+    status.members[2].partitionsEqual = 255;
+    QCOMPARE(dataSafetyOf(status).headline, "All 23,008 keys are on 2 of 3 nodes.");
 }
 
 void DataSafetyTest::problemIsReported_data()
