@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/base/api/cluster_status.h"
 #include "tests/shared/client/fake_node.h"
 #include "tests/support/cluster_fixture.h"
 
@@ -57,6 +58,7 @@ private Q_SLOTS:
     void failedBackupPointsToLog();
     void backupPassesOverFullNode();
     void backupWaitsNoLongerThanOtherCommands();
+    void brokenConnectionGivesWarning();
     void copyFromMinorityHasWarning();
 
 private:
@@ -448,6 +450,21 @@ void TestEverydayTasks::backupWaitsNoLongerThanOtherCommands()
     });
     QCOMPARE(backUp(behind.endpoint().toString(), m_cluster.directory()).code, 4);
     QVERIFY(behind.seen().size() <= 1);
+}
+
+void TestEverydayTasks::brokenConnectionGivesWarning()
+{
+    base::api::ClusterStatus status;
+    status.members = {{.rttMs = 1, .problems = {{"connection_broken"}}}};
+    const test::FakeNode node([&status](const test::FakeRequest &) {
+        return nodeAnswer(200, QJsonDocument(toJson(status)).toJson());
+    });
+    const auto warns = [&] {
+        return backUp(node.endpoint().toString(), m_cluster.directory()).err.contains("may lack");
+    };
+    QVERIFY(!warns()); // That member does not reach a third one.
+    status.members[0].rttMs.reset();
+    QVERIFY(warns());
 }
 
 void TestEverydayTasks::copyFromMinorityHasWarning()
