@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cli/process_group.h"
 
+#include "shared/console/stop_signals.h"
+
+#include <QFile>
+#include <QFileInfo>
 #include <QProcess>
+#include <QStandardPaths>
 
 #include <array>
 #include <charconv>
@@ -13,6 +18,24 @@
 #include <unistd.h>
 
 namespace dynakv::cli {
+namespace {
+
+/// Lets /bin/sh run \a command if it is a script without `#!`, as shells and `env` do.
+void useShellForPlainScript(QProcess &command)
+{
+    const QString name = command.program();
+    const QFileInfo program(name.contains(u'/') ? name : QStandardPaths::findExecutable(name));
+    QFile file(program.filePath());
+    if (!program.isFile() || !program.isExecutable() || !file.open(QIODevice::ReadOnly))
+        return;
+    const QByteArray head = file.read(80);
+    if (head.startsWith("#!") || head.contains('\0')) // Binary programs have null bytes there.
+        return;
+    command.setArguments(QStringList{program.filePath()} + command.arguments());
+    command.setProgram(QStringLiteral("/bin/sh"));
+}
+
+} // namespace
 
 struct ProcessGroup::Impl
 {
@@ -21,6 +44,7 @@ struct ProcessGroup::Impl
     std::array<int, 2> pipe = {-1, -1};
     pid_t id = 0; ///< 0 unless the command has been started and the group still exists.
     bool hasTerminal = false;
+    bool hadTerminal = false;
 };
 
 ProcessGroup::ProcessGroup()
@@ -58,6 +82,7 @@ base::Result<void> ProcessGroup::start(QProcess &command)
         std::signal(number, SIG_IGN);
     // Only one group can read from the terminal. In a pipeline, a pager may need it.
     m_impl->hasTerminal = ::tcgetpgrp(STDIN_FILENO) == ::getpgrp() && ::isatty(STDOUT_FILENO) == 1;
+    m_impl->hadTerminal = m_impl->hasTerminal;
     // The command leads the group. Otherwise a program such as `timeout` would leave it.
     command.setChildProcessModifier([this] {
         ::setpgid(0, 0);
@@ -68,6 +93,7 @@ base::Result<void> ProcessGroup::start(QProcess &command)
         if (m_impl->hasTerminal)
             ::tcsetpgrp(STDIN_FILENO, ::getpid());
     });
+    useShellForPlainScript(command);
     command.start();
     m_impl->id = static_cast<pid_t>(command.processId());
     if (!command.waitForStarted())
@@ -90,6 +116,17 @@ void ProcessGroup::kill()
     m_impl->guard.kill();
     if (std::exchange(m_impl->hasTerminal, false))
         ::tcsetpgrp(STDIN_FILENO, ::getpgrp());
+}
+
+void ProcessGroup::passOnInterrupt(const QProcess &command) const
+{
+    // The terminal has signalled only the group of the command, and not the script around it.
+    const bool isForScript = m_impl->hadTerminal && command.exitStatus() == QProcess::CrashExit &&
+                             command.exitCode() == SIGINT;
+    if (!isForScript && !console::StopSignals::wasInterrupt())
+        return;
+    std::signal(SIGINT, SIG_DFL);
+    ::kill(isForScript ? 0 : ::getpid(), SIGINT);
 }
 
 int exitCodeOf(const QProcess &command)

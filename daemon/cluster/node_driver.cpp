@@ -98,7 +98,8 @@ void NodeDriver::tick()
     m_table.tellExpired(currentTime().wallMs + m_clockCorrectionMs, kExpiriesPerTick);
     if (!m_isTreeRebuilding) {
         storage::FileStatus file = m_storage.keeper().status();
-        enqueue(core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken)},
+        enqueue(core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken),
+                            std::move(file.whyNotCompacted)},
                            m_transport.busyLinks()});
     }
     continueStop();

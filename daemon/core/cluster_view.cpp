@@ -17,7 +17,7 @@ QByteArray toText(ProblemKind kind)
         "disk_full",    "file_broken", "clock_wrong",        "connection_broken",
         "memory_full",  "no_majority", "not_ready",          "suspect",
         "down",         "repairing",   "memory_nearly_full", "disk_nearly_full",
-        "clock_offset", "behind",      "disk_slow"};
+        "clock_offset", "behind",      "disk_slow",          "compaction_failed"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

@@ -20,9 +20,10 @@ inline constexpr LinkId kOwnLink = 0; ///< Stands for this node. Real links have
 /// The state of the data file and its disk.
 struct DiskUse
 {
-    quint32 usedPermille = 0; ///< Of the size of the disk. 0: not known.
-    QByteArray whyFull = {};  ///< Why clients' values are refused. Empty: they are not.
-    QByteArray broken = {};   ///< Why nothing can be written. Empty: it can.
+    quint32 usedPermille = 0;        ///< Of the size of the disk. 0: not known.
+    QByteArray whyFull = {};         ///< Why clients' values are refused. Empty: they are not.
+    QByteArray broken = {};          ///< Why nothing can be written. Empty: it can.
+    QByteArray whyNotCompacted = {}; ///< Why the last compaction failed. Empty: it did not.
 };
 
 /// Comes every kTickMs, or later if the driver was busy.

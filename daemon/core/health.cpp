@@ -16,6 +16,7 @@ constexpr qint64 kNearlyFullPermille = 900;
 constexpr qint64 kClockOffsetMs = 1000;
 constexpr qint64 kPushLagMs = 10'000;
 constexpr const char *kSlowDisk = "has a slow disk: writes wait for more than a second";
+constexpr const char *kNotCompacted = "cannot compact its data file";
 
 /// Rounded up, so that a full member never shows less than 100 %.
 QByteArray percentText(qint64 permille)
@@ -48,6 +49,7 @@ quint32 Health::ownProblems(Time now) const
            bitIf(!diskFault(now).isEmpty(), ProblemKind::FileBroken) |
            bitIf(!m_requests.clockFault().isEmpty(), ProblemKind::ClockWrong) |
            bitIf(m_requests.failsReads(now.monoMs), ProblemKind::Behind) |
+           bitIf(!m_node.disk.whyNotCompacted().isEmpty(), ProblemKind::CompactionFailed) |
            bitIf(isCutOff, ProblemKind::ConnectionBroken) |
            bitIf(m_node.disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
            (m_node.disk.lags() ? kDiskLags : 0);
@@ -111,6 +113,8 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::DiskSlow, kSlowDisk);
     if (!m_node.disk.whyFull().isEmpty())
         addProblem(row, ProblemKind::DiskFull, "refuses values: " + m_node.disk.whyFull());
+    if (const QByteArray &why = m_node.disk.whyNotCompacted(); !why.isEmpty())
+        addProblem(row, ProblemKind::CompactionFailed, kNotCompacted + (": " + why));
     if (const QByteArray fault = m_requests.clockFault(); !fault.isEmpty())
         addProblem(row, ProblemKind::ClockWrong, "refuses writes: " + fault);
     if (!isReady)
@@ -152,6 +156,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::FileBroken, "refuses writes, because its data file is broken");
     addTold(ProblemKind::DiskFull, "refuses values, because its disk is full");
     addTold(ProblemKind::DiskSlow, kSlowDisk);
+    addTold(ProblemKind::CompactionFailed, kNotCompacted);
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/base/api/cluster_status.h"
 #include "tests/shared/client/fake_node.h"
 #include "tests/support/cluster_fixture.h"
 
@@ -13,6 +14,25 @@
 
 using namespace dynakv;
 using test::ExitResult;
+
+namespace {
+
+QByteArray nodeAnswer(int status, const QByteArray &body, const QByteArray &headers = {})
+{
+    return test::FakeNode::response(status, body, "X-Request-Id: 1\r\n" + headers);
+}
+
+/// Runs `dynakv backup -` with fake \a nodes, which need the event loop of this thread.
+ExitResult backUp(const QByteArray &nodes, const QString &directory)
+{
+    const auto backup = test::startClient(
+        QProcess::splitCommand(QString::fromLatin1("backup - --node " + nodes)), directory);
+    if (!test::waitUntil([&] { return backup->state() == QProcess::NotRunning; }, 60'000))
+        return {};
+    return {backup->exitCode(), backup->readAllStandardOutput(), backup->readAllStandardError()};
+}
+
+} // namespace
 
 /// Tests twenty everyday tasks with `dynakv` on three nodes. One node is killed in the middle, and
 /// the commands must still work.
@@ -32,9 +52,13 @@ private Q_SLOTS:
     void longListingsAreComplete();
     void unclearDeletesAreRefused();
     void otherServersAreRejected();
+    void importOfPipeSaysWhatToDo();
     void backupsToOneFileDoNotMix();
     void interruptedBackupLeavesNoFile();
     void failedBackupPointsToLog();
+    void backupPassesOverFullNode();
+    void backupWaitsNoLongerThanOtherCommands();
+    void brokenConnectionGivesWarning();
     void copyFromMinorityHasWarning();
 
 private:
@@ -342,6 +366,15 @@ void TestEverydayTasks::otherServersAreRejected()
     QVERIFY(!QFileInfo::exists(path("foreign.db")));
 }
 
+void TestEverydayTasks::importOfPipeSaysWhatToDo()
+{
+#ifndef Q_OS_UNIX
+    QSKIP("needs /dev");
+#endif
+    QVERIFY(run("import /dev/null --overwrite").err.contains("| dynakv import -"));
+    QVERIFY(run("import /dev/stdin --overwrite --resume").err.contains("standard input can be"));
+}
+
 void TestEverydayTasks::backupsToOneFileDoNotMix()
 {
     const QStringList arguments{QStringLiteral("backup"), QStringLiteral("shared.db"),
@@ -393,6 +426,45 @@ void TestEverydayTasks::failedBackupPointsToLog()
     QVERIFY(test::waitUntil([&] { return backup->state() == QProcess::NotRunning; }, 60'000));
     const QByteArray error = backup->readAllStandardError();
     QVERIFY2(backup->exitCode() != 0 && error.endsWith("its log says why\n"), error.constData());
+}
+
+void TestEverydayTasks::backupPassesOverFullNode()
+{
+    const test::FakeNode full([](const test::FakeRequest &request) {
+        return request.method == "POST" ? nodeAnswer(503, R"({"status":503,"code":"full"})")
+                                        : nodeAnswer(200, "{}");
+    });
+    const test::FakeNode other([](const test::FakeRequest &) { return nodeAnswer(200, "data"); });
+    const QByteArray first = full.endpoint().toString();
+    QCOMPARE(backUp(first, m_cluster.directory()).code, 4);
+    const ExitResult result =
+        backUp(first + ',' + other.endpoint().toString(), m_cluster.directory());
+    QCOMPARE(result.code, 0);
+    QCOMPARE(result.out, "data");
+}
+
+void TestEverydayTasks::backupWaitsNoLongerThanOtherCommands()
+{
+    const test::FakeNode behind([](const test::FakeRequest &) {
+        return nodeAnswer(503, R"({"status":503,"code":"catching_up"})", "Retry-After: 20\r\n");
+    });
+    QCOMPARE(backUp(behind.endpoint().toString(), m_cluster.directory()).code, 4);
+    QVERIFY(behind.seen().size() <= 1);
+}
+
+void TestEverydayTasks::brokenConnectionGivesWarning()
+{
+    base::api::ClusterStatus status;
+    status.members = {{.rttMs = 1, .problems = {{"connection_broken"}}}};
+    const test::FakeNode node([&status](const test::FakeRequest &) {
+        return nodeAnswer(200, QJsonDocument(toJson(status)).toJson());
+    });
+    const auto warns = [&] {
+        return backUp(node.endpoint().toString(), m_cluster.directory()).err.contains("may lack");
+    };
+    QVERIFY(!warns()); // That member does not reach a third one.
+    status.members[0].rttMs.reset();
+    QVERIFY(warns());
 }
 
 void TestEverydayTasks::copyFromMinorityHasWarning()

@@ -2,6 +2,7 @@
 #include "tests/shared/client/fake_node.h"
 #include "tests/support/cluster_fixture.h"
 
+#include <QElapsedTimer>
 #include <QFile>
 #include <QTest>
 
@@ -54,13 +55,16 @@ class TestLocks : public QObject
 private Q_SLOTS:
     void initTestCase();
     void exitCodeIsThatOfCommand();
+    void scriptWithoutInterpreterRuns();
     void takenLockMakesOthersWait();
     void holdersNeverOverlap();
     void signalEndsCommandAndReleasesLock();
+    void interruptIsPassedOnAfterRelease();
     void commandEndsWithKilledClient();
     void unknownOutcomeIsLookedUp_data();
     void unknownOutcomeIsLookedUp();
     void commandEndsWithoutRenewal();
+    void lockIsReleasedAfterLateRenewal();
     void lockOutlivesItsNodeButNotItsKey();
 
 private:
@@ -109,6 +113,16 @@ void TestLocks::exitCodeIsThatOfCommand()
     QCOMPARE(codeOf(*start("leader code", address(0))), 1);
     QCOMPARE(codeOf(*start("lock code", address(0))), 2);
     QCOMPARE(codeOf(*start("lock code -- true", test::freeAddress())), 7);
+}
+
+void TestLocks::scriptWithoutInterpreterRuns()
+{
+    QFile script(m_cluster.directory() + QStringLiteral("/plain"));
+    QVERIFY(script.open(QIODevice::WriteOnly) && script.write("exit $1\n") > 0);
+    script.close();
+    QCOMPARE(codeOf(*start("lock plain --ttl 1h -- ./plain 42", address(0))), 127);
+    QVERIFY(script.setPermissions(QFile::ReadOwner | QFile::ExeOwner));
+    QCOMPARE(codeOf(*start("lock plain --ttl 1h -- ./plain 42", address(0))), 42);
 }
 
 void TestLocks::takenLockMakesOthersWait()
@@ -169,6 +183,16 @@ void TestLocks::signalEndsCommandAndReleasesLock()
     QCOMPARE(codeOf(*start("leader signal", address(1))), 1);
 }
 
+/// A shell ends its script after Ctrl-C only if the program has died of SIGINT.
+void TestLocks::interruptIsPassedOnAfterRelease()
+{
+    const auto holder = start("lock interrupt --ttl 1h", address(0), "kill -s INT $PPID; cat");
+    QVERIFY(holder->waitForFinished(kPatienceMs));
+    QCOMPARE(holder->exitStatus(), QProcess::CrashExit);
+    QCOMPARE(holder->exitCode(), 2); // SIGINT.
+    QCOMPARE(codeOf(*start("leader interrupt", address(1))), 1);
+}
+
 void TestLocks::commandEndsWithKilledClient()
 {
     const auto alive = watchStubborn();
@@ -221,6 +245,34 @@ void TestLocks::commandEndsWithoutRenewal()
     node.setSilent(true);
     QCOMPARE(codeOf(*holder), 75);
     QVERIFY(holder->readAllStandardError().contains("not renewed in time"));
+}
+
+void TestLocks::lockIsReleasedAfterLateRenewal()
+{
+    test::FakeNode node([](const test::FakeRequest &) { return fakeAnswer(200); });
+    const auto holder = start("lock k --ttl 1s", node.endpoint(),
+                              "trap 'echo stopping; cat; echo done; exit' TERM; echo started; "
+                              "sleep 600 & wait");
+    const auto waitFor = [&](const std::function<bool()> &condition) {
+        return test::waitUntil(
+            [&] { return condition() || holder->state() == QProcess::NotRunning; }, kPatienceMs);
+    };
+    QByteArray out;
+    QVERIFY(waitFor([&] { return out.append(holder->readAll()).contains("started"); }));
+    node.setHolding(true);
+    QVERIFY(waitFor([&] { return out.append(holder->readAll()).contains("stopping"); }));
+    QElapsedTimer sinceAnswers;
+    sinceAnswers.start();
+    node.forgetSeen();
+    node.setHolding(false);
+    // The first renewal may be an old one. The third one shows that the second has succeeded.
+    QVERIFY(waitFor([&] { return node.seen().size() >= 3; }));
+    holder->closeWriteChannel();
+    const int code = codeOf(*holder);
+    if (!out.append(holder->readAll()).contains("done") || sinceAnswers.elapsed() >= 690)
+        QSKIP("this machine was too slow to renew the lock before it expired");
+    QCOMPARE(code, 75);
+    QCOMPARE(node.seen().back().method, "DELETE");
 }
 
 void TestLocks::lockOutlivesItsNodeButNotItsKey()

@@ -34,8 +34,7 @@ bool DiskSpace::tick(const DiskUse &use, qint64 waitMs, const Turn &turn)
 {
     constexpr qint64 kLongWaitMs = 1000;
     const qint64 nowMs = turn.now.monoMs;
-    m_usedPermille = use.usedPermille;
-    m_broken = use.broken;
+    m_use = use;
     if (!use.whyFull.isEmpty()) {
         refused(use.whyFull, turn);
     } else if (!m_whyFull.isEmpty() && nowMs - m_fullMs >= kCalmMs) {

@@ -26,9 +26,10 @@ public:
     /// Returns why nothing can be written to the data file. Empty: it can.
     [[nodiscard]] const QByteArray &broken() const
     {
-        return m_broken.isEmpty() ? m_fault : m_broken;
+        return m_use.broken.isEmpty() ? m_fault : m_use.broken;
     }
-    [[nodiscard]] quint32 usedPermille() const { return m_usedPermille; }
+    [[nodiscard]] quint32 usedPermille() const { return m_use.usedPermille; }
+    [[nodiscard]] const QByteArray &whyNotCompacted() const { return m_use.whyNotCompacted; }
     /// Whether a write has waited for a second lately. Other members then judge conditional writes.
     [[nodiscard]] bool lags() const { return m_lag.has_value(); }
     /// Whether the disk has lagged for so long that an operator should know.
@@ -44,9 +45,8 @@ private:
     };
 
     std::optional<Lag> m_lag;
-    quint32 m_usedPermille = 0;
+    DiskUse m_use;
     QByteArray m_whyFull;
-    QByteArray m_broken;
     QByteArray m_fault;  ///< Why the last write failed. Empty: it did not.
     qint64 m_fullMs = 0; ///< When the disk was full last.
 };
