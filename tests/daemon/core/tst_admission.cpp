@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/membership/admission.h"
+#include "daemon/core/membership/founding.h"
+#include "tests/daemon/core/context_bench.h"
 #include "daemon/core/random.h"
 
 #include <QTest>
@@ -41,6 +43,7 @@ class TestAdmission : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void founderWaitsUntilAllHaveAgreed();
     void nodesJoinOrRefuse_data();
     void nodesJoinOrRefuse();
     void bothSidesDecideConsistently();
@@ -147,6 +150,21 @@ void TestAdmission::nodeWithDataJoinsOnlyOnRequest()
         mine.wantsToJoin = false;
         QVERIFY(admit(mine, randomHello(random)) != Admission::AdoptTheirs);
     }
+}
+
+void TestAdmission::founderWaitsUntilAllHaveAgreed()
+{
+    dynakv::testing::ContextBench bench(1, {.clusterSize = 2});
+    Founding founding(bench.node);
+    founding.met({.node = 2}, 0);
+    const quint64 founders = founding.founders();
+    founding.met({.node = 2, .founders = founders}, 0);
+    QCOMPARE(founding.next(0, 0), Founding::Step::Agree);
+    bench.node.saver.edit().founders = founders;
+    QCOMPARE(founding.next(founders, 0), Founding::Step::Wait);
+    founding.met({.node = 2, .founders = founders, .hasAgreed = true}, 0);
+    QCOMPARE(founding.next(0, 0), Founding::Step::Wait); // Its own agreement is not stored yet.
+    QCOMPARE(founding.next(founders, 0), Founding::Step::Found);
 }
 
 QTEST_GUILESS_MAIN(TestAdmission)
