@@ -204,7 +204,7 @@ void describe(Of<core::ForwardedWrite> auto &m, auto &&visit)
     visit(5, Bytes{m.write.value, base::limits::kValueBytesMax});
     visit(6, Bytes{m.write.contentType, base::limits::kContentTypeBytesMax, textFault});
     visit(7, m.write.ttlMs);
-    visit(8, AtMost{m.write.concern.kind, core::WriteConcern::Kind::All});
+    visit(8, AtMost{m.write.concern.kind, core::WriteConcern::Kind::Reachable});
     visit(9, AtMost{m.write.concern.count, kCountMax});
     visit(10, m.write.durability);
     visit(11, AtMost{m.write.timeoutMs, base::limits::kRequestTimeoutMsMax});

@@ -8,6 +8,8 @@
 #include <QFileInfo>
 #include <QStorageInfo>
 
+#include <filesystem>
+
 namespace dynakv::base {
 namespace {
 
@@ -138,12 +140,18 @@ public:
             return {ErrorCode::NotFound, directory.toUtf8() + " does not exist"};
         if (!info.isDir())
             return {ErrorCode::Denied, directory.toUtf8() + " is not a directory"};
-        // For an unreadable directory QDir returns an empty list, not an error.
         if (!info.isReadable() || !info.isExecutable())
             return {ErrorCode::Denied, "cannot read " + directory.toUtf8()};
-        const QStringList names = QDir(directory).entryList(QDir::AllEntries | QDir::System |
-                                                            QDir::Hidden | QDir::NoDotAndDotDot);
-        return std::vector<QString>(names.begin(), names.end());
+        // After any error, QDir would return an empty list, and a start would make a new data file.
+        std::vector<QString> names;
+        std::error_code error;
+        for (std::filesystem::directory_iterator entry(info.filesystemFilePath(), error), end;
+             !error && entry != end; entry.increment(error))
+            names.push_back(QFileInfo(entry->path()).fileName());
+        if (error)
+            return {ErrorCode::Io,
+                    "cannot read " + directory.toUtf8() + ": " + error.message().c_str()};
+        return names;
     }
 
     Result<void> makeDirectory(const QString &directory) override

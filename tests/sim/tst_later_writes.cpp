@@ -23,6 +23,7 @@ class TestLaterWrites : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
+    void writeThatTooFewCanTakeIsNotStored();
     void laterWriteWinsAfterRestart();
     void laterWriteWinsAfterRestartAndCut();
     void laterWriteWinsDespiteWrongClocks();
@@ -185,6 +186,19 @@ void TestLaterWrites::writeThatWaitedDuringPauseIsRefused()
     QVERIFY(cluster.runUntil(1000, [&cluster] {
         return succeedsAtOnce(cluster, cluster.put(0, "k", "again", kQuorum));
     }));
+}
+
+/// Two of five are no majority, so no question for the clocks stops this write.
+void TestLaterWrites::writeThatTooFewCanTakeIsNotStored()
+{
+    SimCluster cluster(1);
+    QVERIFY(cluster.form(5));
+    for (int node = 1; node < 5; ++node)
+        cluster.crash(node);
+    cluster.run(1000);
+    const auto write = cluster.put(0, "k", "v", {WriteConcern::Kind::Count, 2});
+    QCOMPARE(outcomeAtOnce(cluster, write).status, WriteOutcome::Status::NotReady);
+    QVERIFY(!cluster.records(0).find("k"));
 }
 
 QTEST_APPLESS_MAIN(TestLaterWrites)

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/sim/real_wire.h"
 #include "tests/sim/sim_questions.h"
 
 #include <QTest>
@@ -80,6 +81,8 @@ public:
         , m_hasFaults(hasFaults)
         , m_counts(counts)
     {
+        if (seed % 8 == 0)
+            useRealWire(m_cluster);
         m_cluster.onStore(
             [this](const Record &record) { m_values[tagOf(record)] = record.value.toInt(); });
     }
@@ -176,6 +179,8 @@ private:
             return;
         }
         WriteRequest write{.key = key.name, .timeoutMs = 1000};
+        if (client.operation % 2 == 0)
+            write.concern = kDefaultWriteConcern;
         if (random(4) < key.blindOfFour)
             write.concern = kQuorum;
         else if (operation.finds = client.known; client.known == kNothing)

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/sim/real_wire.h"
 #include "tests/sim/sim_questions.h"
 
 #include <QTest>
@@ -51,6 +52,7 @@ private Q_SLOTS:
     void memberWithSlowDiskJudgesNoConditions();
     void memberBehindBadLineJudgesNoConditions();
     void nodeThatCannotStoreDoesNotWaitForItsCopy();
+    void conditionalWriteWaitsForReachableMembers();
 };
 
 void TestSlowMembers::pausedMemberDelaysOneWrite()
@@ -152,6 +154,7 @@ void TestSlowMembers::memberBehindBadLineJudgesNoConditions()
 void TestSlowMembers::nodeThatCannotStoreDoesNotWaitForItsCopy()
 {
     SimCluster cluster(6);
+    useRealWire(cluster);
     QVERIFY(cluster.form(5));
     cluster.setDiskFull(0, true);
     cluster.put(0, "k", "v");
@@ -159,13 +162,25 @@ void TestSlowMembers::nodeThatCannotStoreDoesNotWaitForItsCopy()
     cluster.run(1000);
     for (int i = 0; i < 20; ++i) {
         const qint64 beganMs = cluster.nowMs();
-        const WriteRequest create = creating(i);
+        WriteRequest create = creating(i);
+        if (i % 2 == 0)
+            create.concern = {WriteConcern::Kind::Quorum};
         QCOMPARE(outcomeAtOnce(cluster, cluster.write(0, create)).status,
                  WriteOutcome::Status::Done);
         QCOMPARE_LT(cluster.nowMs() - beganMs, 1000);
         // Any other member may answer the next read at this node.
         QVERIFY(cluster.view(0).isBehind && cluster.records(4).find(create.key));
     }
+}
+
+void TestSlowMembers::conditionalWriteWaitsForReachableMembers()
+{
+    SimCluster cluster(7);
+    QVERIFY(cluster.form(3));
+    cluster.setSyncMs(2, 80);
+    cluster.run(1000);
+    for (int i = 0; i < 20; ++i)
+        QCOMPARE(outcomeAtOnce(cluster, cluster.write(0, creating(i))).acked, 3);
 }
 
 QTEST_APPLESS_MAIN(TestSlowMembers)

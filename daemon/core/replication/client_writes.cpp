@@ -180,13 +180,6 @@ void ClientRequests::judgeAt(NodeId home, const Link *link, Job<WriteRequest> wr
                              const Turn &turn)
 {
     if (link != nullptr && m_node.members.find(home) != nullptr && turn.now.monoMs >= m_awakeMs) {
-        // The home waits for a majority, and this node also waits for its own copy. If it cannot
-        // store one, the home waits for all reachable members: they answer this node's reads.
-        using Kind = WriteConcern::Kind;
-        constexpr quint32 kCannotStore =
-            bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken);
-        if (Kind &kind = write.what.concern.kind; kind == Kind::Reachable || kind == Kind::Quorum)
-            kind = (m_node.problems & kCannotStore) != 0 ? Kind::Reachable : Kind::Quorum;
         m_forwarder.forward(std::move(write), home, link->id, mayReturn, turn);
     } else if (auto refused = refusalOf(write.what.concern, true, turn)) {
         write.answer(*std::move(refused), turn);

@@ -4,6 +4,7 @@
 namespace dynakv::core {
 namespace {
 
+using Kind = WriteConcern::Kind;
 using Status = WriteOutcome::Status;
 
 /// Limit for the writes of peers. Each counts with kOverheadBytes more, which limits their number.
@@ -18,8 +19,15 @@ void Forwarder::forward(Job<WriteRequest> write, NodeId home, LinkId link, bool 
                         const Turn &turn)
 {
     const qint64 deadlineMs = turn.now.monoMs + write.what.timeoutMs + kReturnMs;
+    constexpr quint32 kCannotStore = bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken);
+    Kind &kind = write.what.concern.kind;
+    const bool needsCopy =
+        (m_node.problems & kCannotStore) == 0 || (kind != Kind::Quorum && kind != Kind::Reachable);
+    if (!needsCopy)
+        kind = Kind::Reachable;
     turn.send(link, ForwardedWrite{++m_node.ids, write.what, home});
-    m_outgoing.emplace(m_node.ids, Outgoing{std::move(write), link, deadlineMs, mayReturn});
+    m_outgoing.emplace(m_node.ids,
+                       Outgoing{std::move(write), link, deadlineMs, mayReturn, needsCopy});
 }
 
 std::optional<Job<WriteRequest>> Forwarder::receive(LinkId link, const ForwardedOutcome &outcome,
@@ -36,8 +44,7 @@ std::optional<Job<WriteRequest>> Forwarder::receive(LinkId link, const Forwarded
         status == Status::NotReady || status == Status::NoSpace || status == Status::ClockOff;
     if (isRefused && write.mayReturn && write.what.timeoutMs > 0)
         return write;
-    const bool isEverywhere = write.what.concern.kind == WriteConcern::Kind::Reachable;
-    if (status == Status::Done && !isEverywhere && !isStored(write))
+    if (status == Status::Done && write.needsCopy && !isStored(write))
         m_done.emplace(QByteArray(write.what.key), std::move(write));
     else
         write.answer(write.outcome, turn);

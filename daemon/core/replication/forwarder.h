@@ -12,8 +12,8 @@ namespace dynakv::core {
 /// those of this node's clients, and those that this node judges for others.
 ///
 /// A client must find its write at the node that answered it. So the answer waits until this node
-/// has the record too, within the time-out of the write. Only if the home has waited for every
-/// reachable member, it does not wait.
+/// has the record too, within the time-out of the write. If this node cannot store it, the
+/// home waits for all reachable members instead: they answer the reads of this node.
 ///
 /// A node that does not hear the home sends the write to another member that does. That one passes
 /// on the write, the record and the outcome.
@@ -46,6 +46,7 @@ private:
         LinkId link = 0;
         qint64 deadlineMs = 0;
         bool mayReturn = false;
+        bool needsCopy = true;
         WriteOutcome outcome = {};
     };
 

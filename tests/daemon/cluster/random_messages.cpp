@@ -111,7 +111,7 @@ core::ForwardedWrite RandomMessages::forwardedWrite()
     result.write.contentType = coin() ? "text/plain" : "";
     if (coin())
         result.write.ttlMs = m_random.bounded(1000, 1'000'000);
-    result.write.concern = {static_cast<core::WriteConcern::Kind>(m_random.bounded(3)),
+    result.write.concern = {static_cast<core::WriteConcern::Kind>(m_random.bounded(4)),
                             m_random.bounded(1000)};
     result.write.condition = {versionSet(), versionSet()};
     if (coin())

@@ -325,6 +325,24 @@ private Q_SLOTS:
 #endif
     }
 
+    /// If the directory seemed to be empty, a start would replace the data file.
+    void failedListingIsAnError()
+    {
+#if defined(Q_OS_UNIX) && !__has_feature(address_sanitizer)
+        base::FileSystem &files = base::realFileSystem();
+        const QString directory = QDir::tempPath();
+        rlimit before = {};
+        QCOMPARE(::getrlimit(RLIMIT_NOFILE, &before), 0);
+        const rlimit none{0, before.rlim_max};
+        QCOMPARE(::setrlimit(RLIMIT_NOFILE, &none), 0);
+        const auto names = files.list(directory);
+        QCOMPARE(::setrlimit(RLIMIT_NOFILE, &before), 0);
+        QVERIFY(!names);
+#else
+        QSKIP("needs setrlimit, and the sanitizers need file descriptors");
+#endif
+    }
+
     void memoryModeCreatesNoFile()
     {
         Node node(core::Durability::Memory);
