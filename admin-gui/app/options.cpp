@@ -49,21 +49,16 @@ Options parseOptions(int argc, const char *const *argv)
             return {.exitCode = 0,
                     .text = "dynakv-admin " DYNAKV_VERSION " (commit " +
                             QByteArray(base::commitId()) + ")\n"};
-        constexpr QByteArrayView accessFile = "--access-file";
-        if (word == accessFile || word.startsWith("--access-file=")) {
-            const bool isSeparate = word == accessFile;
-            if (isSeparate && i + 1 == argc)
-                return usageError("--access-file needs a file");
-            options.accessFile = QString::fromLocal8Bit(
-                isSeparate ? QByteArray(argv[++i]) : word.sliced(accessFile.size() + 1));
-        } else if (word == "--theme" || word.startsWith("--theme=")) {
-            const bool isSeparate = word == "--theme";
-            if (isSeparate && i + 1 == argc)
-                return usageError("--theme needs a name");
-            const QByteArray name = isSeparate ? QByteArray(argv[++i]) : word.sliced(8);
-            options.theme = themeFromName(QString::fromLocal8Bit(name));
-            if (!options.theme)
-                return usageError("'" + name + "' is no theme; use system, light or dark");
+        if (const QByteArray name = word.split('=')[0];
+            name == "--access-file" || name == "--theme") {
+            if (name == word && i + 1 == argc)
+                return usageError(name + " needs a value");
+            const QByteArray value =
+                name == word ? QByteArray(argv[++i]) : word.mid(name.size() + 1);
+            if (name == "--access-file")
+                options.accessFile = QString::fromLocal8Bit(value);
+            else if (!(options.theme = themeFromName(QString::fromLocal8Bit(value))))
+                return usageError("'" + value + "' is no theme; use system, light or dark");
         } else if (isQtOptionWithValue(word)) {
             ++i;
         } else if (word == "-reverse" || word == "-qmljsdebugger") {

@@ -11,14 +11,6 @@
 namespace dynakv::admin {
 namespace {
 
-void appendEscaped(QString &text, QByteArrayView bytes)
-{
-    for (const char byte : bytes) {
-        const auto value = static_cast<unsigned char>(byte);
-        text += QStringLiteral("\\x%1").arg(value, 2, 16, QLatin1Char('0'));
-    }
-}
-
 /// Returns the length of the UTF-8 sequence at \a at, or 1 if no valid one begins there.
 qsizetype sequenceLength(QByteArrayView bytes, qsizetype at)
 {
@@ -37,13 +29,6 @@ bool isReadable(char32_t point)
                                 (point >= 0x202A && point <= 0x202E) ||
                                 (point >= 0x2066 && point <= 0x2069);
     return QChar::isPrint(point) && !turnsDirection;
-}
-
-int hexDigit(QChar c)
-{
-    bool isHex = false;
-    const int value = QString(c).toInt(&isHex, 16);
-    return isHex ? value : -1;
 }
 
 } // namespace
@@ -71,7 +56,8 @@ QString displayKey(const QByteArray &key)
         if (points.size() == 1 && isReadable(points.first()))
             text += character;
         else
-            appendEscaped(text, bytes);
+            for (const char byte : bytes)
+                text += QLatin1String("\\x") + QLatin1String(QByteArray(1, byte).toHex());
     }
     return text;
 }
@@ -85,28 +71,21 @@ QString toolTipOf(const QString &text)
 
 std::optional<QByteArray> keyFromDisplay(const QString &text)
 {
+    const QByteArray typed = text.toUtf8();
     QByteArray key;
-    QString plain;
-    for (qsizetype i = 0; i < text.size(); ++i) {
-        if (text[i] != QLatin1Char('\\')) {
-            plain += text[i];
+    for (qsizetype at = 0; at < typed.size(); ++at) {
+        if (typed[at] != '\\' || typed.mid(++at, 1) == "\\") {
+            key += typed[at];
             continue;
         }
-        key += plain.toUtf8();
-        plain.clear();
-        const QStringView rest = QStringView(text).sliced(i + 1);
-        if (rest.startsWith(QLatin1Char('\\'))) {
-            key += '\\';
-            i += 1;
-        } else if (rest.size() >= 3 && rest[0] == QLatin1Char('x') && hexDigit(rest[1]) >= 0 &&
-                   hexDigit(rest[2]) >= 0) {
-            key += static_cast<char>(hexDigit(rest[1]) * 16 + hexDigit(rest[2]));
-            i += 3;
-        } else {
+        const QByteArray byte = QByteArray::fromHex(typed.mid(at + 1, 2));
+        if (typed.mid(at, 1) != "x" || byte.isEmpty() ||
+            byte.toHex() != typed.mid(at + 1, 2).toLower())
             return std::nullopt;
-        }
+        key += byte;
+        at += 2;
     }
-    return key + plain.toUtf8();
+    return key;
 }
 
 QString displaySize(qint64 bytes)

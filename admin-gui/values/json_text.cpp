@@ -2,7 +2,6 @@
 #include "admin-gui/values/json_text.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace dynakv::admin {
 namespace {
@@ -90,19 +89,10 @@ QByteArray compactJson(QByteArrayView text, JsonSpaces spaces)
 
 std::optional<JsonSpaces> spacesOf(const QByteArray &text)
 {
-    // Look at the first colon and comma outside of texts. The comparison below checks the rest.
-    JsonSpaces spaces;
-    bool isColonSeen = false;
-    bool isCommaSeen = false;
-    for (qsizetype at = 0; at + 1 < text.size() && !(isColonSeen && isCommaSeen);) {
-        const bool isSpaceNext = text[at + 1] == ' ';
-        if (text[at] == ':' && !std::exchange(isColonSeen, true))
-            spaces.isAfterColon = isSpaceNext;
-        if (text[at] == ',' && !std::exchange(isCommaSeen, true))
-            spaces.isAfterComma = isSpaceNext;
-        at = text[at] == '"' ? afterString(text, at) : at + 1;
-    }
-    return compactJson(text, spaces) == text ? std::optional(spaces) : std::nullopt;
+    for (const JsonSpaces spaces : {JsonSpaces(), {true, true}, {true, false}, {false, true}})
+        if (compactJson(text, spaces) == text)
+            return spaces;
+    return std::nullopt;
 }
 
 qsizetype longestLine(QByteArrayView text)

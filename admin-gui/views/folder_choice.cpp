@@ -6,7 +6,6 @@
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
 
-#include <QButtonGroup>
 #include <QComboBox>
 #include <QEvent>
 #include <QLabel>
@@ -33,12 +32,7 @@ FolderChoice::FolderChoice(QWidget *parent)
     , m_delimiters(named(new QComboBox(m_field), "folderDelimiter"))
 {
     fillBox(new QHBoxLayout(m_switch), {}, 0, {m_folders, m_list});
-    auto *group = new QButtonGroup(this);
-    group->addButton(m_folders);
-    group->addButton(m_list);
-
-    const QSettings settings;
-    const bool hasFolders = settings.value(kFoldersSetting, true).toBool();
+    const bool hasFolders = QSettings().value(kFoldersSetting, true).toBool();
     (hasFolders ? m_folders : m_list)->setChecked(true);
 
     m_delimiters->setAccessibleName(tr("Group keys by"));
@@ -57,14 +51,8 @@ FolderChoice::FolderChoice(QWidget *parent)
             {setRole(new QLabel(tr("Group keys by"), m_field), "muted"), m_delimiters});
     m_field->setVisible(hasFolders);
 
-    connect(group, &QButtonGroup::idToggled, this, [this](int, bool isChecked) {
-        if (!isChecked)
-            return;
-        m_field->setVisible(this->hasFolders());
-        Q_EMIT changed();
-    });
-    connect(group, &QButtonGroup::idClicked, this,
-            [this] { QSettings().setValue(kFoldersSetting, this->hasFolders()); });
+    connect(m_folders, &QAbstractButton::toggled, m_field, &QWidget::setVisible);
+    connect(m_folders, &QAbstractButton::toggled, this, &FolderChoice::changed);
     connect(m_delimiters, &QComboBox::activated, this, &FolderChoice::applyDelimiter);
     connect(m_delimiters->lineEdit(), &QLineEdit::editingFinished, this,
             &FolderChoice::applyDelimiter);
@@ -76,8 +64,10 @@ QAbstractButton *FolderChoice::addButton(const char *iconName, const QString &te
     QToolButton *button = newTool(objectName, icon(iconName), text, m_switch);
     button->setAutoRaise(false);
     button->setCheckable(true);
-    setRole(button, "switch");
-    return button;
+    button->setAutoExclusive(true);
+    connect(button, &QToolButton::clicked, this,
+            [this] { QSettings().setValue(kFoldersSetting, hasFolders()); });
+    return setRole(button, "switch");
 }
 
 QWidget *FolderChoice::delimiterInput() const

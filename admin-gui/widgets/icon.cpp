@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/widgets/icon.h"
 
-#include <QFile>
-#include <QHash>
 #include <QIconEngine>
 #include <QPainter>
+#include <QResource>
 #ifndef DYNAKV_MINIMAL_QT
 #include <QSvgRenderer>
 #endif
@@ -29,24 +28,11 @@ void draw(QPainter &painter, const QRect &rect, const QByteArray &name, const QC
 
 #else
 
-const QByteArray &source(const QByteArray &name)
-{
-    static QHash<QByteArray, QByteArray> sources;
-    QByteArray &bytes = sources[name];
-    if (bytes.isEmpty()) {
-        QFile file(QStringLiteral(":/icons/%1.svg").arg(QString::fromLatin1(name)));
-        if (file.open(QIODevice::ReadOnly))
-            bytes = file.readAll();
-    }
-    return bytes;
-}
-
 void draw(QPainter &painter, const QRect &rect, const QByteArray &name, const QColor &colour)
 {
-    QByteArray svg = source(name);
-    svg.replace("currentColor", colour.name().toLatin1());
-    QSvgRenderer renderer(svg);
-    renderer.render(&painter, rect);
+    QByteArray svg =
+        QResource(QLatin1String(":/icons/%1.svg").arg(QLatin1String(name))).uncompressedData();
+    QSvgRenderer(svg.replace("currentColor", colour.name().toLatin1())).render(&painter, rect);
 }
 
 #endif
