@@ -9,7 +9,6 @@
 #include <QCheckBox>
 #include <QComboBox>
 #include <QDialog>
-#include <QDialogButtonBox>
 #include <QLineEdit>
 #include <QPushButton>
 
@@ -42,14 +41,16 @@ void openConnectionDialog(QWidget *parent, const Connection &connection,
     readOnly->setChecked(connection.isReadOnly);
     auto *address = setRole(new TextLabel(dialog), "muted");
     address->setFullText(connection.address);
-    auto *buttons = new QDialogButtonBox(QDialogButtonBox::Save | QDialogButtonBox::Cancel, dialog);
-    named(buttons->button(QDialogButtonBox::Save), "connectionSave", "primary");
+    auto *cancel = new QPushButton(tr("Cancel"), dialog);
+    auto *accept = named(new QPushButton(tr("Save"), dialog), "connectionSave", "primary");
+    accept->setDefault(true);
     fillBox(new QVBoxLayout(dialog), kDialogMargins, space::kSmall,
             {address, newFieldLabel(tr("&Name"), name), name, newFieldLabel(tr("&Colour"), colour),
-             colour, gap(space::kSmall), readOnly, gap(space::kMedium), buttons});
+             colour, gap(space::kSmall), readOnly, gap(space::kMedium),
+             fillBox(new QHBoxLayout, {}, space::kSmall, {spring(), cancel, accept})});
 
-    QObject::connect(buttons, &QDialogButtonBox::accepted, dialog, &QDialog::accept);
-    QObject::connect(buttons, &QDialogButtonBox::rejected, dialog, &QDialog::reject);
+    QObject::connect(accept, &QPushButton::clicked, dialog, &QDialog::accept);
+    QObject::connect(cancel, &QPushButton::clicked, dialog, &QDialog::reject);
     QObject::connect(dialog, &QDialog::accepted, parent, [=, save = std::move(save)] {
         Connection changed = connection;
         changed.name = name->text().trimmed();

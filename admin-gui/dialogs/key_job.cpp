@@ -33,7 +33,8 @@ void KeyJob::proceed(const QByteArray &error)
             proceed(result);
         });
     };
-    setLabelText(tr("%1: %2 done").arg(windowTitle(), displayCount(m_count)));
+    if (m_count > 0)
+        setLabelText(tr("%1: %2 done").arg(windowTitle(), displayCount(m_count)));
     const bool mayGoOn = error.isEmpty() && isVisible();
     if (mayGoOn && isStep)
         return m_step(m_items.front(), next);
@@ -44,11 +45,11 @@ void KeyJob::proceed(const QByteArray &error)
     const QString key =
         isStep ? tr("“%1”: ").arg(displayKey(m_items.front().entry.key)) : QString();
     if (!mayGoOn)
-        showError(parentWidget(),
-                  m_count == 0 ? tr("%1: stopped").arg(windowTitle())
-                               : tr("Stopped. Keys or folders done: %1").arg(displayCount(m_count)),
-                  error.isEmpty() ? tr("The others were left as they are.")
-                                  : key + displaySentence(error));
+        showText(parentWidget(),
+                 m_count == 0 ? tr("%1: stopped").arg(windowTitle())
+                              : tr("Stopped. Keys or folders done: %1").arg(displayCount(m_count)),
+                 error.isEmpty() ? tr("The others were left as they are.")
+                                 : key + displaySentence(error));
     m_done(m_count, mayGoOn);
 }
 

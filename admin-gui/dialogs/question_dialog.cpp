@@ -37,10 +37,18 @@ void ask(QWidget *parent, const Question &question, std::function<void(int)> ans
         button->setObjectName(QStringLiteral("choice%1").arg(i));
         if (choice.kind != Question::Kind::Plain)
             setRole(button, choice.kind == Question::Kind::Main ? "primary" : "destructive");
-        // QDialog reports 0 for Escape, so the choices start at 1.
-        QObject::connect(button, &QPushButton::clicked, dialog,
-                         [dialog, i] { dialog->done(i + 1); });
-        buttons->addWidget(button);
+        const Question::Verdict decide = [=, input = question.input](const QString &objection) {
+            if (input)
+                input->setFocus(); // For a correction.
+            if (!objection.isEmpty())
+                setRole(text, "bad")->setText(objection);
+            else if (dialog->isVisible())
+                dialog->done(i + 1); // QDialog reports 0 for Escape.
+        };
+        QObject::connect(button, &QPushButton::clicked, dialog, [=, check = question.check] {
+            i == 0 && check ? check(decide) : decide({});
+        });
+        buttons->insertWidget(i == 0 ? 1 : i, button); // The first choice is on the right.
         if (auto *field = qobject_cast<QLineEdit *>(question.input); field && i == 0) {
             const auto check = [=] { button->setEnabled(field->hasAcceptableInput()); };
             QObject::connect(field, &QLineEdit::textChanged, button, check);
@@ -72,9 +80,18 @@ void ask(QWidget *parent, const Question &question, std::function<void(int)> ans
     dialog->open();
 }
 
-void showError(QWidget *parent, const QString &title, const QString &text)
+void confirm(QWidget *parent, Question question, std::function<void()> run)
 {
-    ask(parent, {Tone::Bad, title, text, {{QDialog::tr("Close")}}}, [](int) {});
+    question.choices.push_back({QDialog::tr("Cancel")});
+    ask(parent, question, [run = std::move(run)](int choice) {
+        if (choice == 0)
+            run();
+    });
+}
+
+void showText(QWidget *parent, const QString &title, const QString &text, Tone tone)
+{
+    ask(parent, {tone, title, text, {{QDialog::tr("Close")}}}, [](int) {});
 }
 
 void askForFile(QWidget *parent, const QString &title, const QString &newName,

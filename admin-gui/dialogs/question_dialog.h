@@ -16,6 +16,7 @@ namespace dynakv::admin {
 struct Question
 {
     enum class Kind : quint8 { Main, Destructive, Plain };
+    using Verdict = std::function<void(const QString &objection)>;
     struct Choice
     {
         QString text = {};
@@ -28,6 +29,8 @@ struct Question
     /// The last choice must change nothing, because Escape chooses it.
     std::vector<Choice> choices = {};
     QWidget *input = nullptr; ///< Shown below the text, with the focus. Enter is the first choice.
+    /// Runs before the first choice is accepted. With an objection, the question stays open.
+    std::function<void(const Verdict &)> check = {};
 };
 
 /// Shows a question and returns immediately. The buttons are named `choice0`, `choice1` and so on.
@@ -35,8 +38,11 @@ struct Question
 /// index of the choice, unless \a parent was deleted.
 void ask(QWidget *parent, const Question &question, std::function<void(int)> answered);
 
-/// Shows why something failed.
-void showError(QWidget *parent, const QString &title, const QString &text);
+/// Asks a question with one choice and Cancel. Calls \a run unless the user cancels.
+void confirm(QWidget *parent, Question question, std::function<void()> run);
+
+/// Shows a message, by default as an error.
+void showText(QWidget *parent, const QString &title, const QString &text, Tone tone = Tone::Bad);
 
 /// Lets the user choose a file to write, or one to read if \a newName is empty.
 void askForFile(QWidget *parent, const QString &title, const QString &newName,

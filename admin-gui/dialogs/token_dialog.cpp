@@ -52,8 +52,8 @@ TokenDialog::TokenDialog(Session &session, const QString &accessFile, QWidget *p
         const auto file = client::readAccessFile(path);
         if (file && file->secrets.empty())
             return remember(*file->credentials->rights);
-        showError(this, tr("No token was read"),
-                  file ? path : displaySentence(file.error().message));
+        showText(this, tr("No token was read"),
+                 file ? path : displaySentence(file.error().message));
     };
     const auto own = accessFile.isEmpty() ? base::Error() : client::readAccessFile(accessFile);
     const bool mayChange = own && session.rights().isUnlimited;
@@ -90,32 +90,31 @@ void TokenDialog::createToken(const security::ClusterSecrets &secrets)
         return text.isEmpty() ? std::vector<QByteArray>()
                               : std::vector{text.chopped(text.endsWith('*') ? 1 : 0)};
     };
+    const auto check = [=](const Question::Verdict &verdict) {
+        const bool isEmpty = prefixIn(read).empty() && prefixIn(write).empty();
+        verdict(isEmpty ? tr("Type a prefix to read or to write.") : QString());
+    };
     const Question question{Tone::Accent,
                             tr("Create a token"),
                             tr("It is saved as an access file."),
-                            {{tr("Save…"), Question::Kind::Main}, {tr("Cancel")}},
-                            form->parentWidget()};
-    ask(this, question, [=, this](int choice) {
+                            {{tr("Save…"), Question::Kind::Main}},
+                            form->parentWidget(),
+                            check};
+    confirm(this, question, [=, this] {
         const security::Rights rights{.id = QRandomGenerator::system()->generate64() | 1,
                                       .readPrefixes = prefixIn(read),
                                       .writePrefixes = prefixIn(write),
                                       .untilSeconds = m_session.status().timeMs / 1000 +
                                                       days->value() * qint64(86'400)};
-        if (choice == 0 && rights.readPrefixes.empty() && rights.writePrefixes.empty())
-            showError(this, tr("No token was created"), tr("Type a prefix to read or to write."));
-        else if (choice == 0)
-            askForFile(this, tr("Access file"), QStringLiteral("new.access"),
-                       [=, this](const QString &path) {
-                           const auto nodes = m_session.client()->nodes().candidates({});
-                           const QByteArray text =
-                               client::accessText(secrets, issueToken(secrets[0], rights), nodes);
-                           if (const auto saved =
-                                   base::writeFile(base::realFileSystem(), path, text);
-                               !saved)
-                               return showError(this, tr("Not saved"),
-                                                displaySentence(saved.error().message));
-                           remember(rights);
-                       });
+        askForFile(
+            this, tr("Access file"), QStringLiteral("new.access"), [=, this](const QString &path) {
+                const QByteArray text =
+                    client::accessText(secrets, issueToken(secrets[0], rights),
+                                       m_session.client()->nodes().candidates({}));
+                if (const auto saved = base::writeFile(base::realFileSystem(), path, text); !saved)
+                    return showText(this, tr("Not saved"), displaySentence(saved.error().message));
+                remember(rights);
+            });
     });
 }
 
@@ -138,19 +137,18 @@ void TokenDialog::revoke()
     const Question question{Tone::Bad,
                             tr("Revoke this token?"),
                             tr("Each node refuses it as soon as it is reached."),
-                            {{tr("Revoke"), Question::Kind::Destructive}, {tr("Cancel")}},
+                            {{tr("Revoke"), Question::Kind::Destructive}},
                             field};
-    ask(this, question, [this, field](int choice) {
+    confirm(this, question, [this, field] {
         QByteArray target = "/v1/admin/revoke?token=" + field->text().toUtf8();
         if (const auto rights = security::readToken(
                 QSettings().value(m_setting).toMap()[field->text()].toByteArray()))
             target += "&until=" + QByteArray::number(rights->untilSeconds);
-        if (choice == 0)
-            m_session.client()->ask({client::Method::Post, target}, this, [this](const auto &end) {
-                if (end.status != 200)
-                    showError(this, tr("Revoking failed"), displaySentence(end.failure.message));
-                refresh();
-            });
+        m_session.client()->ask({client::Method::Post, target}, this, [this](const auto &end) {
+            if (end.status != 200)
+                showText(this, tr("Revoking failed"), displaySentence(end.failure.message));
+            refresh();
+        });
     });
 }
 

@@ -12,7 +12,7 @@ const QByteArray &FolderRow::name() const
 
 const QByteArray &FolderRow::shownName() const
 {
-    return content ? content->prefix : name();
+    return content ? content->prefix : joined.isEmpty() ? name() : joined;
 }
 
 std::size_t Folder::rowFrom(const QByteArray &name) const

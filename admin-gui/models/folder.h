@@ -16,6 +16,8 @@ struct FolderRow
 {
     std::variant<base::api::KeyEntry, base::api::PrefixEntry> entry;
     std::unique_ptr<Folder> content = {}; ///< Null unless the row is an open folder.
+    QByteArray joined = {}; ///< The prefix with the inner folders that have no siblings, if known.
+    qint64 countAtJoin = 0; ///< The number of keys when `joined` was found.
 
     /// Returns the whole key, or the prefix of the folder.
     [[nodiscard]] const QByteArray &name() const;

@@ -129,6 +129,9 @@ QVariant FolderModel::data(const QModelIndex &index, int role) const
         fetchNextPageSoon(folder);
     if (!row)
         return restCell(folder, role);
+    if (role == Qt::DisplayRole && row->folder() && !row->content &&
+        row->countAtJoin != row->folder()->count)
+        findJoinSoon(row->name());
     // Rows do not repeat the prefix of their folder, except for a key that equals the prefix.
     const bool isShort = folder.parent && row->name().size() > folder.prefix.size();
     if (role == Qt::DisplayRole && index.column() == KeyColumn)

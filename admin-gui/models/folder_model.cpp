@@ -12,6 +12,7 @@ namespace {
 
 /// A refresh requests this many rows more than are visible, to find new rows after them.
 constexpr int kExtraRows = 20;
+constexpr qsizetype kJoinQueueMax = 100; ///< More rows than a screen shows.
 
 Folder &folderOf(const QModelIndex &index)
 {
@@ -41,7 +42,8 @@ void FolderModel::clear()
     beginResetModel();
     restart({});
     m_fetchQueue.clear();
-    m_isActive = false;
+    m_joinQueue.clear();
+    m_isActive = m_isJoining = false;
     m_root = {};
     m_root.isComplete = true;
     endResetModel();
@@ -73,12 +75,12 @@ void FolderModel::open(const QModelIndex &folder)
         return;
     Folder &parent = folderOf(folder);
     beginInsertRows(folder, 0, 0); // The row "Loading…".
-    auto &content = parent.rows[static_cast<std::size_t>(folder.row())].content;
-    content = std::make_unique<Folder>();
-    content->prefix = *prefix;
-    content->parent = &parent;
+    FolderRow &row = parent.rows[static_cast<std::size_t>(folder.row())];
+    row.content = std::make_unique<Folder>(Folder{row.shownName(), &parent});
     endInsertRows();
-    fetchNextPage(*content);
+    fetchNextPage(*row.content);
+    if (row.shownName() != prefix) // It may have new inner folders by now.
+        findJoinSoon(*prefix);
 }
 
 void FolderModel::close(const QModelIndex &folder)
@@ -121,21 +123,38 @@ void FolderModel::join(Folder &folder, const QByteArray &inner)
     fetchNextPage(folder);
 }
 
-/// Opens a joined folder again if one of its levels from \a outer on has other rows by now.
-void FolderModel::checkJoin(const QByteArray &outer, const QByteArray &joined)
+/// Finds out soon which inner folders are joined with the folder \a name. Asks for one folder at a
+/// time and keeps only the latest wishes, so that scrolling does not flood the node.
+void FolderModel::findJoinSoon(const QByteArray &name) const
 {
-    if (outer.size() >= joined.size())
-        return;
-    fetch({outer, {}, {}, 2, m_delimiter}, [=, this](const base::api::KeyPage *page) {
-        const Folder *folder = openFolder(joined);
-        if (!page || !folder)
+    m_joinQueue.removeOne(name);
+    m_joinQueue = m_joinQueue.mid(m_joinQueue.size() - kJoinQueueMax) << name;
+    m_fetchTimer.start();
+}
+
+/// Goes down from the level \a inner of the folder \a name while a level has only one folder.
+void FolderModel::findJoin(const QByteArray &name, const QByteArray &inner)
+{
+    m_isJoining = true;
+    fetch({inner, {}, {}, 2, m_delimiter}, [=, this](const base::api::KeyPage *page) {
+        const QByteArray deeper = page ? onlyFolderIn(*page) : QByteArray();
+        if (deeper.startsWith(inner) && deeper != inner)
+            return findJoin(name, deeper);
+        m_isJoining = false;
+        m_fetchTimer.start();
+        QModelIndex index = indexTowards(name);
+        if (folderAt(index) != name) // A key inside can have the same name.
+            index = index.parent();
+        if (!page || folderAt(index) != name)
             return;
-        const QByteArray inner = onlyFolderIn(*page);
-        if (inner.size() > outer.size() && joined.startsWith(inner))
-            return checkJoin(inner, joined);
-        const QModelIndex row = indexOfFolder(*folder);
-        close(row);
-        open(row);
+        FolderRow &row = folderOf(index).rows[static_cast<std::size_t>(index.row())];
+        row.joined = inner;
+        row.countAtJoin = row.folder()->count;
+        if (row.content && !inner.startsWith(row.content->prefix)) { // A level has new rows.
+            close(index);
+            open(index);
+        }
+        Q_EMIT dataChanged(index, index);
     });
 }
 
@@ -154,6 +173,10 @@ void FolderModel::fetchQueued()
         if (folder && mayGrow(*folder) && folder->requests == 0)
             fetchNextPage(*folder);
     }
+    if (!m_isJoining && !m_joinQueue.isEmpty()) {
+        const QByteArray name = m_joinQueue.takeLast();
+        findJoin(name, name);
+    }
 }
 
 void FolderModel::refreshVisible(const QModelIndexList &rows)
@@ -166,15 +189,18 @@ void FolderModel::refreshVisible(const QModelIndexList &rows)
     for (const QModelIndex &index : rows) {
         const auto [range, isNew] = visible.try_emplace(&folderOf(index), index.row(), index.row());
         range->second.second = index.row();
+        const FolderRow *row = rowAt(index);
+        if (row && row->shownName() != row->name())
+            findJoinSoon(row->name());
         // An open folder without rows must be refreshed too, although none of its rows is visible.
-        if (const FolderRow *row = rowAt(index); row && row->content && row->content->rows.empty())
+        if (row && row->content && row->content->rows.empty())
             visible.try_emplace(row->content.get(), 0, 0);
     }
     for (const auto &[folder, range] : visible) {
         if (folder->requests > 0)
             continue;
-        if (folder->parent)
-            checkJoin(*folderAt(indexOfFolder(*folder)), folder->prefix);
+        if (const auto name = folderAt(indexOfFolder(*folder)); name && name != folder->prefix)
+            findJoinSoon(*name);
         const std::size_t first = std::min(static_cast<std::size_t>(range.first),
                                            std::max<std::size_t>(folder->rows.size(), 1) - 1);
         fetchRows(
@@ -193,8 +219,8 @@ void FolderModel::refreshAround(const QByteArray &key)
         fetchRows(*folder, isInside ? key.first(at + m_delimiter.size()) : key, 1);
         const std::size_t row = folder->rowTowards(key);
         Folder *inner = row < folder->rows.size() ? folder->rows[row].content.get() : nullptr;
-        if (inner)
-            checkJoin(folder->rows[row].name(), inner->prefix);
+        if (inner && inner->prefix != folder->rows[row].name())
+            findJoinSoon(folder->rows[row].name());
         folder = inner;
     }
 }

@@ -15,7 +15,7 @@ namespace dynakv::admin {
 /// A closed folder has no rows. An open one loads its first page, and the next page when a view
 /// shows its last rows, up to kFolderRowsMax rows. As long as there are more keys, the last row of
 /// the folder stands for them. A refresh changes single rows, so that open folders stay open.
-/// If a folder opens and contains only another folder, its row shows both names and the inner rows.
+/// If a folder contains only another folder, its row shows both names and opens to the inner rows.
 class FolderModel final : public KeyRows
 {
     Q_OBJECT
@@ -65,7 +65,8 @@ private:
     void fetchNextPage(Folder &folder);
     void fetchQueued();
     void join(Folder &folder, const QByteArray &inner);
-    void checkJoin(const QByteArray &outer, const QByteArray &joined);
+    void findJoinSoon(const QByteArray &name) const;
+    void findJoin(const QByteArray &name, const QByteArray &inner);
     void mergePage(Folder &folder, const QByteArray &from, const base::api::KeyPage &page);
     void setComplete(Folder &folder, bool isComplete);
     void updateRestRow(const Folder &folder);
@@ -83,6 +84,8 @@ private:
     Folder m_root;
     bool m_isActive = false;
     mutable std::vector<QByteArray> m_fetchQueue; ///< Folders whose next page will be fetched.
+    mutable QByteArrayList m_joinQueue;           ///< Folders that wait for findJoin().
+    bool m_isJoining = false;
     mutable QTimer m_fetchTimer;
 };
 

@@ -2,6 +2,7 @@
 #include "admin-gui/session/key_document.h"
 
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/models/member_model.h"
 #include "admin-gui/session/session.h"
 #include "shared/base/api/key_text.h"
 
@@ -215,8 +216,8 @@ void KeyDocument::replace(const Value &value, const QByteArray &version)
             finishSave(value, answer.value->version);
         else if (m_isUnsure)
             checkSave(value, version, answer.failure);
-        else if (answer.hasStatus(kUnavailable) && !isLasting && !m_patience.hasExpired())
-            replaceSoon(value, version);
+        else if (answer.hasStatus(kUnavailable) && !isLasting && mayRetry())
+            replaceSoon(value, version, answer.failure);
         else if (code == "not_ready")
             m_isForced ? put(value) : reportConflict(Conflict::Unchecked);
         else if (!isRefused)
@@ -229,8 +230,18 @@ void KeyDocument::replace(const Value &value, const QByteArray &version)
     m_session.client()->replace(m_key, version, withTimeLeft(value, m_expiry), this, done);
 }
 
-void KeyDocument::replaceSoon(const Value &value, const QByteArray &version)
+/// A save waits while the cluster notices a failure, but not for a majority that is known to be
+/// down.
+bool KeyDocument::mayRetry() const
 {
+    const auto &members = m_session.status().members;
+    const auto down = std::ranges::count(members, "down", &base::api::MemberStatus::state);
+    return !m_patience.hasExpired() && 2 * down < countAll(members);
+}
+
+void KeyDocument::replaceSoon(const Value &value, const QByteArray &version, const Failure &failure)
+{
+    Q_EMIT saveDelayed(displaySentence(failure.message));
     QTimer::singleShot(kRetryMs, this, [=, this, generation = m_generation] {
         if (generation == m_generation && m_session.client())
             replace(value, version);
@@ -245,8 +256,8 @@ void KeyDocument::checkSave(const Value &value, const QByteArray &version, const
         const bool isOld = found.ok() && found.value->version <= m_value.version;
         if (found.hasStatus(kNotFound))
             reportConflict(conflictWith({}));
-        else if (isOld && !m_patience.hasExpired())
-            replaceSoon(value, version);
+        else if (isOld && mayRetry())
+            replaceSoon(value, version, failure);
         else if (!found.ok() || isOld)
             reportSaveFailure(failure.message, true);
         else if (isSameContent(*found.value, value))

@@ -89,6 +89,8 @@ Q_SIGNALS:
     void outdated(const std::optional<dynakv::client::Value> &stored);
     void loadFailed(const QString &why, bool isGone);
     void saved(const QByteArray &key);
+    /// An attempt to save has failed, and another one follows.
+    void saveDelayed(const QString &why);
     /// With \a outcomeUnknown, the new value may have been stored nevertheless.
     void saveFailed(const QString &why, bool outcomeUnknown);
     void conflictFound(dynakv::admin::KeyDocument::Conflict conflict);
@@ -108,7 +110,9 @@ private:
     void startExpiry(qint64 ttlSeconds);
     [[nodiscard]] bool hasExpired() const;
     void replace(const client::Value &value, const QByteArray &version);
-    void replaceSoon(const client::Value &value, const QByteArray &version);
+    [[nodiscard]] bool mayRetry() const;
+    void replaceSoon(const client::Value &value, const QByteArray &version,
+                     const client::Failure &failure);
     void checkSave(const client::Value &value, const QByteArray &version,
                    const client::Failure &failure);
     void put(const client::Value &value);

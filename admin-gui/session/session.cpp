@@ -117,10 +117,7 @@ void Session::handleAnswer(const client::Answer<ClusterStatus> &answer)
     m_pollTimer.start(m_pollIntervalMs);
     if (!answer.ok()) {
         setState(State::Unreachable);
-        if (answer.hasStatus(401))
-            Q_EMIT accessRefused(why);
-        else
-            Q_EMIT stillUnreachable(why);
+        Q_EMIT stillUnreachable(why, answer.hasStatus(401));
         return;
     }
     m_status = *answer.value;

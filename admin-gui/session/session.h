@@ -70,10 +70,9 @@ Q_SIGNALS:
     void rightsChanged();
     /// The first request failed. The state is Idle again.
     void connectFailed(const QString &why);
-    /// A request failed and no node answers. Emitted for each attempt. \a why is the error message.
-    void stillUnreachable(const QString &why);
-    /// The same, but the nodes do answer: they do not accept the token any more.
-    void accessRefused(const QString &why);
+    /// Emitted for each attempt that fails. \a isRefused: the nodes do not accept the token any
+    /// more.
+    void stillUnreachable(const QString &why, bool isRefused);
 
 private:
     void poll();

@@ -25,9 +25,6 @@ QByteArray compactJson(QByteArrayView validText, JsonSpaces spaces = {});
 /// always changes the text.
 std::optional<JsonSpaces> spacesOf(const QByteArray &validText);
 
-/// The longest line that is easy to read. JSON on one longer line is shown on several lines.
-inline constexpr qsizetype kReadableLineBytes = 100;
-
 /// Returns the length of the longest line in bytes.
 qsizetype longestLine(QByteArrayView text);
 

@@ -35,7 +35,7 @@ Text readJson(const QByteArray &bytes, bool isNamed)
     const bool isTree = start.trimmed().startsWith('{') || start.trimmed().startsWith('[');
     if ((!isTree && !isNamed) || text::findJsonFault(bytes))
         return std::nullopt;
-    return longestLine(bytes) > kReadableLineBytes ? prettyJson(bytes) : bytes;
+    return prettyJson(bytes);
 }
 
 Text readText(const QByteArray &bytes, bool isNamed)

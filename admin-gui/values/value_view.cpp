@@ -22,13 +22,20 @@ void setContent(ValueView &view, const ReadValue &content)
     view.text = content.text;
 }
 
+/// Returns whether the editor shows \a text without delay. It lays out visible lines as a whole.
+bool isQuickToShow(const QByteArray &text)
+{
+    return text.size() <= kLineBytesMax ||
+           (text.size() <= kEditBytesAtOnce && longestLine(text) <= 4096);
+}
+
 ValueView::Edit editFor(const QByteArray &text, bool onRequest)
 {
     using Edit = ValueView::Edit;
-    return text.size() > kEditBytesMax                    ? Edit::TooLarge
-           : longestLine(text) > kLineBytesMax            ? Edit::LongText
-           : text.size() > kEditBytesAtOnce && !onRequest ? Edit::OnRequest
-                                                          : Edit::Now;
+    return text.size() > kEditBytesMax         ? Edit::TooLarge
+           : longestLine(text) > kLineBytesMax ? Edit::LongText
+           : onRequest || isQuickToShow(text)  ? Edit::Now
+                                               : Edit::OnRequest;
 }
 
 /// A text can be edited only if the editor gives back each of its bytes.
@@ -49,7 +56,7 @@ ValueView viewOfStoredJson(const QByteArray &json, bool onRequest)
 {
     ValueView view;
     const qsizetype longest = longestLine(json);
-    if (longest > kReadableLineBytes)
+    if (longest == json.size() && longest > 2 && (json.startsWith('{') || json.startsWith('[')))
         view.oneLine = spacesOf(json);
     if (longest > kLineBytesMax && !view.oneLine)
         view.oneLine = JsonSpaces();
@@ -62,8 +69,7 @@ ValueView viewOfStoredJson(const QByteArray &json, bool onRequest)
 
 bool ValueView::fitsEditor() const
 {
-    return isEditable() || (form == ValueLines::Form::Json && text.size() <= kEditBytesAtOnce &&
-                            longestLine(text) <= kLineBytesMax);
+    return isEditable() || (form == ValueLines::Form::Json && isQuickToShow(text));
 }
 
 QString ValueView::hint(qint64 storedBytes) const
@@ -79,7 +85,7 @@ QString ValueView::hint(qint64 storedBytes) const
                   "it by a file.")
             .arg(displaySize(storedBytes));
     case Edit::LongText:
-        return tr("This value has a text of more than 4 KB. It is read only, but you can replace "
+        return tr("This value has a line of more than 64 KB. It is read only, but you can replace "
                   "it by a file.");
     case Edit::Never:
         break;

@@ -53,11 +53,11 @@ struct ValueView
 
 inline constexpr qsizetype kEditBytesAtOnce = qsizetype{256} << 10;
 inline constexpr qsizetype kEditBytesMax = qsizetype{4} << 20;
-inline constexpr qsizetype kLineBytesMax = 4096;
+inline constexpr qsizetype kLineBytesMax = qsizetype{64} << 10;
 
 /// Returns whether \a choice shows the stored JSON.
 bool isStoredJson(const client::Value &value, const ValueChoice &choice);
-/// Returns how to show a value. If it is larger than kEditBytesAtOnce, it is editable only with
+/// Returns how to show a value. If it would make the editor slow, it is editable only with
 /// \a onRequest.
 ValueView viewOf(const client::Value &value, bool onRequest, const ValueChoice &choice = {});
 /// Changes \a view to text or a hex dump, because the value is not in the expected format. \a fault

@@ -31,7 +31,7 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     splitter->setHandleWidth(1);
     splitter->addWidget(m_keys);
     splitter->addWidget(m_value);
-    splitter->setSizes({480, 800});
+    splitter->setSizes({520, 760});
     m_keys->setMinimumWidth(300);
     m_value->setMinimumWidth(420);
     fillBox(new QVBoxLayout(this), {}, 0, {splitter});

@@ -100,9 +100,9 @@ void KeyActions::copyValue(const QByteArray &key)
     m_session.client()->get(key, this, [this](const client::Answer<client::Value> &found) {
         const client::Value value = found.value.value_or(client::Value());
         if (!found.ok() || !value.bytes.isValidUtf8())
-            return showError(m_page, tr("The value was not copied"),
-                             found.ok() ? tr("It is not text. Save it to a file.")
-                                        : displaySentence(found.failure.message));
+            return showText(m_page, tr("The value was not copied"),
+                            found.ok() ? tr("It is not text. Save it to a file.")
+                                       : displaySentence(found.failure.message));
         const auto string = value.isRaw ? std::nullopt : text::fromJsonString(value.bytes);
         QGuiApplication::clipboard()->setText(QString::fromUtf8(string.value_or(value.bytes)));
     });
@@ -128,39 +128,61 @@ client::Value KeyActions::withExpiry(const Item &item) const
     return value;
 }
 
+void KeyActions::findKey(const QByteArray &key, QObject *context,
+                         std::function<void(bool exists, const QByteArray &error)> done)
+{
+    m_session.client()->keys({.prefix = key, .limit = 1}, context, [=](const auto &page) {
+        done(page.ok() && !page.value->keys.empty() && page.value->keys[0].key == key,
+             page.failure.message);
+    });
+}
+
 void KeyActions::duplicate(const KeyRange &range, bool isMove, const QByteArray &delimiter)
 {
+    static constexpr const char *kTaken = "A key with the new name exists already";
+    static constexpr const char *kInside = "The new name must be outside of the folder";
     QLineEdit *field = newField("newName", tr("New name"), nullptr);
     field->setText(displayKey(range.name));
-    const QString verb = isMove ? tr("Rename") : tr("Duplicate");
-    const Question question{Tone::Accent,
-                            verb + u' ' + displayRanges({range}),
-                            tr("Value and expiry stay the same. No existing key is replaced."),
-                            {{verb, Question::Kind::Main}, {tr("Cancel")}},
-                            field};
-    ask(m_page, question, [=, this](int choice) {
+    const auto newName = [=] {
         QByteArray name = keyFromDisplay(field->text()).value_or("");
         if (range.isFolder() && range.name.endsWith(delimiter) && !name.isEmpty() &&
             field->text().back().isLetterOrNumber() && !name.endsWith(delimiter))
             name += delimiter; // A folder stays a folder.
-        const auto step = [=, this](const Item &item, const Next &next) {
+        return name;
+    };
+    const auto check = [=, this](const Question::Verdict &verdict) {
+        if (newName().isEmpty())
+            return verdict(tr("The new name is empty or has a single backslash."));
+        if (range.isFolder())
+            return verdict(displaySentence(newName().startsWith(range.name) ? kInside : ""));
+        findKey(newName(), field, [=, name = newName()](bool exists, const QByteArray &error) {
+            if (name == newName())
+                verdict(displaySentence(exists ? kTaken : error));
+        });
+    };
+    const QString verb = isMove ? tr("Rename") : tr("Duplicate");
+    const Question question{Tone::Accent,
+                            verb + u' ' + displayRanges({range}),
+                            tr("Value and expiry stay the same. No existing key is replaced."),
+                            {{verb, Question::Kind::Main}},
+                            field,
+                            check};
+    confirm(m_page, question, [=, this] {
+        const auto step = [=, this, name = newName()](const Item &item, const Next &next) {
             const QByteArray target = name + item.entry.key.mid(range.name.size());
-            if (name.isEmpty())
-                return next("The new name is empty or has a single backslash");
             if (range.isFolder() && target.startsWith(range.name))
-                return next("The new name must be outside of the folder");
+                return next(kInside);
             m_session.client()->create(target, withExpiry(item), this, [=, this](const auto &copy) {
                 if (!copy.ok() || !isMove)
-                    return endStep(next, "A key with the new name exists already")(copy);
+                    return endStep(next, kTaken)(copy);
                 m_session.client()->remove(
                     item.entry.key, this,
                     endStep(next, "It was changed after it was copied. Both keys exist"),
                     item.entry.version);
             });
         };
-        if (choice == 0)
-            change(verb, KeyJob::valuesOf(m_session, {range}), step,
-                   range.isFolder() ? QByteArray() : name);
+        change(verb, KeyJob::valuesOf(m_session, {range}), step,
+               range.isFolder() ? QByteArray() : newName());
     });
 }
 
@@ -172,9 +194,9 @@ void KeyActions::changeExpiry(const Ranges &ranges)
         Tone::Accent,
         tr("Change the expiry of %1").arg(displayRanges(ranges)),
         tr("Type a time from now up to ten years, such as 90s, 15m, 12h or 7d, or “never”."),
-        {{tr("Change"), Question::Kind::Main}, {tr("Cancel")}},
+        {{tr("Change"), Question::Kind::Main}},
         field};
-    ask(m_page, question, [=, this](int choice) {
+    confirm(m_page, question, [=, this] {
         const auto step = [this, seconds = field->seconds()](Item item, const Next &next) {
             QByteArray target = client::keyTarget(item.entry.key);
             target += (target.contains('?') ? "&ttl=" : "?ttl=") + QByteArray::number(seconds);
@@ -185,13 +207,40 @@ void KeyActions::changeExpiry(const Ranges &ranges)
             m_session.client()->replace(item.entry.key, item.entry.version, item.value, this,
                                         endStep(next));
         };
-        if (choice == 0)
-            change(tr("Change expiry"), KeyJob::valuesOf(m_session, ranges), step);
+        change(tr("Change expiry"), KeyJob::valuesOf(m_session, ranges), step);
     });
+}
+
+/// Counts a folder whose size is estimated, and then calls remove() again. Uses a search, because
+/// it reads ten times as many keys in a request as a listing, and says how many.
+void KeyActions::countAndRemove(Ranges ranges, std::size_t at)
+{
+    const auto count = std::make_shared<qint64>(0);
+    client::ListQuery query{.prefix = ranges[at].name, .search = "\x01"};
+    const auto source = [=, this, isDone = false](KeyJob::Items &, const Next &next) mutable {
+        if (isDone)
+            return false;
+        m_session.client()->keys(query, this, [&, next](const auto &page) {
+            *count += page.ok() ? page.value->searched : 0;
+            query.after = page.ok() ? page.value->next : QByteArray();
+            isDone = query.after.isEmpty();
+            next(page.failure.message);
+        });
+        return true;
+    };
+    new KeyJob(m_page, tr("Count the keys"), source, {},
+               [=, this](qint64, bool isComplete) mutable {
+                   ranges[at] = {ranges[at].name, {}, *count};
+                   if (isComplete)
+                       remove(ranges);
+               });
 }
 
 void KeyActions::remove(const Ranges &ranges)
 {
+    if (const auto large = std::ranges::find_if(ranges, &KeyRange::isEstimated);
+        large != ranges.end())
+        return countAndRemove(ranges, std::size_t(large - ranges.begin()));
     const auto source = [rest = ranges](KeyJob::Items &items, const Next &next) mutable {
         if (rest.empty())
             return false;
@@ -215,11 +264,8 @@ void KeyActions::remove(const Ranges &ranges)
                                 ? tr("Keys added to a folder since it was counted are deleted too. "
                                      "This cannot be undone.")
                                 : tr("This happens on every node and cannot be undone."),
-                            {{tr("Delete"), Question::Kind::Destructive}, {tr("Cancel")}}};
-    ask(m_page, question, [=, this](int choice) {
-        if (choice == 0)
-            change(tr("Delete"), source, step);
-    });
+                            {{tr("Delete"), Question::Kind::Destructive}}};
+    confirm(m_page, question, [=, this] { change(tr("Delete"), source, step); });
 }
 
 void KeyActions::exportTo(const Ranges &ranges, const QString &path)
@@ -227,8 +273,8 @@ void KeyActions::exportTo(const Ranges &ranges, const QString &path)
     const auto file = std::make_shared<transfer::ExportFile>(base::realFileSystem(), path);
     const auto isWritten = [this](const auto &result) {
         if (!result)
-            showError(m_page, tr("The file was not written"),
-                      displaySentence(result.error().message));
+            showText(m_page, tr("The file was not written"),
+                     displaySentence(result.error().message));
         return result.ok();
     };
     const base::api::ClusterStatus &status = m_session.status();
@@ -249,34 +295,54 @@ void KeyActions::exportTo(const Ranges &ranges, const QString &path)
                });
 }
 
-/// Reads the file twice, so that a damaged file changes nothing.
+/// Reads the file twice, so that a damaged file changes nothing. Asks only if some keys exist.
 void KeyActions::importFrom(const QString &path)
 {
-    const auto write = [this, path](int choice) {
-        const auto step = [this, choice](const Item &item, const Next &next) {
-            if (item.entry.expiresAtMs && *item.entry.expiresAtMs <= m_session.status().timeMs)
-                next({});
-            else if (choice == 0)
-                m_session.client()->create(item.entry.key, withExpiry(item), this,
-                                           endStep(next, {}));
-            else
-                m_session.client()->put(item.entry.key, withExpiry(item), this, endStep(next));
+    const auto existing = std::make_shared<qint64>(0);
+    const auto step = [=, this](const Item &item, const Next &next) {
+        findKey(item.entry.key, this, [=](bool exists, const QByteArray &error) {
+            *existing += exists ? 1 : 0;
+            next(error);
+        });
+    };
+    new KeyJob(m_page, tr("Check the file"), recordsIn(path), step,
+               [=, this](qint64 count, bool isComplete) {
+                   const Question question{Tone::Accent,
+                                           tr("Import %1?").arg(displayKeyCount(count)),
+                                           displayCount(*existing, tr("1 of them exists already."),
+                                                        tr("%1 of them exist already.")),
+                                           {{tr("Keep existing"), Question::Kind::Main},
+                                            {tr("Replace existing"), Question::Kind::Destructive},
+                                            {tr("Cancel")}}};
+                   const auto answered = [=, this](int choice) {
+                       if (choice != 2)
+                           writeRecords(path, choice == 1);
+                   };
+                   if (isComplete)
+                       *existing == 0 ? answered(0) : ask(m_page, question, answered);
+               });
+}
+
+void KeyActions::writeRecords(const QString &path, bool mayReplace)
+{
+    const auto written = std::make_shared<qint64>(0);
+    const auto step = [=, this](const Item &item, const Next &next) {
+        const auto done = [=](const client::Answer<client::Receipt> &answer) {
+            *written += answer.ok() ? 1 : 0;
+            endStep(next, {})(answer);
         };
-        if (choice != 2)
-            change(tr("Import"), recordsIn(path), step);
+        if (item.entry.expiresAtMs && *item.entry.expiresAtMs <= m_session.status().timeMs)
+            next({});
+        else if (mayReplace)
+            m_session.client()->put(item.entry.key, withExpiry(item), this, done);
+        else
+            m_session.client()->create(item.entry.key, withExpiry(item), this, done);
     };
-    const auto confirm = [this, write](qint64 count, bool isComplete) {
-        const Question question{Tone::Accent,
-                                tr("Import %1?").arg(displayKeyCount(count)),
-                                tr("Choose what happens to keys that exist already."),
-                                {{tr("Keep them"), Question::Kind::Main},
-                                 {tr("Replace them"), Question::Kind::Destructive},
-                                 {tr("Cancel")}}};
-        if (isComplete)
-            ask(m_page, question, write);
-    };
-    const auto skip = [](const Item &, const Next &next) { next({}); };
-    new KeyJob(m_page, tr("Check the file"), recordsIn(path), skip, confirm);
+    new KeyJob(m_page, tr("Import"), recordsIn(path), step, [=, this](qint64 count, bool) {
+        Q_EMIT statusMessage(tr("Imported %1, skipped %2")
+                                 .arg(displayKeyCount(*written), displayCount(count - *written)));
+        Q_EMIT keysChanged({});
+    });
 }
 
 } // namespace dynakv::admin

@@ -32,6 +32,10 @@ Q_SIGNALS:
 private:
     void change(const QString &title, KeyJob::Source source, KeyJob::Step step,
                 const QByteArray &newKey = {});
+    void findKey(const QByteArray &key, QObject *context,
+                 std::function<void(bool exists, const QByteArray &error)> done);
+    void countAndRemove(Ranges ranges, std::size_t at);
+    void writeRecords(const QString &path, bool mayReplace);
     [[nodiscard]] client::Value withExpiry(const client::ListedValue &item) const;
 
     Session &m_session;

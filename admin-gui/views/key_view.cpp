@@ -9,11 +9,10 @@
 #include <QMap>
 #include <QScrollBar>
 
+#include <tuple>
 #include <utility>
 
 namespace dynakv::admin {
-
-constexpr int kKeyWidthMin = 220;
 
 KeyView::KeyView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header)
     : QObject(widget)
@@ -68,21 +67,19 @@ KeyView::KeyView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header)
 
 void KeyView::fitColumns(int width)
 {
-    const std::pair<KeyRows::Column, QString> widestTexts[] = {
-        {KeyRows::UpdatedColumn, QStringLiteral("59 min ago")},
-        {KeyRows::ExpiresColumn, QStringLiteral("23 h 59 min")},
-        {KeyRows::SizeColumn, QStringLiteral("1023.9 KB")}};
-    int room = width - kKeyWidthMin;
-    for (const auto &[column, text] : widestTexts) {
-        if (column == KeyRows::ExpiresColumn && !m_rows.hasExpiringKeys()) {
-            m_header->hideSection(column);
-            continue;
-        }
-        const int columnWidth = m_widget->fontMetrics().horizontalAdvance(text) + space::kHuge;
-        room -= columnWidth;
-        m_header->setSectionHidden(column, room < 0);
-        if (room >= 0)
-            m_header->resizeSection(column, columnWidth);
+    // The last number is the width that must be left for the keys. The expiry takes its room from
+    // them, so that no other column vanishes when a key expires.
+    const std::tuple<KeyRows::Column, const char *, int> columns[] = {
+        {KeyRows::UpdatedColumn, "59 min ago", 220},
+        {KeyRows::SizeColumn, "1023.9 KB", 220},
+        {KeyRows::ExpiresColumn, "23 h 59 min", m_rows.hasExpiringKeys() ? 140 : width}};
+    for (const auto &[column, widestText, keyWidthMin] : columns) {
+        const int needed =
+            m_widget->fontMetrics().horizontalAdvance(QLatin1String(widestText)) + space::kHuge;
+        const bool fits = width - needed >= keyWidthMin;
+        m_header->setSectionHidden(column, !fits);
+        m_header->resizeSection(column, needed);
+        width -= fits ? needed : 0;
     }
 }
 

@@ -40,16 +40,9 @@ QAction *MainWindow::addAction(QMenu *menu, const char *iconName, const QString 
 
 void MainWindow::updateActions()
 {
-    const bool hasCluster = m_session.isOpen();
-    const bool hasKeys = hasCluster && m_pages->currentWidget() == m_browser;
-    const bool mayWrite = m_session.mayWrite();
     for (const auto &[action, needs] : m_actions)
-        action->setEnabled(
-            needs == Needs::Nothing || (needs == Needs::Cluster && hasCluster) ||
-            (needs == Needs::KeysPage && hasKeys) ||
-            (needs == Needs::NewKey && hasCluster && mayWrite) ||
-            (needs == Needs::Editing && hasKeys && mayWrite) ||
-            (needs == Needs::Undo && hasCluster && mayWrite && m_browser->canUndo()));
+        action->setEnabled(!needs || needs());
+    setWindowModified(m_browser->value().isModified());
     m_undo->setVisible(m_browser->canUndo());
     m_undo->defaultAction()->setText(m_browser->undoText());
 }
@@ -58,16 +51,25 @@ void MainWindow::buildMenus()
 {
     ValuePanel &value = m_browser->value();
     KeyPanel &keys = m_browser->keys();
+    const Needs cluster = [this] { return m_session.isOpen(); };
+    const Needs rights = [=, this] { return cluster() && m_session.mayWrite(); };
+    const Needs keysPage = [=, this] { return cluster() && m_pages->currentWidget() == m_browser; };
+    const Needs openKey = [=, &value] { return keysPage() && value.document().isOpen(); };
+    const Needs ownKey = [=, &value] { return openKey() && value.document().mayWrite(); };
+    const Needs edits = [=, &value] { return ownKey() && value.isModified(); };
+    const Needs json = [=, editor = value.editor()] {
+        return ownKey() && !editor->isReadOnly() && !editor->isPlain();
+    };
     QMenu *file = menuBar()->addMenu(tr("&Connection"));
-    addAction(file, "add", tr("New &window"), QKeySequence(tr("Ctrl+Shift+N")), Needs::Nothing,
+    addAction(file, "add", tr("New &window"), QKeySequence(tr("Ctrl+Shift+N")), {},
               [this] { Q_EMIT windowRequested(); });
-    addAction(file, "edit", tr("&Name, colour and read only…"), {}, Needs::Cluster, [this] {
+    addAction(file, "edit", tr("&Name, colour and read only…"), {}, cluster, [this] {
         openConnectionDialog(this, m_connection,
                              [this](const Connection &changed) { applyConnection(changed); });
     })->setObjectName(QStringLiteral("editConnectionAction"));
-    addAction(file, "lock", tr("&Tokens…"), {}, Needs::Cluster,
+    addAction(file, "lock", tr("&Tokens…"), {}, cluster,
               [this] { (new TokenDialog(m_session, m_connection.accessFile, this))->open(); });
-    addAction(file, "disconnect", tr("&Disconnect"), {}, Needs::Cluster, [this] {
+    addAction(file, "disconnect", tr("&Disconnect"), {}, cluster, [this] {
         m_browser->value().finishEditing([this] {
             m_browser->stop();
             m_session.disconnectFromCluster();
@@ -75,45 +77,41 @@ void MainWindow::buildMenus()
         });
     })->setObjectName(QStringLiteral("disconnectAction"));
     file->addSeparator();
-    addAction(file, nullptr, tr("&Quit"), QKeySequence::Quit, Needs::Nothing,
-              QApplication::closeAllWindows);
+    addAction(file, nullptr, tr("&Quit"), QKeySequence::Quit, {}, QApplication::closeAllWindows);
 
     QMenu *key = menuBar()->addMenu(tr("&Key"));
-    addAction(key, "add", tr("&New key…"), QKeySequence::New, Needs::NewKey, [this, &keys] {
+    addAction(key, "add", tr("&New key…"), QKeySequence::New, rights, [this, &keys] {
         showPage(HeaderBar::KeysPage);
         m_browser->newKey(keys.prefix());
     });
-    addAction(key, "save", tr("&Save"), QKeySequence::Save, Needs::Editing,
-              [&value] { value.save(); });
-    addAction(key, nullptr, tr("Re&view changes…"), QKeySequence(tr("Ctrl+Shift+S")),
-              Needs::Editing, [&value] { value.review(); });
-    addAction(key, "discard", tr("&Discard changes…"), {}, Needs::Editing,
-              [&value] { value.discard(); });
+    addAction(key, "save", tr("&Save"), QKeySequence::Save, ownKey, [&value] { value.save(); });
+    addAction(key, nullptr, tr("Re&view changes…"), QKeySequence(tr("Ctrl+Shift+S")), edits,
+              [&value] { value.review(); });
+    addAction(key, "discard", tr("&Discard changes…"), {}, edits, [&value] { value.discard(); });
     key->addSeparator();
-    addAction(key, "format", tr("&Format"), QKeySequence(tr("Ctrl+Shift+F")), Needs::Editing,
+    addAction(key, "format", tr("&Format"), QKeySequence(tr("Ctrl+Shift+F")), json,
               [&value] { value.format(); });
-    addAction(key, "compact", tr("&Minify"), QKeySequence(tr("Ctrl+Shift+M")), Needs::Editing,
+    addAction(key, "compact", tr("&Minify"), QKeySequence(tr("Ctrl+Shift+M")), json,
               [&value] { value.minify(); });
-    addAction(key, "edit", tr("Edit string as &text…"), QKeySequence(tr("Ctrl+E")), Needs::Editing,
+    addAction(key, "edit", tr("Edit string as &text…"), QKeySequence(tr("Ctrl+E")), json,
               [&value] { value.editString(); });
     key->addSeparator();
-    addAction(key, "download", tr("Save value to a f&ile…"), {}, Needs::KeysPage,
+    addAction(key, "download", tr("Save value to a f&ile…"), {}, openKey,
               [&value] { value.saveToFile(); });
-    addAction(key, "upload", tr("&Replace value by a file…"), {}, Needs::Editing,
+    addAction(key, "upload", tr("&Replace value by a file…"), {}, ownKey,
               [&value] { value.replaceFromFile(); });
-    addAction(key, nullptr, tr("Im&port keys…"), {}, Needs::Editing,
-              [this] { m_browser->importKeys(); });
+    addAction(key, nullptr, tr("Im&port keys…"), {}, rights, [this] { m_browser->importKeys(); });
     key->addSeparator();
-    m_undo->setDefaultAction(addAction(key, "discard", m_browser->undoText(),
-                                       QKeySequence(tr("Ctrl+Alt+Z")), Needs::Undo,
-                                       [this] { m_browser->undo(); }));
-    addAction(key, "delete", tr("D&elete key…"), QKeySequence(tr("Ctrl+Shift+Del")), Needs::Editing,
+    m_undo->setDefaultAction(addAction(
+        key, "discard", m_browser->undoText(), QKeySequence(tr("Ctrl+Alt+Z")),
+        [=, this] { return rights() && m_browser->canUndo(); }, [this] { m_browser->undo(); }));
+    addAction(key, "delete", tr("D&elete key…"), QKeySequence(tr("Ctrl+Shift+Del")), ownKey,
               [&value] { value.askToDelete(); });
 
     menuBar()->addMenu(m_browser->menu());
     QMenu *node = menuBar()->addMenu(tr("&Node"));
     for (QPushButton *button : m_clusterPage->findChildren<QPushButton *>()) {
-        QAction *action = addAction(node, nullptr, button->text(), {}, Needs::Cluster, [=, this] {
+        QAction *action = addAction(node, nullptr, button->text(), {}, cluster, [=, this] {
             showPage(HeaderBar::ClusterPage);
             button->click();
         });
@@ -121,36 +119,36 @@ void MainWindow::buildMenus()
                 [=, this] { action->setEnabled(m_session.isOpen() && button->isEnabled()); });
     }
     QMenu *view = menuBar()->addMenu(tr("&View"));
-    addAction(view, "key", tr("&Keys"), QKeySequence(tr("Ctrl+1")), Needs::Cluster,
+    addAction(view, "key", tr("&Keys"), QKeySequence(tr("Ctrl+1")), cluster,
               [this] { showPage(HeaderBar::KeysPage); });
-    addAction(view, "cluster", tr("&Cluster"), QKeySequence(tr("Ctrl+2")), Needs::Cluster,
+    addAction(view, "cluster", tr("&Cluster"), QKeySequence(tr("Ctrl+2")), cluster,
               [this] { showPage(HeaderBar::ClusterPage); });
-    addAction(view, "history", tr("C&hanges"), QKeySequence(tr("Ctrl+3")), Needs::Cluster,
+    addAction(view, "history", tr("C&hanges"), QKeySequence(tr("Ctrl+3")), cluster,
               [this] { showPage(HeaderBar::ChangesPage); });
-    addAction(view, nullptr, tr("Pause or resume chan&ges"), {}, Needs::Cluster, [this] {
+    addAction(view, nullptr, tr("Pause or resume chan&ges"), {}, cluster, [this] {
         showPage(HeaderBar::ChangesPage);
         m_changes->findChild<QPushButton *>()->click();
     });
-    addAction(view, "search", tr("&Filter keys"), {}, Needs::Cluster, [this, &keys] {
+    addAction(view, "search", tr("&Filter keys"), {}, cluster, [this, &keys] {
         showPage(HeaderBar::KeysPage);
         keys.focusFilter();
     })->setShortcuts({QKeySequence(tr("Ctrl+L")), QKeySequence::Find}); // The value takes Ctrl+F.
-    addAction(view, nullptr, tr("Find in the &value"), QKeySequence(Qt::Key_F3), Needs::KeysPage,
+    addAction(view, nullptr, tr("Find in the &value"), QKeySequence(Qt::Key_F3), openKey,
               [&value] { value.find(1); });
-    addAction(view, nullptr, tr("Find &previous"), QKeySequence(Qt::SHIFT | Qt::Key_F3),
-              Needs::KeysPage, [&value] { value.find(-1); });
-    addAction(view, "folders", tr("F&olders or list"), QKeySequence(tr("Ctrl+Shift+L")),
-              Needs::KeysPage, [&keys] { keys.switchView(); });
+    addAction(view, nullptr, tr("Find &previous"), QKeySequence(Qt::SHIFT | Qt::Key_F3), openKey,
+              [&value] { value.find(-1); });
+    addAction(view, "folders", tr("F&olders or list"), QKeySequence(tr("Ctrl+Shift+L")), keysPage,
+              [&keys] { keys.switchView(); });
     QAction *refresh =
-        addAction(view, "refresh", tr("&Refresh"), QKeySequence::Refresh, Needs::Cluster, [this] {
+        addAction(view, "refresh", tr("&Refresh"), QKeySequence::Refresh, cluster, [this] {
             m_session.pollNow();
             m_browser->refresh();
         });
     connect(m_header, &HeaderBar::refreshRequested, refresh, &QAction::trigger);
     view->addSeparator();
     view->addActions(value.editor()->actions());
-    QAction *wrap = addAction(view, "wrap", tr("&Wrap long lines"), QKeySequence(tr("Alt+Z")),
-                              Needs::Nothing, [] {});
+    QAction *wrap =
+        addAction(view, "wrap", tr("&Wrap long lines"), QKeySequence(tr("Alt+Z")), {}, [] {});
     wrap->setCheckable(true);
     connect(wrap, &QAction::toggled, value.editor(), &JsonEditor::setWrapping);
     QMenu *theme = view->addMenu(icon("theme", Tone::Muted), tr("&Theme"));
@@ -160,44 +158,37 @@ void MainWindow::buildMenus()
         {tr("&Light"), ThemeChoice::Light},
         {tr("&Dark"), ThemeChoice::Dark}};
     for (const auto &[text, choice] : themes) {
-        QAction *action = addAction(theme, nullptr, text, {}, Needs::Nothing,
+        QAction *action = addAction(theme, nullptr, text, {}, {},
                                     [this, chosen = choice] { Q_EMIT themeChosen(chosen); });
         action->setCheckable(true);
         group->addAction(action);
         m_themeActions.append(action);
     }
     QMenu *help = menuBar()->addMenu(tr("&Help"));
-    addAction(help, "search", tr("&Commands and shortcuts…"), QKeySequence(tr("Ctrl+K")),
-              Needs::Nothing, [this] { openCommandPalette(menuBar()); });
-    addAction(help, "info", tr("How &safe are my changes?"), {}, Needs::Nothing, [this] {
+    addAction(help, "search", tr("&Commands and shortcuts…"), QKeySequence(tr("Ctrl+K")), {},
+              [this] { openCommandPalette(menuBar()); });
+    addAction(help, "info", tr("How &safe are my changes?"), {}, {}, [this] {
         const QString text =
             tr("Saving, creating or deleting a key needs more than half of the nodes. It never "
                "replaces a change that you have not seen.\n\n"
-               "\"Save anyway\", \"Replace them\" and deleting a folder need only one node. If two "
-               "people change one key that way, the earlier change is lost.\n\n"
+               "\"Save anyway\", \"Replace existing\" and deleting a folder need only one node. If "
+               "two people change one key that way, the earlier change is lost.\n\n"
                "Values and lists come from one node, and can be out of date.");
-        ask(this, {Tone::Accent, tr("How safe are my changes?"), text, {{tr("Close")}}},
-            [](int) {});
+        showText(this, tr("How safe are my changes?"), text, Tone::Accent);
     });
-    addAction(help, "info", tr("&About DynaKV Admin"), {}, Needs::Nothing, [this] { showAbout(); });
+    addAction(help, "info", tr("&About DynaKV Admin"), {}, {}, [this] {
+        const QString text =
+            tr("The desktop application for DynaKV clusters: keys, values and members, "
+               "through any node.\n\nFree software under the GNU General Public License, "
+               "version 3 or later. It comes without any warranty.\n\nCommit %1");
+        showText(this, tr("DynaKV Admin %1").arg(QStringLiteral(DYNAKV_VERSION)),
+                 text.arg(QLatin1String(base::commitId())), Tone::Accent);
+    });
 }
 
 void MainWindow::setThemeChoice(ThemeChoice choice)
 {
     m_themeActions.at(static_cast<int>(choice))->setChecked(true);
-}
-
-void MainWindow::showAbout()
-{
-    const Question about{
-        Tone::Accent,
-        tr("DynaKV Admin %1").arg(QStringLiteral(DYNAKV_VERSION)),
-        tr("The desktop application for DynaKV clusters: keys, values and members, "
-           "through any node.\n\nFree software under the GNU General Public License, "
-           "version 3 or later. It comes without any warranty.\n\nCommit %1")
-            .arg(QLatin1String(base::commitId())),
-        {{tr("Close"), Question::Kind::Plain}}};
-    ask(this, about, [](int) {});
 }
 
 } // namespace dynakv::admin

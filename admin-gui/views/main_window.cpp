@@ -68,7 +68,7 @@ MainWindow::MainWindow(QWidget *parent)
     connect(m_browser, &BrowserPage::statusMessage, this,
             [this](const QString &what) { statusBar()->showMessage(what, kStatusMessageMs); });
     connect(m_browser, &BrowserPage::undoChanged, this, &MainWindow::updateActions);
-    connect(&m_browser->value(), &ValuePanel::modifiedChanged, this, &MainWindow::updateTitle);
+    connect(&m_browser->value(), &ValuePanel::stateChanged, this, &MainWindow::updateActions);
     showPage(HeaderBar::KeysPage);
     showState(Session::State::Idle);
     restoreLayout();
@@ -100,36 +100,24 @@ void MainWindow::connectSession()
     connect(&m_session, &Session::nodeChanged, this, &MainWindow::showNodeChange);
     connect(&m_session, &Session::connectFailed, m_connectPage,
             [this](const QString &why) { m_connectPage->showFailure(why); });
-    connect(&m_session, &Session::stillUnreachable, this, [this](const QString &why) {
-        m_wasUnreachable = true;
-        if (useRenewedAccess())
-            return;
-        m_banner->showMessage(
-            Tone::Bad,
-            tr("No node of the cluster answers. What you see and typed stays; trying again "
-               "by itself."),
-            {tr("Try now"), [this] { m_session.pollNow(); }}, 0, why);
-    });
-    connect(&m_session, &Session::accessRefused, this, [this](const QString &why) {
-        m_wasUnreachable = true;
-        if (useRenewedAccess())
-            return;
-        m_banner->showMessage(Tone::Bad,
-                              tr("Your access file has expired or was revoked. Save a new one as "
-                                 "%1. What you see and typed stays.")
-                                  .arg(m_connection.accessFile),
-                              {tr("Try now"), [this] { m_session.pollNow(); }}, 0, why);
-    });
+    connect(&m_session, &Session::stillUnreachable, this, &MainWindow::showUnreachable);
 }
 
-/// The access file may have a new token or secret by now. Returns whether it has.
-bool MainWindow::useRenewedAccess()
+void MainWindow::showUnreachable(const QString &why, bool isRefused)
 {
-    const auto renewed = m_connectPage->credentials();
-    if (!renewed || !m_session.renewAccess(*renewed))
-        return false;
-    m_session.pollNow();
-    return true;
+    m_wasUnreachable = true;
+    // The access file may have a new token or secret by now.
+    if (const auto renewed = m_connectPage->credentials();
+        renewed && m_session.renewAccess(*renewed))
+        return m_session.pollNow();
+    const QString text =
+        isRefused ? tr("Your access file has expired or was revoked. Save a new one as "
+                       "%1. What you see and typed stays.")
+                        .arg(m_connection.accessFile)
+                  : tr("No node of the cluster answers. What you see and typed stays; trying again "
+                       "by itself.");
+    m_banner->showMessage(Tone::Bad, text, {tr("Try now"), [this] { m_session.pollNow(); }}, 0,
+                          why);
 }
 
 void MainWindow::setAccessFile(const QString &path)
@@ -162,7 +150,7 @@ void MainWindow::showState(Session::State state)
     statusBar()->setVisible(isOpen);
     m_header->setVisible(isOpen);
     if (!isOpen) {
-        m_banner->hideMessage();
+        m_banner->hide();
         m_wasUnreachable = false;
         m_stack->setCurrentWidget(m_connectPage);
     } else if (m_stack->currentWidget() != m_clusterArea) {
@@ -223,7 +211,7 @@ void MainWindow::hideOutdatedWarning()
     const bool isAnyDown =
         std::ranges::any_of(members, [](const auto &member) { return member.state == "down"; });
     if (m_wasAnyDown && !isAnyDown && m_banner->tone() == Tone::Warning)
-        m_banner->hideMessage();
+        m_banner->hide();
     m_wasAnyDown = isAnyDown;
 }
 
@@ -250,7 +238,6 @@ void MainWindow::updateTitle()
     if (m_connection.isReadOnly)
         name += tr(" (read only)");
     setWindowTitle(isOpen ? tr("%1[*] — DynaKV Admin").arg(name) : tr("DynaKV Admin[*]"));
-    setWindowModified(m_browser->value().isModified());
 }
 
 void MainWindow::closeEvent(QCloseEvent *event)

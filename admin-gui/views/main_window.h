@@ -47,20 +47,13 @@ protected:
 
 private:
     void buildMenus();
-    /// The condition under which an action is enabled.
-    enum class Needs : quint8 {
-        Nothing,
-        Cluster,
-        KeysPage,
-        NewKey,  ///< Connected to a cluster in which the user may change keys.
-        Editing, ///< As NewKey, and the page with the keys is visible.
-        Undo,    ///< The last save or deletion can be undone.
-    };
+    /// Returns whether an action is possible now. If it is empty, the action always is.
+    using Needs = std::function<bool()>;
     QAction *addAction(QMenu *menu, const char *icon, const QString &text,
                        const QKeySequence &shortcut, Needs needs, std::function<void()> run);
     void updateActions();
     void connectSession();
-    bool useRenewedAccess();
+    void showUnreachable(const QString &why, bool isRefused);
     void showState(Session::State state);
     void showNodeChange(const base::Endpoint &from, const base::Endpoint &to,
                         const QString &reason);
@@ -68,7 +61,6 @@ private:
     void showPage(int page);
     void updateStatusBar();
     void updateTitle();
-    void showAbout();
     void recogniseCluster();
     /// Shows the name, colour and read-only mode of a connection, and saves the connection.
     void applyConnection(const Connection &connection);

@@ -78,15 +78,11 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
         connect(button, &QPushButton::clicked, this, [this, each] {
             if (!each.isFinal)
                 return run(each.title, each.name, m_member);
-            const Question question{
-                Tone::Bad,
-                tr("Remove %1 from the cluster?").arg(displayKey(m_member.address)),
-                each.help,
-                {{each.title, Question::Kind::Destructive}, {tr("Cancel")}}};
-            ask(parentWidget(), question, [this, each, member = m_member](int choice) {
-                if (choice == 0)
-                    run(each.title, each.name, member);
-            });
+            const QString title =
+                tr("Remove %1 from the cluster?").arg(displayKey(m_member.address));
+            confirm(parentWidget(),
+                    {Tone::Bad, title, each.help, {{each.title, Question::Kind::Destructive}}},
+                    [this, each, member = m_member] { run(each.title, each.name, member); });
         });
     }
     for (Chart *chart : {m_rate, m_latency})

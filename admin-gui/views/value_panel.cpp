@@ -65,10 +65,8 @@ ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
     m_checkTimer.setInterval(kCheckDelayMs);
     connect(&m_checkTimer, &QTimer::timeout, this, &ValuePanel::checkText);
     connect(m_editor, &QPlainTextEdit::textChanged, this, [this] { m_checkTimer.start(); });
-    connect(m_editor->document(), &QTextDocument::modificationChanged, this, [this] {
-        updateControls();
-        Q_EMIT modifiedChanged();
-    });
+    connect(m_editor->document(), &QTextDocument::modificationChanged, this,
+            &ValuePanel::updateControls);
     connect(m_display, &ValueDisplay::shown, this, &ValuePanel::refreshDetails);
     connect(m_kind, &ValueKindButton::chosen, this, [this](const ValueChoice &choice) {
         m_display->showValue(m_document.value(), false, choice);
@@ -116,10 +114,10 @@ QWidget *ValuePanel::newHeader()
 
     fillBox(new QVBoxLayout(header), {space::kLarge, space::kMedium, space::kMedium, space::kSmall},
             space::kTiny,
-            {fillBox(new QHBoxLayout, {}, space::kSmall, {m_key, m_modified, spring(1)}),
+            {fillBox(new QHBoxLayout, {}, space::kSmall,
+                     {m_key, m_modified, spring(1), m_find, m_toFile, fromFile, remove}),
              fillBox(new QHBoxLayout, {}, space::kSmall,
-                     {m_kind, BoxPart(m_facts, 1), formatTool, minifyTool, stringTool, m_find,
-                      m_toFile, fromFile, remove})});
+                     {m_kind, BoxPart(m_facts, 1), formatTool, minifyTool, stringTool})});
     return header;
 }
 
@@ -146,6 +144,9 @@ void ValuePanel::connectDocument()
     });
     connect(&m_document, &KeyDocument::outdated, this, &ValuePanel::showOutdated);
     connect(&m_document, &KeyDocument::saved, this, &ValuePanel::saved);
+    connect(&m_document, &KeyDocument::saveDelayed, this, [this](const QString &why) {
+        Q_EMIT statusMessage(tr("Not saved yet, trying again. %1").arg(why));
+    });
     connect(&m_document, &KeyDocument::saveFailed, this, &ValuePanel::showSaveFailure);
     connect(&m_document, &KeyDocument::conflictFound, this, &ValuePanel::showConflict);
     connect(&m_document, &KeyDocument::removed, this, [this](const QByteArray &key) {
@@ -196,7 +197,7 @@ void ValuePanel::clearValue()
     m_sent = {};
     m_news.clear();
     m_display->clear();
-    m_notice->hideMessage();
+    m_notice->hide();
     if (wasLarge)
         returnFreeMemory();
 }
@@ -259,7 +260,7 @@ void ValuePanel::showNotice()
     if (view.edit == ValueView::Edit::OnRequest)
         edit = {tr("Edit"), [this] { showValue(true); }};
     if (notice.isEmpty())
-        m_notice->hideMessage();
+        m_notice->hide();
     else
         m_notice->showMessage(view.fault.isEmpty() ? Tone::Muted : Tone::Warning, notice, edit);
 }
@@ -293,15 +294,12 @@ void ValuePanel::checkText()
     m_checkTimer.stop();
     const bool isChecked =
         m_display->view().isEditable() && m_document.isOpen() && m_document.mayWrite();
-    const QByteArray text = isChecked ? m_editor->json() : QByteArray();
     const auto fault = isChecked ? m_editor->fault() : std::nullopt;
     m_hasFault = fault.has_value();
     m_editor->markFaultyLine(fault ? fault->line : 0);
-    const int count = m_editor->blockCount();
-    const QString lines = displayCount(count, tr("1 line"), tr("%1 lines"));
     const QString facts = m_display->view().oneLine
-                              ? tr("stored on one line, shown on %1").arg(lines)
-                              : displaySize(text.size()) + QStringLiteral("  ·  ") + lines;
+                              ? tr("stored on one line")
+                              : displayCount(m_editor->blockCount(), tr("1 line"), tr("%1 lines"));
     const QString valid = m_editor->isPlain() ? tr("Text  ·  %1") : tr("Valid JSON  ·  %1");
     m_check->setFullText(fault                   ? QString::fromUtf8(toText(*fault))
                          : isChecked             ? valid.arg(facts)
@@ -336,6 +334,7 @@ void ValuePanel::updateControls()
     m_toFile->setEnabled(isReady);
     for (QWidget *tool : m_writeTools)
         tool->setEnabled(isReady && mayWrite);
+    Q_EMIT stateChanged();
 }
 
 bool ValuePanel::isModified() const

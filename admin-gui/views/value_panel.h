@@ -34,6 +34,7 @@ public:
     /// Borrows the document, which must outlive the panel.
     explicit ValuePanel(KeyDocument &document, QWidget *parent = nullptr);
 
+    [[nodiscard]] const KeyDocument &document() const { return m_document; }
     [[nodiscard]] bool isModified() const;
     /// Runs \a proceed once there is no unsaved text. If there is some, asks the user to save or
     /// discard it. If the user cancels, \a proceed does not run.
@@ -57,7 +58,8 @@ public:
     void handleNewerVersion();
 
 Q_SIGNALS:
-    void modifiedChanged();
+    /// The document, its view or isModified() may have changed.
+    void stateChanged();
     /// \a text is for the status bar.
     void statusMessage(const QString &text);
 

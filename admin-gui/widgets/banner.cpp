@@ -27,8 +27,8 @@ Banner::Banner(QWidget *parent)
         const auto run = m_run; // A copy, because the action may show another message.
         run();
     });
-    connect(close, &QToolButton::clicked, this, &Banner::hideMessage);
-    connect(&m_timer, &QTimer::timeout, this, &Banner::hideMessage);
+    connect(close, &QToolButton::clicked, this, &Banner::hide);
+    connect(&m_timer, &QTimer::timeout, this, &Banner::hide);
     hide();
 }
 
@@ -47,12 +47,6 @@ void Banner::showMessage(Tone tone, const QString &text, const BannerAction &act
         m_timer.start(seconds * 1000);
     show();
     update();
-}
-
-void Banner::hideMessage()
-{
-    m_timer.stop();
-    hide();
 }
 
 QString Banner::text() const

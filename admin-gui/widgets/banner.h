@@ -27,11 +27,9 @@ class Banner final : public QFrame
 public:
     explicit Banner(QWidget *parent = nullptr);
 
-    /// Shows a message with the tool tip \a detail. Hides it after \a seconds, or if that is 0, at
-    /// hideMessage().
+    /// Shows a message with the tool tip \a detail. Hides it after \a seconds, unless that is 0.
     void showMessage(Tone tone, const QString &text, const BannerAction &action = {},
                      int seconds = 0, const QString &detail = {});
-    void hideMessage();
     [[nodiscard]] QString text() const;
     [[nodiscard]] Tone tone() const { return m_tone; }
 

@@ -37,6 +37,14 @@ public:
             R"({"name":"Ada","born":1815,"tags":["math","engines"],"active":true,)"
             R"("address":{"city":"London","street":"12 St James's Square"}})");
         put("user:2:name", R"("Grace")");
+        put("session?ttl=7200", "true");
+        for (int i = 0; i < 3012; i += 502) {
+            QByteArray lines;
+            for (int order = i; order < i + 502; ++order)
+                lines += R"({"op":"put","value":1,"key":"orders:2026:)" +
+                         QByteArray::number(order) + "\"}\n";
+            m_cluster.rest(0).batch(lines);
+        }
     }
 
     /// Returns false if the window did not reach one of the states.
@@ -61,8 +69,10 @@ public:
         save("value");
         saveCommand("rename");
         saveCommand("tokens");
+        saveCommand("colour");
         m_driver.editor().goTo(2, 1);
         saveCommand("string");
+        saveRefusals();
         m_driver.press("newKeyButton");
         if (!QTest::qWaitFor([] { return QApplication::activeModalWidget() != nullptr; }))
             return false;
@@ -81,6 +91,7 @@ public:
         if (!m_driver.answer(0))
             return false;
         m_driver.find<QLineEdit>("keyFilter").setText(QStringLiteral("user"));
+        QTest::qWait(1000);
         save("filter");
         saveLiveViews();
         m_cluster.node(2).killHard();
@@ -107,6 +118,21 @@ private:
         QTest::keyClick(&m_driver.find<QLineEdit>("command"), Qt::Key_Return);
         save(name);
         QApplication::activeModalWidget()->close();
+    }
+
+    void saveRefusals()
+    {
+        m_driver.shortcut(Qt::Key_F2, Qt::NoModifier);
+        m_driver.find<QLineEdit>("newName").setText(QStringLiteral("config"));
+        m_driver.press("choice0");
+        save("name-taken");
+        m_driver.answer(1);
+        m_driver.clickInFolders("orders:");
+        QTest::keyClick(&m_driver.find<QWidget>("keyTree"), Qt::Key_Delete);
+        m_driver.questionTitle();
+        save("delete-folder");
+        m_driver.answer(1);
+        m_driver.clickInFolders("orders:");
     }
 
     void saveLiveViews()

@@ -112,16 +112,16 @@ void AdminDaemonsTest::keysAreCreatedEditedAndDeleted()
     QCOMPARE(m_cluster->rest(0).value("user:1"),
              QByteArray(R"({"b":12345678901234567890,"a":1.0})"));
 
-    m_driver->type(QStringLiteral("[1e2, \"edited\"]"));
+    m_driver->type(QStringLiteral("[1e2,\"edited\"]"));
     m_driver->shortcut(Qt::Key_S);
-    QVERIFY(m_cluster->waitForValue("user:1", "[1e2, \"edited\"]"));
+    QVERIFY(m_cluster->waitForValue("user:1", "[1e2,\"edited\"]"));
     QTRY_VERIFY(!m_driver->window().isWindowModified());
 
     m_driver->press("deleteButton");
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->questionText().contains(QLatin1String("user:1")));
     QVERIFY(m_driver->answer(1));
-    QCOMPARE(m_cluster->rest(0).value("user:1"), QByteArray("[1e2, \"edited\"]"));
+    QCOMPARE(m_cluster->rest(0).value("user:1"), QByteArray("[1e2,\"edited\"]"));
     m_driver->press("deleteButton");
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->answer(0));
@@ -314,7 +314,10 @@ void AdminDaemonsTest::unsavedTextSurvivesNodeFailures()
     QCOMPARE(m_driver->editor().json(), QByteArray("\"kept\""));
     for (int i = 0; i < 3; ++i)
         QVERIFY(m_cluster->node(i).restart());
-    QTRY_VERIFY_WITH_TIMEOUT(m_driver->isConnected(), kWaitMs);
+    QVERIFY(m_cluster->waitForAll());
+    VERIFY_SOON(m_driver->isConnected());
+    for (int i = 0; i < 3; ++i)
+        COMPARE_SOON(m_driver->memberState(m_cluster->node(i).address()), "alive");
     QVERIFY(m_cluster->waitForValue("a", "{\"unsaved\": true}"));
     m_driver->shortcut(Qt::Key_S);
     QVERIFY(m_cluster->waitForValue("a", "\"kept\""));

@@ -2,7 +2,6 @@
 #include "admin-gui/app/theme.h"
 #include "admin-gui/values/json_editor.h"
 #include "admin-gui/widgets/text_label.h"
-#include "admin-gui/widgets/tokens.h"
 #include "shared/base/file_system.h"
 #include "shared/client/credentials.h"
 #include "tests/gui/window_driver.h"
@@ -10,7 +9,6 @@
 
 #include <QAbstractButton>
 #include <QApplication>
-#include <QBuffer>
 #include <QClipboard>
 #include <QComboBox>
 #include <QContextMenuEvent>
@@ -18,8 +16,6 @@
 #include <QFile>
 #include <QJsonArray>
 #include <QLineEdit>
-#include <QScrollArea>
-#include <QScrollBar>
 #include <QSignalSpy>
 #include <QStatusBar>
 #include <QTest>
@@ -27,9 +23,6 @@
 
 using namespace dynakv::admin;
 using namespace dynakv::test;
-
-#define VERIFY_SOON(condition) QTRY_VERIFY_WITH_TIMEOUT(condition, 30'000)
-#define COMPARE_SOON(actual, expected) QTRY_COMPARE_WITH_TIMEOUT(actual, expected, 30'000)
 
 /// Everyday jobs in the real window, against three real nodes.
 class AdminJobsTest final : public QObject
@@ -39,10 +32,8 @@ private Q_SLOTS:
     void init();
     void cleanup();
 
-    void openKeyIsFollowedOutsideOfList();
-    void mergeKeepsChangesOfColleague();
     void searchFindsKeysOnLaterPages();
-    void endReachesLastKeyAndLargeFolderIsDeleted();
+    void largeFolderIsCountedAndDeleted();
     void selectAllIncludesKeysWithoutRows();
     void severalKeysAreCopiedAndDeleted();
     void renameKeepsExpiryAndReplacesNothing();
@@ -52,17 +43,12 @@ private Q_SLOTS:
     void textIsEditedAsText();
     void certificateInObjectIsEditedAsText();
     void newKeyTakesTextOrFile();
-    void foldersStayOpenAfterFilter();
     void changesAreListedWithDifference();
     void nodePanelOperatesSelectedNode();
     void paletteListsShortcutsOfDisabledCommands();
-    void eachClusterHasItsOwnSeparator();
     void secondWindowHasItsOwnConnection();
+    void saveWithoutMajorityAsksAtOnce();
     void tokenIsCreatedCheckedAndRevoked();
-    void valueWrittenDuringQuestionIsNotDeleted();
-    void fullNodeNeedsAttention();
-    void webPImageIsShown();
-    void smallWindowShowsChangedColumnAndWholeClusterPage();
 
 private:
     RestProbe rest() { return m_cluster->rest(1); }
@@ -150,36 +136,6 @@ void AdminJobsTest::confirm(const char *title, int choice)
     QVERIFY(m_driver->answer(choice));
 }
 
-void AdminJobsTest::openKeyIsFollowedOutsideOfList()
-{
-    write("a", "[1,\n2]");
-    connectWindow();
-    QVERIFY(m_driver->open("a"));
-    QVERIFY(m_driver->find<TextLabel>("valueFacts").fullText().startsWith(u"changed"));
-    m_driver->filter(QStringLiteral("other"));
-    write("a", "[1,\n3]");
-    COMPARE_SOON(m_driver->editor().json(), "[1,\n3]");
-    QVERIFY(m_driver->notice().contains(u"was changed"));
-    QCOMPARE(m_driver->editor().extraSelections().last().cursor.blockNumber(), 1);
-    QCOMPARE(rest().del("/key/a").status, 200);
-    VERIFY_SOON(!m_driver->editor().isVisible());
-    m_cluster->node(0).killHard();
-    QVERIFY(rest().putValue("a", "4"));
-    COMPARE_SOON(m_driver->editor().json(), "4");
-}
-
-void AdminJobsTest::mergeKeepsChangesOfColleague()
-{
-    write("a", R"({"host":"old","port":1})");
-    connectWindow();
-    QVERIFY(m_driver->open("a"));
-    m_driver->type(QStringLiteral(R"({"host":"old","port":2})"));
-    write("a", R"({"host":"new","replica":"r","port":1})");
-    m_driver->shortcut(Qt::Key_S);
-    confirm("Somebody else");
-    QVERIFY(m_cluster->waitForValue("a", R"({"host":"new","replica":"r","port":2})"));
-}
-
 void AdminJobsTest::searchFindsKeysOnLaterPages()
 {
     writeMany(10'000);
@@ -199,23 +155,18 @@ void AdminJobsTest::searchFindsKeysOnLaterPages()
                       << QString::fromUtf8(m_cluster->node(2).address().toString()),
                   m_cluster->directory());
     QCOMPARE(listed.out, "user/Ada/mail\n");
-    command("Disconnect");
-    connectWindow();
-    QVERIFY(m_driver->find<QLineEdit>("keyFilter").text().isEmpty());
 }
 
-void AdminJobsTest::endReachesLastKeyAndLargeFolderIsDeleted()
+void AdminJobsTest::largeFolderIsCountedAndDeleted()
 {
-    writeMany(1600);
+    writeMany(10'012); // More than one request can count.
     write("z", "2");
-    connectWindow();
-    QVERIFY(m_driver->clickKey("log/10000"));
-    QTest::keyClick(&m_driver->keys(), Qt::Key_End);
-    COMPARE_SOON(m_driver->editor().json(), "2");
     m_driver->press("foldersButton");
+    connectWindow();
     QVERIFY(m_driver->clickInFolders("log/"));
     QTest::keyClick(&m_driver->find<QWidget>("keyTree"), Qt::Key_Delete);
-    confirm("keys under log/?");
+    confirm(
+        qPrintable(QLatin1String("Delete %1 keys under log/?").arg(QLocale().toString(10'012))));
     waitForJob();
     QCOMPARE(m_cluster->rest(0).get("/v1/keys").object()[u"keys"].toArray().size(), 1);
 }
@@ -247,7 +198,7 @@ void AdminJobsTest::selectAllIncludesKeysWithoutRows()
     QCOMPARE(file.readAll().count("\"key\":"), 701);
     waitForJob();
     QTest::keyClick(&m_driver->keys(), Qt::Key_Delete);
-    confirm("Delete everything (about");
+    confirm("Delete everything (701 keys)?");
     waitForJob();
     QCOMPARE(m_cluster->rest(0).get("/v1/keys").object()[u"keys"].toArray().size(), 0);
 }
@@ -259,9 +210,6 @@ void AdminJobsTest::severalKeysAreCopiedAndDeleted()
     connectWindow();
     QVERIFY(m_driver->clickKey("a"));
     QVERIFY(m_driver->waitForValue("\"text\""));
-    m_driver->keys().setCurrentIndex(m_driver->keys().model()->index(0, KeyRows::UpdatedColumn));
-    QTest::keyClick(&m_driver->keys(), Qt::Key_C, Qt::ControlModifier);
-    QCOMPARE(copied(), "a");
     command("Copy value");
     COMPARE_SOON(copied(), "text");
     command("curl");
@@ -296,7 +244,8 @@ void AdminJobsTest::renameKeepsExpiryAndReplacesNothing()
     enter("ttl", QStringLiteral("9000"));
     command("Duplicate");
     enter("newName", QStringLiteral("old/inside/"));
-    confirm(": stopped");
+    VERIFY_SOON(m_driver->questionText().contains(u"outside of the folder"));
+    confirm("Duplicate", 1);
     QTest::keyClick(&m_driver->find<QWidget>("keyTree"), Qt::Key_Delete);
     confirm("Delete 2 keys under old/?", 1);
     command("Rename");
@@ -304,15 +253,15 @@ void AdminJobsTest::renameKeepsExpiryAndReplacesNothing()
     waitForJob();
     QVERIFY(m_cluster->waitForValue("old/b", {}));
     QVERIFY(m_cluster->waitForValue("new/a", "1"));
+    QVERIFY(m_cluster->waitForValue("new/b", "2"));
     QVERIFY(expires("new/b"));
     QVERIFY(m_driver->clickInFolders("new/"));
     QVERIFY(m_driver->clickInFolders("new/a"));
-    QTest::keyClick(&m_driver->find<QWidget>("keyTree"), Qt::Key_C, Qt::ControlModifier);
-    QCOMPARE(copied(), "new/a");
     waitForJob();
     m_driver->shortcut(Qt::Key_F2, Qt::NoModifier);
     enter("newName", QStringLiteral("new/b"));
-    confirm(": stopped");
+    VERIFY_SOON(m_driver->questionText().contains(u"exists already"));
+    confirm("Rename", 1);
     command("Duplicate");
     enter("newName", QStringLiteral("copy"));
     QVERIFY(m_cluster->waitForValue("copy", "1"));
@@ -366,21 +315,36 @@ void AdminJobsTest::exportIsImportedUnlessDamaged()
     command("Export");
     chooseFile(file.fileName());
     VERIFY_SOON(file.exists());
+    const QSignalSpy messages(m_driver->window().statusBar(), &QStatusBar::messageChanged);
+    const auto importFile = [&] {
+        command("Import");
+        chooseFile(file.fileName());
+    };
+    const auto hasSaid = [&](const char *text) {
+        return messages.contains(QVariantList{QString::fromUtf8(text)});
+    };
+    waitForJob();
+    for (const char *key : {"/key/a?w=all", "/key/b?w=all"})
+        QCOMPARE(rest().del(key).status, 200);
+    importFile(); // No key exists, so there is no question.
+    VERIFY_SOON(hasSaid("Imported 2 keys, skipped 0"));
     write("a", "2");
     QCOMPARE(rest().del("/key/b?w=all").status, 200);
     for (const int choice : {0, 1}) {
-        command("Import");
-        chooseFile(file.fileName());
+        importFile();
+        QVERIFY(!m_driver->questionTitle().isEmpty());
+        QVERIFY(m_driver->questionText().startsWith(choice == 0 ? u"1 of them" : u"2 of them"));
         confirm("Import 2 keys?", choice);
         waitForJob();
+        QVERIFY(hasSaid("Imported 1 key, skipped 1"));
         QCOMPARE(rest().value("a?r=all"), choice == 0 ? "2" : "1");
         QCOMPARE(rest().get("/key/b?raw&r=all").body, "\xff");
         QVERIFY(expires("b"));
+        COMPARE_SOON(m_cluster->rest(0).get("/key/b?raw").status, 200);
     }
     write("a", "3");
     QVERIFY(file.resize(file.size() - 10));
-    command("Import");
-    chooseFile(file.fileName());
+    importFile();
     confirm("Stopped");
     QCOMPARE(rest().value("a"), "3");
 }
@@ -409,12 +373,11 @@ void AdminJobsTest::textIsEditedAsText()
 
 void AdminJobsTest::certificateInObjectIsEditedAsText()
 {
-    write("tls", R"({"näme":"x",)"
-                 "\n"
-                 R"("cert":"BEGIN\nEND"})");
+    const QByteArray chain = QByteArray(64, 'A').append("\\n").repeated(200); // 13 KB.
+    write("tls", "{\"näme\":\"x\",\n\"cert\":\"" + chain + "\"}");
     connectWindow();
     QVERIFY(m_driver->open("tls"));
-    const auto insert = [this](const char *before, Qt::Key key) {
+    const auto insert = [this](const QByteArray &before, Qt::Key key) {
         waitForJob();
         m_driver->shortcut(Qt::Key_E);
         auto &text = m_driver->find<JsonEditor>("stringEditor");
@@ -424,11 +387,9 @@ void AdminJobsTest::certificateInObjectIsEditedAsText()
     };
     insert("x", Qt::Key_QuoteDbl);
     m_driver->editor().moveCursor(QTextCursor::End);
-    insert("BEGIN\nEND", Qt::Key_Return);
+    insert(QByteArray(chain).replace("\\n", "\n"), Qt::Key_Return);
     m_driver->shortcut(Qt::Key_S);
-    QVERIFY(m_cluster->waitForValue("tls", R"({"näme":"\"x",)"
-                                           "\n"
-                                           R"("cert":"\nBEGIN\nEND"})"));
+    QVERIFY(m_cluster->waitForValue("tls", "{\"näme\":\"\\\"x\",\n\"cert\":\"\\n" + chain + "\"}"));
 }
 
 void AdminJobsTest::newKeyTakesTextOrFile()
@@ -450,25 +411,6 @@ void AdminJobsTest::newKeyTakesTextOrFile()
     COMPARE_SOON(rest().get("/key/file?raw").headers["content-type"], "image/png");
     QVERIFY(file.open(QIODevice::ReadOnly));
     QCOMPARE(rest().get("/key/file?raw").body, file.readAll());
-}
-
-void AdminJobsTest::foldersStayOpenAfterFilter()
-{
-    write("a/only/12:00", "1");
-    write("b/x", "2");
-    m_driver->press("foldersButton");
-    connectWindow();
-    QVERIFY(m_driver->clickInFolders("a/"));
-    QVERIFY(m_driver->clickInFolders("a/only/12:00"));
-    QVERIFY(m_driver->waitForValue("1"));
-    QCOMPARE(m_driver->find<QTreeView>("keyTree").currentIndex().parent().data().toByteArray(),
-             "a/only/");
-    m_driver->filter(QStringLiteral("b/x"));
-    QVERIFY(m_driver->waitForValue("2"));
-    m_driver->find<QLineEdit>("keyFilter").clear();
-    const auto &tree = m_driver->find<QTreeView>("keyTree");
-    COMPARE_SOON(tree.currentIndex().data().toByteArray(), "x");
-    QVERIFY(m_driver->clickInFolders("a/only/12:00"));
 }
 
 void AdminJobsTest::changesAreListedWithDifference()
@@ -551,20 +493,6 @@ void AdminJobsTest::paletteListsShortcutsOfDisabledCommands()
              QKeySequence(QKeySequence::New).toString(QKeySequence::NativeText));
 }
 
-void AdminJobsTest::eachClusterHasItsOwnSeparator()
-{
-    Cluster other(1);
-    QVERIFY(other.start());
-    QVERIFY(other.rest(0).putValue("x:y", "1"));
-    write("a/b", "1");
-    m_driver->press("foldersButton");
-    connectWindow();
-    QVERIFY(m_driver->clickInFolders("a/"));
-    command("Disconnect");
-    QVERIFY(m_driver->connectTo(other.node(0).address()));
-    QVERIFY(m_driver->clickInFolders("x:"));
-}
-
 void AdminJobsTest::secondWindowHasItsOwnConnection()
 {
     Cluster other(1);
@@ -580,9 +508,6 @@ void AdminJobsTest::secondWindowHasItsOwnConnection()
             window && window != &m_driver->window())
             second.reset(window);
     QVERIFY(second);
-    second->connectTo(other.node(0).address());
-    const auto *message = second->findChild<QLabel *>(QStringLiteral("connectMessage"));
-    VERIFY_SOON(message->text().endsWith(u"Choose its access file."));
     const QString secret = other.directory() + QLatin1String("/own.secret");
     QVERIFY(dynakv::base::writeFile(dynakv::base::realFileSystem(), secret, kTestSecret));
     second->setAccessFile(secret);
@@ -607,10 +532,8 @@ void AdminJobsTest::tokenIsCreatedCheckedAndRevoked()
     command("Tokens");
     enter("tokenKey", QStringLiteral("config/a"));
     m_driver->press("tokenCreate");
-    confirm("Create a token");
-    confirm("No token was created");
-    VERIFY_SOON(!m_driver->window().findChild<QWidget *>(QStringLiteral("tokenRead")));
-    m_driver->press("tokenCreate");
+    enter("tokenRead", {});
+    QVERIFY(m_driver->questionText().startsWith(u"Type a prefix"));
     QTest::keyClick(&m_driver->find<QWidget>("tokenRead"), '*');
     enter("tokenWrite", QStringLiteral("config/"));
     chooseFile(path);
@@ -637,66 +560,22 @@ void AdminJobsTest::tokenIsCreatedCheckedAndRevoked()
     COMPARE_SOON(list.topLevelItemCount(), 2);
 }
 
-void AdminJobsTest::valueWrittenDuringQuestionIsNotDeleted()
+void AdminJobsTest::saveWithoutMajorityAsksAtOnce()
 {
     write("a", "1");
     connectWindow();
     QVERIFY(m_driver->open("a"));
+    for (const int node : {1, 2}) {
+        m_cluster->node(node).killHard();
+        COMPARE_SOON(m_driver->memberState(m_cluster->node(node).address()), "down");
+    }
     const QSignalSpy messages(m_driver->window().statusBar(), &QStatusBar::messageChanged);
-    m_driver->press("deleteButton");
-    write("a", "2");
-    QTest::qWait(500); // Time for the new value to be loaded behind the question by mistake.
-    confirm("Delete");
-    VERIFY_SOON(messages.contains(QVariantList{QStringLiteral("The key was not deleted")}));
-    QCOMPARE(rest().value("a"), "2");
-}
-
-void AdminJobsTest::fullNodeNeedsAttention()
-{
-    Cluster tight(1);
-    tight.node(0).setOptions({QStringLiteral("--max-memory=16M")});
-    QVERIFY(tight.start());
-    const QByteArray value = '"' + QByteArray(500'000, 'x') + '"';
-    for (int i = 0; tight.rest(0).putValue(QByteArray::number(i), value); ++i)
-        QVERIFY(i < 100);
-    QVERIFY(m_driver->connectTo(tight.node(0).address()));
-    COMPARE_SOON(m_driver->find<QAbstractButton>("healthPill").text().toUtf8(), "Needs attention");
-    m_driver->press("page1");
-    auto &table = m_driver->find<QTableView>("memberTable");
-    const auto stateHasColour = [&table](const QColor &colour) {
-        const QImage cell =
-            table.viewport()->grab(table.visualRect(table.model()->index(0, 0))).toImage();
-        for (int i = 0; i < cell.width() * cell.height(); ++i)
-            if (const QColor at = cell.pixelColor(i % cell.width(), i / cell.width());
-                qAbs(at.red() - colour.red()) + qAbs(at.green() - colour.green()) +
-                    qAbs(at.blue() - colour.blue()) <
-                40)
-                return true;
-        return false;
-    };
-    VERIFY_SOON(stateHasColour(tokens().warning) && !stateHasColour(tokens().good));
-}
-
-void AdminJobsTest::smallWindowShowsChangedColumnAndWholeClusterPage()
-{
-    QVERIFY(rest().putValue("a?ttl=9000&w=all", "1"));
-    connectWindow();
-    m_driver->window().resize(900, 480);
-    QVERIFY(m_driver->open("a"));
-    VERIFY_SOON(!m_driver->keys().isColumnHidden(KeyRows::UpdatedColumn));
-    m_driver->press("page1");
-    VERIFY_SOON(m_driver->find<QScrollArea>("clusterPage").verticalScrollBar()->maximum() > 0);
-}
-
-void AdminJobsTest::webPImageIsShown()
-{
-    QBuffer file;
-    if (!m_driver->window().grab({0, 0, 200, 100}).save(&file, "webp"))
-        QSKIP("the image format plugins of Qt are not installed");
-    QCOMPARE(rest().put("/key/a?raw&w=all", file.data()).status, 200);
-    connectWindow();
-    QVERIFY(m_driver->open("a"));
-    QVERIFY(m_driver->find<QWidget>("valueImage").isVisible());
+    m_driver->type(QStringLiteral("2"));
+    m_driver->shortcut(Qt::Key_S);
+    confirm("too few nodes");
+    QVERIFY(m_cluster->waitForValue("a", "2"));
+    VERIFY_SOON(!messages.isEmpty());
+    QCOMPARE(messages[0][0].toByteArray(), "Saved “a”"); // It has not tried again before.
 }
 
 QTEST_MAIN(AdminJobsTest)

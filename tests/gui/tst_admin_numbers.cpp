@@ -63,6 +63,9 @@ void AdminNumbersTest::printsLongestEventOfLargeValue_data()
     QTest::newRow("10 MB on one line") << '[' + record.repeated(count) + "1]";
     QTest::newRow("10 MB of lines") << "[\n" + (record + '\n').repeated(count) + "1]";
     QTest::newRow("one text of 10 MB") << '"' + QByteArray(10 << 20, 'x') + '"';
+    const QByteArray text = '"' + QByteArray("aB/9+").repeated(12'000) + "\",";
+    QTest::newRow("a text of 60 KB in the editor") << '[' + text + "1]";
+    QTest::newRow("four texts of 60 KB") << '[' + text.repeated(4) + "1]";
     QTest::newRow("250 KB in the editor") << "[\n" + (record + '\n').repeated(count / 41) + "1]";
 }
 

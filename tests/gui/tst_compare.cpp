@@ -91,6 +91,7 @@ void CompareTest::comparisonStartsWhereBothSidesChanged()
 
 void CompareTest::reviewKeepsMyLayout()
 {
+    m_driver->press("formatButton"); // Otherwise the value stays on one line.
     const QByteArray mine = "{ \"x\": [1, 2],\n    \"y\": 1 }";
     m_driver->editor().replaceText(QString::fromUtf8(mine));
     m_driver->shortcut(Qt::Key_S, Qt::ControlModifier | Qt::ShiftModifier);

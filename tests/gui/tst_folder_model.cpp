@@ -39,6 +39,15 @@ QModelIndexList allRows(const FolderModel &model, const QModelIndex &folder = {}
     return rows;
 }
 
+/// Answers all requests, also those that the model sends from the event loop.
+void settle(FakeKeySource &source)
+{
+    do {
+        source.answerAll();
+        QCoreApplication::processEvents();
+    } while (source.waiting() > 0);
+}
+
 /// Reads the last row of the folder, as a view does, and answers the requests that this causes.
 void showLastRow(const FolderModel &model, const QModelIndex &folder, FakeKeySource &source)
 {
@@ -84,6 +93,7 @@ private Q_SLOTS:
     void refreshFindsNewFirstAndLastKey();
     void newKeyAppearsWithItsFolder();
     void foldersWithOneChildAreJoinedUntilSiblingAppears();
+    void closedFoldersAreAskedOneAtATime();
     void lateAnswerForReopenedFolderIsIgnored();
     void failedRequestIsRepeatedOnlyByRefresh();
 
@@ -373,11 +383,13 @@ void FolderModelTest::foldersWithOneChildAreJoinedUntilSiblingAppears()
     FolderModel model(source);
     const QAbstractItemModelTester tester(&model, kTest);
     const auto shown = [&] {
-        source.answerAll();
+        textsIn(model); // Reading a row makes the model look for inner folders.
+        settle(source);
         return textsIn(model)[0] + ' ' + textsIn(model, model.index(0, 0)).join(' ');
     };
     model.setPrefix({});
     source.answerAll();
+    QCOMPARE(shown(), "a:b:c: "); // The folder is still closed.
     model.open(model.index(0, 0));
     QCOMPARE(shown(), "a:b:c: 1");
     QCOMPARE(model.index(0, 0).data(KeyRows::RangeRole).value<KeyRange>().name, "a:b:c:");
@@ -391,6 +403,27 @@ void FolderModelTest::foldersWithOneChildAreJoinedUntilSiblingAppears()
     source.put("a:0");
     model.refreshAround("a:0");
     QCOMPARE(shown(), "a: 0 b:");
+    model.close(model.index(0, 0));
+    source.remove("a:0");
+    model.refreshVisible(allRows(model));
+    source.answerAll();
+    QCOMPARE(shown(), "a:b: ");
+}
+
+void FolderModelTest::closedFoldersAreAskedOneAtATime()
+{
+    FakeKeySource source;
+    source.setGeneratedKeys({kTenMillion, generatedKey});
+    FolderModel model(source);
+    model.setPrefix("t0:");
+    source.answerAll();
+    for (int row = 0; row < 400; ++row)
+        textAt(model.index(row, 0));
+    do {
+        QCoreApplication::processEvents();
+        QVERIFY(source.waiting() <= 1);
+    } while (source.answerOne());
+    QVERIFY(source.requests() > 50 && source.requests() < 200);
 }
 
 void FolderModelTest::lateAnswerForReopenedFolderIsIgnored()
@@ -400,7 +433,7 @@ void FolderModelTest::lateAnswerForReopenedFolderIsIgnored()
     FolderModel model(source);
     const QAbstractItemModelTester tester(&model, kTest);
     model.setPrefix({});
-    source.answerAll();
+    settle(source);
     const QModelIndex folder = model.index(0, 0);
     model.open(folder);
     source.answerAll();
@@ -428,7 +461,7 @@ void FolderModelTest::failedRequestIsRepeatedOnlyByRefresh()
     QVERIFY(!model.hasAnswer());
     source.setFailing(false);
     model.refreshVisible({});
-    source.answerAll();
+    settle(source);
     const QModelIndex folder = model.index(0, 0);
     source.setFailing(true);
     model.open(folder);

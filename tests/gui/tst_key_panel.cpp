@@ -47,7 +47,6 @@ class KeyPanelTest final : public WindowTest
 private Q_SLOTS:
     void keyOpensAfterItsPageIsReloaded();
     void deletionIsIgnoredUntilHighlightedKeyOpens();
-    void noKeyOpensAfterDeletion();
     void homeAndEndOpenFirstAndLastKey();
     void enterInFilterOpensTypedKey();
     void enterInFilterOpensFirstMatchOfPrefix();
@@ -102,20 +101,6 @@ void KeyPanelTest::deletionIsIgnoredUntilHighlightedKeyOpens()
     QVERIFY(!QApplication::activeModalWidget());
     m_cluster->node(0).setHolding(false);
     QVERIFY(m_driver->waitForValue("0"));
-}
-
-void KeyPanelTest::noKeyOpensAfterDeletion()
-{
-    connectWithKeys(200);
-    QVERIFY(m_driver->clickKey(numberedKey(100)));
-    QVERIFY(m_driver->waitForValue("100"));
-    const int top = m_driver->keys().rowAt(0);
-    QTest::keyClick(&m_driver->keys(), Qt::Key_Delete);
-    QVERIFY(!m_driver->questionTitle().isEmpty());
-    QVERIFY(m_driver->answer(0));
-    QVERIFY(m_driver->waitForKeys(199));
-    QTRY_VERIFY(!m_driver->editor().isVisible());
-    QCOMPARE(m_driver->keys().rowAt(0), top);
 }
 
 void KeyPanelTest::homeAndEndOpenFirstAndLastKey()

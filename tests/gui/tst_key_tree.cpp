@@ -318,7 +318,7 @@ void KeyTreeTest::viewAndDelimiterAreRestored()
     delimiter.lineEdit()->selectAll();
     QTest::keyClicks(delimiter.lineEdit(), QStringLiteral("/"));
     QTest::keyClick(delimiter.lineEdit(), Qt::Key_Return);
-    QTRY_VERIFY(shownRows().contains(QStringLiteral("path/")));
+    QTRY_VERIFY(shownRows().contains(QStringLiteral("path/to/")));
     MainWindow next;
     next.connectTo(m_cluster->endpoint(0));
     QTRY_COMPARE(next.findChild<QComboBox *>(QStringLiteral("folderDelimiter"))->currentText(),

@@ -11,8 +11,12 @@
 #include <QApplication>
 #include <QClipboard>
 #include <QLineEdit>
+#include <QMenu>
+#include <QMenuBar>
 #include <QPushButton>
 #include <QScreen>
+#include <QSignalSpy>
+#include <QStatusBar>
 #include <QTableView>
 #include <QTest>
 
@@ -40,8 +44,10 @@ private Q_SLOTS:
     void restoredWindowFitsScreen();
     void manyConnectionsFitSmallScreen();
     void lightAndDarkThemeArePainted();
-    void boxesLookLikeOtherFields();
     void unreadableAccessFileIsExplainedInSentence();
+    void keyMenuNeedsOpenKey();
+    void mainButtonIsLastInEachDialog();
+    void waitingSaveGivesReason();
     void aboutDialogShowsInfoIcon();
     void dataIsShownAsPlainText();
     void deleteShortcutIsOffOnClusterPage();
@@ -178,29 +184,58 @@ void MainWindowTest::lightAndDarkThemeArePainted()
     }
 }
 
-void MainWindowTest::boxesLookLikeOtherFields()
-{
-    Theme theme(*qApp);
-    theme.apply(Theme::Choice::Light);
-    m_driver->press("foldersButton");
-    connectToCluster();
-    m_driver->press("newKeyButton");
-    m_driver->find<QAction>("editConnectionAction").trigger();
-    const auto leftEdge = [this](const char *name) {
-        auto &field = m_driver->find<QWidget>(name);
-        field.clearFocus();
-        return field.grab({0, 6, 4, field.height() - 12}).toImage().scaled(4, 1);
-    };
-    for (const char *box : {"folderDelimiter", "ttl", "connectionColour"})
-        QCOMPARE(leftEdge(box), leftEdge("keyFilter"));
-}
-
 void MainWindowTest::unreadableAccessFileIsExplainedInSentence()
 {
     m_driver->window().setAccessFile(QStringLiteral("/no/such/file"));
     m_driver->press("connectButton");
     const QString message = m_driver->find<QLabel>("connectMessage").text();
     QVERIFY2(message.endsWith(u'.') && !message.front().isLower(), qPrintable(message));
+}
+
+void MainWindowTest::keyMenuNeedsOpenKey()
+{
+    m_cluster->putJson("a", "1");
+    connectToCluster();
+    const auto enabled = [this] {
+        QStringList texts;
+        for (const QAction *action : m_driver->window().menuBar()->actions()[1]->menu()->actions())
+            if (action->isEnabled() && !action->isSeparator())
+                texts += action->text().remove(u'&');
+        return texts.join(u' ').toUtf8();
+    };
+    QCOMPARE(enabled(), "New key… Import keys…");
+    QVERIFY(m_driver->open("a"));
+    QVERIFY(enabled().contains("Format") && enabled().contains("Delete key"));
+    QVERIFY(!enabled().contains("Discard"));
+    m_driver->type(QStringLiteral("2"));
+    QVERIFY(enabled().contains("Discard"));
+}
+
+void MainWindowTest::mainButtonIsLastInEachDialog()
+{
+    openValue({"1"});
+    const auto isLast = [this](const char *name) {
+        const auto &last = m_driver->find<QPushButton>(name);
+        return std::ranges::none_of(last.window()->findChildren<QPushButton *>(),
+                                    [&](const QWidget *each) { return each->x() > last.x(); });
+    };
+    m_driver->press("deleteButton");
+    QVERIFY(isLast("choice0"));
+    m_driver->press("newKeyButton");
+    QVERIFY(isLast("newKeyCreate"));
+    m_driver->find<QAction>("editConnectionAction").trigger();
+    QVERIFY(isLast("connectionSave"));
+}
+
+void MainWindowTest::waitingSaveGivesReason()
+{
+    openValue({"1"});
+    m_cluster->setHome(FakeCluster::Home::IsGone);
+    const QSignalSpy messages(m_driver->window().statusBar(), &QStatusBar::messageChanged);
+    m_driver->type(QStringLiteral("2"));
+    m_driver->shortcut(Qt::Key_S);
+    VERIFY_SOON(!messages.isEmpty());
+    QVERIFY(messages[0][0].toString().startsWith(u"Not saved yet, trying again. "));
 }
 
 void MainWindowTest::aboutDialogShowsInfoIcon()

@@ -49,10 +49,10 @@ private Q_SLOTS:
 
 void ValueEditorTest::editedValueIsSavedByteForByte()
 {
-    m_cluster->putJson("k", "{\"b\": 12345678901234567890, \"a\": 1.0}");
+    m_cluster->putJson("k", "{\"b\": 12345678901234567890,\n\"a\": 1.0}");
     connectToCluster();
     QVERIFY(m_driver->open("k"));
-    QCOMPARE(m_driver->editor().json(), QByteArray("{\"b\": 12345678901234567890, \"a\": 1.0}"));
+    QCOMPARE(m_driver->editor().json(), QByteArray("{\"b\": 12345678901234567890,\n\"a\": 1.0}"));
     QVERIFY(!m_driver->find<QPushButton>("saveButton").isEnabled());
     m_driver->type(QStringLiteral("{\"z\":1e300,\"y\":[0.10,\"grün\"]}"));
     QTRY_VERIFY(m_driver->find<QPushButton>("saveButton").isEnabled());

@@ -27,7 +27,7 @@ class ValueViewTest final : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void smallValueIsEditableUnchanged();
-    void longLineIsIndentedForEditor();
+    void objectOnOneLineIsIndentedForEditor();
     void largeValueIsEditableOnRequest();
     void editorGetsNoOverlongLine_data();
     void editorGetsNoOverlongLine();
@@ -43,13 +43,14 @@ void ValueViewTest::smallValueIsEditableUnchanged()
     QCOMPARE(view.text, QByteArray("{ \"a\" : 1 }"));
 }
 
-void ValueViewTest::longLineIsIndentedForEditor()
+void ValueViewTest::objectOnOneLineIsIndentedForEditor()
 {
-    const QByteArray text = "[" + QByteArray("1,").repeated(5000) + "1]";
-    const ValueView view = viewOf(json(text), false);
-    QVERIFY(view.isEditable());
-    QVERIFY(view.oneLine);
-    QCOMPARE(compactJson(view.text), text);
+    const QByteArray large = "[" + QByteArray("1,").repeated(35'000) + "1]";
+    for (const QByteArray &text : {QByteArray(R"({"a": 1})"), large}) {
+        const ValueView view = viewOf(json(text), false);
+        QVERIFY(view.isEditable() && view.text.contains('\n'));
+        QCOMPARE(view.toStored(view.text), text);
+    }
 }
 
 void ValueViewTest::largeValueIsEditableOnRequest()

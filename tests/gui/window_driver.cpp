@@ -7,6 +7,7 @@
 #include "admin-gui/models/key_model.h"
 #include "admin-gui/models/member_model.h"
 #include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/json_text.h"
 #include "admin-gui/values/value_viewer.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/text_label.h"
@@ -131,7 +132,8 @@ bool WindowDriver::open(const QByteArray &key)
 
 bool WindowDriver::waitForValue(const QByteArray &json)
 {
-    return QTest::qWaitFor([&] { return editor().json() == json; }, 10'000);
+    return QTest::qWaitFor(
+        [&] { return editor().json() == json || editor().json() == prettyJson(json); }, 10'000);
 }
 
 QString WindowDriver::copyReadOnlyValue()

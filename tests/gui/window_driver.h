@@ -7,6 +7,11 @@
 #include <QLabel>
 #include <QTableView>
 #include <QTemporaryDir>
+#include <QTest>
+
+// These wait long enough for real nodes on a busy machine.
+#define VERIFY_SOON(condition) QTRY_VERIFY_WITH_TIMEOUT(condition, 30'000)
+#define COMPARE_SOON(actual, expected) QTRY_COMPARE_WITH_TIMEOUT(actual, expected, 30'000)
 
 namespace dynakv::admin {
 class JsonEditor;
