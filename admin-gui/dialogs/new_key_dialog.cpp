@@ -88,9 +88,10 @@ void NewKeyDialog::changeKind()
 void NewKeyDialog::readFile(const QString &path)
 {
     QFile file(path);
-    if (!file.open(QIODevice::ReadOnly))
+    const bool isOpen = file.open(QIODevice::ReadOnly);
+    const QByteArray bytes = isOpen ? file.read(base::limits::kValueBytesMax + 1) : QByteArray();
+    if (!isOpen || file.error() != QFileDevice::NoError)
         return showFailure(tr("%1 was not read: %2").arg(path, file.errorString()));
-    const QByteArray bytes = file.read(base::limits::kValueBytesMax + 1);
     if (bytes.size() > base::limits::kValueBytesMax)
         return showFailure(tr("%1 is larger than a value can be.").arg(path));
     m_file = {bytes, true, QMimeDatabase().mimeTypeForFileNameAndData(path, bytes).name().toUtf8()};

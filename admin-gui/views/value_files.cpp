@@ -59,11 +59,12 @@ void ValuePanel::replaceFromFile()
 void ValuePanel::storeFromFile(const QString &path)
 {
     QFile file(path);
-    if (!file.open(QIODevice::ReadOnly))
+    client::Value value = m_document.value();
+    if (file.open(QIODevice::ReadOnly))
+        value.bytes = file.read(base::limits::kValueBytesMax + 1);
+    if (!file.isOpen() || file.error() != QFileDevice::NoError)
         return m_notice->showMessage(Tone::Bad,
                                      tr("%1 was not read: %2").arg(path, file.errorString()));
-    client::Value value = m_document.value();
-    value.bytes = file.read(base::limits::kValueBytesMax + 1);
     if (value.bytes.size() > base::limits::kValueBytesMax)
         return m_notice->showMessage(Tone::Bad,
                                      tr("%1 is larger than a value can be (%2).")

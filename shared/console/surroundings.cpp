@@ -24,7 +24,10 @@ Surroundings realSurroundings()
         QFile file(QString::fromUtf8(path));
         if (!file.open(QIODevice::ReadOnly))
             return {ErrorCode::NotFound, path + ": " + file.errorString().toUtf8()};
-        return file.read(kConfigBytesMax + 1);
+        QByteArray text = file.read(kConfigBytesMax + 1);
+        if (file.error() != QFileDevice::NoError)
+            return {ErrorCode::Io, path + ": " + file.errorString().toUtf8()};
+        return text;
     };
     return surroundings;
 }

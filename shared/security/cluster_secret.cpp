@@ -116,15 +116,16 @@ Result<ClusterSecrets> readSecrets(const QString &path)
 Result<QByteArray> readSmallFile(const QString &path)
 {
     QFile file(path);
-    if (!file.open(QIODevice::ReadOnly))
-        return {ErrorCode::Io, path.toUtf8() + " cannot be read: " + file.errorString().toUtf8()};
+    const bool isOpen = file.open(QIODevice::ReadOnly);
     QByteArray text;
-    while (text.size() < kFileBytesMax) { // A pipe gives one piece after another.
+    while (isOpen && text.size() < kFileBytesMax) { // A pipe gives one piece after another.
         const QByteArray piece = file.read(kFileBytesMax - text.size());
         if (piece.isEmpty())
             break;
         text += piece;
     }
+    if (!isOpen || file.error() != QFileDevice::NoError)
+        return {ErrorCode::Io, path.toUtf8() + " cannot be read: " + file.errorString().toUtf8()};
     return text;
 }
 

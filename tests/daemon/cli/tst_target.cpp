@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cli/target.h"
+#include "shared/security/cluster_secret.h"
 
 #include <QDir>
 #include <QFile>
+#include <QSysInfo>
 #include <QTemporaryDir>
 #include <QTest>
 
@@ -30,6 +32,7 @@ private Q_SLOTS:
     void firstSourceCounts();
     void errorsNameTheirSource();
     void savedTargetIsRead();
+    void unreadableFileIsNotEmpty();
     void savedAccessFileBelongsToItsNodes_data();
     void savedAccessFileBelongsToItsNodes();
     void ownNodeNeedsNoAccessFile();
@@ -97,6 +100,17 @@ void TestTarget::savedTargetIsRead()
     QCOMPARE(read->cluster, "c1");
     QCOMPARE(read->accessFile, secretFile);
     QCOMPARE(QDir(directory.filePath(QStringLiteral("new"))).count(), 3U); // With "." and "..".
+}
+
+void TestTarget::unreadableFileIsNotEmpty()
+{
+    const QString path = QStringLiteral("/proc/self/mem"); // It opens, and read(2) gives EIO.
+    if (QSysInfo::kernelType() != QLatin1String("linux"))
+        QSKIP("needs Linux");
+    console::Surroundings surroundings = console::realSurroundings();
+    surroundings.environment.clear();
+    QVERIFY(!choose(surroundings, path));
+    QVERIFY(!security::readSmallFile(path));
 }
 
 void TestTarget::savedAccessFileBelongsToItsNodes_data()
