@@ -8,7 +8,7 @@
 namespace dynakv::cluster {
 namespace {
 
-qsizetype bytesOf(const core::WriteRequest &write)
+qsizetype bytesOfOne(const core::WriteRequest &write)
 {
     return write.key.size() + write.value.size();
 }
@@ -19,7 +19,7 @@ qsizetype bytesOf(const std::vector<core::WriteRequest> &group)
 {
     qsizetype bytes = 0;
     for (const core::WriteRequest &write : group)
-        bytes += bytesOf(write);
+        bytes += bytesOfOne(write);
     return bytes;
 }
 
@@ -28,7 +28,7 @@ GroupInParts::Part GroupInParts::takePart()
     Part part{m_next, {}};
     part.writes.reserve(std::min(m_writes.size() - m_next, core::kGroupWritesMax));
     for (qsizetype bytes = 0; hasPart() && part.writes.size() < core::kGroupWritesMax; ++m_next) {
-        bytes += bytesOf(m_writes[m_next]);
+        bytes += bytesOfOne(m_writes[m_next]);
         if (bytes > core::kGroupBytesMax && !part.writes.empty())
             break;
         part.writes.push_back(std::move(m_writes[m_next]));

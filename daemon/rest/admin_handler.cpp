@@ -18,7 +18,7 @@ namespace {
 constexpr QByteArrayView kJobsPath("/v1/jobs/");
 constexpr QByteArrayView kBackupsPath("/v1/backups/");
 
-HttpReply failureReply(const base::Error &error)
+HttpReply errorReply(const base::Error &error)
 {
     switch (error.code) {
     case base::ErrorCode::Invalid:
@@ -47,7 +47,7 @@ std::optional<HttpReply> refusedWithoutFile(const ApiContext &context)
 HttpReply begunReply(const base::Result<quint64> &begun, const ApiContext &context)
 {
     if (!begun)
-        return failureReply(begun.error());
+        return errorReply(begun.error());
     const auto job = context.file.job(*begun);
     return acceptedReply(job ? toJson(*job) : QJsonObject(), context);
 }
@@ -119,7 +119,7 @@ Answer postNewBackup(const HttpRequest &, const Query &, const ApiContext &conte
                             QByteArray::number(QRandomGenerator::global()->generate64(), 16);
     const auto job = context.file.backup(name);
     if (!job)
-        return failureReply(job.error());
+        return errorReply(job.error());
     return PendingBackup{name, backupHead(nameOfNow(context)), *job, true};
 }
 
@@ -127,7 +127,7 @@ Answer getBackups(const HttpRequest &, const Query &, const ApiContext &context)
 {
     const auto backups = context.file.backups();
     if (!backups)
-        return failureReply(backups.error());
+        return errorReply(backups.error());
     QJsonArray list;
     for (const storage::BackupFile &backup : *backups) {
         QJsonObject each{{QStringLiteral("name"), QString::fromUtf8(backup.name)},
@@ -143,14 +143,14 @@ Answer getKeptBackup(const HttpRequest &request, const Query &, const ApiContext
 {
     const QByteArray name = nameIn(request);
     if (const auto file = context.file.openBackup(name); !file)
-        return failureReply(file.error());
+        return errorReply(file.error());
     return PendingBackup{name, backupHead(name)};
 }
 
 Answer deleteBackup(const HttpRequest &request, const Query &, const ApiContext &context)
 {
     if (const auto removed = context.file.removeBackup(nameIn(request)); !removed)
-        return failureReply(removed.error());
+        return errorReply(removed.error());
     return HttpReply{204};
 }
 
@@ -176,7 +176,7 @@ Answer postLogLevel(const HttpRequest &, const Query &query, const ApiContext &c
         return problemReply(400, "bad_parameter", "The parameter 'level' is empty.");
     const auto changed = context.settings.process.changeLogRules(rules.value_or(QByteArray()));
     if (!changed)
-        return failureReply(changed.error());
+        return errorReply(changed.error());
     return jsonReply({{QStringLiteral("level"), QString::fromUtf8(changed->now)},
                       {QStringLiteral("before"), QString::fromUtf8(changed->before)}});
 }
