@@ -61,6 +61,13 @@ public:
     /// Returns the next answer, or nothing if the connection ends or the time runs out. Skips
     /// `100 Continue` and counts it. \a hasBody is false for the answer to a HEAD request.
     std::optional<RawAnswer> receive(bool hasBody = true, int timeoutMs = 5000);
+    /// Returns the next answer. Its status is 0 if there is none.
+    RawAnswer answer() { return receive().value_or(RawAnswer{}); }
+    RawAnswer ask(const QByteArray &request)
+    {
+        send(request);
+        return answer();
+    }
     /// Returns whether the server closes the connection in time without sending another byte.
     bool isClosedByServer(int timeoutMs = 5000);
     void setReadBufferSize(qint64 bytes) { m_socket.setReadBufferSize(bytes); }

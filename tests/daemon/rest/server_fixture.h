@@ -57,6 +57,12 @@ struct ServerFixture
             key, core::RecordKind::Value, {++clock, 0xab}, expiresAtMs, contentType, {}, value});
     }
 
+    /// Sends a request on a new connection and returns the answer.
+    [[nodiscard]] RawAnswer ask(const QByteArray &request) const
+    {
+        return RawClient(server.port()).ask(request);
+    }
+
     store::Table table = {};
     quint64 clock = quint64{1'600'000'000'000} << 16;
     FakeCoordinator coordinator{table};

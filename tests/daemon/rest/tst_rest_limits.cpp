@@ -58,13 +58,20 @@ void expectAnswerAndClose(const ServerFixture &fixture, const QByteArray &reques
     QFAIL("no answer");
 }
 
+/// Returns the value of a metric, or -1.
+qint64 metricOf(const ServerFixture &fixture, const QByteArray &name)
+{
+    for (const QByteArray &line : fixture.ask(getRequest("/metrics")).body.split('\n')) {
+        if (line.startsWith(name + ' '))
+            return line.sliced(name.size() + 1).toLongLong();
+    }
+    return -1;
+}
+
 /// Returns whether the server has ended a connection because of the time-out of \a phase.
 bool hasTimedOut(const ServerFixture &fixture, const QByteArray &phase)
 {
-    RawClient client(fixture.server.port());
-    client.send(getRequest("/metrics"));
-    const auto metrics = client.receive();
-    return metrics && !metrics->body.contains("http_timeouts_total{phase=\"" + phase + "\"} 0\n");
+    return metricOf(fixture, "dynakv_http_timeouts_total{phase=\"" + phase + "\"}") > 0;
 }
 
 } // namespace
@@ -139,9 +146,7 @@ void TestRestLimits::refusesLargeBodyBeforeItIsSent()
     RawClient client(fixture.server.port());
     client.send("PUT /key/k HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99000000\r\n"
                 "Expect: 100-continue\r\n\r\n");
-    const auto answer = client.receive();
-    QVERIFY(answer);
-    QCOMPARE(answer->status, 413);
+    QCOMPARE(client.answer().status, 413);
     QCOMPARE(client.continues(), 0);
     QVERIFY(client.isClosedByServer());
 }
@@ -172,9 +177,7 @@ void TestRestLimits::refusesValueOverLimit()
     } else {
         client.send(putRequest("/key/k?raw", value));
     }
-    const auto answer = client.receive();
-    QVERIFY(answer);
-    QCOMPARE(answer->status, 413);
+    QCOMPARE(client.answer().status, 413);
     QCOMPARE(fixture.table.recordCount(), 0);
 }
 
@@ -189,9 +192,7 @@ void TestRestLimits::slowBodyTimesOut()
     ServerFixture fixture(withDoor([](auto &door) { door.bodyGraceMs = 100; }));
     RawClient client(fixture.server.port());
     client.send("PUT /key/k HTTP/1.1\r\nHost: localhost\r\nContent-Length: 11\r\n\r\n{\"val");
-    const auto answer = client.receive();
-    QVERIFY(answer);
-    QCOMPARE(answer->status, 408);
+    QCOMPARE(client.answer().status, 408);
     QVERIFY(client.isClosedByServer());
     QCOMPARE(fixture.coordinator.submittedCount(), 0);
 }
@@ -208,10 +209,7 @@ void TestRestLimits::steadyBodyMayTakeLonger()
     const QByteArray request = putRequest("/key/k", body);
     client.send(request.chopped(1));
     QVERIFY(!client.receive(true, 300));
-    client.send(request.right(1));
-    const auto answer = client.receive();
-    QVERIFY(answer);
-    QCOMPARE(answer->status, 200);
+    QCOMPARE(client.ask(request.right(1)).status, 200);
 }
 
 void TestRestLimits::fastBodyMayNotPauseForLong()
@@ -222,10 +220,7 @@ void TestRestLimits::fastBodyMayNotPauseForLong()
     }));
     RawClient client(fixture.server.port());
     // At the required rate, this body could take 100 seconds.
-    client.send(putRequest("/key/k", QByteArray(100'000, 'x')).chopped(1));
-    const auto answer = client.receive();
-    QVERIFY(answer);
-    QCOMPARE(answer->status, 408);
+    QCOMPARE(client.ask(putRequest("/key/k", QByteArray(100'000, 'x')).chopped(1)).status, 408);
 }
 
 void TestRestLimits::closesIdleConnection()
@@ -301,9 +296,7 @@ void TestRestLimits::answersWhenNodeThreadDoesNot()
     QVERIFY(answer->body.contains(R"("outcome":"unknown")"));
     QVERIFY(client.isClosedByServer());
     fixture.coordinator.release();
-    RawClient next(fixture.server.port());
-    next.send(getRequest("/livez"));
-    QVERIFY(next.receive());
+    QCOMPARE(fixture.ask(getRequest("/livez")).status, 200);
 }
 
 void TestRestLimits::limitsBodiesInFlight()
@@ -322,11 +315,7 @@ void TestRestLimits::limitsBodiesInFlight()
     QVERIFY(refused->body.contains("overload"));
     fixture.coordinator.release();
     QVERIFY(first.receive());
-    RawClient third(fixture.server.port());
-    third.send(putRequest("/key/b", body));
-    const auto taken = third.receive();
-    QVERIFY(taken);
-    QCOMPARE(taken->status, 200);
+    QCOMPARE(fixture.ask(putRequest("/key/b", body)).status, 200);
 }
 
 /// No client exceeds its own limit, but all clients together exceed the common one.
@@ -336,35 +325,22 @@ void TestRestLimits::limitsUnsentAnswers()
     constexpr qsizetype valueBytes = 12 << 20; // More than the socket buffers of both ends.
     ServerFixture fixture(withDoor([](auto &door) { door.unsentBytesMax = bytesMax; }));
     fixture.put("large", QByteArray(valueBytes, 'x'), "application/octet-stream");
-    const auto metric = [&fixture](const QByteArray &name) {
-        RawClient client(fixture.server.port());
-        client.send(getRequest("/metrics"));
-        const auto answer = client.receive();
-        const qsizetype at = answer ? answer->body.indexOf("\n" + name + ' ') : -1;
-        return at < 0 ? -1
-                      : answer->body.sliced(at + name.size() + 2)
-                            .first(answer->body.sliced(at + name.size() + 2).indexOf('\n'))
-                            .toLongLong();
-    };
+    const auto unsent = [&fixture] { return metricOf(fixture, "dynakv_http_unsent_bytes"); };
     std::vector<std::unique_ptr<RawClient>> idle;
     for (int i = 0; i < 10; ++i) {
         idle.push_back(std::make_unique<RawClient>(fixture.server.port()));
         idle.back()->setReadBufferSize(1);
         idle.back()->send(getRequest("/key/large?raw"));
     }
-    QTRY_VERIFY_WITH_TIMEOUT(metric("dynakv_http_unsent_bytes") > 0, 20'000);
+    QTRY_VERIFY_WITH_TIMEOUT(unsent() > 0, 20'000);
     // The next one is refused before it begins.
     RawClient reader(fixture.server.port());
-    reader.send(getRequest("/key/large?raw"));
-    const auto refused = reader.receive();
-    QVERIFY(refused);
-    QCOMPARE(refused->status, 503);
-    QVERIFY(metric("dynakv_http_unsent_bytes") <= bytesMax);
+    QCOMPARE(reader.ask(getRequest("/key/large?raw")).status, 503);
+    QVERIFY(unsent() <= bytesMax);
     // A small answer always has room.
-    reader.send(getRequest("/livez"));
-    QVERIFY(reader.receive());
+    QCOMPARE(reader.ask(getRequest("/livez")).status, 200);
     idle.clear();
-    QTRY_COMPARE_WITH_TIMEOUT(metric("dynakv_http_unsent_bytes"), 0, 20'000);
+    QTRY_COMPARE_WITH_TIMEOUT(unsent(), 0, 20'000);
     reader.send(getRequest("/key/large?raw"));
     const auto answer = reader.receive(true, 20'000);
     QVERIFY(answer);
@@ -382,9 +358,7 @@ void TestRestLimits::endlessHeadTakesNoMemory()
     const QByteArray part(1 << 20, 'x');
     for (int i = 0; i < 64; ++i)
         client.send(part);
-    const auto answer = client.receive();
-    QVERIFY(answer);
-    QCOMPARE(answer->status, 431);
+    QCOMPARE(client.answer().status, 431);
     QVERIFY(residentBytes() - before < 8 << 20);
 }
 
@@ -399,9 +373,7 @@ void TestRestLimits::endlessBodyTakesNoMemory()
     const QByteArray chunk = "10000\r\n" + QByteArray(65'536, 'x') + "\r\n";
     for (int i = 0; i < 1000; ++i)
         client.send(chunk);
-    const auto answer = client.receive();
-    QVERIFY(answer);
-    QCOMPARE(answer->status, 413);
+    QCOMPARE(client.answer().status, 413);
     QVERIFY(residentBytes() - before < 12 << 20);
 }
 
@@ -428,14 +400,12 @@ void TestRestLimits::keepsConnectionLimit()
     std::vector<std::unique_ptr<RawClient>> inside;
     for (int i = 0; i < 3; ++i) {
         inside.push_back(std::make_unique<RawClient>(fixture.server.port()));
-        inside.back()->send(getRequest("/livez"));
-        QVERIFY(inside.back()->receive());
+        QCOMPARE(inside.back()->ask(getRequest("/livez")).status, 200);
     }
     RawClient outside(fixture.server.port());
     outside.send(getRequest("/livez"));
     QVERIFY(!outside.receive(true, 200));
-    inside[0]->send(getRequest("/livez"));
-    QVERIFY(inside[0]->receive());
+    QCOMPARE(inside[0]->ask(getRequest("/livez")).status, 200);
     inside.pop_back();
     QVERIFY(outside.receive());
 }
@@ -450,8 +420,7 @@ void TestRestLimits::idleConnectionsMakeRoomForOthers()
     std::vector<std::unique_ptr<RawClient>> clients;
     for (int i = 0; i < 9; ++i) {
         clients.push_back(std::make_unique<RawClient>(fixture.server.port()));
-        clients.back()->send(getRequest("/livez"));
-        QVERIFY(clients.back()->receive());
+        QCOMPARE(clients.back()->ask(getRequest("/livez")).status, 200);
     }
 }
 

@@ -70,11 +70,8 @@ void TestRestServer::answersHalfClosedClient()
     http::native::closeWriting(client.socket().socketDescriptor());
     QTRY_COMPARE(fixture.coordinator.submittedCount(), 1);
     fixture.coordinator.release();
-    for (int i = 0; i < 3; ++i) {
-        const auto answer = client.receive();
-        QVERIFY(answer);
-        QCOMPARE(answer->status, 200);
-    }
+    for (int i = 0; i < 3; ++i)
+        QCOMPARE(client.answer().status, 200);
     QVERIFY(client.isClosedByServer());
 }
 
@@ -90,13 +87,9 @@ void TestRestServer::survivesClientThatLeavesEarly()
         client.abort();
     }
     RawClient witness(fixture.server.port());
-    witness.send(getRequest("/livez"));
-    QVERIFY(witness.receive());
+    QCOMPARE(witness.ask(getRequest("/livez")).status, 200);
     fixture.coordinator.release();
-    witness.send(putRequest("/key/w", "{\"value\":1}"));
-    const auto answer = witness.receive();
-    QVERIFY(answer);
-    QCOMPARE(answer->status, 200);
+    QCOMPARE(witness.ask(putRequest("/key/w", "{\"value\":1}")).status, 200);
     // The writes take effect although the clients have left.
     QVERIFY(fixture.table.find("left20"));
 }
@@ -118,9 +111,7 @@ void TestRestServer::headAnswerHasLengthButNoBody()
     const auto absent = client.receive(false);
     QVERIFY(absent);
     QCOMPARE(absent->status, 404);
-    const auto last = client.receive();
-    QVERIFY(last);
-    QCOMPARE(last->body, "ok\n");
+    QCOMPARE(client.answer().body, "ok\n");
 }
 
 void TestRestServer::sends100Continue()
@@ -132,10 +123,7 @@ void TestRestServer::sends100Continue()
     const QDeadlineTimer deadline(30'000);
     while (client.continues() == 0)
         QVERIFY(!client.receive(true, 50) && !deadline.hasExpired());
-    client.send("{\"value\":1}");
-    const auto answer = client.receive();
-    QVERIFY(answer);
-    QCOMPARE(answer->status, 200);
+    QCOMPARE(client.ask("{\"value\":1}").status, 200);
     QCOMPARE(client.continues(), 1);
 }
 
@@ -165,17 +153,12 @@ void TestRestServer::keepsExactKeyBytes()
     QFETCH(QByteArray, key);
     ServerFixture fixture;
     RawClient client(fixture.server.port());
-    client.send(putRequest(target, "{\"value\":[1]}") + getRequest(target));
-    const auto written = client.receive();
-    QVERIFY(written);
-    QCOMPARE(written->status, 200);
+    QCOMPARE(client.ask(putRequest(target, "{\"value\":[1]}") + getRequest(target)).status, 200);
     const auto record = fixture.table.find(key);
     QVERIFY(record);
     QCOMPARE(record->value, "[1]");
     QCOMPARE(fixture.table.recordCount(), 1);
-    const auto read = client.receive();
-    QVERIFY(read);
-    QCOMPARE(read->body, "{\"value\":[1]}");
+    QCOMPARE(client.answer().body, "{\"value\":[1]}");
 }
 
 void TestRestServer::keepsLargeValue()
@@ -186,9 +169,7 @@ void TestRestServer::keepsLargeValue()
         value[i] = static_cast<char>(i * 131 >> 3);
     RawClient client(fixture.server.port());
     client.send(putRequest("/key/k", value, "Content-Type: application/octet-stream\r\n"));
-    const auto written = client.receive();
-    QVERIFY(written);
-    QCOMPARE(written->status, 200);
+    QCOMPARE(client.answer().status, 200);
     client.send(getRequest("/key/k?raw"));
     const auto read = client.receive();
     QVERIFY(read);
@@ -200,26 +181,20 @@ void TestRestServer::passesKnownFieldsToHandlers()
     ServerFixture fixture;
     fixture.put("k", "1");
     RawClient client(fixture.server.port());
-    const auto statusOf = [&client](const QByteArray &request) {
-        client.send(request);
-        const auto answer = client.receive();
-        return answer ? answer->status : 0;
-    };
     const auto getWith = [](const QByteArray &field) {
         return "GET /key/k HTTP/1.1\r\nHost: localhost\r\n" + field + "\r\n\r\n";
     };
     const QByteArray etag = '"' + fixture.table.find("k")->version.toString() + '"';
-    QCOMPARE(statusOf(getWith("If-None-Match: \"x\"\r\nIf-None-Match: " + etag)), 304);
-    QCOMPARE(statusOf(getWith("If-Match: \"x\"")), 412);
-    QCOMPARE(statusOf(getWith("DynaKV-At-Least: x")), 400);
-    QCOMPARE(statusOf(putRequest("/key/k", "{\"value\":1}", "If-Match: *\r\n")), 200);
-    QCOMPARE(statusOf(putRequest("/key/k", "{\"value\":1}", "If-None-Match: *\r\n")), 412);
-    QCOMPARE(statusOf(putRequest("/key/k", "{\"value\":1}", "Content-Encoding: gzip\r\n")), 415);
-    QCOMPARE(statusOf(putRequest("/key/k", "{\"value\":1}", "Content-Type: image/png\r\n")), 415);
-    client.send(getWith("Accept: application/octet-stream"));
-    const auto bytes = client.receive();
-    QVERIFY(bytes);
-    QCOMPARE(bytes->body, "1");
+    QCOMPARE(client.ask(getWith("If-None-Match: \"x\"\r\nIf-None-Match: " + etag)).status, 304);
+    QCOMPARE(client.ask(getWith("If-Match: \"x\"")).status, 412);
+    QCOMPARE(client.ask(getWith("DynaKV-At-Least: x")).status, 400);
+    QCOMPARE(client.ask(putRequest("/key/k", "{\"value\":1}", "If-Match: *\r\n")).status, 200);
+    QCOMPARE(client.ask(putRequest("/key/k", "{\"value\":1}", "If-None-Match: *\r\n")).status, 412);
+    client.send(putRequest("/key/k", "{\"value\":1}", "Content-Encoding: gzip\r\n"));
+    QCOMPARE(client.answer().status, 415);
+    client.send(putRequest("/key/k", "{\"value\":1}", "Content-Type: image/png\r\n"));
+    QCOMPARE(client.answer().status, 415);
+    QCOMPARE(client.ask(getWith("Accept: application/octet-stream")).body, "1");
 }
 
 void TestRestServer::keepsPlainRequestId()
@@ -247,9 +222,7 @@ void TestRestServer::refusesRequestsForOtherClusters()
         client.send("PUT /key/k HTTP/1.1\r\nHost: localhost\r\nContent-Length: 11\r\n"
                     "DynaKV-Cluster: " +
                     cluster + "\r\n\r\n{\"value\":1}");
-        const auto answer = client.receive();
-        QVERIFY(answer);
-        QCOMPARE(answer->status, status);
+        QCOMPARE(client.answer().status, status);
     }
 }
 
@@ -257,10 +230,7 @@ void TestRestServer::answersAllowedHostNames()
 {
     const auto statusUnder = [](const rest::RestServerConfig &config, const QByteArray &host) {
         ServerFixture fixture(config);
-        RawClient client(fixture.server.port());
-        client.send("GET /livez HTTP/1.1\r\nHost: " + host + "\r\n\r\n");
-        const auto answer = client.receive();
-        return answer ? answer->status : 0;
+        return fixture.ask("GET /livez HTTP/1.1\r\nHost: " + host + "\r\n\r\n").status;
     };
     rest::RestServerConfig config;
     QCOMPARE(statusUnder(config, "kv.example.org"), 421);

@@ -115,8 +115,7 @@ void TestRestStop::finishesAnswersBeforeStop()
     ServerFixture fixture;
     fixture.coordinator.hold();
     RawClient idle(fixture.server.port());
-    idle.send(getRequest("/livez"));
-    QVERIFY(idle.receive());
+    QCOMPARE(idle.ask(getRequest("/livez")).status, 200);
     RawClient busy(fixture.server.port());
     busy.send(putRequest("/key/k", "{\"value\":1}"));
     QTRY_COMPARE(fixture.coordinator.submittedCount(), 1);

@@ -29,11 +29,10 @@ std::shared_ptr<const security::Rights> rightsOfOneToken(QByteArrayView token)
         .id = 7, .isUnlimited = true, .untilSeconds = QDateTime::currentSecsSinceEpoch() + 1000});
 }
 
-int statusOf(ServerFixture &fixture, const QByteArray &request)
+void acceptOneToken(http::FrontDoorConfig &door)
 {
-    RawClient client(fixture.server.port());
-    client.send(request);
-    return client.receive().value_or(test::RawAnswer{}).status;
+    door.rightsOf = rightsOfOneToken;
+    door.isRevoked = [](quint64) { return false; };
 }
 
 [[maybe_unused]] QByteArray requestWith(const QByteArray &token)
@@ -100,9 +99,7 @@ void TestTokens::watchEndsWithToken()
     }));
     RawClient client(fixture.server.port());
     client.send("GET /v1/watch HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer x\r\n\r\n");
-    const auto stream = client.receive();
-    QVERIFY(stream);
-    QCOMPARE(stream->status, 200);
+    QCOMPARE(client.answer().status, 200);
     QTRY_COMPARE_WITH_TIMEOUT(client.socket().state(), QAbstractSocket::UnconnectedState, 30'000);
 }
 
@@ -116,14 +113,12 @@ void TestTokens::tokenIsCheckedAgainAfterTheBody()
     const QByteArray body = R"({"value":1})";
     const QByteArray request = putRequest("/key/a", body, kAuthorization);
     RawClient client(fixture.server.port());
-    client.send(request);
-    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 200);
+    QCOMPARE(client.ask(request).status, 200);
     client.send(request.chopped(1));
     // The server answers this request after it has accepted the head of the other one.
-    QCOMPARE(statusOf(fixture, getRequest("/livez")), 200);
+    QCOMPARE(fixture.ask(getRequest("/livez")).status, 200);
     *isRevoked = true;
-    client.send(request.last(1));
-    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 401);
+    QCOMPARE(client.ask(request.last(1)).status, 401);
     QCOMPARE(fixture.coordinator.submittedCount(), 1);
 }
 
@@ -137,7 +132,7 @@ void TestTokens::tokenExpiresByClockOfCluster()
         door.isRevoked = [](quint64) { return false; };
         door.wallMs = [] { return 1'000'000; }; // The clock of this machine is decades ahead.
     }));
-    QCOMPARE(statusOf(fixture, putRequest("/key/a", R"({"value":1})", kAuthorization)), 200);
+    QCOMPARE(fixture.ask(putRequest("/key/a", R"({"value":1})", kAuthorization)).status, 200);
 }
 
 /// A stranger could occupy a connection for as long as it sends a body.
@@ -147,26 +142,20 @@ void TestTokens::strangerMustNotSendBody()
         withDoor([](auto &door) { door.rightsOf = [](QByteArrayView) { return nullptr; }; }));
     RawClient client(fixture.server.port());
     client.send("GET /livez HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n");
-    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 413);
+    QCOMPARE(client.answer().status, 413);
 }
 
 /// A client with an expired token often repeats its requests. Each new connection would need
 /// another handshake.
 void TestTokens::wrongTokenKeepsConnection()
 {
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.rightsOf = rightsOfOneToken;
-        door.isRevoked = [](quint64) { return false; };
-    }));
+    ServerFixture fixture(withDoor(acceptOneToken));
     RawClient client(fixture.server.port());
-    client.send(getRequest("/key/a") + getRequest("/key/a"));
-    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 401);
-    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 401);
-    client.send(putRequest("/key/a", R"({"value":1})", kAuthorization));
-    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 200);
+    QCOMPARE(client.ask(getRequest("/key/a") + getRequest("/key/a")).status, 401);
+    QCOMPARE(client.answer().status, 401);
+    QCOMPARE(client.ask(putRequest("/key/a", R"({"value":1})", kAuthorization)).status, 200);
     // The server closes the connection, so that it need not read the body.
-    client.send(putRequest("/key/a", R"({"value":1})"));
-    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 401);
+    QCOMPARE(client.ask(putRequest("/key/a", R"({"value":1})")).status, 401);
     QTRY_COMPARE_WITH_TIMEOUT(client.socket().state(), QAbstractSocket::UnconnectedState, 30'000);
     QCOMPARE(fixture.coordinator.submittedCount(), 1);
 }
@@ -177,10 +166,8 @@ void TestTokens::validTokensAreCheckedFirst()
     HeldFixture server;
     RawClient stranger(server.port());
     RawClient client(server.port());
-    stranger.send(requestWith("wrong"));
-    QCOMPARE(stranger.receive().value_or(test::RawAnswer{}).status, 401);
-    client.send(requestWith("x"));
-    QCOMPARE(client.receive().value_or(test::RawAnswer{}).status, 404);
+    QCOMPARE(stranger.ask(requestWith("wrong")).status, 401);
+    QCOMPARE(client.ask(requestWith("x")).status, 404);
     RawClient holder(server.port());
     holder.send(requestWith("hold"));
     server.isHeld.wait();
@@ -202,8 +189,7 @@ void TestTokens::strangersTakeTurns()
     RawClient busy(server.port());
     RawClient other(server.port());
     for (RawClient *stranger : {&busy, &other}) {
-        stranger->send(requestWith("wrong"));
-        QCOMPARE(stranger->receive().value_or(test::RawAnswer{}).status, 401);
+        QCOMPARE(stranger->ask(requestWith("wrong")).status, 401);
     }
     RawClient holder(server.port());
     holder.send(requestWith("hold"));
@@ -224,8 +210,7 @@ void TestTokens::slowStrangersAreDisconnected()
 {
     ServerFixture fixture(withDoor([](auto &door) { door.connectionsMax = 5; }));
     RawClient known(fixture.server.port());
-    known.send(getRequest("/livez"));
-    QVERIFY(known.receive());
+    QCOMPARE(known.ask(getRequest("/livez")).status, 200);
     const QByteArray upload = putRequest("/key/k", R"({"value":1})");
     RawClient uploading(fixture.server.port());
     uploading.send(upload.chopped(1));
@@ -236,14 +221,9 @@ void TestTokens::slowStrangersAreDisconnected()
     }
     // This client is served long before the slow heads time out.
     RawClient outside(fixture.server.port());
-    outside.send(getRequest("/livez"));
-    QVERIFY(outside.receive());
-    known.send(getRequest("/livez"));
-    QVERIFY(known.receive());
-    uploading.send(upload.right(1));
-    const auto uploaded = uploading.receive();
-    QVERIFY(uploaded);
-    QCOMPARE(uploaded->status, 200);
+    QCOMPARE(outside.ask(getRequest("/livez")).status, 200);
+    QCOMPARE(known.ask(getRequest("/livez")).status, 200);
+    QCOMPARE(uploading.ask(upload.right(1)).status, 200);
 }
 
 /// Unread answers keep a connection open, even when the client has closed its side of it.
@@ -252,8 +232,7 @@ void TestTokens::strangersWithUnreadAnswersAreDisconnected()
     ServerFixture fixture(withDoor([](auto &door) {
         door.connectionsMax = 4;
         door.strangerMsMax = 100;
-        door.rightsOf = rightsOfOneToken;
-        door.isRevoked = [](quint64) { return false; };
+        acceptOneToken(door);
     }));
     std::vector<std::unique_ptr<RawClient>> strangers;
     for (int i = 0; i < 4; ++i) {
@@ -263,32 +242,28 @@ void TestTokens::strangersWithUnreadAnswersAreDisconnected()
         strangers.back()->send(getRequest("/key/a").repeated(30'000));
         strangers.back()->closeWriting();
     }
-    QCOMPARE(statusOf(fixture, putRequest("/key/a", R"({"value":1})", kAuthorization)), 200);
+    QCOMPARE(fixture.ask(putRequest("/key/a", R"({"value":1})", kAuthorization)).status, 200);
 }
 
 void TestTokens::tokenGetsHalfOfAllConnections()
 {
     ServerFixture fixture(withDoor([](auto &door) {
         door.connectionsMax = 6;
-        door.rightsOf = rightsOfOneToken;
-        door.isRevoked = [](quint64) { return false; };
+        acceptOneToken(door);
     }));
     const QByteArray watch =
         "GET /v1/watch HTTP/1.1\r\nHost: localhost\r\n" + kAuthorization + "\r\n";
     std::vector<std::unique_ptr<RawClient>> watching;
     for (int i = 0; i < 3; ++i) {
         watching.push_back(std::make_unique<RawClient>(fixture.server.port()));
-        watching.back()->send(watch);
-        QCOMPARE(watching.back()->receive().value_or(test::RawAnswer{}).status, 200);
+        QCOMPARE(watching.back()->ask(watch).status, 200);
     }
     RawClient refused(fixture.server.port());
-    refused.send(watch);
-    QCOMPARE(refused.receive().value_or(test::RawAnswer{}).status, 503);
+    QCOMPARE(refused.ask(watch).status, 503);
     RawClient other(fixture.server.port());
-    other.send(getRequest("/livez"));
-    QCOMPARE(other.receive().value_or(test::RawAnswer{}).status, 200);
+    QCOMPARE(other.ask(getRequest("/livez")).status, 200);
     watching.clear();
-    QTRY_COMPARE(statusOf(fixture, watch), 200);
+    QTRY_COMPARE(fixture.ask(watch).status, 200);
 }
 
 QTEST_GUILESS_MAIN(TestTokens)

@@ -393,9 +393,7 @@ void TestWatch::headRequestGetsNoStream()
     QCOMPARE(head->header("content-type"), "text/event-stream");
     QCOMPARE(head->header("transfer-encoding"), "chunked");
     QVERIFY(head->header("connection").isEmpty());
-    const auto next = client.receive();
-    QVERIFY(next);
-    QCOMPARE(next->status, 200);
+    QCOMPARE(client.answer().status, 200);
     QCOMPARE(node.metric("watchers"), 0);
 }
 
