@@ -34,6 +34,7 @@ find_package(OpenSSL 3.0 REQUIRED)
 find_package(Threads REQUIRED)
 qt_standard_project_setup()
 set(CMAKE_AUTOUIC OFF) # No forms: the windows are laid out in code.
+set(CMAKE_AUTOGEN_ORIGIN_DEPENDS OFF) # A library compiles without waiting for those that it links.
 
 add_subdirectory(shared)
 add_subdirectory(daemon)

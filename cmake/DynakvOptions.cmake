@@ -38,6 +38,14 @@ else()
     endif()
 endif()
 
+# g++ spends a sixth of its time collecting garbage. If there is enough memory, it starts that only at 1 GB.
+cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+math(EXPR wanted_mib "${cores} * 1800")
+if(DYNAKV_LARGE_UNITS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND memory_mib GREATER wanted_mib)
+    target_compile_options(dynakv_options INTERFACE --param=ggc-min-heapsize=1000000)
+endif()
+
 if(DYNAKV_SANITIZE)
     target_compile_options(dynakv_options INTERFACE -fsanitize=${DYNAKV_SANITIZE}
         -fno-sanitize-recover=all)

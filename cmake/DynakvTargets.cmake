@@ -3,16 +3,26 @@ include(DynakvPrecompiled)
 # Most of the time of a compile goes into reading headers. The presets for tests enable this option. The
 # preset for the address sanitizer does not, so it finds sources with missing includes.
 option(DYNAKV_JOIN_SOURCES "Compile eight sources of a library at a time" OFF)
+# Each compile spends seconds on the same templates of Qt. So the preset `release` joins even more.
+option(DYNAKV_LARGE_UNITS "Compile up to 32 sources of a library, or a whole test program, at a time" OFF)
 
 # One folder = one library = one namespace: the link lists are the architecture.
 #   dynakv_library(<name> SOURCES <files...> LINK <public targets...>)
-#   dynakv_test(<name> SOURCES <tst_*.cpp, files...> LINK <targets...> LABELS <labels...> [TIMEOUT <seconds>])
+#   dynakv_tests(<program> TESTS <tst_names...> LINK <targets...> [SOURCES ...] [LABELS ...] [TIMEOUT <seconds>])
 function(dynakv_library name)
     cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
     qt_add_library(${name} STATIC ${ARG_SOURCES})
     target_link_libraries(${name} PUBLIC dynakv_options ${ARG_LINK})
     dynakv_precompile(${name})
     set_target_properties(${name} PROPERTIES UNITY_BUILD ${DYNAKV_JOIN_SOURCES} UNITY_BUILD_BATCH_SIZE 8)
+    if(DYNAKV_LARGE_UNITS)
+        # CMake compiles the output of AUTOMOC alone. Include it in a source that can be joined.
+        set(mocs "${CMAKE_CURRENT_BINARY_DIR}/${name}_autogen/mocs_compilation.cpp")
+        set_source_files_properties("${mocs}" PROPERTIES HEADER_FILE_ONLY ON)
+        file(CONFIGURE OUTPUT ${name}_mocs.cpp CONTENT "#include \"${name}_autogen/mocs_compilation.cpp\"\n")
+        target_sources(${name} PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/${name}_mocs.cpp")
+        set_target_properties(${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 32)
+    endif()
 endfunction()
 
 # Labels: unit sim integration gui slow threads. Every test with more than one thread also has the label
@@ -59,7 +69,7 @@ int main(int argc, char **argv)
     target_link_libraries(${program} PRIVATE dynakv_options dynakv_test_options Qt6::Test ${ARG_LINK})
     target_include_directories(${program} PRIVATE "${generated}")
     dynakv_precompile(${program})
-    set_target_properties(${program} PROPERTIES AUTOMOC OFF)
+    set_target_properties(${program} PROPERTIES AUTOMOC OFF UNITY_BUILD ${DYNAKV_LARGE_UNITS})
 
     set(rest ${ARG_TESTS})
     while(rest)
