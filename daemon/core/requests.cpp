@@ -5,17 +5,8 @@ namespace dynakv::core {
 
 QByteArray toText(Durability durability)
 {
-    switch (durability) {
-    case Durability::Memory:
-        return "memory";
-    case Durability::Os:
-        return "os";
-    case Durability::Interval:
-        return "interval";
-    case Durability::Sync:
-        return "sync";
-    }
-    return {};
+    static constexpr std::array names{"memory", "os", "interval", "sync"};
+    return names.at(static_cast<std::size_t>(durability));
 }
 
 std::optional<Durability> parseDurability(QByteArrayView text)

@@ -33,7 +33,7 @@ void TestAcceptor::purgedRecordIsRefused()
 {
     Bench bench;
     bench.records.apply(record("held", {50, 9}));
-    bench.acceptor.refuseUpTo(100);
+    bench.node.saver.edit().watermark = 100;
     const Ticket ticket = bench.receive(
         1, {7, {record("unknown", {100, 9}), record("held", {90, 9}), record("late", {101, 9})}});
     QCOMPARE(bench.appends[ticket].size(), 2U);
@@ -44,7 +44,7 @@ void TestAcceptor::purgedRecordIsRefused()
     QCOMPARE(bench.acceptor.refusedCount(), 1);
     bench.receive(1, {8, {record("unknown", {100, 9})}});
     QVERIFY(!bench.acks.at(1).second.isStored);
-    bench.acceptor.refuseUpTo(0); // The node does this while it may lack data.
+    bench.node.saver.edit().mayLack = true;
     QCOMPARE(bench.appends[bench.receive(1, {9, {record("unknown", {100, 9})}})].size(),
              std::size_t{1});
 }
@@ -53,7 +53,7 @@ void TestAcceptor::purgedRecordIsRefused()
 void TestAcceptor::liveValueOfAComparisonIsStoredAgain()
 {
     Bench bench;
-    bench.acceptor.refuseUpTo(100);
+    bench.node.saver.edit().watermark = 100;
     Record expired = record("expired", {100, 9});
     expired.expiresAtMs = kWallMs - 1;
     const Ticket ticket =
@@ -239,8 +239,8 @@ void TestAcceptor::promiseWaitsForTheDisk()
     QVERIFY(!ask("k", {9, 9}) && !ask("other", {9, 9}));
     QVERIFY(bench.copyReplies.empty());
     bench.run([&bench](const Turn &turn) {
-        bench.saver.save({}, turn);
-        bench.saver.answered({1, true}, turn);
+        bench.node.saver.save({}, turn);
+        bench.node.saver.answered({1, true}, turn);
         bench.acceptor.sendPromises(turn);
     });
     QCOMPARE(bench.copyReplies.size(), 1U);
@@ -255,7 +255,7 @@ void TestAcceptor::promiseWaitsForTheDisk()
 void TestAcceptor::recordBelowPromiseIsOnlyACopy()
 {
     Bench bench;
-    QVERIFY(bench.promises.give("k", {9, 9}));
+    QVERIFY(bench.node.promises.give("k", {9, 9}));
     for (const quint64 clock : {8U, 9U}) {
         bench.commit(
             bench.receive(10, {77, {record("k", {clock, 9}), record("other", {clock, 9})}}));
@@ -270,11 +270,11 @@ void TestAcceptor::manyPromisesBecomeTheFloor()
 {
     Bench bench;
     for (quint64 i = 0; i <= 2 * Promises::kRecentMax; ++i) {
-        QVERIFY(bench.promises.allows("other", {1, 1}));
-        QVERIFY(bench.promises.give(QByteArray::number(i), {i + 2, 1}));
+        QVERIFY(bench.node.promises.allows("other", {1, 1}));
+        QVERIFY(bench.node.promises.give(QByteArray::number(i), {i + 2, 1}));
     }
-    QVERIFY(!bench.promises.allows("0", {1, 1}));
-    QVERIFY(!bench.promises.allows("other", {1, 1}));
+    QVERIFY(!bench.node.promises.allows("0", {1, 1}));
+    QVERIFY(!bench.node.promises.allows("other", {1, 1}));
 }
 
 QTEST_GUILESS_MAIN(TestAcceptor)
