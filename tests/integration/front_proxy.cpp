@@ -138,19 +138,21 @@ bool FrontProxy::start()
            m_process.state() == QProcess::Running;
 }
 
-std::vector<FrontProxy::Forwarded> FrontProxy::forwarded() const
+const std::vector<FrontProxy::Forwarded> &FrontProxy::forwarded() const
 {
-    std::vector<Forwarded> all;
-    for (const QByteArray &line : readFile(path("forwarded.log")).split('\n')) {
+    const QByteArray unread = readFile(path("forwarded.log")).mid(m_parsedBytes);
+    const QByteArray lines = unread.first(unread.lastIndexOf('\n') + 1);
+    m_parsedBytes += lines.size();
+    for (const QByteArray &line : lines.split('\n')) {
         const qsizetype first = line.indexOf(' ');
         const qsizetype second = line.indexOf(' ', first + 1);
         const QByteArray backend = line.left(first);
         if (second < 0 || backend == "-" || backend.endsWith("<NOSRV>"))
             continue;
-        all.push_back(
+        m_forwarded.push_back(
             {requestOf(line.sliced(second + 1)), line.mid(first + 1, second - first - 1).toInt()});
     }
-    return all;
+    return m_forwarded;
 }
 
 QByteArray FrontProxy::errorOutput() const

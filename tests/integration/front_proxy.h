@@ -38,7 +38,7 @@ public:
     bool start();
     [[nodiscard]] quint16 port() const { return m_address.port; }
     /// Returns all forwarded requests from the proxy's log. A request is logged after its answer.
-    [[nodiscard]] std::vector<Forwarded> forwarded() const;
+    [[nodiscard]] const std::vector<Forwarded> &forwarded() const;
     /// Returns the error messages of the proxy.
     [[nodiscard]] QByteArray errorOutput() const;
 
@@ -51,6 +51,8 @@ private:
     QByteArray m_configuration;
     QTemporaryDir m_directory;
     QProcess m_process;
+    mutable std::vector<Forwarded> m_forwarded = {}; ///< From the first m_parsedBytes of the log.
+    mutable qsizetype m_parsedBytes = 0;
 };
 
 } // namespace dynakv::test

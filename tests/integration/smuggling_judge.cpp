@@ -61,8 +61,8 @@ bool waitForLog(const FrontProxy &proxy)
     (void)ask(proxy.port(), getRequest(id, id));
     return waitUntil(
         [&] {
-            const auto all = proxy.forwarded();
-            return std::any_of(all.begin(), all.end(), [&id](const auto &each) {
+            const auto &all = proxy.forwarded();
+            return std::any_of(all.rbegin(), all.rend(), [&id](const auto &each) {
                 return each.request == "GET /key/" + id;
             });
         },
@@ -150,7 +150,7 @@ QByteArray verdict(const FrontProxy &proxy, const Backend &backend, const QByteA
     Counts forwarded;
     const auto agree = [&] {
         executed = without(backend.executed(), executedBefore);
-        const auto all = proxy.forwarded();
+        const auto &all = proxy.forwarded();
         const std::vector<FrontProxy::Forwarded> fresh(
             all.begin() + static_cast<std::ptrdiff_t>(forwardedBefore), all.end());
         forwarded = countsOf(fresh);
