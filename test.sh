@@ -54,6 +54,8 @@ cmake --preset "$preset"
 echo "== build ($preset)"
 cmake --build --preset "$preset" -j "$jobs"
 echo "== test ($preset)"
+# Shorten two long tests. .ci/run sets larger numbers.
+export DYNAKV_CRASH_SEEDS=${DYNAKV_CRASH_SEEDS:-6} DYNAKV_SIM_LARGE=${DYNAKV_SIM_LARGE:-130}
 selection=()
 if [[ -n "$label" ]]; then
     selection=(-L "$label")

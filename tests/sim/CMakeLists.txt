@@ -20,6 +20,9 @@ dynakv_tests(sim_tests
     LINK dynakv_sim dynakv_real_parts
     LABELS sim
     TIMEOUT 600)
+# These take longest, so ctest starts them early.
+set_tests_properties(tst_false_downs tst_large_cluster tst_lone_accuser tst_purge_faults tst_random_faults
+    PROPERTIES COST 1000)
 if(DYNAKV_SANITIZE)
     set_property(TEST tst_linearizable APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_false_downs APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_NODES=25)

@@ -8,7 +8,7 @@ using namespace dynakv::sim;
 
 /// How fast a large cluster notices that a node is lost or back. Runs 200 nodes, or another number:
 ///
-///   DYNAKV_SIM_NODES=1000 QTEST_FUNCTION_TIMEOUT=3600000 tst_large_cluster
+///   DYNAKV_SIM_LARGE=1000 QTEST_FUNCTION_TIMEOUT=3600000 tst_large_cluster
 class TestLargeCluster : public QObject
 {
     Q_OBJECT
@@ -18,7 +18,7 @@ private Q_SLOTS:
 
 void TestLargeCluster::lostAndReturningNodesAreNoticedInTime()
 {
-    const int nodes = std::max(20, environmentOr("DYNAKV_SIM_NODES", 200));
+    const int nodes = std::max(20, environmentOr("DYNAKV_SIM_LARGE", 200));
     const int powerOffMsMax = nodes > 100 ? 5000 : 4500;
     const int returnMsMax = nodes > 128 ? 1000 : 200;
     SimCluster cluster(1);

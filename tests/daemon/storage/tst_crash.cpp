@@ -36,10 +36,16 @@ private:
         return isGiven ? given : normal;
     }
 
+    static int seeds()
+    {
+        const int given = qEnvironmentVariableIntValue("DYNAKV_CRASH_SEEDS");
+        return given > 0 ? given : kSeeds;
+    }
+
     /// Returns 1 if every call has to fail in its turn. A quick run does that for `sync` only.
     static int failEvery(core::Durability durability)
     {
-        const bool isLongRun = qEnvironmentVariableIsSet("DYNAKV_CRASH_SEEDS");
+        const bool isLongRun = seeds() > kSeeds;
         return rounds(0) != 0 ? 5 : isLongRun || durability == core::Durability::Sync ? 1 : 4;
     }
 
@@ -52,6 +58,8 @@ private:
         QTest::newRow("interval") << core::Durability::Interval;
         QTest::newRow("os") << core::Durability::Os;
     }
+
+    static constexpr int kSeeds = 25;
 
     qint64 m_recoveries = 0;
     qint64 m_repairs = 0;
@@ -106,9 +114,7 @@ private Q_SLOTS:
     void randomWorkloadsSurvivePowerCuts_data()
     {
         QTest::addColumn<quint64>("seed");
-        bool isGiven = false;
-        const int given = qEnvironmentVariableIntValue("DYNAKV_CRASH_SEEDS", &isGiven);
-        for (int seed = 1; seed <= (isGiven ? given : 25); ++seed)
+        for (int seed = 1; seed <= seeds(); ++seed)
             QTest::addRow("seed %d", seed) << static_cast<quint64>(seed);
     }
 
@@ -131,7 +137,7 @@ private Q_SLOTS:
             m_recoveries, m_distinct.size(), m_repairs, m_nested, m_swaps);
         QVERIFY(m_swaps > 0);
         // A complete run covers this many images, a single test function does not.
-        if (m_distinct.size() > 25'000 && !qEnvironmentVariableIsSet("DYNAKV_CRASH_SEEDS"))
+        if (m_distinct.size() > 25'000 && seeds() >= kSeeds)
             QVERIFY(m_distinct.size() >= 50'000);
     }
 };
