@@ -256,6 +256,12 @@ std::optional<StartFailure> DaemonApp::startApi()
     config.listen = m_listen;
     config.door.hosts.isOff = m_options.allowsRemote && m_options.allowedHosts.empty();
     config.door.hosts.names = m_options.allowedHosts;
+    // Unfinished uploads and unread answers each get a quarter of the memory beside the data.
+    if (const qint64 machine = machineMemoryBytes(); machine > 0) {
+        const qint64 share = std::max((machine - m_memoryBytesMax) / 4, qint64{40} << 20);
+        for (qsizetype *limit : {&config.door.bodyBytesInFlightMax, &config.door.unsentBytesMax})
+            *limit = static_cast<qsizetype>(std::min<qint64>(*limit, share));
+    }
     config.door.hosts.origins = m_options.allowedOrigins;
     config.door.hosts.names.push_back(m_options.listen.host);
     if (!m_options.advertise.isEmpty())
