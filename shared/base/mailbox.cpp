@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/mailbox.h"
 
+#include "shared/base/platform.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -43,6 +45,7 @@ void Wakes::request(const std::shared_ptr<Waker> &waker)
 
 LoopWakes::LoopWakes()
 {
+    platform::keepEventLoopFair(*this);
     connect(
         this, &LoopWakes::flushNeeded, this, [this] { flush(); }, Qt::QueuedConnection);
 }

@@ -5,6 +5,8 @@
 
 #include <cstddef>
 
+class QObject;
+
 /// Operations that Qt does not offer. There is one source file for each operating system.
 namespace dynakv::base::platform {
 
@@ -26,5 +28,9 @@ void clearLastError();
 /// Returns the memory of \a block to the system, except for parts of a memory page at its ends. The
 /// content is lost. The block stays allocated and can be written again.
 void releaseMemory(void *block, std::size_t bytes);
+
+/// Lets the event loop of this thread run timers and posted events even if its sockets are always
+/// ready. The effect ends when \a owner is destroyed.
+void keepEventLoopFair(QObject &owner);
 
 } // namespace dynakv::base::platform

@@ -183,4 +183,9 @@ void releaseMemory(void *block, std::size_t bytes)
         ::madvise(static_cast<char *>(block) + skipped, bytes - skipped - end, advice);
 }
 
+void keepEventLoopFair(QObject &)
+{
+    // Qt serves each socket only once in a turn.
+}
+
 } // namespace dynakv::base::platform

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/platform.h"
 
+#include <QAbstractEventDispatcher>
+#include <QAbstractNativeEventFilter>
 #include <QDir>
 
 #include <cstdint>
@@ -58,6 +60,33 @@ public:
 
 private:
     HANDLE m_handle = INVALID_HANDLE_VALUE;
+};
+
+/// Ends a turn of the event loop after some window messages.
+///
+/// Qt gets socket events as window messages. It runs timers and posted events only when no message
+/// is left, so one busy socket would stop them.
+class TurnLimit final : public QObject, public QAbstractNativeEventFilter
+{
+public:
+    using QObject::QObject;
+
+    bool nativeEventFilter(const QByteArray &type, void *message, qintptr *) override
+    {
+        if (type != "windows_generic_MSG" || static_cast<MSG *>(message)->message == WM_TIMER ||
+            ++m_messages < kMessagesPerTurn)
+            return false;
+        m_messages = 0;
+        if (MSG timer; ::PeekMessageW(&timer, nullptr, WM_TIMER, WM_TIMER, PM_REMOVE))
+            ::DispatchMessageW(&timer);
+        QAbstractEventDispatcher::instance()->interrupt();
+        return false;
+    }
+
+private:
+    static constexpr int kMessagesPerTurn = 32;
+
+    int m_messages = 0;
 };
 
 } // namespace
@@ -152,6 +181,12 @@ void releaseMemory(void *block, std::size_t bytes)
     const std::size_t length = bytes - skipped - end;
     if (::VirtualAlloc(pages, length, MEM_RESET, PAGE_NOACCESS))
         ::VirtualUnlock(pages, length); // Takes pages that are not locked out of the working set.
+}
+
+void keepEventLoopFair(QObject &owner)
+{
+    if (QAbstractEventDispatcher *const dispatcher = QAbstractEventDispatcher::instance())
+        dispatcher->installNativeEventFilter(new TurnLimit(&owner));
 }
 
 } // namespace dynakv::base::platform

@@ -3,11 +3,14 @@
 
 #include "daemon/http/connection.h"
 #include "daemon/http/front_door.h"
+#include "shared/base/mailbox.h"
 
+#include <QDeadlineTimer>
 #include <QSignalSpy>
 #include <QTcpServer>
 #include <QTcpSocket>
 #include <QTest>
+#include <QTimer>
 
 #include <array>
 #include <functional>
@@ -92,6 +95,7 @@ private Q_SLOTS:
     void refusesInvalidDescriptor();
     void clientsGoBeforeHandshakes();
     void busySocketsTakeTurns();
+    void busySocketLetsTimersAndTasksRun();
     void newClientMayWaitForThisNode();
 
 private:
@@ -291,6 +295,27 @@ void TestClientSocket::busySocketsTakeTurns()
     QVERIFY(std::abs(busy[0].turns - busy[1].turns) <= 2);
     QVERIFY(m_poller->await(ends.client.socketDescriptor(), busy[0], {}));
     QVERIFY(m_poller->await(others.client.socketDescriptor(), busy[1], {}));
+}
+
+/// Otherwise one client could stop all time-outs, and the answers to all other clients.
+void TestClientSocket::busySocketLetsTimersAndTasksRun()
+{
+    const dynakv::base::LoopWakes wakes;
+    Ends ends(*m_poller);
+    dynakv::base::Mailbox mailbox;
+    QTimer timer;
+    const QDeadlineTimer giveUp(60'000);
+    bool isDone = false;
+    connect(&timer, &QTimer::timeout, &mailbox, [&] { mailbox.post([&] { isDone = true; }); });
+    connect(ends.server.get(), &ClientSocket::written, &timer, [&] {
+        if (!timer.isActive())
+            timer.start(50); // Qt uses another kind of timer for short intervals.
+        if (!isDone && !giveUp.hasExpired())
+            ends.server->awaitTurn();
+    });
+    ends.server->awaitTurn();
+    QTRY_VERIFY_WITH_TIMEOUT(isDone, 60'000);
+    QVERIFY(!giveUp.hasExpired());
 }
 
 /// A busy node must not take a client for a stranger because it has not read its token yet.
