@@ -173,6 +173,11 @@ SimDisk::SimDisk(const DiskImage &image)
     m_safeNames = m_liveNames;
 }
 
+QString SimDisk::withoutDrive(const QString &name)
+{
+    return name.indexOf(QLatin1String(":/")) == 1 ? name.sliced(2) : name;
+}
+
 void SimDisk::failCalls(int first, int count, Fault fault)
 {
     const std::scoped_lock lock(m_mutex);
@@ -324,8 +329,9 @@ void SimDisk::syncInode(std::size_t inode)
     dropPending(inode);
 }
 
-base::Result<std::unique_ptr<base::File>> SimDisk::open(const QString &path, OpenMode mode)
+base::Result<std::unique_ptr<base::File>> SimDisk::open(const QString &name, OpenMode mode)
 {
+    const QString path = withoutDrive(name);
     const std::scoped_lock lock(m_mutex);
     if (const auto call = begin(); call.error)
         return *call.error;
@@ -350,8 +356,9 @@ base::Result<std::unique_ptr<base::File>> SimDisk::open(const QString &path, Ope
     return std::unique_ptr<base::File>(std::make_unique<SimFile>(*this, inode));
 }
 
-base::Result<std::vector<QString>> SimDisk::list(const QString &directory)
+base::Result<std::vector<QString>> SimDisk::list(const QString &name)
 {
+    const QString directory = withoutDrive(name);
     const std::scoped_lock lock(m_mutex);
     if (const auto call = begin(); call.error)
         return *call.error;
@@ -366,8 +373,9 @@ base::Result<std::vector<QString>> SimDisk::list(const QString &directory)
     return names;
 }
 
-base::Result<void> SimDisk::makeDirectory(const QString &directory)
+base::Result<void> SimDisk::makeDirectory(const QString &name)
 {
+    const QString directory = withoutDrive(name);
     const std::scoped_lock lock(m_mutex);
     if (const auto call = begin(); call.error)
         return *call.error;
@@ -380,8 +388,10 @@ base::Result<void> SimDisk::makeDirectory(const QString &directory)
     return {};
 }
 
-base::Result<void> SimDisk::rename(const QString &from, const QString &to)
+base::Result<void> SimDisk::rename(const QString &oldName, const QString &newName)
 {
+    const QString from = withoutDrive(oldName);
+    const QString to = withoutDrive(newName);
     const std::scoped_lock lock(m_mutex);
     if (const auto call = begin(); call.error)
         return *call.error;
@@ -392,8 +402,9 @@ base::Result<void> SimDisk::rename(const QString &from, const QString &to)
     return {};
 }
 
-base::Result<void> SimDisk::remove(const QString &path)
+base::Result<void> SimDisk::remove(const QString &name)
 {
+    const QString path = withoutDrive(name);
     const std::scoped_lock lock(m_mutex);
     if (const auto call = begin(); call.error)
         return *call.error;
@@ -403,8 +414,9 @@ base::Result<void> SimDisk::remove(const QString &path)
     return {};
 }
 
-base::Result<void> SimDisk::syncDirectory(const QString &directory)
+base::Result<void> SimDisk::syncDirectory(const QString &name)
 {
+    const QString directory = withoutDrive(name);
     const std::scoped_lock lock(m_mutex);
     if (const auto call = begin(); call.error)
         return *call.error;
@@ -417,8 +429,9 @@ base::Result<void> SimDisk::syncDirectory(const QString &directory)
     return {};
 }
 
-base::Result<std::unique_ptr<base::FileLock>> SimDisk::lock(const QString &path)
+base::Result<std::unique_ptr<base::FileLock>> SimDisk::lock(const QString &name)
 {
+    const QString path = withoutDrive(name);
     const std::scoped_lock guard(m_mutex);
     if (m_locks.contains(path))
         return {base::ErrorCode::Busy, path.toUtf8() + " is locked"};

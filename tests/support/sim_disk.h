@@ -82,6 +82,10 @@ public:
     [[nodiscard]] bool canReplaceOpenFiles() const override { return true; }
     base::Result<base::DiskSpace> space(const QString &directory) override;
 
+protected:
+    /// Removes the drive letter that absolute paths have on Windows.
+    static QString withoutDrive(const QString &name);
+
 private:
     friend class SimFile;
     friend class SimLock;

@@ -137,7 +137,11 @@ void TestTarget::savedAccessFileBelongsToItsNodes()
 
 void TestTarget::ownNodeNeedsNoAccessFile()
 {
+#ifdef Q_OS_WIN
+    QByteArray present = qgetenv("ProgramData") + "/DynaKV/cluster.secret";
+#else
     QByteArray present = "/etc/dynakv/cluster.secret";
+#endif
     console::Surroundings surroundings{{}, [&](const QByteArray &path) -> base::Result<QByteArray> {
                                            if (path != present)
                                                return {base::ErrorCode::NotFound, "no file"};

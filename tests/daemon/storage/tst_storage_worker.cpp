@@ -81,7 +81,7 @@ private:
 
     static void call(Watched &watched, const QString &path)
     {
-        if (path == watched.first)
+        if (withoutDrive(path) == watched.first)
             std::exchange(watched, {}).second();
     }
 
