@@ -86,6 +86,7 @@ jobs:
       - run: apt-get update && apt-get install -y git && git config --global safe.directory "$PWD"
       - uses: actions/checkout@v5
       - run: .ci/run windows # Builds the libraries too, and writes their libraries.txt.
+      - run: installer/tests/reproducible.sh build/windows
       - name: Collect the files
         run: |
           mkdir dist

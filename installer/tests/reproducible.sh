@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Builds the last commit again, from a source archive in another directory and without the compiler cache.
-# Each .deb, .rpm and .tar.gz in BUILD must come out the same.
+# Each .deb, .rpm and .tar.gz in BUILD must come out the same. In build/windows, the installer must.
 #
 #   installer/tests/reproducible.sh [BUILD]     (default: build/package)
 set -euo pipefail
@@ -14,11 +14,20 @@ source installer/tests/checks.sh
 
 git archive HEAD | tar -x -C "$work"
 cd "$work"
-cmake --preset package >/dev/null
-CCACHE_DISABLE=1 cmake --build --preset package
-(cd build/package && cpack -G 'DEB;RPM' >/dev/null)
-installer/linux/portable/build.sh
-for file in "$build"/*.{deb,rpm,tar.gz}; do
-    check "${file##*/} is the same" cmp "$file" "build/package/${file##*/}"
+export CCACHE_DISABLE=1
+libraries=$(sed -n 's|^CMAKE_TOOLCHAIN_FILE:[A-Z]*=\(.*\)/mingw.cmake|\1|p' "$build/CMakeCache.txt")
+if [[ -n "$libraries" ]]; then
+    cp -r "$libraries" libraries
+    installer/windows/build.sh --libraries libraries
+    files=("$build"/dynakv-*-x64.exe) second=build/windows
+else
+    cmake --preset package >/dev/null
+    cmake --build --preset package
+    (cd build/package && cpack -G 'DEB;RPM' >/dev/null)
+    installer/linux/portable/build.sh
+    files=("$build"/*.{deb,rpm,tar.gz}) second=build/package
+fi
+for file in "${files[@]}"; do
+    check "${file##*/} is the same" cmp "$file" "$second/${file##*/}"
 done
 summary
