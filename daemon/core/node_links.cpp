@@ -8,6 +8,8 @@
 namespace dynakv::core {
 namespace {
 
+constexpr qint64 kHandshakeMsMax = 3000;
+
 QByteArray protocolOf(const Hello &hello)
 {
     return "node " + toHex16(hello.node) + " (" + hello.programVersion + ") speaks " +
@@ -161,9 +163,9 @@ void Node::Impl::refusedBy(Link &link, const Refusal &refusal)
 /// Decides which one of two links with the same node stays. Returns false if it is not \a link.
 ///
 /// Two nodes may dial each other at the same time. Both keep the link that the node with the
-/// smaller id opened. If one node has opened both links, the old one stays only if the new one was
-/// to reach another node: a name or an old address can lead anywhere. A silent link never stays,
-/// since the other node may have lost it.
+/// smaller id opened. Otherwise the old link stays only if the new one was to reach another node: a
+/// name or an old address can lead anywhere. A silent link never stays, since the other node may
+/// have lost it.
 bool Node::Impl::settleDuplicate(Link &link, const Hello &hello)
 {
     Link *other = m_node.links.to(hello.node);
@@ -173,9 +175,11 @@ bool Node::Impl::settleDuplicate(Link &link, const Hello &hello)
         return settleRival(link, *other);
     const bool isWanted =
         link.isOutgoing ? link.sent.wanted == hello.node : hello.wanted == m_node.state.node;
-    const bool isOtherPreferred = other->isOutgoing == link.isOutgoing
-                                      ? !isWanted
-                                      : other->isOutgoing == (m_node.state.node < hello.node);
+    const bool areCrossed = other->isOutgoing != link.isOutgoing;
+    const bool isOld = m_now.monoMs - other->openedMs > kHandshakeMsMax;
+    const bool isOtherPreferred = areCrossed && (isWanted || !isOld)
+                                      ? other->isOutgoing == (m_node.state.node < hello.node)
+                                      : !isWanted;
     if (isOtherPreferred && m_liveness.isTrusted(hello.node, m_now.monoMs)) {
         const bool isCutOff =
             static_cast<int>(m_node.links.byPeer().size()) * 2 < m_node.members.memberCount();
@@ -294,7 +298,6 @@ void Node::Impl::closeIdle()
 /// Returns when \a link counts as idle if nothing more comes on it.
 qint64 Node::Impl::idleAfterMs(const Link &link) const
 {
-    constexpr qint64 kHandshakeMsMax = 3000;
     constexpr qint64 kStrangerMsMax = 10'000;
     if (!link.isEstablished)
         return link.openedMs + kHandshakeMsMax;

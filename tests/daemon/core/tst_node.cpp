@@ -31,6 +31,7 @@ private Q_SLOTS:
     void restartContinuesAtPresentTime();
     void memberStatesBeginAtStart();
     void everyWriteStatusHasACounter();
+    void dialOfJoinNameKeepsWorkingLink();
     void mixedGroupIsAnsweredOnceAndInOrder();
 };
 
@@ -314,6 +315,21 @@ void TestNode::mixedGroupIsAnsweredOnceAndInOrder()
     std::size_t place = 0;
     for (const char *key : {"a", "b", "old", "c"})
         QCOMPARE(outcomes.at(place++).version, bench.records.find(key).value().version);
+}
+
+/// If a member is missing, all names are dialled again, also that of a linked member.
+void TestNode::dialOfJoinNameKeepsWorkingLink()
+{
+    Bench bench;
+    bench.start();
+    Bench::Peer working = bench.join(20);
+    for (int i = 0; i < 8; ++i) {
+        bench.tick(5);
+        bench.beat(working);
+    }
+    const Bench::Peer second = bench.open(20, 3, bench.clusterId(), true);
+    bench.greet(second);
+    QVERIFY(bench.isClosed(second) && !bench.isClosed(working));
 }
 
 QTEST_GUILESS_MAIN(TestNode)
