@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Lets many `dynakv lock` processes compete for one lock on three nodes. Each holds it for 0.25 seconds and
 # then waits for it again. Fails if two commands overlap or a fencing token does not grow. Prints the time
-# from the end of one command to the start of the next. Needs curl. The disk is that of TMPDIR.
+# from the end of one command to the start of the next. Before that, lock_clients.py measures the nodes
+# without the cost of so many processes. Needs curl and Python. The disk is that of TMPDIR.
 #
 #   tests/bench/lock.sh [BUILD_DIR [CLIENTS [HANDOVERS]]]      build/release 100 200
 #
@@ -15,6 +16,7 @@ clients=${2:-100}
 handovers=${3:-200}
 base=${DYNAKV_BENCH_PORT:-17900}
 nodes=("127.0.0.1:$base" "127.0.0.1:$((base + 1))" "127.0.0.1:$((base + 2))")
+light=$PWD/tests/bench/lock_clients.py
 dynakv=$build/daemon/cli/dynakv
 work=$(mktemp -d "${TMPDIR:-/var/tmp}/dynakv-bench.XXXXXX")
 pids=()
@@ -53,6 +55,7 @@ done
 for node in "${nodes[@]}"; do
     curl -sf -o /dev/null --retry 30 --retry-delay 1 --retry-all-errors "http://$node/readyz"
 done
+"$light" "$clients" "$handovers" "${nodes[@]}"
 # The lock is taken until all clients wait for it.
 "$dynakv" put bench taken --new --node "${nodes[0]}" >/dev/null
 for ((i = 0; i < clients; ++i)); do

@@ -22,7 +22,7 @@ dynakv_tests(window_tests
     LABELS gui
     TIMEOUT 240)
 # These two take longest, so ctest starts them first.
-set_tests_properties(tst_admin_daemons tst_admin_memory PROPERTIES COST 1500)
+set_tests_properties(tst_admin_daemons tst_admin_faults tst_admin_jobs tst_admin_memory PROPERTIES COST 1500)
 
 qt_add_executable(admin_screenshots admin_screenshots.cpp)
 target_link_libraries(admin_screenshots PRIVATE dynakv_options dynakv_window_driver dynakv_process_support)
