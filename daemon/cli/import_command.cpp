@@ -48,7 +48,7 @@ private:
     void finish();
     void finishStopped();
 
-    std::shared_ptr<const client::Credentials> m_credentials;
+    Access m_access;
     std::optional<transfer::ImportPlan> m_plan; ///< Only if the source is a file.
     std::unique_ptr<transfer::ImportSource> m_source;
     std::unique_ptr<ImportWriter> m_writer;
@@ -64,7 +64,7 @@ private:
 
 Importer::Importer(const Session &session, const TransferOptions &options)
     : TransferCommand(session, options, "imported")
-    , m_credentials(session.access().credentials)
+    , m_access(session.access())
 {
 }
 
@@ -174,9 +174,8 @@ void Importer::begin(const base::api::ClusterStatus &status)
     const auto nodeTime = [aheadMs = status.timeMs - QDateTime::currentMSecsSinceEpoch()] {
         return QDateTime::currentMSecsSinceEpoch() + aheadMs;
     };
-    m_writer = std::make_unique<ImportWriter>(
-        Access{node().nodes().candidates(client::NodeList::Time::clock::now()), m_credentials},
-        options().mode, m_progress, nodeTime);
+    m_access.nodes = node().nodes().candidates(client::NodeList::Time::clock::now());
+    m_writer = std::make_unique<ImportWriter>(m_access, options().mode, m_progress, nodeTime);
     // Save now, so that --resume works even if the import stops at once.
     saveProgress();
     connect(m_writer.get(), &ImportWriter::progressed, this, &Importer::pump);

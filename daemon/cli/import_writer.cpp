@@ -41,6 +41,7 @@ ImportWriter::ImportWriter(Access access, ImportMode mode, const ImportProgress 
     , m_counts(begin.counts)
 {
     m_client.setCredentials(std::move(access.credentials));
+    m_client.setCluster(access.cluster);
     m_client.setSilenceTimeoutMs(kTransferSilenceMs);
     m_elapsed.start();
     m_pauseTimer.setSingleShot(true);

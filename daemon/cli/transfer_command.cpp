@@ -14,6 +14,7 @@ TransferCommand::TransferCommand(const Session &session, TransferOptions options
     , m_showsProgress(m_options.showsProgress || console::isTerminal(stderr))
 {
     m_client.setCredentials(session.access().credentials);
+    m_client.setCluster(session.access().cluster);
     m_elapsed.start();
 }
 

@@ -21,7 +21,7 @@ dynakv_tests(window_tests
     LINK dynakv_window_driver dynakv_fake_cluster dynakv_process_support
     LABELS gui
     TIMEOUT 240)
-# These two take longest, so ctest starts them first.
+# These take longest, so ctest starts them first.
 set_tests_properties(tst_admin_daemons tst_admin_faults tst_admin_jobs tst_admin_memory PROPERTIES COST 1500)
 
 qt_add_executable(admin_screenshots admin_screenshots.cpp)

@@ -212,6 +212,16 @@ void TestEverydayTasks::damagedSettingsAreReported()
     saved.close();
     QCOMPARE(run("get greeting").code, 2);
     QCOMPARE(run("use").code, 2);
+    // Another cluster has the saved address now.
+    const QByteArray other = "node = " + use.mid(4) + "\ncluster = 00000000000000c1\n";
+    QVERIFY(saved.open(QIODevice::WriteOnly) && saved.write(other) > 0);
+    saved.close();
+    QFile lines(path("other.ndjson"));
+    QVERIFY(lines.open(QIODevice::WriteOnly) && lines.write(R"({"key":"other","value":1})"
+                                                            "\n") > 0);
+    lines.close();
+    QCOMPARE(run("export").code, 7);
+    QCOMPARE(run("import other.ndjson --overwrite").code, 7);
     QVERIFY(done(use.constData()).startsWith("From now on"));
     QCOMPARE(run("use").code, 0);
 }
