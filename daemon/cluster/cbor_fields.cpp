@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/cbor_fields.h"
 
+#include <QtEndian>
+
 namespace dynakv::cluster::cbor {
 namespace {
 
@@ -20,11 +22,22 @@ Fault advance(Input &in)
 
 } // namespace
 
-Output::Output(QByteArray &bytes)
-    : m_buffer(&bytes)
+void putHead(Output &out, Major major, quint64 number)
 {
-    m_buffer.open(QIODevice::WriteOnly | QIODevice::Append | QIODevice::Unbuffered);
-    m_writer.setDevice(&m_buffer);
+    // The first byte holds a number below 24. Or it says that 1, 2, 4 or 8 bytes follow.
+    constexpr quint64 kFollows = 24;
+    const unsigned order = number <= 0xff ? 0 : number <= 0xffff ? 1 : number <= 0xffffffff ? 2 : 3;
+    out.bytes.append(char(quint64(major) << 5U | (number < kFollows ? number : kFollows + order)));
+    const quint64 bigEndian = qToBigEndian(number);
+    if (number >= kFollows)
+        out.bytes.append(
+            QByteArrayView(reinterpret_cast<const char *>(&bigEndian), 8).last(1 << order));
+}
+
+void putBytes(Output &out, QByteArrayView bytes)
+{
+    putHead(out, Major::Bytes, quint64(bytes.size()));
+    out.bytes.append(bytes);
 }
 
 Fault takeUnsigned(Input &in, quint64 max, quint64 &number)

@@ -6,10 +6,8 @@
 #include "shared/base/limits.h"
 #include "shared/base/result.h"
 
-#include <QBuffer>
 #include <QByteArray>
 #include <QCborStreamReader>
-#include <QCborStreamWriter>
 
 #include <algorithm>
 #include <concepts>
@@ -29,6 +27,8 @@ namespace dynakv::cluster::cbor {
 
 using base::limits::kKeyBytesMax;
 inline constexpr qsizetype kHostBytesMax = 253;
+/// Room for the numbers of a frequent message, so that its bytes are allocated once.
+inline constexpr qsizetype kSmallFrameBytes = 48;
 /// More than kMembersMax, because the table also contains members that left.
 inline constexpr quint64 kMemberRecordsMax = 4 * base::limits::kMembersMax;
 
@@ -118,51 +118,52 @@ private:
     qint64 m_bytes = 0;
 };
 
-/// Writes CBOR to the end of a byte array.
-class Output
+/// Writes CBOR to the end of a byte array. QCborStreamWriter needs a QIODevice for that, which
+/// cost 4 % of a replicated write.
+struct Output
 {
-public:
-    explicit Output(QByteArray &bytes);
-    QCborStreamWriter &writer() { return m_writer; }
-
-private:
-    QBuffer m_buffer;
-    QCborStreamWriter m_writer{static_cast<QIODevice *>(nullptr)};
+    QByteArray &bytes;
 };
+/// The major types of RFC 8949, section 3.1.
+enum class Major : quint8 { Unsigned, Negative, Bytes, Array = 4, Map, Simple = 7 };
+/// Writes the head of an item in its shortest form. \a number is the value or the length.
+void putHead(Output &out, Major major, quint64 number);
+void putBytes(Output &out, QByteArrayView bytes);
 
 template <Number T>
 void put(Output &out, T number)
 {
-    out.writer().append(quint64{number});
+    putHead(out, Major::Unsigned, number);
 }
 inline void put(Output &out, qint64 number)
 {
-    out.writer().append(number);
+    putHead(out, number < 0 ? Major::Negative : Major::Unsigned,
+            quint64(number < 0 ? -1 - number : number));
 }
 inline void put(Output &out, bool flag)
 {
-    out.writer().append(flag);
+    putHead(out, Major::Simple, quint64(flag ? QCborSimpleType::True : QCborSimpleType::False));
 }
 template <typename E>
 requires std::is_enum_v<E>
 void put(Output &out, E value)
 {
-    out.writer().append(quint64{static_cast<quint8>(value)});
+    put(out, static_cast<quint8>(value));
 }
 template <typename B>
 void put(Output &out, const Bytes<B> &field)
 {
-    out.writer().append(field.bytes);
+    putBytes(out, field.bytes);
 }
 template <typename B>
 void put(Output &out, const Text<B> &field)
 {
-    out.writer().append(fittingText(field.text, field.max));
+    putBytes(out, fittingText(field.text, field.max));
 }
 template <typename N, typename Max>
 void put(Output &out, const AtMost<N, Max> &bounded)
 {
-    out.writer().append(quint64{static_cast<quint32>(bounded.number)});
+    put(out, static_cast<quint32>(bounded.number));
 }
 template <typename N>
 void put(Output &out, const Id<N> &id)
@@ -216,12 +217,11 @@ void writeMap(Output &out, const T &value)
 {
     quint64 count = 0;
     describe(value, [&](int, const auto &) { ++count; });
-    out.writer().startMap(count);
+    putHead(out, Major::Map, count);
     describe(value, [&](int key, const auto &field) {
-        out.writer().append(qint64{key});
+        put(out, qint64{key});
         put(out, field);
     });
-    out.writer().endMap();
 }
 
 /// Enters a map of at most 64 entries.
@@ -262,14 +262,13 @@ Fault readMap(Input &in, T &value)
 template <typename V>
 void put(Output &out, const List<V> &list)
 {
-    out.writer().startArray(list.values.size());
+    putHead(out, Major::Array, list.values.size());
     for (const auto &value : list.values) {
         if constexpr (std::same_as<V, const std::vector<QByteArray>>)
-            out.writer().append(value);
+            putBytes(out, value);
         else
             writeMap(out, value);
     }
-    out.writer().endArray();
 }
 
 template <typename V>

@@ -8,6 +8,7 @@
 #include <QHostAddress>
 #include <QTcpSocket>
 
+#include <algorithm>
 #include <utility>
 
 namespace dynakv::cluster {
@@ -178,7 +179,8 @@ void Link::read()
             QMetaObject::invokeMethod(this, &Link::read, Qt::QueuedConnection);
             break;
         } else {
-            const QByteArray bytes = m_socket->read(kReadPieceBytes);
+            const QByteArray bytes =
+                m_socket->read(std::min(kReadPieceBytes, m_socket->bytesAvailable()));
             if (bytes.isEmpty())
                 break;
             readBytes += bytes.size();

@@ -54,10 +54,9 @@ Decoded decodeAny(const Frame &frame, std::index_sequence<indexes...>)
 QByteArray encodeMessage(const Message &message)
 {
     QByteArray frame = encodeFrame({static_cast<quint8>(kTypes[message.index()]), 0, {}});
-    {
-        cbor::Output out(frame);
-        std::visit([&out](const auto &each) { cbor::writeMap(out, each); }, message);
-    }
+    frame.reserve(cbor::kSmallFrameBytes);
+    cbor::Output out{frame};
+    std::visit([&out](const auto &each) { cbor::writeMap(out, each); }, message);
     finishFrame(frame);
     return frame;
 }

@@ -146,11 +146,10 @@ void put(Output &out, const std::vector<core::Record> &records)
     qsizetype total = 0;
     for (const core::Record &record : records)
         total += storage::encodedSize(record);
-    QByteArray bytes;
-    bytes.reserve(total);
+    putHead(out, Major::Bytes, quint64(total));
+    out.bytes.reserve(out.bytes.size() + total + kSmallFrameBytes);
     for (const core::Record &record : records)
-        storage::encodeRecord(record, bytes);
-    out.writer().append(bytes);
+        storage::encodeRecord(record, out.bytes);
 }
 
 Fault take(Input &in, std::vector<core::Record> &records)
@@ -173,7 +172,7 @@ Fault take(Input &in, std::vector<core::Record> &records)
 
 void put(Output &out, const std::vector<core::KeyStamp> &stamps)
 {
-    out.writer().append(packed(stamps));
+    putBytes(out, packed(stamps));
 }
 
 Fault take(Input &in, std::vector<core::KeyStamp> &stamps)
@@ -185,7 +184,7 @@ void put(Output &out, const core::TreeRoots &hashes)
 {
     QByteArray bytes(kHashesBytes, Qt::Uninitialized);
     qToBigEndian<quint64>(hashes.data(), core::kLeafCount, bytes.data());
-    out.writer().append(bytes);
+    putBytes(out, bytes);
 }
 
 Fault take(Input &in, core::TreeRoots &hashes)
@@ -209,7 +208,7 @@ void put(Output &out, const core::LeafSet &leaves)
             byte = static_cast<char>(static_cast<quint8>(byte) | (1U << (i % 8)));
         }
     }
-    out.writer().append(bytes);
+    putBytes(out, bytes);
 }
 
 Fault take(Input &in, core::LeafSet &leaves)
@@ -254,7 +253,7 @@ Fault take(Input &in, std::optional<core::Durability> &durability)
 
 void put(Output &out, const std::optional<core::Version> &version)
 {
-    out.writer().append(version ? packed(std::vector{*version}) : QByteArray());
+    putBytes(out, version ? packed(std::vector{*version}) : QByteArray());
 }
 
 Fault take(Input &in, std::optional<core::Version> &version)
@@ -274,8 +273,8 @@ Fault take(Input &in, std::optional<core::Version> &version)
 // One byte: 0 for "any version", or 1 followed by the versions.
 void put(Output &out, const std::optional<core::VersionSet> &versions)
 {
-    out.writer().append(versions ? (versions->isAny ? '\0' : '\1') + packed(versions->versions)
-                                 : QByteArray());
+    putBytes(out, versions ? (versions->isAny ? '\0' : '\1') + packed(versions->versions)
+                           : QByteArray());
 }
 
 Fault take(Input &in, std::optional<core::VersionSet> &versions)
@@ -300,7 +299,7 @@ Fault take(Input &in, std::optional<core::VersionSet> &versions)
 
 void put(Output &out, const std::optional<QByteArray> &row)
 {
-    out.writer().append(row.value_or(QByteArray()));
+    putBytes(out, row.value_or(QByteArray()));
 }
 
 Fault take(Input &in, std::optional<QByteArray> &row)
@@ -313,7 +312,7 @@ Fault take(Input &in, std::optional<QByteArray> &row)
 
 void put(Output &out, const std::vector<core::ListedKey> &rows)
 {
-    out.writer().append(packed(rows));
+    putBytes(out, packed(rows));
 }
 
 Fault take(Input &in, std::vector<core::ListedKey> &rows)
@@ -323,7 +322,7 @@ Fault take(Input &in, std::vector<core::ListedKey> &rows)
 
 void put(Output &out, const std::vector<core::ListedPrefix> &rows)
 {
-    out.writer().append(packed(rows));
+    putBytes(out, packed(rows));
 }
 
 Fault take(Input &in, std::vector<core::ListedPrefix> &rows)

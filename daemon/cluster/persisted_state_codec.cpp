@@ -34,7 +34,7 @@ namespace dynakv::cluster {
 QByteArray encodeState(const core::PersistedState &state)
 {
     QByteArray bytes;
-    cbor::Output out(bytes);
+    cbor::Output out{bytes};
     cbor::writeMap(out, state);
     return bytes;
 }

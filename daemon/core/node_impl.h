@@ -146,16 +146,16 @@ private:
     qint64 m_clockCorrectionMs = 0; ///< See Links.
     Effects m_out;
 
-    Founding m_founding{m_node};           ///< Who founds the cluster?
-    Dissemination m_dissemination{m_node}; ///< Who belongs to it?
-    Liveness m_liveness{m_node};           ///< Who is alive?
-    Replacement m_replacement{m_node};     ///< Who takes the place of a lost machine?
-    Revocations m_revocations{m_node};     ///< Which tokens are refused?
-    IdentityGuard m_identity;              ///< Does another process have this node's id?
-    CatchUp m_catchUp{m_node};             ///< May this node answer from its own table?
-    ClusterMemory m_clusterMemory{m_node}; ///< Is there room for another value?
-    HintedHandoff m_handoff{m_node};       ///< How does a member get a write that it missed?
-    AntiEntropy m_sync{m_node};            ///< How is everything else repaired?
+    Founding m_founding{m_node};           ///< Decides who founds the cluster.
+    Dissemination m_dissemination{m_node}; ///< Spreads the member table.
+    Liveness m_liveness{m_node};           ///< Finds members that are down.
+    Replacement m_replacement{m_node};     ///< Lets a new node replace a lost machine.
+    Revocations m_revocations{m_node};     ///< Spreads the revoked tokens.
+    IdentityGuard m_identity;              ///< Finds another process with this node's id.
+    CatchUp m_catchUp{m_node};             ///< Decides when this node may answer reads.
+    ClusterMemory m_clusterMemory{m_node}; ///< Refuses values when a member is full.
+    HintedHandoff m_handoff{m_node};       ///< Sends members the writes that they missed.
+    AntiEntropy m_sync{m_node};            ///< Repairs the rest by comparing hash trees.
     SyncResponder m_responder{m_node};
     ClientRequests m_requests{m_node, m_clusterMemory, m_handoff};
     Purger m_purger{m_node, m_requests, m_sync};

@@ -143,10 +143,10 @@ qint64 Purger::expiredUpToMs(Time now) const
     const qint64 agoMs =
         std::max<qint64>(0, now.wallMs - m_node.config.purgeDelayMs) / stepMs * stepMs;
     const bool isSteady = now.monoMs - m_clockSetMs >= m_node.config.purgeDelayMs;
-    const bool isAgreed =
-        !m_node.links.isClockOff() &&
+    const bool isRight =
+        isSteady && !m_node.links.isClockOff() &&
         m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
-    return isSteady && isAgreed ? agoMs : std::min(agoMs, m_purged.expiredMs);
+    return isRight ? agoMs : std::min(agoMs, m_purged.expiredMs);
 }
 
 /// Returns the Unix time up to which deletions are purged, 0 if none are.

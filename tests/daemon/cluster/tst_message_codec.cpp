@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/cluster/cbor_fields.h"
 #include "daemon/cluster/message_codec.h"
 #include "daemon/storage/record_codec.h"
 #include "tests/daemon/cluster/random_messages.h"
@@ -47,6 +48,7 @@ private Q_SLOTS:
     void listMessagesMatchGoldenBytes();
     void truncatedMessageIsRefused();
     void damagedMessageDoesNotCrash();
+    void numbersAreWrittenAsQtWritesThem();
     void unknownKeysAreIgnored();
     void unknownTypeIsIgnoredUnlessRequired();
     void unknownRefusalReasonIsReadAsProtocol();
@@ -191,6 +193,20 @@ void TestMessageCodec::damagedMessageDoesNotCrash()
             const auto message = decodeMessage(damaged);
             if (message && message->has_value())
                 QVERIFY(decodeMessage(frameOf(**message)));
+        }
+    }
+}
+
+void TestMessageCodec::numbersAreWrittenAsQtWritesThem()
+{
+    constexpr qint64 kLast = std::numeric_limits<qint64>::max();
+    for (const qint64 last :
+         std::initializer_list<qint64>{23, 0xff, 0xffff, 0xffffffff, kLast - 1}) {
+        for (const qint64 number : {last, last + 1, -1 - last, -2 - last}) {
+            QByteArray bytes;
+            cbor::Output out{bytes};
+            cbor::put(out, number);
+            QCOMPARE(bytes.toHex(), QCborValue(number).toCbor().toHex());
         }
     }
 }
