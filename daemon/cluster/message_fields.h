@@ -195,37 +195,49 @@ void describe(Of<core::FetchReply> auto &m, auto &&visit)
     visit(3, m.answeredKeys);
 }
 
+void describe(Of<core::WriteRequest> auto &write, auto &&visit)
+{
+    visit(1, Bytes{write.key, kKeyBytesMax, keyFault});
+    visit(2, AtMost{write.kind, core::RecordKind::Tombstone});
+    visit(3, Bytes{write.value, base::limits::kValueBytesMax});
+    visit(4, Bytes{write.contentType, base::limits::kContentTypeBytesMax, textFault});
+    visit(5, write.ttlMs);
+    visit(6, AtMost{write.concern.kind, core::WriteConcern::Kind::Reachable});
+    visit(7, AtMost{write.concern.count, kCountMax});
+    visit(8, write.durability);
+    visit(9, AtMost{write.timeoutMs, base::limits::kRequestTimeoutMsMax});
+    visit(10, write.condition.ifMatch);
+    visit(11, write.condition.ifNoneMatch);
+    visit(12, write.isForHome);
+    visit(13, write.keepsValue);
+}
+
 void describe(Of<core::ForwardedWrite> auto &m, auto &&visit)
 {
     visit(1, m.id);
-    visit(2, m.write.keepsValue);
-    visit(3, Bytes{m.write.key, kKeyBytesMax, keyFault});
-    visit(4, AtMost{m.write.kind, core::RecordKind::Tombstone});
-    visit(5, Bytes{m.write.value, base::limits::kValueBytesMax});
-    visit(6, Bytes{m.write.contentType, base::limits::kContentTypeBytesMax, textFault});
-    visit(7, m.write.ttlMs);
-    visit(8, AtMost{m.write.concern.kind, core::WriteConcern::Kind::Reachable});
-    visit(9, AtMost{m.write.concern.count, kCountMax});
-    visit(10, m.write.durability);
-    visit(11, AtMost{m.write.timeoutMs, base::limits::kRequestTimeoutMsMax});
-    visit(12, m.write.condition.ifMatch);
-    visit(13, m.write.condition.ifNoneMatch);
-    visit(14, Id{m.home});
+    visit(2, List{m.writes, core::kGroupWritesMax});
+    visit(3, m.home);
+    visit(4, m.clock);
+}
+
+void describe(Of<core::WriteOutcome> auto &outcome, auto &&visit)
+{
+    visit(1, AtMost{outcome.status, core::WriteOutcome::Status::ConditionFailed});
+    visit(2, outcome.version.clock);
+    visit(3, outcome.version.writer);
+    visit(4, outcome.existed);
+    visit(5, AtMost{outcome.durability, core::Durability::Sync});
+    visit(6, AtMost{outcome.acked, kCountMax});
+    visit(7, AtMost{outcome.required, kCountMax});
+    visit(8, AtMost{outcome.replicas, kCountMax});
+    visit(9, Text{outcome.detail, kReasonTextMax});
+    visit(10, outcome.tag);
 }
 
 void describe(Of<core::ForwardedOutcome> auto &m, auto &&visit)
 {
     visit(1, m.id);
-    visit(2, AtMost{m.outcome.status, core::WriteOutcome::Status::ConditionFailed});
-    visit(3, m.outcome.version.clock);
-    visit(4, m.outcome.version.writer);
-    visit(5, m.outcome.existed);
-    visit(6, AtMost{m.outcome.durability, core::Durability::Sync});
-    visit(7, AtMost{m.outcome.acked, kCountMax});
-    visit(8, AtMost{m.outcome.required, kCountMax});
-    visit(9, AtMost{m.outcome.replicas, kCountMax});
-    visit(10, Text{m.outcome.detail, kReasonTextMax});
-    visit(11, m.outcome.tag);
+    visit(2, List{m.outcomes, core::kGroupWritesMax});
 }
 
 void describe(Of<core::CopyRequest> auto &m, auto &&visit)

@@ -10,6 +10,7 @@
 #include <QRandomGenerator>
 
 #include <future>
+#include <numeric>
 
 namespace dynakv::cluster {
 namespace {
@@ -24,6 +25,10 @@ qsizetype bytesIn(const Request &request)
         return bytesOf(request.writes);
     else if constexpr (std::is_same_v<Request, core::WriteRequest>)
         return request.key.size() + request.value.size();
+    else if constexpr (std::is_same_v<Request, core::ReadGroup>)
+        return std::transform_reduce(
+            request.keys.begin(), request.keys.end(), qsizetype{0}, std::plus(),
+            [](auto &key) { return key.size() + qsizetype{sizeof(core::ReadOutcome)}; });
     else if constexpr (std::is_same_v<Request, core::ListingRequest>)
         return request.query.prefix.size() + request.query.from.size();
     else if constexpr (std::is_same_v<Request, core::OperatorRequest>)
@@ -208,20 +213,29 @@ void NodeService::post(Call<core::WriteGroup> call)
     m_inbox.post([this, parts = std::move(parts)] { submitNextPart(parts); });
 }
 
-/// Submits one part and posts the next one, so that other requests get their turn in between.
+/// Submits one part and posts the next one, so that other requests get their turn in between. While
+/// another member coordinates the writes, each part waits for the one before. Otherwise this node
+/// could become ready, and stamp a later write of a key first.
 void NodeService::submitNextPart(const std::shared_ptr<GroupInParts> &parts)
 {
+    const auto postNext = [this, parts] {
+        if (parts->hasPart())
+            m_inbox.post([this, parts] { submitNextPart(parts); });
+    };
+    const bool isReady = clusterView()->readiness == core::Readiness::Ready;
     GroupInParts::Part part = parts->takePart();
     Call<core::WriteGroup> call{{std::move(part.writes)}};
-    call.done = [parts, firstIndex = part.firstIndex](std::vector<core::WriteOutcome> outcomes) {
+    call.done = [=, firstIndex = part.firstIndex](std::vector<core::WriteOutcome> outcomes) {
+        if (!isReady)
+            postNext();
         parts->answer(firstIndex, std::move(outcomes));
     };
     if (m_driver)
         m_driver->submit(std::move(call));
     else
         call.done(core::refusalOf(call.request, kStopping));
-    if (parts->hasPart())
-        m_inbox.post([this, parts] { submitNextPart(parts); });
+    if (isReady)
+        postNext();
 }
 
 void NodeService::begin(AnyCall call)

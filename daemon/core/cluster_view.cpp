@@ -49,6 +49,7 @@ void ClusterView::setStopping(const QByteArray &why)
 {
     readiness = Readiness::Stopping;
     detail = why;
+    hasStandIn = false;
     for (MemberView &member : members) {
         if (member.isSelf)
             member.problems = {{ProblemKind::NotReady, member.address + " is stopping"}};

@@ -122,6 +122,7 @@ struct ClusterView
     /// Whether this node may lack writes of another one. It does not answer reads
     /// from its own table then.
     bool isBehind = false;
+    bool hasStandIn = false; ///< It is not ready, but another member takes its clients' writes.
     /// To be added to the wall clock of this node: the median of the differences to all members.
     qint64 clockCorrectionMs = 0;
     quint64 heldUpTo = 0;    ///< This node has every change of all members up to this clock.
@@ -131,7 +132,7 @@ struct ClusterView
 
     [[nodiscard]] bool takesWrites() const
     {
-        return readiness == Readiness::Ready && writeRefusal() == nullptr;
+        return (readiness == Readiness::Ready || hasStandIn) && writeRefusal() == nullptr;
     }
     /// Returns the problem because of which this node refuses values or all writes although it is
     /// ready. Null if there is none.

@@ -70,7 +70,9 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
 {
     const bool isReady = view.readiness == Readiness::Ready;
     if (row.isSelf && !isReady) // One of the others can be the reason.
-        addProblem(row, ProblemKind::NotReady, "does not serve: " + view.detail);
+        addProblem(row, ProblemKind::NotReady,
+                   (view.hasStandIn ? "lets other members answer: " : "does not serve: ") +
+                       view.detail);
     if (row.state == MemberState::Left)
         return;
     if (row.state == MemberState::Down) {

@@ -227,18 +227,21 @@ struct CopyReply
     bool operator==(const CopyReply &) const = default;
 };
 
-/// A conditional write for the home of its key. Another member that gets it passes it on.
+/// Writes of a client that the sender does not coordinate itself, see Forwarder.
 struct ForwardedWrite
 {
     quint64 id = 0;
-    WriteRequest write = {};
+    std::vector<WriteRequest> writes = {}; ///< As in WriteGroup.
+    /// The home of a single conditional write. Another member passes the write on to it. 0: the
+    /// receiver handles the writes as those of its own clients.
     NodeId home = 0;
+    quint64 clock = 0; ///< The new versions have to be above it.
     bool operator==(const ForwardedWrite &) const = default;
 };
 struct ForwardedOutcome
 {
     quint64 id = 0;
-    WriteOutcome outcome = {};
+    std::vector<WriteOutcome> outcomes = {}; ///< In the order of the writes.
     bool operator==(const ForwardedOutcome &) const = default;
 };
 

@@ -171,6 +171,7 @@ ClusterView Node::Impl::view() const
 {
     ClusterView view{
         m_node.state.clusterId, m_node.state.node, m_node.readiness, m_node.detail, {}};
+    view.hasStandIn = m_requests.standIn(m_now.monoMs) != nullptr;
     const qint64 runsMs = m_now.monoMs - m_started.monoMs - m_node.config.purgeDelayMs;
     const std::set<NodeId> purgeHolders = m_purger.watermark().holders(
         m_node.members, m_node.state.watermark,

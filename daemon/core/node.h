@@ -49,7 +49,7 @@ struct NodeConfig
 /// - **A dead node** is noticed by its silence: FailureDetector. The others learn of it by gossip:
 ///   Dissemination. It stays a member until an operator has it forgotten, or an empty node with
 ///   its address or name takes its place. After a restart it first
-///   catches up: CatchUp. Until then it refuses writes, and asks other members to answer reads.
+///   catches up: CatchUp. Until then it lets other members answer reads and coordinate writes.
 /// - **A deleted key** leaves a tombstone, which is purged once no member can bring the value back:
 ///   PurgeWatermark.
 ///

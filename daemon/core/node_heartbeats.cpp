@@ -32,7 +32,8 @@ std::optional<qint64> roundTripOf(const Heartbeat &heartbeat, qint64 nowMs)
 void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
 {
     m_isViewDirty |= link.last.isReceiverBehind != heartbeat.isReceiverBehind ||
-                     link.last.problems != heartbeat.problems;
+                     link.last.problems != heartbeat.problems ||
+                     link.last.caughtUp != heartbeat.caughtUp;
     link.last = heartbeat;
     if (!m_node.links.isStranger(link.theirs->node))
         m_purger.heard(link.theirs->node, heartbeat.holdings);

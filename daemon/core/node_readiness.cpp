@@ -143,8 +143,8 @@ void Node::Impl::logDamage()
 {
     warn(
         "its data file was damaged or cut or is an older one, or another process has gone on under "
-        "its id, so that it may lack what was acknowledged; it answers no reads from it and takes "
-        "no writes until it has been compared with the other members");
+        "its id, so that it may lack what was acknowledged; it lets the other members answer "
+        "until it has been compared with them");
 }
 
 void Node::Impl::setReadiness(Readiness readiness, const QByteArray &detail)

@@ -95,6 +95,11 @@ ReadOutcome refusalOf(const ReadRequest &, const QByteArray &why)
     return {.status = ReadOutcome::Status::NotReady, .detail = why};
 }
 
+std::vector<ReadOutcome> refusalOf(const ReadGroup &group, const QByteArray &why)
+{
+    return std::vector(group.keys.size(), refusalOf(ReadRequest(), why));
+}
+
 ListingOutcome refusalOf(const ListingRequest &, const QByteArray &why)
 {
     return {{}, why};

@@ -188,6 +188,16 @@ struct ReadOutcome
     bool operator==(const ReadOutcome &) const = default;
 };
 
+/// Reads of several keys, each like a ReadRequest. Once the values have limits::kBatchBytesMax, or
+/// the time is up, the remaining keys get NotReady. There must be at least one key.
+struct ReadGroup
+{
+    using Outcome = std::vector<ReadOutcome>; ///< In the order of the keys.
+    std::vector<QByteArray> keys = {};
+    ReadConcern concern = {};
+    int timeoutMs = 3000;
+};
+
 /// A page of keys that another member has to list, because this node is not caught up.
 struct ListingRequest
 {
@@ -242,14 +252,15 @@ struct OperatorOutcome
 /// Every kind of request, each in the form `Form<Request>`. A new operation needs a request with
 /// its Outcome above, a line here, and a handler in core::Node.
 template <template <typename> typename Form, typename... Others>
-using ForEachRequest =
-    std::variant<Others..., Form<WriteRequest>, Form<WriteGroup>, Form<ReadRequest>,
-                 Form<ListingRequest>, Form<ReplicaQuestion>, Form<OperatorRequest>>;
+using ForEachRequest = std::variant<Others..., Form<WriteRequest>, Form<WriteGroup>,
+                                    Form<ReadRequest>, Form<ReadGroup>, Form<ListingRequest>,
+                                    Form<ReplicaQuestion>, Form<OperatorRequest>>;
 
 /// Each returns the outcome of a request that this node does not accept now. \a why is for people.
 WriteOutcome refusalOf(const WriteRequest &request, const QByteArray &why);
 std::vector<WriteOutcome> refusalOf(const WriteGroup &group, const QByteArray &why);
 ReadOutcome refusalOf(const ReadRequest &request, const QByteArray &why);
+std::vector<ReadOutcome> refusalOf(const ReadGroup &group, const QByteArray &why);
 ListingOutcome refusalOf(const ListingRequest &request, const QByteArray &why);
 std::vector<ReplicaView> refusalOf(const ReplicaQuestion &question, const QByteArray &why);
 OperatorOutcome refusalOf(const OperatorRequest &request, const QByteArray &why);

@@ -39,6 +39,25 @@ struct Job
     Answer answer = {};
 };
 
+/// Returns the function that answers the client of \a request.
+template <typename Request>
+auto answerTo(RequestId request)
+{
+    return [request](typename Request::Outcome outcome, const Turn &later) {
+        later.answer<Request>(request, std::move(outcome));
+    };
+}
+
+/// Returns a group of one write. \a answer takes the outcome of that write.
+Job<WriteGroup> groupOf(WriteRequest write, auto answer)
+{
+    Job<WriteGroup> group{{}, [answer](auto all, const Turn &later) mutable {
+                              answer(std::move(all.front()), later);
+                          }};
+    group.what.writes.push_back(std::move(write));
+    return group;
+}
+
 /// Joins lambdas to a table for std::visit().
 template <typename... Case>
 struct Cases : Case...

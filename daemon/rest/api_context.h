@@ -59,6 +59,15 @@ struct Pending
     std::function<HttpReply(const typename Request::Outcome &)> toReply = {};
 };
 
+/// The gets of a batch. Its writes may follow.
+template <>
+struct Pending<core::ReadGroup>
+{
+    using Next = std::variant<HttpReply, Pending<core::WriteGroup>>;
+    core::ReadGroup request = {};
+    std::function<Next(const core::ReadGroup::Outcome &)> toReply = {};
+};
+
 /// An endless stream of changes.
 struct PendingWatch
 {

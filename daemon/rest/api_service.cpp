@@ -59,10 +59,10 @@ void ApiService::serve(const Route *route)
         m_watches.watch(*watch, *client);
         // nginx would otherwise hold back events until they fill a buffer.
         answer(client, trace,
-               {200,
-                "text/event-stream",
-                {},
-                {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}});
+               HttpReply{200,
+                         "text/event-stream",
+                         {},
+                         {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}});
         return;
     }
     if (auto *backup = std::get_if<PendingBackup>(&made)) {
@@ -112,6 +112,15 @@ void ApiService::answer(http::Connection *client, const RequestTrace &trace, Htt
     if (!trace.audit.isEmpty() && status != 403) // The connection logs refusals.
         http::AuditLog::operated(trace.audit, status);
     m_log.answered(trace, status, m_door.nowUs());
+}
+
+void ApiService::answer(http::Connection *client, const RequestTrace &trace,
+                        Pending<core::ReadGroup>::Next next)
+{
+    if (auto *const reply = std::get_if<HttpReply>(&next))
+        answer(client, trace, std::move(*reply));
+    else if (client) // If it has left, it may have written these keys again elsewhere.
+        submit(std::get<Pending<core::WriteGroup>>(std::move(next)), *client, trace);
 }
 
 } // namespace dynakv::rest

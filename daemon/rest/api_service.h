@@ -34,6 +34,8 @@ private:
     void submit(Pending<Request> pending, http::Connection &client, RequestTrace trace);
     /// \a client is null if it has left.
     void answer(http::Connection *client, const RequestTrace &trace, HttpReply reply);
+    void answer(http::Connection *client, const RequestTrace &trace,
+                Pending<core::ReadGroup>::Next next);
 
     const ApiContext m_context;
     http::FrontDoor &m_door;

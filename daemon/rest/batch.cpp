@@ -85,29 +85,12 @@ BatchLine checked(BatchLine line, const security::Rights &rights)
     return line;
 }
 
-/// Returns why gets cannot be answered from the table of this node, if there is a reason.
-std::optional<Failure> faultOfGets(const Query &query, const ApiContext &context)
-{
-    if (!query.value("r") && context.settings.readConcern != core::ReadConcern{})
-        return Failure{409, "conflict",
-                       "A batch reads only this node, but --read-replicas asks for more. Use GET, "
-                       "or add r=1."};
-    if (context.coordinator.clusterView()->isBehind)
-        return Failure{503, "catching_up",
-                       "This node lacks recent writes. Use GET, or another node."};
-    return std::nullopt;
-}
-
 void addLines(Batch &batch, QByteArrayView body, qsizetype valueBytesMax,
-              const security::Rights &rights, const std::optional<Failure> &getFault)
+              const security::Rights &rights)
 {
     while (!body.isEmpty()) {
         const qsizetype end = body.indexOf('\n');
-        BatchLine line =
-            checked(parseBatchLine(end < 0 ? body : body.first(end), valueBytesMax), rights);
-        if (!line.fault && line.op == BatchLine::Op::Get)
-            line.fault = getFault;
-        batch.add(std::move(line));
+        batch.add(checked(parseBatchLine(end < 0 ? body : body.first(end), valueBytesMax), rights));
         body = end < 0 ? QByteArrayView() : body.sliced(end + 1);
     }
 }
@@ -132,25 +115,66 @@ std::optional<core::WriteOutcome> weakest(const std::vector<core::WriteOutcome> 
     return weakest;
 }
 
+/// Returns the writes of \a batch, whose gets are read. Returns its answer if it has none.
+Pending<core::ReadGroup>::Next writesOf(const std::shared_ptr<Batch> &batch,
+                                        const core::WriteRequest &options,
+                                        const ApiContext &context)
+{
+    if (!batch->hasWrites())
+        return linesReply(batch->answer({}, core::Readiness::Ready));
+    return Pending<core::WriteGroup>{
+        {batch->takeWrites(options)},
+        [batch, &coordinator = context.coordinator](const auto &outcomes) {
+            HttpReply reply =
+                linesReply(batch->answer(outcomes, coordinator.clusterView()->readiness));
+            if (const auto held = weakest(outcomes))
+                addDurability(reply, *held);
+            return reply;
+        }};
+}
+
 } // namespace
 
 void Batch::add(BatchLine line)
 {
     Row row{std::move(line)};
-    if (!row.line.fault && row.line.op == BatchLine::Op::Get) {
+    if (row.isGet()) {
         linkWrites();
         if (const auto last = m_lastWrite.find(row.line.key); last != m_lastWrite.end())
             row.previous = last->second;
-        row.found = m_read(row.line.key);
-        m_readBytes += row.found ? row.found->value.size() : 0;
-        if (m_readBytes > base::limits::kBatchBytesMax) {
-            row.found.reset();
-            row.line.fault = tooMuch();
-        }
     } else if (!row.line.fault) {
         row.write = m_writeCount++;
     }
     m_rows.push_back(std::move(row));
+}
+
+std::vector<QByteArray> Batch::keysToRead() const
+{
+    std::vector<QByteArray> keys;
+    for (const Row &row : m_rows) {
+        if (row.isGet())
+            keys.push_back(row.line.key);
+    }
+    return keys;
+}
+
+void Batch::readAll(const std::function<core::ReadOutcome(const QByteArray &)> &read, qint64 wallMs)
+{
+    qsizetype bytes = 0;
+    for (Row &row : m_rows) {
+        if (!row.isGet())
+            continue;
+        core::ReadOutcome outcome = read(row.line.key);
+        bytes += outcome.record ? outcome.record->value.size() : 0;
+        if (bytes > base::limits::kBatchBytesMax)
+            row.line.fault = tooMuch();
+        else if (outcome.status == core::ReadOutcome::Status::NotReady)
+            row.line.fault = Failure{503, "overload", outcome.detail};
+        else if (outcome.status != core::ReadOutcome::Status::Done)
+            row.line.fault = Failure{503, "too_few_replicas", outcome.detail};
+        else if (outcome.record && outcome.record->isLive(outcome.isSettled ? 0 : wallMs))
+            row.found = std::move(outcome.record);
+    }
 }
 
 void Batch::linkWrites()
@@ -200,8 +224,7 @@ QByteArray Batch::answer(const std::vector<core::WriteOutcome> &outcomes,
     for (const Row &row : m_rows) {
         const qsizetype before = json.size();
         appendRow(json, row, outcomes, readiness);
-        const bool isRead = row.line.op == BatchLine::Op::Get && !row.line.fault;
-        if (isRead && json.size() > base::limits::kBatchBytesMax) {
+        if (row.isGet() && json.size() > base::limits::kBatchBytesMax) {
             json.truncate(before);
             appendFault(json, row.line.key, tooMuch());
         }
@@ -270,35 +293,34 @@ void Batch::appendRead(QByteArray &json, const Row &row,
 
 Answer postBatch(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
-    if (query.value("r").value_or("1") != "1")
-        return problemReply(400, "bad_parameter",
-                            "A batch reads only this node, so 'r' must be 1.");
+    const auto concern = readConcernOf(query, context);
+    if (!concern)
+        return problemReply(400, "bad_parameter", concern.error().message);
     if (auto refused = refusedLines(request))
         return *std::move(refused);
     core::WriteRequest options;
     if (auto refused = readWriteOptions(query, context, options))
         return *std::move(refused);
-    if (auto refused = refusedUntilCaughtUp(context))
+    const auto view = context.coordinator.clusterView();
+    if (auto refused = view->hasStandIn ? std::nullopt : refusedUntilCaughtUp(context))
         return *std::move(refused);
 
-    const auto batch = std::make_shared<Batch>(
-        [&table = context.table, wallMs = context.wallMs()](const QByteArray &key) {
-            auto record = table.find(key);
-            return record && record->isLive(wallMs) ? std::move(record) : std::nullopt;
-        });
-    addLines(*batch, request.body, context.settings.valueBytesMax, *request.rights,
-             faultOfGets(query, context));
-    if (!batch->hasWrites())
-        return linesReply(batch->answer({}, core::Readiness::Ready));
-    return Pending<core::WriteGroup>{
-        {batch->takeWrites(options)},
-        [batch, &coordinator = context.coordinator](const auto &outcomes) {
-            HttpReply reply =
-                linesReply(batch->answer(outcomes, coordinator.clusterView()->readiness));
-            if (const auto held = weakest(outcomes))
-                addDurability(reply, *held);
-            return reply;
-        }};
+    const auto batch = std::make_shared<Batch>();
+    addLines(*batch, request.body, context.settings.valueBytesMax, *request.rights);
+    const bool asksOthers = mustAskOthers(*view) || *concern != core::ReadConcern{};
+    if (auto keys = asksOthers ? batch->keysToRead() : std::vector<QByteArray>(); !keys.empty()) {
+        const auto then = [batch, options, &context](const core::ReadGroup::Outcome &outcomes) {
+            auto next = outcomes.begin();
+            batch->readAll([&next](const QByteArray &) { return *next++; }, context.wallMs());
+            return writesOf(batch, options, context);
+        };
+        return Pending<core::ReadGroup>{{std::move(keys), *concern, options.timeoutMs}, then};
+    }
+    const auto readHere = [&context](const QByteArray &key) {
+        return core::ReadOutcome{.record = context.table.find(key)};
+    };
+    batch->readAll(readHere, context.wallMs());
+    return std::visit([](auto next) -> Answer { return next; }, writesOf(batch, options, context));
 }
 
 } // namespace dynakv::rest

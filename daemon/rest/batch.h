@@ -14,21 +14,18 @@
 
 namespace dynakv::rest {
 
-/// The lines of one batch, from the request to the answer. All writes go to the coordinator as one
-/// group. A get is read when it is added. If an earlier line writes the same key, the get shows the
-/// result of that write instead, once its outcome is known.
+/// The lines of one batch, from the request to the answer. First the gets are read. Then all writes
+/// go to the coordinator as one group. If an earlier line writes the key of a get, the get shows
+/// the result of that write instead.
 class Batch
 {
 public:
-    using Read = std::function<std::optional<core::Record>(const QByteArray &key)>;
-
-    /// \a read returns the live record of a key.
-    explicit Batch(Read read)
-        : m_read(std::move(read))
-    {
-    }
-
     void add(BatchLine line);
+    /// Returns the keys of the gets, in the order of their lines.
+    [[nodiscard]] std::vector<QByteArray> keysToRead() const;
+    /// Calls \a read for the same keys, in the same order. \a wallMs decides what has expired.
+    void readAll(const std::function<core::ReadOutcome(const QByteArray &key)> &read,
+                 qint64 wallMs);
     /// Returns the writes in the order of their lines, with \a options. Call it once.
     std::vector<core::WriteRequest> takeWrites(const core::WriteRequest &options);
     [[nodiscard]] bool hasWrites() const { return m_writeCount != 0; }
@@ -44,7 +41,9 @@ private:
         BatchLine line = {};
         std::size_t write = kNone;              ///< Index among the writes.
         std::size_t previous = kNone;           ///< Row of the previous write to this key.
-        std::optional<core::Record> found = {}; ///< The record that a get found in the table.
+        std::optional<core::Record> found = {}; ///< The record that a get found.
+
+        [[nodiscard]] bool isGet() const { return !line.fault && line.op == BatchLine::Op::Get; }
     };
 
     void linkWrites();
@@ -55,13 +54,11 @@ private:
                     const std::vector<core::WriteOutcome> &outcomes,
                     core::Readiness readiness) const;
 
-    Read m_read;
     std::vector<Row> m_rows;
     std::size_t m_writeCount = 0;
     /// The last row that writes each key. It is only filled for batches with a get.
     std::map<QByteArray, std::size_t> m_lastWrite;
     std::size_t m_linked = 0;
-    qsizetype m_readBytes = 0;
 };
 
 } // namespace dynakv::rest

@@ -38,12 +38,9 @@ base::Result<KeyRead> readOptionsFrom(const HttpRequest &request, const Query &q
     const auto timeoutMs = timeoutMsOf(query);
     if (!timeoutMs)
         return timeoutMs.error();
-    base::Result<core::ReadConcern> concern = context.settings.readConcern;
-    if (const auto text = query.value("r"))
-        concern = checkedConcern(core::parseReadConcern(*text), "quorum, all",
-                                 *context.coordinator.clusterView());
+    const auto concern = readConcernOf(query, context);
     if (!concern)
-        return {concern.error().code, "The parameter 'r' " + concern.error().message};
+        return concern.error();
     KeyRead read{{{}, *concern, {}, *timeoutMs}, {*raw, *meta}};
     if (!request.atLeast.isEmpty()) {
         read.request.atLeast = core::parseVersion(request.atLeast);

@@ -109,7 +109,8 @@ QJsonObject about(const storage::FileStatus &file)
 HttpReply startPage(const HttpRequest &request, const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();
-    const bool isReady = view->takesWrites() && view->readRefusal() == nullptr;
+    const bool isReady = view->readiness == core::Readiness::Ready && view->takesWrites() &&
+                         view->readRefusal() == nullptr;
     QByteArray page =
         "<!doctype html><html lang=en><title>DynaKV</title>"
         "<meta name=viewport content='width=device-width'>"

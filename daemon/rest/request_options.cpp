@@ -124,9 +124,11 @@ bool hasWeakMatch(const HttpRequest &request)
     return request.ifMatch && request.ifMatch->contains("W/\"");
 }
 
-base::Result<core::WriteConcern> checkedConcern(const std::optional<core::WriteConcern> &concern,
-                                                const QByteArray &words,
-                                                const core::ClusterView &view)
+/// Returns \a concern if there are enough members. The error message is the end of a sentence that
+/// begins with the name of the parameter. \a words lists its valid words, for that message.
+static base::Result<core::WriteConcern>
+checkedConcern(const std::optional<core::WriteConcern> &concern, const QByteArray &words,
+               const core::ClusterView &view)
 {
     if (!concern || concern->count > limits::kMembersMax)
         return {base::ErrorCode::Invalid, "must be " + words + " or a number of replicas from 1."};
@@ -139,6 +141,18 @@ base::Result<core::WriteConcern> checkedConcern(const std::optional<core::WriteC
                 "asks for more replicas than the " + QByteArray::number(replicas) + " there are."};
     }
     return *concern;
+}
+
+base::Result<core::ReadConcern> readConcernOf(const Query &query, const ApiContext &context)
+{
+    const auto text = query.value("r");
+    if (!text)
+        return context.settings.readConcern;
+    const auto concern = checkedConcern(core::parseReadConcern(*text), "quorum, all",
+                                        *context.coordinator.clusterView());
+    if (!concern)
+        return {concern.error().code, "The parameter 'r' " + concern.error().message};
+    return concern;
 }
 
 base::Result<int> timeoutMsOf(const Query &query)

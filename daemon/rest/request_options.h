@@ -22,11 +22,8 @@ inline constexpr const char *kWeakMatch =
     "If-Match has a weak tag (W/), which never matches. Proxies that compress answers make tags "
     "weak. Send it without W/.";
 
-/// Returns \a concern if there are enough members. The error message is the end of a sentence that
-/// begins with the name of the parameter. \a words lists its valid words, for that message.
-base::Result<core::WriteConcern> checkedConcern(const std::optional<core::WriteConcern> &concern,
-                                                const QByteArray &words,
-                                                const core::ClusterView &view);
+/// Reads `r`.
+base::Result<core::ReadConcern> readConcernOf(const Query &query, const ApiContext &context);
 base::Result<int> timeoutMsOf(const Query &query);
 /// Reads `w`, `durability` and `timeout` into \a write.
 std::optional<HttpReply> readWriteOptions(const Query &query, const ApiContext &context,

@@ -28,7 +28,8 @@ namespace dynakv::core {
 /// - *in N*: quorums are made of these members, see isReplica().
 /// - *acks*: its copy of a write counts towards `w`, see isCounted().
 /// - *reads*: it answers from its own table, unless it is behind (ClusterView::isBehind).
-/// - *writes*: it takes the writes of its clients, unless Health finds a full disk or the like.
+/// - *writes*: it coordinates the writes of its clients, unless Health finds a full disk or the
+///   like. A member that joins or catches up forwards them.
 ///
 /// Other members call a silent member Suspect or Down. That changes none of the four columns.
 /// A member is New or Entering until PersistedState::caughtUpOnce is set, and Lacking while

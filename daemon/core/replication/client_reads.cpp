@@ -3,23 +3,66 @@
 
 #include <algorithm>
 #include <limits>
+#include <memory>
 #include <tuple>
 
 /// Reads that this node's own table must not answer: other members are asked.
 namespace dynakv::core {
 
-/// A strong read whose record could not be settled, or has expired, goes on at the home of its key.
-void ClientRequests::handle(const Asked<ReadRequest> &read, const Turn &turn)
+void ClientRequests::handle(const Asked<ReadRequest> &asked, const Turn &turn)
 {
-    const auto then = [this, request = read.request](const Found &found, const Turn &later) {
+    read({asked.what, answerTo<ReadRequest>(asked.request)}, turn);
+}
+
+/// A strong read whose record could not be settled, or has expired, goes on at the home of its key.
+void ClientRequests::read(Job<ReadRequest> job, const Turn &turn)
+{
+    const auto then = [this, answer = std::move(job.answer)](Found found, const Turn &later) {
         const ReadOutcome &outcome = found.outcome;
         if (outcome.record && isStrong(found.read.concern, outcome.replicas) &&
             (!outcome.isSettled || outcome.record->isExpired(later.wallMs())))
-            settleAt(homeOf(found.read.key, later.now.monoMs), request, found, later);
+            settleAt(homeOf(found.read.key, later.now.monoMs), answer, found, later);
         else
-            later.answer<ReadRequest>(request, outcome);
+            answer(std::move(found.outcome), later);
     };
-    ask({read.what, then}, turn);
+    ask({std::move(job.what), then}, turn);
+}
+
+/// A ReadGroup that is under way.
+struct ClientRequests::Reads : Asked<ReadGroup>
+{
+    qint64 deadlineMs = 0;
+    ReadGroup::Outcome outcomes = {};
+    std::size_t begun = 0;
+    std::size_t ended = 0;
+    qsizetype bytes = 0;
+};
+
+void ClientRequests::handle(Asked<ReadGroup> &group, const Turn &turn)
+{
+    auto outcomes = core::refusalOf(group.what, "there was no time left for this key");
+    const qint64 deadlineMs = turn.now.monoMs + group.what.timeoutMs;
+    readNext(std::make_shared<Reads>(Reads{std::move(group), deadlineMs, std::move(outcomes)}),
+             turn);
+}
+
+void ClientRequests::readNext(const std::shared_ptr<Reads> &reads, const Turn &turn)
+{
+    constexpr std::size_t kAtOnce = 64; // Limits the values in memory.
+    const auto leftMs = static_cast<int>(reads->deadlineMs - turn.now.monoMs);
+    while (reads->begun < std::min(reads->what.keys.size(), reads->ended + kAtOnce) && leftMs > 0 &&
+           reads->bytes <= base::limits::kBatchBytesMax) {
+        const std::size_t place = reads->begun++;
+        const auto then = [this, reads, place](ReadOutcome outcome, const Turn &later) {
+            reads->bytes += outcome.record ? outcome.record->value.size() : 0;
+            reads->outcomes[place] = std::move(outcome);
+            ++reads->ended;
+            readNext(reads, later);
+        };
+        read({{reads->what.keys[place], reads->what.concern, {}, leftMs}, then}, turn);
+    }
+    if (reads->ended == reads->begun)
+        turn.answer<ReadGroup>(reads->request, std::move(reads->outcomes));
 }
 
 void ClientRequests::ask(ReadJob read, const Turn &turn)
@@ -43,7 +86,8 @@ void ClientRequests::ask(ReadJob read, const Turn &turn)
 
 /// Sends \a home a write whose condition never holds. The home settles the record of the read
 /// before it refuses that write. If it has settled another record, the read begins again.
-void ClientRequests::settleAt(NodeId home, RequestId request, Found found, const Turn &turn)
+void ClientRequests::settleAt(NodeId home, Job<ReadRequest>::Answer answer, Found found,
+                              const Turn &turn)
 {
     const Link *const link = linkTowards(home, turn.now.monoMs);
     const bool isForwarded = link != nullptr;
@@ -56,36 +100,43 @@ void ClientRequests::settleAt(NodeId home, RequestId request, Found found, const
         ReadOutcome &outcome = found.outcome;
         const bool isDecided = verdict.status == WriteOutcome::Status::ConditionFailed;
         if (!isDecided && isForwarded)
-            return settleAt(m_node.state.node, request, found, later);
+            return settleAt(m_node.state.node, answer, found, later);
         outcome.isSettled = isDecided && verdict.version == outcome.record->version;
         found.read.timeoutMs = static_cast<int>(found.deadlineMs - later.now.monoMs);
         if (isDecided && !outcome.isSettled && found.read.timeoutMs > 0)
-            return handle(Asked<ReadRequest>{request, found.read}, later);
+            return read({found.read, answer}, later);
         if (!outcome.isSettled) {
             outcome.status = ReadOutcome::Status::TooFewReplicas;
             outcome.detail = isDecided ? "the key changed too often" : verdict.detail;
             outcome.record.reset();
         }
-        later.answer<ReadRequest>(request, outcome);
+        answer(outcome, later);
     };
-    judgeAt(home, link, {std::move(probe), then}, false, turn);
+    judgeAt(home, link, groupOf(std::move(probe), then), false, turn);
 }
 
 void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &turn)
 {
-    // The nearest member first, but last those that refuse writes: they may lack some.
-    std::vector<std::tuple<bool, double, LinkId>> best;
+    std::deque<LinkId> links;
+    for (const Link *const link : servingLinks())
+        links.push_back(link->id);
+    m_listings.list(listing, std::move(links), turn);
+}
+
+/// Returns the links to members that are caught up. The nearest comes first, but those that refuse
+/// writes come last: they may lack some.
+std::vector<const Link *> ClientRequests::servingLinks() const
+{
+    std::vector<const Link *> links;
     for (const auto &[peer, link] : m_node.links.byPeer()) {
         if (link->last.caughtUp)
-            best.emplace_back((link->last.problems & kRefusesWrites) != 0,
-                              link->rttMs.value_or(std::numeric_limits<double>::infinity()),
-                              link->id);
+            links.push_back(link);
     }
-    std::sort(best.begin(), best.end());
-    std::deque<LinkId> links;
-    for (const auto &[refusesWrites, rttMs, id] : best)
-        links.push_back(id);
-    m_listings.list(listing, std::move(links), turn);
+    std::ranges::sort(links, {}, [](const Link *link) {
+        return std::tuple((link->last.problems & kRefusesWrites) != 0,
+                          link->rttMs.value_or(std::numeric_limits<double>::infinity()), link->id);
+    });
+    return links;
 }
 
 /// Returns whether the peer answers from its own table. Its gossip says so before its next

@@ -9,6 +9,8 @@
 #include "daemon/core/replication/listing_reader.h"
 #include "daemon/core/replication/replica_inquiry.h"
 
+#include <memory>
+
 namespace dynakv::core {
 
 /// Handles what clients ask, here and at other nodes: all writes, and the reads and listings that
@@ -17,7 +19,7 @@ namespace dynakv::core {
 ///
 /// Replicator coordinates a write without a condition at the node that was asked. A conditional
 /// write is forwarded to the home of its key. That node judges the conditional writes of the key
-/// one after the other (ConditionJudge).
+/// one after the other (ConditionJudge). A node that joins or catches up forwards all writes.
 ///
 /// The sources are client_writes.cpp and client_reads.cpp.
 class ClientRequests final : Part
@@ -27,12 +29,16 @@ public:
 
     void handle(Asked<WriteRequest> &asked, const Turn &turn);
     void handle(Asked<WriteGroup> &group, const Turn &turn);
-    void handle(const Asked<ReadRequest> &read, const Turn &turn);
+    void handle(const Asked<ReadRequest> &asked, const Turn &turn);
+    void handle(Asked<ReadGroup> &group, const Turn &turn);
     void handle(const Asked<ListingRequest> &listing, const Turn &turn);
     void handle(const Asked<ReplicaQuestion> &asked, const Turn &turn)
     {
         m_inquiry.ask(asked, turn);
     }
+    /// Reads a key for a client or for another part. A strong read deletes a value that has
+    /// expired.
+    void read(Job<ReadRequest> job, const Turn &turn);
     /// Passes \a message to the parts that handle it. Ignores messages of membership and repair.
     void receive(const Link &link, const Message &message, const Turn &turn);
 
@@ -61,6 +67,9 @@ public:
     [[nodiscard]] bool isBehind(qint64 nowMs) const;
     /// Whether this node is behind and has no steady link to a member that could answer for it.
     [[nodiscard]] bool failsReads(qint64 nowMs) const;
+    /// Returns the link to the member that takes the writes of this node's clients while this node
+    /// joins or catches up. Null: there is none, or none is needed.
+    [[nodiscard]] const Link *standIn(qint64 nowMs) const;
     /// Returns why this node's clock is too wrong for writes. Empty: it is not.
     [[nodiscard]] QByteArray clockFault() const;
     /// Returns how many members that count can store a write now, this node included.
@@ -72,13 +81,19 @@ public:
     }
 
 private:
+    struct Reads;
+
+    void admit(Job<WriteGroup> group, const Turn &turn);
+    void distribute(Job<WriteGroup> group, const Turn &turn);
     void write(Job<WriteGroup> group, const Turn &turn);
     void coordinate(Job<WriteGroup> group, const Turn &turn);
-    void judge(Job<WriteRequest> write, bool mayReturn, const Turn &turn);
-    void judgeAt(NodeId home, const Link *link, Job<WriteRequest> write, bool mayReturn,
+    void judge(Job<WriteGroup> write, bool mayReturn, const Turn &turn);
+    void judgeAt(NodeId home, const Link *link, Job<WriteGroup> write, bool mayReturn,
                  const Turn &turn);
     void ask(ReadJob read, const Turn &turn);
-    void settleAt(NodeId home, RequestId request, Found found, const Turn &turn);
+    void readNext(const std::shared_ptr<Reads> &reads, const Turn &turn);
+    void settleAt(NodeId home, Job<ReadRequest>::Answer answer, Found found, const Turn &turn);
+    [[nodiscard]] std::vector<const Link *> servingLinks() const;
     [[nodiscard]] static bool isJudged(const WriteRequest &write);
     [[nodiscard]] NodeId homeOf(QByteArrayView key, qint64 nowMs) const;
     [[nodiscard]] bool hasBadLine(NodeId member, qint64 nowMs) const;

@@ -21,33 +21,47 @@ ClientRequests::ClientRequests(NodeContext &node, const ClusterMemory &clusterMe
 {
 }
 
-/// Writes without a condition are coordinated here. A conditional write goes to the home of its
-/// key, which judges the conditional writes of that key one after the other.
 void ClientRequests::handle(Asked<WriteRequest> &asked, const Turn &turn)
 {
-    const auto answer = [request = asked.request](WriteOutcome outcome, const Turn &later) {
-        later.answer<WriteRequest>(request, std::move(outcome));
-    };
-    if (isJudged(asked.what))
-        return judge({std::move(asked.what), answer}, true, turn);
-    Job<WriteGroup> group{{},
-                          [answer](auto all, auto &later) { answer(std::move(all[0]), later); }};
-    group.what.writes.push_back(std::move(asked.what));
-    write(std::move(group), turn);
+    admit(groupOf(std::move(asked.what), answerTo<WriteRequest>(asked.request)), turn);
 }
 
-/// Conditional writes of a group are judged one by one. Writes of the same key keep their order, so
-/// none of them may come back from its home.
 void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
 {
-    const auto answer = [request = group.request](WriteGroup::Outcome all, const Turn &later) {
-        later.answer<WriteGroup>(request, std::move(all));
-    };
+    admit({std::move(group.what), answerTo<WriteGroup>(group.request)}, turn);
+}
+
+void ClientRequests::admit(Job<WriteGroup> group, const Turn &turn)
+{
+    if (const Link *const link = standIn(turn.now.monoMs))
+        m_forwarder.forward(std::move(group), 0, link->id, false, turn);
+    else
+        distribute(std::move(group), turn);
+}
+
+const Link *ClientRequests::standIn(qint64 nowMs) const
+{
+    const bool isComing =
+        m_node.readiness == Readiness::Joining || m_node.readiness == Readiness::CatchingUp;
+    if (!isComing || nowMs < m_awakeMs || (m_node.problems & kRefusesWrites) != 0)
+        return nullptr;
+    for (const Link *const link : servingLinks()) {
+        if (m_node.detector.isOnTime(link->theirs->node, nowMs))
+            return link;
+    }
+    return nullptr;
+}
+
+/// Writes without a condition are coordinated here. Each conditional write goes to the home of its
+/// key. Writes of the same key keep their order, so in a group none may come back from its home.
+void ClientRequests::distribute(Job<WriteGroup> group, const Turn &turn)
+{
     if (std::ranges::none_of(group.what.writes, isJudged))
-        return write({std::move(group.what), answer}, turn);
+        return write(std::move(group), turn);
     const std::size_t count = group.what.writes.size();
     const auto all = std::make_shared<std::pair<std::size_t, WriteGroup::Outcome>>(count, count);
-    const auto gather = [all, answer](std::size_t place, WriteOutcome outcome, const Turn &later) {
+    const auto gather = [all, answer = group.answer](std::size_t place, WriteOutcome outcome,
+                                                     const Turn &later) {
         auto &[missing, outcomes] = *all;
         outcomes[place] = std::move(outcome);
         if (--missing == 0)
@@ -57,7 +71,7 @@ void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
     std::vector<std::size_t> places;
     for (std::size_t place = 0; place < count; ++place) {
         if (WriteRequest &each = group.what.writes[place]; isJudged(each)) {
-            judge({std::move(each), std::bind_front(gather, place)}, false, turn);
+            judge(groupOf(std::move(each), std::bind_front(gather, place)), count == 1, turn);
         } else {
             plain.writes.push_back(std::move(each));
             places.push_back(place);
@@ -73,7 +87,7 @@ void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
 
 bool ClientRequests::isJudged(const WriteRequest &write)
 {
-    return write.isForHome || !write.condition.isEmpty();
+    return write.isForHome || write.keepsValue || !write.condition.isEmpty();
 }
 
 /// A strong write first waits for the clocks of a majority, see proceed().
@@ -167,24 +181,28 @@ const Link *ClientRequests::linkTowards(NodeId member, qint64 nowMs) const
 }
 
 /// Sends \a write to the home of its key. See Forwarder::receive() for \a mayReturn.
-void ClientRequests::judge(Job<WriteRequest> write, bool mayReturn, const Turn &turn)
+void ClientRequests::judge(Job<WriteGroup> write, bool mayReturn, const Turn &turn)
 {
     const NodeId home = m_node.readiness == Readiness::Ready
-                            ? homeOf(write.what.key, turn.now.monoMs)
+                            ? homeOf(write.what.writes.front().key, turn.now.monoMs)
                             : m_node.state.node;
     judgeAt(home, linkTowards(home, turn.now.monoMs), std::move(write), mayReturn, turn);
 }
 
 /// Sends \a write over \a link, on its way to \a home. Without a link, this node judges it.
-void ClientRequests::judgeAt(NodeId home, const Link *link, Job<WriteRequest> write, bool mayReturn,
+void ClientRequests::judgeAt(NodeId home, const Link *link, Job<WriteGroup> write, bool mayReturn,
                              const Turn &turn)
 {
+    WriteRequest &asked = write.what.writes.front();
     if (link != nullptr && m_node.members.find(home) != nullptr && turn.now.monoMs >= m_awakeMs) {
         m_forwarder.forward(std::move(write), home, link->id, mayReturn, turn);
-    } else if (auto refused = refusalOf(write.what.concern, true, turn)) {
-        write.answer(*std::move(refused), turn);
+    } else if (auto refused = refusalOf(asked.concern, true, turn)) {
+        write.answer({*std::move(refused)}, turn);
     } else {
-        m_judge.add(std::move(write), turn);
+        const auto then = [answer = std::move(write.answer)](auto outcome, const Turn &later) {
+            answer({std::move(outcome)}, later);
+        };
+        m_judge.add({std::move(asked), then}, turn);
     }
 }
 
@@ -198,8 +216,11 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
             m_reader.answered(link.id, ack, turn);
         },
         [&](const ForwardedWrite &sent) {
-            if (auto write = m_forwarder.accept(link.id, sent, turn))
-                judgeAt(sent.home, m_node.links.to(sent.home), *std::move(write), false, turn);
+            auto group = m_forwarder.accept(link.id, sent, turn);
+            if (group && sent.home == 0)
+                distribute(*std::move(group), turn);
+            else if (group)
+                judgeAt(sent.home, m_node.links.to(sent.home), *std::move(group), false, turn);
         },
         [&](const ForwardedOutcome &outcome) {
             if (auto refused = m_forwarder.receive(link.id, outcome, turn))

@@ -9,84 +9,119 @@ using Status = WriteOutcome::Status;
 
 /// Limit for the writes of peers. Each counts with kOverheadBytes more, which limits their number.
 constexpr qsizetype kIncomingBytesMax = qsizetype{64} << 20;
-constexpr qsizetype kOverheadBytes = 4096;
-/// Time for the home's answer to arrive, beyond the time-out of the write.
+constexpr qsizetype kOverheadBytes = 1024;
+/// Time for the coordinator's answer to arrive, beyond the time-out of the write.
 constexpr qint64 kReturnMs = 250;
 
 } // namespace
 
-void Forwarder::forward(Job<WriteRequest> write, NodeId home, LinkId link, bool mayReturn,
+void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool mayReturn,
                         const Turn &turn)
 {
-    const qint64 deadlineMs = turn.now.monoMs + write.what.timeoutMs + kReturnMs;
+    WriteRequest &first = group.what.writes.front();
+    const qint64 deadlineMs = turn.now.monoMs + first.timeoutMs + kReturnMs;
     constexpr quint32 kCannotStore = bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken);
-    Kind &kind = write.what.concern.kind;
+    const bool canStore =
+        (m_node.problems & kCannotStore) == 0 &&
+        (home != 0 || m_node.ownMemory.usedPermille() <= OwnMemory::kFullPermille);
+    // A conditional write needs a majority whatever its concern is.
+    Kind &kind = first.concern.kind;
     const bool needsCopy =
-        (m_node.problems & kCannotStore) == 0 || (kind != Kind::Quorum && kind != Kind::Reachable);
+        canStore || (kind != Kind::Reachable && (kind != Kind::Quorum || home == 0));
     if (!needsCopy)
         kind = Kind::Reachable;
-    turn.send(link, ForwardedWrite{++m_node.ids, write.what, home});
+    turn.send(link,
+              ForwardedWrite{++m_node.ids, group.what.writes, home, m_node.clock.at(turn.now)});
     m_outgoing.emplace(m_node.ids,
-                       Outgoing{std::move(write), link, deadlineMs, mayReturn, needsCopy});
+                       Outgoing{std::move(group), link, deadlineMs, mayReturn, needsCopy});
 }
 
-std::optional<Job<WriteRequest>> Forwarder::receive(LinkId link, const ForwardedOutcome &outcome,
-                                                    const Turn &turn)
+std::optional<Job<WriteGroup>> Forwarder::receive(LinkId link, const ForwardedOutcome &told,
+                                                  const Turn &turn)
 {
-    const auto it = m_outgoing.find(outcome.id);
-    if (it == m_outgoing.end() || it->second.link != link)
+    const auto it = m_outgoing.find(told.id);
+    if (it == m_outgoing.end() || it->second.link != link ||
+        it->second.what.writes.size() != told.outcomes.size())
         return std::nullopt;
-    Outgoing write = std::move(m_outgoing.extract(it).mapped());
-    write.outcome = outcome.outcome;
-    write.what.timeoutMs = static_cast<int>(write.deadlineMs - kReturnMs - turn.now.monoMs);
-    const Status status = write.outcome.status;
+    Outgoing group = std::move(m_outgoing.extract(it).mapped());
+    group.outcomes = told.outcomes;
+    for (const WriteOutcome &outcome : told.outcomes)
+        m_node.clock.observe(outcome.version.clock, turn.now);
+    int &leftMs = group.what.writes.front().timeoutMs;
+    leftMs = static_cast<int>(group.deadlineMs - kReturnMs - turn.now.monoMs);
+    const Status status = group.outcomes.front().status;
     const bool isRefused =
         status == Status::NotReady || status == Status::NoSpace || status == Status::ClockOff;
-    if (isRefused && write.mayReturn && write.what.timeoutMs > 0)
-        return write;
-    if (status == Status::Done && write.needsCopy && !isStored(write))
-        m_done.emplace(QByteArray(write.what.key), std::move(write));
-    else
-        write.answer(write.outcome, turn);
+    if (isRefused && group.mayReturn && leftMs > 0)
+        return group;
+    awaitCopies(std::move(group), turn);
     return std::nullopt;
+}
+
+/// Returns the last key whose write is done, but not stored here. Null: there is none.
+const QByteArray *Forwarder::missingKey(const Outgoing &group) const
+{
+    for (std::size_t i = group.outcomes.size(); group.needsCopy && i-- > 0;) {
+        const QByteArray &key = group.what.writes[i].key;
+        if (group.outcomes[i].status == Status::Done &&
+            m_node.records.stateOf(key, 0).version < group.outcomes[i].version)
+            return &key;
+    }
+    return nullptr;
+}
+
+void Forwarder::awaitCopies(Outgoing group, const Turn &turn)
+{
+    if (const QByteArray *const key = missingKey(group))
+        m_done.emplace(QByteArray(*key), std::move(group));
+    else
+        group.answer(std::move(group.outcomes), turn);
 }
 
 void Forwarder::stored(const Record &record, const Turn &turn)
 {
-    for (auto [at, end] = m_done.equal_range(record.key); at != end;) {
-        if (const auto write = at++; write->second.outcome.version <= record.version) {
-            write->second.answer(write->second.outcome, turn);
-            m_done.erase(write);
-        }
-    }
+    std::vector<Outgoing> waiting;
+    while (auto next = m_done.extract(record.key))
+        waiting.push_back(std::move(next.mapped()));
+    for (Outgoing &group : waiting)
+        awaitCopies(std::move(group), turn);
 }
 
-std::optional<Job<WriteRequest>> Forwarder::accept(LinkId link, const ForwardedWrite &write,
-                                                   const Turn &turn)
+std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedWrite &sent,
+                                                 const Turn &turn)
 {
-    const qsizetype bytes = write.write.key.size() + write.write.value.size() + kOverheadBytes;
+    if (sent.writes.empty() || (sent.home != 0 && sent.writes.size() > 1))
+        return std::nullopt;
+    WriteGroup group{sent.writes};
+    qsizetype bytes = 0;
+    for (const WriteRequest &write : group.writes)
+        bytes += write.key.size() + write.value.size() + kOverheadBytes;
     if (m_incomingBytes + bytes > kIncomingBytesMax) {
         const char *const why =
-            "a node that judges or passes on this write has too much to do; try again";
-        turn.send(link, ForwardedOutcome{write.id, refusalOf(write.write, why)});
+            "the node that should store this write has too much to do; try again";
+        turn.send(link, ForwardedOutcome{sent.id, refusalOf(group, why)});
         return std::nullopt;
     }
     m_incomingBytes += bytes;
-    const bool isPassedOn = m_node.links.isLinked(write.home);
-    const auto answer = [=, this](WriteOutcome outcome, const Turn &later) {
+    m_node.clock.observe(sent.clock, turn.now);
+    const bool isPassedOn = m_node.links.isLinked(sent.home);
+    const auto answer = [=, this, id = sent.id, key = sent.writes.front().key](
+                            WriteGroup::Outcome outcomes, const Turn &later) {
         m_incomingBytes -= bytes;
         if (!m_node.links.all().contains(link))
             return;
         // The home may not reach the peer, so the peer gets the record from this node.
-        if (isPassedOn && outcome.status == Status::Done) {
-            if (auto record = m_node.records.find(write.write.key))
+        if (isPassedOn && outcomes.front().status == Status::Done) {
+            if (auto record = m_node.records.find(key))
                 later.send(link, Push{++m_node.ids, {*std::move(record)}});
         }
-        if (!outcome.detail.isEmpty())
-            outcome.detail.prepend(m_node.members.self().api.toString() + " says: ");
-        later.send(link, ForwardedOutcome{write.id, std::move(outcome)});
+        for (WriteOutcome &outcome : outcomes) {
+            if (!outcome.detail.isEmpty())
+                outcome.detail.prepend(m_node.members.self().api.toString() + " says: ");
+        }
+        later.send(link, ForwardedOutcome{id, std::move(outcomes)});
     };
-    return Job<WriteRequest>{write.write, answer};
+    return Job<WriteGroup>{std::move(group), answer};
 }
 
 /// A write that is done stays done. Its record can still arrive from another member.
@@ -102,17 +137,12 @@ void Forwarder::expire(const Turn &turn)
         return turn.now.monoMs >= write.deadlineMs;
     };
     std::erase_if(m_done, [&, this](const auto &each) {
-        const bool isOver = isLate(each.second) || isStored(each.second);
+        const bool isOver = isLate(each.second) || missingKey(each.second) == nullptr;
         if (isOver)
-            each.second.answer(each.second.outcome, turn);
+            each.second.answer(each.second.outcomes, turn);
         return isOver;
     });
     giveUp(isLate, "did not answer in time", turn);
-}
-
-bool Forwarder::isStored(const Outgoing &write) const
-{
-    return m_node.records.stateOf(write.what.key, 0).version >= write.outcome.version;
 }
 
 /// Answers the writes for which \a isLost is true: their outcome is unknown.
@@ -120,11 +150,11 @@ void Forwarder::giveUp(const std::function<bool(const Outgoing &)> &isLost, cons
                        const Turn &turn)
 {
     const WriteOutcome unknown{.status = Status::TooFewReplicas,
-                               .detail = "the node where this key is at home " + why};
+                               .detail = "the node that should store this write " + why};
     std::erase_if(m_outgoing, [&](const auto &each) {
         if (!isLost(each.second))
             return false;
-        each.second.answer(unknown, turn);
+        each.second.answer(std::vector(each.second.what.writes.size(), unknown), turn);
         return true;
     });
 }

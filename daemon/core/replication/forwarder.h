@@ -8,12 +8,13 @@
 
 namespace dynakv::core {
 
-/// Conditional writes that travel between the node that a client asked and the home of the key:
-/// those of this node's clients, and those that this node judges for others.
+/// Writes that travel between the node that a client asked and the one that coordinates them. A
+/// conditional write goes to the home of its key. A node that joins or catches up sends all writes
+/// to a member that serves, its *stand-in*. This class handles both ends.
 ///
 /// A client must find its write at the node that answered it. So the answer waits until this node
 /// has the record too, within the time-out of the write. If this node cannot store it, the
-/// home waits for all reachable members instead: they answer the reads of this node.
+/// coordinator waits for all reachable members instead: they answer the reads of this node.
 ///
 /// A node that does not hear the home sends the write to another member that does. That one passes
 /// on the write, the record and the outcome.
@@ -22,40 +23,41 @@ class Forwarder : Part
 public:
     using Part::Part;
 
-    /// Sends a write to \a home over \a link, which leads there or to a member that passes it on.
-    void forward(Job<WriteRequest> write, NodeId home, LinkId link, bool mayReturn,
-                 const Turn &turn);
-    /// The home tells the outcome of such a write. If the home has refused it and \a mayReturn was
+    /// Sends a conditional write to \a home over \a link, which leads there or to a member that
+    /// passes it on. If \a home is 0, sends any writes to the stand-in on \a link.
+    void forward(Job<WriteGroup> group, NodeId home, LinkId link, bool mayReturn, const Turn &turn);
+    /// Takes the outcomes of such writes. If the home has refused its write and \a mayReturn was
     /// set, returns the write with the time it has left: then this node judges it.
-    std::optional<Job<WriteRequest>> receive(LinkId link, const ForwardedOutcome &outcome,
-                                             const Turn &turn);
+    std::optional<Job<WriteGroup>> receive(LinkId link, const ForwardedOutcome &told,
+                                           const Turn &turn);
     /// A record was stored here. An answer may have waited for it.
     void stored(const Record &record, const Turn &turn);
 
-    /// Returns a peer's write, whose outcome goes back to it. Refuses it if there are too many.
-    std::optional<Job<WriteRequest>> accept(LinkId link, const ForwardedWrite &write,
-                                            const Turn &turn);
+    /// Returns a peer's writes, whose outcomes go back to it. Refuses them if there are too many.
+    std::optional<Job<WriteGroup>> accept(LinkId link, const ForwardedWrite &sent,
+                                          const Turn &turn);
 
     void linkLost(LinkId link, const Turn &turn);
     /// Answers the writes whose time is up.
     void expire(const Turn &turn);
 
 private:
-    struct Outgoing : Job<WriteRequest>
+    struct Outgoing : Job<WriteGroup>
     {
         LinkId link = 0;
         qint64 deadlineMs = 0;
         bool mayReturn = false;
         bool needsCopy = true;
-        WriteOutcome outcome = {};
+        WriteGroup::Outcome outcomes = {};
     };
 
-    [[nodiscard]] bool isStored(const Outgoing &write) const;
+    [[nodiscard]] const QByteArray *missingKey(const Outgoing &group) const;
+    void awaitCopies(Outgoing group, const Turn &turn);
     void giveUp(const std::function<bool(const Outgoing &)> &isLost, const QByteArray &why,
                 const Turn &turn);
 
     std::map<quint64, Outgoing> m_outgoing;
-    std::multimap<QByteArray, Outgoing> m_done; ///< Writes that wait for their record, by key.
+    std::multimap<QByteArray, Outgoing> m_done; ///< By the key whose record they wait for.
     qsizetype m_incomingBytes = 0;
 };
 

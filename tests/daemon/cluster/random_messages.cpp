@@ -104,20 +104,25 @@ core::ForwardedWrite RandomMessages::forwardedWrite()
 {
     core::ForwardedWrite result;
     result.id = number();
-    result.write.keepsValue = coin();
-    result.write.key = bytes(1, 1024);
-    result.write.kind = coin() ? core::RecordKind::Value : core::RecordKind::Tombstone;
-    result.write.value = bytes(0, 300);
-    result.write.contentType = coin() ? "text/plain" : "";
-    if (coin())
-        result.write.ttlMs = m_random.bounded(1000, 1'000'000);
-    result.write.concern = {static_cast<core::WriteConcern::Kind>(m_random.bounded(4)),
-                            m_random.bounded(1000)};
-    result.write.condition = {versionSet(), versionSet()};
-    if (coin())
-        result.write.durability = static_cast<core::Durability>(m_random.bounded(4));
-    result.write.timeoutMs = m_random.bounded(60'001);
-    result.home = any() | 1;
+    result.writes.resize(m_random.bounded(1, 3));
+    for (core::WriteRequest &write : result.writes) {
+        write.isForHome = coin();
+        write.keepsValue = coin();
+        write.key = bytes(1, 1024);
+        write.kind = coin() ? core::RecordKind::Value : core::RecordKind::Tombstone;
+        write.value = bytes(0, 300);
+        write.contentType = coin() ? "text/plain" : "";
+        if (coin())
+            write.ttlMs = m_random.bounded(1000, 1'000'000);
+        write.concern = {static_cast<core::WriteConcern::Kind>(m_random.bounded(4)),
+                         m_random.bounded(1000)};
+        write.condition = {versionSet(), versionSet()};
+        if (coin())
+            write.durability = static_cast<core::Durability>(m_random.bounded(4));
+        write.timeoutMs = m_random.bounded(60'001);
+    }
+    result.clock = number();
+    result.home = number();
     return result;
 }
 
@@ -281,7 +286,7 @@ core::Message RandomMessages::message(std::size_t index)
     case 18:
         return forwardedWrite();
     case 19:
-        return core::ForwardedOutcome{number(), outcome()};
+        return core::ForwardedOutcome{number(), {outcome(), outcome()}};
     case 20: {
         core::ListRequest request{number()};
         request.query.prefix = bytes(0, 1024);

@@ -403,10 +403,10 @@ void TestMessageCodec::anyTextFitsInItsField()
     QVERIFY2(refusal, refusal ? "" : refusal.error().message.constData());
     QCOMPARE(std::get<core::Refusal>(**refusal).text, received);
     core::ForwardedOutcome forwarded;
-    forwarded.outcome.detail = text;
+    forwarded.outcomes.emplace_back().detail = text;
     const auto outcome = decodeMessage(frameOf(forwarded));
     QVERIFY2(outcome, outcome ? "" : outcome.error().message.constData());
-    QCOMPARE(std::get<core::ForwardedOutcome>(**outcome).outcome.detail, received);
+    QCOMPARE(std::get<core::ForwardedOutcome>(**outcome).outcomes.at(0).detail, received);
 }
 
 QTEST_GUILESS_MAIN(TestMessageCodec)

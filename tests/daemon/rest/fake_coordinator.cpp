@@ -77,6 +77,14 @@ core::ReadOutcome FakeCoordinator::answerTo(const core::ReadRequest &request)
     return {.status = core::ReadOutcome::Status::TooFewReplicas};
 }
 
+core::ReadGroup::Outcome FakeCoordinator::answerTo(const core::ReadGroup &group)
+{
+    core::ReadGroup::Outcome outcomes;
+    for (const QByteArray &key : group.keys)
+        outcomes.push_back(answerTo(core::ReadRequest{key, group.concern}));
+    return outcomes;
+}
+
 core::ListingOutcome FakeCoordinator::answerTo(const core::ListingRequest &request)
 {
     const std::lock_guard lock(m_mutex);
@@ -127,6 +135,12 @@ void FakeCoordinator::setBehind()
 {
     const std::lock_guard lock(m_mutex);
     m_view.isBehind = true;
+}
+
+void FakeCoordinator::setStandIn()
+{
+    const std::lock_guard lock(m_mutex);
+    m_view.hasStandIn = true;
 }
 
 void FakeCoordinator::setHeldUpTo(quint64 clock)

@@ -26,6 +26,7 @@ public:
     void setReadiness(core::Readiness readiness);
     void setMembers(std::vector<core::MemberView> members);
     void setBehind();
+    void setStandIn();
     void setHeldUpTo(quint64 clock);
     void setReplicas(std::vector<core::ReplicaView> replicas);
     /// Makes all following writes return \a outcome without changing the table.
@@ -57,6 +58,7 @@ private:
         call.done(answerTo(call.request));
     }
     core::ReadOutcome answerTo(const core::ReadRequest &request);
+    core::ReadGroup::Outcome answerTo(const core::ReadGroup &group);
     core::ListingOutcome answerTo(const core::ListingRequest &request);
     std::vector<core::ReplicaView> answerTo(const core::ReplicaQuestion &question);
     core::OperatorOutcome answerTo(const core::OperatorRequest &request);

@@ -65,6 +65,14 @@ private:
         request.body = body;
         request.requestId = "r1";
         Answer answer = route(request, m_api->context);
+        m_asked.reset();
+        if (const auto *reads = std::get_if<Pending<core::ReadGroup>>(&answer)) {
+            m_asked = reads->request.concern;
+            Pending<core::ReadGroup>::Next next;
+            m_api->coordinator.submit(
+                reads->request, [&](const auto &outcomes) { next = reads->toReply(outcomes); });
+            answer = std::visit([](auto each) -> Answer { return each; }, next);
+        }
         const auto *group = std::get_if<Pending<core::WriteGroup>>(&answer);
         if (!group)
             return std::get<HttpReply>(answer);
@@ -79,12 +87,15 @@ private:
     }
 
     std::unique_ptr<test::ApiFixture> m_api;
+    std::optional<core::ReadConcern> m_asked; ///< Set if the last batch asked other members.
 
 private Q_SLOTS:
     void init();
     void answersFollowTheOrderOfLines();
     void laterLinesSeeEarlierWrites();
     void getsAreNotWeakerThanReadReplicas();
+    void nodeThatLacksWritesAsksOthers_data();
+    void nodeThatLacksWritesAsksOthers();
     void lineMayHaveCondition();
     void optionsApplyToAllWrites();
     void badLineFailsAlone_data();
@@ -160,10 +171,40 @@ void TestBatch::getsAreNotWeakerThanReadReplicas()
     const QByteArray lines = R"({"op":"put","key":"a","value":1}
 {"op":"get","key":"a"})";
     m_api->context.settings.readConcern = *core::parseReadConcern("quorum");
-    QCOMPARE(statusesOf(post(lines)), (QList<int>{200, 409}));
-    QCOMPARE(statusesOf(post(lines, "r=1")), (QList<int>{200, 200}));
-    m_api->context.settings.readConcern = *core::parseReadConcern("1");
     QCOMPARE(statusesOf(post(lines)), (QList<int>{200, 200}));
+    QVERIFY(m_asked == core::parseReadConcern("quorum"));
+    QCOMPARE(statusesOf(post(lines, "r=1")), (QList<int>{200, 200}));
+    QVERIFY(!m_asked);
+    QCOMPARE(post(lines, "r=most").status, 400);
+    m_api->coordinator.answerReadsWith({.status = core::ReadOutcome::Status::TooFewReplicas});
+    QCOMPARE(statusesOf(post(lines, "r=all")), (QList<int>{200, 503}));
+    QVERIFY(m_asked == core::parseReadConcern("all"));
+}
+
+void TestBatch::nodeThatLacksWritesAsksOthers_data()
+{
+    QTest::addColumn<bool>("isJoining");
+    QTest::newRow("behind") << false;
+    QTest::newRow("joining") << true;
+}
+
+void TestBatch::nodeThatLacksWritesAsksOthers()
+{
+    QFETCH(const bool, isJoining);
+    store("k", "1");
+    if (isJoining) {
+        m_api->coordinator.setReadiness(core::Readiness::Joining);
+        m_api->coordinator.setStandIn();
+    } else {
+        m_api->coordinator.setBehind();
+    }
+    m_api->coordinator.answerReadsWith({.record = core::Record{.key = "k", .value = "2"}});
+    const QList<QJsonObject> lines = linesOf(post(R"({"op":"get","key":"k"}
+{"op":"put","key":"k","value":3}
+{"op":"get","key":"k"})"));
+    QCOMPARE(lines.size(), 3);
+    QCOMPARE(lines[0].value(QLatin1String("value")).toInt(), 2);
+    QCOMPARE(lines[2].value(QLatin1String("value")).toInt(), 3);
 }
 
 void TestBatch::lineMayHaveCondition()
