@@ -314,7 +314,8 @@ void DaemonApp::logStart() const
         qCWarning(lcApp, "%s", remark.constData());
     if (isMemory)
         qCWarning(lcApp,
-                  "--durability memory: nothing is written to disk; a restart loses all data");
+                  "--durability memory: nothing is written to disk; a restart loses all data, "
+                  "and in a cluster it takes a minute");
     if (!m_listen.isLoopback() && m_secrets.empty()) {
         qCWarning(lcApp,
                   "--insecure-allow-remote: every machine that can connect to %s can read and "

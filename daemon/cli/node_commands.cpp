@@ -99,7 +99,7 @@ ExitCode runLeave(Session &session, const NodeOptions &options)
                    [](const QJsonObject &answer) { return "left: " + textIn(answer, "detail"); });
 }
 
-ExitCode runForget(Session &session, const QByteArray &name, bool isAsked)
+ExitCode runForget(Session &session, const QByteArray &name, bool isAsked, bool isForced)
 {
     const bool isAll = name == "down";
     const Exchange cluster = session.ask(request(Method::Get, "/v1/cluster"));
@@ -118,7 +118,8 @@ ExitCode runForget(Session &session, const QByteArray &name, bool isAsked)
                 " from the cluster for ever? A removed node can never come back with its old data.",
             "--yes"))
         return ExitCode::Usage;
-    const Exchange exchange = session.ask(request(Method::Post, "/v1/admin/forget?node=" + *id));
+    const Exchange exchange = session.ask(
+        request(Method::Post, "/v1/admin/forget?node=" + *id + (isForced ? "&force" : "")));
     if (!isDone(exchange))
         return fail(exchange);
     return print("forgot " + safe(name) + ": " + safe(textIn(objectIn(exchange), "detail")) + '\n');
@@ -225,6 +226,7 @@ Command forgetCommand()
     {
         QByteArray member = {};
         bool isConfirmed = false;
+        bool isForced = false;
     };
     const auto options = std::make_shared<Options>();
     return {
@@ -238,11 +240,14 @@ Command forgetCommand()
                      .isRequired = true,
                      .help = "address or id of the node, as `members` shows it, or `down` for all "
                              "nodes that are down"},
+                    toggle(
+                        "force", options->isForced,
+                        "do it without a majority; make sure that the others are not just cut off"),
                     yesOption(options->isConfirmed)},
         .examples = {{"forget 127.0.0.1:6662", "remove a node whose machine is lost"}},
         .synonyms = {"evict", "kick", "remove-dead"},
         .run = [options](Session &session) {
-            return runForget(session, options->member, !options->isConfirmed);
+            return runForget(session, options->member, !options->isConfirmed, options->isForced);
         }};
 }
 

@@ -62,6 +62,7 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(14, m.founders);
     visit(15, m.hasAgreed);
     visit(16, m.wanted);
+    visit(17, m.isYoung);
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)

@@ -95,8 +95,13 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     MemberRecord self{.id = m_node.state.node, .generation = m_node.state.generation};
     self.programVersion = m_node.config.programVersion;
     const auto stored = std::ranges::find(m_node.state.members, self.id, &MemberRecord::id);
-    if (stored != m_node.state.members.end())
+    if (stored != m_node.state.members.end()) {
         self.name = stored->name;
+        // Until a link shows the address, the one that the other members know is the best guess.
+        if (m_node.config.advertisedHost.isEmpty() && m_node.config.api.isWildcard() &&
+            m_node.state.members.size() > 1)
+            m_selfHost = stored->api.host;
+    }
     m_node.members.setSelf(self);
     updateSelf();
     if (m_node.config.clusterSize > 1)
@@ -106,6 +111,8 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     if (m_node.state.clusterId == 0 && m_node.config.join.empty() &&
         m_node.config.clusterSize <= 1) {
         foundCluster(m_node.random.next() | 1);
+        constexpr qint64 kYoungMs = 30'000;
+        m_youngUntilMs = m_node.records.recordCount() == 0 ? now.monoMs + kYoungMs : 0;
         // 0 would turn off the check in heardWatermark(). That check is right from the start here,
         // because no later member purges without the founder.
         m_node.saver.edit().heldUpTo =

@@ -79,7 +79,7 @@ private:
     void on(const LinkOpened &opened);
     void on(const LinkClosed &closed);
     void on(const LinkOverflowed &overflowed);
-    [[nodiscard]] Hello makeHello() const;
+    [[nodiscard]] Hello makeHello(const Link &link) const;
     void greetedBy(Link &link, const Hello &hello);
     void refusedBy(Link &link, const Refusal &refusal);
     bool settleDuplicate(Link &link, const Hello &hello);
@@ -87,7 +87,7 @@ private:
     void learnHost();
     void refuse(Link &link, Refusal::Reason reason, const QByteArray &text, quint64 claim = 0);
     enum class Redial : quint8 { Soon, Later };
-    void dropLink(LinkId id, Redial redial = Redial::Soon);
+    void dropLink(LinkId id, Redial redial = Redial::Soon, const QByteArray &fault = {});
     void forgetLink(LinkId id, Redial redial, const QByteArray &fault);
     void dropAllLinks();
     void closeIdle();
@@ -171,6 +171,7 @@ private:
     bool m_isFounding = false;   ///< This node made its cluster id, which is not stored yet.
     bool m_isViewDirty = false;
     qint64 m_viewMs = 0;
+    qint64 m_youngUntilMs = 0; ///< See Hello::isYoung.
 };
 
 } // namespace dynakv::core

@@ -42,9 +42,7 @@ void Node::Impl::on(const LinkOpened &opened)
         link.dialled = m_node.dialer.opened(opened.dial);
     if (const auto join = joinOf(link))
         m_founding.setAddresses(*join, opened.addresses);
-    link.sent = makeHello();
-    if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member)
-        link.sent.wanted = link.dialled->id;
+    link.sent = makeHello(link);
     send(link.id, link.sent);
 }
 
@@ -63,7 +61,7 @@ void Node::Impl::on(const LinkOverflowed &overflowed)
     scheduleSync(peer, AntiEntropy::kSoonMs);
 }
 
-Hello Node::Impl::makeHello() const
+Hello Node::Impl::makeHello(const Link &link) const
 {
     // A peer that has only sent its Hello counts as a member too.
     const auto members = static_cast<quint32>(m_node.members.memberCount()) +
@@ -85,6 +83,9 @@ Hello Node::Impl::makeHello() const
     hello.wantsToJoin = m_founding.hasOthers() && members <= 1;
     hello.programVersion = m_node.config.programVersion;
     hello.claim = m_identity.claim();
+    hello.isYoung = m_now.monoMs < m_youngUntilMs;
+    if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member)
+        hello.wanted = link.dialled->id;
     if (m_node.state.clusterId == 0) {
         hello.founders = m_founding.founders();
         hello.hasAgreed = hello.founders != 0 && hello.founders == m_node.saver.stored().founders;
@@ -118,7 +119,7 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     // The peer decides by the Hello that this node sent when the link opened. If that is outdated,
     // for example because other members have joined since, both greet again on a new link.
     const Admission admission = admit(link.sent, hello);
-    if (link.sent.clusterId != m_node.state.clusterId || admit(makeHello(), hello) != admission)
+    if (link.sent.clusterId != m_node.state.clusterId || admit(makeHello(link), hello) != admission)
         return dropLink(link.id);
     switch (admission) {
     case Admission::NotYet:
@@ -243,16 +244,18 @@ void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &te
 {
     warn("refused the link with " + link.peerHost + ": " + text);
     send(link.id, Refusal{reason, text, claim});
-    dropLink(link.id, reason == Refusal::Reason::ForeignCluster ? Redial::Later : Redial::Soon);
+    if (reason == Refusal::Reason::ForeignCluster)
+        return dropLink(link.id, Redial::Later, "another cluster answers");
+    dropLink(link.id);
 }
 
 /// Closes a link. Redial::Later is for one that led to another cluster, to this node itself or to
 /// a linked node.
-void Node::Impl::dropLink(LinkId id, Redial redial)
+void Node::Impl::dropLink(LinkId id, Redial redial, const QByteArray &fault)
 {
     if (m_node.links.all().contains(id))
         m_out.push_back(CloseLink{id});
-    forgetLink(id, redial, {});
+    forgetLink(id, redial, fault);
 }
 
 /// Tells all parts of the node that a link is closed.

@@ -10,6 +10,14 @@ void Node::Impl::on(Asked<OperatorRequest> &client)
     };
     switch (client.what.kind) {
     case OperatorRequest::Kind::Forget:
+        if (const int reached = m_requests.reachableMembers(m_now.monoMs);
+            reached < majorityOf(turn().replicas) && !client.what.isForced) {
+            return answer({OperatorOutcome::Status::Conflict,
+                           "this node reaches only " + QByteArray::number(reached) + " of " +
+                               QByteArray::number(turn().replicas) +
+                               " members. The others may still serve, and would stop for ever. Ask "
+                               "one of them. If they are lost, use `dynakv forget --force`"});
+        }
         return answer(client.what.member == 0 ? forgetAllDown() : forget(client.what.member));
     case OperatorRequest::Kind::Repair:
         for (const auto &[peer, link] : m_node.links.byPeer())

@@ -128,8 +128,8 @@ void Node::Impl::updateRepair()
         info("repaired: compared with every member that is up");
         return setReadiness(Readiness::Ready, {});
     } else if (m_catchUp.hasComparedWithAll()) {
-        warn("compared with every member, but too few of them were sound: what "
-             "all of them lost is gone");
+        warn("compared with every member, but too few of them were sound: if all of them have "
+             "lost the same write, it is gone");
         return setReadiness(Readiness::Ready, {});
     }
     setReadiness(

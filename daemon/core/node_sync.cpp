@@ -71,13 +71,15 @@ void Node::Impl::finishSync()
     const NodeId peer = result->peer;
     const SyncSession &session = result->session;
     const SyncSession::Totals &totals = session.totals();
+    const bool isWhole = totals.declined == 0;
+    if (session.state() != SyncSession::State::Failed && session.theirs().caughtUp && isWhole)
+        m_departure.comparedWith(peer);
     if (session.state() == SyncSession::State::Full)
         return scheduleSync(peer, AntiEntropy::kPeriodMs); // Room does not appear at once.
     if (session.state() != SyncSession::State::Complete) {
         info("comparing with " + toHex16(peer) + " broke off; it is tried again");
         return scheduleSync(peer, AntiEntropy::kSoonMs);
     }
-    const bool isWhole = totals.declined == 0;
     m_purger.compared(peer, session, m_now);
     if (totals.fetched + totals.pushed > 0)
         info("compared with " + toHex16(peer) + ": fetched " + QByteArray::number(totals.fetched) +
@@ -94,8 +96,6 @@ void Node::Impl::finishSync()
         scheduleSync(peer, AntiEntropy::kPeriodMs);
     }
     m_catchUp.compared(peer, session.theirs().caughtUp && !isRejected);
-    if (session.theirs().caughtUp && isWhole)
-        m_departure.comparedWith(peer);
     updateReadiness();
     m_isSyncUrgent = m_node.readiness != Readiness::Ready;
 }

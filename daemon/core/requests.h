@@ -228,6 +228,7 @@ struct OperatorRequest
     Kind kind = Kind::Repair;
     NodeId member = 0;
     RevokedToken token = {};
+    bool isForced = false; ///< Forget: also if this node reaches no majority.
     bool operator==(const OperatorRequest &) const = default;
 };
 

@@ -124,8 +124,12 @@ Answer getCluster(const HttpRequest &, const Query &, const ApiContext &context)
 Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)
 {
     const QByteArray node = query.value("node").value_or(QByteArray());
+    const auto isForced = query.flag("force");
+    if (!isForced)
+        return problemReply(400, "bad_parameter", isForced.error().message);
+    OperatorRequest forget{.kind = OperatorRequest::Kind::Forget, .isForced = *isForced};
     if (node == "down") {
-        return operate({OperatorRequest::Kind::Forget, 0}, [](const OperatorOutcome &outcome) {
+        return operate(forget, [](const OperatorOutcome &outcome) {
             return QJsonObject{{QStringLiteral("members"), outcome.members},
                                {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
         });
@@ -136,8 +140,8 @@ Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)
                             "Name the member: ?node= and its id, 16 hex digits, as /v1/cluster "
                             "lists it, or ?node=down for all that are down.");
     }
-    return operate({OperatorRequest::Kind::Forget, *id}, [id =
-                                                              *id](const OperatorOutcome &outcome) {
+    forget.member = *id;
+    return operate(forget, [id = *id](const OperatorOutcome &outcome) {
         QJsonObject object{{QStringLiteral("forgotten"), QString::fromLatin1(core::toHex16(id))},
                            {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
         if (outcome.contactMs)

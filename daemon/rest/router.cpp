@@ -46,7 +46,7 @@ constexpr std::array kRoutes{
     Route{Method::Post, "/v1/admin/compact", postCompact, Need::Everything, {"node"}},
     Route{Method::Post, "/v1/admin/backup", postBackup, Need::Everything, {"name", "node"}},
     Route{Method::Post, "/v1/admin/log-level", postLogLevel, Need::Everything, {"level", "node"}},
-    Route{Method::Post, "/v1/admin/forget", postForget, Need::Everything, {"node"}},
+    Route{Method::Post, "/v1/admin/forget", postForget, Need::Everything, {"node", "force"}},
     Route{Method::Post, "/v1/admin/repair", postRepair, Need::Everything, {"node"}},
     Route{Method::Post, "/v1/admin/revoke", postRevoke, Need::Everything, {"token", "until"}},
     Route{Method::Get, "/v1/revoked-tokens", getRevokedTokens},

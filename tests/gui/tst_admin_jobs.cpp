@@ -470,14 +470,15 @@ void AdminJobsTest::nodePanelOperatesSelectedNode()
     }
     QCOMPARE(rest().get("/v1/backups").object()[u"backups"].toArray().size(), 1);
     QVERIFY(!m_driver->find<QWidget>("forget").isEnabled());
-    press("leave");
-    confirm("Remove");
-    COMPARE_SOON(m_driver->memberState(m_cluster->node(1).address()), "left");
     m_cluster->node(2).killHard();
     select(2);
     press("forget");
     confirm("Remove");
     COMPARE_SOON(m_driver->memberState(m_cluster->node(2).address()), "left");
+    select(1);
+    press("leave");
+    confirm("Remove");
+    COMPARE_SOON(m_driver->memberState(m_cluster->node(1).address()), "left");
     command("Disconnect");
     QCOMPARE(label("nodeResult"), "");
 }

@@ -49,7 +49,9 @@ void TestBecomingACluster::nodesWithSameListFoundOneCluster()
     QVERIFY(cluster.node(0).start(all));
     QVERIFY(cluster.node(2).start(all));
     const QByteArray waiting =
-        "waiting for " + all[1] + " (connection refused) to found a new cluster";
+        "waiting for " + all[1] + " (port " +
+        QByteArray::number(base::defaultClusterPort(cluster.node(1).address().port)) +
+        ": connection refused) to found a new cluster";
     QVERIFY(test::waitUntil([&] { return cluster.rest(0).get("/readyz").body.contains(waiting); },
                             30'000));
     QVERIFY2(test::waitUntil([&] { return cluster.node(0).log().contains(waiting); }, 30'000),

@@ -45,7 +45,7 @@ private Q_SLOTS:
     void readsAreForwardedToMember();
     void listingsAreForwardedToMember_data();
     void listingsAreForwardedToMember();
-    void writesAndWatchesAreRefused();
+    void writesAreForwardedAndWatchesRefused();
     void silentMemberIsSkipped();
     void withoutMembersReadsAreRefused();
 
@@ -142,11 +142,19 @@ void TestFencedNode::listingsAreForwardedToMember()
     QCOMPARE(m_cluster->rest(kFenced).get("/readyz").status, 503);
 }
 
-void TestFencedNode::writesAndWatchesAreRefused()
+void TestFencedNode::writesAreForwardedAndWatchesRefused()
 {
     const test::RestProbe rest = m_cluster->rest(kFenced);
-    QCOMPARE(rest.put("/key/new", R"({"value":1})").status, 503);
-    QCOMPARE(codeOf(rest.del("/key/" + targetOf(0))), QByteArray("joining"));
+    // The memory of this node is full, so all nodes refuse values.
+    QCOMPARE(codeOf(rest.put("/key/new", R"({"value":1})")), QByteArray("full"));
+    QCOMPARE(rest.del("/key/" + targetOf(kKeys - 1)).status, 200);
+    QCOMPARE(m_cluster->rest(1).get("/key/" + targetOf(kKeys - 1)).status, 404);
+    // This batch has several parts.
+    const HttpAnswer batch = rest.batch(
+        R"({"op":"get","key_b64":")" + QByteArray::fromPercentEncoding(targetOf(9)).toBase64() +
+        "\"}\n" + QByteArrayLiteral("{\"op\":\"delete\",\"key\":\"gone\"}\n").repeated(2500));
+    QCOMPARE(batch.body.count("\"status\":200"), 2501);
+    QVERIFY(batch.body.contains("\"value\":[9,1,"));
     QCOMPARE(rest.get("/v1/watch").status, 503);
     QCOMPARE(rest.del("/v1/keys?prefix=g1&dry_run=true").status, 503);
     QCOMPARE(rest.get("/v1/key-replicas/" + targetOf(0)).status, 200);

@@ -247,6 +247,20 @@ size_t SimCluster::write(int node, const core::WriteRequest &request)
     return index;
 }
 
+core::WriteGroup::Outcome SimCluster::outcomesOf(int node, const core::WriteGroup &group)
+{
+    deliver(node, m_nodes[at(node)].boot, core::Asked<core::WriteGroup>{0, group});
+    runUntil(5000, [this] { return !m_groupWritten.empty(); });
+    return std::exchange(m_groupWritten, {});
+}
+
+core::ReadGroup::Outcome SimCluster::outcomesOf(int node, const core::ReadGroup &group)
+{
+    deliver(node, m_nodes[at(node)].boot, core::Asked<core::ReadGroup>{0, group});
+    runUntil(5000, [this] { return !m_groupRead.empty(); });
+    return std::exchange(m_groupRead, {});
+}
+
 core::OperatorOutcome SimCluster::operate(int node, const core::OperatorRequest &request)
 {
     return m_operations[beginOperation(node, request)].value();
@@ -362,6 +376,10 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
             save(machine, std::move(*saved));
         } else if (auto *reply = std::get_if<core::Answered<core::WriteRequest>>(&effect)) {
             answered(*reply);
+        } else if (auto *written = std::get_if<core::Answered<core::WriteGroup>>(&effect)) {
+            m_groupWritten = std::move(written->outcome);
+        } else if (auto *found = std::get_if<core::Answered<core::ReadGroup>>(&effect)) {
+            m_groupRead = std::move(found->outcome);
         } else if (auto *operated = std::get_if<core::Answered<core::OperatorRequest>>(&effect)) {
             m_operations[operated->request] = operated->outcome;
         } else if (auto *readReply = std::get_if<core::Answered<core::ReadRequest>>(&effect)) {

@@ -177,6 +177,9 @@ public:
                core::WriteConcern concern = {}, std::optional<core::Durability> durability = {});
     size_t remove(int node, const QByteArray &key, core::WriteConcern concern = {});
     size_t write(int node, const core::WriteRequest &request);
+    /// Sends a group to a node and runs until its answer. Empty if there is none within 5 s.
+    core::WriteGroup::Outcome outcomesOf(int node, const core::WriteGroup &group);
+    core::ReadGroup::Outcome outcomesOf(int node, const core::ReadGroup &group);
     /// Runs an operator request that the node answers at once.
     core::OperatorOutcome operate(int node, const core::OperatorRequest &request);
     /// Starts an operator request and returns the number to pass to operationOutcome().
@@ -378,6 +381,8 @@ private:
     bool m_keepsJournals = true;
     std::vector<WriteResult> m_writeResults;
     std::vector<ReadResult> m_reads;
+    core::WriteGroup::Outcome m_groupWritten;
+    core::ReadGroup::Outcome m_groupRead;
     std::vector<ListingResult> m_listingResults;
     std::vector<std::optional<core::OperatorOutcome>> m_operations;
     std::vector<QByteArray> m_log;

@@ -124,7 +124,7 @@ inline constexpr core::NodeId kAllDown = 0; ///< For forget(): all members that 
 /// Lets the cluster forget the member \a id. \a asked: the node that gets the request.
 inline core::OperatorOutcome forget(SimCluster &cluster, int asked, core::NodeId id)
 {
-    return cluster.operate(asked, {core::OperatorRequest::Kind::Forget, id});
+    return cluster.operate(asked, {core::OperatorRequest::Kind::Forget, id, {}, true});
 }
 
 inline bool isReady(const SimCluster &cluster, int node)

@@ -86,7 +86,7 @@ void TestCommonList::founderWaitsForLateNode()
     cluster.run(600'000);
     QVERIFY(clustersOf(cluster).empty());
     const QByteArray waiting =
-        "waiting for 10.0.0.2:6660 (connection refused) to found a new cluster";
+        "waiting for 10.0.0.2:6660 (port 16660: connection refused) to found a new cluster";
     QCOMPARE(cluster.view(0).detail, waiting);
     QVERIFY(isLogged(cluster, waiting));
     cluster.start(1);

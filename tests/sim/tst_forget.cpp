@@ -40,6 +40,7 @@ class TestForget : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
+    void minorityForgetsOnlyByForce();
     void forgottenMemberIsNotCounted();
     void answerReportsLastContact();
     void restartedNodeDoesNotKnowLastContact();
@@ -253,6 +254,21 @@ void TestForget::repairComparesWithConnectedMembers()
     // The regular comparisons would take longer.
     QVERIFY(cluster.runUntil(
         2000, [&] { return cluster.view(0).counts.syncs.completed >= completed + 2; }));
+}
+
+void TestForget::minorityForgetsOnlyByForce()
+{
+    SimCluster cluster(21);
+    QVERIFY(cluster.form(3));
+    isolate(cluster, 2);
+    QVERIFY(waitForState(cluster, 2, cluster.idOf(0), MemberState::Down, 60'000));
+    for (const NodeId id : {kAllDown, cluster.idOf(0)}) {
+        const OperatorOutcome outcome = cluster.operate(2, {OperatorRequest::Kind::Forget, id});
+        QCOMPARE(outcome.status, OperatorStatus::Conflict);
+        QVERIFY(outcome.detail.contains("--force"));
+    }
+    cluster.healAll();
+    QVERIFY(converges(cluster));
 }
 
 QTEST_APPLESS_MAIN(TestForget)

@@ -14,6 +14,7 @@ class TestFullMembers : public QObject
 private Q_SLOTS:
     void fullMemberStopsWritesOnAllNodes();
     void returningMemberStoresWhatFits();
+    void expiredValuesMakeRoomWhileMemberIsDown();
     void memberWithFullDiskLetsOthersAnswer();
     void membersWithFullDisksAskTheOneThatHasSpace();
 };
@@ -92,6 +93,32 @@ void TestFullMembers::returningMemberStoresWhatFits()
     QCOMPARE(cluster.records(2).liveCount(), 0);
     cluster.run(1000); // The next heartbeat reports the free memory.
     QCOMPARE(statusAfter(cluster, 100, cluster.put(0, "more", value)), WriteStatus::Done);
+}
+
+void TestFullMembers::expiredValuesMakeRoomWhileMemberIsDown()
+{
+    SimCluster cluster(45);
+    cluster.setPurgeDelay(20'000);
+    for (int node = 0; node < 3; ++node)
+        cluster.setMemoryMax(cluster.addNode(node == 0 ? std::vector<int>() : std::vector{0}),
+                             100'000);
+    cluster.startAll();
+    QVERIFY(converges(cluster));
+    cluster.crash(2);
+    // The table of the simulator counts expired values as keys, so it needs another dead record.
+    cluster.remove(0, "gone");
+    WriteRequest session{.value = QByteArray(2000, 'v'), .ttlMs = 3'600'000};
+    for (int i = 0; i < 60; ++i, session.ttlMs = 10'000) {
+        session.key = keyOf(i);
+        statusAfter(cluster, 50, cluster.write(0, session));
+    }
+    QCOMPARE(statusOf(cluster, cluster.write(0, session)), WriteStatus::NoSpace);
+    cluster.run(60'000);
+    QCOMPARE(statusOf(cluster, cluster.write(0, session)), WriteStatus::Done);
+    cluster.start(2);
+    QVERIFY(converges(cluster));
+    QCOMPARE(valueOn(cluster, 2, keyOf(0)), session.value);
+    QCOMPARE(cluster.violation(), "");
 }
 
 /// It cannot store the writes of the others, so its own table is out of date.

@@ -31,6 +31,7 @@ class TestLeave : public QObject
 private Q_SLOTS:
     void leavingNodeHandsOverItsData();
     void leavingNodeHandsOverWritesInFlight();
+    void nodeLeavesAlthoughItCannotStore();
     void leavingNodeRefusesWritesButServesReads();
     void formerMemberIsNotCountedAndStaysOut();
     void nodeDoesNotLeaveIfNoMemberHasItsData();
@@ -58,6 +59,18 @@ void TestLeave::leavingNodeHandsOverItsData()
         const QByteArray key = "alone" + QByteArray::number(i);
         QVERIFY(cluster.records(0).find(key) && cluster.records(1).find(key));
     }
+}
+
+void TestLeave::nodeLeavesAlthoughItCannotStore()
+{
+    SimCluster cluster(12);
+    QVERIFY(cluster.form(kNodes));
+    cluster.storeLocally(2, {"only there", RecordKind::Value, {clockAt(cluster.wallMs(2)), 1}});
+    cluster.setDiskFull(2, true);
+    for (int i = 0; i < 500; ++i)
+        QVERIFY(succeeds(cluster, cluster.put(0, keyOf(i), "1")));
+    QCOMPARE(leave(cluster, 2).status, OperatorStatus::Done);
+    QVERIFY(cluster.records(0).find("only there") && cluster.records(1).find("only there"));
 }
 
 void TestLeave::leavingNodeHandsOverWritesInFlight()

@@ -168,7 +168,9 @@ private:
 
     void begin(Key &key, Client &client, int node, bool isReading)
     {
-        if (!isReady(m_cluster, node) && !(m_cluster.isRunning(node) && random(20) == 0))
+        // A node without a stand-in refuses at once, which would fill the history.
+        if (!m_cluster.isRunning(node) ||
+            !(isReady(m_cluster, node) || m_cluster.view(node).hasStandIn || random(20) == 0))
             return;
         client.operation = key.history.size();
         client.isReading = isReading;

@@ -66,6 +66,7 @@ private Q_SLOTS:
     void movedFounderWithoutJoinIsFoundByName();
     void addressOfMovedMachineIsReused();
     void restartedNodesWithOneNameFindEachOther();
+    void restartedNodeWithoutLinkKeepsItsAddress();
 };
 
 /// Each node goes on alone, with the default number of replicas, and all their writes survive.
@@ -176,6 +177,16 @@ void TestNewAddresses::restartedNodesWithOneNameFindEachOther()
         QVERIFY2(cluster.runUntil(60'000, [&] { return isFoundAgain(cluster); }),
                  QByteArray::number(seed).constData());
     }
+}
+
+void TestNewAddresses::restartedNodeWithoutLinkKeepsItsAddress()
+{
+    SimCluster cluster(1);
+    QVERIFY(formByName(cluster, 3));
+    cluster.run(10'000);
+    cluster.crashAll();
+    cluster.start(1);
+    QCOMPARE(memberSeenBy(cluster, 1, cluster.idOf(1)).address, cluster.hostOf(1) + ":6660");
 }
 
 QTEST_APPLESS_MAIN(TestNewAddresses)

@@ -55,6 +55,8 @@ class TestReplacedNodes : public QObject
 
 private Q_SLOTS:
     void wipedNodeReplacesItsPredecessor();
+    void firstNodeReturnsAfterEarlyWrite_data();
+    void firstNodeReturnsAfterEarlyWrite();
     void predecessorIsNotReplacedWithinAMinute();
     void predecessorThatReturnsIsNotReplaced();
     void replacementsNeverGrowTheCluster();
@@ -242,7 +244,7 @@ void TestReplacedNodes::oldMemberDoesNotServeBesideNewCluster()
     cluster.wipe(0);
     cluster.setJoin(0, {});
     cluster.start(0);
-    cluster.run(1000);
+    cluster.run(31'000); // A younger node would join the old cluster.
     cluster.put(0, "k", "new");
     cluster.setJoin(1, {0});
     cluster.start(1);
@@ -279,6 +281,37 @@ void TestReplacedNodes::singleNodeStillJoinsNewCluster()
     QVERIFY(cluster.runUntil(30'000, [&] { return hasMembers(cluster, 2); }));
     QCOMPARE(valueOn(cluster, 1, "lone"), "1");
     QCOMPARE(valueOn(cluster, 0, "other"), "1");
+}
+
+void TestReplacedNodes::firstNodeReturnsAfterEarlyWrite_data()
+{
+    QTest::addColumn<qint64>("aloneMs");
+    QTest::addColumn<bool>("returns");
+    QTest::newRow("young") << qint64{1000} << true;
+    QTest::newRow("a cluster of its own") << qint64{40'000} << false;
+}
+
+/// The first node has no join address. With an empty disk it founds a cluster and serves at once.
+void TestReplacedNodes::firstNodeReturnsAfterEarlyWrite()
+{
+    QFETCH(const qint64, aloneMs);
+    QFETCH(const bool, returns);
+    SimCluster cluster(31);
+    QVERIFY(cluster.form(3));
+    QVERIFY(succeeds(cluster, cluster.put(0, "old", "1", kAll)));
+    cluster.crash(0);
+    cluster.wipe(0);
+    isolate(cluster, 0);
+    cluster.start(0);
+    cluster.run(aloneMs);
+    QVERIFY(succeeds(cluster, cluster.put(0, "early", "2")));
+    cluster.healAll();
+    QCOMPARE(converges(cluster, 120'000), returns);
+    QCOMPARE(valueOn(cluster, 0, "old") == "1" && valueOn(cluster, 1, "early") == "2", returns);
+    const auto saysWhy = [](const MemberView &member) {
+        return !member.problems.empty() && member.problems[0].text.contains("another cluster");
+    };
+    QCOMPARE(std::ranges::any_of(cluster.view(1).members, saysWhy), !returns);
 }
 
 QTEST_APPLESS_MAIN(TestReplacedNodes)

@@ -6,11 +6,14 @@ namespace {
 
 /// Returns whether \a one gives up its cluster for that of \a other. Only a single member does: if
 /// its operator told it to join, or if it is empty and the other cluster has data or more members.
+/// A young node does so too if it is dialled as a member: that member has lost its disk, and
+/// clients were quicker than the cluster.
 bool yieldsTo(const Hello &one, const Hello &other)
 {
     if (one.memberCount > 1)
         return false;
-    return one.wantsToJoin || (!one.hasData && (other.memberCount > 1 || other.hasData));
+    return one.wantsToJoin || (one.isYoung && other.wanted != 0) ||
+           (!one.hasData && (other.memberCount > 1 || other.hasData));
 }
 
 } // namespace

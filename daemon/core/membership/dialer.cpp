@@ -117,8 +117,9 @@ int Dialer::failureCount(const Key &key) const
 QByteArray Dialer::faultOf(const Key &key) const
 {
     const auto it = m_targets.find(key);
-    return it == m_targets.end() || it->second.fault.isEmpty() ? QByteArray()
-                                                               : " (" + it->second.fault + ')';
+    if (it == m_targets.end() || it->second.fault.isEmpty())
+        return {};
+    return " (port " + QByteArray::number(it->second.endpoint.port) + ": " + it->second.fault + ')';
 }
 
 std::map<Dialer::Key, Dialer::Target>::iterator Dialer::byDial(DialId dial)

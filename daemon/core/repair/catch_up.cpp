@@ -100,7 +100,7 @@ QByteArray CatchUp::missingMembers() const
             m_node.links.isLinked(id))
             continue;
         if (++missing <= kNamedMax)
-            names += (names.isEmpty() ? "" : ", ") + member.api.toString();
+            names += (names.isEmpty() ? "" : ", ") + toHex16(id) + " at " + member.api.toString();
     }
     if (missing == 0)
         return {};

@@ -105,6 +105,30 @@ void Purger::tick(bool isReady, const Turn &turn)
     if (agreed >= m_node.state.watermark + purgeStep())
         m_node.saver.edit().watermark = agreed;
     purge(m_purged.clock, turn);
+    deleteExpired(turn);
+}
+
+/// An expired value keeps its memory until it is purged, and nothing is purged while a member is
+/// down. So if memory is short, a majority replaces such values by tombstones, as for a strong
+/// read.
+void Purger::deleteExpired(const Turn &turn)
+{
+    constexpr quint32 kShortPermille = 800;
+    const RecordSource &records = m_node.records;
+    if (m_node.ownMemory.usedPermille() < kShortPermille || m_walk.deleting > 0 ||
+        records.recordCount() == records.liveCount() || !isClockRight(turn.now))
+        return;
+    const StampSlice slice = records.stamps(m_walk.partition, ~LeafSet(), m_walk.after, kVisitsMax);
+    m_walk.after = slice.reached;
+    if (slice.reached.isEmpty())
+        ++m_walk.partition;
+    for (const auto &[key, stamp] : slice.stamps) {
+        if (records.stateOf(key, turn.wallMs()).isLive || !records.stateOf(key, 0).isLive)
+            continue;
+        ++m_walk.deleting;
+        const auto then = [this](const ReadOutcome &, const Turn &) { --m_walk.deleting; };
+        m_requests.read({{key, {ReadConcern::Kind::Quorum}}, then}, turn);
+    }
 }
 
 /// Returns by how much the watermark has to rise before it is stored, since that costs a sync.
@@ -133,20 +157,23 @@ void Purger::purge(quint64 watermark, const Turn &turn)
     turn.out.push_back(Purge{upTo});
 }
 
-/// Returns up to which Unix time values have expired for good. That time does not move on while the
-/// wall clock may be wrong: it has only just been set ahead, it differs from those of the other
-/// members, or this node reaches too few of them to know. It goes back with the wall clock.
+/// Returns false while the wall clock may be wrong: it has only just been set ahead, it differs
+/// from those of the other members, or this node reaches too few of them to know.
+bool Purger::isClockRight(Time now) const
+{
+    return now.monoMs - m_clockSetMs >= m_node.config.purgeDelayMs && !m_node.links.isClockOff() &&
+           m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
+}
+
+/// Returns up to which Unix time values have expired for good. That time moves on only while the
+/// wall clock is right. It goes back with the wall clock.
 qint64 Purger::expiredUpToMs(Time now) const
 {
     // Members purge the same values at about the same time, so that their hash trees stay equal.
     const auto stepMs = static_cast<qint64>(std::max<quint64>(purgeStep() >> 16, 1));
     const qint64 agoMs =
         std::max<qint64>(0, now.wallMs - m_node.config.purgeDelayMs) / stepMs * stepMs;
-    const bool isSteady = now.monoMs - m_clockSetMs >= m_node.config.purgeDelayMs;
-    const bool isRight =
-        isSteady && !m_node.links.isClockOff() &&
-        m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
-    return isRight ? agoMs : std::min(agoMs, m_purged.expiredMs);
+    return isClockRight(now) ? agoMs : std::min(agoMs, m_purged.expiredMs);
 }
 
 /// Returns the Unix time up to which deletions are purged, 0 if none are.

@@ -50,6 +50,8 @@ public:
 private:
     [[nodiscard]] quint64 purgeStep() const;
     void purge(quint64 watermark, const Turn &turn);
+    void deleteExpired(const Turn &turn);
+    [[nodiscard]] bool isClockRight(Time now) const;
     [[nodiscard]] qint64 expiredUpToMs(Time now) const;
 
     ClientRequests &m_requests;
@@ -58,6 +60,13 @@ private:
     PurgeBound m_purged = {};
     qint64 m_clockSetMs = 0; ///< When the wall clock last jumped ahead, or else the start.
     bool m_hasNews = false;
+    /// The walk of deleteExpired().
+    struct
+    {
+        quint8 partition = 0;
+        QByteArray after = {};
+        int deleting = 0;
+    } m_walk;
 };
 
 } // namespace dynakv::core

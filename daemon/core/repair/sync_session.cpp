@@ -268,6 +268,9 @@ bool SyncSession::isNews(const Record &record) const
 
 void SyncSession::store(Partitions::iterator at, std::vector<Record> records, const Turn &turn)
 {
+    // A node that leaves only has to give. It may leave because its disk fails.
+    if (m_node.readiness == Readiness::Leaving)
+        m_totals.refused += std::ssize(std::exchange(records, {}));
     for (Record &record : records)
         record.isCopy = true; // These do not pass the Acceptor.
     m_totals.refused += static_cast<qint64>(m_node.ownMemory.dropUnfit(records));

@@ -52,7 +52,7 @@ public:
         qint64 fetched = 0;  ///< Records stored here.
         qint64 pushed = 0;   ///< Records that the peer has stored.
         qint64 declined = 0; ///< Records that the peer had no room for.
-        qint64 refused = 0;  ///< Fetched records that this node had no room for.
+        qint64 refused = 0;  ///< Fetched records that this node had no room for, or no use.
     };
 
     /// Adds the ticket of each of its Appends to \a appends.

@@ -208,7 +208,8 @@ core::Message RandomMessages::message(std::size_t index)
                            number(),
                            number(),
                            coin(),
-                           number()};
+                           number(),
+                           coin()};
     case 1:
         return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(4)), "no",
                              number()};

@@ -138,7 +138,8 @@ void TestNodeClock::lastMemberFollowsItsOwnClock()
     both.bench.tick(100);
     QCOMPARE(both.bench.node->view().clockCorrectionMs, kDayMs);
     for (const NodeId member : {NodeId{20}, NodeId{21}})
-        both.bench.feed(Asked<OperatorRequest>{1, {OperatorRequest::Kind::Forget, member}});
+        both.bench.feed(
+            Asked<OperatorRequest>{1, {OperatorRequest::Kind::Forget, member, {}, true}});
     both.bench.tick();
     QCOMPARE(both.bench.node->view().clockCorrectionMs, 0);
 }

@@ -223,17 +223,18 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
         cluster.pass(6000);
         cluster.bench.gossip(cluster.peers[0], {record});
     });
-    row("down with another secret", Kind::Down, " (it has another secret)", [](Cluster &cluster) {
-        Bench &bench = cluster.bench;
-        cluster.isCutOff = true;
-        bench.feed(LinkClosed{cluster.peers[1].link});
-        cluster.pass(1000);
-        const LinkId link = ++bench.lastLink;
-        bench.feed(LinkOpened{link, true, bench.dials.back().dial, "10.0.0.10", "10.0.0.21"});
-        bench.feed(LinkClosed{link, "it has another secret"});
-        cluster.pass(5000);
-        bench.gossip(cluster.peers[0], {Bench::memberRecord(21, MemberState::Down)});
-    });
+    row("down with another secret", Kind::Down, " (port 16660: it has another secret)",
+        [](Cluster &cluster) {
+            Bench &bench = cluster.bench;
+            cluster.isCutOff = true;
+            bench.feed(LinkClosed{cluster.peers[1].link});
+            cluster.pass(1000);
+            const LinkId link = ++bench.lastLink;
+            bench.feed(LinkOpened{link, true, bench.dials.back().dial, "10.0.0.10", "10.0.0.21"});
+            bench.feed(LinkClosed{link, "it has another secret"});
+            cluster.pass(5000);
+            bench.gossip(cluster.peers[0], {Bench::memberRecord(21, MemberState::Down)});
+        });
 }
 
 /// They do not keep this node from taking writes.
