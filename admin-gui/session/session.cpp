@@ -64,6 +64,7 @@ std::unique_ptr<client::RestClient> Session::clientFor(const base::Endpoint &nod
     auto client = std::make_unique<client::RestClient>(std::vector{node});
     client->setCredentials(m_credentials);
     client->setReadOnly(m_isReadOnly);
+    client->setCluster(m_status.clusterId);
     return client;
 }
 
@@ -121,6 +122,7 @@ void Session::handleAnswer(const client::Answer<ClusterStatus> &answer)
         return;
     }
     m_status = *answer.value;
+    m_client->setCluster(m_status.clusterId); // Another cluster may get one of the addresses.
     m_latencyMs = answer.latencyMs;
     setState(State::Connected);
     Q_EMIT clusterUpdated();

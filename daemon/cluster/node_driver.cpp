@@ -27,14 +27,16 @@ constexpr qsizetype kPeerBytesPause = qsizetype{16} << 20;
 /// Reading from peers continues when fewer than this many bytes remain.
 constexpr qsizetype kPeerBytesResume = qsizetype{8} << 20;
 
+/// Returns the number of outcomes.
 template <typename Request>
-std::size_t writesIn(const Request &)
+std::size_t sizeOf(const Request &request)
 {
-    return std::is_same_v<Request, core::WriteRequest> ? 1 : 0;
-}
-std::size_t writesIn(const core::WriteGroup &group)
-{
-    return group.writes.size();
+    if constexpr (std::is_same_v<Request, core::WriteGroup>)
+        return request.writes.size();
+    else if constexpr (std::is_same_v<Request, core::ReadGroup>)
+        return request.keys.size();
+    else
+        return 1;
 }
 
 qsizetype bytesOfRecords(const std::vector<core::Record> &records)
@@ -298,7 +300,7 @@ void NodeDriver::submit(core::Coordinator::AnyCall call)
         if (m_phase != Phase::Running)
             return asked.done(core::refusalOf(asked.request, kStopping));
         m_requests.emplace(++m_lastRequest,
-                           Waiting<Request>{std::move(asked.done), writesIn(asked.request)});
+                           Waiting<Request>{std::move(asked.done), sizeOf(asked.request)});
         enqueue(core::Asked<Request>{m_lastRequest, std::move(asked.request)});
     };
     std::visit(begin, call);
@@ -324,7 +326,10 @@ void NodeDriver::closeLinks()
         if constexpr (std::is_same_v<Request, core::WriteRequest>)
             waiting.done(unknown);
         else if constexpr (std::is_same_v<Request, core::WriteGroup>)
-            waiting.done(std::vector(waiting.writes, unknown));
+            waiting.done(std::vector(waiting.size, unknown));
+        else if constexpr (std::is_same_v<Request, core::ReadGroup>)
+            waiting.done(
+                std::vector(waiting.size, core::refusalOf(core::ReadRequest(), kStopping)));
         else
             waiting.done(core::refusalOf(Request(), kStopping));
     };
@@ -341,7 +346,8 @@ void NodeDriver::continueStop()
         return;
     const qint64 nowMs = monotonicMs();
     const bool isWriting = std::ranges::any_of(m_requests, [](const auto &each) {
-        return std::visit([](const auto &waiting) { return waiting.writes > 0; }, each.second);
+        return std::holds_alternative<Waiting<core::WriteRequest>>(each.second) ||
+               std::holds_alternative<Waiting<core::WriteGroup>>(each.second);
     });
     if (m_phase == Phase::Finishing && (!isWriting || nowMs >= m_phaseEndMs)) {
         m_phase = Phase::Closing;

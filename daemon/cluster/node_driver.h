@@ -55,7 +55,7 @@ private:
     struct Waiting
     {
         core::Coordinator::Done<Request> done = {};
-        std::size_t writes = 0;
+        std::size_t size = 1; ///< Of a group.
     };
 
     void enqueue(core::Event event);

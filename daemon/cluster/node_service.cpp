@@ -2,6 +2,7 @@
 #include "daemon/cluster/node_service.h"
 
 #include "daemon/cluster/group_in_parts.h"
+#include "daemon/cluster/node_clock.h"
 #include "daemon/cluster/node_driver.h"
 #include "daemon/cluster/persisted_state_codec.h"
 #include "daemon/storage/storage_worker.h"
@@ -210,30 +211,32 @@ void NodeService::post(Call<core::WriteGroup> call)
 {
     auto parts =
         std::make_shared<GroupInParts>(std::move(call.request.writes), std::move(call.done));
-    m_inbox.post([this, parts = std::move(parts)] { submitNextPart(parts); });
+    m_inbox.post([this, parts = std::move(parts)] { submitNextPart(parts, monotonicMs()); });
 }
 
 /// Submits one part and posts the next one, so that other requests get their turn in between. While
-/// another member coordinates the writes, each part waits for the one before. Otherwise this node
-/// could become ready, and stamp a later write of a key first.
-void NodeService::submitNextPart(const std::shared_ptr<GroupInParts> &parts)
+/// this node forwards writes, each part waits for the one before. Otherwise this node could become
+/// ready in between, and a later write of a key could get the older version.
+void NodeService::submitNextPart(const std::shared_ptr<GroupInParts> &parts, qint64 beganMs)
 {
-    const auto postNext = [this, parts] {
+    const auto postNext = [this, parts, beganMs] {
         if (parts->hasPart())
-            m_inbox.post([this, parts] { submitNextPart(parts); });
+            m_inbox.post([this, parts, beganMs] { submitNextPart(parts, beganMs); });
     };
     const bool isReady = clusterView()->readiness == core::Readiness::Ready;
     GroupInParts::Part part = parts->takePart();
     Call<core::WriteGroup> call{{std::move(part.writes)}};
+    int &timeoutMs = call.request.writes.front().timeoutMs;
+    timeoutMs -= isReady ? 0 : static_cast<int>(monotonicMs() - beganMs);
     call.done = [=, firstIndex = part.firstIndex](std::vector<core::WriteOutcome> outcomes) {
         if (!isReady)
             postNext();
         parts->answer(firstIndex, std::move(outcomes));
     };
-    if (m_driver)
+    if (m_driver && timeoutMs > 0)
         m_driver->submit(std::move(call));
     else
-        call.done(core::refusalOf(call.request, kStopping));
+        call.done(core::refusalOf(call.request, m_driver ? "there was no time left" : kStopping));
     if (isReady)
         postNext();
 }

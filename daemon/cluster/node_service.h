@@ -73,7 +73,7 @@ private:
     template <typename Request>
     void post(Call<Request> call);
     void post(Call<core::WriteGroup> call);
-    void submitNextPart(const std::shared_ptr<GroupInParts> &parts);
+    void submitNextPart(const std::shared_ptr<GroupInParts> &parts, qint64 beganMs);
 
     NodeServiceConfig m_config;
     store::Table &m_table;

@@ -122,7 +122,7 @@ struct ClusterView
     /// Whether this node may lack writes of another one. It does not answer reads
     /// from its own table then.
     bool isBehind = false;
-    bool hasStandIn = false; ///< It is not ready, but another member takes its clients' writes.
+    bool hasStandIn = false; ///< Whether this node forwards all writes, see Forwarder.
     /// To be added to the wall clock of this node: the median of the differences to all members.
     qint64 clockCorrectionMs = 0;
     quint64 heldUpTo = 0;    ///< This node has every change of all members up to this clock.

@@ -42,7 +42,7 @@ struct Hello
     /// The member that the sender has dialled, which it has no link with. 0: it looks for any node,
     /// or was dialled itself.
     NodeId wanted = 0;
-    bool isYoung = false; ///< It has founded its cluster alone and without data, seconds ago.
+    bool isYoung = false; ///< It founded its cluster alone and empty, less than 30 s ago.
     bool operator==(const Hello &) const = default;
 };
 

@@ -97,9 +97,9 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     const auto stored = std::ranges::find(m_node.state.members, self.id, &MemberRecord::id);
     if (stored != m_node.state.members.end()) {
         self.name = stored->name;
-        // Until a link shows the address, the one that the other members know is the best guess.
+        // If there are other members, keep the address that they know until a link shows another.
         if (m_node.config.advertisedHost.isEmpty() && m_node.config.api.isWildcard() &&
-            m_node.state.members.size() > 1)
+            m_node.members.memberCount() > 0)
             m_selfHost = stored->api.host;
     }
     m_node.members.setSelf(self);

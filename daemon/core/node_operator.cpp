@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/node_impl.h"
 
+#include <algorithm>
+
 namespace dynakv::core {
 
 void Node::Impl::on(Asked<OperatorRequest> &client)
@@ -8,9 +10,15 @@ void Node::Impl::on(Asked<OperatorRequest> &client)
     const auto answer = [&](OperatorOutcome outcome) {
         turn().answer<OperatorRequest>(client.request, std::move(outcome));
     };
+    const auto isHeard = [this](const auto &each) {
+        const auto &[id, member] = each;
+        return isReplica(member) &&
+               (id == m_node.state.node ||
+                (m_node.links.isLinked(id) && m_node.detector.isOnTime(id, m_now.monoMs)));
+    };
     switch (client.what.kind) {
     case OperatorRequest::Kind::Forget:
-        if (const int reached = m_requests.reachableMembers(m_now.monoMs);
+        if (const auto reached = std::ranges::count_if(m_node.members.all(), isHeard);
             reached < majorityOf(turn().replicas) && !client.what.isForced) {
             return answer({OperatorOutcome::Status::Conflict,
                            "this node reaches only " + QByteArray::number(reached) + " of " +

@@ -74,8 +74,12 @@ void Node::Impl::finishSync()
     const bool isWhole = totals.declined == 0;
     if (session.state() != SyncSession::State::Failed && session.theirs().caughtUp && isWhole)
         m_departure.comparedWith(peer);
-    if (session.state() == SyncSession::State::Full)
+    if (session.state() == SyncSession::State::Full) {
+        // If all members restart while they are full, they must serve, or nobody could delete keys.
+        if (m_node.state.isSound() && !session.theirs().caughtUp)
+            m_catchUp.compared(peer, false);
         return scheduleSync(peer, AntiEntropy::kPeriodMs); // Room does not appear at once.
+    }
     if (session.state() != SyncSession::State::Complete) {
         info("comparing with " + toHex16(peer) + " broke off; it is tried again");
         return scheduleSync(peer, AntiEntropy::kSoonMs);

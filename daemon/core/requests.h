@@ -188,8 +188,8 @@ struct ReadOutcome
     bool operator==(const ReadOutcome &) const = default;
 };
 
-/// Reads of several keys, each like a ReadRequest. Once the values have limits::kBatchBytesMax, or
-/// the time is up, the remaining keys get NotReady. There must be at least one key.
+/// Reads of several keys, each like a ReadRequest. The remaining keys get NotReady when the time is
+/// up, or when more than limits::kBatchBytesMax were read. There must be at least one key.
 struct ReadGroup
 {
     using Outcome = std::vector<ReadOutcome>; ///< In the order of the keys.

@@ -119,8 +119,10 @@ void ApiService::answer(http::Connection *client, const RequestTrace &trace,
 {
     if (auto *const reply = std::get_if<HttpReply>(&next))
         answer(client, trace, std::move(*reply));
-    else if (client) // If it has left, it may have written these keys again elsewhere.
+    else if (client)
         submit(std::get<Pending<core::WriteGroup>>(std::move(next)), *client, trace);
+    else // Late writes could replace those that the client has sent to another node since.
+        answer(client, trace, unavailableReply("overload", "The client has left."));
 }
 
 } // namespace dynakv::rest

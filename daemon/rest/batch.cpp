@@ -115,7 +115,7 @@ std::optional<core::WriteOutcome> weakest(const std::vector<core::WriteOutcome> 
     return weakest;
 }
 
-/// Returns the writes of \a batch, whose gets are read. Returns its answer if it has none.
+/// Returns the step after the gets: the writes of \a batch, or its answer if it has no writes.
 Pending<core::ReadGroup>::Next writesOf(const std::shared_ptr<Batch> &batch,
                                         const core::WriteRequest &options,
                                         const ApiContext &context)

@@ -10,6 +10,7 @@
 #include <QApplication>
 #include <QCheckBox>
 #include <QDateTime>
+#include <QDir>
 #include <QJsonObject>
 #include <QLineEdit>
 #include <QPushButton>
@@ -62,6 +63,7 @@ private Q_SLOTS:
     void clusterPageCountsNodesWithAllKeys();
     void unsavedTextSurvivesNodeFailures();
     void hangingNodeIsReplacedByAnother();
+    void otherClusterAtKnownAddressIsNotUsed();
     void actionsWithoutRightsAreDisabled();
     void renewedAccessFileIsUsed();
     void readOnlyConnectionShowsCompressedValue();
@@ -285,6 +287,22 @@ void AdminDaemonsTest::clusterPageCountsNodesWithAllKeys()
                 .text()
                 .contains(QString::fromUtf8(m_cluster->node(2).address().toString()) +
                           QStringLiteral(" is down")));
+}
+
+void AdminDaemonsTest::otherClusterAtKnownAddressIsNotUsed()
+{
+    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+    const QByteArray id = m_driver->window().session().status().clusterId;
+    for (int node = 0; node < 3; ++node)
+        m_cluster->node(node).killHard();
+    QVERIFY(QDir(m_cluster->node(0).dataDirectory()).removeRecursively());
+    QVERIFY(m_cluster->node(0).start());
+    QString reason;
+    QObject context;
+    connect(&m_driver->window().session(), &Session::stillUnreachable, &context,
+            [&reason](const QString &why) { reason = why; });
+    QTRY_VERIFY2_WITH_TIMEOUT(reason.contains(u"another one"), qPrintable(reason), kWaitMs);
+    QCOMPARE(m_driver->window().session().status().clusterId, id);
 }
 
 void AdminDaemonsTest::unsavedTextSurvivesNodeFailures()

@@ -145,8 +145,8 @@ void TestFencedNode::listingsAreForwardedToMember()
 void TestFencedNode::writesAreForwardedAndWatchesRefused()
 {
     const test::RestProbe rest = m_cluster->rest(kFenced);
-    // The memory of this node is full, so all nodes refuse values.
-    QCOMPARE(codeOf(rest.put("/key/new", R"({"value":1})")), QByteArray("full"));
+    QVERIFY(rest.putValue("new", "1")); // A new node does not stop the cluster if it is full.
+    QCOMPARE(m_cluster->rest(0).value("new"), "1");
     QCOMPARE(rest.del("/key/" + targetOf(kKeys - 1)).status, 200);
     QCOMPARE(m_cluster->rest(1).get("/key/" + targetOf(kKeys - 1)).status, 404);
     // This batch has several parts.

@@ -6,6 +6,19 @@
 using namespace dynakv::core;
 using namespace dynakv::sim;
 
+namespace {
+
+bool formWithMemory(SimCluster &cluster, qint64 bytes)
+{
+    cluster.setMemoryMax(cluster.addNode({}), bytes);
+    cluster.setMemoryMax(cluster.addNode({0}), bytes);
+    cluster.setMemoryMax(cluster.addNode({0}), bytes);
+    cluster.startAll();
+    return converges(cluster);
+}
+
+} // namespace
+
 /// When a member reaches its memory limit, all nodes refuse new values.
 class TestFullMembers : public QObject
 {
@@ -14,7 +27,8 @@ class TestFullMembers : public QObject
 private Q_SLOTS:
     void fullMemberStopsWritesOnAllNodes();
     void returningMemberStoresWhatFits();
-    void expiredValuesMakeRoomWhileMemberIsDown();
+    void expiredValuesMakeRoomWhileMemberIsAway();
+    void overfullMembersServeAfterRestart();
     void memberWithFullDiskLetsOthersAnswer();
     void membersWithFullDisksAskTheOneThatHasSpace();
 };
@@ -95,16 +109,12 @@ void TestFullMembers::returningMemberStoresWhatFits()
     QCOMPARE(statusAfter(cluster, 100, cluster.put(0, "more", value)), WriteStatus::Done);
 }
 
-void TestFullMembers::expiredValuesMakeRoomWhileMemberIsDown()
+void TestFullMembers::expiredValuesMakeRoomWhileMemberIsAway()
 {
     SimCluster cluster(45);
     cluster.setPurgeDelay(20'000);
-    for (int node = 0; node < 3; ++node)
-        cluster.setMemoryMax(cluster.addNode(node == 0 ? std::vector<int>() : std::vector{0}),
-                             100'000);
-    cluster.startAll();
-    QVERIFY(converges(cluster));
-    cluster.crash(2);
+    QVERIFY(formWithMemory(cluster, 100'000));
+    isolate(cluster, 2);
     // The table of the simulator counts expired values as keys, so it needs another dead record.
     cluster.remove(0, "gone");
     WriteRequest session{.value = QByteArray(2000, 'v'), .ttlMs = 3'600'000};
@@ -113,12 +123,33 @@ void TestFullMembers::expiredValuesMakeRoomWhileMemberIsDown()
         statusAfter(cluster, 50, cluster.write(0, session));
     }
     QCOMPARE(statusOf(cluster, cluster.write(0, session)), WriteStatus::NoSpace);
+    QVERIFY(succeeds(cluster, cluster.remove(0, "unknown")));
+    QVERIFY(succeeds(cluster, cluster.put(2, keyOf(1), "renewed")));
     cluster.run(60'000);
     QCOMPARE(statusOf(cluster, cluster.write(0, session)), WriteStatus::Done);
-    cluster.start(2);
-    QVERIFY(converges(cluster));
+    cluster.healAll();
+    QVERIFY(converges(cluster, 60'000));
     QCOMPARE(valueOn(cluster, 2, keyOf(0)), session.value);
+    QCOMPARE(valueOn(cluster, 0, keyOf(1)), "renewed");
     QCOMPARE(cluster.violation(), "");
+}
+
+/// The two sides of a cut have written more together than a member can hold.
+void TestFullMembers::overfullMembersServeAfterRestart()
+{
+    SimCluster cluster(46);
+    QVERIFY(formWithMemory(cluster, 100'000));
+    isolate(cluster, 2);
+    for (int i = 0; i < 80; ++i)
+        QVERIFY(succeeds(cluster, cluster.put(i % 2 * 2, keyOf(i), QByteArray(2000, 'v'))));
+    cluster.healAll();
+    cluster.run(20'000);
+    cluster.crashAll();
+    cluster.startAll();
+    cluster.run(30'000);
+    for (int i = 0; i < 80; ++i)
+        QVERIFY(succeeds(cluster, cluster.remove(i % 3, keyOf(i))));
+    QVERIFY(converges(cluster, 60'000));
 }
 
 /// It cannot store the writes of the others, so its own table is out of date.

@@ -65,6 +65,7 @@ private Q_SLOTS:
     void laterWriteWinsAtAnotherStandIn();
     void lostStandInLeavesOutcomeUnknown();
     void withoutStandInNothingIsStored();
+    void mergingNodeForwardsNothing();
     void groupOfReadsIsLimited();
     void forwardedWritesAreSeenWhileNodesComeAndGo();
 };
@@ -174,6 +175,24 @@ void TestStandIns::withoutStandInNothingIsStored()
         QCOMPARE(cluster.records(node).recordCount(), 0);
 }
 
+/// The members would give out a lock that is held at the merging node.
+void TestStandIns::mergingNodeForwardsNothing()
+{
+    Joining cluster(7);
+    cluster.crash(kJoiner);
+    cluster.wipe(kJoiner);
+    cluster.setJoin(kJoiner, {});
+    isolate(cluster, kJoiner);
+    cluster.start(kJoiner);
+    cluster.run(1000);
+    const WriteRequest lock{.key = "lock", .value = "1", .condition = kIsNew};
+    QVERIFY(succeeds(cluster, cluster.write(kJoiner, lock)));
+    cluster.healAll();
+    QVERIFY(cluster.runUntil(20'000, [&] { return cluster.isLinkedWithAll(kJoiner); }));
+    cluster.run(1000);
+    QCOMPARE(statusOf(cluster, cluster.write(kJoiner, lock)), WriteStatus::NotReady);
+}
+
 void TestStandIns::groupOfReadsIsLimited()
 {
     Joining cluster(6);
@@ -213,7 +232,9 @@ void TestStandIns::forwardedWritesAreSeenWhileNodesComeAndGo()
         for (int i = 0; i < 1000; ++i) {
             if (i == 100) {
                 cluster.start(cluster.addNode({0}));
-            } else if (i % 100 == 0 && cluster.isFormed()) {
+            } else if (i % 100 == 0) {
+                QVERIFY(converges(cluster));
+                cluster.run(1000); // All have to know that the last node is ready.
                 const int node = cluster.randomBelow(cluster.count());
                 cluster.crash(node);
                 cluster.start(node);

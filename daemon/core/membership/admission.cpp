@@ -6,8 +6,8 @@ namespace {
 
 /// Returns whether \a one gives up its cluster for that of \a other. Only a single member does: if
 /// its operator told it to join, or if it is empty and the other cluster has data or more members.
-/// A young node does so too if it is dialled as a member: that member has lost its disk, and
-/// clients were quicker than the cluster.
+/// A young node does so too if a cluster dials it as a member. Then it is a member that has lost
+/// its disk, and clients have written to it since its start.
 bool yieldsTo(const Hello &one, const Hello &other)
 {
     if (one.memberCount > 1)

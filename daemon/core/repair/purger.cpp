@@ -109,26 +109,32 @@ void Purger::tick(bool isReady, const Turn &turn)
 }
 
 /// An expired value keeps its memory until it is purged, and nothing is purged while a member is
-/// down. So if memory is short, a majority replaces such values by tombstones, as for a strong
-/// read.
+/// down. So if memory is short, a tombstone replaces the value. Its version is the next one after
+/// that of the value, so every later write still wins. Each member makes the same tombstone.
 void Purger::deleteExpired(const Turn &turn)
 {
     constexpr quint32 kShortPermille = 800;
     const RecordSource &records = m_node.records;
-    if (m_node.ownMemory.usedPermille() < kShortPermille || m_walk.deleting > 0 ||
-        records.recordCount() == records.liveCount() || !isClockRight(turn.now))
+    if (m_node.ownMemory.usedPermille() < kShortPermille ||
+        records.recordCount() == records.liveCount() || !isClockRight(turn.now) ||
+        m_requests.diskWaitMs(turn.now.monoMs) >= kTickMs)
         return;
     const StampSlice slice = records.stamps(m_walk.partition, ~LeafSet(), m_walk.after, kVisitsMax);
     m_walk.after = slice.reached;
     if (slice.reached.isEmpty())
         ++m_walk.partition;
+    // An older tombstone would be purged too early, see purge().
+    const quint64 oldest = m_node.state.watermark + clockAt(m_node.config.purgeDelayMs / 2);
+    std::vector<Record> tombstones;
     for (const auto &[key, stamp] : slice.stamps) {
-        if (records.stateOf(key, turn.wallMs()).isLive || !records.stateOf(key, 0).isLive)
-            continue;
-        ++m_walk.deleting;
-        const auto then = [this](const ReadOutcome &, const Turn &) { --m_walk.deleting; };
-        m_requests.read({{key, {ReadConcern::Kind::Quorum}}, then}, turn);
+        const KeyState state = records.stateOf(key, 0);
+        if (state.isLive && state.version.clock > oldest &&
+            records.stateOf(key, turn.wallMs()) == KeyState{state.version, false})
+            tombstones.push_back(
+                {key, RecordKind::Tombstone, {state.version.clock, state.version.writer + 1}});
     }
+    if (!tombstones.empty())
+        m_requests.storeHere(std::move(tombstones), turn);
 }
 
 /// Returns by how much the watermark has to rise before it is stored, since that costs a sync.

@@ -65,7 +65,6 @@ private:
     {
         quint8 partition = 0;
         QByteArray after = {};
-        int deleting = 0;
     } m_walk;
 };
 

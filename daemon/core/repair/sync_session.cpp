@@ -268,7 +268,7 @@ bool SyncSession::isNews(const Record &record) const
 
 void SyncSession::store(Partitions::iterator at, std::vector<Record> records, const Turn &turn)
 {
-    // A node that leaves only has to give. It may leave because its disk fails.
+    // A node that leaves stores nothing, so that a failing disk does not keep it from leaving.
     if (m_node.readiness == Readiness::Leaving)
         m_totals.refused += std::ssize(std::exchange(records, {}));
     for (Record &record : records)

@@ -31,7 +31,7 @@ public:
     enum class State : quint8 {
         Running,
         Complete,
-        Full, ///< Ended, but this node had no room for every record that it lacked.
+        Full, ///< Ended, but this node lacks records: it has no room for them, or it leaves.
         Failed,
     };
     /// What this node's state means for the comparison.
@@ -52,7 +52,7 @@ public:
         qint64 fetched = 0;  ///< Records stored here.
         qint64 pushed = 0;   ///< Records that the peer has stored.
         qint64 declined = 0; ///< Records that the peer had no room for.
-        qint64 refused = 0;  ///< Fetched records that this node had no room for, or no use.
+        qint64 refused = 0;  ///< Fetched records that this node has not stored.
     };
 
     /// Adds the ticket of each of its Appends to \a appends.

@@ -48,7 +48,7 @@ void ClientRequests::handle(Asked<ReadGroup> &group, const Turn &turn)
 
 void ClientRequests::readNext(const std::shared_ptr<Reads> &reads, const Turn &turn)
 {
-    constexpr std::size_t kAtOnce = 64; // Limits the values in memory.
+    constexpr std::size_t kAtOnce = 16; // Limits the values in memory.
     const auto leftMs = static_cast<int>(reads->deadlineMs - turn.now.monoMs);
     while (reads->begun < std::min(reads->what.keys.size(), reads->ended + kAtOnce) && leftMs > 0 &&
            reads->bytes <= base::limits::kBatchBytesMax) {

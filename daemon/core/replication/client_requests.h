@@ -36,9 +36,11 @@ public:
     {
         m_inquiry.ask(asked, turn);
     }
-    /// Reads a key for a client or for another part. A strong read deletes a value that has
-    /// expired.
-    void read(Job<ReadRequest> job, const Turn &turn);
+    /// Stores \a records as if a member had pushed them.
+    void storeHere(std::vector<Record> records, const Turn &turn)
+    {
+        m_acceptor.receive(kOwnLink, {0, std::move(records)}, turn);
+    }
     /// Passes \a message to the parts that handle it. Ignores messages of membership and repair.
     void receive(const Link &link, const Message &message, const Turn &turn);
 
@@ -90,6 +92,7 @@ private:
     void judge(Job<WriteGroup> write, bool mayReturn, const Turn &turn);
     void judgeAt(NodeId home, const Link *link, Job<WriteGroup> write, bool mayReturn,
                  const Turn &turn);
+    void read(Job<ReadRequest> job, const Turn &turn);
     void ask(ReadJob read, const Turn &turn);
     void readNext(const std::shared_ptr<Reads> &reads, const Turn &turn);
     void settleAt(NodeId home, Job<ReadRequest>::Answer answer, Found found, const Turn &turn);

@@ -43,7 +43,9 @@ const Link *ClientRequests::standIn(qint64 nowMs) const
 {
     const bool isComing =
         m_node.readiness == Readiness::Joining || m_node.readiness == Readiness::CatchingUp;
-    if (!isComing || nowMs < m_awakeMs || (m_node.problems & kRefusesWrites) != 0)
+    // While this node merges, the members lack its keys and would judge conditions wrongly.
+    if (!isComing || m_node.state.isMerging || nowMs < m_awakeMs ||
+        (m_node.problems & kRefusesWrites) != 0)
         return nullptr;
     for (const Link *const link : servingLinks()) {
         if (m_node.detector.isOnTime(link->theirs->node, nowMs))
@@ -53,7 +55,8 @@ const Link *ClientRequests::standIn(qint64 nowMs) const
 }
 
 /// Writes without a condition are coordinated here. Each conditional write goes to the home of its
-/// key. Writes of the same key keep their order, so in a group none may come back from its home.
+/// key. If the home refuses a single write, this node judges it. For a line of a batch it does not,
+/// because a later line for the same key may have passed.
 void ClientRequests::distribute(Job<WriteGroup> group, const Turn &turn)
 {
     if (std::ranges::none_of(group.what.writes, isJudged))
@@ -71,7 +74,8 @@ void ClientRequests::distribute(Job<WriteGroup> group, const Turn &turn)
     std::vector<std::size_t> places;
     for (std::size_t place = 0; place < count; ++place) {
         if (WriteRequest &each = group.what.writes[place]; isJudged(each)) {
-            judge(groupOf(std::move(each), std::bind_front(gather, place)), count == 1, turn);
+            const bool mayReturn = count == 1 && !each.isForHome;
+            judge(groupOf(std::move(each), std::bind_front(gather, place)), mayReturn, turn);
         } else {
             plain.writes.push_back(std::move(each));
             places.push_back(place);

@@ -7,7 +7,8 @@
 namespace dynakv::core {
 
 /// Returns a text about the first member that is up and uses more than \a permille of its limit.
-/// This node comes first. A member that is down cannot store a record anyway.
+/// This node comes first. A member that is down cannot store a record anyway, and a new one does
+/// not count yet.
 std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille) const
 {
     const auto text = [](const QByteArray &member, quint32 used) {
@@ -22,7 +23,7 @@ std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille) const
         if (used <= permille || !link.isEstablished)
             continue;
         const MemberRecord *member = m_node.members.find(link.theirs->node);
-        if (member != nullptr && member->state < MemberState::Down)
+        if (member != nullptr && member->state < MemberState::Down && isReplica(*member))
             return text("member " + toHex16(member->id) + " at " + member->api.toString(), used);
     }
     return std::nullopt;
@@ -30,7 +31,9 @@ std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille) const
 
 std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write) const
 {
-    if (write.kind == RecordKind::Tombstone && m_node.records.stampOf(write.key))
+    // The delete of an unknown key needs memory, so it passes only up to the limit itself.
+    if (write.kind == RecordKind::Tombstone &&
+        (!fullMember(1000) || m_node.records.stampOf(write.key)))
         return std::nullopt;
     if (const auto full = fullMember(OwnMemory::kFullPermille)) {
         return "the memory is full: " + *full +

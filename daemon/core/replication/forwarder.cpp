@@ -24,10 +24,10 @@ void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool ma
     const bool canStore =
         (m_node.problems & kCannotStore) == 0 &&
         (home != 0 || m_node.ownMemory.usedPermille() <= OwnMemory::kFullPermille);
-    // A conditional write needs a majority whatever its concern is.
+    // Reachable can replace Quorum only for a conditional write, which needs a majority anyway.
     Kind &kind = first.concern.kind;
-    const bool needsCopy =
-        canStore || (kind != Kind::Reachable && (kind != Kind::Quorum || home == 0));
+    const bool mayWaitForAll = kind == Kind::Reachable || (kind == Kind::Quorum && home != 0);
+    const bool needsCopy = canStore || !mayWaitForAll;
     if (!needsCopy)
         kind = Kind::Reachable;
     turn.send(link,

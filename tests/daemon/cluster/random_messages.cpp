@@ -104,7 +104,7 @@ core::ForwardedWrite RandomMessages::forwardedWrite()
 {
     core::ForwardedWrite result;
     result.id = number();
-    result.writes.resize(m_random.bounded(1, 3));
+    result.writes.resize(coin() ? 1 : 2);
     for (core::WriteRequest &write : result.writes) {
         write.isForHome = coin();
         write.keepsValue = coin();

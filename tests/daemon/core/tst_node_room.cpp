@@ -15,7 +15,7 @@ class TestNodeRoom : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
-    void fullNodeAcceptsOnlyDeletesOfHeldKeys();
+    void fullNodeAcceptsOnlyDeletes();
     void tooLargeValueIsRefused();
     void fullMemberStopsWritesHere();
     void fullMemberThatIsDownDoesNotCount();
@@ -25,7 +25,7 @@ private Q_SLOTS:
     void fullDiskIsLoggedOnce();
 };
 
-void TestNodeRoom::fullNodeAcceptsOnlyDeletesOfHeldKeys()
+void TestNodeRoom::fullNodeAcceptsOnlyDeletes()
 {
     Bench bench;
     bench.config.memoryBytesMax = 1000;
@@ -38,7 +38,9 @@ void TestNodeRoom::fullNodeAcceptsOnlyDeletesOfHeldKeys()
     QVERIFY2(refused.detail.contains("--max-memory"), refused.detail.constData());
     QVERIFY(!bench.records.find("l"));
     QCOMPARE(bench.write("k").status, Status::NoSpace);
-    // The tombstone of an unknown key would need more memory.
+    // The tombstone of an unknown key needs more memory, so it passes only up to the limit.
+    QCOMPARE(bench.write("m", RecordKind::Tombstone, {}).status, Status::Done);
+    QCOMPARE(bench.write("n", RecordKind::Tombstone, {}).status, Status::Done);
     QCOMPARE(bench.write("l", RecordKind::Tombstone, {}).status, Status::NoSpace);
     QCOMPARE(bench.write("k", RecordKind::Tombstone, {}).status, Status::Done);
     QCOMPARE(bench.write("l").status, Status::Done);

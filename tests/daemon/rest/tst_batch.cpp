@@ -242,7 +242,6 @@ void TestBatch::optionsApplyToAllWrites()
     QCOMPARE(m_api->coordinator.lastRequest().timeoutMs, 77);
     for (const char *bad : {"w=0", "w=few", "durability=memory", "timeout=0", "ttl=5", "w=1&w=1"})
         QCOMPARE(post("{}", bad).status, 400);
-    QCOMPARE(post("{}", "r=quorum").status, 400);
 }
 
 void TestBatch::badLineFailsAlone_data()

@@ -313,12 +313,13 @@ void TestRestServer::batchReadsNoOldValuesAtNodeThatIsBehind()
     ServerFixture fixture;
     fixture.put("a", "\"old\"");
     fixture.coordinator.setBehind();
+    fixture.coordinator.answerReadsWith({.record = core::Record{.key = "a", .value = "\"new\""}});
     RawClient client(fixture.server.port());
     client.send(test::batchRequest(R"({"op":"get","key":"a"})"
                                    "\n"
                                    R"({"op":"put","key":"b","value":1})"));
     const auto answer = client.receive();
-    QVERIFY(answer && answer->body.contains("catching_up") && !answer->body.contains("old"));
+    QVERIFY(answer && answer->body.contains("new") && !answer->body.contains("old"));
     QVERIFY(fixture.table.find("b"));
 }
 
