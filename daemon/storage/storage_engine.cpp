@@ -311,21 +311,51 @@ base::Result<void> StorageEngine::sync()
     return {};
 }
 
+base::Result<void> StorageEngine::lockAgain()
+{
+    // The directory may be deleted too. If the one above it is missing, a volume may be missing.
+    if (const auto made = m_files.makeDirectory(m_paths.directory); !made)
+        return made;
+    if (const auto synced = syncAncestors(m_paths.directory); !synced)
+        return synced;
+    auto lock = m_files.lock(m_paths.lock);
+    if (!lock)
+        return lock.error();
+    m_lock = *std::move(lock);
+    return {};
+}
+
+/// Fails if a new storage.db could destroy another file, or could be written to the wrong disk.
+base::Result<void> StorageEngine::checkPath()
+{
+    if (!m_open.file || m_open.file->isAt(m_paths.file))
+        return {};
+    if (!m_open.file->isDeleted())
+        return {base::ErrorCode::Conflict,
+                m_paths.file.toUtf8() + " was moved, or its volume was unmounted; put it back, and "
+                                        "restart the node if that is not enough"};
+    const auto other = m_files.open(m_paths.file, base::FileSystem::OpenMode::Read);
+    if (!other && other.error().code == base::ErrorCode::NotFound)
+        return {};
+    return {base::ErrorCode::Conflict,
+            "another file has replaced " + m_paths.file.toUtf8() + "; move that file away"};
+}
+
 void StorageEngine::checkFile()
 {
     if (m_lock && m_lock->isDeleted()) {
-        if (auto lock = m_files.lock(m_paths.lock))
-            m_lock = *std::move(lock);
-        else
+        if (const auto locked = lockAgain(); !locked)
             qCWarning(lcEngine, "the lock was deleted while this node runs: %s",
-                      lock.error().message.constData());
+                      locked.error().message.constData());
     }
     if (!m_open.file || m_broken)
         return;
     // If the file was emptied and then appended to, zeros have replaced its superblocks.
     const auto head = m_open.file->readAt(0, 2 * kSuperblockBytes);
     const auto size = m_open.file->size();
-    if (m_open.file->isDeleted())
+    if (const auto checked = checkPath(); !checked)
+        markBroken(checked.error());
+    else if (m_open.file->isDeleted())
         markBroken({base::ErrorCode::NotFound, "the file was deleted"});
     else if ((size && *size < m_open.chain.offset) || (head && head->count('\0') == head->size()))
         markBroken({base::ErrorCode::Corrupt, "another program has truncated the file"});
@@ -381,6 +411,8 @@ base::Result<std::unique_ptr<SnapshotWriter>> StorageEngine::beginRewrite()
 {
     if (m_open.identity.fileId.isEmpty())
         return {base::ErrorCode::Unavailable, "there is no storage.db"};
+    if (const auto checked = checkPath(); !checked)
+        return checked.error();
     m_writerEpoch = m_epoch;
     return std::make_unique<SnapshotWriter>(
         m_files, source(),
@@ -422,6 +454,8 @@ base::Result<void> StorageEngine::swapFiles(SnapshotWriter &writer)
     const auto chain = writer.finish(false);
     if (!chain)
         return chain.error();
+    if (const auto checked = checkPath(); !checked)
+        return checked;
     // Windows can only rename closed files.
     m_open.file.reset();
     if (const auto renamed = m_files.rename(m_paths.unfinished, m_paths.file); !renamed) {

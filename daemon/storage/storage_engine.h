@@ -73,8 +73,8 @@ public:
     /// Returns how long the last sync took, if there was one since the last call.
     std::optional<qint64> takeSyncUs() { return std::exchange(m_syncUs, std::nullopt); }
 
-    /// Notices that storage.db was deleted or truncated, which would lose writes. Replaces a lock
-    /// that was deleted, because a second node could use the file.
+    /// Notices that storage.db was deleted, moved, replaced or truncated, which would lose writes.
+    /// Replaces a lock that was deleted, because a second node could use the file.
     void checkFile();
     /// Returns why writes are refused until the file has been rewritten. Nothing: they are not.
     [[nodiscard]] const std::optional<base::Error> &broken() const { return m_broken; }
@@ -103,6 +103,8 @@ private:
     base::Result<void> makeDirectory(const QString &directory);
     base::Result<void> syncAncestors(const QString &directory);
     base::Result<bool> hasFile();
+    base::Result<void> lockAgain();
+    base::Result<void> checkPath();
     [[nodiscard]] core::Durability modeOf(const CommitRequest &request) const;
     /// Removes the records that the table already holds in the same or a newer version. Replication
     /// and repair may deliver the same record several times.

@@ -42,6 +42,8 @@ public:
     virtual void takeAccessOf(const QString &) {}
     /// Returns whether the file has no name any more. It ends when it is closed.
     virtual bool isDeleted() { return false; }
+    /// Returns false if \a path is known to name another file, or none.
+    virtual bool isAt(const QString & /*path*/) { return true; }
 };
 
 /// A lock on a file. It is released by the destructor, or when the process ends.

@@ -16,6 +16,7 @@ void forgetCached(int handle);
 /// Gives an open file the owner, group and permissions of the file at \a path, as far as possible.
 void copyAccess(const QString &path, int handle);
 bool isDeleted(int handle);
+bool isAt(int handle, const QString &path);
 Result<void> syncDirectory(const QString &directory);
 bool canReplaceOpenFiles();
 Result<void> replaceFile(const QString &from, const QString &to);

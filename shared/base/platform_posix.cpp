@@ -163,6 +163,15 @@ bool isDeleted(int handle)
     return ::fstat(handle, &file) == 0 && file.st_nlink == 0;
 }
 
+bool isAt(int handle, const QString &path)
+{
+    struct stat named = {};
+    if (::stat(QFile::encodeName(path).constData(), &named) != 0)
+        return errno != ENOENT && errno != ENOTDIR;
+    struct stat own = {};
+    return ::fstat(handle, &own) != 0 || (own.st_dev == named.st_dev && own.st_ino == named.st_ino);
+}
+
 void clearLastError()
 {
     errno = 0;

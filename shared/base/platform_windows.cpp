@@ -162,6 +162,11 @@ bool isDeleted(int /*handle*/)
     return false; // Open files cannot be deleted.
 }
 
+bool isAt(int /*handle*/, const QString & /*path*/)
+{
+    return true; // Open files cannot be renamed or replaced.
+}
+
 void clearLastError()
 {
     ::SetLastError(ERROR_SUCCESS);

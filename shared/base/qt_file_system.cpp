@@ -87,6 +87,7 @@ public:
         platform::copyAccess(path, m_file->handle());
     }
     bool isDeleted() override { return platform::isDeleted(m_file->handle()); }
+    bool isAt(const QString &path) override { return platform::isAt(m_file->handle(), path); }
 
     Result<void> truncate(qint64 size) override
     {

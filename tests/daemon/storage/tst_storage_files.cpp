@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/storage/storage_engine.h"
 #include "daemon/storage/storage_worker.h"
 
 #include <QCoreApplication>
@@ -10,6 +11,7 @@
 #include <QTest>
 
 #include <cstdio>
+#include <functional>
 
 #ifdef Q_OS_UNIX
 #include <csignal>
@@ -41,6 +43,38 @@ struct Node
 
     store::Table table;
     StorageWorker worker;
+};
+
+/// An open storage engine on the real disk, with one record.
+struct Engine
+{
+    explicit Engine(const QString &directory)
+    {
+        isOpen = engine.open(directory, newFileIdentity()) && takesWrites();
+    }
+    bool takesWrites()
+    {
+        engine.checkFile();
+        const auto results = engine.commit({CommitRequest{{makeRecord(++number)}, {}}});
+        return results.front().status == CommitResult::Status::Done;
+    }
+    /// Rewrites the file. Calls \a beforeSwap when the new one is complete.
+    bool rewrite(const std::function<void()> &beforeSwap = [] {})
+    {
+        const auto writer = engine.beginRewrite();
+        if (!writer)
+            return false;
+        base::Result<bool> isDone = false;
+        while (isDone && !*isDone)
+            isDone = (*writer)->step();
+        beforeSwap();
+        return isDone && engine.finishRewrite(**writer);
+    }
+
+    store::Table table;
+    StorageEngine engine{base::realFileSystem(), table, {core::Durability::Sync, {}, 4096}};
+    quint64 number = 0;
+    bool isOpen = false;
 };
 
 QByteArray readAll(const QString &path)
@@ -125,6 +159,49 @@ private Q_SLOTS:
         QCOMPARE(report->fileBytes, QFileInfo(file()).size());
         QCOMPARE(node.table.find("key1"), std::optional(makeRecord(1)));
         QCOMPARE(node.worker.metas(), (Metas{{"identity", "me"}}));
+    }
+
+    void removedDirectoryIsMadeAgain()
+    {
+#ifdef Q_OS_UNIX
+        {
+            Engine running(m_directory);
+            QVERIFY(running.isOpen && QDir(m_directory).removeRecursively());
+            QVERIFY(!running.takesWrites());
+            QVERIFY(running.rewrite() && running.takesWrites());
+            QVERIFY(!Engine(m_directory).isOpen); // It is locked again.
+        }
+        Node node;
+        QVERIFY(node.worker.open(m_directory) && node.table.find("key1"));
+#endif
+    }
+
+    /// The empty directory is what remains after its volume was unmounted.
+    void movedDirectoryMustComeBack()
+    {
+#ifdef Q_OS_UNIX
+        const QString moved = m_directory + QStringLiteral("-moved");
+        Engine running(m_directory);
+        QVERIFY(running.isOpen && QDir().rename(m_directory, moved) && QDir().mkdir(m_directory));
+        QVERIFY(!running.takesWrites());
+        QVERIFY(!running.rewrite());
+        QVERIFY(QDir().rmdir(m_directory) && QDir().rename(moved, m_directory));
+        QVERIFY(running.rewrite() && running.takesWrites());
+#endif
+    }
+
+    void otherFileAtThePathIsNeverReplaced()
+    {
+#ifdef Q_OS_UNIX
+        Engine running(m_directory);
+        QVERIFY(running.isOpen);
+        QVERIFY(!running.rewrite([&] { QVERIFY(QFile::remove(file()) && writeAll(file(), "x")); }));
+        QVERIFY(!running.takesWrites());
+        QVERIFY(!running.rewrite());
+        QCOMPARE(readAll(file()), QByteArray("x"));
+        QVERIFY(QFile::remove(file()));
+        QVERIFY(running.rewrite() && running.takesWrites());
+#endif
     }
 
     void onlyTheOwnerCanAccessTheFile()
