@@ -123,7 +123,8 @@ base::Result<bool> Walk::handleDamage()
     const auto end = examineLogEnd(m_window, m_chain);
     if (!end)
         return end.error();
-    if (!isInBase() && !end->isDamage(m_chain.offset)) {
+    if (!isInBase() && !end->isDamage(m_chain.offset) &&
+        m_window.unreadableEnd() <= m_chain.offset) {
         m_report.tornBytes = end->torn;
         return false;
     }
@@ -195,6 +196,8 @@ base::Result<FileReport> walkFile(base::FileSystem &files, const QString &path, 
     if (!size)
         return size.error();
     FileWindow window(**file, *size);
+    if (onDamage == OnDamage::Skip)
+        window.skipUnreadable();
     auto report = Walk(window, onDamage, sink).run();
     if (!report)
         return base::Error{report.error().code, path.toUtf8() + ": " + report.error().message};

@@ -46,7 +46,7 @@ struct FileReport
 
 enum class OnDamage : quint8 {
     Stop, ///< Read up to the first damage.
-    Skip, ///< Read everything that is intact.
+    Skip, ///< Read everything that is intact. A block that cannot be read counts as damage.
 };
 
 /// Reads the file at \a path from beginning to end, checks every checksum, and passes the records

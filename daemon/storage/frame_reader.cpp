@@ -31,6 +31,8 @@ base::Result<QByteArrayView> FileWindow::at(qint64 offset, qint64 length)
     if (offset < m_start || offset + wanted > m_start + m_bytes.size()) {
         const qint64 step = qMin(qMax(wanted, kReadStepBytes), m_fileBytes - offset);
         auto bytes = m_file.readAt(offset, qMax<qint64>(0, step));
+        if (!bytes && m_skipsUnreadable)
+            bytes = readBlocks(offset, offset + step);
         if (!bytes)
             return bytes.error();
         if (bytes->size() < wanted)
@@ -39,6 +41,20 @@ base::Result<QByteArrayView> FileWindow::at(qint64 offset, qint64 length)
         m_start = offset;
     }
     return QByteArrayView(m_bytes).sliced(offset - m_start, wanted);
+}
+
+QByteArray FileWindow::readBlocks(qint64 offset, qint64 end)
+{
+    constexpr qint64 kBlockBytes = 4096;
+    QByteArray bytes;
+    for (qint64 length = 0; offset < end; offset += length) {
+        length = qMin(kBlockBytes - offset % kBlockBytes, end - offset);
+        const auto block = m_file.readAt(offset, length);
+        bytes += block ? *block : QByteArray(length, '\0');
+        if (!block)
+            m_unreadableEnd = qMax(m_unreadableEnd, offset + length);
+    }
+    return bytes;
 }
 
 base::Result<std::optional<FrameHeader>> headerAt(FileWindow &window, quint32 fileSeed,

@@ -24,12 +24,20 @@ public:
     void extend(qint64 fileBytes) { m_fileBytes = fileBytes; }
     /// Returns \a length bytes, or fewer at the end of the window. Valid until the next call.
     base::Result<QByteArrayView> at(qint64 offset, qint64 length);
+    /// Makes at() return zeros for blocks that the disk cannot read.
+    void skipUnreadable() { m_skipsUnreadable = true; }
+    /// Returns the end of the last such block; 0 if there was none.
+    [[nodiscard]] qint64 unreadableEnd() const { return m_unreadableEnd; }
 
 private:
+    QByteArray readBlocks(qint64 offset, qint64 end);
+
     base::File &m_file;
     qint64 m_fileBytes = 0;
     qint64 m_start = 0;
     QByteArray m_bytes;
+    bool m_skipsUnreadable = false;
+    qint64 m_unreadableEnd = 0;
 };
 
 struct Frame

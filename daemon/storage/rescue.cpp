@@ -104,9 +104,10 @@ base::Result<FileReport> recoverInto(base::FileSystem &files, const QString &fro
                                            report->superblock.identity,
                                            report->superblock.generation + 1};
     const auto written = write(files, content, report->lastSeq + 1, target, to);
-    if (!written)
-        return written.error();
-    return report;
+    if (written)
+        return report;
+    (void)files.remove(target.path).ok(); // It is useless, and may fill the disk.
+    return written.error();
 }
 
 base::Result<Restored> restoreInto(base::FileSystem &files, const QString &backup,

@@ -61,7 +61,10 @@ public:
         const std::scoped_lock lock(m_disk.m_mutex);
         if (const auto call = beginRead(); call.error)
             return *call.error;
-        return m_disk.m_inodes[m_inode].live.mid(offset, length);
+        const SimDisk::Inode &inode = m_disk.m_inodes[m_inode];
+        if (offset <= inode.unreadableAt && inode.unreadableAt < offset + length)
+            return ioError("bad sector");
+        return inode.live.mid(offset, length);
     }
 
     base::Written writeAt(qint64 offset, QByteArrayView bytes) override
@@ -440,6 +443,12 @@ base::Result<std::unique_ptr<base::FileLock>> SimDisk::lock(const QString &name)
             return made.error();
     }
     return std::unique_ptr<base::FileLock>(std::make_unique<SimLock>(*this, path));
+}
+
+void SimDisk::makeUnreadable(const QString &path, qint64 offset)
+{
+    const std::scoped_lock lock(m_mutex);
+    m_inodes[m_liveNames.at(path)].unreadableAt = offset;
 }
 
 void SimDisk::ignoreReads()

@@ -46,6 +46,8 @@ public:
     void failCalls(int first, int count, Fault fault);
     /// Stops counting and failing reads. A running StorageWorker reads its file once a second.
     void ignoreReads();
+    /// Makes all reads of the file \a path fail that include the byte at \a offset.
+    void makeUnreadable(const QString &path, qint64 offset);
     /// Cuts the power at call number \a call (counted from 1). It and all later calls fail.
     void powerOffAtCall(int call);
     /// Simulates the death of the process: open files become invalid, pending changes remain.
@@ -95,6 +97,7 @@ private:
         bool isDirectory = false;
         QByteArray safe = {};
         QByteArray live = {};
+        qint64 unreadableAt = -1;
     };
     using Names = std::map<QString, std::size_t>;
 

@@ -43,7 +43,7 @@ core::Record makeRecord(int number, const QByteArray &value = "value")
 
 /// Returns a disk with a file of 100 records, 10 per commit. With \a withBase the first 50 are in a
 /// base section.
-DiskImage makeFile(bool withBase)
+DiskImage makeFile(bool withBase, const QByteArray &value = "value")
 {
     SimDisk disk;
     {
@@ -54,7 +54,7 @@ DiskImage makeFile(bool withBase)
         for (int first = 0; first < 100; first += 10) {
             CommitRequest request;
             for (int i = first; i < first + 10; ++i)
-                request.records.push_back(makeRecord(i));
+                request.records.push_back(makeRecord(i, value));
             request.metas["state"] = QByteArray::number(first);
             engine.commit({request});
             if (!withBase || first != 40)
@@ -125,6 +125,35 @@ private Q_SLOTS:
         QCOMPARE(report->baseRecords, withBase ? 50U : 0U);
         QCOMPARE(report->logRecords, withBase ? 50U : 100U);
         QCOMPARE(report->tornBytes, 0);
+    }
+
+    void salvagePassesUnreadableBlock()
+    {
+        const DiskImage image = makeFile(false, QByteArray(1000, 'v'));
+        // At the end of the file, no later frame shows that something is missing.
+        for (const qint64 at :
+             {positionOf(image, "key55"), image.files.at(filePath()).size() - 1}) {
+            SimDisk disk(image);
+            disk.makeUnreadable(filePath(), at);
+            const auto report = recoverInto(disk, filePath(), newPath(), OnDamage::Skip);
+            QVERIFY(report);
+            QCOMPARE(report->damages.size(), 1U);
+            const Started started(disk, newPath());
+            QVERIFY(started.table.find("key49") && started.table.find("key89"));
+        }
+    }
+
+    void failedRecoveryLeavesNoFile()
+    {
+        const DiskImage image = makeFile(false);
+        for (int call = 1;; ++call) {
+            SimDisk disk(image);
+            disk.failCalls(call, 1, SimDisk::Fault::NoSpace);
+            (void)recoverInto(disk, filePath(), newPath(), OnDamage::Stop).ok();
+            QVERIFY(!disk.liveImage().files.contains(newPath() + QStringLiteral(".partial")));
+            if (disk.callCount() < call)
+                break;
+        }
     }
 
     void everyDamagedByteIsDetected_data() { intactFileIsReportedAsIntact_data(); }
