@@ -250,18 +250,22 @@ void DaemonApp::chooseMemoryLimit()
                                     "report its memory; set --max-memory to a size");
 }
 
+void limitBuffers(http::FrontDoorConfig &door, qint64 machineBytes, qint64 dataBytesMax)
+{
+    if (machineBytes == 0)
+        return;
+    const qint64 share = std::max((machineBytes - dataBytesMax) / 4, qint64{40} << 20);
+    for (qsizetype *limit : {&door.bodyBytesInFlightMax, &door.unsentBytesMax})
+        *limit = static_cast<qsizetype>(std::min<qint64>(*limit, share));
+}
+
 std::optional<StartFailure> DaemonApp::startApi()
 {
     rest::RestServerConfig config;
     config.listen = m_listen;
+    limitBuffers(config.door, machineMemoryBytes(), m_memoryBytesMax);
     config.door.hosts.isOff = m_options.allowsRemote && m_options.allowedHosts.empty();
     config.door.hosts.names = m_options.allowedHosts;
-    // Unfinished uploads and unread answers each get a quarter of the memory beside the data.
-    if (const qint64 machine = machineMemoryBytes(); machine > 0) {
-        const qint64 share = std::max((machine - m_memoryBytesMax) / 4, qint64{40} << 20);
-        for (qsizetype *limit : {&config.door.bodyBytesInFlightMax, &config.door.unsentBytesMax})
-            *limit = static_cast<qsizetype>(std::min<qint64>(*limit, share));
-    }
     config.door.hosts.origins = m_options.allowedOrigins;
     config.door.hosts.names.push_back(m_options.listen.host);
     if (!m_options.advertise.isEmpty())

@@ -17,6 +17,10 @@
 
 namespace dynakv::app {
 
+/// Gives unfinished uploads and unread answers each a quarter of the memory beside the data.
+/// \a machineBytes is 0 if it is unknown.
+void limitBuffers(http::FrontDoorConfig &door, qint64 machineBytes, qint64 dataBytesMax);
+
 /// Creates the parts of the daemon, connects them, and stops them in the opposite order.
 ///
 /// The steps of a start, in this order:

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/app/daemon_app.h"
 #include "daemon/app/service.h"
 
 #include <QTest>
@@ -21,6 +22,7 @@ private Q_SLOTS:
     void lowestParentLimitApplies_data();
     void lowestParentLimitApplies();
     void machineMemoryIsKnown();
+    void buffersFitBesideTheData();
 };
 
 void TestCgroupLimit::lowestParentLimitApplies_data()
@@ -72,6 +74,19 @@ void TestCgroupLimit::lowestParentLimitApplies()
 void TestCgroupLimit::machineMemoryIsKnown()
 {
     QVERIFY(app::machineMemoryBytes() > qint64{16} << 20);
+}
+
+void TestCgroupLimit::buffersFitBesideTheData()
+{
+    const auto limitMiB = [](qint64 machineMiB, qint64 dataMiB) {
+        http::FrontDoorConfig door;
+        app::limitBuffers(door, machineMiB << 20, dataMiB << 20);
+        return door.unsentBytesMax == door.bodyBytesInFlightMax ? door.unsentBytesMax >> 20 : -1;
+    };
+    QCOMPARE(limitMiB(1024, 704), 80);
+    QCOMPARE(limitMiB(256, 1024), 40);
+    QCOMPARE(limitMiB(65'536, 1024), 256);
+    QCOMPARE(limitMiB(0, 1024), 256);
 }
 
 QTEST_APPLESS_MAIN(TestCgroupLimit)
