@@ -98,6 +98,7 @@ ExitCode saveBackup(Session &session, const QString &path)
     const console::StopSignals signals;
     QObject::connect(&signals, &console::StopSignals::stopRequested, &signals, [&] {
         (void)files.remove(partial).ok(); // An incomplete backup is useless.
+        console::StopSignals::passOnInterrupt();
         std::_Exit(static_cast<int>(ExitCode::Interrupted));
     });
     auto file = files.open(partial, base::FileSystem::OpenMode::New);
@@ -111,13 +112,15 @@ ExitCode saveBackup(Session &session, const QString &path)
         error = std::move(written.error);
         return !error;
     });
+    if (!error && isDone(exchange)) {
+        if (const auto done = base::publish(files, std::move(*file), partial, path); !done)
+            error = done.error();
+    }
     if (error || !isDone(exchange)) {
         file->reset();
         (void)files.remove(partial).ok(); // It is useless, but harmless too.
         return error ? fail(*error) : fail(exchange);
     }
-    if (const auto done = base::publish(files, std::move(*file), partial, path); !done)
-        return fail(done.error());
     return print(summaryOf(size, exchange, path.toUtf8()) + '\n');
 }
 

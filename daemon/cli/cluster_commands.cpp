@@ -72,7 +72,7 @@ struct HealthOptions
 ExitCode runHealth(Session &session, const HealthOptions &options)
 {
     constexpr unsigned long pauseMs = 200;
-    const base::Endpoint target = options.node.isEmpty() ? session.nodes().front() : options.node;
+    const base::Endpoint target = session.chooseNode(options.node);
     const QByteArray path = options.isForReads ? "/readyz?reads" : "/readyz";
     QElapsedTimer elapsed;
     elapsed.start();
@@ -80,8 +80,10 @@ ExitCode runHealth(Session &session, const HealthOptions &options)
         const Exchange exchange = session.askOnly(target, request(Method::Get, path));
         if (isDone(exchange))
             return print(target.toString() + " is ready\n");
-        // Another answer, such as "a token is missing", will not change.
-        const bool mayChange = exchange.status == 0 || exchange.status == client::kUnavailable;
+        // Another answer, such as "a token is missing", will not change. A node that has not joined
+        // yet says that it is of another cluster.
+        const bool mayChange = exchange.status == 0 || exchange.status == client::kUnavailable ||
+                               exchange.status == client::kOtherCluster;
         if (mayChange && elapsed.elapsed() < options.waitSeconds * 1000) {
             QThread::msleep(pauseMs);
             continue;

@@ -260,8 +260,10 @@ void Importer::finish()
     const ImportCounts &counts = m_writer->counts();
     const auto number = [](qint64 count) { return QByteArray::number(count); };
     const double seconds = static_cast<double>(elapsedMs()) / 1000;
+    const QByteArray unclear =
+        counts.unclear > 0 ? number(counts.unclear) + " written or existing, " : QByteArray();
     end(counts.failed > 0 ? ExitCode::SomeRefused : ExitCode::Done,
-        withFileName("imported: " + number(counts.written) + " written, " +
+        withFileName("imported: " + number(counts.written) + " written, " + unclear +
                      number(counts.existing) + " skipped existing, " + number(counts.expired) +
                      " skipped expired, " + number(counts.failed) + " failed, in " +
                      QByteArray::number(seconds, 'f', 1) + " s"));

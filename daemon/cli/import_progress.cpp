@@ -17,11 +17,12 @@ using Mode = base::FileSystem::OpenMode;
 
 constexpr qint64 kFileBytesMax = 4096;
 constexpr qint64 kForm = 1;
-constexpr std::array<std::pair<const char *, qint64 ImportCounts::*>, 4> kCounts{{
+constexpr std::array<std::pair<const char *, qint64 ImportCounts::*>, 5> kCounts{{
     {"written", &ImportCounts::written},
     {"existing", &ImportCounts::existing},
     {"expired", &ImportCounts::expired},
     {"failed", &ImportCounts::failed},
+    {"unclear", &ImportCounts::unclear},
 }};
 
 } // namespace

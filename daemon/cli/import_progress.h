@@ -18,6 +18,7 @@ struct ImportCounts
     qint64 existing = 0; ///< Skipped, because the key exists.
     qint64 expired = 0;  ///< Skipped, because they have expired.
     qint64 failed = 0;   ///< Rejected by the node.
+    qint64 unclear = 0;  ///< The key exists, perhaps from an attempt with an unknown outcome.
     bool operator==(const ImportCounts &) const = default;
 };
 

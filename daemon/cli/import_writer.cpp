@@ -32,17 +32,15 @@ qint64 ttlSeconds(const transfer::ExportRecord &record, qint64 wallMs)
 
 } // namespace
 
-ImportWriter::ImportWriter(Access access, ImportMode mode, const ImportProgress &begin,
+ImportWriter::ImportWriter(const Access &access, ImportMode mode, const ImportProgress &begin,
                            std::function<qint64()> wallMs)
     : m_mode(mode)
     , m_wallMs(std::move(wallMs))
-    , m_client(std::move(access.nodes))
+    , m_client(makeClient(access))
     , m_done(begin.records)
     , m_counts(begin.counts)
 {
-    m_client.setCredentials(std::move(access.credentials));
-    m_client.setCluster(access.cluster);
-    m_client.setSilenceTimeoutMs(kTransferSilenceMs);
+    m_client->setSilenceTimeoutMs(kTransferSilenceMs);
     m_elapsed.start();
     m_pauseTimer.setSingleShot(true);
     connect(&m_pauseTimer, &QTimer::timeout, this, &ImportWriter::sendAgain);
@@ -110,15 +108,19 @@ void ImportWriter::sendAlone(qint64 number, const client::Value &value)
     const auto done = [this, number](const client::Answer<client::Receipt> &answer) {
         --m_inFlight;
         const client::Failure &failure = answer.failure;
-        onAnswer(number, {answer.ok() ? kOk : failure.problem.status, {}, failure.message},
+        onAnswer(number,
+                 {answer.ok() ? kOk : failure.problem.status,
+                  {},
+                  failure.message,
+                  failure.outcomeUnknown},
                  failure.retryAfterSeconds);
         Q_EMIT progressed();
     };
     const QByteArray &key = slot(number).record.key;
     if (m_mode == ImportMode::Overwrite)
-        m_client.put(key, value, this, done);
+        m_client->put(key, value, this, done);
     else
-        m_client.create(key, value, this, done);
+        m_client->create(key, value, this, done);
 }
 
 void ImportWriter::sendCollected()
@@ -127,13 +129,13 @@ void ImportWriter::sendCollected()
     if (m_collected.isEmpty())
         return;
     ++m_inFlight;
-    m_client.batch(std::exchange(m_collected, {}), this,
-                   [this, numbers = std::exchange(m_collectedNumbers, {})](
-                       const client::Answer<std::vector<client::LineAnswer>> &answer) {
-                       --m_inFlight;
-                       onBatchAnswer(numbers, answer);
-                       Q_EMIT progressed();
-                   });
+    m_client->batch(std::exchange(m_collected, {}), this,
+                    [this, numbers = std::exchange(m_collectedNumbers, {})](
+                        const client::Answer<std::vector<client::LineAnswer>> &answer) {
+                        --m_inFlight;
+                        onBatchAnswer(numbers, answer);
+                        Q_EMIT progressed();
+                    });
 }
 
 void ImportWriter::onBatchAnswer(const std::vector<qint64> &numbers,
@@ -145,13 +147,17 @@ void ImportWriter::onBatchAnswer(const std::vector<qint64> &numbers,
     for (std::size_t i = 0; i < numbers.size(); ++i) {
         onAnswer(numbers[i],
                  answer.ok() ? (*answer.value)[i]
-                             : client::LineAnswer{client::kUnavailable, {}, failure.message},
+                             : client::LineAnswer{client::kUnavailable,
+                                                  {},
+                                                  failure.message,
+                                                  failure.outcomeUnknown},
                  failure.retryAfterSeconds);
     }
 }
 
 void ImportWriter::onAnswer(qint64 number, const client::LineAnswer &answer, int retryAfterSeconds)
 {
+    slot(number).mayBeWritten |= answer.outcomeUnknown;
     switch (answer.status) {
     case kOk:
         m_pause.succeeded();
@@ -160,7 +166,8 @@ void ImportWriter::onAnswer(qint64 number, const client::LineAnswer &answer, int
         return tryAgain(number, answer.detail, retryAfterSeconds);
     case kPreconditionFailed:
         m_pause.succeeded();
-        return close(number, &ImportCounts::existing);
+        return close(number,
+                     slot(number).mayBeWritten ? &ImportCounts::unclear : &ImportCounts::existing);
     case kBadRequest:
     case kTooLarge:
     case kUnsupportedType:
@@ -188,7 +195,7 @@ void ImportWriter::tryAgain(qint64 number, const QByteArray &why, int retryAfter
 
 void ImportWriter::sendAgain()
 {
-    m_client.useOtherNode();
+    m_client->useOtherNode();
     for (const qint64 number : std::exchange(m_again, {}))
         collect(number);
     Q_EMIT progressed();

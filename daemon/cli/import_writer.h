@@ -14,6 +14,7 @@
 
 #include <deque>
 #include <functional>
+#include <memory>
 #include <vector>
 
 namespace dynakv::cli {
@@ -29,7 +30,7 @@ class ImportWriter final : public QObject
     Q_OBJECT
 public:
     /// Starts after \a begin.records. \a wallMs returns the Unix time, to skip expired records.
-    ImportWriter(Access access, ImportMode mode, const ImportProgress &begin,
+    ImportWriter(const Access &access, ImportMode mode, const ImportProgress &begin,
                  std::function<qint64()> wallMs);
 
     [[nodiscard]] bool hasRoom() const;
@@ -60,6 +61,7 @@ private:
         transfer::ExportRecord record = {};
         qint64 line = 0;
         Result result = nullptr; ///< Null until the record is done.
+        bool mayBeWritten = false;
     };
 
     // Records are identified by their number in the file, which begins at 1.
@@ -77,7 +79,7 @@ private:
 
     const ImportMode m_mode;
     std::function<qint64()> m_wallMs;
-    client::RestClient m_client;
+    const std::unique_ptr<client::RestClient> m_client;
     std::deque<Slot> m_slots; ///< The records after the first m_done.
     qint64 m_done = 0;
     ImportCounts m_counts = {};

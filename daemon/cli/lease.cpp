@@ -2,7 +2,6 @@
 #include "daemon/cli/lease.h"
 
 #include "daemon/cli/output.h"
-#include "daemon/cli/process_group.h"
 #include "daemon/cli/value_text.h"
 #include "shared/client/answer_reader.h"
 #include "shared/client/event_reader.h"
@@ -48,24 +47,21 @@ Lease::Lease(const Access &access, LeaseOptions options)
     : m_options(std::move(options))
     , m_value(R"({"holder":)" + text::toJsonString(m_options.holder) + R"(,"id":")" +
               QUuid::createUuid().toByteArray(QUuid::Id128) + R"("})")
-    , m_startMs(sinceBootMs())
-    , m_timeoutMs(static_cast<int>(std::clamp<qint64>(m_options.ttlSeconds * 100, 1000, 3000)))
-    , m_client(access.nodes)
+    , m_startMs(m_options.clockMs())
+    , m_client(makeClient(access))
 {
-    m_client.setCredentials(access.credentials);
-    m_client.setCluster(access.cluster);
     m_next.setSingleShot(true);
     connect(&m_next, &QTimer::timeout, this, &Lease::sendNext);
     connect(&m_members, &QTimer::timeout, this,
-            [this] { m_client.cluster(this, [](const auto &) {}); });
+            [this] { m_client->cluster(this, [](const auto &) {}); });
 }
 
 void Lease::acquire()
 {
     m_members.start(kLockMembersMs);
-    m_client.cluster(this, [this](const client::Answer<base::api::ClusterStatus> &answer) {
+    m_client->cluster(this, [this](const client::Answer<base::api::ClusterStatus> &answer) {
         m_hasReachedNode = answer.ok();
-        m_client.setSilenceTimeoutMs(m_timeoutMs);
+        setTimeoutMs(0);
         sendNext();
     });
 }
@@ -81,12 +77,21 @@ void Lease::release()
 
 qint64 Lease::usedPercent() const
 {
-    return (sinceBootMs() - m_confirmedMs) / (m_options.ttlSeconds * 10);
+    return (m_options.clockMs() - m_confirmedMs) / (m_options.ttlSeconds * 10);
 }
 
 QByteArray Lease::renewalProblem() const
 {
     return m_failures > 0 ? m_problem : "no node answered, or this process was paused";
+}
+
+/// Sets the time that a node has for a request. A short time lets a renewal try several nodes, but
+/// a cluster with slow disks needs more.
+void Lease::setTimeoutMs(qint64 wantedMs)
+{
+    const qint64 leastMs = std::clamp<qint64>(m_options.ttlSeconds * 100, 1000, 3000);
+    m_timeoutMs = static_cast<int>(std::clamp(wantedMs, leastMs, 3 * leastMs));
+    m_client->setSilenceTimeoutMs(m_timeoutMs);
 }
 
 void Lease::sendNext()
@@ -117,8 +122,8 @@ void Lease::send(client::Request wanted, Handler handler)
 {
     addParameter(wanted.target, wanted.isWrite() ? "w" : "r", "quorum");
     addParameter(wanted.target, "timeout", QByteArray::number(m_timeoutMs));
-    m_sentMs = sinceBootMs();
-    m_client.ask(std::move(wanted), this, [this, handler](const Exchange &exchange) {
+    m_sentMs = m_options.clockMs();
+    m_client->ask(std::move(wanted), this, [this, handler](const Exchange &exchange) {
         m_hasReachedNode = m_hasReachedNode || !exchange.requestId.isEmpty();
         if (!isDone(exchange) && !isMismatch(exchange))
             return onFailure(exchange);
@@ -185,14 +190,16 @@ void Lease::onFailure(const Exchange &exchange)
         const bool mayPass = m_hasReachedNode && (exchange.status == 0 || exchange.status >= 500);
         const qint64 limitMs =
             m_options.waitSeconds == 0 ? kNoWaitPatienceMs : m_options.waitSeconds * 1000;
-        if (!mayPass || (limitMs > 0 && sinceBootMs() - m_startMs >= limitMs)) {
+        if (!mayPass || (limitMs > 0 && m_options.clockMs() - m_startMs >= limitMs)) {
             Q_EMIT failed(fail(exchange));
             return;
         }
         if (m_failures == 1)
             printNote("trying again: " + m_problem);
     }
-    m_client.useOtherNode(); // The last one may be cut off from the others.
+    if (exchange.status != 0 && m_state != State::Releasing)
+        setTimeoutMs(qint64{2} * m_timeoutMs);
+    m_client->useOtherNode(); // The last one may be cut off from the others.
     m_next.start(kLockRetryMs);
 }
 
@@ -200,6 +207,7 @@ void Lease::onFailure(const Exchange &exchange)
 void Lease::confirm()
 {
     m_confirmedMs = m_sentMs;
+    setTimeoutMs(2 * (m_options.clockMs() - m_sentMs));
     if (m_state == State::Releasing || usedPercent() >= kFreshPercent)
         return m_next.start(0);
     const qint64 leftPercent = std::max<qint64>(kRenewPercent - usedPercent(), 0);
@@ -212,14 +220,15 @@ void Lease::waitForRelease()
 {
     if (m_state == State::Releasing)
         return m_next.start(0);
-    if (m_options.waitSeconds >= 0 && sinceBootMs() - m_startMs >= m_options.waitSeconds * 1000) {
+    if (m_options.waitSeconds >= 0 &&
+        m_options.clockMs() - m_startMs >= m_options.waitSeconds * 1000) {
         Q_EMIT failed(fail(ExitCode::Conflict,
                            "the lock " + m_options.key + " is taken; the command did not run"));
         return;
     }
     if (m_watchNumber == 0)
         printNote("waiting for the lock " + m_options.key);
-    if (m_watchedNode != m_client.nodeInUse())
+    if (m_watchedNode != m_client->nodeInUse())
         watch();
     scheduleAttempt();
 }
@@ -228,8 +237,8 @@ void Lease::scheduleAttempt()
 {
     qint64 pauseMs = m_seemsFree ? QRandomGenerator::global()->bounded(m_spreadMs) : kLockPollMs;
     if (m_options.waitSeconds >= 0) {
-        pauseMs = std::clamp<qint64>(m_startMs + m_options.waitSeconds * 1000 - sinceBootMs(), 0,
-                                     pauseMs);
+        pauseMs = std::clamp<qint64>(m_startMs + m_options.waitSeconds * 1000 - m_options.clockMs(),
+                                     0, pauseMs);
     }
     m_next.start(static_cast<int>(pauseMs));
 }
@@ -237,7 +246,7 @@ void Lease::scheduleAttempt()
 /// Follows the changes of the key. They only decide when to try, never who has the lock.
 void Lease::watch()
 {
-    m_watchedNode = m_client.nodeInUse();
+    m_watchedNode = m_client->nodeInUse();
     const quint64 number = ++m_watchNumber;
     client::Request wanted = request(Method::Get, "/v1/watch");
     addParameter(wanted.target, "prefix", m_options.key);
@@ -257,7 +266,7 @@ void Lease::watch()
             scheduleAttempt();
         return true;
     };
-    m_client.ask(std::move(wanted), this, [this, number](const Exchange &) {
+    m_client->ask(std::move(wanted), this, [this, number](const Exchange &) {
         if (number == m_watchNumber)
             m_watchedNode = {};
     });

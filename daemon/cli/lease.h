@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/cli/process_group.h"
 #include "daemon/cli/session.h"
 
 #include <QObject>
+#include <QStringList>
 #include <QTimer>
+
+#include <functional>
+#include <memory>
 
 namespace dynakv::cli {
 
@@ -14,6 +19,7 @@ struct LeaseOptions
     QByteArray holder = {}; ///< The name that others see.
     qint64 ttlSeconds = 15;
     qint64 waitSeconds = -1; ///< Limit for the wait; -1 for none.
+    std::function<qint64()> clockMs = sinceBootMs;
 };
 
 /// Takes a lock, renews it and releases it. docs/locks.md describes the requests.
@@ -50,6 +56,7 @@ private:
     enum class State : quint8 { Waiting, Holding, Releasing };
     using Handler = void (Lease::*)(const Exchange &);
 
+    void setTimeoutMs(qint64 wantedMs);
     void sendNext();
     void send(client::Request wanted, Handler handler);
     void onCreated(const Exchange &exchange);
@@ -65,8 +72,8 @@ private:
     const LeaseOptions m_options;
     const QByteArray m_value;
     const qint64 m_startMs;
-    const int m_timeoutMs;
-    client::RestClient m_client;
+    int m_timeoutMs = 0;
+    const std::unique_ptr<client::RestClient> m_client;
     QTimer m_next;    ///< Calls sendNext(). It does not run while a request is under way.
     QTimer m_members; ///< Keeps the nodes for failover up to date.
     State m_state = State::Waiting;
@@ -83,5 +90,8 @@ private:
     base::Endpoint m_watchedNode = {}; ///< Empty without a watch.
     quint64 m_watchNumber = 0;         ///< Watches with a smaller number are obsolete.
 };
+
+/// Runs the command \a words while it holds a lock. Defined in lock_commands.cpp.
+ExitCode runLocked(const Access &access, const LeaseOptions &options, const QStringList &words);
 
 } // namespace dynakv::cli

@@ -166,6 +166,11 @@ ExitCode runLeader(Session &session, const QByteArray &key, bool isJson)
 
 } // namespace
 
+ExitCode runLocked(const Access &access, const LeaseOptions &options, const QStringList &words)
+{
+    return LockedCommand(access, options, words).run();
+}
+
 Command lockCommand()
 {
     const auto options = std::make_shared<LeaseOptions>();
@@ -212,7 +217,7 @@ Command lockCommand()
         .run = [options, words](Session &session) {
             if (options->holder.isEmpty())
                 options->holder = QSysInfo::machineHostName().toUtf8();
-            return LockedCommand(session.access(), *options, *words).run();
+            return runLocked(session.access(), *options, *words);
         }};
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cli/program.h"
+#include "shared/console/stop_signals.h"
 #include "shared/console/terminal.h"
 
 #include <QCoreApplication>
@@ -16,5 +17,8 @@ int main(int argc, char **argv)
     // Qt's own event loop starts faster than that of GLib.
     qputenv("QT_NO_GLIB", "1");
     const QCoreApplication application(argc, argv);
-    return cli::runProgram(console::realArguments(argc, argv), console::realSurroundings());
+    const int code =
+        cli::runProgram(console::realArguments(argc, argv), console::realSurroundings());
+    console::StopSignals::passOnInterrupt();
+    return code;
 }

@@ -38,11 +38,6 @@ Option nodeOption(Endpoint &node, bool isRequired)
                     : "HOST:PORT of the node (default: the first node that `dynakv use` shows)"};
 }
 
-Endpoint nodeOf(const Session &session, const Endpoint &node)
-{
-    return node.isEmpty() ? session.nodes().front() : node;
-}
-
 /// Returns the id of the member with the address or id \a name, or nothing. An address can belong
 /// to a lost node and its replacement. Then the one in \a state counts.
 std::optional<QByteArray> idOf(const base::api::ClusterStatus &status, const QByteArray &name,
@@ -138,7 +133,7 @@ Command repairCommand()
             .synonyms = {"sync", "heal", "fix"},
             .run = [node](Session &session) {
                 return operate(
-                    session, nodeOf(session, *node), "/v1/admin/repair", kOperationPatienceMs,
+                    session, session.chooseNode(*node), "/v1/admin/repair", kOperationPatienceMs,
                     [](const QJsonObject &answer) {
                         const qint64 count = answer[QLatin1String("comparing_with")].toInteger();
                         return "compares its data with " + countText(count, "other node");
@@ -157,7 +152,7 @@ Command compactCommand()
             .examples = {{"compact 127.0.0.1:6661", "rewrite the data file of one node"}},
             .synonyms = {"vacuum", "defrag", "gc"},
             .run = [node](Session &session) {
-                Exchange exchange = askToOperate(session, nodeOf(session, *node),
+                Exchange exchange = askToOperate(session, session.chooseNode(*node),
                                                  "/v1/admin/compact", kOperationPatienceMs);
                 if (!isDone(exchange))
                     return fail(exchange);
@@ -194,7 +189,7 @@ Command logLevelCommand()
             .run = [options](Session &session) {
                 QByteArray target = "/v1/admin/log-level";
                 addParameter(target, "level", options->rules);
-                return operate(session, nodeOf(session, options->node), target,
+                return operate(session, session.chooseNode(options->node), target,
                                kOperationPatienceMs, [](const QJsonObject &answer) {
                                    const QByteArray now = textIn(answer, "level");
                                    const QByteArray before = textIn(answer, "before");

@@ -22,8 +22,8 @@ public:
     /// Sends SIGTERM to all processes. Does nothing on Windows, which has no such signal.
     void terminate();
     void kill();
-    /// Ends this process with SIGINT if Ctrl-C has ended \a command, or has reached this process. A
-    /// shell stops its script only after such an end. Does nothing on Windows.
+    /// Ends this process and the script around it with SIGINT if Ctrl-C has ended \a command. Does
+    /// nothing on Windows.
     void passOnInterrupt(const QProcess &command) const;
 
 private:

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cli/process_group.h"
 
-#include "shared/console/stop_signals.h"
-
 #include <QFile>
 #include <QFileInfo>
 #include <QProcess>
@@ -121,12 +119,11 @@ void ProcessGroup::kill()
 void ProcessGroup::passOnInterrupt(const QProcess &command) const
 {
     // The terminal has signalled only the group of the command, and not the script around it.
-    const bool isForScript = m_impl->hadTerminal && command.exitStatus() == QProcess::CrashExit &&
-                             command.exitCode() == SIGINT;
-    if (!isForScript && !console::StopSignals::wasInterrupt())
+    if (!m_impl->hadTerminal || command.exitStatus() != QProcess::CrashExit ||
+        command.exitCode() != SIGINT)
         return;
     std::signal(SIGINT, SIG_DFL);
-    ::kill(isForScript ? 0 : ::getpid(), SIGINT);
+    ::kill(0, SIGINT);
 }
 
 int exitCodeOf(const QProcess &command)

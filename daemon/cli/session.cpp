@@ -44,14 +44,20 @@ constexpr unsigned long kJobPauseMs = 100;
 
 } // namespace
 
+std::unique_ptr<client::RestClient> makeClient(const Access &access)
+{
+    auto client = std::make_unique<client::RestClient>(access.nodes);
+    client->setCredentials(access.credentials);
+    client->setCluster(access.cluster);
+    return client;
+}
+
 Session::Session(Access access)
     : m_access(std::move(access))
-    , m_client(m_access.nodes)
+    , m_client(makeClient(m_access))
 {
-    m_client.setCredentials(m_access.credentials);
-    m_client.setCluster(m_access.cluster);
     QObject::connect(
-        &m_client, &client::RestClient::nodeChanged, &m_client,
+        m_client.get(), &client::RestClient::nodeChanged, m_client.get(),
         [](const base::Endpoint &from, const base::Endpoint &to, const QByteArray &why) {
             if (console::isTerminal(stderr))
                 printNote(from.toString() + ": " + why + "; using " + to.toString());
@@ -61,7 +67,7 @@ Session::Session(Access access)
 void Session::beQuick()
 {
     constexpr int silenceMs = 700;
-    m_client.setSilenceTimeoutMs(silenceMs);
+    m_client->setSilenceTimeoutMs(silenceMs);
     m_retryMs = 0;
 }
 
@@ -70,7 +76,7 @@ Exchange Session::ask(const client::Request &request)
     QElapsedTimer elapsed;
     elapsed.start();
     while (true) {
-        Exchange exchange = askAndWait(m_client, request);
+        Exchange exchange = askAndWait(*m_client, request);
         const int pauseMs = std::max(1, exchange.failure.retryAfterSeconds) * 1000;
         if (!isTemporary(exchange) || elapsed.elapsed() + pauseMs > m_retryMs)
             return exchange;
@@ -82,11 +88,20 @@ Exchange Session::ask(const client::Request &request)
 
 Exchange Session::askOnly(const base::Endpoint &node, client::Request request, int patienceMs)
 {
-    client::RestClient client({node});
-    client.setCredentials(m_access.credentials);
-    client.setFailover(false);
-    client.setSilenceTimeoutMs(patienceMs);
-    return askAndWait(client, std::move(request));
+    Access access = m_access;
+    access.nodes = {node};
+    const auto client = makeClient(access);
+    client->setFailover(false);
+    client->setSilenceTimeoutMs(patienceMs);
+    return askAndWait(*client, std::move(request));
+}
+
+base::Endpoint Session::chooseNode(const base::Endpoint &named)
+{
+    if (named.isEmpty())
+        return m_access.nodes.front();
+    m_access.cluster.clear();
+    return named;
 }
 
 QByteArray Session::prefixToRead(const QByteArray &asked) const

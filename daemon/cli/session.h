@@ -28,6 +28,9 @@ struct Access
     QByteArray cluster = {}; ///< Its id, if it is known: nodes of other clusters are passed over.
 };
 
+/// Returns a client for the cluster of \a access. All clients of this program come from here.
+std::unique_ptr<client::RestClient> makeClient(const Access &access);
+
 /// Lets a command ask the cluster and wait for the answer.
 class Session
 {
@@ -41,6 +44,9 @@ public:
     Exchange ask(const client::Request &request);
     /// Sends \a request to \a node only, which may be silent for \a patienceMs.
     Exchange askOnly(const base::Endpoint &node, client::Request request, int patienceMs = 3000);
+    /// Returns the node for a command that asks only one: \a named, or else the first. As with
+    /// `--node`, a named node need not belong to the saved cluster.
+    base::Endpoint chooseNode(const base::Endpoint &named);
 
     /// The nodes that the user named, or the default.
     [[nodiscard]] const std::vector<base::Endpoint> &nodes() const { return m_access.nodes; }
@@ -50,7 +56,7 @@ public:
 
 private:
     Access m_access;
-    client::RestClient m_client;
+    const std::unique_ptr<client::RestClient> m_client;
     qint64 m_retryMs = 15'000;
 };
 

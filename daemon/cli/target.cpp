@@ -10,6 +10,7 @@
 #include <QStandardPaths>
 
 #include <algorithm>
+#include <filesystem>
 
 namespace dynakv::cli {
 
@@ -44,16 +45,25 @@ Result<void> addNodes(std::vector<Endpoint> &nodes, const QByteArray &list)
     return {};
 }
 
-/// Reads the file of `dynakv use`. Returns an empty target if there is none.
-Result<Target> readSaved(const console::Surroundings &surroundings, const QString &savedPath)
+/// Reads the file of `dynakv use`. Returns an empty target if there is none. A directory that
+/// cannot be read is an error only if the file \a isNeeded.
+Result<Target> readSaved(const console::Surroundings &surroundings, const QString &savedPath,
+                         bool isNeeded)
 {
     const QByteArray path = savedPath.toUtf8();
     const auto text = surroundings.readFile(path);
-    if (!text && QFileInfo::exists(savedPath))
-        return text.error(); // Another cluster must not be asked instead.
     Target saved;
-    if (!text)
+    if (!text) {
+        std::error_code error;
+        const auto status =
+            std::filesystem::status(QFileInfo(savedPath).filesystemFilePath(), error);
+        // Another cluster must not be asked instead.
+        if (exists(status))
+            return text.error();
+        if (!status_known(status) && isNeeded)
+            return {text.error().code, text.error().message + "; name a node with --node"};
         return saved;
+    }
     std::vector<Option> options = targetOptions(saved);
     options.push_back({.name = "cluster", .store = [&saved](const QByteArray &id) -> Result<void> {
                            saved.cluster = id;
@@ -117,7 +127,7 @@ Result<void> completeTarget(Target &target, std::span<const Option> options,
         if (target.areNodesNamed)
             return {}; // The saved nodes belong to another cluster.
     }
-    const auto saved = readSaved(surroundings, savedPath);
+    const auto saved = readSaved(surroundings, savedPath, target.nodes.empty());
     if (!saved)
         return saved.error();
     if (!target.isFileNamed && areAmong(target.nodes, saved->nodes))

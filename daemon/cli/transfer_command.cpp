@@ -9,12 +9,10 @@ namespace dynakv::cli {
 
 TransferCommand::TransferCommand(const Session &session, TransferOptions options, QByteArray verb)
     : m_options(std::move(options))
-    , m_client(session.nodes())
+    , m_client(makeClient(session.access()))
     , m_meter(std::move(verb), console::isTerminal(stderr))
     , m_showsProgress(m_options.showsProgress || console::isTerminal(stderr))
 {
-    m_client.setCredentials(session.access().credentials);
-    m_client.setCluster(session.access().cluster);
     m_elapsed.start();
 }
 
@@ -27,8 +25,8 @@ ExitCode TransferCommand::run()
 
 void TransferCommand::askCluster(Begin begin)
 {
-    m_client.cluster(this, [this, begin = std::move(begin)](
-                               const client::Answer<base::api::ClusterStatus> &answer) {
+    m_client->cluster(this, [this, begin = std::move(begin)](
+                                const client::Answer<base::api::ClusterStatus> &answer) {
         if (isOver())
             return;
         if (!answer.ok())

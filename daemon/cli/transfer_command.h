@@ -60,12 +60,12 @@ protected:
     [[nodiscard]] bool isOver() const { return m_isOver; }
 
     [[nodiscard]] const TransferOptions &options() const { return m_options; }
-    [[nodiscard]] client::RestClient &node() { return m_client; }
+    [[nodiscard]] client::RestClient &node() { return *m_client; }
     [[nodiscard]] qint64 elapsedMs() const { return m_elapsed.elapsed(); }
 
 private:
     const TransferOptions m_options;
-    client::RestClient m_client;
+    const std::unique_ptr<client::RestClient> m_client;
     std::unique_ptr<console::StopSignals> m_signals;
     ProgressMeter m_meter;
     bool m_showsProgress = false;

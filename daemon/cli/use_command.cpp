@@ -4,10 +4,9 @@
 #include "daemon/cli/key_options.h"
 #include "daemon/cli/output.h"
 #include "daemon/cli/target.h"
+#include "shared/base/file_system.h"
 #include "shared/client/answer_reader.h"
 #include "shared/console/address.h"
-
-#include <QFile>
 
 #include <memory>
 
@@ -35,8 +34,9 @@ ExitCode runUse(const Session &present, const UseOptions &options)
     if (!qEnvironmentVariableIsEmpty("DYNAKV_NODE"))
         printNote("DYNAKV_NODE is set and has precedence over the saved nodes");
     if (options.isCleared) {
-        if (QFile::exists(path) && !QFile::remove(path))
-            return fail(ExitCode::Io, "cannot remove " + path.toUtf8());
+        const auto removed = base::realFileSystem().remove(path);
+        if (!removed && removed.error().code != base::ErrorCode::NotFound)
+            return fail(ExitCode::Io, removed.error().message);
         return print("Removed the saved cluster.\n");
     }
     const std::vector<Endpoint> named =

@@ -226,12 +226,12 @@ Result<void> writeFile(FileSystem &files, const QString &path, QByteArrayView by
     auto file = files.open(partial, FileSystem::OpenMode::New);
     if (!file)
         return file.error();
-    auto written = (*file)->writeAt(0, bytes);
-    if (!written.error)
-        return publish(files, std::move(*file), partial, path);
+    const auto error = (*file)->writeAt(0, bytes).error;
+    auto done = error ? Result<void>(*error) : publish(files, std::move(*file), partial, path);
     file->reset();
-    (void)files.remove(partial).ok(); // It is useless, but harmless too.
-    return *std::move(written.error);
+    if (!done)
+        (void)files.remove(partial).ok(); // It is useless, but harmless too.
+    return done;
 }
 
 FileSystem &realFileSystem()

@@ -107,7 +107,8 @@ struct LineAnswer
 {
     int status = 0; ///< The HTTP status that a separate request would have got.
     QByteArray version = {};
-    QByteArray detail = {}; ///< Why it failed, for people.
+    QByteArray detail = {};      ///< Why it failed, for people.
+    bool outcomeUnknown = false; ///< This attempt or an earlier one may have stored the line.
     bool operator==(const LineAnswer &) const = default;
 };
 

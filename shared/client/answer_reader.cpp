@@ -169,7 +169,8 @@ base::Result<std::vector<LineAnswer>> readLines(const Exchange &exchange)
         const LineAnswer &answer = answers.emplace_back(
             LineAnswer{object.value(QLatin1String("status")).toInt(),
                        object.value(QLatin1String("version")).toString().toUtf8(),
-                       error[QLatin1String("detail")].toString().toUtf8()});
+                       error[QLatin1String("detail")].toString().toUtf8(),
+                       exchange.wasRepeated || object.contains(QLatin1String("outcome"))});
         if (answer.status == 0)
             return unexpectedAnswer("a list of results, one per line");
     }

@@ -356,6 +356,7 @@ void Call::tryNextOrReport(Exchange exchange)
             "a node did not answer, and the next attempt was refused: " + exchange.failure.message;
     exchange.failure.outcomeUnknown =
         !succeeded && (exchange.failure.outcomeUnknown || m_outcomeUnknown);
+    exchange.wasRepeated = m_outcomeUnknown;
     exchange.failed = std::move(m_failed);
     if (exchange.status == 0 && exchange.failed.size() > 1)
         exchange.failure.message = describeFailures(exchange.failed);

@@ -49,6 +49,7 @@ struct Exchange
     Failure failure = {};
     base::Endpoint node = {};
     int latencyMs = 0;
+    bool wasRepeated = false; ///< An earlier attempt of this write got no answer.
     /// The nodes that failed, in the order they were asked, each with the reason.
     std::vector<std::pair<base::Endpoint, QByteArray>> failed = {};
 };

@@ -8,8 +8,8 @@
 namespace dynakv::console {
 
 /// Emits a Qt signal on SIGTERM, SIGINT and SIGHUP, or on Windows on Ctrl-C, Ctrl-Break, a closed
-/// console and shutdown. Ctrl-C after that ends the process immediately with code 130. Under
-/// `nohup`, SIGHUP stays ignored.
+/// console and shutdown. Ctrl-C after that ends the process immediately. Under `nohup`, SIGHUP
+/// stays ignored.
 ///
 /// Create at most one object at a time, on the main thread.
 class StopSignals final : public QObject
@@ -19,8 +19,9 @@ public:
     explicit StopSignals(QObject *parent = nullptr);
     ~StopSignals() override;
 
-    /// Returns whether the signal was SIGINT. Always false on Windows.
-    [[nodiscard]] static bool wasInterrupt();
+    /// Ends this process with SIGINT if that was the signal: a shell stops its script only after
+    /// such an end. Does nothing on Windows.
+    static void passOnInterrupt();
 
 Q_SIGNALS:
     void stopRequested();

@@ -19,12 +19,18 @@ constexpr std::array kSignals{SIGTERM, SIGINT, SIGHUP};
 int g_writeEnd = -1;
 volatile std::sig_atomic_t g_firstSignal = 0;
 
+[[noreturn]] void dieOfInterrupt()
+{
+    std::signal(SIGINT, SIG_DFL);
+    std::raise(SIGINT);
+    ::_exit(128 + SIGINT); // The first process of a container survives the signal.
+}
+
 extern "C" void handleStopSignal(int number)
 {
-    constexpr int codeOfInterrupt = 130;
     // The other signals often come twice, for example from `timeout` or a closed terminal.
     if (g_firstSignal != 0 && number == SIGINT)
-        ::_exit(codeOfInterrupt);
+        dieOfInterrupt();
     if (g_firstSignal == 0)
         g_firstSignal = number;
     const int savedErrno = errno;
@@ -57,7 +63,7 @@ public:
         struct sigaction action = {};
         action.sa_handler = handleStopSignal;
         sigemptyset(&action.sa_mask);
-        action.sa_flags = SA_RESTART;
+        action.sa_flags = SA_RESTART | SA_NODEFER; // The handler may raise its own signal.
         for (std::size_t i = 0; i < kSignals.size(); ++i) {
             ::sigaction(kSignals[i], nullptr, &m_previous[i]);
             if (kSignals[i] != SIGHUP || m_previous[i].sa_handler != SIG_IGN)
@@ -91,9 +97,10 @@ StopSignals::StopSignals(QObject *parent)
 
 StopSignals::~StopSignals() = default;
 
-bool StopSignals::wasInterrupt()
+void StopSignals::passOnInterrupt()
 {
-    return g_firstSignal == SIGINT;
+    if (g_firstSignal == SIGINT)
+        dieOfInterrupt();
 }
 
 } // namespace dynakv::console

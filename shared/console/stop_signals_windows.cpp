@@ -68,9 +68,6 @@ StopSignals::StopSignals(QObject *parent)
 
 StopSignals::~StopSignals() = default;
 
-bool StopSignals::wasInterrupt()
-{
-    return false;
-}
+void StopSignals::passOnInterrupt() {}
 
 } // namespace dynakv::console

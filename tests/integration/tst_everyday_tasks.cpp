@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/api/cluster_status.h"
+#include "shared/base/file_system.h"
 #include "tests/shared/client/fake_node.h"
 #include "tests/support/cluster_fixture.h"
 
@@ -11,6 +12,9 @@
 #include <QRegularExpression>
 #include <QTcpServer>
 #include <QTest>
+
+#include <csignal>
+#include <utility>
 
 using namespace dynakv;
 using test::ExitResult;
@@ -55,6 +59,9 @@ private Q_SLOTS:
     void importOfPipeSaysWhatToDo();
     void backupsToOneFileDoNotMix();
     void interruptedBackupLeavesNoFile();
+    void ctrlCEndsTransferByItsSignal_data();
+    void ctrlCEndsTransferByItsSignal();
+    void failedRenameLeavesNoFile();
     void failedBackupPointsToLog();
     void backupPassesOverFullNode();
     void backupWaitsNoLongerThanOtherCommands();
@@ -220,8 +227,12 @@ void TestEverydayTasks::damagedSettingsAreReported()
     QVERIFY(lines.open(QIODevice::WriteOnly) && lines.write(R"({"key":"other","value":1})"
                                                             "\n") > 0);
     lines.close();
-    QCOMPARE(run("export").code, 7);
-    QCOMPARE(run("import other.ndjson --overwrite").code, 7);
+    for (const char *line : {"export", "import other.ndjson --overwrite", "lock other -- true",
+                             "compact", "repair", "log-level", "health"})
+        QVERIFY2(run(line).code == 7, line);
+    // An address on the command line counts as `--node` does, except for a node that is to leave.
+    QCOMPARE(run(("health --wait 1m " + use.mid(4)).constData()).code, 0);
+    QCOMPARE(run(("leave --yes " + use.mid(4)).constData()).code, 7);
     QVERIFY(done(use.constData()).startsWith("From now on"));
     QCOMPARE(run("use").code, 0);
 }
@@ -421,6 +432,59 @@ void TestEverydayTasks::interruptedBackupLeavesNoFile()
     QVERIFY(backup->waitForFinished(20'000));
     QCOMPARE(backup->exitCode(), 130);
     QCOMPARE(files(), 0);
+}
+
+void TestEverydayTasks::ctrlCEndsTransferByItsSignal_data()
+{
+    QTest::addColumn<QString>("line");
+    QTest::newRow("backup") << QStringLiteral("backup stopped.db");
+    QTest::newRow("export") << QStringLiteral("export --output stopped.ndjson");
+    QTest::newRow("import") << QStringLiteral("import - --overwrite");
+}
+
+/// A shell ends its script after Ctrl-C only if the program has died of SIGINT.
+void TestEverydayTasks::ctrlCEndsTransferByItsSignal()
+{
+#ifdef Q_OS_UNIX
+    QFETCH(const QString, line);
+    const QByteArray status = m_cluster.rest(0).get("/v1/cluster").body;
+    std::unique_ptr<QProcess> command;
+    bool isSent = false;
+    const test::FakeNode node([&](const test::FakeRequest &request) {
+        if (request.target == "/v1/cluster")
+            return nodeAnswer(200, status);
+        if (!std::exchange(isSent, true))
+            ::kill(static_cast<pid_t>(command->processId()), SIGINT);
+        // An import waits for its open requests.
+        return request.target == "/v1/batch" ? nodeAnswer(400, "{}") : QByteArray();
+    });
+    command =
+        test::startClient(QProcess::splitCommand(line)
+                              << QStringLiteral("--node") << QString::number(node.endpoint().port),
+                          m_cluster.directory());
+    command->write("{\"key\":\"k\",\"value\":1}\n");
+    command->closeWriteChannel();
+    QVERIFY(test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000));
+    QVERIFY2(command->exitStatus() == QProcess::CrashExit,
+             command->readAllStandardError().constData());
+    QCOMPARE(command->exitCode(), SIGINT);
+#endif
+}
+
+void TestEverydayTasks::failedRenameLeavesNoFile()
+{
+    const test::FakeNode node([this](const test::FakeRequest &) {
+        QDir().mkdir(path("taken")); // The command would refuse it at its start.
+        return nodeAnswer(200, "{}");
+    });
+    const auto backup =
+        test::startClient({QStringLiteral("backup"), QStringLiteral("taken"),
+                           QStringLiteral("--node"), QString::number(node.endpoint().port)},
+                          m_cluster.directory());
+    QVERIFY(test::waitUntil([&] { return backup->state() == QProcess::NotRunning; }, 60'000));
+    QVERIFY(backup->readAllStandardError().contains("cannot rename"));
+    QVERIFY(!base::writeFile(base::realFileSystem(), path("taken"), "text"));
+    QCOMPARE(QDir(m_cluster.directory()).entryList({QStringLiteral("taken.*")}), QStringList());
 }
 
 void TestEverydayTasks::failedBackupPointsToLog()

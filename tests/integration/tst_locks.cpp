@@ -2,7 +2,6 @@
 #include "tests/shared/client/fake_node.h"
 #include "tests/support/cluster_fixture.h"
 
-#include <QElapsedTimer>
 #include <QFile>
 #include <QTest>
 
@@ -64,7 +63,7 @@ private Q_SLOTS:
     void unknownOutcomeIsLookedUp_data();
     void unknownOutcomeIsLookedUp();
     void commandEndsWithoutRenewal();
-    void lockIsReleasedAfterLateRenewal();
+    void slowClusterGetsMoreTime();
     void lockOutlivesItsNodeButNotItsKey();
 
 private:
@@ -247,32 +246,16 @@ void TestLocks::commandEndsWithoutRenewal()
     QVERIFY(holder->readAllStandardError().contains("not renewed in time"));
 }
 
-void TestLocks::lockIsReleasedAfterLateRenewal()
+void TestLocks::slowClusterGetsMoreTime()
 {
-    test::FakeNode node([](const test::FakeRequest &) { return fakeAnswer(200); });
-    const auto holder = start("lock k --ttl 1s", node.endpoint(),
-                              "trap 'echo stopping; cat; echo done; exit' TERM; echo started; "
-                              "sleep 600 & wait");
-    const auto waitFor = [&](const std::function<bool()> &condition) {
-        return test::waitUntil(
-            [&] { return condition() || holder->state() == QProcess::NotRunning; }, kPatienceMs);
-    };
-    QByteArray out;
-    QVERIFY(waitFor([&] { return out.append(holder->readAll()).contains("started"); }));
-    node.setHolding(true);
-    QVERIFY(waitFor([&] { return out.append(holder->readAll()).contains("stopping"); }));
-    QElapsedTimer sinceAnswers;
-    sinceAnswers.start();
-    node.forgetSeen();
-    node.setHolding(false);
-    // The first renewal may be an old one. The third one shows that the second has succeeded.
-    QVERIFY(waitFor([&] { return node.seen().size() >= 3; }));
-    holder->closeWriteChannel();
-    const int code = codeOf(*holder);
-    if (!out.append(holder->readAll()).contains("done") || sinceAnswers.elapsed() >= 690)
-        QSKIP("this machine was too slow to renew the lock before it expired");
-    QCOMPARE(code, 75);
-    QCOMPARE(node.seen().back().method, "DELETE");
+    const test::FakeNode node([](const test::FakeRequest &request) {
+        if (request.method == "GET")
+            return fakeAnswer(404);
+        if (request.method == "PUT" && request.target.endsWith("timeout=3000"))
+            return fakeAnswer(503, R"({"status":503,"code":"timeout","outcome":"unknown"})");
+        return fakeAnswer(200);
+    });
+    QCOMPARE(codeOf(*start("lock k --ttl 1h --no-wait -- true", node.endpoint())), 0);
 }
 
 void TestLocks::lockOutlivesItsNodeButNotItsKey()

@@ -74,6 +74,7 @@ private Q_SLOTS:
     void init();
     void everyRecordIsWritten();
     void onlyMissingKeepsExistingKeys();
+    void keyDoesNotCountAsExistingAfterUnknownOutcome();
     void rawValuesAreWritten();
     void largeRecordGetsItsOwnRequest();
     void remainingTimeToLiveIsSent();
@@ -141,6 +142,25 @@ void TestImportWriter::onlyMissingKeepsExistingKeys()
     QCOMPARE(writer->counts(), (ImportCounts{2, 1, 0, 0}));
     QCOMPARE(cluster.find(record(1).key)->bytes, QByteArray("\"old\""));
     QCOMPARE(cluster.find(record(2).key)->bytes, QByteArray("1"));
+}
+
+void TestImportWriter::keyDoesNotCountAsExistingAfterUnknownOutcome()
+{
+    const QByteArray unknown = R"({"status":503,"outcome":"unknown"})";
+    const auto exists = [](const FakeRequest &request) {
+        return lineByLine(request, [](const QByteArray &) { return 412; });
+    };
+    // The outcome of the line is unknown, or that of the batch, or the connection is closed.
+    for (const int status : {200, 503, 0}) {
+        FakeNode first([&](const FakeRequest &) { return FakeNode::response(status, unknown); });
+        first.setClosing(status == 0);
+        const FakeNode second(exists);
+        ImportWriter writer({{first.endpoint(), second.endpoint()}}, ImportMode::OnlyMissing, {},
+                            [] { return kNowMs; });
+        writer.add(record(1), 0);
+        QVERIFY(idles(writer));
+        QCOMPARE(writer.counts(), ImportCounts{.unclear = 1});
+    }
 }
 
 void TestImportWriter::rawValuesAreWritten()

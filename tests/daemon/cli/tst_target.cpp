@@ -33,6 +33,7 @@ private Q_SLOTS:
     void errorsNameTheirSource();
     void savedTargetIsRead();
     void unreadableFileIsNotEmpty();
+    void unreadableDirectoryIsNotEmpty();
     void savedAccessFileBelongsToItsNodes_data();
     void savedAccessFileBelongsToItsNodes();
     void ownNodeNeedsNoAccessFile();
@@ -111,6 +112,24 @@ void TestTarget::unreadableFileIsNotEmpty()
     surroundings.environment.clear();
     QVERIFY(!choose(surroundings, path));
     QVERIFY(!security::readSmallFile(path));
+}
+
+void TestTarget::unreadableDirectoryIsNotEmpty()
+{
+#ifdef Q_OS_WIN
+    QSKIP("needs symbolic links");
+#endif
+    const QTemporaryDir directory;
+    const QString loop = directory.filePath(QStringLiteral("dynakv")); // Even root cannot read it.
+    QVERIFY(QFile::link(loop, loop));
+    const QString path = loop + QStringLiteral("/client.conf");
+    console::Surroundings surroundings = console::realSurroundings();
+    surroundings.environment.clear();
+    QVERIFY(!choose(surroundings, path));
+    QVERIFY(
+        choose(surroundings, QStringLiteral("/dev/null/client.conf"))); // A user without a home.
+    surroundings.environment = {{"DYNAKV_NODE", "a:1"}};
+    QVERIFY(choose(surroundings, path));
 }
 
 void TestTarget::savedAccessFileBelongsToItsNodes_data()

@@ -64,8 +64,7 @@ void TestStopSignals::onlyCtrlCEndsTheProcessAtOnce()
     }
     int status = 0;
     QCOMPARE(::waitpid(child, &status, 0), child);
-    QVERIFY(WIFEXITED(status));
-    QCOMPARE(WEXITSTATUS(status), number == SIGINT ? 130 : 0);
+    QVERIFY(number == SIGINT ? WIFSIGNALED(status) && WTERMSIG(status) == SIGINT : status == 0);
 }
 
 void TestStopSignals::destructorRestoresTheSignalHandlers()
