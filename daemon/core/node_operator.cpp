@@ -104,6 +104,11 @@ void Node::Impl::beginLeave(RequestId request)
         return refuse("a node that is not ready has nothing to hand over: " + m_node.detail);
     if (m_node.members.memberCount() <= 1)
         return refuse("this node is the only member: nobody could take its data over; stop it");
+    const int replicas = m_node.members.replicaCount();
+    const int reached = m_requests.reachableMembers(m_now.monoMs);
+    if (reached >= majorityOf(replicas) && reached - 1 < majorityOf(replicas - 1))
+        return refuse("without this node, the members that are up would be no majority: start the "
+                      "members that are down, or forget them");
     m_departure.begin(request, m_now.monoMs);
     info("leaving the cluster: it hands over what it holds");
     setReadiness(Readiness::Leaving, "leaving: an operator asked this node to leave its cluster; "

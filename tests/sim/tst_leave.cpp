@@ -38,6 +38,7 @@ private Q_SLOTS:
     void oneCompleteMemberIsEnoughAfterTimeout();
     void nodeDoesNotLeaveIfOtherMemberIsFull();
     void singleOrUnreadyNodeCannotLeave();
+    void nodeDoesNotTakeTheMajorityAway();
     void crashCancelsLeaving();
     void memberLostWhileLeavingCanBeForgotten();
 };
@@ -65,7 +66,8 @@ void TestLeave::nodeLeavesAlthoughItCannotStore()
 {
     SimCluster cluster(12);
     QVERIFY(cluster.form(kNodes));
-    cluster.storeLocally(2, {"only there", RecordKind::Value, {clockAt(cluster.wallMs(2)), 1}});
+    const Version version{static_cast<quint64>(cluster.wallMs(2)) << 16, 1};
+    cluster.storeLocally(2, {"only there", RecordKind::Value, version});
     cluster.setDiskFull(2, true);
     for (int i = 0; i < 500; ++i)
         QVERIFY(succeeds(cluster, cluster.put(0, keyOf(i), "1")));
@@ -231,6 +233,17 @@ void TestLeave::memberLostWhileLeavingCanBeForgotten()
     QVERIFY(waitForState(cluster, 0, id, MemberState::Down, 30'000));
     QCOMPARE(forget(cluster, 0, id).status, OperatorStatus::Done);
     QVERIFY(waitForState(cluster, 1, id, MemberState::Left, 5000));
+}
+
+void TestLeave::nodeDoesNotTakeTheMajorityAway()
+{
+    SimCluster cluster(13);
+    QVERIFY(cluster.form(3));
+    cluster.crash(1);
+    QVERIFY(cluster.runUntil(10'000, [&] { return areStoppedNodesDown(cluster); }));
+    QCOMPARE(leave(cluster, 2).status, OperatorStatus::Conflict);
+    QCOMPARE(forget(cluster, 2, cluster.idOf(1)).status, OperatorStatus::Done);
+    QCOMPARE(leave(cluster, 2).status, OperatorStatus::Done);
 }
 
 QTEST_APPLESS_MAIN(TestLeave)

@@ -67,6 +67,7 @@ private Q_SLOTS:
     void withoutStandInNothingIsStored();
     void mergingNodeForwardsNothing();
     void groupOfReadsIsLimited();
+    void newNodeKnowsThatOldDeletionIsPurged();
     void forwardedWritesAreSeenWhileNodesComeAndGo();
 };
 
@@ -219,6 +220,19 @@ void TestStandIns::groupOfReadsIsLimited()
     QVERIFY(large > 16 && large < 100);
     const auto inTime = countRead({std::vector<QByteArray>(10'000, "none"), kQuorum, 20});
     QVERIFY(inTime > 0 && inTime < 10'000);
+}
+
+void TestStandIns::newNodeKnowsThatOldDeletionIsPurged()
+{
+    SimCluster cluster(8);
+    cluster.setPurgeDelay(2000);
+    QVERIFY(cluster.form(3));
+    const Version deleted = outcomeAtOnce(cluster, cluster.remove(0, "k", kAll)).version;
+    QVERIFY(cluster.runUntil(120'000, [&] { return cluster.purged() == 3; }));
+    cluster.start(cluster.addNode({0}));
+    QVERIFY(becomesReady(cluster, kJoiner));
+    QCOMPARE(readOutcomeOf(cluster, cluster.read(kJoiner, {"k", {}, deleted})).status,
+             ReadStatus::Done);
 }
 
 /// Nodes join and restart. Every node has to find a default write that was forwarded. A node that

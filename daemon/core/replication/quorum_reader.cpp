@@ -163,11 +163,15 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
         [](const auto &a, const auto &b) { return a.second.copy.stamp < b.second.copy.stamp; });
     const bool areEnough = open.outcome.acked >= open.outcome.required;
     // If no member holds the key, a version up to the watermark was deleted and purged.
+    const auto isPurgedAt = [&atLeast](const auto &each) {
+        return atLeast->clock <= each.second->last.holdings.watermark;
+    };
     const bool isNewEnough =
-        !atLeast ||
-        (newest != open.answers.end() &&
-         (newest->second.copy.stamp.version >= *atLeast ||
-          (newest->second.copy.stamp == Stamp{} && atLeast->clock <= m_node.state.watermark)));
+        !atLeast || (newest != open.answers.end() &&
+                     (newest->second.copy.stamp.version >= *atLeast ||
+                      (newest->second.copy.stamp == Stamp{} &&
+                       (atLeast->clock <= m_node.state.watermark ||
+                        std::ranges::any_of(m_node.links.byPeer(), isPurgedAt)))));
     if (!areEnough || !isNewEnough) {
         if (!open.awaited.empty())
             return;
