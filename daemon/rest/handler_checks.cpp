@@ -78,8 +78,14 @@ bool missesChanges(const core::ClusterView &view)
     return view.isBehind && std::ranges::any_of(view.members, hasBadDisk);
 }
 
-bool hasBrokenConnection(const core::ClusterView &view)
+bool isCutOff(const core::ClusterView &view)
 {
+    const auto count = [&view](core::MemberState state) {
+        return std::ranges::count(view.members, state, &core::MemberView::state);
+    };
+    const auto down = count(core::MemberState::Down);
+    if (down > 0 && 2 * down >= std::ssize(view.members) - count(core::MemberState::Left))
+        return true;
     return std::ranges::any_of(view.members, [](const core::MemberView &member) {
         const bool isLinked = member.isSelf || member.rttMs.has_value();
         return !isLinked && std::ranges::count(member.problems, core::ProblemKind::ConnectionBroken,

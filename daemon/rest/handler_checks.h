@@ -21,8 +21,8 @@ QByteArray allowedKeysText(const security::Rights &rights, bool isWrite);
 bool mustAskOthers(const core::ClusterView &view);
 /// Whether this node lacks writes of others and cannot store them. Its watches would stay silent.
 bool missesChanges(const core::ClusterView &view);
-/// Whether a member is up, but has no connection to this node. Its writes then arrive late.
-bool hasBrokenConnection(const core::ClusterView &view);
+/// Whether half of the members seem down, or one is up and has no connection to this node.
+bool isCutOff(const core::ClusterView &view);
 /// Returns 503 while this node has not caught up with the others.
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context);
 /// Returns 503 if this node serves, but may lack recent writes.

@@ -281,7 +281,7 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
         return *std::move(refused);
 
     const auto view = context.coordinator.clusterView();
-    const bool isBehind = view->isBehind || hasBrokenConnection(*view);
+    const bool isBehind = view->isBehind || isCutOff(*view);
     store::ListQuery list;
     list.prefix = *prefix;
     list.limit = base::limits::kPageKeysMax;

@@ -110,6 +110,18 @@ private Q_SLOTS:
         QCOMPARE(liveKeys(), 0);
     }
 
+    void nodeWithoutMajoritySaysThatKeysMayRemain()
+    {
+        const core::MemberView down{.state = core::MemberState::Down};
+        m_api->coordinator.setMembers({{}, {}, down});
+        QCOMPARE(remove("?prefix=a").status, 200);
+        m_api->coordinator.setMembers({{}, down, down});
+        QCOMPARE(remove("?prefix=a&w=quorum").status, 503);
+        fill("a", 3);
+        QVERIFY(remove("?prefix=a").body.contains(R"("outcome":"unknown")"));
+        QCOMPARE(liveKeys(), 0);
+    }
+
     void dryRunOnlyCounts()
     {
         fill("a", 1000);
