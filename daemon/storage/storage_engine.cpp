@@ -136,7 +136,8 @@ base::Result<bool> StorageEngine::hasFile()
     if (!fileExists && !leftover.isEmpty())
         return {base::ErrorCode::Corrupt,
                 "data directory " + m_paths.directory.toUtf8() + " has " + leftover +
-                    " but no storage.db; put storage.db back, or choose an empty directory"};
+                    " but no storage.db; put storage.db back, or move " + leftover +
+                    " out of the directory to start without its data"};
     return fileExists;
 }
 

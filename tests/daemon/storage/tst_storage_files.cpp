@@ -347,7 +347,7 @@ private Q_SLOTS:
         const auto report = node.worker.open(m_directory);
         QVERIFY(!report);
         QCOMPARE(report.error().code, base::ErrorCode::Corrupt);
-        QVERIFY(report.error().message.contains("storage.db.old"));
+        QVERIFY(report.error().message.contains("move storage.db.old out of the directory"));
         QVERIFY(!QFile::exists(file()));
     }
 
