@@ -52,6 +52,14 @@ int fail(const base::Error &error)
     return static_cast<int>(exitCodeOf(error.code));
 }
 
+/// The same for a command that reads \a source and writes somewhere else.
+int failToCopy(const QString &source, base::Error error)
+{
+    if (error.code == base::ErrorCode::NotFound && QFile::exists(source))
+        error.code = base::ErrorCode::Denied; // The directory for the copy is missing.
+    return fail(error);
+}
+
 int finish(const QByteArray &text)
 {
     print(stdout, text);
@@ -253,7 +261,7 @@ int runRecover(const FileOptions &options)
         base::realFileSystem(), absolute(options.file), absolute(options.newFile),
         options.salvages ? storage::OnDamage::Skip : storage::OnDamage::Stop);
     if (!report)
-        return fail(report.error());
+        return failToCopy(options.file, report.error());
     return finish(toText(*report) + "written    " + options.newFile.toUtf8() +
                   "; use it to replace the old file, which was not changed. The node "
                   "compares its data with the other members before it serves clients.\n");
@@ -268,7 +276,7 @@ int runRestore(const FileOptions &options)
     const auto restored =
         storage::restoreInto(base::realFileSystem(), backup, directory, storage::newFileIdentity());
     if (!restored)
-        return fail(restored.error());
+        return failToCopy(backup, restored.error());
     return finish("restored " + countText(restored->records, "record") + " to " +
                   directory.toUtf8() +
                   "; start a node there without JOIN to found a new cluster\n");

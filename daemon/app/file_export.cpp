@@ -12,6 +12,7 @@
 
 #include <QDateTime>
 #include <QDir>
+#include <QFileInfo>
 
 #include <cstdio>
 
@@ -91,6 +92,9 @@ base::Result<transfer::ExportTrailer> write(const Content &content, const FileOp
 base::Result<transfer::ExportTrailer> exportFile(const FileOptions &options)
 {
     const QString path = QDir::cleanPath(QDir::current().absoluteFilePath(options.file));
+    if (!options.output.isEmpty() && QFileInfo(path).canonicalFilePath() == options.output)
+        return {base::ErrorCode::Denied,
+                "the export would replace " + path.toUtf8() + "; choose another file name"};
     Content content;
     if (const auto read = readInto(content, path); !read)
         return read.error();

@@ -334,6 +334,14 @@ void TestBackupRestore::invalidBackupIsRefused()
     restoreSays(m_backup, living, kExitCannotCreate, "holds a storage.db already");
     QCOMPARE(test::sha256Of(living + QStringLiteral("/storage.db")), stored);
 
+    restoreSays(m_backup, pathOf("missing/node"), kExitCannotCreate, "missing/node");
+    QCOMPARE(run({QStringLiteral("recover"), QStringLiteral("--salvage"),
+                  living + QStringLiteral("/storage.db"), pathOf("missing/saved.db")})
+                 .code,
+             kExitCannotCreate);
+    QCOMPARE(run({QStringLiteral("export"), m_backup, QStringLiteral("--output"), m_backup}).code,
+             kExitCannotCreate);
+
     // A copied file would create a second node with the same identity.
     const QString copied = pathOf("copied");
     QVERIFY(QDir().mkpath(copied));
