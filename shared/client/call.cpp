@@ -19,6 +19,9 @@ constexpr std::size_t kAttemptsMax = 6;
 constexpr int kAttemptTotalMs = 30'000;
 /// The limit grows with the bytes of request and answer, so that 64 kbit/s are enough.
 constexpr qint64 kBytesPerMsMin = 8;
+/// Time limits pass in steps. If this process is blocked or suspended, for example by a full pipe,
+/// that counts as one step only, and the node is not blamed for it.
+constexpr int kLimitSteps = 4;
 constexpr int kExtraForWritesMs = 1000;
 constexpr int kRetryAfterSecondsMax = 3600;
 /// How long a stream may be silent. A node sends something every 15 s.
@@ -125,14 +128,14 @@ Call::Call(QNetworkAccessManager &network, std::shared_ptr<const Credentials> cr
     , m_nodes(std::move(nodes))
     , m_silenceTimeoutMs(silenceTimeoutMs)
 {
-    m_silence.setSingleShot(true);
-    m_total.setSingleShot(true);
-    connect(&m_silence, &QTimer::timeout, this,
-            [this] { abortAttempt(FailureKind::TimedOut, "it did not answer in time"); });
+    connect(&m_silence, &QTimer::timeout, this, [this] {
+        if (++m_silentSteps >= kLimitSteps)
+            abortAttempt(FailureKind::TimedOut, "it did not answer in time");
+    });
     connect(&m_total, &QTimer::timeout, this, [this] {
-        if (m_elapsed.elapsed() < (m_request.body.size() + m_body.size()) / kBytesPerMsMin)
-            return m_total.start();
-        abortAttempt(FailureKind::TimedOut, "its answer took too long");
+        if (++m_totalSteps >= kLimitSteps &&
+            m_elapsed.elapsed() >= (m_request.body.size() + m_body.size()) / kBytesPerMsMin)
+            abortAttempt(FailureKind::TimedOut, "its answer took too long");
     });
 }
 
@@ -156,8 +159,10 @@ void Call::attempt()
     m_body.clear();
     m_abortReason.clear();
     m_elapsed.start();
-    m_silence.start(m_silenceTimeoutMs + (m_request.isWrite() ? kExtraForWritesMs : 0));
-    m_total.start(std::max(kAttemptTotalMs, m_silenceTimeoutMs));
+    m_silentSteps = m_totalSteps = 0;
+    m_silence.start((m_silenceTimeoutMs + (m_request.isWrite() ? kExtraForWritesMs : 0)) /
+                    kLimitSteps);
+    m_total.start(std::max(kAttemptTotalMs, m_silenceTimeoutMs) / kLimitSteps);
     const Method method = m_request.method;
     m_reply = method == Method::Get     ? m_network.get(request)
               : method == Method::Put   ? m_network.put(request, m_request.body)
@@ -181,9 +186,10 @@ void Call::attempt()
 
 void Call::noteProgress()
 {
+    m_silentSteps = 0;
     if (m_request.sink && isSuccess(statusOf(*m_reply))) {
         m_total.stop();
-        m_silence.start(kStreamSilenceMs);
+        m_silence.start(kStreamSilenceMs / kLimitSteps);
         passOn();
         return;
     }

@@ -60,6 +60,8 @@ private:
     QPointer<QNetworkReply> m_reply;
     QTimer m_silence;
     QTimer m_total;
+    int m_silentSteps = 0;
+    int m_totalSteps = 0;
     QElapsedTimer m_elapsed;
     QByteArray m_body = {};        ///< Of the answer to this attempt, so far.
     bool m_hasDelivered = false;   ///< The sink has got a part of the answer.

@@ -29,6 +29,7 @@ private Q_SLOTS:
 
     void deadNodeCausesFailover();
     void silentNodeCausesFailover();
+    void ownPauseCausesNoTimeout();
     void nodeThatIsNotReadyCausesFailover();
     void nodeOfOtherClusterCausesFailover();
     void nodeThatHasLeftCausesFailover();
@@ -89,6 +90,18 @@ void ClientFailoverTest::silentNodeCausesFailover()
     QVERIFY(written.wait().ok());
     QCOMPARE(m_client->nodeInUse(), m_cluster->endpoint(1));
     QCOMPARE(m_cluster->node(1).seen().back().body, m_cluster->node(0).seen().back().body);
+}
+
+void ClientFailoverTest::ownPauseCausesNoTimeout()
+{
+    m_client->setSilenceTimeoutMs(40);
+    m_cluster->node(0).setSilent(true);
+    Waiter<Value> read;
+    m_client->get("k", &read, read.callback());
+    QTest::qSleep(60);
+    QCoreApplication::processEvents();
+    QCOMPARE(read.calls(), 0);
+    QCOMPARE(read.wait().failure.kind, FailureKind::TimedOut);
 }
 
 void ClientFailoverTest::nodeThatIsNotReadyCausesFailover()
