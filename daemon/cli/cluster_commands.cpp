@@ -22,7 +22,7 @@ using Report = QByteArray (*)(const base::api::ClusterStatus &);
 /// Prints the cluster as JSON or as \a report describes it. \a isHealthy says whether all is well.
 ExitCode showCluster(Session &session, bool isJson, Report report, bool &isHealthy)
 {
-    const Exchange exchange = session.ask(request(Method::Get, "/v1/cluster"));
+    const Exchange exchange = session.askCluster();
     if (!isDone(exchange))
         return fail(exchange);
     const auto status = client::readCluster(exchange);

@@ -7,11 +7,10 @@
 #include "shared/base/file_system.h"
 #include "shared/client/answer_reader.h"
 
-#include <QElapsedTimer>
 #include <QProcess>
 #include <QTemporaryFile>
 
-#include <algorithm>
+#include <csignal>
 #include <memory>
 
 namespace dynakv::cli {
@@ -85,6 +84,8 @@ base::Result<client::Value> valueOf(const PutOptions &options)
 
 ExitCode runPut(Session &session, const PutOptions &options)
 {
+    if (options.isNew && !options.write.version.isEmpty())
+        return fail(ExitCode::Usage, "write either --new or --if-version, not both");
     auto value = valueOf(options);
     if (!value) {
         printNote(value.error().message);
@@ -124,9 +125,13 @@ bool runEditor(const QString &file)
     // The variable holds shell text, with arguments and quotes.
     if (editor.isEmpty())
         editor = QStringLiteral("vi");
-    return QProcess::execute(
-               QStringLiteral("/bin/sh"),
-               {QStringLiteral("-c"), editor + QStringLiteral(" \"$@\""), editor, file}) == 0;
+    // Ctrl-C is meant for the editor. Unlike SIG_IGN, a handler is not inherited.
+    const auto previous = std::signal(SIGINT, [](int) {});
+    const QString script = QStringLiteral("trap : INT; ") + editor + QStringLiteral(" \"$@\"");
+    const int code =
+        QProcess::execute(QStringLiteral("/bin/sh"), {QStringLiteral("-c"), script, editor, file});
+    std::signal(SIGINT, previous);
+    return code == 0;
 #endif
 }
 
@@ -144,9 +149,9 @@ base::Result<QByteArray> edited(QTemporaryFile &file, const QByteArray &text)
 
 ExitCode runEdit(Session &session, const QByteArray &key)
 {
-    const Exchange read = session.ask(
-        request(Method::Get, client::keyTarget(key) +
-                                 (client::keyTarget(key).contains('?') ? '&' : '?') + "meta=true"));
+    client::Request get = request(Method::Get, client::keyTarget(key));
+    addParameter(get.target, "meta", "true");
+    const Exchange read = session.ask(get);
     const bool isNew = read.status == 404;
     if (!isDone(read) && !isNew)
         return fail(read);
@@ -155,8 +160,6 @@ ExitCode runEdit(Session &session, const QByteArray &key)
         return failToRead(read, old.error());
     const QByteArray before = plainBytes(*old);
     QTemporaryFile file;
-    QElapsedTimer elapsed;
-    elapsed.start();
     auto after = edited(file, before);
     // Editors end the last line. The value had no line end, so it shall not get one.
     if (after && after->endsWith('\n') && !before.endsWith('\n'))
@@ -174,12 +177,20 @@ ExitCode runEdit(Session &session, const QByteArray &key)
     if (!value) {
         printNote((after && isJson ? "the text is not valid JSON" : value.error().message) +
                   "; nothing was changed");
-        if (after)
+        if (const auto saved = readWhole(file.fileName()); after || (saved && *saved != before))
             keepText();
         return ExitCode::Usage;
     }
-    if (old->ttlSeconds > 0) // Editing does not prolong the life of the value.
-        value->ttlSeconds = std::max<qint64>(old->ttlSeconds - elapsed.elapsed() / 1000, 1);
+    // Editing keeps the expiry. A PATCH may have changed it, and the version does not show that.
+    if (!isNew) {
+        const Exchange again = session.ask(get);
+        if (!isDone(again) && again.status != 404) {
+            keepText();
+            return fail(again);
+        }
+        const auto current = isDone(again) ? client::readValue(again) : old;
+        value->ttlSeconds = (current ? current : old)->ttlSeconds;
+    }
     client::Request put = client::putRequest(key, *value);
     if (isNew)
         put.ifNoneMatch = "*";

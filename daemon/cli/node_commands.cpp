@@ -97,7 +97,7 @@ ExitCode runLeave(Session &session, const NodeOptions &options)
 ExitCode runForget(Session &session, const QByteArray &name, bool isAsked)
 {
     const bool isAll = name == "down";
-    const Exchange cluster = session.ask(request(Method::Get, "/v1/cluster"));
+    const Exchange cluster = session.askCluster();
     if (!isDone(cluster))
         return fail(cluster);
     const auto status = client::readCluster(cluster);

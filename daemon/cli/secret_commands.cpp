@@ -84,7 +84,7 @@ std::vector<base::Endpoint> nodesFor(Session &session)
         std::erase_if(nodes, [](const base::Endpoint &node) {
             return node.isLoopback() || !QHostAddress(QString::fromUtf8(node.host)).isNull();
         });
-        addMembers(nodes, *status);
+        addMembers(nodes, *status, exchange.node);
     }
     return nodes.empty() ? session.nodes() : nodes;
 }

@@ -3,6 +3,7 @@
 
 #include "daemon/cli/output.h"
 #include "daemon/cli/transfer_pace.h"
+#include "shared/client/answer_reader.h"
 
 #include <QElapsedTimer>
 #include <QEventLoop>
@@ -86,6 +87,19 @@ Exchange Session::ask(const client::Request &request)
     }
 }
 
+Exchange Session::askCluster()
+{
+    Exchange exchange = ask(request(Method::Get, "/v1/cluster"));
+    for (const base::Endpoint &node : m_access.nodes) {
+        const auto status = client::readCluster(exchange);
+        if (!status || status->state != "left")
+            break;
+        m_client->use(node);
+        exchange = ask(request(Method::Get, "/v1/cluster"));
+    }
+    return exchange;
+}
+
 Exchange Session::askOnly(const base::Endpoint &node, client::Request request, int patienceMs)
 {
     Access access = m_access;
@@ -137,6 +151,8 @@ ExitCode fail(const Exchange &exchange)
         printNote(failure.message + "; `dynakv use HOST:PORT` names another cluster");
     else
         printNote(failure.message);
+    if (failure.problem.code == "memory_mode") // Its status 409 is not about a condition.
+        return ExitCode::Refused;
     switch (exchange.status) {
     case 0:
     case client::kOtherCluster:
@@ -178,17 +194,16 @@ void addParameter(QByteArray &target, QByteArrayView name, const QByteArray &val
     target.append(name).append('=').append(value.toPercentEncoding());
 }
 
-void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status)
+void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status,
+                const base::Endpoint &asked)
 {
-    for (const auto &member : status.members) {
-        const auto address = base::parseEndpoint(member.address);
-        if (address && !address->isWildcard() && member.state != "left" &&
-            std::ranges::find(nodes, *address) == nodes.end())
-            nodes.push_back(*address);
+    for (const base::Endpoint &address : client::addressesOf(status, asked)) {
+        if (std::ranges::find(nodes, address) == nodes.end())
+            nodes.push_back(address);
     }
 }
 
-void warnIfCutOff(const base::api::ClusterStatus &status)
+bool isCutOff(const base::api::ClusterStatus &status)
 {
     const auto showsCut = [](const base::api::MemberStatus &member) {
         const QByteArray code = member.isSelf ? "no_majority" : "connection_broken";
@@ -196,7 +211,12 @@ void warnIfCutOff(const base::api::ClusterStatus &status)
         return !isLinked &&
                std::ranges::count(member.problems, code, &base::api::MemberProblem::code) > 0;
     };
-    if (std::ranges::any_of(status.members, showsCut))
+    return std::ranges::any_of(status.members, showsCut);
+}
+
+void warnIfCutOff(const base::api::ClusterStatus &status)
+{
+    if (isCutOff(status))
         printNote("warning: the node is cut off from other members, so its data may lack recent "
                   "writes; see `dynakv status`");
 }

@@ -42,6 +42,8 @@ public:
     /// Sends \a request to the first node that answers. If the cluster is not able to serve it now,
     /// tries again for some seconds: that is how long it takes to notice a dead node.
     Exchange ask(const client::Request &request);
+    /// Asks for the status of the cluster. Prefers a node that has not left it.
+    Exchange askCluster();
     /// Sends \a request to \a node only, which may be silent for \a patienceMs.
     Exchange askOnly(const base::Endpoint &node, client::Request request, int patienceMs = 3000);
     /// Returns the node for a command that asks only one: \a named, or else the first. As with
@@ -67,9 +69,13 @@ ExitCode fail(const Exchange &exchange);
 ExitCode failToRead(const Exchange &exchange, const base::Error &error);
 
 /// Adds the members of the cluster to \a nodes, so that a later command can ask any of them.
-void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status);
+/// \a status is the answer of the node \a asked.
+void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status,
+                const base::Endpoint &asked);
 
-/// Warns that a copy of the data may be old, if the node of \a status does not reach a majority.
+/// Returns whether the node of \a status reaches no majority, or not a member that is up.
+bool isCutOff(const base::api::ClusterStatus &status);
+/// Warns that a copy of the data may be old, if its node is cut off.
 void warnIfCutOff(const base::api::ClusterStatus &status);
 
 /// Returns the JSON object in the body, empty if there is none.

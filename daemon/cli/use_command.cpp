@@ -50,7 +50,7 @@ ExitCode runUse(const Session &present, const UseOptions &options)
     if (!access.isFileNamed && !areAmong(named, present.nodes()))
         access = {named};
     Session session(access);
-    const Exchange exchange = session.ask(request(Method::Get, "/v1/cluster"));
+    const Exchange exchange = session.askCluster();
     const auto status = client::readCluster(exchange);
     if (!isDone(exchange) || !status) {
         const ExitCode code =
@@ -60,7 +60,7 @@ ExitCode runUse(const Session &present, const UseOptions &options)
                               : "nothing was saved; commands still ask " + toText(present.nodes()));
     }
     std::vector<Endpoint> nodes = named;
-    addMembers(nodes, *status);
+    addMembers(nodes, *status, exchange.node);
     if (const auto saved = saveTarget(path, {nodes, status->clusterId, access.file}); !saved)
         return fail(ExitCode::Io, saved.error().message);
     return print("From now on, commands ask " + clusterText(nodes, access) + ".\n");

@@ -9,18 +9,22 @@
 #include "shared/client/event_reader.h"
 
 #include <QDateTime>
-#include <QThread>
+#include <QEventLoop>
+#include <QTimer>
 
+#include <algorithm>
 #include <memory>
+#include <utility>
+#include <vector>
 
 namespace dynakv::cli {
 namespace {
 
 using client::Event;
 
-constexpr unsigned long kReconnectPauseMs = 500;
-/// How often to look for a node before giving up.
-constexpr int kAttemptsMax = 60;
+constexpr int kReconnectPauseMs = 500;
+/// Interval of checks of the watched node. A node that is cut off or dead keeps the stream open.
+constexpr int kNodeCheckMs = 3000;
 
 struct WatchOptions
 {
@@ -51,44 +55,134 @@ QByteArray lineOf(const Event &event, const WatchOptions &options)
     return line + '\n';
 }
 
+/// Prints the changes at one node. Moves to another node if that one fails or is cut off.
+class ChangePrinter
+{
+public:
+    ChangePrinter(const Session &session, WatchOptions options);
+
+    ExitCode run(const base::Endpoint &first);
+
+private:
+    void follow(std::size_t index);
+    bool printEvents(const base::Result<std::vector<Event>> &events);
+    void onEnd(const Exchange &exchange);
+    void check(std::size_t step);
+    void warn(const QByteArray &why);
+    void end(ExitCode code) { m_loop.exit(static_cast<int>(code)); }
+
+    WatchOptions m_options; ///< Its count goes down.
+    const std::vector<base::Endpoint> m_nodes;
+    std::vector<std::unique_ptr<client::RestClient>> m_clients; ///< One for each node.
+    QEventLoop m_loop;
+    std::size_t m_index = 0;         ///< The watched node.
+    std::size_t m_otherClusters = 0; ///< Nodes in a row that belong to another cluster.
+    QByteArray m_lastId;
+    bool m_isStreaming = false;
+    bool m_hasWarned = false;
+    std::unique_ptr<QObject> m_context; ///< Deleting it ends the stream and its checks.
+};
+
+ChangePrinter::ChangePrinter(const Session &session, WatchOptions options)
+    : m_options(std::move(options))
+    , m_nodes(session.nodes())
+{
+    m_options.prefix = session.prefixToRead(m_options.prefix);
+    Access access = session.access();
+    for (const base::Endpoint &node : m_nodes) {
+        access.nodes = {node};
+        m_clients.push_back(makeClient(access));
+    }
+}
+
+ExitCode ChangePrinter::run(const base::Endpoint &first)
+{
+    follow(static_cast<std::size_t>(std::ranges::find(m_nodes, first) - m_nodes.begin()));
+    return static_cast<ExitCode>(m_loop.exec());
+}
+
+void ChangePrinter::follow(std::size_t index)
+{
+    m_context = std::make_unique<QObject>();
+    m_index = index % m_nodes.size();
+    m_isStreaming = false;
+    client::Request wanted = request(Method::Get, "/v1/watch");
+    addParameter(wanted.target, "prefix", m_options.prefix);
+    addParameter(wanted.target, "values", m_options.hasValues ? "true" : "");
+    addParameter(wanted.target, "after", m_lastId);
+    wanted.sink = [this, reader = client::EventReader()](const QByteArray &piece) mutable {
+        return printEvents(reader.read(piece));
+    };
+    m_clients[m_index]->ask(std::move(wanted), m_context.get(),
+                            [this](const Exchange &exchange) { onEnd(exchange); });
+    check(0);
+}
+
+bool ChangePrinter::printEvents(const base::Result<std::vector<Event>> &events)
+{
+    if (!events) {
+        warn(events.error().message);
+        return false;
+    }
+    m_isStreaming = true;
+    for (const Event &event : *events) {
+        m_lastId = event.id;
+        if (event.name == "bookmark" || m_options.count == 0)
+            continue;
+        print(lineOf(event, m_options));
+        --m_options.count;
+    }
+    return m_options.count != 0;
+}
+
+void ChangePrinter::onEnd(const Exchange &exchange)
+{
+    if (m_options.count == 0)
+        return end(ExitCode::Done);
+    const bool isOtherCluster = exchange.status == client::kOtherCluster;
+    m_otherClusters = isOtherCluster ? m_otherClusters + 1 : 0;
+    if (isOtherCluster ? m_otherClusters == m_nodes.size() : exchange.status / 100 == 4)
+        return end(fail(exchange));
+    // After a stream, the same node comes first, because another one repeats changes.
+    const bool wasStreaming = std::exchange(m_isStreaming, false);
+    if (!wasStreaming && !exchange.failure.message.isEmpty())
+        warn(exchange.failure.message);
+    QTimer::singleShot(kReconnectPauseMs, m_context.get(),
+                       [this, wasStreaming] { follow(wasStreaming ? m_index : m_index + 1); });
+}
+
+/// Checks the watched node. If it has a problem, looks for a healthy one, \a step places further.
+void ChangePrinter::check(std::size_t step)
+{
+    m_clients[(m_index + step) % m_nodes.size()]->ask(
+        request(Method::Get, "/v1/cluster"), m_context.get(),
+        [this, step](const Exchange &exchange) {
+            const auto status = client::readCluster(exchange);
+            const bool isHealthy = status && status->state == "ready" && !isCutOff(*status);
+            if (isHealthy && step > 0)
+                return follow(m_index + step);
+            if (step == 0 && m_isStreaming && isHealthy && std::exchange(m_hasWarned, false))
+                printNote("watching at " + m_nodes[m_index].toString());
+            if (step == 0 && exchange.status == 0)
+                warn(exchange.failure.message);
+            if (step == 0 && status && isCutOff(*status))
+                warn(m_nodes[m_index].toString() + " is cut off from other members");
+            if (!isHealthy && step + 1 < m_nodes.size())
+                return check(step + 1);
+            QTimer::singleShot(kNodeCheckMs, m_context.get(), [this] { check(0); });
+        });
+}
+
+void ChangePrinter::warn(const QByteArray &why)
+{
+    if (!std::exchange(m_hasWarned, true))
+        printNote("warning: changes may come late: " + why);
+}
+
 ExitCode runWatch(Session &session, const WatchOptions &options)
 {
-    qint64 left = options.count;
-    QByteArray lastId;
-    Exchange exchange;
-    for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-        client::EventReader reader;
-        QByteArray target = "/v1/watch";
-        addParameter(target, "prefix", session.prefixToRead(options.prefix));
-        addParameter(target, "values", options.hasValues ? "true" : "");
-        addParameter(target, "after", lastId);
-        client::Request wanted = request(Method::Get, target);
-        wanted.sink = [&](const QByteArray &piece) {
-            const auto events = reader.read(piece);
-            if (!events) {
-                printNote(events.error().message);
-                return false;
-            }
-            for (const Event &event : *events) {
-                attempt = 0;
-                lastId = event.id;
-                if (event.name == "bookmark" || left == 0)
-                    continue;
-                print(lineOf(event, options));
-                --left;
-            }
-            return left != 0;
-        };
-        exchange = session.ask(wanted);
-        if (left == 0)
-            return ExitCode::Done;
-        // A node that stops ends the stream. Another one continues it after the last event.
-        const bool isRefused = exchange.status >= 400 && exchange.status != client::kUnavailable;
-        if (isRefused || (lastId.isEmpty() && !isDone(exchange)))
-            return fail(exchange);
-        QThread::msleep(kReconnectPauseMs);
-    }
-    return fail(exchange);
+    const Exchange found = session.askCluster();
+    return isDone(found) ? ChangePrinter(session, options).run(found.node) : fail(found);
 }
 
 } // namespace
@@ -99,8 +193,8 @@ Command watchCommand()
     return {
         .name = "watch",
         .summary = "print changes of keys as they happen",
-        .details = "Runs until Ctrl-C. If its node fails, it continues at another one, which may "
-                   "repeat the\nchanges of the last minutes.",
+        .details = "Runs until Ctrl-C. If its node fails or is cut off, it continues at another "
+                   "one, which may\nrepeat the changes of the last minutes.",
         .options = {prefixOption(options->prefix),
                     toggle("values", options->hasValues,
                            "print the new values too, up to 64 KiB each"),

@@ -7,6 +7,21 @@
 
 namespace dynakv::client {
 
+std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
+                                        const base::Endpoint &asked)
+{
+    std::vector<base::Endpoint> addresses;
+    for (const auto &member : status.members) {
+        const auto address = base::parseEndpoint(member.address);
+        if (!address || address->isWildcard() || member.state == "left")
+            continue;
+        // A node without connections does not know its address, and names the loopback.
+        const bool isUnknown = member.isSelf && address->isLoopback() && !asked.isLoopback();
+        addresses.push_back(isUnknown ? asked : *address);
+    }
+    return addresses;
+}
+
 NodeList::NodeList(std::vector<base::Endpoint> seeds)
 {
     for (base::Endpoint &seed : seeds)

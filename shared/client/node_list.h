@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/api/cluster_status.h"
 #include "shared/base/endpoint.h"
 
 #include <chrono>
 #include <vector>
 
 namespace dynakv::client {
+
+/// Returns the addresses of the members in \a status, which is the answer of the node \a asked.
+std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
+                                        const base::Endpoint &asked);
 
 /// The nodes that a client knows, up to a limit, and the order in which it asks them.
 class NodeList

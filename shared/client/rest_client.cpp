@@ -127,17 +127,6 @@ void RestClient::updateNodeInUse(const Exchange &exchange)
     Q_EMIT nodeChanged(from, exchange.node, exchange.failed.front().second);
 }
 
-void RestClient::updateMembers(const ClusterStatus &status)
-{
-    std::vector<base::Endpoint> members;
-    for (const auto &member : status.members) {
-        const auto address = base::parseEndpoint(member.address);
-        if (address && !address->isWildcard() && member.state != "left")
-            members.push_back(*address);
-    }
-    m_nodes.setMembers(members);
-}
-
 /// A node that has left its cluster still answers, but knows nothing of the others. Goes on with
 /// one of them. Returns false if none is known.
 bool RestClient::leaveNode(const base::Endpoint &node)
@@ -159,7 +148,7 @@ void RestClient::cluster(QObject *context, Callback<ClusterStatus> done)
             if (answer.ok() && answer.value->state == "left" && leaveNode(answer.node))
                 return cluster(context, done);
             if (answer.ok())
-                updateMembers(*answer.value);
+                m_nodes.setMembers(addressesOf(*answer.value, answer.node));
             done(answer);
         },
         readCluster);

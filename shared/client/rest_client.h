@@ -99,7 +99,6 @@ private:
     void send(Request request, QObject *context, Callback<T> done, Read read);
     void store(Request request, const Value &value, QObject *context, Callback<Receipt> done);
     void updateNodeInUse(const Exchange &exchange);
-    void updateMembers(const base::api::ClusterStatus &status);
     bool leaveNode(const base::Endpoint &node);
 
     QNetworkAccessManager m_network;

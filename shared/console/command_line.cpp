@@ -172,6 +172,9 @@ Result<QString> parseNewFile(const QByteArray &text)
     const QFileInfo file(QString::fromUtf8(text));
     if (file.exists() && !file.isFile())
         return {ErrorCode::Invalid, text + " is not a regular file"};
+    if (!file.exists() && file.isSymbolicLink())
+        return {ErrorCode::Invalid,
+                text + " is a link to " + file.symLinkTarget().toUtf8() + ", which does not exist"};
     return file.exists() ? file.canonicalFilePath() : file.absoluteFilePath();
 }
 

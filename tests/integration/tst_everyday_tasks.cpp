@@ -26,14 +26,36 @@ QByteArray nodeAnswer(int status, const QByteArray &body, const QByteArray &head
     return test::FakeNode::response(status, body, "X-Request-Id: 1\r\n" + headers);
 }
 
-/// Runs `dynakv backup -` with fake \a nodes, which need the event loop of this thread.
+/// Returns the last frame of a backup.
+QByteArray seal()
+{
+    return ("DYKF" + QByteArray(8, '\0') + '\5').leftJustified(48, '\0');
+}
+
+/// Runs \a line with fake nodes, which need the event loop of this thread.
+ExitResult runWithFakes(const QByteArray &line, const QString &directory)
+{
+    const auto command =
+        test::startClient(QProcess::splitCommand(QString::fromLatin1(line)), directory);
+    if (!test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000))
+        return {};
+    return {command->exitCode(), command->readAllStandardOutput(), command->readAllStandardError()};
+}
+
 ExitResult backUp(const QByteArray &nodes, const QString &directory)
 {
-    const auto backup = test::startClient(
-        QProcess::splitCommand(QString::fromLatin1("backup - --node " + nodes)), directory);
-    if (!test::waitUntil([&] { return backup->state() == QProcess::NotRunning; }, 60'000))
-        return {};
-    return {backup->exitCode(), backup->readAllStandardOutput(), backup->readAllStandardError()};
+    return runWithFakes("backup - --node " + nodes, directory);
+}
+
+/// Returns a fake node that reports \a status, and begins an endless answer to other requests.
+test::FakeNode::Handler nodeWith(const base::api::ClusterStatus &status,
+                                 const QByteArray &stream = {})
+{
+    return [=](const test::FakeRequest &request) -> QByteArray {
+        if (request.target == "/v1/cluster")
+            return nodeAnswer(200, QJsonDocument(toJson(status)).toJson());
+        return "HTTP/1.1 200 OK\r\nX-Request-Id: 1\r\nContent-Length: 9999\r\n\r\n" + stream;
+    };
 }
 
 } // namespace
@@ -52,6 +74,10 @@ private Q_SLOTS:
     void backupGoesToStandardOutput();
     void outputKeepsItsFile_data();
     void outputKeepsItsFile();
+    void brokenLinkIsNotReplaced();
+    void editKeepsTextAndExpiry();
+    void watchLeavesNodeThatIsCutOff();
+    void statusPassesOverNodeThatHasLeft();
     void completionKnowsKeysAndNodes();
     void longListingsAreComplete();
     void unclearDeletesAreRefused();
@@ -63,6 +89,7 @@ private Q_SLOTS:
     void ctrlCEndsTransferByItsSignal();
     void failedRenameLeavesNoFile();
     void failedBackupPointsToLog();
+    void backupWithoutItsEndIsNotSaved();
     void backupPassesOverFullNode();
     void backupWaitsNoLongerThanOtherCommands();
     void brokenConnectionGivesWarning();
@@ -192,6 +219,7 @@ void TestEverydayTasks::exitCodesTellWhatHappened()
     expect("put a {x --type json", 2, "not JSON");
     expect("put leader x --if-version 0", 3, "condition");
     expect("put leader x --new", 3, "leader exists already");
+    expect("put absent x --new --if-version 0", 2, "not both");
     expect("put -x 1", 2, "write -- before it");
     expect("put a b --write-replicas 99", 4, "");
     expect("list a b", 2, "unexpected argument 'b'; for example: dynakv list user/ --long");
@@ -307,6 +335,74 @@ void TestEverydayTasks::outputKeepsItsFile()
     QCOMPARE(client->exitCode(), 0);
     QVERIFY(!redirected.readAll().isEmpty());
 #endif
+}
+
+void TestEverydayTasks::brokenLinkIsNotReplaced()
+{
+#ifndef Q_OS_UNIX
+    QSKIP("needs symbolic links");
+#endif
+    QVERIFY(QFile::link(path("unmounted/backup.db"), path("link")));
+    QVERIFY(run("backup link").err.contains("which does not exist"));
+    QVERIFY(QFileInfo(path("link")).isSymbolicLink());
+}
+
+void TestEverydayTasks::editKeepsTextAndExpiry()
+{
+#ifndef Q_OS_UNIX
+    QSKIP("needs a POSIX shell");
+#endif
+    const auto edit = [this](const QString &script) {
+        return test::runClient(
+            {QStringLiteral("edit"), QStringLiteral("edited")}, m_cluster.directory(),
+            {{QStringLiteral("VISUAL"), QStringLiteral("f() { %1; }; f").arg(script)},
+             {QStringLiteral("TMPDIR"), m_cluster.directory()}},
+            60'000);
+    };
+    QVERIFY(done("put edited old --ttl 1h").contains("stored"));
+    QVERIFY(!edit(QStringLiteral("false")).err.contains("your text is in"));
+    QVERIFY(edit(QStringLiteral("echo work >\"$1\"; false")).err.contains("your text is in"));
+    // Ctrl-C reaches `dynakv` and the shell too.
+    QVERIFY(edit(QStringLiteral("kill -INT $PPID $$; echo new >\"$1\"")).out.contains("stored"));
+
+    // A PATCH sets an expiry while the editor is open.
+    int reads = 0;
+    const test::FakeNode node([&reads](const test::FakeRequest &request) {
+        const bool isFirst = request.method == "GET" && ++reads == 1;
+        return nodeAnswer(200, !isFirst
+                                   ? R"({"value":"old","expires_at":"2100-01-01T00:00:00.000Z"})"
+                                   : R"({"value":"old"})");
+    });
+    qputenv("VISUAL", "echo new >");
+    runWithFakes("edit k --node " + node.endpoint().toString(), m_cluster.directory());
+    qunsetenv("VISUAL");
+    QVERIFY(!node.seen().empty() && node.seen().back().method == "PUT");
+    QVERIFY(node.seen().back().target.contains("ttl="));
+}
+
+void TestEverydayTasks::watchLeavesNodeThatIsCutOff()
+{
+    const test::FakeNode cutOff(
+        nodeWith({.state = "ready", .members = {{.isSelf = true, .problems = {{"no_majority"}}}}}));
+    const test::FakeNode healthy(
+        nodeWith({.state = "ready"}, "event: put\nid: 1\ndata: {\"key\":\"news\"}\n\n"));
+    const ExitResult result =
+        runWithFakes("watch --count 1 --node " + cutOff.endpoint().toString() + ',' +
+                         healthy.endpoint().toString(),
+                     m_cluster.directory());
+    QVERIFY2(result.code == 0 && result.out.endsWith("news\n"), result.err.constData());
+}
+
+void TestEverydayTasks::statusPassesOverNodeThatHasLeft()
+{
+    const test::FakeNode left(nodeWith({.state = "left"}));
+    const test::FakeNode member(nodeWith({.state = "ready"}));
+    const auto stateAt = [this](const QByteArray &nodes) {
+        return runWithFakes("members --json --node " + nodes, m_cluster.directory()).out;
+    };
+    const QByteArray first = left.endpoint().toString();
+    QVERIFY(stateAt(first).contains(R"("left")"));
+    QVERIFY(stateAt(first + ',' + member.endpoint().toString()).contains(R"("ready")"));
 }
 
 void TestEverydayTasks::completionKnowsKeysAndNodes()
@@ -475,7 +571,7 @@ void TestEverydayTasks::failedRenameLeavesNoFile()
 {
     const test::FakeNode node([this](const test::FakeRequest &) {
         QDir().mkdir(path("taken")); // The command would refuse it at its start.
-        return nodeAnswer(200, "{}");
+        return nodeAnswer(200, seal());
     });
     const auto backup =
         test::startClient({QStringLiteral("backup"), QStringLiteral("taken"),
@@ -502,19 +598,34 @@ void TestEverydayTasks::failedBackupPointsToLog()
     QVERIFY2(backup->exitCode() != 0 && error.endsWith("its log says why\n"), error.constData());
 }
 
+void TestEverydayTasks::backupWithoutItsEndIsNotSaved()
+{
+    for (const QByteArray &body : {QByteArray(), seal().chopped(1)}) {
+        const test::FakeNode node([&](const test::FakeRequest &) { return nodeAnswer(200, body); });
+        const QByteArray line = "backup short.db --node " + node.endpoint().toString();
+        QCOMPARE(runWithFakes(line, m_cluster.directory()).code, 7);
+        QVERIFY(!QFileInfo::exists(path("short.db")));
+    }
+}
+
 void TestEverydayTasks::backupPassesOverFullNode()
 {
     const test::FakeNode full([](const test::FakeRequest &request) {
         return request.method == "POST" ? nodeAnswer(503, R"({"status":503,"code":"full"})")
                                         : nodeAnswer(200, "{}");
     });
-    const test::FakeNode other([](const test::FakeRequest &) { return nodeAnswer(200, "data"); });
+    const test::FakeNode other([](const test::FakeRequest &) { return nodeAnswer(200, seal()); });
     const QByteArray first = full.endpoint().toString();
     QCOMPARE(backUp(first, m_cluster.directory()).code, 4);
     const ExitResult result =
         backUp(first + ',' + other.endpoint().toString(), m_cluster.directory());
     QCOMPARE(result.code, 0);
-    QCOMPARE(result.out, "data");
+    QCOMPARE(result.out, seal());
+    const test::FakeNode inMemory([](const test::FakeRequest &request) {
+        return request.method == "POST" ? nodeAnswer(409, R"({"status":409,"code":"memory_mode"})")
+                                        : nodeAnswer(200, "{}");
+    });
+    QCOMPARE(backUp(inMemory.endpoint().toString(), m_cluster.directory()).code, 4);
 }
 
 void TestEverydayTasks::backupWaitsNoLongerThanOtherCommands()
@@ -530,8 +641,9 @@ void TestEverydayTasks::brokenConnectionGivesWarning()
 {
     base::api::ClusterStatus status;
     status.members = {{.rttMs = 1, .problems = {{"connection_broken"}}}};
-    const test::FakeNode node([&status](const test::FakeRequest &) {
-        return nodeAnswer(200, QJsonDocument(toJson(status)).toJson());
+    const test::FakeNode node([&status](const test::FakeRequest &request) {
+        return nodeAnswer(200, request.method == "POST" ? seal()
+                                                        : QJsonDocument(toJson(status)).toJson());
     });
     const auto warns = [&] {
         return backUp(node.endpoint().toString(), m_cluster.directory()).err.contains("may lack");

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/cli/session.h"
 #include "daemon/cli/target.h"
 #include "shared/security/cluster_secret.h"
 
@@ -32,6 +33,7 @@ private Q_SLOTS:
     void firstSourceCounts();
     void errorsNameTheirSource();
     void savedTargetIsRead();
+    void loopbackOfRemoteNodeIsNotSaved();
     void unreadableFileIsNotEmpty();
     void unreadableDirectoryIsNotEmpty();
     void savedAccessFileBelongsToItsNodes_data();
@@ -101,6 +103,14 @@ void TestTarget::savedTargetIsRead()
     QCOMPARE(read->cluster, "c1");
     QCOMPARE(read->accessFile, secretFile);
     QCOMPARE(QDir(directory.filePath(QStringLiteral("new"))).count(), 3U); // With "." and "..".
+}
+
+void TestTarget::loopbackOfRemoteNodeIsNotSaved()
+{
+    const base::Endpoint asked{"10.0.0.3", 6660};
+    std::vector<base::Endpoint> nodes;
+    cli::addMembers(nodes, {.members = {{.address = "127.0.0.1:6660", .isSelf = true}}}, asked);
+    QVERIFY(nodes == std::vector{asked});
 }
 
 void TestTarget::unreadableFileIsNotEmpty()
