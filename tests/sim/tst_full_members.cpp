@@ -124,13 +124,15 @@ void TestFullMembers::expiredValuesMakeRoomWhileMemberIsAway()
     }
     QCOMPARE(statusOf(cluster, cluster.write(0, session)), WriteStatus::NoSpace);
     QVERIFY(succeeds(cluster, cluster.remove(0, "unknown")));
-    QVERIFY(succeeds(cluster, cluster.put(2, keyOf(1), "renewed")));
+    for (int i = 1; i < 30; ++i)
+        QVERIFY(succeeds(cluster, cluster.put(2, keyOf(i), "renewed")));
     cluster.run(60'000);
     QCOMPARE(statusOf(cluster, cluster.write(0, session)), WriteStatus::Done);
     cluster.healAll();
     QVERIFY(converges(cluster, 60'000));
     QCOMPARE(valueOn(cluster, 2, keyOf(0)), session.value);
-    QCOMPARE(valueOn(cluster, 0, keyOf(1)), "renewed");
+    for (int i = 1; i < 30; ++i)
+        QCOMPARE(valueOn(cluster, 0, keyOf(i)), "renewed");
     QCOMPARE(cluster.violation(), "");
 }
 

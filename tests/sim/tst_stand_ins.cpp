@@ -167,7 +167,8 @@ void TestStandIns::withoutStandInNothingIsStored()
 {
     Joining cluster(5);
     isolate(cluster, kJoiner);
-    cluster.run(4000);
+    cluster.run(1500);
+    QVERIFY(cluster.isLinkedWithAll(kJoiner)); // The links are silent, but still open.
     QVERIFY(!cluster.view(kJoiner).takesWrites());
     QCOMPARE(statusOf(cluster, cluster.put(kJoiner, "k", "1")), WriteStatus::NotReady);
     cluster.healAll();

@@ -141,6 +141,19 @@ bool QuorumReader::isLate(Open &open, qint64 nowMs)
     return nowMs >= open.fetch->dueMs;
 }
 
+/// Returns whether \a newest is at least \a version. If no member holds the key, a version up to
+/// the watermark was deleted and purged. A new node knows only the watermarks of its peers.
+bool QuorumReader::reaches(const Stamp &newest, const Version &version) const
+{
+    if (newest != Stamp{})
+        return newest.version >= version;
+    const auto hasPurged = [&version](const auto &each) {
+        return version.clock <= each.second->last.holdings.watermark;
+    };
+    return version.clock <= m_node.state.watermark ||
+           std::ranges::any_of(m_node.links.byPeer(), hasPurged);
+}
+
 /// Takes the next step if there is one: answers the client, fetches the record, or gives up.
 void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
 {
@@ -162,16 +175,8 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
         open.answers.begin(), open.answers.end(),
         [](const auto &a, const auto &b) { return a.second.copy.stamp < b.second.copy.stamp; });
     const bool areEnough = open.outcome.acked >= open.outcome.required;
-    // If no member holds the key, a version up to the watermark was deleted and purged.
-    const auto isPurgedAt = [&atLeast](const auto &each) {
-        return atLeast->clock <= each.second->last.holdings.watermark;
-    };
     const bool isNewEnough =
-        !atLeast || (newest != open.answers.end() &&
-                     (newest->second.copy.stamp.version >= *atLeast ||
-                      (newest->second.copy.stamp == Stamp{} &&
-                       (atLeast->clock <= m_node.state.watermark ||
-                        std::ranges::any_of(m_node.links.byPeer(), isPurgedAt)))));
+        !atLeast || (newest != open.answers.end() && reaches(newest->second.copy.stamp, *atLeast));
     if (!areEnough || !isNewEnough) {
         if (!open.awaited.empty())
             return;

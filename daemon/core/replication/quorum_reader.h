@@ -82,6 +82,7 @@ private:
     };
     using Reads = std::map<quint64, Open>;
 
+    [[nodiscard]] bool reaches(const Stamp &newest, const Version &version) const;
     void proceed(Reads::iterator at, const Turn &turn);
     static bool isLate(Open &open, qint64 nowMs);
     void fetch(Reads::iterator at, LinkId from, const Turn &turn);
