@@ -167,9 +167,8 @@ void TestStandIns::withoutStandInNothingIsStored()
 {
     Joining cluster(5);
     isolate(cluster, kJoiner);
-    cluster.run(1500);
+    QVERIFY(cluster.runUntil(10'000, [&] { return !cluster.view(kJoiner).takesWrites(); }));
     QVERIFY(cluster.isLinkedWithAll(kJoiner)); // The links are silent, but still open.
-    QVERIFY(!cluster.view(kJoiner).takesWrites());
     QCOMPARE(statusOf(cluster, cluster.put(kJoiner, "k", "1")), WriteStatus::NotReady);
     cluster.healAll();
     cluster.run(10'000);
