@@ -13,7 +13,6 @@ namespace {
 using Key = Dialer::Key;
 using Wanted = std::map<Key, Dialer::Wanted>;
 
-constexpr Key kJoin{Key::Kind::Join, 0};
 constexpr Key kMember{Key::Kind::Member, 5};
 
 Dialer::Wanted target(quint16 port = 16660, qint64 delayMs = 0)
@@ -40,21 +39,13 @@ struct Bench
         }
         return -1;
     }
+    void want(const Dialer::Wanted &wanted) { dialer.want({{kMember, wanted}}, nowMs); }
     void play(const QByteArray &steps)
     {
         const std::map<QByteArray, std::function<void()>> actions{
-            {"want",
-             [&] {
-                 dialer.want({{kMember, target(1)}}, nowMs);
-             }},
-            {"want-in-300ms",
-             [&] {
-                 dialer.want({{kMember, target(1, 300)}}, nowMs);
-             }},
-            {"moved",
-             [&] {
-                 dialer.want({{kMember, target(2)}}, nowMs);
-             }},
+            {"want", [&] { want(target(1)); }},
+            {"want-in-300ms", [&] { want(target(1, 300)); }},
+            {"moved", [&] { want(target(2)); }},
             {"unwanted", [&] { dialer.want({}, nowMs); }},
             {"200ms", [&] { nowMs += 200; }},
             {"hour", [&] { nowMs += 3'600'000; }},
@@ -63,6 +54,9 @@ struct Bench
             {"open", [&] { QVERIFY(dialer.opened(last.dial) == kMember); }},
             {"close", [&] { dialer.closed(last.dial, nowMs, false, random); }},
             {"foreign", [&] { dialer.closed(last.dial, nowMs, true, random); }},
+            {"idle", [&] { QCOMPARE(awaitDial(), -1); }},
+            {"open-unknown", [&] { QVERIFY(!dialer.opened(last.dial + 1)); }},
+            {"close-unknown", [&] { QVERIFY(!dialer.closed(last.dial, nowMs, true, random)); }},
             {"hurry", [&] { dialer.hurry(nowMs); }}};
         for (const QByteArray &step : steps.split(' '))
             actions.at(step)();
@@ -76,44 +70,12 @@ class TestDialer : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
-    void changesEndTheIdleState();
     void deadTargetIsDialledForever();
     void dialsInFlightAreLimited();
     void everyTargetIsDialled();
-    void answersToUnknownDialsAreIgnored();
     void nextDialDependsOnThePast_data();
     void nextDialDependsOnThePast();
 };
-
-/// When nothing is due, the dialer is idle until a target or a dial changes.
-void TestDialer::changesEndTheIdleState()
-{
-    Dialer dialer;
-    Random random(1);
-    const auto isDueFrom = [&dialer](qint64 now) {
-        for (const qint64 end = now + 2 * Dialer::kRetryMsMax; now < end; now += 10) {
-            if (!dialer.due(now).empty())
-                return true;
-        }
-        return false;
-    };
-    dialer.want({{kJoin, target()}}, 0);
-    const auto first = dialer.due(0);
-    QCOMPARE(first.size(), 1U);
-    QVERIFY(!isDueFrom(10));
-    dialer.want({{kJoin, target()}, {kMember, target(16661)}}, 100'000);
-    const auto second = dialer.due(100'000);
-    QCOMPARE(second.size(), 1U);
-    QVERIFY(!isDueFrom(100'010));
-    dialer.closed(second[0].dial, 200'000, false, random);
-    QVERIFY(isDueFrom(200'010));
-    dialer.opened(first[0].dial);
-    dialer.want({}, 300'000);
-    QVERIFY(!isDueFrom(300'000));
-    dialer.want({{kJoin, target()}}, 400'000);
-    dialer.closed(first[0].dial, 400'000, false, random);
-    QVERIFY(isDueFrom(400'010));
-}
 
 void TestDialer::deadTargetIsDialledForever()
 {
@@ -183,19 +145,6 @@ void TestDialer::everyTargetIsDialled()
         QVERIFY2(count >= 4, QByteArray::number(port).constData());
 }
 
-void TestDialer::answersToUnknownDialsAreIgnored()
-{
-    Dialer dialer;
-    Random random(11);
-    dialer.want({{kMember, target()}}, 0);
-    for (const DialId dial : {DialId{0}, DialId{99}}) {
-        QVERIFY(!dialer.opened(dial));
-        QVERIFY(!dialer.closed(dial, 0, false, random));
-        dialer.closed(dial, 0, true, random);
-    }
-    QCOMPARE(dialer.due(0).size(), 1U);
-}
-
 void TestDialer::nextDialDependsOnThePast_data()
 {
     QTest::addColumn<QByteArray>("past");
@@ -209,6 +158,9 @@ void TestDialer::nextDialDependsOnThePast_data()
     row("dial under way", "want dial want", -1, -1);
     row("delay does not restart", "want-in-300ms 200ms want-in-300ms", 100, 100);
     row("first retry", "want dial fail", 100, 600);
+    row("target after idle time", "idle want", 0, 0);
+    row("failure after idle time", "want dial idle fail", 100, 600);
+    row("answers to unknown dials", "want open-unknown close-unknown", 0, 0);
     row("hurry", dead + " hurry", 0, Dialer::kFirstRetryMs);
     row("broken link", dead + " dial open unwanted hour unwanted close want", 0, 500);
     row("other cluster", "want dial open foreign", 21'000, 39'000);

@@ -4,9 +4,8 @@
 
 #include <QTest>
 
-#include <limits>
-
 #include <functional>
+#include <limits>
 
 using namespace dynakv::core;
 
@@ -25,7 +24,7 @@ struct Watcher
     FailureDetector detector = {};
     std::map<NodeId, MemberState> members = {{kPeer, MemberState::Alive}};
     qint64 nowMs = 1000;
-    std::map<std::pair<NodeId, Kind>, qint64> firstMs = {};
+    std::map<Kind, qint64> firstMs = {};
     int findings = 0;
 
     Watcher() { tick(); }
@@ -35,7 +34,7 @@ struct Watcher
         for (const FailureDetector::Finding &finding :
              detector.tick({members.begin(), members.end()}, nowMs)) {
             ++findings;
-            firstMs.try_emplace({finding.id, finding.kind}, nowMs);
+            firstMs.try_emplace(finding.kind, nowMs);
             if (finding.kind == Kind::Suspect)
                 members[finding.id] = MemberState::Suspect;
             if (finding.kind == Kind::Down)
@@ -60,11 +59,6 @@ struct Watcher
         detector.heard(kPeer, nowMs);
         detector.expectWithin(kPeer, intervalMs, nowMs);
     }
-    /// Hears \a id before each tick for \a ms.
-    void hearFor(qint64 ms, NodeId id = kPeer)
-    {
-        run(ms, [&] { detector.heard(id, nowMs); });
-    }
     /// Sends regular heartbeats for \a ms.
     void beatFor(qint64 ms)
     {
@@ -83,11 +77,13 @@ struct Watcher
         const std::map<QByteArray, std::function<void()>> actions{
             {"beat", [&] { beat(); }},
             {"beats", [&] { beatFor(ms); }},
-            {"heard", [&] { hearFor(ms); }},
+            {"heard", [&] { run(ms, [&] { detector.heard(kPeer, nowMs); }); }},
             {"vouched", [&] { run(ms, [&] { detector.vouched(kPeer, nowMs); }); }},
             {"silent", [&] { run(ms); }},
             {"pause", [&] { run(ms, {}, ms); }}, // Of this node.
             {"refused", [&] { detector.refused(kPeer, nowMs); }},
+            {"calm", [&] { QVERIFY(detector.isCalm(nowMs + ms)); }},
+            {"not-calm", [&] { QVERIFY(!detector.isCalm(nowMs + ms)); }},
             {"unknown", [&] { members.clear(); }},
             {"alive", set(MemberState::Alive)},
             {"suspect", set(MemberState::Suspect)},
@@ -101,12 +97,12 @@ struct Watcher
     }
 
     /// Returns the time from \a sinceMs to the first finding of \a kind, or -1.
-    [[nodiscard]] qint64 foundAfter(Kind kind, qint64 sinceMs, NodeId id = kPeer) const
+    [[nodiscard]] qint64 foundAfter(Kind kind, qint64 sinceMs) const
     {
-        const auto at = firstMs.find({id, kind});
+        const auto at = firstMs.find(kind);
         return at == firstMs.end() ? -1 : at->second - sinceMs;
     }
-    [[nodiscard]] bool isFound(Kind kind) const { return firstMs.contains({kPeer, kind}); }
+    [[nodiscard]] bool isFound(Kind kind) const { return firstMs.contains(kind); }
 };
 
 } // namespace
@@ -117,15 +113,10 @@ class TestFailureDetector : public QObject
 
 private Q_SLOTS:
     void calmDetectorMissesNothing();
-    void refusedConnectionEndsCalm();
-    void pauseEndsCalm();
     void silentMemberIsProbedSuspectedAndDeclaredDown_data();
     void silentMemberIsProbedSuspectedAndDeclaredDown();
-    void unheardMemberIsTimedFromItsFirstTick();
-    void messagesAboutUnknownNodeAreIgnored();
     void vouchingPreventsSuspicion();
     void shortPauseOfMemberIsNotSuspected();
-    void suspectIsProbedAgain();
     void onlyDirectMessagesCountAsHeard();
     void rareHeartbeatsExtendTheLimits();
     void announcedIntervalIsLimited();
@@ -231,26 +222,6 @@ void TestFailureDetector::calmDetectorMissesNothing()
     QCOMPARE_GT(findings, 500);
 }
 
-void TestFailureDetector::refusedConnectionEndsCalm()
-{
-    FailureDetector detector;
-    const FailureDetector::Members members{{kPeer, MemberState::Alive}};
-    detector.tick(members, 1000);
-    QVERIFY(detector.isCalm(1100));
-    detector.refused(kPeer, 1100);
-    QVERIFY(!detector.isCalm(1110));
-}
-
-void TestFailureDetector::pauseEndsCalm()
-{
-    FailureDetector detector;
-    const FailureDetector::Members members{{kPeer, MemberState::Alive}};
-    detector.tick(members, 1000);
-    QVERIFY(detector.isCalm(1100));
-    QVERIFY(detector.isCalm(1100 + FailureDetector::kPauseMs));
-    QVERIFY(!detector.isCalm(1100 + 2 * FailureDetector::kPauseMs + 1));
-}
-
 void TestFailureDetector::silentMemberIsProbedSuspectedAndDeclaredDown_data()
 {
     QTest::addColumn<qint64>("tickMs");
@@ -274,29 +245,7 @@ void TestFailureDetector::silentMemberIsProbedSuspectedAndDeclaredDown()
     QVERIFY(suspect >= probe + 500 && suspect <= 2500 + 2 * tickMs);
     QVERIFY(down >= suspect + 1500);
     QCOMPARE_LE(down, 5000);
-}
-
-void TestFailureDetector::unheardMemberIsTimedFromItsFirstTick()
-{
-    Watcher watcher;
-    watcher.hearFor(5000);
-    watcher.members[kOther] = MemberState::Alive;
-    const qint64 seenMs = watcher.nowMs;
-    watcher.hearFor(10'000);
-    QVERIFY(watcher.foundAfter(Kind::Probe, seenMs, kOther) > 2000);
-    QVERIFY(watcher.foundAfter(Kind::Down, seenMs, kOther) <= 5000);
-    QVERIFY(!watcher.isFound(Kind::Probe));
-}
-
-void TestFailureDetector::messagesAboutUnknownNodeAreIgnored()
-{
-    Watcher watcher;
-    watcher.detector.vouched(kOther, watcher.nowMs);
-    QVERIFY(!watcher.detector.isHeard(kOther, watcher.nowMs));
-    watcher.detector.refused(kOther, watcher.nowMs);
-    watcher.members[kOther] = MemberState::Alive;
-    watcher.run(1500);
-    QCOMPARE(watcher.foundAfter(Kind::Suspect, 0, kOther), -1);
+    QCOMPARE_GT(watcher.findings, 3); // A suspect is probed again.
 }
 
 void TestFailureDetector::vouchingPreventsSuspicion()
@@ -304,7 +253,7 @@ void TestFailureDetector::vouchingPreventsSuspicion()
     Watcher watcher;
     watcher.run(60'000, [&] {
         // The answer to the probe comes in time.
-        if (watcher.firstMs.erase({kPeer, Kind::Probe}) > 0)
+        if (watcher.firstMs.erase(Kind::Probe) > 0)
             watcher.detector.vouched(kPeer, watcher.nowMs);
     });
     QVERIFY(watcher.findings > 10);
@@ -333,14 +282,6 @@ void TestFailureDetector::shortPauseOfMemberIsNotSuspected()
             QVERIFY2(!watcher.isFound(Kind::Suspect), QByteArray::number(phase).constData());
         }
     }
-}
-
-void TestFailureDetector::suspectIsProbedAgain()
-{
-    Watcher watcher;
-    int probes = 0;
-    watcher.run(5500, [&] { probes += watcher.firstMs.erase({kPeer, Kind::Probe}) > 0 ? 1 : 0; });
-    QVERIFY(probes >= 2);
 }
 
 void TestFailureDetector::onlyDirectMessagesCountAsHeard()
@@ -386,6 +327,10 @@ void TestFailureDetector::timeToDownDependsOnThePast_data()
     row("suspected by others", "suspect", 0, 3500);
     row("suspected by others, but heard", "suspect, heard 60000", 0, 3500);
     row("returns to the table", "silent 2400, unknown, silent 5000, alive", 1, 4000);
+    row("never heard", "unknown, silent 5000, alive", 0, 4000);
+    row("refused while unknown", "unknown, silent 100, refused, alive", 0, 4000);
+    row("refusal ends the calm", "calm 0, refused, not-calm 0", 0, 1000);
+    row("own pause ends the calm", "calm 0, not-calm 1100", 0, 4000);
     row("down", "down, refused, silent 60000", 0, -1);
     row("left", "left, refused, silent 60000", 0, -1);
 }

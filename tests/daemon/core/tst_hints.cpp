@@ -7,6 +7,8 @@
 
 #include <QTest>
 
+#include <functional>
+
 using namespace dynakv;
 using namespace dynakv::core;
 using testing::NodeBench;
@@ -60,14 +62,13 @@ struct Bench : testing::ContextBench
     {
         records.apply(testing::record(key, {++node.ids, 1}, value, kind));
     }
-    void hint(const QByteArray &key, const QByteArray &value = "1",
-              RecordKind kind = RecordKind::Value)
+    void hint(const QByteArray &key, const QByteArray &value = "1")
     {
-        write(key, value, kind);
+        write(key, value);
         miss(key);
     }
     /// The member gets a link, so the replay begins.
-    void link() { hints.linked(kPeer, kLink, {{0}, out}); }
+    void link(qint64 nowMs = 0) { hints.linked(kPeer, kLink, {{nowMs}, out}); }
     [[nodiscard]] Waiting waiting(NodeId peer = kPeer) const
     {
         const Hints::Backlog backlog = hints.backlogOf(peer, 0);
@@ -105,86 +106,110 @@ class TestHints : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
-    void keyHasOneHint();
-    void replaySendsCurrentRecords();
-    void onlyStoredRecordsRemoveHints();
+    void hintsFollowTheEvents_data();
+    void hintsFollowTheEvents();
     void batchesAreSentOneByOne();
     void batchWaitsForItsResume();
     void batchSizeIsLimited();
-    void writeDuringReplayKeepsItsHint();
-    void laterPushRemovesHint();
-    void lostLinkOrAnswerRepeatsReplay();
     void keysPerMemberAreLimited();
     void memoryIsLimitedPerMemberAndInTotal();
-    void comparisonRemovesOlderHints();
-    void ageOfHintsCountsAcrossLinks();
-    void formerMemberLosesItsHints();
-    void returningMemberGetsHintedWrites();
-    void refusedPushBecomesHint();
-    void pushOnLostLinkBecomesHint();
+    void onlyAcceptedWritesLeaveHints();
     void overflowTurnsPushesIntoHints();
     void comparisonWaitsForReplay();
     void comparisonWaitsOnlyForAWhile();
-    void oldestOpenPushGivesTheLag();
     void pushesBeyondTheLimitsBecomeHints();
     void memberWithDroppedHintsIsBehindUntilCompared();
-    void overflowEndsWhileWritesGoOn();
     void nothingIsRepeatedWhileTheLinkIsBusy();
 };
 
-void TestHints::keyHasOneHint()
+void TestHints::hintsFollowTheEvents_data()
 {
+    QTest::addColumn<QByteArray>("steps");
+    QTest::addColumn<QByteArray>("replays"); // Keys and values, with `|` after each batch.
+    QTest::addColumn<qint64>("hintsLeft");
+    const auto row = [](const char *name, const QByteArray &steps, const QByteArray &replays,
+                        qint64 hintsLeft) { QTest::newRow(name) << steps << replays << hintsLeft; };
+    const QByteArray sent = "hint a 1, link, ";
+    row("one hint for each key", "hint a 1, hint a 2, hint b 1, link", "a2b1|", 2);
+    row("current records", "hint a 1, hint b 1, write a 2, delete b, miss c, link", "a2b-|", 2);
+    row("stored", sent + "stored 1", "a1|", 0);
+    row("stored by another member", sent + "other-stored 1", "a1|", 1);
+    row("pause after refusal", sent + "refused 1, not-replaying, wait 9999", "a1|", 1);
+    row("end of the pause", sent + "refused 1, wait 10000, stored 2", "a1|a1|", 0);
+    row("late answer", sent + "refused 1, wait 10000, stored 1", "a1|a1|", 1);
+    row("write during the replay", sent + "hint a 2, stored 1, stored 2", "a1|a2|", 0);
+    row("no answer yet", sent + "wait 9999", "a1|", 1);
+    row("no answer", sent + "wait 10001", "a1|a1|", 1);
+    row("lost link", sent + "unlink, stored 1, not-replaying, wait 100000", "a1|", 1);
+    row("next link", sent + "unlink, link", "a1|a1|", 1);
+    row("push on a lost link", "link, write a 1, push a, push b, stored 2, unlink, link", "a1|", 1);
+    row("later push", "hint a 1, hint b 1, push a b c, stored 1", "", 0);
+    row("hint after a push", "hint a 1, push a b, hint b 2, stored 1, link", "b2|", 1);
+    row("comparison", "hint a 1, compare, hint b 1, compared, link", "b1|", 1);
+    row("former member with a link", sent + "leave", "a1|", 1);
+    row("former member", sent + "leave, unlink, wait 1", "a1|", 0);
+    row("age across links",
+        "hint a 1, wait 1, link, wait 7, unlink, hint a 2, wait 2, link, lag 9, stored 2, wait 1, "
+        "wait 5, lag 0",
+        "a1|a2|", 0);
+    row("age of the oldest push",
+        "push, wait 1, push, wait 2, push, refused 1, stored 2, wait 4, lag 7", "", 0);
+    row("age after a comparison",
+        "push, wait 1, compare, push, wait 2, compared, lag 2, stored 2, lag 0", "", 0);
+    row("overflow ends under writes",
+        "link, hint a 1, overflow, wait 500, push b, stored 1, push c, stored 2, complete", "a1|",
+        0);
+}
+
+void TestHints::hintsFollowTheEvents()
+{
+    QFETCH(const QByteArray, steps);
     Bench bench;
-    bench.hint("a");
-    bench.hint("a", "2");
-    bench.hint("b");
-    QCOMPARE(bench.waiting(), (Waiting{2, false}));
+    Hints &hints = bench.hints;
+    QByteArrayList words; // Of the current step, without its name.
+    QByteArray replays;
+    std::vector<Push> pushes; // Also those of replays. Steps count them from 1.
+    qint64 nowMs = 0;
+    std::pair<qint64, quint64> began; // Time and counter at the start of the comparison.
+    const auto answer = [&](NodeId peer, bool isStored) {
+        hints.acknowledged(peer, {pushes.at(words[0].toUInt() - 1).id, isStored, Durability::Sync},
+                           {{nowMs}, bench.out});
+    };
+    const std::map<QByteArray, std::function<void()>> actions{
+        {"hint", [&] { bench.hint(words[0], words[1]); }},
+        {"write", [&] { bench.write(words[0], words[1]); }},
+        {"delete", [&] { bench.write(words[0], {}, RecordKind::Tombstone); }},
+        {"miss", [&] { bench.miss(words[0]); }},
+        {"push",
+         [&] {
+             pushes.push_back(bench.push({words.begin(), words.end()}, nowMs));
+         }},
+        {"stored", [&] { answer(kPeer, true); }},
+        {"refused", [&] { answer(kPeer, false); }},
+        {"other-stored", [&] { answer(kOther, true); }},
+        {"link", [&] { bench.link(nowMs); }},
+        {"unlink", [&] { hints.linkLost(kPeer); }},
+        {"overflow", [&] { hints.overflowed(kPeer, nowMs); }},
+        {"compare", [&] { began = std::pair(nowMs, bench.node.ids); }},
+        {"compared", [&] { hints.compared(kPeer, began.first, began.second, true); }},
+        {"leave", [&] { bench.leave(kPeer); }},
+        {"wait", [&] { bench.tick(nowMs += words[0].toInt()); }},
+        {"lag", [&] { QCOMPARE(hints.backlogOf(kPeer, nowMs).ageMs, words[0].toInt()); }},
+        {"not-replaying", [&] { QVERIFY(!hints.isReplaying(kPeer, nowMs)); }},
+        {"complete", [&] { QVERIFY(!hints.mayLackWrites(kPeer)); }}};
+    for (const QByteArray &step : steps.split(',')) {
+        words = step.trimmed().split(' ');
+        actions.at(words.takeFirst())();
+        for (const Push &push : bench.pushes()) {
+            pushes.push_back(push);
+            for (const Record &record : push.records)
+                replays += record.key + (record.kind == RecordKind::Tombstone ? "-" : record.value);
+            replays += '|';
+        }
+    }
+    QTEST(replays, "replays");
+    QTEST(bench.waiting().keys, "hintsLeft");
     QCOMPARE(bench.waiting(kOther), Waiting{});
-    bench.link();
-    const auto pushes = bench.pushes();
-    QCOMPARE(pushes.size(), 1U);
-    QCOMPARE(pushes[0].records.size(), 2U);
-}
-
-void TestHints::replaySendsCurrentRecords()
-{
-    Bench bench;
-    bench.hint("changed", "old");
-    bench.hint("deleted", "old");
-    bench.hint("gone", "old");
-    bench.write("changed", "new");
-    bench.write("deleted", {}, RecordKind::Tombstone);
-    bench.miss("never held");
-    bench.link();
-    const auto pushes = bench.pushes();
-    QCOMPARE(pushes.size(), 1U);
-    QCOMPARE(pushes[0].records.size(), 3U);
-    QCOMPARE(pushes[0].records[0].value, "new");
-    QCOMPARE(pushes[0].records[1].kind, RecordKind::Tombstone);
-    QCOMPARE(bench.waiting(), (Waiting{3, false}));
-}
-
-void TestHints::onlyStoredRecordsRemoveHints()
-{
-    Bench bench;
-    bench.hint("a");
-    bench.link();
-    const Push first = bench.pushes().at(0);
-    bench.acknowledge(first, false, 10);
-    QCOMPARE(bench.waiting().keys, 1);
-    // The member is full. The replay pauses, and comparisons do not wait for it.
-    bench.tick(10 + Hints::kPauseMs - 1);
-    QVERIFY(bench.out.empty());
-    QVERIFY(!bench.hints.isReplaying(kPeer, 20));
-    bench.tick(10 + Hints::kPauseMs);
-    const Push second = bench.pushes().at(0);
-    QCOMPARE(second.records.size(), 1U);
-    bench.acknowledge(first); // A late answer to the first push does not count.
-    bench.hints.acknowledged(kOther, {second.id, true, Durability::Sync}, {{0}, bench.out});
-    QCOMPARE(bench.waiting().keys, 1);
-    bench.acknowledge(second);
-    QCOMPARE(bench.waiting().keys, 0);
-    QCOMPARE(bench.hints.counts().replayed, 1);
 }
 
 void TestHints::batchesAreSentOneByOne()
@@ -206,6 +231,7 @@ void TestHints::batchesAreSentOneByOne()
         bench.acknowledge(pushes[0], true, 1);
     }
     QCOMPARE(sent, static_cast<size_t>(count));
+    QCOMPARE(bench.hints.counts().replayed, count);
     QVERIFY(bench.out.empty());
     QVERIFY(!bench.hints.isReplaying(kPeer, 1));
 }
@@ -225,7 +251,8 @@ void TestHints::batchWaitsForItsResume()
     QVERIFY(!bench.hints.resumed({ticket}, {{1}, bench.out}));
     bench.out.clear();
     bench.hints.linked(kPeer, kLink + 1, {{2}, bench.out});
-    QCOMPARE(bench.pushes().size(), 1U);
+    bench.resumeAll();
+    QCOMPARE(std::get<Send>(bench.out.at(0)).link, kLink + 1);
 }
 
 void TestHints::batchSizeIsLimited()
@@ -235,55 +262,6 @@ void TestHints::batchSizeIsLimited()
         bench.hint(name(i), QByteArray(kPushBytesTarget / 2, 'v'));
     bench.link();
     QCOMPARE(bench.pushes().at(0).records.size(), 2U);
-}
-
-void TestHints::writeDuringReplayKeepsItsHint()
-{
-    Bench bench;
-    bench.hint("a", "1");
-    bench.link();
-    const Push first = bench.pushes().at(0);
-    bench.hint("a", "2"); // Written during the replay.
-    bench.acknowledge(first);
-    const Push second = bench.pushes().at(0);
-    QCOMPARE(second.records.at(0).value, "2");
-    bench.acknowledge(second);
-    QCOMPARE(bench.waiting(), Waiting{});
-}
-
-void TestHints::laterPushRemovesHint()
-{
-    Bench bench;
-    bench.hint("a");
-    bench.hint("b");
-    const Push between = bench.push({"a", "b", "c"});
-    bench.hint("b", "2");
-    bench.acknowledge(between);
-    QCOMPARE(bench.waiting().keys, 1);
-    bench.acknowledge(bench.push({"b"}));
-    QCOMPARE(bench.waiting().keys, 0);
-}
-
-void TestHints::lostLinkOrAnswerRepeatsReplay()
-{
-    Bench bench;
-    bench.hint("a");
-    bench.link();
-    const Push first = bench.pushes().at(0);
-    bench.tick(1);
-    QVERIFY(bench.out.empty());
-    bench.tick(Hints::kAckMsMax + 1);
-    const Push second = bench.pushes().at(0);
-    QVERIFY(second.id > first.id);
-    bench.hints.linkLost(kPeer);
-    bench.acknowledge(second);
-    bench.tick(100'000);
-    QVERIFY(bench.out.empty());
-    QVERIFY(!bench.hints.isReplaying(kPeer, 100'000));
-    QCOMPARE(bench.waiting().keys, 1);
-    bench.hints.linked(kPeer, kLink + 2, {{100'000}, bench.out});
-    bench.resumeAll();
-    QCOMPARE(std::get<Send>(bench.out.at(0)).link, kLink + 2);
 }
 
 void TestHints::keysPerMemberAreLimited()
@@ -326,52 +304,6 @@ void TestHints::memoryIsLimitedPerMemberAndInTotal()
     QCOMPARE(bench.waiting(members).keys, 1);
 }
 
-void TestHints::comparisonRemovesOlderHints()
-{
-    Bench bench;
-    bench.hint("a");
-    const quint64 begun = bench.node.ids;
-    bench.hint("b");
-    bench.hints.compared(kOther, 0, begun, true);
-    bench.hints.compared(kPeer, 0, begun, true);
-    bench.link();
-    const Push push = bench.pushes().at(0);
-    QCOMPARE(push.records.size(), 1U);
-    QCOMPARE(push.records[0].key, "b");
-}
-
-/// A link can break again before anything has arrived.
-void TestHints::ageOfHintsCountsAcrossLinks()
-{
-    Bench bench;
-    bench.hint("a");
-    bench.tick(1000);
-    for (qint64 nowMs = 2000; nowMs <= 20'000; nowMs += 1000) {
-        bench.hints.linked(kPeer, kLink, {{nowMs}, bench.out});
-        QCOMPARE(bench.pushes().size(), 1U);
-        bench.hints.linkLost(kPeer);
-        bench.hint("a");
-        bench.tick(nowMs);
-        QCOMPARE(bench.hints.backlogOf(kPeer, nowMs).ageMs, nowMs - 1000);
-    }
-    bench.link();
-    bench.acknowledge(bench.pushes().at(0));
-    bench.tick(21'000);
-    QCOMPARE(bench.hints.backlogOf(kPeer, 22'000).ageMs, 0);
-}
-
-void TestHints::formerMemberLosesItsHints()
-{
-    Bench bench;
-    bench.hint("a");
-    bench.link();
-    bench.leave(kPeer);
-    QCOMPARE(bench.waiting().keys, 1); // It is connected.
-    bench.hints.linkLost(kPeer);
-    bench.tick(0);
-    QCOMPARE(bench.waiting().keys, 0);
-}
-
 namespace {
 
 /// A ready node in a cluster of three. Member 20 is connected, member 21 is not.
@@ -402,57 +334,15 @@ struct ThreeNodes : NodeBench
 
 } // namespace
 
-void TestHints::returningMemberGetsHintedWrites()
-{
-    ThreeNodes node;
-    QCOMPARE(node.write("a").status, WriteOutcome::Status::Done);
-    QCOMPARE(node.write("a").status, WriteOutcome::Status::Done);
-    node.acknowledge(node.pushed().at(0));
-    node.acknowledge(node.pushed().at(1));
-    QCOMPARE(node.row(20).hintsPending, 0);
-    QCOMPARE(node.row(21).hintsPending, 1);
-    node.isDiskFull = true;
-    QVERIFY(node.write("b").status != WriteOutcome::Status::Done);
-    QCOMPARE(node.row(21).hintsPending, 1);
-    const auto back = node.join(21);
-    const auto replayed = node.sentOn<Push>(back.link);
-    QCOMPARE(replayed.size(), 1U);
-    QCOMPARE(replayed[0].records.size(), 1U);
-    node.receive(back, PushAck{replayed[0].id, true, Durability::Sync});
-    QCOMPARE(node.row(21).hintsPending, 0);
-    QCOMPARE(node.node->view().counts.hints.replayed, 1);
-    // A member that leaves loses its hints.
-    node.feed(LinkClosed{back.link});
-    node.isDiskFull = false;
-    node.settle();
-    QCOMPARE(node.write("c").status, WriteOutcome::Status::Done);
-    QCOMPARE(node.row(21).hintsPending, 1);
-    node.gossip(node.peer, {NodeBench::memberRecord(21, MemberState::Left, 9)});
-    node.tick();
-    QCOMPARE(node.row(21).hintsPending, 0);
-    QCOMPARE(node.write("d").status, WriteOutcome::Status::Done);
-    QCOMPARE(node.row(21).hintsPending, 0);
-}
-
-void TestHints::refusedPushBecomesHint()
+void TestHints::onlyAcceptedWritesLeaveHints()
 {
     ThreeNodes node;
     node.write("a");
     node.acknowledge(node.pushed().back(), false);
+    node.isDiskFull = true;
+    QVERIFY(node.write("b").status != WriteOutcome::Status::Done);
     QCOMPARE(node.row(20).hintsPending, 1);
-}
-
-void TestHints::pushOnLostLinkBecomesHint()
-{
-    ThreeNodes node;
-    node.write("arrived");
-    node.acknowledge(node.pushed().back());
-    node.write("lost");
-    QCOMPARE(node.row(20).hintsPending, 0);
-    node.feed(LinkClosed{node.peer.link});
-    QCOMPARE(node.row(20).hintsPending, 1);
-    node.peer = node.join(20);
-    QCOMPARE(node.pushed().at(0).records.at(0).key, "lost");
+    QCOMPARE(node.row(21).hintsPending, 1);
 }
 
 void TestHints::overflowTurnsPushesIntoHints()
@@ -505,27 +395,6 @@ void TestHints::comparisonWaitsOnlyForAWhile()
     QCOMPARE(node.row(21).hintsPending, 1);
 }
 
-void TestHints::oldestOpenPushGivesTheLag()
-{
-    Bench bench;
-    const auto lag = [&bench] {
-        const Hints::Backlog backlog = bench.hints.backlogOf(kPeer, 400);
-        return QList<qint64>{backlog.pushes, backlog.ageMs};
-    };
-    const Push first = bench.push({}, 100);
-    const Push second = bench.push({}, 200);
-    const Push third = bench.push({}, 300);
-    bench.acknowledge(first, false);
-    bench.acknowledge({third.id + 1});
-    QCOMPARE(lag(), (QList<qint64>{3, 300}));
-    bench.acknowledge(second);
-    QCOMPARE(lag(), (QList<qint64>{2, 300}));
-    bench.hints.compared(kPeer, 200, 0, true);
-    QCOMPARE(lag(), (QList<qint64>{1, 100}));
-    bench.acknowledge(third);
-    QCOMPARE(lag(), (QList<qint64>{0, 0}));
-}
-
 void TestHints::pushesBeyondTheLimitsBecomeHints()
 {
     Bench bench;
@@ -553,21 +422,6 @@ void TestHints::memberWithDroppedHintsIsBehindUntilCompared()
     QVERIFY(bench.hints.tick({{2}, bench.out}).empty());
     QVERIFY(bench.hints.mayLackWrites(kPeer));
     bench.hints.compared(kPeer, 2, bench.node.ids, true);
-    QVERIFY(!bench.hints.mayLackWrites(kPeer));
-}
-
-void TestHints::overflowEndsWhileWritesGoOn()
-{
-    Bench bench;
-    bench.link();
-    bench.hint("a");
-    bench.hints.overflowed(kPeer, 0);
-    bench.tick(Hints::kStallMs);
-    const Push batch = bench.pushes().at(0);
-    const Push during = bench.push({"b"});
-    bench.acknowledge(batch);
-    bench.push({"c"});
-    bench.acknowledge(during);
     QVERIFY(!bench.hints.mayLackWrites(kPeer));
 }
 
