@@ -119,6 +119,7 @@ private Q_SLOTS:
     void comparisonWaitsOnlyForAWhile();
     void pushesBeyondTheLimitsBecomeHints();
     void memberWithDroppedHintsIsBehindUntilCompared();
+    void overflowEndsWhileWritesGoOn();
     void nothingIsRepeatedWhileTheLinkIsBusy();
 };
 
@@ -156,9 +157,6 @@ void TestHints::hintsFollowTheEvents_data()
         "push, wait 1, push, wait 2, push, refused 1, stored 2, wait 4, lag 7", "", 0);
     row("age after a comparison",
         "push, wait 1, compare, push, wait 2, compared, lag 2, stored 2, lag 0", "", 0);
-    row("overflow ends under writes",
-        "link, hint a 1, overflow, wait 500, push b, stored 1, push c, stored 2, complete", "a1|",
-        0);
 }
 
 void TestHints::hintsFollowTheEvents()
@@ -189,14 +187,12 @@ void TestHints::hintsFollowTheEvents()
         {"other-stored", [&] { answer(kOther, true); }},
         {"link", [&] { bench.link(nowMs); }},
         {"unlink", [&] { hints.linkLost(kPeer); }},
-        {"overflow", [&] { hints.overflowed(kPeer, nowMs); }},
         {"compare", [&] { began = std::pair(nowMs, bench.node.ids); }},
         {"compared", [&] { hints.compared(kPeer, began.first, began.second, true); }},
         {"leave", [&] { bench.leave(kPeer); }},
         {"wait", [&] { bench.tick(nowMs += words[0].toInt()); }},
         {"lag", [&] { QCOMPARE(hints.backlogOf(kPeer, nowMs).ageMs, words[0].toInt()); }},
-        {"not-replaying", [&] { QVERIFY(!hints.isReplaying(kPeer, nowMs)); }},
-        {"complete", [&] { QVERIFY(!hints.mayLackWrites(kPeer)); }}};
+        {"not-replaying", [&] { QVERIFY(!hints.isReplaying(kPeer, nowMs)); }}};
     for (const QByteArray &step : steps.split(',')) {
         words = step.trimmed().split(' ');
         actions.at(words.takeFirst())();
@@ -422,6 +418,21 @@ void TestHints::memberWithDroppedHintsIsBehindUntilCompared()
     QVERIFY(bench.hints.tick({{2}, bench.out}).empty());
     QVERIFY(bench.hints.mayLackWrites(kPeer));
     bench.hints.compared(kPeer, 2, bench.node.ids, true);
+    QVERIFY(!bench.hints.mayLackWrites(kPeer));
+}
+
+void TestHints::overflowEndsWhileWritesGoOn()
+{
+    Bench bench;
+    bench.link();
+    bench.hint("a");
+    bench.hints.overflowed(kPeer, 0);
+    bench.tick(Hints::kStallMs);
+    const Push batch = bench.pushes().at(0);
+    const Push during = bench.push({"b"});
+    bench.acknowledge(batch);
+    bench.push({"c"});
+    bench.acknowledge(during);
     QVERIFY(!bench.hints.mayLackWrites(kPeer));
 }
 
