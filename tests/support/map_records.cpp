@@ -7,9 +7,20 @@ namespace dynakv::testing {
 
 void MapRecords::count(const core::Record &record, int sign)
 {
-    m_roots.reset();
+    if (m_roots)
+        toggleInRoots(record);
+    if (sign > 0)
+        m_clocks.insert(record.version.clock);
+    else
+        m_clocks.erase(m_clocks.find(record.version.clock));
     m_liveCount += record.kind == core::RecordKind::Value ? sign : 0;
     m_byteCount += sign * (record.key.size() + record.value.size());
+}
+
+void MapRecords::toggleInRoots(const core::Record &record) const
+{
+    (*m_roots)[core::slotOf(record.key).partition] ^=
+        core::treeElement(m_clusterId, record.key, core::stampOf(record));
 }
 
 bool MapRecords::apply(const core::Record &record)
@@ -40,10 +51,7 @@ void MapRecords::purge(const core::PurgeBound &bound)
 
 quint64 MapRecords::newestClock() const
 {
-    quint64 newest = 0;
-    for (const auto &[key, record] : m_records)
-        newest = std::max(newest, record.version.clock);
-    return newest;
+    return m_clocks.empty() ? 0 : *m_clocks.rbegin();
 }
 
 std::optional<core::Record> MapRecords::find(QByteArrayView key) const
@@ -119,8 +127,7 @@ core::TreeRoots MapRecords::treeRoots() const
     if (!m_roots) {
         m_roots.emplace();
         for (const auto &[key, record] : m_records)
-            (*m_roots)[core::slotOf(key).partition] ^=
-                core::treeElement(m_clusterId, key, core::stampOf(record));
+            toggleInRoots(record);
     }
     return *m_roots;
 }

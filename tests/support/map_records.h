@@ -54,12 +54,14 @@ public:
 private:
     /// Adds \a record to the sums, or removes it with \a sign -1.
     void count(const core::Record &record, int sign);
+    void toggleInRoots(const core::Record &record) const;
 
     std::map<QByteArray, core::Record> m_records;
     std::array<std::set<QByteArray>, core::kPartitionCount> m_keys; ///< By partition.
+    std::multiset<quint64> m_clocks;
     qint64 m_liveCount = 0;
     qint64 m_byteCount = 0;
-    mutable std::optional<core::TreeRoots> m_roots; ///< Until a record changes.
+    mutable std::optional<core::TreeRoots> m_roots; ///< Computed on first use.
     quint64 m_clusterId = 0;
     mutable qint64 m_visited = 0;
 };
