@@ -17,7 +17,8 @@ Usage: cmake/install-dependencies.sh [--list] GROUP...
 Groups:
   build           compiler, CMake, Qt 6 and the libraries to build dynakvd and dynakv-admin
   run             also needed by run.sh
-  test            also needed by the tests, including a virtual display
+  test            also needed by the tests
+  display         a virtual display and a window manager, for the tests of the window on X
   lint            clang, clang-tidy, clang-format and shellcheck, for the second compiler and the style checks
   package         needed by cpack
   package-checks  checks the packages without installing them
@@ -47,7 +48,8 @@ packages_of() {
         echo "libabsl-dev libssl-dev libxxhash-dev rapidjson-dev zlib1g-dev"
         ;;
     run) echo "curl" ;;
-    test) echo "curl iproute2 xvfb openbox fonts-dejavu-core nginx haproxy python3" ;;
+    test) echo "curl iproute2 fonts-dejavu-core nginx haproxy python3" ;;
+    display) echo "xvfb openbox" ;;
     lint) echo "clang clang-tidy clang-format lld shellcheck git patch" ;;
     package) echo "dpkg-dev file git" ;;
     package-checks) echo "desktop-file-utils appstream lintian man-db shellcheck rpm" ;;
