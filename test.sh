@@ -54,8 +54,9 @@ cmake --preset "$preset"
 echo "== build ($preset)"
 cmake --build --preset "$preset" -j "$jobs"
 echo "== test ($preset)"
-# Shorten two long tests. .ci/run sets larger numbers.
-export DYNAKV_CRASH_SEEDS=${DYNAKV_CRASH_SEEDS:-6} DYNAKV_SIM_LARGE=${DYNAKV_SIM_LARGE:-130}
+# Shorten the long random tests. .ci/run sets larger numbers.
+export DYNAKV_CRASH_SEEDS=${DYNAKV_CRASH_SEEDS:-6} DYNAKV_SIM_LARGE=${DYNAKV_SIM_LARGE:-130} \
+    DYNAKV_SIM_SEEDS=${DYNAKV_SIM_SEEDS:-20}
 selection=()
 if [[ -n "$label" ]]; then
     selection=(-L "$label")
@@ -63,7 +64,7 @@ fi
 # Run more tests at once than there are processors, because many tests mostly wait. With a sanitizer
 # they need more processor time.
 case "$preset" in
-release | dev) jobs=$((jobs * 4)) ;;
+release | dev) jobs=$((jobs * 5)) ;;
 *) jobs=$((jobs + 2)) ;;
 esac
 # ctest replaces this shell, so the script ends with its summary and its exit code. With `set -u`, older

@@ -7,7 +7,7 @@ using namespace dynakv::core;
 using namespace dynakv::sim;
 
 /// No running node is declared down although 5 % of all segments are lost and sent again, and nodes
-/// pause for 2 s. Runs a hundred nodes for six minutes. For a day:
+/// pause for 2 s. By default, a hundred nodes run for three minutes. For a day:
 ///
 ///   DYNAKV_SIM_MINUTES=1440 QTEST_FUNCTION_TIMEOUT=100000000 tst_false_downs
 class TestFalseDowns : public QObject
@@ -19,7 +19,7 @@ private Q_SLOTS:
 
 void TestFalseDowns::healthyNodesAreNeverDeclaredDown()
 {
-    const int nodes = environmentOr("DYNAKV_SIM_NODES", 100);
+    const int nodes = environmentOr("DYNAKV_SIM_NODES", environmentOr("DYNAKV_SIM_LARGE", 200) / 2);
     const int minutes = environmentOr("DYNAKV_SIM_MINUTES", 3);
     SimCluster cluster(static_cast<quint64>(environmentOr("DYNAKV_SIM_FIRST", 1)));
     cluster.disableJournals();
