@@ -25,6 +25,14 @@ function(dynakv_library name)
     endif()
 endfunction()
 
+# Optimizes targets less in a release build, so that they compile faster. It is for code whose speed does
+# not matter. g++ 13 and later cannot use the precompiled header with -Og, so they keep their options.
+function(dynakv_optimize_less level)
+    if(NOT MSVC AND NOT (CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13))
+        set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release>:${level}>)
+    endif()
+endfunction()
+
 # Labels: unit sim integration gui slow threads. Every test with more than one thread also has the label
 # `threads`, which selects the tests for the thread sanitizer.
 #
@@ -69,7 +77,9 @@ int main(int argc, char **argv)
     target_link_libraries(${program} PRIVATE dynakv_options dynakv_test_options Qt6::Test ${ARG_LINK})
     target_include_directories(${program} PRIVATE "${generated}")
     dynakv_precompile(${program})
-    set_target_properties(${program} PROPERTIES AUTOMOC OFF UNITY_BUILD ${DYNAKV_LARGE_UNITS})
+    dynakv_optimize_less(-Og ${program})
+    set_target_properties(${program} PROPERTIES AUTOMOC OFF UNITY_BUILD ${DYNAKV_LARGE_UNITS}
+        UNITY_BUILD_BATCH_SIZE 32)
 
     set(rest ${ARG_TESTS})
     while(rest)

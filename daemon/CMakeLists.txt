@@ -9,3 +9,4 @@ add_subdirectory(cli)
 
 qt_add_executable(dynakvd main.cpp)
 target_link_libraries(dynakvd PRIVATE dynakv_options dynakv_app)
+dynakv_precompile(dynakvd)

@@ -11,17 +11,13 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND Qt6_VERSION VERSION_GREATER_EQUAL 6.
     # an error of the test.
     target_compile_options(dynakv_test_options INTERFACE -Wno-conversion)
 endif()
-# The product keeps its normal optimization. With -Og, the tests themselves compile much faster. But g++ 13
-# and later cannot use the precompiled header then.
-if(NOT MSVC AND NOT (CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13))
-    target_compile_options(dynakv_test_options INTERFACE $<$<CONFIG:Release>:-Og>)
-endif()
 
-# The folders mirror the sources. Each folder lists its own tests.
+# The folders mirror the sources. Each folder lists its own tests. The largest programs come first, so
+# that no processor waits for one of them at the end of the build.
 foreach(folder IN ITEMS
-        support shared/base shared/security shared/text shared/client shared/console shared/transfer
-        daemon/core daemon/store daemon/storage daemon/cluster daemon/http daemon/rest daemon/app daemon/cli
-        sim integration contract examples gui bench)
+        support integration gui sim examples
+        daemon/rest daemon/core daemon/cluster daemon/storage daemon/store daemon/http daemon/app daemon/cli
+        shared/client shared/transfer shared/console shared/base shared/security shared/text contract bench)
     if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")
         if(NOT folder STREQUAL "gui" OR DYNAKV_BUILD_ADMIN)
             add_subdirectory(${folder})

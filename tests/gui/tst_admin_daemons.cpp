@@ -3,8 +3,7 @@
 #include "admin-gui/values/json_editor.h"
 #include "admin-gui/widgets/text_label.h"
 #include "shared/client/credentials.h"
-#include "tests/gui/window_driver.h"
-#include "tests/support/cluster_fixture.h"
+#include "tests/gui/window_test.h"
 
 #include <QAction>
 #include <QApplication>
@@ -45,13 +44,10 @@ void writeAccess(const QString &path, const DaemonProcess &node, dynakv::securit
 } // namespace
 
 /// The real main window against real daemons.
-class AdminDaemonsTest final : public QObject
+class AdminDaemonsTest final : public DaemonsWindowTest
 {
     Q_OBJECT
 private Q_SLOTS:
-    void init();
-    void cleanup();
-
     void keysAreCreatedEditedAndDeleted();
     void saveAsksBeforeOverwritingOtherClient();
     void editKeepsExpiry();
@@ -65,35 +61,11 @@ private Q_SLOTS:
     void actionsWithoutRightsAreDisabled();
     void renewedAccessFileIsUsed();
     void readOnlyConnectionShowsCompressedValue();
-
-private:
-    void write(int node, const QByteArray &key, const QByteArray &json);
-
-    std::unique_ptr<Cluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
-
-void AdminDaemonsTest::init()
-{
-    m_cluster = std::make_unique<Cluster>(3);
-    QVERIFY(m_cluster->start());
-    m_driver = std::make_unique<WindowDriver>();
-}
-
-void AdminDaemonsTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
-}
-
-void AdminDaemonsTest::write(int node, const QByteArray &key, const QByteArray &json)
-{
-    QVERIFY(m_cluster->rest(node).putValue(key, json));
-}
 
 void AdminDaemonsTest::keysAreCreatedEditedAndDeleted()
 {
-    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+    connectWindow();
     m_driver->shortcut(Qt::Key_N);
     QTRY_VERIFY(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("newKeyName"), QStringLiteral("user:1"));
@@ -131,12 +103,12 @@ void AdminDaemonsTest::keysAreCreatedEditedAndDeleted()
 
 void AdminDaemonsTest::saveAsksBeforeOverwritingOtherClient()
 {
-    write(0, "a", "1");
+    write("a", "1");
     QVERIFY(m_cluster->waitForValue("a", "1"));
-    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+    connectWindow();
     QVERIFY(m_driver->open("a"));
     m_driver->type(QStringLiteral("\"mine\""));
-    write(1, "a", "\"theirs\"");
+    write("a", "\"theirs\"");
     QVERIFY(m_cluster->waitForValue("a", "\"theirs\""));
     m_driver->shortcut(Qt::Key_S);
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Somebody else changed this key"));
@@ -167,7 +139,7 @@ void AdminDaemonsTest::editKeepsExpiry()
     QCOMPARE(m_cluster->rest(0).put("/key/a?ttl=7200", R"({"value":1})").status, 200);
     const QDateTime before = expiry();
     QVERIFY(before.isValid());
-    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+    connectWindow();
     QVERIFY(m_driver->open("a"));
     QVERIFY(m_driver->find<TextLabel>("valueFacts").fullText().contains(QLatin1String("expires")));
     m_driver->window().resize(1280, 800);
@@ -187,7 +159,7 @@ void AdminDaemonsTest::editKeepsExpiry()
 void AdminDaemonsTest::undoRestoresDeletedKeyWithExpiry()
 {
     QCOMPARE(m_cluster->rest(1).put("/key/a?ttl=3600&w=all", R"({"value":[1,2]})").status, 200);
-    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+    connectWindow();
     QVERIFY(m_driver->open("a"));
     m_driver->press("deleteButton");
     QVERIFY(!m_driver->questionTitle().isEmpty());
@@ -213,16 +185,16 @@ void AdminDaemonsTest::keysArePagedAndFiltered()
         for (Exchange &exchange : writes)
             QCOMPARE(exchange.finish().status, 200);
     }
-    write(0, "cart:1", "1");
-    write(0, "cart:2", "2");
-    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+    write("cart:1", "1");
+    write("cart:2", "2");
+    connectWindow();
     QVERIFY(m_driver->waitForKeys(KeyModel::kPageRows));
     QVERIFY(m_driver->scrollUntil(KeyModel::kPageRows + 52));
     m_driver->filter(QStringLiteral("cart:"));
     QVERIFY(m_driver->waitForKeys(2));
     QVERIFY(m_driver->clickKey("cart:2"));
     QVERIFY(m_driver->waitForValue("2"));
-    write(1, "cart:3", "3"); // The key appears without any action of the user.
+    write("cart:3", "3"); // The key appears without any action of the user.
     QTRY_COMPARE_WITH_TIMEOUT(m_driver->keys().model()->rowCount(), 3, kWaitMs);
     QCOMPARE(m_driver->keys().currentIndex().data(KeyModel::KeyRole).toByteArray(),
              QByteArray("cart:2"));
@@ -231,9 +203,9 @@ void AdminDaemonsTest::keysArePagedAndFiltered()
 void AdminDaemonsTest::foldersShowChangesOfOtherClients()
 {
     for (const char *key : {"config", "user:1:name", "user:1:tags", "user:2"})
-        write(0, key, "1");
+        write(key, "1");
     m_driver->press("foldersButton");
-    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+    connectWindow();
     const auto &tree = m_driver->find<QTreeView>("keyTree");
     const auto rowsIn = [&tree](const QModelIndex &folder) {
         QByteArrayList rows;
@@ -246,8 +218,8 @@ void AdminDaemonsTest::foldersShowChangesOfOtherClients()
     QCOMPARE(user.data(KeyRows::CountRole).toString(), QStringLiteral("3"));
     QVERIFY(m_driver->clickInFolders("user:2"));
     QVERIFY(m_driver->waitForValue("1"));
-    write(1, "user:3", "3"); // The keys appear without any action of the user.
-    write(1, "cart:1", "3");
+    write("user:3", "3"); // The keys appear without any action of the user.
+    write("cart:1", "3");
     QTRY_COMPARE_WITH_TIMEOUT(rowsIn(user), QByteArray("1: 2 3"), kWaitMs);
     QTRY_COMPARE_WITH_TIMEOUT(rowsIn({}), QByteArray("cart: config user:"), kWaitMs);
     QCOMPARE(tree.currentIndex().data(KeyRows::KeyRole).toByteArray(), QByteArray("user:2"));
@@ -257,7 +229,7 @@ void AdminDaemonsTest::foldersShowChangesOfOtherClients()
 
 void AdminDaemonsTest::memberTableShowsNodeFailureAndReturn()
 {
-    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+    connectWindow();
     m_driver->shortcut(Qt::Key_2);
     auto &table = m_driver->find<QTableView>("memberTable");
     QTRY_COMPARE(table.model()->rowCount(), 3);
@@ -272,9 +244,9 @@ void AdminDaemonsTest::memberTableShowsNodeFailureAndReturn()
 
 void AdminDaemonsTest::clusterPageCountsNodesWithAllKeys()
 {
-    write(0, "a", "1");
-    write(0, "b", "2");
-    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+    write("a", "1");
+    write("b", "2");
+    connectWindow();
     const auto headline = [this] { return m_driver->find<QLabel>("safetyHeadline").text(); };
     // The nodes compare their keys every ten seconds.
     QTRY_COMPARE_WITH_TIMEOUT(headline(), QStringLiteral("Both keys are on all 3 nodes."), kWaitMs);
@@ -289,9 +261,9 @@ void AdminDaemonsTest::clusterPageCountsNodesWithAllKeys()
 
 void AdminDaemonsTest::unsavedTextSurvivesNodeFailures()
 {
-    write(0, "a", "1");
+    write("a", "1");
     QVERIFY(m_cluster->waitForValue("a", "1"));
-    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+    connectWindow();
     QVERIFY(m_driver->open("a"));
     m_driver->type(QStringLiteral("{\"unsaved\": true}"));
     QTRY_COMPARE(m_driver->memberState(m_cluster->node(1).address()), QByteArray("alive"));
@@ -325,9 +297,9 @@ void AdminDaemonsTest::unsavedTextSurvivesNodeFailures()
 
 void AdminDaemonsTest::hangingNodeIsReplacedByAnother()
 {
-    write(0, "a", "1");
+    write("a", "1");
     QVERIFY(m_cluster->waitForValue("a", "1"));
-    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+    connectWindow();
     QVERIFY(m_driver->open("a"));
     QTRY_COMPARE(m_driver->memberState(m_cluster->node(1).address()), QByteArray("alive"));
     m_cluster->node(0).pause();
@@ -411,7 +383,7 @@ void AdminDaemonsTest::readOnlyConnectionShowsCompressedValue()
     const QByteArray gzip = QByteArray::fromHex("1f8b0800000000000203ab564a54b232d451ca4bcc4d55b2"
                                                 "5272cccb4b54aa0500ec05d74415000000");
     QCOMPARE(m_cluster->rest(1).put("/key/a?raw&w=all", gzip).status, 200);
-    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+    connectWindow();
     m_driver->find<QAction>("editConnectionAction").trigger();
     QTRY_VERIFY(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("connectionName"), QStringLiteral("Production"));

@@ -5,9 +5,8 @@
 #include "admin-gui/widgets/pill.h"
 #include "admin-gui/widgets/text_label.h"
 #include "admin-gui/widgets/tokens.h"
-#include "tests/gui/window_driver.h"
+#include "tests/gui/window_test.h"
 #include "tests/shared/client/fake_cluster.h"
-#include "tests/support/cluster_fixture.h"
 
 #include <QAbstractButton>
 #include <QAction>
@@ -29,13 +28,10 @@ using namespace dynakv::admin;
 using namespace dynakv::test;
 
 /// One test for each fault that daily users found in the window. Most use three real nodes.
-class AdminFaultsTest final : public QObject
+class AdminFaultsTest final : public DaemonsWindowTest
 {
     Q_OBJECT
 private Q_SLOTS:
-    void init();
-    void cleanup();
-
     void openKeyIsFollowedOutsideOfList();
     void deletedKeyIsClosedUntilItReturns();
     void mergeKeepsChangesOfColleague();
@@ -67,9 +63,6 @@ private Q_SLOTS:
     void webPImageIsShownOrNamesMissingPlugin();
 
 private:
-    RestProbe rest() { return m_cluster->rest(1); }
-    void write(const QByteArray &key, const QByteArray &json);
-    void connectWindow() { QVERIFY(m_driver->connectTo(m_cluster->node(0).address())); }
     /// Connects and opens \a key.
     void open(const QByteArray &key);
     /// Writes \a keys, connects and shows them in folders.
@@ -78,28 +71,7 @@ private:
     /// Returns the texts of all rows of the tree, with spaces between them.
     QByteArray shownRows();
     QByteArray health() { return m_driver->find<Pill>("healthPill").text().toUtf8(); }
-
-    std::unique_ptr<Cluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
-
-void AdminFaultsTest::init()
-{
-    m_cluster = std::make_unique<Cluster>(3);
-    QVERIFY(m_cluster->start());
-    m_driver = std::make_unique<WindowDriver>();
-}
-
-void AdminFaultsTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
-}
-
-void AdminFaultsTest::write(const QByteArray &key, const QByteArray &json)
-{
-    QVERIFY(rest().putValue(key + "?w=all&timeout=60000", json));
-}
 
 void AdminFaultsTest::open(const QByteArray &key)
 {

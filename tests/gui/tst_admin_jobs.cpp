@@ -4,8 +4,7 @@
 #include "admin-gui/widgets/text_label.h"
 #include "shared/base/file_system.h"
 #include "shared/client/credentials.h"
-#include "tests/gui/window_driver.h"
-#include "tests/support/cluster_fixture.h"
+#include "tests/gui/window_test.h"
 
 #include <QAbstractButton>
 #include <QApplication>
@@ -25,13 +24,10 @@ using namespace dynakv::admin;
 using namespace dynakv::test;
 
 /// Everyday jobs in the real window, against three real nodes.
-class AdminJobsTest final : public QObject
+class AdminJobsTest final : public DaemonsWindowTest
 {
     Q_OBJECT
 private Q_SLOTS:
-    void init();
-    void cleanup();
-
     void searchFindsKeysOnLaterPages();
     void largeFolderIsCountedAndDeleted();
     void selectAllIncludesKeysWithoutRows();
@@ -51,11 +47,8 @@ private Q_SLOTS:
     void tokenIsCreatedCheckedAndRevoked();
 
 private:
-    RestProbe rest() { return m_cluster->rest(1); }
-    void write(const QByteArray &key, const QByteArray &json);
     /// Writes the keys `log/10000`, `log/10001` and so on.
     void writeMany(int count);
-    void connectWindow() { QVERIFY(m_driver->connectTo(m_cluster->node(0).address())); }
     /// Runs a command through the palette.
     void command(const char *name);
     /// Types \a text over the text of a field and presses Enter.
@@ -69,29 +62,7 @@ private:
     {
         return rest().get("/key/" + key + "?meta&r=all").body.contains("expires_at");
     }
-
-    std::unique_ptr<Cluster> m_cluster;
-    std::unique_ptr<WindowDriver> m_driver;
 };
-
-void AdminJobsTest::init()
-{
-    QCoreApplication::setAttribute(Qt::AA_DontUseNativeDialogs);
-    m_cluster = std::make_unique<Cluster>(3);
-    QVERIFY(m_cluster->start());
-    m_driver = std::make_unique<WindowDriver>();
-}
-
-void AdminJobsTest::cleanup()
-{
-    m_driver.reset();
-    m_cluster.reset();
-}
-
-void AdminJobsTest::write(const QByteArray &key, const QByteArray &json)
-{
-    QVERIFY(rest().putValue(key + "?w=all&timeout=60000", json));
-}
 
 void AdminJobsTest::writeMany(int count)
 {

@@ -54,4 +54,28 @@ QString WindowTest::copySelection(QWidget &widget)
     return QGuiApplication::clipboard()->text();
 }
 
+void DaemonsWindowTest::init()
+{
+    QCoreApplication::setAttribute(Qt::AA_DontUseNativeDialogs);
+    m_cluster = std::make_unique<Cluster>(3);
+    QVERIFY(m_cluster->start());
+    m_driver = std::make_unique<WindowDriver>();
+}
+
+void DaemonsWindowTest::cleanup()
+{
+    m_driver.reset();
+    m_cluster.reset();
+}
+
+void DaemonsWindowTest::write(const QByteArray &key, const QByteArray &json)
+{
+    QVERIFY(rest().putValue(key + "?w=all&timeout=60000", json));
+}
+
+void DaemonsWindowTest::connectWindow()
+{
+    QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+}
+
 } // namespace dynakv::test

@@ -3,6 +3,7 @@
 
 #include "tests/gui/window_driver.h"
 #include "tests/shared/client/fake_cluster.h"
+#include "tests/support/cluster_fixture.h"
 
 #include <QObject>
 
@@ -36,6 +37,25 @@ protected Q_SLOTS:
 private:
     int m_nodeCount;
     int m_pollIntervalMs;
+};
+
+/// A test of the real window with three new daemons for each function.
+class DaemonsWindowTest : public QObject
+{
+    Q_OBJECT
+protected:
+    /// Returns another client. It uses a node that the window is not connected to.
+    RestProbe rest() { return m_cluster->rest(1); }
+    /// Stores a value on all nodes.
+    void write(const QByteArray &key, const QByteArray &json);
+    void connectWindow();
+
+    std::unique_ptr<Cluster> m_cluster;
+    std::unique_ptr<WindowDriver> m_driver;
+
+protected Q_SLOTS:
+    void init();
+    void cleanup();
 };
 
 } // namespace dynakv::test

@@ -1,13 +1,3 @@
-# Runs real proxies in front of a node, for the tests of request smuggling.
-dynakv_library(dynakv_smuggling
-    SOURCES
-        front_proxy.h front_proxy.cpp
-        naive_backend.h naive_backend.cpp
-        smuggling_cases.h smuggling_cases.cpp
-        smuggling_judge.h smuggling_judge.cpp
-        wire_client.h wire_client.cpp
-    LINK dynakv_process_support)
-
 set(tests
     tst_backup_restore tst_batch_cluster tst_becoming_a_cluster tst_behind_proxies
     tst_client_histories tst_cluster_secret tst_curl tst_damaged_file tst_dead_nodes tst_everyday_tasks
@@ -21,19 +11,24 @@ if(NOT DYNAKV_SANITIZE) # These take minutes, and the other tests cover the same
     list(APPEND tests tst_memory tst_namespaces tst_write_sessions)
     list(APPEND tests tst_thread_limit) # Sanitizers need more address space than it allows.
 endif()
+qt_wrap_cpp(mocs naive_backend.h)
 dynakv_tests(integration_tests
     TESTS ${tests}
-    SOURCES curl_cases.h curl_cases.cpp
-    LINK
-        dynakv_process_support dynakv_document_requests dynakv_event_stream dynakv_fake_cluster
-        dynakv_frame_relay
-        dynakv_metrics_checker dynakv_smuggling
+    SOURCES
+        curl_cases.h curl_cases.cpp
+        frame_relay.h frame_relay.cpp
+        front_proxy.h front_proxy.cpp
+        naive_backend.h naive_backend.cpp ${mocs}
+        smuggling_cases.h smuggling_cases.cpp
+        smuggling_judge.h smuggling_judge.cpp
+        wire_client.h wire_client.cpp
+    LINK dynakv_process_support dynakv_api_checks dynakv_fake_cluster dynakv_cluster
     LABELS integration
     TIMEOUT 300)
 # They take long because they wait a lot, so start them first. Of these, the longest ones.
 set_tests_properties(${tests} PROPERTIES COST 1000)
-set_tests_properties(tst_behind_proxies tst_replaced_machine PROPERTIES COST 2000)
+set_tests_properties(tst_behind_proxies tst_replaced_machine tst_transfer PROPERTIES COST 2000)
 if(NOT DYNAKV_SANITIZE)
-    set_tests_properties(tst_namespaces PROPERTIES COST 2000)
+    set_tests_properties(tst_memory tst_namespaces tst_write_sessions PROPERTIES COST 2000)
 endif()
 set_tests_properties(tst_kill_loop tst_client_histories PROPERTIES TIMEOUT 900)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/message_codec.h"
 #include "tests/support/cluster_fixture.h"
-#include "tests/support/frame_relay.h"
+#include "tests/integration/frame_relay.h"
 
 #include <QCborStreamReader>
 #include <QCborStreamWriter>

@@ -3,12 +3,8 @@ dynakv_library(dynakv_sim
         sim_cluster.h sim_cluster.cpp sim_storage.cpp sim_checks.cpp sim_network.cpp sim_questions.h
         random_clients.h random_clients.cpp random_faults.h random_faults.cpp
         write_sessions.h write_sessions.cpp
-    LINK dynakv_map_records)
-
-# The daemon's own table, data file and message codec, for simulated nodes.
-dynakv_library(dynakv_real_parts
-    SOURCES node_store.h real_store.h real_store.cpp real_wire.h real_wire.cpp
-    LINK dynakv_cluster dynakv_storage dynakv_sim_disk)
+        node_store.h real_store.h real_store.cpp real_wire.h real_wire.cpp
+    LINK dynakv_map_records dynakv_cluster dynakv_storage dynakv_sim_disk)
 
 dynakv_tests(sim_tests
     TESTS
@@ -17,12 +13,12 @@ dynakv_tests(sim_tests
         tst_later_writes tst_leave tst_linearizable tst_lone_accuser tst_missed_writes tst_monitors
         tst_names tst_new_addresses tst_purge tst_purge_faults tst_quorum_reads tst_random_faults tst_repair
         tst_replaced_nodes tst_returns tst_revocations tst_slow_members tst_truncated_files
-    LINK dynakv_sim dynakv_real_parts
+    LINK dynakv_sim
     LABELS sim
     TIMEOUT 600)
-# These take longest, so ctest starts them early.
+# These take longest. ctest starts them after the tests that mostly wait, but before the short ones.
 set_tests_properties(tst_false_downs tst_large_cluster tst_lone_accuser tst_purge_faults tst_random_faults
-    PROPERTIES COST 1000)
+    PROPERTIES COST 500)
 if(DYNAKV_SANITIZE)
     set_property(TEST tst_linearizable APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_false_downs APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_NODES=25)

@@ -2,6 +2,7 @@
 #include "daemon/cluster/frame_codec.h"
 
 #include <QTest>
+#include <QtEndian>
 
 #include <vector>
 

@@ -7,6 +7,7 @@ dynakv_library(dynakv_rest_test_support
         raw_client.h raw_client.cpp
         server_fixture.h
     LINK dynakv_rest Threads::Threads)
+dynakv_optimize_less(-Og dynakv_rest_test_support)
 
 dynakv_tests(rest_tests
     TESTS
@@ -14,7 +15,7 @@ dynakv_tests(rest_tests
         tst_conformance tst_request_log tst_rights
         tst_delete_keys tst_document tst_key_reads tst_metrics tst_rest_limits tst_rest_server
         tst_rest_stop tst_tokens tst_watch tst_tls_records tst_certificates
-    LINK dynakv_rest_test_support dynakv_event_stream dynakv_json_schema dynakv_metrics_checker
+    LINK dynakv_rest_test_support dynakv_api_checks
     LABELS unit threads)
 
 # Run these tests a second time with TLS.

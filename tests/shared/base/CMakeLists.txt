@@ -1,4 +1,5 @@
+set(with_threads tst_histogram tst_mailbox tst_task_thread)
 dynakv_tests(base_tests
-    TESTS tst_api_values tst_data_safety tst_endpoint tst_key_text tst_result tst_timestamp
+    TESTS tst_api_values tst_data_safety tst_endpoint tst_key_text tst_result tst_timestamp ${with_threads}
     LINK dynakv_base)
-dynakv_tests(base_thread_tests TESTS tst_histogram tst_mailbox tst_task_thread LINK dynakv_base LABELS unit threads)
+set_tests_properties(${with_threads} PROPERTIES LABELS "unit;threads")

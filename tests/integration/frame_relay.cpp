@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "tests/support/frame_relay.h"
+#include "tests/integration/frame_relay.h"
 
 #include <QTcpServer>
 #include <QTcpSocket>
