@@ -38,11 +38,6 @@ Option nodeOption(Endpoint &node, bool isRequired)
                     : "HOST:PORT of the node (default: the first node that `dynakv use` shows)"};
 }
 
-Endpoint nodeOf(const Session &session, const Endpoint &node)
-{
-    return node.isEmpty() ? session.nodes().front() : node;
-}
-
 /// Returns the id of the member with the address or id \a name, or nothing. An address can belong
 /// to a lost node and its replacement. Then the one in \a state counts.
 std::optional<QByteArray> idOf(const base::api::ClusterStatus &status, const QByteArray &name,
@@ -99,10 +94,10 @@ ExitCode runLeave(Session &session, const NodeOptions &options)
                    [](const QJsonObject &answer) { return "left: " + textIn(answer, "detail"); });
 }
 
-ExitCode runForget(Session &session, const QByteArray &name, bool isAsked)
+ExitCode runForget(Session &session, const QByteArray &name, bool isAsked, bool isForced)
 {
     const bool isAll = name == "down";
-    const Exchange cluster = session.ask(request(Method::Get, "/v1/cluster"));
+    const Exchange cluster = session.askCluster();
     if (!isDone(cluster))
         return fail(cluster);
     const auto status = client::readCluster(cluster);
@@ -118,7 +113,8 @@ ExitCode runForget(Session &session, const QByteArray &name, bool isAsked)
                 " from the cluster for ever? A removed node can never come back with its old data.",
             "--yes"))
         return ExitCode::Usage;
-    const Exchange exchange = session.ask(request(Method::Post, "/v1/admin/forget?node=" + *id));
+    const Exchange exchange = session.ask(
+        request(Method::Post, "/v1/admin/forget?node=" + *id + (isForced ? "&force" : "")));
     if (!isDone(exchange))
         return fail(exchange);
     return print("forgot " + safe(name) + ": " + safe(textIn(objectIn(exchange), "detail")) + '\n');
@@ -138,7 +134,7 @@ Command repairCommand()
             .synonyms = {"sync", "heal", "fix"},
             .run = [node](Session &session) {
                 return operate(
-                    session, nodeOf(session, *node), "/v1/admin/repair", kOperationPatienceMs,
+                    session, session.chooseNode(*node), "/v1/admin/repair", kOperationPatienceMs,
                     [](const QJsonObject &answer) {
                         const qint64 count = answer[QLatin1String("comparing_with")].toInteger();
                         return "compares its data with " + countText(count, "other node");
@@ -157,7 +153,7 @@ Command compactCommand()
             .examples = {{"compact 127.0.0.1:6661", "rewrite the data file of one node"}},
             .synonyms = {"vacuum", "defrag", "gc"},
             .run = [node](Session &session) {
-                Exchange exchange = askToOperate(session, nodeOf(session, *node),
+                Exchange exchange = askToOperate(session, session.chooseNode(*node),
                                                  "/v1/admin/compact", kOperationPatienceMs);
                 if (!isDone(exchange))
                     return fail(exchange);
@@ -194,7 +190,7 @@ Command logLevelCommand()
             .run = [options](Session &session) {
                 QByteArray target = "/v1/admin/log-level";
                 addParameter(target, "level", options->rules);
-                return operate(session, nodeOf(session, options->node), target,
+                return operate(session, session.chooseNode(options->node), target,
                                kOperationPatienceMs, [](const QJsonObject &answer) {
                                    const QByteArray now = textIn(answer, "level");
                                    const QByteArray before = textIn(answer, "before");
@@ -225,6 +221,7 @@ Command forgetCommand()
     {
         QByteArray member = {};
         bool isConfirmed = false;
+        bool isForced = false;
     };
     const auto options = std::make_shared<Options>();
     return {
@@ -238,11 +235,14 @@ Command forgetCommand()
                      .isRequired = true,
                      .help = "address or id of the node, as `members` shows it, or `down` for all "
                              "nodes that are down"},
+                    toggle(
+                        "force", options->isForced,
+                        "do it without a majority; make sure that the others are not just cut off"),
                     yesOption(options->isConfirmed)},
         .examples = {{"forget 127.0.0.1:6662", "remove a node whose machine is lost"}},
         .synonyms = {"evict", "kick", "remove-dead"},
         .run = [options](Session &session) {
-            return runForget(session, options->member, !options->isConfirmed);
+            return runForget(session, options->member, !options->isConfirmed, options->isForced);
         }};
 }
 

@@ -3,6 +3,7 @@
 
 #include "daemon/cli/output.h"
 #include "daemon/cli/transfer_pace.h"
+#include "shared/client/answer_reader.h"
 
 #include <QElapsedTimer>
 #include <QEventLoop>
@@ -44,14 +45,20 @@ constexpr unsigned long kJobPauseMs = 100;
 
 } // namespace
 
+std::unique_ptr<client::RestClient> makeClient(const Access &access)
+{
+    auto client = std::make_unique<client::RestClient>(access.nodes);
+    client->setCredentials(access.credentials);
+    client->setCluster(access.cluster);
+    return client;
+}
+
 Session::Session(Access access)
     : m_access(std::move(access))
-    , m_client(m_access.nodes)
+    , m_client(makeClient(m_access))
 {
-    m_client.setCredentials(m_access.credentials);
-    m_client.setCluster(m_access.cluster);
     QObject::connect(
-        &m_client, &client::RestClient::nodeChanged, &m_client,
+        m_client.get(), &client::RestClient::nodeChanged, m_client.get(),
         [](const base::Endpoint &from, const base::Endpoint &to, const QByteArray &why) {
             if (console::isTerminal(stderr))
                 printNote(from.toString() + ": " + why + "; using " + to.toString());
@@ -61,7 +68,7 @@ Session::Session(Access access)
 void Session::beQuick()
 {
     constexpr int silenceMs = 700;
-    m_client.setSilenceTimeoutMs(silenceMs);
+    m_client->setSilenceTimeoutMs(silenceMs);
     m_retryMs = 0;
 }
 
@@ -70,7 +77,7 @@ Exchange Session::ask(const client::Request &request)
     QElapsedTimer elapsed;
     elapsed.start();
     while (true) {
-        Exchange exchange = askAndWait(m_client, request);
+        Exchange exchange = askAndWait(*m_client, request);
         const int pauseMs = std::max(1, exchange.failure.retryAfterSeconds) * 1000;
         if (!isTemporary(exchange) || elapsed.elapsed() + pauseMs > m_retryMs)
             return exchange;
@@ -80,13 +87,35 @@ Exchange Session::ask(const client::Request &request)
     }
 }
 
+Exchange Session::askCluster()
+{
+    Exchange exchange = ask(request(Method::Get, "/v1/cluster"));
+    for (const base::Endpoint &node : m_access.nodes) {
+        const auto status = client::readCluster(exchange);
+        if (!status || status->state != "left")
+            break;
+        m_client->use(node);
+        exchange = ask(request(Method::Get, "/v1/cluster"));
+    }
+    return exchange;
+}
+
 Exchange Session::askOnly(const base::Endpoint &node, client::Request request, int patienceMs)
 {
-    client::RestClient client({node});
-    client.setCredentials(m_access.credentials);
-    client.setFailover(false);
-    client.setSilenceTimeoutMs(patienceMs);
-    return askAndWait(client, std::move(request));
+    Access access = m_access;
+    access.nodes = {node};
+    const auto client = makeClient(access);
+    client->setFailover(false);
+    client->setSilenceTimeoutMs(patienceMs);
+    return askAndWait(*client, std::move(request));
+}
+
+base::Endpoint Session::chooseNode(const base::Endpoint &named)
+{
+    if (named.isEmpty())
+        return m_access.nodes.front();
+    m_access.cluster.clear();
+    return named;
 }
 
 QByteArray Session::prefixToRead(const QByteArray &asked) const
@@ -122,6 +151,8 @@ ExitCode fail(const Exchange &exchange)
         printNote(failure.message + "; `dynakv use HOST:PORT` names another cluster");
     else
         printNote(failure.message);
+    if (failure.problem.code == "memory_mode") // Its status 409 is not about a condition.
+        return ExitCode::Refused;
     switch (exchange.status) {
     case 0:
     case client::kOtherCluster:
@@ -163,17 +194,16 @@ void addParameter(QByteArray &target, QByteArrayView name, const QByteArray &val
     target.append(name).append('=').append(value.toPercentEncoding());
 }
 
-void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status)
+void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status,
+                const base::Endpoint &asked)
 {
-    for (const auto &member : status.members) {
-        const auto address = base::parseEndpoint(member.address);
-        if (address && !address->isWildcard() && member.state != "left" &&
-            std::ranges::find(nodes, *address) == nodes.end())
-            nodes.push_back(*address);
+    for (const base::Endpoint &address : client::addressesOf(status, asked)) {
+        if (std::ranges::find(nodes, address) == nodes.end())
+            nodes.push_back(address);
     }
 }
 
-void warnIfCutOff(const base::api::ClusterStatus &status)
+bool isCutOff(const base::api::ClusterStatus &status)
 {
     const auto showsCut = [](const base::api::MemberStatus &member) {
         const QByteArray code = member.isSelf ? "no_majority" : "connection_broken";
@@ -181,7 +211,12 @@ void warnIfCutOff(const base::api::ClusterStatus &status)
         return !isLinked &&
                std::ranges::count(member.problems, code, &base::api::MemberProblem::code) > 0;
     };
-    if (std::ranges::any_of(status.members, showsCut))
+    return std::ranges::any_of(status.members, showsCut);
+}
+
+void warnIfCutOff(const base::api::ClusterStatus &status)
+{
+    if (isCutOff(status))
         printNote("warning: the node is cut off from other members, so its data may lack recent "
                   "writes; see `dynakv status`");
 }

@@ -2,6 +2,7 @@
 #include "daemon/cluster/node_service.h"
 
 #include "daemon/cluster/group_in_parts.h"
+#include "daemon/cluster/node_clock.h"
 #include "daemon/cluster/node_driver.h"
 #include "daemon/cluster/persisted_state_codec.h"
 #include "daemon/storage/storage_worker.h"
@@ -10,6 +11,7 @@
 #include <QRandomGenerator>
 
 #include <future>
+#include <numeric>
 
 namespace dynakv::cluster {
 namespace {
@@ -24,6 +26,10 @@ qsizetype bytesIn(const Request &request)
         return bytesOf(request.writes);
     else if constexpr (std::is_same_v<Request, core::WriteRequest>)
         return request.key.size() + request.value.size();
+    else if constexpr (std::is_same_v<Request, core::ReadGroup>)
+        return std::transform_reduce(
+            request.keys.begin(), request.keys.end(), qsizetype{0}, std::plus(),
+            [](auto &key) { return key.size() + qsizetype{sizeof(core::ReadOutcome)}; });
     else if constexpr (std::is_same_v<Request, core::ListingRequest>)
         return request.query.prefix.size() + request.query.from.size();
     else if constexpr (std::is_same_v<Request, core::OperatorRequest>)
@@ -205,23 +211,34 @@ void NodeService::post(Call<core::WriteGroup> call)
 {
     auto parts =
         std::make_shared<GroupInParts>(std::move(call.request.writes), std::move(call.done));
-    m_inbox.post([this, parts = std::move(parts)] { submitNextPart(parts); });
+    m_inbox.post([this, parts = std::move(parts)] { submitNextPart(parts, monotonicMs()); });
 }
 
-/// Submits one part and posts the next one, so that other requests get their turn in between.
-void NodeService::submitNextPart(const std::shared_ptr<GroupInParts> &parts)
+/// Submits one part and posts the next one, so that other requests get their turn in between. While
+/// this node forwards writes, each part waits for the one before. Otherwise this node could become
+/// ready in between, and a later write of a key could get the older version.
+void NodeService::submitNextPart(const std::shared_ptr<GroupInParts> &parts, qint64 beganMs)
 {
+    const auto postNext = [this, parts, beganMs] {
+        if (parts->hasPart())
+            m_inbox.post([this, parts, beganMs] { submitNextPart(parts, beganMs); });
+    };
+    const bool isReady = clusterView()->readiness == core::Readiness::Ready;
     GroupInParts::Part part = parts->takePart();
     Call<core::WriteGroup> call{{std::move(part.writes)}};
-    call.done = [parts, firstIndex = part.firstIndex](std::vector<core::WriteOutcome> outcomes) {
+    int &timeoutMs = call.request.writes.front().timeoutMs;
+    timeoutMs -= isReady ? 0 : static_cast<int>(monotonicMs() - beganMs);
+    call.done = [=, firstIndex = part.firstIndex](std::vector<core::WriteOutcome> outcomes) {
+        if (!isReady)
+            postNext();
         parts->answer(firstIndex, std::move(outcomes));
     };
-    if (m_driver)
+    if (m_driver && timeoutMs > 0)
         m_driver->submit(std::move(call));
     else
-        call.done(core::refusalOf(call.request, kStopping));
-    if (parts->hasPart())
-        m_inbox.post([this, parts] { submitNextPart(parts); });
+        call.done(core::refusalOf(call.request, m_driver ? "there was no time left" : kStopping));
+    if (isReady)
+        postNext();
 }
 
 void NodeService::begin(AnyCall call)

@@ -95,8 +95,13 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     MemberRecord self{.id = m_node.state.node, .generation = m_node.state.generation};
     self.programVersion = m_node.config.programVersion;
     const auto stored = std::ranges::find(m_node.state.members, self.id, &MemberRecord::id);
-    if (stored != m_node.state.members.end())
+    if (stored != m_node.state.members.end()) {
         self.name = stored->name;
+        // If there are other members, keep the address that they know until a link shows another.
+        if (m_node.config.advertisedHost.isEmpty() && m_node.config.api.isWildcard() &&
+            m_node.members.memberCount() > 0)
+            m_selfHost = stored->api.host;
+    }
     m_node.members.setSelf(self);
     updateSelf();
     if (m_node.config.clusterSize > 1)
@@ -106,6 +111,8 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     if (m_node.state.clusterId == 0 && m_node.config.join.empty() &&
         m_node.config.clusterSize <= 1) {
         foundCluster(m_node.random.next() | 1);
+        constexpr qint64 kYoungMs = 30'000;
+        m_youngUntilMs = m_node.records.recordCount() == 0 ? now.monoMs + kYoungMs : 0;
         // 0 would turn off the check in heardWatermark(). That check is right from the start here,
         // because no later member purges without the founder.
         m_node.saver.edit().heldUpTo =
@@ -171,6 +178,7 @@ ClusterView Node::Impl::view() const
 {
     ClusterView view{
         m_node.state.clusterId, m_node.state.node, m_node.readiness, m_node.detail, {}};
+    view.hasStandIn = m_requests.standIn(m_now.monoMs) != nullptr;
     const qint64 runsMs = m_now.monoMs - m_started.monoMs - m_node.config.purgeDelayMs;
     const std::set<NodeId> purgeHolders = m_purger.watermark().holders(
         m_node.members, m_node.state.watermark,

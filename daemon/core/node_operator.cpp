@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/node_impl.h"
 
+#include <algorithm>
+
 namespace dynakv::core {
 
 void Node::Impl::on(Asked<OperatorRequest> &client)
@@ -8,8 +10,22 @@ void Node::Impl::on(Asked<OperatorRequest> &client)
     const auto answer = [&](OperatorOutcome outcome) {
         turn().answer<OperatorRequest>(client.request, std::move(outcome));
     };
+    const auto isHeard = [this](const auto &each) {
+        const auto &[id, member] = each;
+        return isReplica(member) &&
+               (id == m_node.state.node ||
+                (m_node.links.isLinked(id) && m_node.detector.isOnTime(id, m_now.monoMs)));
+    };
     switch (client.what.kind) {
     case OperatorRequest::Kind::Forget:
+        if (const auto reached = std::ranges::count_if(m_node.members.all(), isHeard);
+            reached < majorityOf(turn().replicas) && !client.what.isForced) {
+            return answer({OperatorOutcome::Status::Conflict,
+                           "this node reaches only " + QByteArray::number(reached) + " of " +
+                               QByteArray::number(turn().replicas) +
+                               " members. The others may still serve, and would stop for ever. Ask "
+                               "one of them. If they are lost, use `dynakv forget --force`"});
+        }
         return answer(client.what.member == 0 ? forgetAllDown() : forget(client.what.member));
     case OperatorRequest::Kind::Repair:
         for (const auto &[peer, link] : m_node.links.byPeer())
@@ -88,6 +104,11 @@ void Node::Impl::beginLeave(RequestId request)
         return refuse("a node that is not ready has nothing to hand over: " + m_node.detail);
     if (m_node.members.memberCount() <= 1)
         return refuse("this node is the only member: nobody could take its data over; stop it");
+    const int replicas = m_node.members.replicaCount();
+    const int reached = m_requests.reachableMembers(m_now.monoMs);
+    if (reached >= majorityOf(replicas) && reached - 1 < majorityOf(replicas - 1))
+        return refuse("without this node, the members that are up would be no majority: start the "
+                      "members that are down, or forget them");
     m_departure.begin(request, m_now.monoMs);
     info("leaving the cluster: it hands over what it holds");
     setReadiness(Readiness::Leaving, "leaving: an operator asked this node to leave its cluster; "

@@ -31,12 +31,14 @@ class TestLeave : public QObject
 private Q_SLOTS:
     void leavingNodeHandsOverItsData();
     void leavingNodeHandsOverWritesInFlight();
+    void nodeLeavesAlthoughItCannotStore();
     void leavingNodeRefusesWritesButServesReads();
     void formerMemberIsNotCountedAndStaysOut();
     void nodeDoesNotLeaveIfNoMemberHasItsData();
     void oneCompleteMemberIsEnoughAfterTimeout();
     void nodeDoesNotLeaveIfOtherMemberIsFull();
     void singleOrUnreadyNodeCannotLeave();
+    void nodeDoesNotTakeTheMajorityAway();
     void crashCancelsLeaving();
     void memberLostWhileLeavingCanBeForgotten();
 };
@@ -58,6 +60,19 @@ void TestLeave::leavingNodeHandsOverItsData()
         const QByteArray key = "alone" + QByteArray::number(i);
         QVERIFY(cluster.records(0).find(key) && cluster.records(1).find(key));
     }
+}
+
+void TestLeave::nodeLeavesAlthoughItCannotStore()
+{
+    SimCluster cluster(12);
+    QVERIFY(cluster.form(kNodes));
+    const Version version{static_cast<quint64>(cluster.wallMs(2)) << 16, 1};
+    cluster.storeLocally(2, {"only there", RecordKind::Value, version});
+    cluster.setDiskFull(2, true);
+    for (int i = 0; i < 500; ++i)
+        QVERIFY(succeeds(cluster, cluster.put(0, keyOf(i), "1")));
+    QCOMPARE(leave(cluster, 2).status, OperatorStatus::Done);
+    QVERIFY(cluster.records(0).find("only there") && cluster.records(1).find("only there"));
 }
 
 void TestLeave::leavingNodeHandsOverWritesInFlight()
@@ -218,6 +233,17 @@ void TestLeave::memberLostWhileLeavingCanBeForgotten()
     QVERIFY(waitForState(cluster, 0, id, MemberState::Down, 30'000));
     QCOMPARE(forget(cluster, 0, id).status, OperatorStatus::Done);
     QVERIFY(waitForState(cluster, 1, id, MemberState::Left, 5000));
+}
+
+void TestLeave::nodeDoesNotTakeTheMajorityAway()
+{
+    SimCluster cluster(13);
+    QVERIFY(cluster.form(3));
+    cluster.crash(1);
+    QVERIFY(cluster.runUntil(10'000, [&] { return areStoppedNodesDown(cluster); }));
+    QCOMPARE(leave(cluster, 2).status, OperatorStatus::Conflict);
+    QCOMPARE(forget(cluster, 2, cluster.idOf(1)).status, OperatorStatus::Done);
+    QCOMPARE(leave(cluster, 2).status, OperatorStatus::Done);
 }
 
 QTEST_APPLESS_MAIN(TestLeave)

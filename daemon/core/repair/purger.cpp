@@ -105,6 +105,36 @@ void Purger::tick(bool isReady, const Turn &turn)
     if (agreed >= m_node.state.watermark + purgeStep())
         m_node.saver.edit().watermark = agreed;
     purge(m_purged.clock, turn);
+    deleteExpired(turn);
+}
+
+/// An expired value keeps its memory until it is purged, and nothing is purged while a member is
+/// down. So if memory is short, a tombstone replaces the value. Its version is the next one after
+/// that of the value, so every later write still wins. Each member makes the same tombstone.
+void Purger::deleteExpired(const Turn &turn)
+{
+    constexpr quint32 kShortPermille = 800;
+    const RecordSource &records = m_node.records;
+    if (m_node.ownMemory.usedPermille() < kShortPermille ||
+        records.recordCount() == records.liveCount() || !isClockRight(turn.now) ||
+        m_requests.diskWaitMs(turn.now.monoMs) >= kTickMs)
+        return;
+    const StampSlice slice = records.stamps(m_walk.partition, ~LeafSet(), m_walk.after, kVisitsMax);
+    m_walk.after = slice.reached;
+    if (slice.reached.isEmpty())
+        ++m_walk.partition;
+    // An older tombstone would be purged too early, see purge().
+    const quint64 oldest = m_node.state.watermark + clockAt(m_node.config.purgeDelayMs / 2);
+    std::vector<Record> tombstones;
+    for (const auto &[key, stamp] : slice.stamps) {
+        const KeyState state = records.stateOf(key, 0);
+        if (state.isLive && state.version.clock > oldest &&
+            records.stateOf(key, turn.wallMs()) == KeyState{state.version, false})
+            tombstones.push_back(
+                {key, RecordKind::Tombstone, {state.version.clock, state.version.writer + 1}});
+    }
+    if (!tombstones.empty())
+        m_requests.storeHere(std::move(tombstones), turn);
 }
 
 /// Returns by how much the watermark has to rise before it is stored, since that costs a sync.
@@ -133,20 +163,23 @@ void Purger::purge(quint64 watermark, const Turn &turn)
     turn.out.push_back(Purge{upTo});
 }
 
-/// Returns up to which Unix time values have expired for good. That time does not move on while the
-/// wall clock may be wrong: it has only just been set ahead, it differs from those of the other
-/// members, or this node reaches too few of them to know. It goes back with the wall clock.
+/// Returns false while the wall clock may be wrong: it has only just been set ahead, it differs
+/// from those of the other members, or this node reaches too few of them to know.
+bool Purger::isClockRight(Time now) const
+{
+    return now.monoMs - m_clockSetMs >= m_node.config.purgeDelayMs && !m_node.links.isClockOff() &&
+           m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
+}
+
+/// Returns up to which Unix time values have expired for good. That time moves on only while the
+/// wall clock is right. It goes back with the wall clock.
 qint64 Purger::expiredUpToMs(Time now) const
 {
     // Members purge the same values at about the same time, so that their hash trees stay equal.
     const auto stepMs = static_cast<qint64>(std::max<quint64>(purgeStep() >> 16, 1));
     const qint64 agoMs =
         std::max<qint64>(0, now.wallMs - m_node.config.purgeDelayMs) / stepMs * stepMs;
-    const bool isSteady = now.monoMs - m_clockSetMs >= m_node.config.purgeDelayMs;
-    const bool isAgreed =
-        !m_node.links.isClockOff() &&
-        m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
-    return isSteady && isAgreed ? agoMs : std::min(agoMs, m_purged.expiredMs);
+    return isClockRight(now) ? agoMs : std::min(agoMs, m_purged.expiredMs);
 }
 
 /// Returns the Unix time up to which deletions are purged, 0 if none are.

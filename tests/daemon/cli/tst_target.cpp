@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/cli/session.h"
 #include "daemon/cli/target.h"
 #include "shared/security/cluster_secret.h"
 
@@ -32,7 +33,9 @@ private Q_SLOTS:
     void firstSourceCounts();
     void errorsNameTheirSource();
     void savedTargetIsRead();
+    void loopbackOfRemoteNodeIsNotSaved();
     void unreadableFileIsNotEmpty();
+    void unreadableDirectoryIsNotEmpty();
     void savedAccessFileBelongsToItsNodes_data();
     void savedAccessFileBelongsToItsNodes();
     void ownNodeNeedsNoAccessFile();
@@ -102,6 +105,14 @@ void TestTarget::savedTargetIsRead()
     QCOMPARE(QDir(directory.filePath(QStringLiteral("new"))).count(), 3U); // With "." and "..".
 }
 
+void TestTarget::loopbackOfRemoteNodeIsNotSaved()
+{
+    const base::Endpoint asked{"10.0.0.3", 6660};
+    std::vector<base::Endpoint> nodes;
+    cli::addMembers(nodes, {.members = {{.address = "127.0.0.1:6660", .isSelf = true}}}, asked);
+    QVERIFY(nodes == std::vector{asked});
+}
+
 void TestTarget::unreadableFileIsNotEmpty()
 {
     const QString path = QStringLiteral("/proc/self/mem"); // It opens, and read(2) gives EIO.
@@ -111,6 +122,24 @@ void TestTarget::unreadableFileIsNotEmpty()
     surroundings.environment.clear();
     QVERIFY(!choose(surroundings, path));
     QVERIFY(!security::readSmallFile(path));
+}
+
+void TestTarget::unreadableDirectoryIsNotEmpty()
+{
+#ifdef Q_OS_WIN
+    QSKIP("needs symbolic links");
+#endif
+    const QTemporaryDir directory;
+    const QString loop = directory.filePath(QStringLiteral("dynakv")); // Even root cannot read it.
+    QVERIFY(QFile::link(loop, loop));
+    const QString path = loop + QStringLiteral("/client.conf");
+    console::Surroundings surroundings = console::realSurroundings();
+    surroundings.environment.clear();
+    QVERIFY(!choose(surroundings, path));
+    QVERIFY(
+        choose(surroundings, QStringLiteral("/dev/null/client.conf"))); // A user without a home.
+    surroundings.environment = {{"DYNAKV_NODE", "a:1"}};
+    QVERIFY(choose(surroundings, path));
 }
 
 void TestTarget::savedAccessFileBelongsToItsNodes_data()

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/cluster/cbor_fields.h"
 #include "daemon/cluster/message_codec.h"
 #include "daemon/storage/record_codec.h"
 #include "tests/daemon/cluster/random_messages.h"
@@ -47,6 +48,7 @@ private Q_SLOTS:
     void listMessagesMatchGoldenBytes();
     void truncatedMessageIsRefused();
     void damagedMessageDoesNotCrash();
+    void numbersAreWrittenAsQtWritesThem();
     void unknownKeysAreIgnored();
     void unknownTypeIsIgnoredUnlessRequired();
     void unknownRefusalReasonIsReadAsProtocol();
@@ -89,11 +91,11 @@ void TestMessageCodec::helloMatchesDocumentation()
     hello.hasData = true;
     hello.programVersion = "0.1.0";
     hello.claim = 0x654f0007;
-    QCOMPARE(encodeMessage(hello).toHex(), "000000390100b0"
+    QCOMPARE(encodeMessage(hello).toHex(), "0000003b0100b1"
                                            "0101021b11223344556677880318a104030507"
                                            "064007191a0508194115"
                                            "09020af50bf40c45302e312e30"
-                                           "0d1a654f00070e000ff41000");
+                                           "0d1a654f00070e000ff4100011f4");
 }
 
 // Golden bytes: every later version must be able to read them.
@@ -191,6 +193,20 @@ void TestMessageCodec::damagedMessageDoesNotCrash()
             const auto message = decodeMessage(damaged);
             if (message && message->has_value())
                 QVERIFY(decodeMessage(frameOf(**message)));
+        }
+    }
+}
+
+void TestMessageCodec::numbersAreWrittenAsQtWritesThem()
+{
+    constexpr qint64 kLast = std::numeric_limits<qint64>::max();
+    for (const qint64 last :
+         std::initializer_list<qint64>{23, 0xff, 0xffff, 0xffffffff, kLast - 1}) {
+        for (const qint64 number : {last, last + 1, -1 - last, -2 - last}) {
+            QByteArray bytes;
+            cbor::Output out{bytes};
+            cbor::put(out, number);
+            QCOMPARE(bytes.toHex(), QCborValue(number).toCbor().toHex());
         }
     }
 }
@@ -387,10 +403,10 @@ void TestMessageCodec::anyTextFitsInItsField()
     QVERIFY2(refusal, refusal ? "" : refusal.error().message.constData());
     QCOMPARE(std::get<core::Refusal>(**refusal).text, received);
     core::ForwardedOutcome forwarded;
-    forwarded.outcome.detail = text;
+    forwarded.outcomes.emplace_back().detail = text;
     const auto outcome = decodeMessage(frameOf(forwarded));
     QVERIFY2(outcome, outcome ? "" : outcome.error().message.constData());
-    QCOMPARE(std::get<core::ForwardedOutcome>(**outcome).outcome.detail, received);
+    QCOMPARE(std::get<core::ForwardedOutcome>(**outcome).outcomes.at(0).detail, received);
 }
 
 QTEST_GUILESS_MAIN(TestMessageCodec)
