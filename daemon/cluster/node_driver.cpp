@@ -144,10 +144,7 @@ void NodeDriver::apply(core::Append &append)
             enqueue(core::Committed{ticket, result.status, result.durability, result.detail});
         });
     };
-    const bool hasValues = std::ranges::any_of(
-        append.records, [](const auto &each) { return each.kind == core::RecordKind::Value; });
-    const bool mayUseReserve = append.mayUseReserve || !hasValues;
-    m_storage.commit({std::move(append.records), {}, append.durability, mayUseReserve},
+    m_storage.commit({std::move(append.records), {}, append.durability, append.mayUseReserve},
                      std::move(done));
 }
 

@@ -81,6 +81,7 @@ base::Result<void> NodeService::prepareIdentity()
         m_config.node.bootId = randomId();
     if (m_config.node.seed == 0)
         m_config.node.seed = randomId();
+    m_storage.makeRoomForStart();
     storage::CommitRequest request;
     request.metas[kStateMetaName.toByteArray()] = encodeState(state);
     if (const auto stored = m_storage.commitAndWait(std::move(request)); !stored)

@@ -46,7 +46,8 @@ struct CommitRequest
     Metas metas = {};
     /// Durability of this request, if it differs from the mode of the storage.
     std::optional<core::Durability> durability = {};
-    /// Whether the request may use the disk reserve, see DiskReserve.
+    /// Whether its values may use a part of the disk reserve, see DiskReserve. If they do not fit,
+    /// the request fails with NoSpace, but its tombstones are still stored.
     bool mayUseReserve = true;
 };
 

@@ -18,15 +18,17 @@ struct DataPaths
     QString lock = file + QStringLiteral(".lock"); ///< Never removed.
     /// A file being created or rewritten; never loaded.
     QString unfinished = file + QStringLiteral(".new");
+    QString spare = file + QStringLiteral(".spare"); ///< Holds space for starts on a full disk.
     QString backups = directory + QStringLiteral("/backups");
 
     /// Returns whether the file \a name in the directory belongs to storage.db, such as a copy that
-    /// an operator made. The lock belongs to the directory, and unfinished files are not needed any
-    /// more.
+    /// an operator made. The lock and the spare file belong to the directory, and unfinished files
+    /// are not needed any more.
     [[nodiscard]] bool isCompanion(const QString &name) const
     {
         const QString path = directory + QLatin1Char('/') + name;
-        return path.startsWith(file) && path != file && path != lock && path != unfinished;
+        return path.startsWith(file) && path != file && path != lock && path != spare &&
+               path != unfinished;
     }
 };
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/storage/disk_reserve.h"
 
+#include "daemon/storage/data_paths.h"
+
 namespace dynakv::storage {
 namespace {
 
@@ -33,25 +35,51 @@ void DiskReserve::measure()
     m_space = *space;
     const qint64 spare = spareOn(m_space);
     const qint64 copied = m_copiedBytes;
-    const qint64 reserve =
+    m_reserveBytes =
         copied < 0 ? liveBytes() + 2 * spare : qMax<qint64>(0, liveBytes() - copied) + spare;
-    m_roomBytes = m_space.free - reserve;
+    m_roomBytes = m_space.free - m_reserveBytes;
     // Two different limits, so that the state does not alternate.
     m_isFull = m_roomBytes < (m_isFull ? spare : 0);
 }
 
-bool DiskReserve::take(qint64 bytes)
+void DiskReserve::expect(qint64 bytes)
+{
+    if (2 * bytes > m_roomBytes)
+        measure(); // There may be more room: a second copy does not contain replaced values.
+}
+
+bool DiskReserve::take(qint64 bytes, bool mayUseReserve)
 {
     if (m_space.total == 0)
         return true;
     const qint64 needed = 2 * bytes; // For the file and for its second copy.
-    if (!m_isFull && needed > m_roomBytes)
-        measure(); // There may be more room: a second copy does not contain replaced values.
-    m_isFull = m_isFull || needed > m_roomBytes;
-    if (m_isFull)
+    // The other three quarters are for tombstones and for the compaction that follows them.
+    const qint64 room = m_roomBytes + (mayUseReserve ? m_reserveBytes / 4 : 0);
+    if (needed > room || (m_isFull && !mayUseReserve)) {
+        m_isFull = true;
         return false;
+    }
     m_roomBytes -= needed;
     return true;
+}
+
+void DiskReserve::makeRoomForStart()
+{
+    constexpr qint64 kStartBytes = qint64{32} << 10;
+    constexpr qint64 kFileBytes = 8 * kStartBytes;
+    if (m_directory.isEmpty())
+        return;
+    // Errors are ignored: the file holds no data, and the next commit reports a lack of space.
+    const QString path = DataPaths(m_directory).spare;
+    auto file = m_files.open(path, base::FileSystem::OpenMode::ReadWrite);
+    if (!file)
+        file = m_files.open(path, base::FileSystem::OpenMode::New);
+    const auto size = file ? (*file)->size() : file.error();
+    if (!size)
+        return;
+    const QByteArray zeros(qMax<qint64>(0, kFileBytes - *size), '\0');
+    const qint64 filled = *size + (*file)->writeAt(*size, zeros).written;
+    (void)(*file)->truncate(qMax<qint64>(0, filled - kStartBytes));
 }
 
 QByteArray DiskReserve::whyFull() const

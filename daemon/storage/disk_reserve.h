@@ -10,7 +10,7 @@
 namespace dynakv::storage {
 
 /// Keeps space free on the disk for a second copy of the data, which a compaction writes. Clients'
-/// values must not use this reserve; deletes and the records of other members may.
+/// values must not use this reserve; values of other members may use a quarter of it, deletes all.
 ///
 /// Thread: the storage thread; setCopied(), liveBytes() and the checks may be called on any.
 class DiskReserve
@@ -30,9 +30,15 @@ public:
     /// compaction is running.
     void setCopied(std::optional<qint64> bytes) { m_copiedBytes = bytes.value_or(-1); }
 
-    /// Counts \a bytes of clients' values as written. Returns false if they would use the reserve;
-    /// then the disk is full until a measurement finds enough space.
-    bool take(qint64 bytes);
+    /// Measures again if \a bytes may not fit. Call it before a group commit, not between its calls
+    /// of take(): a measurement does not see what is not written yet.
+    void expect(qint64 bytes);
+    /// Counts \a bytes of values as written. Returns false if they do not fit; then the disk is
+    /// full until a measurement finds enough space.
+    bool take(qint64 bytes, bool mayUseReserve = false);
+    /// Frees some space of storage.db.spare, so that a node can store its state and start on a full
+    /// disk. It first refills that file as far as possible.
+    void makeRoomForStart();
     /// Returns why clients' values are refused. Empty: they are not.
     [[nodiscard]] QByteArray whyFull() const;
     /// Returns whether the disk will soon be full. Then a compaction is worth it for less.
@@ -56,6 +62,7 @@ private:
     QString m_directory;
     base::DiskSpace m_space = {}; ///< As last measured; `total` is 0 if it is not known.
     std::atomic<qint64> m_copiedBytes = -1;
+    qint64 m_reserveBytes = 0;
     qint64 m_roomBytes = 0; ///< Free space beyond the reserve.
     bool m_isFull = false;
 };

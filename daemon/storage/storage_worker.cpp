@@ -13,8 +13,10 @@
 #include <QRandomGenerator>
 #include <QThread>
 
+#include <algorithm>
 #include <condition_variable>
 #include <future>
+#include <numeric>
 
 namespace dynakv::storage {
 namespace {
@@ -267,10 +269,20 @@ void StorageWorker::commitBatch(Batch batch)
     const bool wasSyncDue = m_engine->isSyncDue();
     std::vector<CommitRequest> requests;
     requests.reserve(batch.size());
+    m_reserve.expect(std::transform_reduce(batch.begin(), batch.end(), qint64{0}, std::plus(),
+                                           [](const Job &job) { return job.bytes; }));
+    const auto isValue = [](const auto &each) { return each.kind == core::RecordKind::Value; };
     for (Job &job : batch) {
-        if (!job.request.mayUseReserve && !m_reserve.take(job.bytes))
-            refuse(job, CommitResult::Status::NoSpace, m_reserve.whyFull());
-        requests.push_back(std::move(job.request));
+        CommitRequest &request = requests.emplace_back(std::move(job.request));
+        if (std::ranges::none_of(request.records, isValue) ||
+            m_reserve.take(job.bytes, request.mayUseReserve))
+            continue;
+        refuse(job, CommitResult::Status::NoSpace, m_reserve.whyFull());
+        // Other members send values and tombstones together. The tombstones make room.
+        if (request.mayUseReserve)
+            std::erase_if(request.records, isValue);
+        else
+            request = {};
     }
     m_engine->commit(std::move(requests), [&](std::size_t i, CommitResult result) {
         if (batch[i].refusal)
@@ -291,6 +303,12 @@ void StorageWorker::syncIfDue()
         return;
     if (const auto synced = m_engine->sync(); !synced)
         qCWarning(lcWorker, "up to a second of acknowledged writes may not survive a power cut");
+}
+
+void StorageWorker::makeRoomForStart()
+{
+    if (m_isOpen)
+        runAndWait([this] { m_reserve.makeRoomForStart(); });
 }
 
 base::Result<void> StorageWorker::commitAndWait(CommitRequest request)

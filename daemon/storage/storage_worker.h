@@ -59,6 +59,8 @@ public:
     void runBetweenCommits(std::function<void()> task);
     /// Runs \a task as above and waits until it is done.
     void runAndWait(const std::function<void()> &task);
+    /// Frees enough space for the first commits, also on a full disk. Only for startup.
+    void makeRoomForStart();
     /// Commits and waits for the result. Only for startup, before the event loops run.
     base::Result<void> commitAndWait(CommitRequest request);
 

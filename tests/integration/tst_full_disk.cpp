@@ -46,6 +46,7 @@ private Q_SLOTS:
     void cleanup();
     void deletesMakeWritesPossibleAgain();
     void acknowledgedWritesSurviveAndWritesResume();
+    void nodeStartsOnAFullDisk();
     void nodeKilledOnFullDiskKeepsItsData();
     void tornFileIsRepairedOnAFullDisk();
     void fileIsCompactedBeforeDiskIsFull();
@@ -231,10 +232,26 @@ void TestFullDisk::acknowledgedWritesSurviveAndWritesResume()
     checkAllValues();
 }
 
+void TestFullDisk::nodeStartsOnAFullDisk()
+{
+    QVERIFY(m_disk->setBallast(kBallastBytes));
+    QVERIFY(m_cluster->start());
+    for (int start = 0; start < 2; ++start) {
+        fill();
+        QVERIFY(!m_acknowledged.empty());
+        node().killHard();
+        QVERIFY(node().restart());
+        const QByteArray path = "/key/" + keyOf(m_acknowledged.begin()->first);
+        QVERIFY(test::waitUntil([&] { return rest().get(path).status == 200; }, 20'000));
+        checkAllValues();
+    }
+}
+
 void TestFullDisk::nodeKilledOnFullDiskKeepsItsData()
 {
     QVERIFY(m_disk->setBallast(kBallastBytes));
     QVERIFY(m_cluster->start());
+    QVERIFY(QFile::resize(file() + QStringLiteral(".spare"), 0)); // As after many such starts.
     fill();
     if (QTest::currentTestFailed())
         return;

@@ -13,10 +13,10 @@ constexpr qint64 kCalmMs = 5000;
 void DiskSpace::refused(const QByteArray &why, const Turn &turn)
 {
     m_fullMs = turn.now.monoMs;
-    if (!m_whyFull.isEmpty())
-        return;
+    const bool isNew = m_whyFull.isEmpty();
     m_whyFull = why.isEmpty() ? QByteArray("the disk is full") : why;
-    turn.warn(m_whyFull);
+    if (isNew)
+        turn.warn(m_whyFull);
 }
 
 void DiskSpace::wrote(const QByteArray &fault, const Turn &turn)

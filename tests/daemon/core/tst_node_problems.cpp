@@ -146,6 +146,9 @@ void TestNodeProblems::reasonIsShownWhileNodeDoesNotServe()
     QCOMPARE(problems[0].kind, Kind::NotReady);
     QCOMPARE(problems[1].kind, Kind::DiskFull);
     QCOMPARE(problems[2].kind, Kind::MemoryFull);
+    bench.feed(Tick{{.whyFull = "the disk is full: 0 MiB are free"}});
+    bench.tick(20); // The view is renewed once a second.
+    QVERIFY(bench.row(testing::kSelf).problems.at(1).text.endsWith("0 MiB are free"));
 }
 
 void TestNodeProblems::refusedWritesAreShown_data()

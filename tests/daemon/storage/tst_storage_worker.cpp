@@ -612,15 +612,44 @@ private Q_SLOTS:
         CommitRequest value{{makeRecord("k", 1)}, {}};
         value.mayUseReserve = false;
         QVERIFY(bench.worker->commitAndWait(value));
-        bench.disk.setSpace({qint64{1} << 20, qint64{1} << 30});
+        bench.disk.setSpace({qint64{28} << 20, qint64{1} << 30}); // The reserve is 32 MiB.
         QTRY_VERIFY(!bench.worker->commitAndWait(value)); // The disk is measured once a second.
         QCOMPARE(bench.worker->commitAndWait(value).error().code, base::ErrorCode::NoSpace);
         QVERIFY(bench.worker->commitAndWait({{makeRecord("peer", 2)}, {}}));
         QTRY_VERIFY(bench.worker->keeper().status().whyFull.startsWith("the disk is full"));
-        QCOMPARE(bench.worker->keeper().status().diskUsedPermille, 999U);
+        QCOMPARE(bench.worker->keeper().status().diskUsedPermille, 972U);
         bench.disk.setSpace({qint64{1} << 29, qint64{1} << 30});
         QTRY_VERIFY(bench.worker->keeper().status().whyFull.isEmpty()); // Without a commit.
         QVERIFY(bench.worker->commitAndWait(value));
+    }
+
+    void valuesOfOtherMembersLeaveRoomForDeletesAndACompaction()
+    {
+        Bench bench;
+        bench.disk.setSpace({qint64{20} << 20, qint64{1} << 30});
+        QVERIFY(bench.open());
+        core::Record tombstone = makeRecord("deleted", 2, {});
+        tombstone.kind = core::RecordKind::Tombstone;
+        const auto stored = bench.worker->commitAndWait({{makeRecord("k", 1), tombstone}, {}});
+        QVERIFY(!stored);
+        QCOMPARE(stored.error().code, base::ErrorCode::NoSpace);
+        QVERIFY(!bench.table.stampOf("k") && bench.table.stampOf("deleted"));
+        tombstone.key = "k";
+        QVERIFY(bench.worker->commitAndWait({{tombstone}, {{"state", "s"}}, {}, false}));
+        QVERIFY(bench.worker->keeper().compact());
+    }
+
+    void valuesOfOneGroupCommitShareTheFreeSpace()
+    {
+        Bench bench;
+        bench.disk.setSpace({qint64{1} << 20, qint64{1} << 20});
+        QVERIFY(bench.open());
+        const auto gate = bench.blockThread();
+        for (const char *key : {"a", "b", "c"})
+            bench.worker->commit({{makeRecord(key, 1, QByteArray(400'000, 'v'))}, {}}, [](auto) {});
+        gate->set_value();
+        bench.worker.reset();
+        QCOMPARE(bench.table.stats().records, 1);
     }
 
     void queueIsLimitedTo256Mebibytes()
