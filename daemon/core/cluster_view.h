@@ -92,8 +92,8 @@ struct MemberView
     bool operator==(const MemberView &) const = default;
 };
 
-/// Whether a node answers from its own table. Only Ready and Leaving do. Left: it has left the
-/// cluster or was forgotten, and takes part in nothing any more.
+/// Whether a node answers from its own table. Only Ready, Leaving and Stopping do. Left: it has
+/// left the cluster or was forgotten, and takes part in nothing any more.
 enum class Readiness : quint8 { Joining, CatchingUp, Ready, Leaving, Stopping, Left };
 
 /// A token that nodes refuse although it was made with the cluster's secret.

@@ -63,6 +63,9 @@ struct NodeConfig
 /// - **stamp**: the version of a record and a hash of its content. Equal stamps mean equal records.
 ///   To stamp a write is to give it its version.
 /// - **behind**: a member that serves, but may lack recent writes. It lets others answer its reads.
+/// - **serves**: answers from its own table, and coordinates writes.
+/// - **stand-in**: the member that coordinates the writes of a node that does not serve yet.
+/// - **merging**: a node that joins with records of its own.
 /// - **home** of a key: the member that judges its conditional writes.
 /// - **standing**: whether a member belongs to N, and whether it is *sound*, so that its answers
 /// count.

@@ -35,6 +35,12 @@ void Node::Impl::beginSync()
         std::vector<NodeId> peers;
         for (const auto &[peer, link] : m_node.links.byPeer())
             peers.push_back(peer);
+        // In the first minutes all promises are equal. Then the time of the last comparison
+        // decides.
+        std::ranges::stable_sort(peers, {}, [this](NodeId peer) {
+            const auto known = m_node.history.find(peer);
+            return known == m_node.history.end() ? 0 : known->second.compareBeganMs;
+        });
         scheduleSync(m_purger.watermark().longestAgo(peers), 0);
     }
     scheduleCatchUp();

@@ -64,8 +64,7 @@ struct WriteRequest
     WriteConcern concern = {};
     /// Judged by the home of the key, one write after the other.
     WriteCondition condition = {};
-    /// Whether the write goes to the home although it has no condition, because another write of
-    /// its group on this key has one.
+    /// Whether any write of its batch on this key has a condition. Then all of them go to the home.
     bool isForHome = false;
     /// Durability at the coordinator, if it differs from that node's mode. The other members use
     /// their own mode.
@@ -80,9 +79,9 @@ struct WriteRequest
 };
 
 /// Writes that are stored with one append, and sent to each peer in one message, or in a few if
-/// there are more than kGroupWritesMax. Not atomic: each has its own outcome. They are stamped in
-/// their order. Concern, durability and time-out are those of the first one. There must be at least
-/// one.
+/// there are more than kGroupWritesMax. Not atomic: each has its own outcome. Those of one key
+/// keep their order. Concern, durability and time-out are those of the first one. There must be at
+/// least one.
 struct WriteGroup
 {
     using Outcome = std::vector<WriteOutcome>; ///< In the order of the writes.

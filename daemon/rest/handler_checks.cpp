@@ -102,7 +102,7 @@ std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context)
 std::optional<HttpReply> refusedWhileBehind(const ApiContext &context)
 {
     if (!context.coordinator.clusterView()->isBehind)
-        return std::nullopt;
+        return refusedUntilCaughtUp(context);
     return unavailableReply("catching_up", "This node lacks recent writes; ask another node.");
 }
 

@@ -25,7 +25,7 @@ bool missesChanges(const core::ClusterView &view);
 bool isCutOff(const core::ClusterView &view);
 /// Returns 503 while this node has not caught up with the others.
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context);
-/// Returns 503 if this node serves, but may lack recent writes.
+/// Returns 503 if this node has not caught up, or may lack recent writes.
 std::optional<HttpReply> refusedWhileBehind(const ApiContext &context);
 /// Returns 503 with the readiness of this node.
 HttpReply notReadyReply(const core::ClusterView &view, const QJsonObject &extra = {});

@@ -40,6 +40,8 @@ void DiskReserve::measure()
     m_roomBytes = m_space.free - m_reserveBytes;
     // Two different limits, so that the state does not alternate.
     m_isFull = m_roomBytes < (m_isFull ? spare : 0);
+    if (!m_isFull)
+        m_lentBytes = 0;
 }
 
 void DiskReserve::expect(qint64 bytes)
@@ -53,11 +55,16 @@ bool DiskReserve::take(qint64 bytes, bool mayUseReserve)
     if (m_space.total == 0)
         return true;
     const qint64 needed = 2 * bytes; // For the file and for its second copy.
-    // The other three quarters are for tombstones and for the compaction that follows them.
-    const qint64 room = m_roomBytes + (mayUseReserve ? m_reserveBytes / 4 : 0);
-    if (needed > room || (m_isFull && !mayUseReserve)) {
-        m_isFull = true;
-        return false;
+    if (m_isFull || needed > m_roomBytes) {
+        // Three quarters stay for tombstones and for the compaction that follows them. If another
+        // program has taken a part of the reserve, this holds for the rest.
+        const bool fits =
+            needed <= m_roomBytes + m_reserveBytes / 4 || m_lentBytes + needed <= m_space.free / 4;
+        if (!mayUseReserve || !fits) {
+            m_isFull = true;
+            return false;
+        }
+        m_lentBytes += needed;
     }
     m_roomBytes -= needed;
     return true;

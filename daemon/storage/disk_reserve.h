@@ -10,7 +10,8 @@
 namespace dynakv::storage {
 
 /// Keeps space free on the disk for a second copy of the data, which a compaction writes. Clients'
-/// values must not use this reserve; values of other members may use a quarter of it, deletes all.
+/// values must not use this reserve. Values of other members and renewals of small values may use a
+/// quarter of it, deletes all.
 ///
 /// Thread: the storage thread; setCopied(), liveBytes() and the checks may be called on any.
 class DiskReserve
@@ -63,6 +64,7 @@ private:
     base::DiskSpace m_space = {}; ///< As last measured; `total` is 0 if it is not known.
     std::atomic<qint64> m_copiedBytes = -1;
     qint64 m_reserveBytes = 0;
+    qint64 m_lentBytes = 0; ///< What values have taken of the reserve since the disk became full.
     qint64 m_roomBytes = 0; ///< Free space beyond the reserve.
     bool m_isFull = false;
 };

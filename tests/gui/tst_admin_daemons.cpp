@@ -250,8 +250,9 @@ void AdminDaemonsTest::clusterPageCountsNodesWithAllKeys()
     write("b", "2");
     connectWindow();
     const auto headline = [this] { return m_driver->find<QLabel>("safetyHeadline").text(); };
-    // The nodes compare their keys every ten seconds.
-    QTRY_COMPARE_WITH_TIMEOUT(headline(), QStringLiteral("Both keys are on all 3 nodes."), kWaitMs);
+    // A node compares its keys with one other node every ten seconds.
+    QTRY_COMPARE_WITH_TIMEOUT(headline(), QStringLiteral("Both keys are on all 3 nodes."),
+                              3 * kWaitMs);
     m_cluster->node(2).killHard();
     QTRY_COMPARE_WITH_TIMEOUT(headline(), QStringLiteral("Both keys are on 2 of 3 nodes."),
                               kWaitMs);

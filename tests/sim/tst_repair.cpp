@@ -30,6 +30,7 @@ class TestRepair : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
+    void newClusterComparesWithEachMemberInTurn();
     void differenceIsRepairedInTime_data();
     void differenceIsRepairedInTime();
     void equalTablesAreRarelyCompared();
@@ -124,6 +125,17 @@ void TestRepair::writesInFlightCauseNoComparison()
         cluster.run(1000);
     }
     QCOMPARE_LE(cluster.sent<RootsRequest>(), nodes * 15);
+}
+
+void TestRepair::newClusterComparesWithEachMemberInTurn()
+{
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(3));
+    cluster.run(90'000);
+    for (const int peer : {1, 2}) {
+        const auto comparedMs = memberSeenBy(cluster, 0, cluster.idOf(peer)).comparedMs;
+        QVERIFY(cluster.wallMs(0) - comparedMs < 30'000);
+    }
 }
 
 QTEST_APPLESS_MAIN(TestRepair)

@@ -19,7 +19,7 @@ namespace dynakv::core {
 ///
 /// Replicator coordinates a write without a condition at the node that was asked. A conditional
 /// write is forwarded to the home of its key. That node judges the conditional writes of the key
-/// one after the other (ConditionJudge). A node that joins or catches up forwards all writes.
+/// one after the other (ConditionJudge). A node that joins or catches up uses standIn().
 ///
 /// The sources are client_writes.cpp and client_reads.cpp.
 class ClientRequests final : Part

@@ -31,6 +31,9 @@ void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
     admit({std::move(group.what), answerTo<WriteGroup>(group.request)}, turn);
 }
 
+/// A write passes four functions. admit() chooses between this node and its stand-in. distribute()
+/// sends conditional writes to their homes. write() lets strong writes wait for the clocks of a
+/// majority. coordinate() refuses the write, or passes it to the Replicator.
 void ClientRequests::admit(Job<WriteGroup> group, const Turn &turn)
 {
     if (const Link *const link = standIn(turn.now.monoMs))

@@ -13,8 +13,8 @@ namespace dynakv::core {
 /// to a member that serves, its *stand-in*. This class handles both ends.
 ///
 /// A client must find its write at the node that answered it. So the answer waits until this node
-/// has the record too, within the time-out of the write. If this node cannot store it, the
-/// coordinator waits for all reachable members instead: they answer the reads of this node.
+/// has the record too, or until the time-out. If this node cannot store it, a write with the
+/// default concern waits for all reachable members instead: they answer the reads of this node.
 ///
 /// A node that does not hear the home sends the write to another member that does. That one passes
 /// on the write, the record and the outcome.

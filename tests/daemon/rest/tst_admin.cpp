@@ -67,6 +67,13 @@ private Q_SLOTS:
                  QStringLiteral("2023-11-14T22:13:21.500Z"));
     }
 
+    void joiningNodeMakesNoBackup()
+    {
+        m_api->coordinator.setReadiness(core::Readiness::Joining);
+        for (const char *target : {"/v1/backup", "/v1/admin/backup"})
+            QCOMPARE(ask(Method::Post, target).status, 503);
+    }
+
     void backupWithoutNameIsNamedAfterTime()
     {
         QCOMPARE(ask(Method::Post, "/v1/admin/backup?name=monday").status, 202);

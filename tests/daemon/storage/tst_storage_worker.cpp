@@ -612,12 +612,12 @@ private Q_SLOTS:
         CommitRequest value{{makeRecord("k", 1)}, {}};
         value.mayUseReserve = false;
         QVERIFY(bench.worker->commitAndWait(value));
-        bench.disk.setSpace({qint64{28} << 20, qint64{1} << 30}); // The reserve is 32 MiB.
+        bench.disk.setSpace({qint64{1} << 20, qint64{1} << 30});
         QTRY_VERIFY(!bench.worker->commitAndWait(value)); // The disk is measured once a second.
         QCOMPARE(bench.worker->commitAndWait(value).error().code, base::ErrorCode::NoSpace);
         QVERIFY(bench.worker->commitAndWait({{makeRecord("peer", 2)}, {}}));
         QTRY_VERIFY(bench.worker->keeper().status().whyFull.startsWith("the disk is full"));
-        QCOMPARE(bench.worker->keeper().status().diskUsedPermille, 972U);
+        QCOMPARE(bench.worker->keeper().status().diskUsedPermille, 999U);
         bench.disk.setSpace({qint64{1} << 29, qint64{1} << 30});
         QTRY_VERIFY(bench.worker->keeper().status().whyFull.isEmpty()); // Without a commit.
         QVERIFY(bench.worker->commitAndWait(value));
@@ -630,7 +630,12 @@ private Q_SLOTS:
         QVERIFY(bench.open());
         core::Record tombstone = makeRecord("deleted", 2, {});
         tombstone.kind = core::RecordKind::Tombstone;
-        const auto stored = bench.worker->commitAndWait({{makeRecord("k", 1), tombstone}, {}});
+        // The reserve is 32 MiB. Each value counts twice, so two fit into a quarter of the 20 MiB.
+        const QByteArray value(1 << 20, 'v');
+        for (const char *key : {"a", "b"})
+            QVERIFY(bench.worker->commitAndWait({{makeRecord(key, 1, value)}, {}}));
+        const auto stored =
+            bench.worker->commitAndWait({{makeRecord("k", 1, value), tombstone}, {}});
         QVERIFY(!stored);
         QCOMPARE(stored.error().code, base::ErrorCode::NoSpace);
         QVERIFY(!bench.table.stampOf("k") && bench.table.stampOf("deleted"));
