@@ -92,7 +92,7 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
         addProblemsOfPeer(member, row, now);
     const qint64 memory = row.memoryUsedPermille.value_or(0);
     const qint64 disk = row.diskUsedPermille.value_or(0);
-    if (memory > OwnMemory::kFullPermille)
+    if (memory > OwnMemory::kFullPermille && isReplica(member))
         addProblem(row, ProblemKind::MemoryFull,
                    "uses " + percentText(memory) +
                        " of its memory limit, so all nodes refuse values; delete keys, or raise "

@@ -147,6 +147,7 @@ void TestFencedNode::writesAreForwardedAndWatchesRefused()
     const test::RestProbe rest = m_cluster->rest(kFenced);
     QVERIFY(rest.putValue("new", "1")); // A new node does not stop the cluster if it is full.
     QCOMPARE(m_cluster->rest(0).value("new"), "1");
+    QVERIFY(!m_cluster->rest(0).get("/v1/cluster").body.contains("\"memory_full\""));
     QCOMPARE(rest.del("/key/" + targetOf(kKeys - 1)).status, 200);
     QCOMPARE(m_cluster->rest(1).get("/key/" + targetOf(kKeys - 1)).status, 404);
     // This batch has several parts.

@@ -146,6 +146,14 @@ void TestFullMembers::overfullMembersServeAfterRestart()
         QVERIFY(succeeds(cluster, cluster.put(i % 2 * 2, keyOf(i), QByteArray(2000, 'v'))));
     cluster.healAll();
     cluster.run(20'000);
+    // No member has all keys, so none may list them.
+    for (int node = 0; node < 3; ++node) {
+        QVERIFY(cluster.view(node).isBehind);
+        const size_t listing = cluster.list(node, {});
+        cluster.run(100);
+        QVERIFY(cluster.listingResult(listing).isAnswered);
+        QVERIFY(!cluster.listingResult(listing).outcome.page);
+    }
     cluster.crashAll();
     cluster.startAll();
     cluster.run(30'000);

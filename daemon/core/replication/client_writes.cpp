@@ -250,7 +250,8 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
             m_reader.answered(link.id, reply, turn);
         },
         [&](const ListRequest &request) {
-            if (m_node.readiness == Readiness::Ready)
+            // A page from a node that lacks writes would leave out keys without a warning.
+            if (m_node.readiness == Readiness::Ready && !isBehind(turn.now.monoMs))
                 turn.out.push_back(AnswerListing{link.id, request});
             else
                 turn.send(link.id, ListReply{request.id});

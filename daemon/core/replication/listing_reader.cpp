@@ -34,7 +34,7 @@ void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &tu
         return;
     Open open = std::move(m_listings.extract(at).mapped());
     if (!reply.isAnswered)
-        return askNext(std::move(open), "no member that was asked is caught up", turn);
+        return askNext(std::move(open), "each member that was asked lacks writes or is busy", turn);
     if (isAnswerTo(open.what.query, reply.page) &&
         (open.what.hasValues || reply.page.values.empty()))
         return turn.answer<ListingRequest>(open.request, {reply.page, {}});
