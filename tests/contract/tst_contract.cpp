@@ -30,7 +30,6 @@ const QSet<QByteArray> &untestedAnswers()
 {
     static const QSet<QByteArray> all{
         "compact 503",        // A full disk (see tst_full_disk).
-        "backup 503",         // A full disk.
         "forgetMember 503",   // Thousands of waiting requests.
         "repair 503",         // Thousands of waiting requests.
         "getKeyReplicas 503", // A node that is stopping.
