@@ -323,6 +323,19 @@ void describe(Of<core::MemberRecord> auto &member, auto &&visit)
     visit(14, member.name.port);
 }
 
+void put(Output &out, const core::Groups &groups);
+Fault take(Input &in, core::Groups &groups);
+/// A layout is a message, and a part of the stored state. Its keys follow \a lastKey.
+void describeLayout(Of<core::Layout> auto &layout, auto &&visit, int lastKey)
+{
+    visit(lastKey + 1, layout.step);
+    visit(lastKey + 2, layout.revision);
+    visit(lastKey + 3, layout.writer);
+    visit(lastKey + 4, layout.groups);
+    visit(lastKey + 5, AtMost{layout.copies, base::limits::kMembersMax});
+    visit(lastKey + 6, layout.copiesClock);
+}
+
 void describe(Of<core::RevokedToken> auto &token, auto &&visit)
 {
     visit(1, Id{token.id});

@@ -37,6 +37,7 @@ enum class MessageType : quint8 {
     ListReply = 31,
     RevokedTokens = 32,
     RevokedTokensKept = 33,
+    Layout = 34,
 };
 
 /// Encodes \a message as one frame. Receivers refuse more than core::kFrameBytesMax.

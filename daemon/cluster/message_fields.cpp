@@ -6,6 +6,9 @@
 
 #include <QtEndian>
 
+#include <map>
+#include <utility>
+
 namespace dynakv::cluster::cbor {
 namespace {
 
@@ -235,6 +238,89 @@ Fault take(Input &in, std::optional<qint64> &ttlMs)
         return fault;
     ttlMs = number == 0 ? std::nullopt : std::optional(number);
     return number < 0 || number > base::limits::kTtlMsMax ? "a ttl is out of range" : nullptr;
+}
+
+void put(Output &out, const std::optional<quint64> &clock)
+{
+    put(out, clock.value_or(0));
+}
+
+Fault take(Input &in, std::optional<quint64> &clock)
+{
+    const Fault fault = take(in, clock.emplace());
+    if (clock == 0U)
+        clock.reset();
+    return fault;
+}
+
+// Numbers are big endian. First come the number of ids (u16) and the ids (u64). Each group then has
+// the number of its voters, the voters, the incoming and the outgoing member, all as u16. A member
+// is given by its index among the ids. The first id is 0, for no member.
+void put(Output &out, const core::Groups &groups)
+{
+    if (groups.isEmpty())
+        return putBytes(out, {});
+    std::map<core::NodeId, quint16> indexes{{0, 0}};
+    std::vector<core::NodeId> ids{0};
+    std::vector<quint16> numbers;
+    const auto add = [&](core::NodeId id) {
+        const auto [at, isNew] = indexes.try_emplace(id, static_cast<quint16>(ids.size()));
+        if (isNew)
+            ids.push_back(id);
+        numbers.push_back(at->second);
+    };
+    for (const core::Group &group : groups) {
+        numbers.push_back(static_cast<quint16>(group.voters.size()));
+        std::ranges::for_each(group.voters, add);
+        add(group.incoming);
+        add(group.outgoing);
+    }
+    QByteArray bytes(2 + 8 * std::ssize(ids) + 2 * std::ssize(numbers), Qt::Uninitialized);
+    char *at = bytes.data();
+    putAt(at, static_cast<quint16>(ids.size()));
+    for (const core::NodeId id : ids)
+        putAt(at, id);
+    for (const quint16 number : numbers)
+        putAt(at, number);
+    putBytes(out, bytes);
+}
+
+Fault take(Input &in, core::Groups &groups)
+{
+    constexpr qsizetype kBytesMax = qsizetype{1} << 20;
+    QByteArray bytes;
+    groups.clear();
+    if (const Fault fault = takeBytes(in, kBytesMax, bytes); fault || bytes.isEmpty())
+        return fault;
+    QByteArrayView rest = bytes;
+    bool isValid = true;
+    const auto next = [&]<typename T>(T number) {
+        isValid &= rest.size() >= qsizetype{sizeof(T)};
+        if (isValid)
+            takeFrom(rest, number);
+        return number;
+    };
+    std::vector<core::NodeId> ids(next(quint16{0}));
+    for (core::NodeId &id : ids)
+        id = next(core::NodeId{0});
+    const auto nextId = [&] {
+        const quint16 index = next(quint16{0});
+        isValid &= index < ids.size();
+        return isValid ? ids[index] : 0;
+    };
+    while (isValid && groups.size() < core::kPartitionCount) {
+        core::Group &group = groups.emplace_back();
+        core::NodeId last = 0;
+        for (int left = next(quint16{0}); isValid && left > 0; --left) {
+            const core::NodeId voter = group.voters.emplace_back(nextId());
+            isValid &= std::exchange(last, voter) < voter;
+        }
+        group.incoming = nextId();
+        group.outgoing = nextId();
+        isValid &= group.outgoing == 0 ||
+                   (group.isVoter(group.outgoing) && group.outgoing != group.incoming);
+    }
+    return isValid && rest.isEmpty() ? nullptr : "not the groups of 256 partitions";
 }
 
 void put(Output &out, const std::optional<core::Durability> &durability)

@@ -26,6 +26,9 @@ Fault take(Input &in, core::Refusal::Reason &reason);
 /// The time to live of a write. 0 on the wire means that it has none.
 void put(Output &out, const std::optional<qint64> &ttlMs);
 Fault take(Input &in, std::optional<qint64> &ttlMs);
+/// 0 on the wire means that a write has no clock of its own.
+void put(Output &out, const std::optional<quint64> &clock);
+Fault take(Input &in, std::optional<quint64> &clock);
 /// 4 on the wire means that the write does not specify a durability.
 void put(Output &out, const std::optional<core::Durability> &durability);
 Fault take(Input &in, std::optional<core::Durability> &durability);
@@ -63,6 +66,8 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(15, m.hasAgreed);
     visit(16, m.wanted);
     visit(17, m.isYoung);
+    visit(18, m.memoryBytesMax);
+    visit(19, Bytes{m.zone, base::limits::kZoneBytesMax, textFault});
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)
@@ -95,6 +100,8 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(19, m.diskUsedPermille);
     visit(20, m.replaceable);
     visit(21, m.problems);
+    visit(22, m.confirmed);
+    visit(23, m.isGivingAway);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)
@@ -211,6 +218,7 @@ void describe(Of<core::WriteRequest> auto &write, auto &&visit)
     visit(11, write.condition.ifNoneMatch);
     visit(12, write.isForHome);
     visit(13, write.keepsValue);
+    visit(14, write.asOfClock);
 }
 
 void describe(Of<core::ForwardedWrite> auto &m, auto &&visit)
@@ -246,6 +254,7 @@ void describe(Of<core::CopyRequest> auto &m, auto &&visit)
     visit(1, m.id);
     visit(2, Bytes{m.key, kKeyBytesMax});
     visit(3, m.ballot);
+    visit(4, m.wantsRecord);
 }
 
 void describe(Of<core::CopyReply> auto &m, auto &&visit)
@@ -265,6 +274,7 @@ void describe(Of<core::CopyReply> auto &m, auto &&visit)
     visit(13, m.isAccepted);
     visit(14, m.isStoring);
     visit(15, m.isPromised);
+    visit(16, m.records);
 }
 
 void describe(Of<core::ListRequest> auto &m, auto &&visit)
@@ -277,6 +287,7 @@ void describe(Of<core::ListRequest> auto &m, auto &&visit)
     visit(6, AtMost{m.query.limit, base::limits::kPageKeysMax});
     visit(7, AtMost{m.query.order, core::Order::Descending});
     visit(8, m.hasValues);
+    visit(9, m.query.partitions);
 }
 
 void describe(Of<core::ListReply> auto &m, auto &&visit)
@@ -301,6 +312,11 @@ void describe(Of<core::RevokedTokens> auto &m, auto &&visit)
 void describe(Of<core::RevokedTokensKept> auto &m, auto &&visit)
 {
     visit(1, m.id);
+}
+
+void describe(Of<core::Layout> auto &m, auto &&visit)
+{
+    describeLayout(m, visit, 0);
 }
 
 } // namespace dynakv::cluster::cbor

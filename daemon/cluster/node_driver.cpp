@@ -144,8 +144,9 @@ void NodeDriver::apply(core::Append &append)
             enqueue(core::Committed{ticket, result.status, result.durability, result.detail});
         });
     };
-    m_storage.commit({std::move(append.records), {}, append.durability, append.mayUseReserve},
-                     std::move(done));
+    m_storage.commit(
+        {std::move(append.records), {}, append.durability, append.mayUseReserve, append.dropped},
+        std::move(done));
 }
 
 void NodeDriver::apply(core::SaveState &save)
@@ -195,18 +196,24 @@ void NodeDriver::apply(core::Answered<Request> &answer)
 void NodeDriver::apply(core::AnswerListing &asked)
 {
     const quint64 id = asked.request.id;
-    const bool isTaken = m_listingWorker.list(
-        std::move(asked.request), [this, link = asked.link](core::ListReply reply) {
-            m_inbox.post([this, link, reply = std::move(reply)] {
+    const auto answer = [this, link = asked.link](const core::ListReply &reply) {
+        if (link == core::kOwnLink)
+            enqueue(core::Received{link, reply});
+        else
+            m_transport.send(link, reply);
+    };
+    const bool isTaken =
+        m_listingWorker.list(std::move(asked.request), [this, answer](core::ListReply reply) {
+            m_inbox.post([this, answer, reply = std::move(reply)] {
                 --m_pendingCompletions;
-                m_transport.send(link, reply);
+                answer(reply);
                 continueStop();
             });
         });
     if (isTaken)
         ++m_pendingCompletions;
     else
-        m_transport.send(asked.link, core::ListReply{id});
+        answer(core::ListReply{id});
 }
 
 void NodeDriver::apply(core::ClusterIdChanged &change)

@@ -25,6 +25,7 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(13, state.founders);
     visit(14, List{state.revokedTokens, core::kRevokedTokensMax});
     visit(15, state.ballotLimit);
+    describeLayout(state.layout, visit, 15);
 }
 
 } // namespace dynakv::cluster::cbor

@@ -48,6 +48,11 @@ dynakv_library(dynakv_core
         membership/replacement.h membership/replacement.cpp
         membership/revocations.h membership/revocations.cpp
 
+        placement/layout.h placement/layout.cpp
+        placement/mover.h placement/mover.cpp placement/mover_view.cpp
+        placement/placement.h placement/placement.cpp
+        placement/planner.h placement/planner.cpp
+
         replication/acceptor.h replication/acceptor.cpp
         replication/client_reads.cpp
         replication/client_requests.h

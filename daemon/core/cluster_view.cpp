@@ -24,12 +24,15 @@ QByteArray toText(ProblemKind kind)
 
 const Problem *ClusterView::writeRefusal() const
 {
+    // A load balancer would take out all nodes. That is better only if most values are refused.
+    const bool isMostlyFull = placement.groups.isEmpty() || placement.full > kPartitionCount / 2;
     for (const MemberView &member : members) {
         for (const Problem &problem : member.problems) {
             const bool isOwn = problem.stopsWrites || problem.kind == ProblemKind::DiskFull ||
                                problem.kind == ProblemKind::FileBroken ||
                                problem.kind == ProblemKind::ClockWrong;
-            if (problem.kind == ProblemKind::MemoryFull || (member.isSelf && isOwn))
+            if ((problem.kind == ProblemKind::MemoryFull && isMostlyFull) ||
+                (member.isSelf && isOwn))
                 return &problem;
         }
     }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/cluster_counts.h"
+#include "daemon/core/placement/layout.h"
 #include "daemon/core/version.h"
 
 #include <QByteArray>
@@ -29,7 +30,7 @@ enum class ProblemKind : quint8 {
     FileBroken,       ///< It refuses writes until its data file is repaired.
     ClockWrong,       ///< It refuses writes.
     ConnectionBroken, ///< It does not reach another member that is up.
-    MemoryFull,       ///< All nodes refuse values.
+    MemoryFull,       ///< All nodes refuse values of its partitions.
     NoMajority,       ///< It refuses conditional writes and `w=quorum`.
     NotReady,         ///< It is joining, catching up, leaving or stopping.
     Suspect,
@@ -89,6 +90,10 @@ struct MemberView
     bool areHintsDropped = false;               ///< There was no room for some more.
     bool holdsPurgeBack = false; ///< Deleted keys cannot be purged, because it is away or slow.
     std::vector<Problem> problems = {};
+    int places = kPartitionCount; ///< Partitions for which it is a voter.
+    QByteArray zone = {};         ///< Empty: it has none, or there is no link with it.
+    bool isGivingAway = false;    ///< It wants to leave, and its places go to the others.
+    bool holdsMovesBack = false;  ///< Partitions are moving, and it has not confirmed the layout.
     bool operator==(const MemberView &) const = default;
 };
 
@@ -111,6 +116,30 @@ inline bool hasSmallerId(const RevokedToken &left, const RevokedToken &right)
 /// \a tokens are sorted by id.
 bool isRevoked(const std::vector<RevokedToken> &tokens, quint64 id);
 
+/// Where the keys are.
+struct PlacementView
+{
+    /// The memory of one copy of all data, in bytes. Members without a link are left out.
+    struct Room
+    {
+        qint64 usedBytes = 0;
+        qint64 maxBytes = 0; ///< With more, the first member refuses values.
+        /// Whether the other members could take over the copies of the largest one.
+        bool survivesLoss = true;
+        bool operator==(const Room &) const = default;
+    };
+
+    int copies = kCopiesDefault; ///< As wanted. A smaller cluster has one copy on each member.
+    quint64 step = 0;            ///< See Layout.
+    Groups groups = {};          ///< Empty: every member has every key.
+    PartitionSet readable = ~PartitionSet(); ///< This node answers reads of these alone.
+    int moving = 0;                          ///< Number of partitions.
+    int full = 0;                            ///< Partitions with a voter whose memory is full.
+    int copiesUp = 1;              ///< This node reaches at least so many voters of each partition.
+    std::optional<Room> room = {}; ///< Nothing if a member has no memory limit.
+    bool operator==(const PlacementView &) const = default;
+};
+
 /// A snapshot of the cluster as this node sees it. Every change publishes a new one.
 struct ClusterView
 {
@@ -129,6 +158,7 @@ struct ClusterView
     qint64 purgedUpToMs = 0; ///< Keys deleted before this are purged. Unix ms, 0: none yet.
     std::vector<RevokedToken> revokedTokens = {}; ///< Sorted by id.
     ClusterCounts counts = {};
+    PlacementView placement = {};
 
     [[nodiscard]] bool takesWrites() const
     {

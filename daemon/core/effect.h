@@ -45,6 +45,8 @@ struct Append
     /// the disk reserve, which clients' values may not.
     bool mayUseReserve = false;
     std::optional<Durability> durability = {}; ///< If it differs from the one of the file.
+    /// A partition whose records are removed instead. They do not return at the next start.
+    std::optional<quint8> dropped = {};
 };
 
 /// Continues background work in a later turn. Answered by Resumed once the driver has handled what
@@ -68,8 +70,9 @@ struct Answered
     typename Request::Outcome outcome = {};
 };
 
-/// A member that is not caught up asks for a page of the table. The driver reads it on another
-/// thread, since a large page takes too long for a turn, and sends the ListReply on \a link.
+/// A member asks for a page of the table. The driver reads it on another thread, since a large page
+/// takes too long for a turn, and sends the ListReply on \a link. For kOwnLink it passes the reply
+/// to this node, as Received.
 struct AnswerListing
 {
     LinkId link = 0;

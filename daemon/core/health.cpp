@@ -95,8 +95,11 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
     if (memory > OwnMemory::kFullPermille && isReplica(member))
         addProblem(row, ProblemKind::MemoryFull,
                    "uses " + percentText(memory) +
-                       " of its memory limit, so all nodes refuse values; delete keys, or raise "
-                       "--max-memory");
+                       (m_node.placement.hasLayout()
+                            ? " of its memory limit, so values of its partitions are refused; add "
+                              "a machine, delete keys, or raise --max-memory"
+                            : " of its memory limit, so all nodes refuse values; delete keys, or "
+                              "raise --max-memory"));
     else if (memory >= kNearlyFullPermille)
         addProblem(row, ProblemKind::MemoryNearlyFull,
                    "uses " + percentText(memory) + " of its memory limit");
@@ -127,6 +130,8 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
                    "member; check the network and its MTU");
         row.problems.back().stopsReads = true;
     }
+    if (m_node.placement.hasLayout())
+        return addProblemsOfGroups(row, now);
     const int replicas = m_node.members.replicaCount();
     const int reached = m_requests.reachableMembers(now.monoMs);
     const bool stopsWrites = reached < requiredOf(m_node.config.writeConcern, replicas);
@@ -141,6 +146,36 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
                                 QByteArray::number(replicas) + " members, itself included, " +
                                 effect,
                             stopsWrites, stopsReads});
+}
+
+/// The node stays ready while it can serve most partitions: the other nodes may be no better.
+void Health::addProblemsOfGroups(MemberView &row, Time now) const
+{
+    const Placement &placement = m_node.placement;
+    int noMajority = 0;
+    int noCopy = 0;
+    int noWrites = 0;
+    int noReads = 0;
+    for (int i = 0; i < kPartitionCount; ++i) {
+        const int replicas = placement.replicasOf(static_cast<quint8>(i), 0);
+        const int reached = m_requests.reachableVoters(static_cast<quint8>(i), now.monoMs);
+        noMajority += reached < majorityOf(replicas) ? 1 : 0;
+        noCopy += reached == 0 ? 1 : 0;
+        noWrites += reached < placement.requiredOf(m_node.config.writeConcern, replicas) ? 1 : 0;
+        noReads += reached < placement.requiredOf(m_node.config.readConcern, replicas) ? 1 : 0;
+    }
+    const int failing = std::max({noMajority, noWrites, noReads});
+    if (failing == 0)
+        return;
+    const char *const effect = noReads > noCopy    ? "--read-replicas"
+                               : noWrites > noCopy ? "--write-replicas"
+                                                   : "conditional writes and w=quorum";
+    QByteArray text = row.address + " reaches too few members for " + effect + " in " +
+                      QByteArray::number(failing) + " of 256 partitions";
+    if (noCopy > 0)
+        text += ", and no copy of " + QByteArray::number(noCopy);
+    row.problems.push_back({ProblemKind::NoMajority, text, noWrites > kPartitionCount / 2,
+                            noReads > kPartitionCount / 2});
 }
 
 void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const

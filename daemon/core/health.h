@@ -27,6 +27,7 @@ private:
     [[nodiscard]] bool isCutOffFrom(const MemberRecord &member, Time now) const;
     [[nodiscard]] QByteArray diskFault(Time now) const;
     void addOwnProblems(bool isReady, MemberView &row, Time now) const;
+    void addProblemsOfGroups(MemberView &row, Time now) const;
     void addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const;
 
     const ClientRequests &m_requests;

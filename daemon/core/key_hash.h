@@ -5,11 +5,14 @@
 
 #include <QByteArrayView>
 
+#include <bitset>
+
 namespace dynakv::core {
 
 /// These never change: the file, the hash tree and the protocol depend on them.
 inline constexpr int kPartitionCount = 256;
 inline constexpr int kLeafCount = 256;
+using PartitionSet = std::bitset<kPartitionCount>;
 
 /// XXH3-64.
 quint64 hashBytes(QByteArrayView bytes, quint64 seed);

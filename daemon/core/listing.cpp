@@ -4,6 +4,7 @@
 #include "shared/base/limits.h"
 
 #include <algorithm>
+#include <map>
 
 namespace dynakv::core {
 
@@ -134,6 +135,63 @@ bool isAnswerTo(const ListQuery &query, const ListedPage &page)
            areInOrder(listing.keys, query.order, [](const auto &row) { return row.key; }) &&
            areInOrder(listing.prefixes, query.order, [](const auto &row) { return row.prefix; }) &&
            areValuesOf(listing.keys, page.values);
+}
+
+ListedPage joinPages(const ListQuery &query, std::vector<ListedPage> pages)
+{
+    struct Row
+    {
+        ListedKey *key = nullptr;
+        Record *value = nullptr;
+        ListedPrefix group = {};
+        bool isLast = false; ///< Of a page that has more.
+    };
+    const auto isBefore = [&query](const QByteArray &one, const QByteArray &other) {
+        return query.order == Order::Ascending ? one < other : other < one;
+    };
+    std::map<QByteArray, Row, decltype(isBefore)> rows(isBefore);
+    const auto sum = [](qint64 one, qint64 other) {
+        constexpr qint64 kCountMax = qint64{1} << 60; // A peer can send any number.
+        return std::min(one, kCountMax) + std::min(other, kCountMax);
+    };
+    ListedPage joined;
+    Listing &listing = joined.listing;
+    for (ListedPage &page : pages) {
+        std::optional<QByteArray> last;
+        for (ListedKey &key : page.listing.keys)
+            rows[last.emplace(key.key)].key = &key;
+        for (Record &value : page.values)
+            rows[value.key].value = &value;
+        for (const ListedPrefix &part : page.listing.prefixes) {
+            ListedPrefix &group = rows[part.prefix].group;
+            group = {part.prefix, sum(group.count, part.count),
+                     group.isEstimated || part.isEstimated};
+            last = std::max(last.value_or(part.prefix), part.prefix, isBefore);
+        }
+        if (page.listing.hasMore && last)
+            rows[*last].isLast = true;
+        listing.totalEstimate = sum(listing.totalEstimate, page.listing.totalEstimate);
+    }
+    qsizetype bytes = 0;
+    int count = 0;
+    for (auto &[name, row] : rows) {
+        if (row.value != nullptr)
+            bytes += name.size() + row.value->value.size() + row.value->contentType.size();
+        listing.hasMore = count++ == query.limit ||
+                          (bytes > base::limits::kPageBytesMax && !joined.values.empty());
+        if (listing.hasMore)
+            break;
+        if (row.key != nullptr)
+            listing.keys.push_back(std::move(*row.key));
+        else
+            listing.prefixes.push_back(std::move(row.group));
+        if (row.value != nullptr)
+            joined.values.push_back(std::move(*row.value));
+        listing.hasMore = row.isLast;
+        if (listing.hasMore)
+            break;
+    }
+    return joined;
 }
 
 } // namespace dynakv::core

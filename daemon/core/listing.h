@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/key_hash.h"
 #include "daemon/core/record.h"
 
 #include <QByteArray>
@@ -32,7 +33,8 @@ struct ListQuery
     /// Groups keys like the files of a folder: keys that are equal up to the first delimiter behind
     /// the prefix become one row. Empty: no groups.
     QByteArray delimiter = {};
-    Order order = Order::Ascending; ///< Of the rows. `from` and `after` depend on it.
+    Order order = Order::Ascending;            ///< Of the rows. `from` and `after` depend on it.
+    PartitionSet partitions = ~PartitionSet(); ///< Keys of other partitions are not listed.
 
     /// Returns where the walk begins, or nothing if no key can be listed.
     [[nodiscard]] std::optional<Bound> start() const;
@@ -94,6 +96,10 @@ struct ListedPage
 /// Returns whether \a page can be an answer to \a query: each row was asked for, and the order is
 /// right. Missing rows cannot be noticed.
 bool isAnswerTo(const ListQuery &query, const ListedPage &page);
+
+/// Joins the answers to \a query for different partitions. The page ends where the first of them
+/// ends that has more rows. The position in the stream of changes is not set.
+ListedPage joinPages(const ListQuery &query, std::vector<ListedPage> pages);
 
 /// Returns the first key behind all those that begin with \a prefix, or an empty one if there is
 /// none.

@@ -42,7 +42,8 @@ const char *kindName(std::size_t index)
                                       "list_request",
                                       "list_reply",
                                       "revoked_tokens",
-                                      "revoked_tokens_kept"};
+                                      "revoked_tokens_kept",
+                                      "layout"};
     static_assert(names.size() == kMessageKinds);
     return names.at(index);
 }
@@ -52,12 +53,12 @@ namespace {
 /// Whether \a message is a small part of a client's read.
 bool isQuery(const Message &message)
 {
-    constexpr qsizetype kValueBytesMax = 16 * 1024;
     if (const auto *const question = std::get_if<FetchRequest>(&message))
         return question->keys.size() == 1;
     if (const auto *const answer = std::get_if<FetchReply>(&message))
         return answer->answeredKeys == 1 &&
-               (answer->records.empty() || answer->records.front().value.size() <= kValueBytesMax);
+               (answer->records.empty() ||
+                answer->records.front().value.size() <= kQueryValueBytesMax);
     return std::holds_alternative<CopyRequest>(message) ||
            std::holds_alternative<CopyReply>(message);
 }
@@ -72,7 +73,8 @@ Lane laneOf(const Message &message)
         std::holds_alternative<ProbeRequest>(message) ||
         std::holds_alternative<ProbeReply>(message) ||
         std::holds_alternative<RevokedTokens>(message) ||
-        std::holds_alternative<RevokedTokensKept>(message);
+        std::holds_alternative<RevokedTokensKept>(message) ||
+        std::holds_alternative<Layout>(message);
     return isControl ? Lane::Control : isQuery(message) ? Lane::Query : Lane::Data;
 }
 

@@ -42,7 +42,9 @@ struct Hello
     /// The member that the sender has dialled, which it has no link with. 0: it looks for any node,
     /// or was dialled itself.
     NodeId wanted = 0;
-    bool isYoung = false; ///< It founded its cluster alone and empty, less than 30 s ago.
+    bool isYoung = false;      ///< It founded its cluster alone and empty, less than 30 s ago.
+    qint64 memoryBytesMax = 0; ///< See NodeConfig.
+    QByteArray zone = {};      ///< See NodeConfig.
     bool operator==(const Hello &) const = default;
 };
 
@@ -83,14 +85,18 @@ struct Heartbeat
     quint32 memoryUsedPermille = 0; ///< Of the sender's memory limit. 0: it has none.
     bool mayLack = false;           ///< The sender may have lost records, and is being repaired.
     quint32 intervalMs = 0;         ///< Time until the next heartbeat.
-    quint64 treeHash = 0; ///< See treeHashOf(). If it differs, the records are compared. 0: none.
+    /// See treeHashOf(), for the partitions that both nodes have. If it differs, the records are
+    /// compared. 0: none.
+    quint64 treeHash = 0;
     Holdings holdings = {};
     bool isReceiverBehind = false; ///< The receiver may lack writes of the sender.
     quint32 diskUsedPermille = 0;  ///< Of the sender's disk. 0: not known.
     /// The member that was at the receiver's address and has been down for a minute. The receiver
     /// is new and may replace it. 0: none.
     NodeId replaceable = 0;
-    quint32 problems = 0; ///< What is wrong with the sender, see ProblemKind.
+    quint32 problems = 0;  ///< What is wrong with the sender, see ProblemKind.
+    quint64 confirmed = 0; ///< Hash of the layout and members that it confirms, see Mover. 0: none.
+    bool isGivingAway = false; ///< It wants to leave, and takes no places.
     bool operator==(const Heartbeat &) const = default;
 };
 
@@ -213,6 +219,7 @@ struct CopyRequest
     QByteArray key = {}; ///< Empty: the sender wants only the clock, see ClockRound.
     /// The receiver moves its clock past this version, and promises it for the key.
     std::optional<Version> ballot = {};
+    bool wantsRecord = false; ///< The sender does not have the partition. This saves a fetch.
     bool operator==(const CopyRequest &) const = default;
 };
 struct CopyReply
@@ -225,17 +232,20 @@ struct CopyReply
     bool isAccepted = false; ///< The record counts towards a majority, see Acceptor.
     bool isStoring = false;  ///< A record of the key is on its way to the sender's disk.
     bool isPromised = false; ///< The sender has promised the ballot.
+    /// The record, if it was wanted and its value has at most kQueryValueBytesMax.
+    std::vector<Record> records = {};
     bool operator==(const CopyReply &) const = default;
 };
 
+/// The receiver of a ForwardedWrite handles the writes as those of its own clients.
+inline constexpr NodeId kNoHome = 0;
 /// Writes of a client that the sender does not coordinate itself, see Forwarder.
 struct ForwardedWrite
 {
     quint64 id = 0;
     std::vector<WriteRequest> writes = {}; ///< As in WriteGroup.
-    /// The home of a single conditional write. Another member passes the write on to it. 0: the
-    /// receiver handles the writes as those of its own clients.
-    NodeId home = 0;
+    /// The home of a single conditional write. Another member passes the write on to it.
+    NodeId home = kNoHome;
     quint64 clock = 0; ///< The new versions have to be above it.
     bool operator==(const ForwardedWrite &) const = default;
 };
@@ -246,7 +256,7 @@ struct ForwardedOutcome
     bool operator==(const ForwardedOutcome &) const = default;
 };
 
-/// Asks for a page of keys, since the sender is not caught up.
+/// Asks for a page of keys, since the sender is not caught up or lacks these partitions.
 struct ListRequest
 {
     quint64 id = 0;
@@ -280,7 +290,7 @@ using AnyMessage =
     std::variant<Hello, Refusal, Heartbeat, Gossip, ProbeRequest, ProbeReply, Push, PushAck,
                  RootsRequest, RootsReply, LeavesRequest, LeavesReply, StampsRequest, StampsReply,
                  FetchRequest, FetchReply, CopyRequest, CopyReply, ForwardedWrite, ForwardedOutcome,
-                 ListRequest, ListReply, RevokedTokens, RevokedTokensKept>;
+                 ListRequest, ListReply, RevokedTokens, RevokedTokensKept, Layout>;
 
 inline constexpr std::size_t kMessageKinds = std::variant_size_v<AnyMessage>;
 
@@ -307,6 +317,7 @@ const char *kindName(std::size_t index);
 /// questions and answers that a client's read waits for, unless there are very many.
 enum class Lane : quint8 { Control, Query, Data };
 Lane laneOf(const Message &message);
+inline constexpr qsizetype kQueryValueBytesMax = 16 * 1024;
 
 /// Largest encoded message: one value of 16 MiB and its frame.
 inline constexpr qsizetype kFrameBytesMax = qsizetype{20} << 20;

@@ -147,6 +147,8 @@ void Node::Impl::adoptCluster(quint64 clusterId)
     state.isMerging = m_node.records.recordCount() > 0;
     // These clocks belong to the members of the old cluster.
     state.watermark = state.heldUpTo = 0;
+    state.layout = {};
+    m_node.placement = {state.node, m_node.config.copies, {}};
     m_purger.reset();
     m_isAnnounced = false;
     m_catchUp.startOver();
@@ -216,6 +218,7 @@ ClusterView Node::Impl::view() const
         m_health.addProblems(member, view, row, m_now);
         view.members.push_back(std::move(row));
     }
+    m_mover.show(view, m_now.monoMs);
     view.isBehind = m_requests.isBehind(m_now.monoMs);
     view.clockCorrectionMs = m_clockCorrectionMs;
     view.heldUpTo = m_purger.watermark().holdsUpTo();

@@ -29,8 +29,10 @@ struct NodeConfig
     qint64 purgeDelayMs = 300'000;
     qint64 promiseMs = 60'000; ///< How long a ballot is promised for its key, see Promises.
     QByteArray programVersion = {};
-    quint64 bootId = 0; ///< Random per process.
-    quint64 seed = 0;   ///< Seed of every random choice. The same seed gives the same run.
+    quint64 bootId = 0;   ///< Random per process.
+    quint64 seed = 0;     ///< Seed of every random choice. The same seed gives the same run.
+    QByteArray zone = {}; ///< Copies of a key go to different zones, if possible. Empty: none.
+    int copies = kCopiesDefault; ///< Of each key, until an operator sets the number.
 };
 
 /// One node of the cluster as a pure state machine. Events and the current time go in, effects come
@@ -38,7 +40,8 @@ struct NodeConfig
 /// virtual time. The same events and the same seed always give the same effects.
 ///
 /// What happens in the cluster, and where to read on:
-/// - **A write** gets a version and is stored here. Then it is pushed to every linked member. The
+/// - **A write** gets a version and is stored here. Then it is pushed to the members of its key.
+/// The
 ///   client is answered when enough members have it: Replicator. A conditional write is first
 ///   judged by one member, the home of its key: ConditionJudge. A write with `w=quorum` first asks
 ///   for the clocks of a majority: ClockRound. The other members' part is in Acceptor.
@@ -50,6 +53,8 @@ struct NodeConfig
 ///   Dissemination. It stays a member until an operator has it forgotten, or an empty node with
 ///   its address or name takes its place. After a restart it first
 ///   catches up: CatchUp. Until then it lets other members answer reads and coordinate writes.
+/// - **A cluster with more members than copies** has a Layout, which says who has each partition:
+///   Placement. Other members forward the requests for it. Mover changes the layout.
 /// - **A deleted key** leaves a tombstone, which is purged once no member can bring the value back:
 ///   PurgeWatermark.
 ///

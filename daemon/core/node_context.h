@@ -5,6 +5,7 @@
 #include "daemon/core/membership/links.h"
 #include "daemon/core/membership/member_table.h"
 #include "daemon/core/node.h"
+#include "daemon/core/placement/placement.h"
 #include "daemon/core/replication/disk_space.h"
 #include "daemon/core/replication/hybrid_clock.h"
 #include "daemon/core/replication/own_memory.h"
@@ -45,6 +46,14 @@ struct NodeContext
     FailureDetector detector = {};
     Links links = {};
     Dialer dialer = {};
+    Placement placement{state.node, config.copies, state.layout};
+
+    /// See PersistedState::refusedUpTo(). A node that gets \a partition still needs its old
+    /// records.
+    [[nodiscard]] quint64 refusedUpTo(quint8 partition) const
+    {
+        return placement.ownRole(partition) >= Role::Outgoing ? state.refusedUpTo() : 0;
+    }
 };
 
 /// One technique of a node. It owns the state of that technique, and shares the context.

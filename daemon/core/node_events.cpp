@@ -42,6 +42,9 @@ void Node::Impl::finish()
 
 void Node::Impl::on(const Received &received)
 {
+    if (const auto *page = std::get_if<ListReply>(&received.message);
+        page && received.link == kOwnLink)
+        return m_requests.listedHere(*page, turn());
     const auto at = m_node.links.all().find(received.link);
     if (at == m_node.links.all().end())
         return; // This node has just closed it.
@@ -77,6 +80,7 @@ void Node::Impl::dispatch(Link &link, const Message &message)
             m_isViewDirty |= m_revocations.receive(link.id, told, turn());
         },
         [&](const RevokedTokensKept &kept) { m_revocations.receive(link.theirs->node, kept); },
+        [&](const Layout &layout) { adoptLayout(layout); },
 
         // Repair
         [&](const PushAck &ack) {
@@ -106,6 +110,14 @@ void Node::Impl::dispatch(Link &link, const Message &message)
     std::visit(table, message);
 }
 
+void Node::Impl::adoptLayout(const Layout &layout)
+{
+    const quint64 before = m_node.placement.hash();
+    m_isViewDirty |= m_mover.adopt(layout, turn());
+    if (m_node.placement.hash() != before)
+        m_requests.layoutChanged(turn());
+}
+
 void Node::Impl::on(const Tick &tick)
 {
     constexpr qint64 kViewPeriodMs = 1000;
@@ -120,6 +132,7 @@ void Node::Impl::on(const Tick &tick)
     closeIdle();
     proceedFounding();
     dialDue();
+    m_mover.tick(turn());
     sendHeartbeats();
     m_dissemination.tick(turn());
     m_requests.expire(turn());
@@ -128,10 +141,7 @@ void Node::Impl::on(const Tick &tick)
     m_revocations.tick(turn());
     for (auto at = m_waitingRoots.begin(); at != m_waitingRoots.end();)
         answerRoots((at++)->first);
-    if (const Departure::Step step = m_departure.tick(turn()); step == Departure::Step::Left)
-        becomeForgotten();
-    else if (step == Departure::Step::GaveUp)
-        setReadiness(Readiness::Ready, {});
+    proceedLeaving();
     beginSync();
     m_purger.raiseFloor(m_now);
     updateReadiness();
@@ -166,7 +176,8 @@ void Node::Impl::on(const Committed &committed)
     // Clients must not read what this node could not replace.
     m_isViewDirty |= committed.result != Committed::Result::Done;
     m_isViewDirty |= (m_node.problems & bitOf(ProblemKind::FileBroken)) != 0; // It may work again.
-    if (!m_requests.committed(committed, turn()) && m_sync.committed(committed, turn()))
+    if (!m_requests.committed(committed, turn()) && !m_mover.committed(committed, turn()) &&
+        m_sync.committed(committed, turn()))
         finishSync();
 }
 
@@ -179,6 +190,8 @@ void Node::Impl::on(const StateSaved &saved)
     if (!m_node.saver.answered(saved, turn()))
         return;
     m_isViewDirty |= (m_node.problems & bitOf(ProblemKind::FileBroken)) != 0;
+    if (m_node.saver.stored().clusterId == m_node.state.clusterId)
+        adoptLayout(m_node.saver.stored().layout); // This node may have written it.
     m_purger.saved(turn());
     m_requests.stateSaved(turn());
     m_isFounding = m_isFounding && m_node.saver.stored().clusterId != m_node.state.clusterId;

@@ -60,6 +60,12 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
         link.tableMismatches = 0;
 }
 
+PartitionSet Node::Impl::sharedWith(const Link &link) const
+{
+    return m_node.placement.partitionsOf(m_node.state.node, Role::Incoming) &
+           m_node.placement.partitionsOf(link.theirs->node, Role::Incoming);
+}
+
 /// Plans a comparison with a peer whose records have differed for several heartbeats. The node with
 /// the smaller id begins it; the other one only if that does not happen. If the cluster is written
 /// to all the time, there is one comparison with each monitored peer in each period.
@@ -71,7 +77,8 @@ void Node::Impl::compareTrees(Link &link, const Heartbeat &heartbeat)
     if (heartbeat.treeHash == 0 || !isFrequent)
         return;
     const bool areCaughtUp = heartbeat.caughtUp && m_node.readiness == Readiness::Ready;
-    if (!areCaughtUp || heartbeat.treeHash == treeHashOf(m_node.records.treeRoots())) {
+    if (!areCaughtUp ||
+        heartbeat.treeHash == treeHashOf(m_node.records.treeRoots(), sharedWith(link))) {
         link.treeMismatches = 0;
         return;
     }
@@ -103,9 +110,11 @@ void Node::Impl::sendHeartbeats()
     beat.memoryUsedPermille = m_node.ownMemory.usedPermille();
     beat.diskUsedPermille = m_node.disk.usedPermille();
     beat.mayLack = m_node.state.mayLack;
-    beat.treeHash = treeHashOf(m_node.records.treeRoots());
     beat.holdings = m_purger.holdings();
     beat.problems = m_node.problems;
+    beat.confirmed = m_mover.confirmed();
+    beat.isGivingAway = m_mover.isGivingAway();
+    const TreeRoots roots = m_node.records.treeRoots();
     while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
         link->isSeldom = !m_node.links.isMonitor(link->theirs->node);
         const qint64 intervalMs = link->isSeldom ? m_node.random.around(seldomMs) : kHeartbeatMs;
@@ -114,6 +123,7 @@ void Node::Impl::sendHeartbeats()
         beat.echoMs = link->peerSentMs;
         beat.echoHeldMs = m_now.monoMs - link->peerSentAtMs;
         beat.intervalMs = static_cast<quint32>(intervalMs);
+        beat.treeHash = treeHashOf(roots, sharedWith(*link));
         beat.isReceiverBehind = m_handoff.mayLackWrites(link->theirs->node);
         beat.replaceable = m_replacement.replaceableBy(link->theirs->node, m_now);
         send(link->id, beat);

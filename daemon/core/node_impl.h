@@ -8,6 +8,7 @@
 #include "daemon/core/membership/identity_guard.h"
 #include "daemon/core/membership/replacement.h"
 #include "daemon/core/membership/revocations.h"
+#include "daemon/core/placement/mover.h"
 #include "daemon/core/repair/catch_up.h"
 #include "daemon/core/repair/purger.h"
 #include "daemon/core/repair/sync_responder.h"
@@ -43,7 +44,9 @@ private:
     void send(LinkId link, Message message) { turn().send(link, std::move(message)); }
     [[nodiscard]] Turn turn()
     {
-        return {m_now, m_out, m_node.members.replicaCount(), m_clockCorrectionMs};
+        const int members = m_node.members.replicaCount();
+        const int copies = m_node.placement.hasLayout() ? m_node.placement.copies() : members;
+        return {m_now, m_out, std::min(members, copies), m_clockCorrectionMs};
     }
 
     // node_events.cpp
@@ -58,6 +61,7 @@ private:
         m_requests.handle(asked, turn());
     }
     void dispatch(Link &link, const Message &message);
+    void adoptLayout(const Layout &layout);
     void finish();
 
     // node_readiness.cpp
@@ -72,7 +76,10 @@ private:
     void on(Asked<OperatorRequest> &client);
     [[nodiscard]] OperatorOutcome forget(NodeId id);
     [[nodiscard]] OperatorOutcome forgetAllDown();
+    [[nodiscard]] QByteArray whyNotForget(NodeId id) const;
     void beginLeave(RequestId request);
+    [[nodiscard]] QByteArray whyNotLeave() const;
+    void proceedLeaving();
     void becomeForgotten();
 
     // node_links.cpp
@@ -118,6 +125,7 @@ private:
 
     // node_heartbeats.cpp
     void applyHeartbeat(Link &link, const Heartbeat &heartbeat);
+    [[nodiscard]] PartitionSet sharedWith(const Link &link) const;
     void compareTrees(Link &link, const Heartbeat &heartbeat);
     void sendHeartbeats();
     void tellProblems();
@@ -159,6 +167,7 @@ private:
     SyncResponder m_responder{m_node};
     ClientRequests m_requests{m_node, m_clusterMemory, m_handoff};
     Purger m_purger{m_node, m_requests, m_sync};
+    Mover m_mover{m_node, m_requests, m_sync};
     Departure m_departure{m_node, m_requests, m_sync};
     Health m_health{m_node, m_requests};
 

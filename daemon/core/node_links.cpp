@@ -83,6 +83,8 @@ Hello Node::Impl::makeHello(const Link &link) const
     hello.wantsToJoin = m_founding.hasOthers() && members <= 1;
     hello.programVersion = m_node.config.programVersion;
     hello.claim = m_identity.claim();
+    hello.memoryBytesMax = m_node.config.memoryBytesMax;
+    hello.zone = m_node.config.zone;
     hello.isYoung = m_now.monoMs < m_youngUntilMs;
     if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member)
         hello.wanted = link.dialled->id;
@@ -195,6 +197,7 @@ void Node::Impl::establish(Link &link)
 {
     const NodeId peer = link.theirs->node;
     m_node.links.establish(link, m_node.members.find(peer) == nullptr, m_now.monoMs);
+    m_mover.introduce(link.id, turn());
     m_catchUp.markBack(peer);
     m_founding.forgetForeign();
     learnHost();

@@ -4,28 +4,23 @@
 #include <algorithm>
 
 namespace dynakv::core {
+namespace {
+
+constexpr const char *kLeaving = "leaving: an operator asked this node to leave its cluster; it "
+                                 "hands over what it holds and takes no writes";
+
+} // namespace
 
 void Node::Impl::on(Asked<OperatorRequest> &client)
 {
     const auto answer = [&](OperatorOutcome outcome) {
         turn().answer<OperatorRequest>(client.request, std::move(outcome));
     };
-    const auto isHeard = [this](const auto &each) {
-        const auto &[id, member] = each;
-        return isReplica(member) &&
-               (id == m_node.state.node ||
-                (m_node.links.isLinked(id) && m_node.detector.isOnTime(id, m_now.monoMs)));
-    };
     switch (client.what.kind) {
     case OperatorRequest::Kind::Forget:
-        if (const auto reached = std::ranges::count_if(m_node.members.all(), isHeard);
-            reached < majorityOf(turn().replicas) && !client.what.isForced) {
-            return answer({OperatorOutcome::Status::Conflict,
-                           "this node reaches only " + QByteArray::number(reached) + " of " +
-                               QByteArray::number(turn().replicas) +
-                               " members. The others may still serve, and would stop for ever. Ask "
-                               "one of them. If they are lost, use `dynakv forget --force`"});
-        }
+        if (const QByteArray why = whyNotForget(client.what.member);
+            !why.isEmpty() && !client.what.isForced)
+            return answer({OperatorOutcome::Status::Conflict, why});
         return answer(client.what.member == 0 ? forgetAllDown() : forget(client.what.member));
     case OperatorRequest::Kind::Repair:
         for (const auto &[peer, link] : m_node.links.byPeer())
@@ -36,7 +31,42 @@ void Node::Impl::on(Asked<OperatorRequest> &client)
         return m_revocations.revoke(client, turn());
     case OperatorRequest::Kind::Leave:
         return beginLeave(client.request);
+    case OperatorRequest::Kind::Copies:
+        m_isViewDirty = true;
+        return answer(m_mover.setCopies(client.what.copies, turn()));
     }
+}
+
+/// Returns why an operator has to insist on forgetting \a id, or all members that are down if that
+/// is 0. Empty: there is no reason.
+QByteArray Node::Impl::whyNotForget(NodeId id) const
+{
+    const auto isHeard = [this](const auto &each) {
+        return isReplica(each.second) && (each.first == m_node.state.node ||
+                                          (m_node.links.isLinked(each.first) &&
+                                           m_node.detector.isOnTime(each.first, m_now.monoMs)));
+    };
+    const int members = m_node.members.replicaCount();
+    if (const auto reached = std::ranges::count_if(m_node.members.all(), isHeard);
+        reached < majorityOf(members)) {
+        return "this node reaches only " + QByteArray::number(reached) + " of " +
+               QByteArray::number(members) +
+               " members. The others may still serve, and would stop for ever. Ask one of them. If "
+               "they are lost, use `dynakv forget --force`";
+    }
+    PartitionSet kept;
+    for (const auto &[each, member] : m_node.members.all()) {
+        const bool goes = id == 0
+                              ? each != m_node.state.node && isGone(m_node, member, m_now.monoMs)
+                              : each == id;
+        if (!goes && member.state != MemberState::Left)
+            kept |= m_node.placement.partitionsOf(each, Role::Incoming);
+    }
+    if (kept.all())
+        return {};
+    return "that would lose the last copy of " + QByteArray::number((~kept).count()) +
+           " of 256 partitions. Start a member that is down. If they are lost, use `dynakv forget "
+           "--force`, and import a backup";
 }
 
 /// Removes a member that is down for ever. A member that runs would go on answering clients,
@@ -94,25 +124,57 @@ OperatorOutcome Node::Impl::forgetAllDown()
 
 void Node::Impl::beginLeave(RequestId request)
 {
-    using Status = OperatorOutcome::Status;
-    const auto refuse = [&](const QByteArray &why) {
-        m_out.push_back(Answered<OperatorRequest>{request, {Status::Conflict, why}});
-    };
-    if (m_departure.isRunning())
-        return refuse("this node is leaving already");
-    if (m_node.readiness != Readiness::Ready)
-        return refuse("a node that is not ready has nothing to hand over: " + m_node.detail);
-    if (m_node.members.memberCount() <= 1)
-        return refuse("this node is the only member: nobody could take its data over; stop it");
-    const int replicas = m_node.members.replicaCount();
-    const int reached = m_requests.reachableMembers(m_now.monoMs);
-    if (reached >= majorityOf(replicas) && reached - 1 < majorityOf(replicas - 1))
-        return refuse("without this node, the members that are up would be no majority: start the "
-                      "members that are down, or forget them");
+    if (m_departure.attach(request, m_now.monoMs))
+        return;
+    if (const QByteArray why = whyNotLeave(); !why.isEmpty())
+        return turn().answer<OperatorRequest>(request, {OperatorOutcome::Status::Conflict, why});
     m_departure.begin(request, m_now.monoMs);
     info("leaving the cluster: it hands over what it holds");
-    setReadiness(Readiness::Leaving, "leaving: an operator asked this node to leave its cluster; "
-                                     "it hands over what it holds and takes no writes");
+    if (m_departure.isHandingOver())
+        setReadiness(Readiness::Leaving, kLeaving);
+    else
+        m_mover.setGivingAway(true, m_now.monoMs);
+}
+
+QByteArray Node::Impl::whyNotLeave() const
+{
+    if (m_departure.isRunning())
+        return "this node is leaving already";
+    if (m_node.readiness != Readiness::Ready)
+        return "a node that is not ready has nothing to hand over: " + m_node.detail;
+    const auto stays = [](const auto &each) { return !each.second->last.isGivingAway; };
+    if (m_node.members.memberCount() <= 1)
+        return "this node is the only member: nobody could take its data over; stop it";
+    const int replicas = m_node.members.replicaCount();
+    const int reached = m_requests.reachableMembers(m_now.monoMs);
+    if (!m_node.placement.hasLayout()) {
+        if (reached >= majorityOf(replicas) && reached - 1 < majorityOf(replicas - 1))
+            return "without this node, the members that are up would be no majority: start the "
+                   "members that are down, or forget them";
+    } else if (reached < replicas) {
+        return "partitions move only while all members are up: start the members that are down, "
+               "or forget them";
+    } else if (std::ranges::none_of(m_node.links.byPeer(), stays)) {
+        return "all other members are leaving: nobody could take its data over";
+    } else if (!m_mover.fits(m_node.placement.copies(), m_node.state.node)) {
+        return "the other members have too little memory for its data: add a machine first";
+    }
+    return {};
+}
+
+void Node::Impl::proceedLeaving()
+{
+    switch (m_departure.tick(m_mover.isGivingAway() && m_mover.isEmpty(), turn())) {
+    case Departure::Step::None:
+        break;
+    case Departure::Step::Emptied:
+        return setReadiness(Readiness::Leaving, kLeaving);
+    case Departure::Step::Left:
+        return becomeForgotten();
+    case Departure::Step::GaveUp:
+        m_mover.setGivingAway(false, m_now.monoMs);
+        return setReadiness(Readiness::Ready, {});
+    }
 }
 
 /// The cluster goes on without this node. It must not answer for the cluster any more, neither now

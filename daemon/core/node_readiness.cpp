@@ -36,8 +36,8 @@ void Node::Impl::updateReadiness()
     if (m_isLost)
         return setReadiness(Readiness::CatchingUp, kLostToOtherCluster);
     const bool isDuplicate = m_identity.isDuplicate(m_node.members.memberCount(), m_now.monoMs);
-    const bool isBegun =
-        m_departure.isRunning() || (m_node.readiness == Readiness::Ready && m_node.state.isSound());
+    const bool isBegun = m_departure.isHandingOver() ||
+                         (m_node.readiness == Readiness::Ready && m_node.state.isSound());
     if (isBegun && !isDuplicate)
         return;
     if (m_node.saver.storedRevision() == 0) {

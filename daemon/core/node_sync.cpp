@@ -81,7 +81,7 @@ void Node::Impl::finishSync()
     if (session.state() != SyncSession::State::Failed && session.theirs().caughtUp && isWhole)
         m_departure.comparedWith(peer);
     if (session.state() == SyncSession::State::Full) {
-        // If all members restart while they are full, they must serve, or nobody could delete keys.
+        // A full node must serve after a restart, so that clients can delete keys.
         if (m_node.state.isSound() && !session.theirs().caughtUp)
             m_catchUp.compared(peer, false);
         return scheduleSync(peer, AntiEntropy::kPeriodMs); // Room does not appear at once.
@@ -106,8 +106,9 @@ void Node::Impl::finishSync()
         scheduleSync(peer, AntiEntropy::kPeriodMs);
     }
     m_catchUp.compared(peer, session.theirs().caughtUp && !isRejected);
+    m_mover.compared(peer, result->beganId, isWhole && session.theirs().caughtUp, turn());
     updateReadiness();
-    m_isSyncUrgent = m_node.readiness != Readiness::Ready;
+    m_isSyncUrgent = m_node.readiness != Readiness::Ready || m_mover.isComparing();
 }
 
 /// A peer begins a comparison. First it gets the writes that it missed, as far as this node knows

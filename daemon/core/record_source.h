@@ -15,12 +15,12 @@ using TreeRoots = std::array<quint64, kPartitionCount>;
 using TreeLeaves = std::array<quint64, kLeafCount>;
 using LeafSet = std::bitset<kLeafCount>;
 
-/// Returns one hash for a whole table. Equal tables have equal hashes. Never 0.
-inline quint64 treeHashOf(const TreeRoots &roots)
+/// Returns one hash for \a partitions of a table. Equal records give equal hashes. Never 0.
+inline quint64 treeHashOf(const TreeRoots &roots, const PartitionSet &partitions = ~PartitionSet())
 {
     quint64 hash = 0;
-    for (const quint64 root : roots)
-        hash ^= root;
+    for (std::size_t i = 0; i < roots.size(); ++i)
+        hash ^= partitions[i] ? roots[i] : 0;
     return hash | 1;
 }
 

@@ -113,7 +113,7 @@ struct WriteOutcome
     Durability durability = Durability::Sync;
     int acked = 0;
     int required = 1;
-    int replicas = 1; ///< N, see MemberTable::replicaCount().
+    int replicas = 1; ///< N, see Placement::replicasOf().
     QByteArray detail = {};
     std::optional<Version> tag = {}; ///< If set, clients get it instead of `version`, see tagOf().
     bool operator==(const WriteOutcome &) const = default;
@@ -179,7 +179,7 @@ struct ReadOutcome
     std::optional<Record> record = {}; ///< It can be a tombstone or expired.
     int acked = 0;
     int required = 1;
-    int replicas = 1; ///< N, see MemberTable::replicaCount().
+    int replicas = 1; ///< N, see Placement::replicasOf().
     QByteArray detail = {};
     /// Whether no later strong request can find an older record. A value that is settled counts as
     /// live, even if its expiry time passes before the client has it.
@@ -197,7 +197,8 @@ struct ReadGroup
     int timeoutMs = 3000;
 };
 
-/// A page of keys that another member has to list, because this node is not caught up.
+/// A page of keys that other members have to list, because this node is not caught up or has only
+/// some partitions.
 struct ListingRequest
 {
     using Outcome = struct ListingOutcome;
@@ -223,11 +224,13 @@ struct OperatorRequest
         Repair, ///< Compares the records with those of every linked member now.
         Leave,  ///< This node hands over its data and leaves for ever.
         Revoke, ///< All members refuse `token` from now on, see Revocations.
+        Copies, ///< The cluster keeps `copies` copies of each key from now on.
     };
     Kind kind = Kind::Repair;
     NodeId member = 0;
     RevokedToken token = {};
-    bool isForced = false; ///< Forget: also if this node reaches no majority.
+    bool isForced = false; ///< Forget: also if this node reaches no majority, or keys are lost.
+    int copies = 0;        ///< From kCopiesMin to limits::kMembersMax.
     bool operator==(const OperatorRequest &) const = default;
 };
 
@@ -237,7 +240,7 @@ struct OperatorOutcome
     Status status = Status::Done;
     QByteArray detail = {}; ///< Why it failed, or what it means, for the operator.
     /// Repair: members that are compared. Leave: members that have all the data. Revoke: members
-    /// that refuse the token.
+    /// that refuse the token. Copies: members that will have each key.
     int members = 0;
     std::vector<QByteArray> notReached = {}; ///< Revoke: the API addresses of the others.
     /// Forget: when this node last heard the member, Unix ms. Nothing if not since its own start.

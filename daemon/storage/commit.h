@@ -49,6 +49,9 @@ struct CommitRequest
     /// Whether its values may use a part of the disk reserve, see DiskReserve. If they do not fit,
     /// the request fails with NoSpace, but its tombstones are still stored.
     bool mayUseReserve = true;
+    /// A partition whose records are all removed, from the table and for every later start. Such a
+    /// request has no records.
+    std::optional<quint8> dropped = {};
 };
 
 struct CommitResult

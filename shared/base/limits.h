@@ -20,6 +20,7 @@ inline constexpr qsizetype kBatchBytesMax = qsizetype{16} << 20;
 inline constexpr qint64 kTtlMsMin = 1000;
 inline constexpr qint64 kTtlMsMax = qint64{10} * 365 * 86'400 * 1000;
 inline constexpr int kMembersMax = 1024;
+inline constexpr int kZoneBytesMax = 64;
 inline constexpr int kRequestTimeoutMsDefault = 3000;
 inline constexpr int kRequestTimeoutMsMax = 60'000;
 inline constexpr int kConnectionsDefault = 1024;

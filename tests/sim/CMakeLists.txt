@@ -11,17 +11,18 @@ dynakv_tests(sim_tests
         tst_cluster_sim tst_common_list tst_conditional_writes tst_copies tst_false_downs
         tst_fenced_reads tst_forget tst_founding tst_full_members tst_joining_node tst_large_cluster
         tst_later_writes tst_leave tst_linearizable tst_lone_accuser tst_missed_writes tst_monitors
-        tst_names tst_new_addresses tst_purge tst_purge_faults tst_quorum_reads tst_random_faults tst_repair
+        tst_moves tst_names tst_new_addresses tst_partitions
+        tst_purge tst_purge_faults tst_quorum_reads tst_random_faults tst_repair
         tst_replaced_nodes tst_returns tst_revocations tst_slow_members tst_stand_ins tst_truncated_files
     LINK dynakv_sim
     LABELS sim
     TIMEOUT 600)
 # These take longest. ctest starts them after the tests that mostly wait, but before the short ones.
-set_tests_properties(tst_false_downs tst_large_cluster tst_lone_accuser tst_purge_faults tst_random_faults
+set_tests_properties(tst_false_downs tst_large_cluster tst_lone_accuser tst_moves tst_purge_faults tst_random_faults
     PROPERTIES COST 500)
 if(DYNAKV_SANITIZE)
     set_property(TEST tst_linearizable APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_false_downs APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_NODES=25)
     set_property(TEST tst_random_faults APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
-    set_property(TEST tst_names tst_purge_faults APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=10)
+    set_property(TEST tst_moves tst_names tst_purge_faults APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=10)
 endif()

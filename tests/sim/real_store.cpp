@@ -97,9 +97,9 @@ bool RealStore::commit(storage::CommitRequest request)
     return results.front().status == storage::CommitResult::Status::Done;
 }
 
-bool RealStore::commit(const std::vector<core::Record> &records)
+bool RealStore::commit(const std::vector<core::Record> &records, std::optional<quint8> dropped)
 {
-    return commit(storage::CommitRequest{records, {}, {}});
+    return commit(storage::CommitRequest{.records = records, .dropped = dropped});
 }
 
 bool RealStore::save(const core::PersistedState &state)

@@ -24,7 +24,8 @@ public:
     [[nodiscard]] core::PersistedState state() const override;
     [[nodiscard]] const core::RecordSource &source() const override;
     [[nodiscard]] Records all() const override;
-    bool commit(const std::vector<core::Record> &records) override;
+    bool commit(const std::vector<core::Record> &records,
+                std::optional<quint8> dropped = {}) override;
     bool save(const core::PersistedState &state) override;
     void setTreeKey(quint64 clusterId) override;
     void purge(const core::PurgeBound &bound) override;

@@ -17,6 +17,12 @@ void SimCluster::checkRepair(Machine &machine)
             std::find(alive.begin(), alive.end(), index) == alive.end())
             continue;
         for (const auto &[key, record] : records.all()) {
+            const core::Groups &groups = machine.disk.layout.groups;
+            if (!groups.isEmpty() &&
+                std::min(groups[core::slotOf(key).partition].roleOf(machine.disk.node),
+                         groups[core::slotOf(key).partition].roleOf(m_nodes[at(index)].disk.node)) <
+                    core::Role::Reader)
+                continue;
             const auto held = machine.records->find(key);
             const core::PurgeBound bound{m_nodes[at(index)].disk.watermark,
                                          timeAt(m_nodes[at(index)]).wallMs};
@@ -26,6 +32,33 @@ void SimCluster::checkRepair(Machine &machine)
                 m_violation = "a node was ready before it was repaired: it lacks " + key;
         }
     }
+}
+
+bool SimCluster::partitionsAgree(const core::Layout &layout) const
+{
+    if (std::ranges::any_of(layout.groups, &core::Group::isMoving))
+        return false;
+    std::vector<std::vector<quint64>> roots(core::kPartitionCount);
+    for (const Machine &machine : m_nodes) {
+        if (!machine.node)
+            continue;
+        if (machine.disk.layout != layout)
+            return false;
+        const core::TreeRoots own = machine.records->treeRoots();
+        for (int i = 0; i < core::kPartitionCount; ++i) {
+            if (layout.groups[i].isVoter(machine.disk.node))
+                roots[at(i)].push_back(own[at(i)]);
+            else if (own[at(i)] != 0)
+                return false;
+        }
+    }
+    for (int i = 0; i < core::kPartitionCount; ++i) {
+        const std::vector<quint64> &held = roots[at(i)];
+        if (held.empty() ||
+            std::ranges::count(held, held[0]) != std::ssize(layout.groups[i].voters))
+            return false;
+    }
+    return true;
 }
 
 std::map<QByteArray, const WriteResult *> SimCluster::newestWrites() const

@@ -2,6 +2,7 @@
 #include "tests/sim/sim_cluster.h"
 
 #include "daemon/core/key_hash.h"
+#include "daemon/core/placement/planner.h"
 
 #include <algorithm>
 
@@ -30,6 +31,7 @@ int SimCluster::addNode(const std::vector<int> &join, bool isWildcard)
     machine.config.cluster = {machine.config.api.host, 16660};
     machine.config.purgeDelayMs = m_purgeDelayMs;
     machine.config.promiseMs = m_promiseMs;
+    machine.config.copies = m_copies;
     m_indexByHost[host] = index;
     m_nodes.push_back(std::move(machine));
     setJoin(index, join);
@@ -133,6 +135,17 @@ bool SimCluster::formFromDisks(int nodes)
     state.generation = 1;
     state.clusterId = m_random.next() | 1;
     state.caughtUpOnce = true;
+    if (nodes > m_copies) {
+        core::Offers offers;
+        for (const core::MemberRecord &member : state.members)
+            offers[member.id] = {};
+        state.layout = {1, 0, state.members.front().id, core::Groups(core::kPartitionCount)};
+        for (core::Groups before; before != state.layout.groups;) {
+            before = state.layout.groups;
+            core::advanceMoves(state.layout.groups, offers);
+            core::planMoves(state.layout.groups, offers, m_copies);
+        }
+    }
     for (Machine &machine : m_nodes) {
         state.node = machine.disk.node;
         writeDisk(machine, state);
@@ -394,10 +407,15 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
             m_listingResults[listing->request] = {true, std::move(listing->outcome)};
         } else if (auto *asked = std::get_if<core::AnswerListing>(&effect)) {
             asked->request.query.wallMs = timeAt(machine).wallMs;
-            transmit(machine, asked->link,
-                     core::ListReply{
-                         asked->request.id, true,
-                         machine.records->list(asked->request.query, asked->request.hasValues)});
+            const core::ListReply page{
+                asked->request.id, true,
+                machine.records->list(asked->request.query, asked->request.hasValues)};
+            if (asked->link != core::kOwnLink)
+                transmit(machine, asked->link, page);
+            else
+                schedule(1, [this, node = machine.index, boot = machine.boot, page] {
+                    deliver(node, boot, core::Received{core::kOwnLink, page});
+                });
         } else if (auto *changed = std::get_if<core::ClusterIdChanged>(&effect)) {
             machine.records->setTreeKey(changed->clusterId);
             if (machine.store)
@@ -436,6 +454,8 @@ bool SimCluster::recordsAgree() const
     for (const Machine &machine : m_nodes) {
         if (!machine.node)
             continue;
+        if (!machine.disk.layout.groups.isEmpty())
+            return partitionsAgree(machine.disk.layout);
         if (first == nullptr)
             first = machine.records.get();
         else if (first->all() != machine.records->all())

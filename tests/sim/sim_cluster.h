@@ -65,7 +65,8 @@ struct ListingResult
 class SimCluster
 {
 public:
-    using DiskWrite = std::variant<core::PersistedState, std::vector<core::Record>>;
+    /// A state, records, or the number of a partition that is dropped.
+    using DiskWrite = std::variant<core::PersistedState, std::vector<core::Record>, quint8>;
     /// The content of a disk at one moment.
     struct DiskSnapshot
     {
@@ -120,6 +121,7 @@ public:
     void checkStores();
     /// Takes effect at the next start().
     void setMemoryMax(int node, qint64 bytes) { m_nodes[at(node)].config.memoryBytesMax = bytes; }
+    void setZone(int node, const QByteArray &zone) { m_nodes[at(node)].config.zone = zone; }
     void setJoin(int node, const std::vector<int> &join);
     /// Does the same with the names of the machines.
     void setJoinNames(int node, const std::vector<int> &join);
@@ -237,7 +239,8 @@ public:
     [[nodiscard]] bool membershipsAgree() const;
     /// Returns whether they are ready and see each other.
     [[nodiscard]] bool isFormed() const { return allReady() && membershipsAgree(); }
-    /// Returns whether they hold the same records.
+    /// Returns whether they hold the same records. With a layout: whether nothing moves, and each
+    /// record is on exactly the voters of its partition.
     [[nodiscard]] bool recordsAgree() const;
     /// Returns whether they are ready, see each other and hold the same records.
     [[nodiscard]] bool isConverged() const { return isFormed() && recordsAgree(); }
@@ -257,6 +260,8 @@ public:
     [[nodiscard]] int falseDowns() const { return m_falseDowns; }
     /// Applies to nodes that are added afterwards.
     void setPurgeDelay(qint64 ms) { m_purgeDelayMs = ms; }
+    /// Without this, every member has every key.
+    void setCopies(int copies) { m_copies = copies; }
     void setPromiseMs(qint64 ms) { m_promiseMs = ms; }
     void watchDowns() { m_watchesDowns = true; }
     /// Returns how many messages of type \a T were sent since the last resetSent().
@@ -340,6 +345,7 @@ private:
     void applyEffects(Machine &machine, core::Effects effects);
     void answered(const core::Answered<core::WriteRequest> &reply);
     void countFalseDowns(const Machine &machine);
+    [[nodiscard]] bool partitionsAgree(const core::Layout &layout) const;
     void checkRepair(Machine &machine);
     void dial(Machine &machine, const core::Dial &dial);
     void connect(int from, int to, const QByteArray &farHost, core::LinkOpened opened);
@@ -355,6 +361,7 @@ private:
     void dropInFlight(size_t wire, int end);
     void append(Machine &machine, core::Append append);
     void apply(Machine &machine, const core::Record &record);
+    void drop(Machine &machine, quint8 partition);
     void writeDisk(Machine &machine, DiskWrite write) const;
     /// Adds a write to the queue of the disk. Returns the time until it is stored.
     qint64 queueWrite(Machine &machine);
@@ -377,6 +384,7 @@ private:
     Codec m_codec = {};
     Delay m_delay = {};
     qint64 m_promiseMs = core::NodeConfig().promiseMs;
+    int m_copies = base::limits::kMembersMax;
     int m_overflows = 0;
     bool m_keepsJournals = true;
     std::vector<WriteResult> m_writeResults;

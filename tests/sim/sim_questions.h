@@ -6,6 +6,7 @@
 #include <QDebug>
 
 #include <algorithm>
+#include <numeric>
 #include <optional>
 #include <vector>
 
@@ -142,6 +143,37 @@ inline bool becomesReady(SimCluster &cluster, int node, qint64 maxMs = 20'000)
 inline bool converges(SimCluster &cluster, qint64 maxMs = 30'000)
 {
     return cluster.runUntil(maxMs, [&] { return cluster.isConverged(); });
+}
+
+/// Returns whether all running nodes are ready, each key is on exactly \a copies of them, and no
+/// node has over \a spread places more than another.
+inline bool isBalanced(const SimCluster &cluster, int copies = 3, int spread = 1)
+{
+    std::vector<int> places;
+    for (int node = 0; node < cluster.count(); ++node) {
+        if (!cluster.isRunning(node))
+            continue;
+        const core::Groups &groups = cluster.diskState(node).layout.groups;
+        const auto isOwn = [&](const core::Group &group) {
+            return group.isVoter(cluster.idOf(node));
+        };
+        places.push_back(groups.isEmpty() ? core::kPartitionCount
+                                          : static_cast<int>(std::ranges::count_if(groups, isOwn)));
+    }
+    const auto [least, most] = std::ranges::minmax(places);
+    return std::reduce(places.begin(), places.end()) ==
+               core::kPartitionCount * std::min(copies, static_cast<int>(places.size())) &&
+           most - least <= spread && cluster.isConverged();
+}
+
+inline bool becomesBalanced(SimCluster &cluster, qint64 maxMs = 30'000, int copies = 3)
+{
+    return cluster.runUntil(maxMs, [&] { return isBalanced(cluster, copies); });
+}
+
+inline core::OperatorRequest settingCopies(int copies)
+{
+    return {.kind = core::OperatorRequest::Kind::Copies, .copies = copies};
 }
 
 /// Returns whether all running nodes see all stopped ones as down.

@@ -37,6 +37,10 @@ void SimCluster::writeDisk(Machine &machine, DiskWrite write) const
 {
     if (auto *state = std::get_if<core::PersistedState>(&write)) {
         m_keepsJournals ? machine.disk = *state : machine.disk = std::move(*state);
+    } else if (const auto *dropped = std::get_if<quint8>(&write)) {
+        std::erase_if(machine.diskRecords, [dropped](const auto &each) {
+            return core::slotOf(each.first).partition == *dropped;
+        });
     } else {
         for (const core::Record &record : std::get<std::vector<core::Record>>(write)) {
             const auto [held, isNew] = machine.diskRecords.try_emplace(record.key, record);
@@ -172,16 +176,25 @@ void SimCluster::append(Machine &machine, core::Append append)
             return; // It crashed before the sync.
         if (on.store)
             on.unfinished.pop_front();
-        if (on.isDiskFull || (on.store && !on.store->commit(append.records))) {
+        if (on.isDiskFull || (on.store && !on.store->commit(append.records, append.dropped))) {
             deliver(node, boot, core::Committed{append.ticket, core::Committed::Result::NoSpace});
             return;
         }
         for (const core::Record &record : append.records)
             apply(on, record);
-        writeDisk(on, append.records);
+        append.dropped ? drop(on, *append.dropped) : writeDisk(on, append.records);
         deliver(node, boot,
                 core::Committed{append.ticket, core::Committed::Result::Done,
                                 append.durability.value_or(on.config.durability)});
+    });
+}
+
+void SimCluster::drop(Machine &machine, quint8 partition)
+{
+    machine.records->drop(partition);
+    writeDisk(machine, partition);
+    std::erase_if(machine.newestStamps, [partition](const auto &each) {
+        return core::slotOf(each.first).partition == partition;
     });
 }
 

@@ -76,9 +76,10 @@ using Counts = std::map<QByteArray, int>;
 class Run
 {
 public:
-    Run(quint64 seed, bool hasFaults, Counts &counts)
+    Run(quint64 seed, bool hasFaults, bool hasMoves, Counts &counts)
         : m_cluster(seed)
         , m_hasFaults(hasFaults)
+        , m_hasMoves(hasMoves)
         , m_counts(counts)
     {
         if (seed % 8 == 0)
@@ -94,7 +95,9 @@ public:
             m_cluster.setPromiseMs(oneOf({0, 60'000}));
             m_cluster.setPurgeDelay(oneOf({1000, 300'000}));
         }
-        if (!m_cluster.form(oneOf({3, 3, 3, 5, 5, 4, 1})))
+        if (m_hasMoves)
+            m_cluster.setCopies(3);
+        if (!m_cluster.form(m_hasMoves ? oneOf({4, 5, 6}) : oneOf({3, 3, 3, 5, 5, 4, 1})))
             return "the cluster did not form";
         if (!m_hasFaults)
             m_cluster.run(1000); // New members are asked only after their first heartbeat.
@@ -103,7 +106,7 @@ public:
             m_cluster.setWallOffset(node, random(skewMs));
         if (m_hasFaults)
             disturbMessages();
-        const int thinkMs = oneOf({2, 20, 300});
+        const int thinkMs = m_hasMoves ? oneOf({100, 300, 1000}) : oneOf({2, 20, 300});
         const int faultMs = oneOf({100, 1000, 4000});
         for (bool isOver = false; !isOver; m_cluster.run(1)) {
             isOver = true;
@@ -117,6 +120,8 @@ public:
             }
             if (m_hasFaults && random(faultMs) == 0)
                 injectFault();
+            if (m_hasMoves && random(1500) == 0)
+                beginMoves();
         }
         m_cluster.setDelay({});
         heal();
@@ -124,6 +129,9 @@ public:
             return "the members did not become equal";
         for (int node = 0; node < m_cluster.count(); ++node)
             m_cluster.runUntil(60'000, [&] { return m_cluster.isLinkedWithAll(node); });
+        if (m_hasMoves && !becomesBalanced(m_cluster, 120'000, m_cluster.view(0).placement.copies))
+            return "the moves did not end";
+        m_counts["layouts"] += static_cast<int>(m_cluster.view(0).placement.step);
         m_cluster.run(1000);
         for (Key &key : m_keys)
             finish(key);
@@ -305,6 +313,15 @@ private:
         }
     }
 
+    void beginMoves()
+    {
+        const int node = random(m_cluster.count());
+        if (m_cluster.count() < 8 && random(4) == 0)
+            m_cluster.start(m_cluster.addNode({node}));
+        else if (m_cluster.isRunning(node))
+            m_cluster.beginOperation(node, settingCopies(oneOf({2, 3, 3, 4, 5})));
+    }
+
     void heal()
     {
         m_cluster.healAll();
@@ -313,6 +330,7 @@ private:
 
     SimCluster m_cluster;
     bool m_hasFaults;
+    bool m_hasMoves;
     Counts &m_counts;
     std::array<Key, 4> m_keys{
         {{"blind", 4}, {"mixed", 1}, {"mixed with ttl", 2, true}, {"lock", 0, true}}};
@@ -363,9 +381,10 @@ private Q_SLOTS:
     void readsOfNewMembersWriteNothing();
     void healthyClusterDecidesEverything();
     void strongRequestsHaveOneOrder();
+    void strongRequestsHaveOneOrderDuringMoves();
 
 private:
-    void runSeeds(int seeds, bool hasFaults);
+    void runSeeds(int seeds, bool hasFaults, bool hasMoves = false);
     Counts m_counts;
 };
 
@@ -504,12 +523,13 @@ void TestLinearizable::readsOfNewMembersWriteNothing()
     QCOMPARE(valueOn(cluster, 1, "k"), "(deleted)");
 }
 
-void TestLinearizable::runSeeds(int seeds, bool hasFaults)
+void TestLinearizable::runSeeds(int seeds, bool hasFaults, bool hasMoves)
 {
     m_counts.clear();
     const int first = environmentOr("DYNAKV_SIM_FIRST", 1);
     for (int seed = first; seed < first + seeds; ++seed) {
-        const QByteArray wrong = Run(static_cast<quint64>(seed), hasFaults, m_counts).check();
+        const QByteArray wrong =
+            Run(static_cast<quint64>(seed), hasFaults, hasMoves, m_counts).check();
         QVERIFY2(wrong.isEmpty(), (wrong + ", seed " + QByteArray::number(seed)).constData());
     }
     for (const auto &[what, count] : m_counts)
@@ -530,6 +550,13 @@ void TestLinearizable::strongRequestsHaveOneOrder()
 {
     runSeeds(2 * environmentOr("DYNAKV_SIM_SEEDS", 50), true);
     QVERIFY(m_counts["lock too_few_replicas"] > 0 && m_counts["no answer"] > 0);
+}
+
+void TestLinearizable::strongRequestsHaveOneOrderDuringMoves()
+{
+    const int seeds = environmentOr("DYNAKV_SIM_SEEDS", 30);
+    runSeeds(seeds, true, true);
+    QVERIFY(m_counts["layouts"] > 3 * seeds);
 }
 
 QTEST_APPLESS_MAIN(TestLinearizable)

@@ -2,6 +2,7 @@
 #include "tests/support/map_records.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::testing {
 
@@ -49,6 +50,12 @@ void MapRecords::purge(const core::PurgeBound &bound)
     });
 }
 
+void MapRecords::drop(quint8 partition)
+{
+    for (const QByteArray &key : std::exchange(m_keys[partition], {}))
+        count(m_records.extract(key).mapped(), -1);
+}
+
 quint64 MapRecords::newestClock() const
 {
     return m_clocks.empty() ? 0 : *m_clocks.rbegin();
@@ -90,7 +97,8 @@ core::ListedPage MapRecords::list(const core::ListQuery &query, bool hasValues) 
         const bool isPast = (!query.from.isEmpty() && isBefore(key, query.from)) ||
                             (query.after && !isBefore(*query.after, key)) ||
                             (!groupBehind.isEmpty() && groupOf(key) == groupBehind);
-        if (record.isLive(query.wallMs) && key.startsWith(query.prefix) && !isPast)
+        if (record.isLive(query.wallMs) && key.startsWith(query.prefix) && !isPast &&
+            query.partitions[core::slotOf(key).partition])
             shown.push_back(&record);
     }
     if (!isUpwards)

@@ -25,6 +25,7 @@ public:
     bool apply(const core::Record &record);
     /// Does the same as store::Table::purge(), but in one step.
     void purge(const core::PurgeBound &bound);
+    void drop(quint8 partition);
     void setTreeKey(quint64 clusterId)
     {
         m_clusterId = clusterId;

@@ -2,6 +2,7 @@
 #include "daemon/core/membership/departure.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::core {
 
@@ -14,11 +15,34 @@ constexpr qint64 kLeaveMsMax = 60'000;
 
 } // namespace
 
-Departure::Step Departure::tick(const Turn &turn)
+bool Departure::attach(RequestId request, qint64 nowMs)
+{
+    if (!m_leave || m_leave->request)
+        return false;
+    m_leave->request = request;
+    m_leave->startMs = nowMs;
+    return true;
+}
+
+Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
 {
     if (!m_leave)
         return Step::None;
     const qint64 tookMs = turn.now.monoMs - m_leave->startMs;
+    if (m_leave->hasPlaces && isEmpty) {
+        m_leave = Leave{m_leave->request, turn.now.monoMs};
+        return Step::Emptied;
+    }
+    if (m_leave->hasPlaces) {
+        if (m_leave->request && tookMs >= kLeaveMsMax - kLeavePatienceMs) {
+            turn.answer<OperatorRequest>(
+                *std::exchange(m_leave->request, {}),
+                {OperatorOutcome::Status::NotInTime,
+                 "its partitions are still moving, and it leaves when they are gone. Repeat the "
+                 "request to wait for that. To keep the node, restart it"});
+        }
+        return Step::None;
+    }
     if (tookMs >= kLeaveMsMax) {
         end({OperatorOutcome::Status::NotInTime,
              "no member that is caught up could take over in time what this node holds; it stays"},
@@ -67,7 +91,8 @@ void Departure::comparedWith(NodeId peer)
 
 void Departure::end(OperatorOutcome outcome, const Turn &turn)
 {
-    turn.answer<OperatorRequest>(m_leave->request, std::move(outcome));
+    if (m_leave->request)
+        turn.answer<OperatorRequest>(*m_leave->request, std::move(outcome));
     m_leave.reset();
 }
 

@@ -11,6 +11,8 @@ namespace dynakv::core {
 
 /// Hands this node's data over when an operator asks it to leave. The node takes no writes, and
 /// compares its table with the members that stay. It never comes back under its id.
+///
+/// With a layout, the node first goes on serving until the Mover has given all its places away.
 class Departure : Observer
 {
 public:
@@ -22,23 +24,31 @@ public:
     }
 
     [[nodiscard]] bool isRunning() const { return m_leave.has_value(); }
-    /// Begins to leave. \a request is answered at the end.
-    void begin(RequestId request, qint64 nowMs) { m_leave = Leave{request, nowMs, false, {}}; }
+    /// Whether it leaves and no longer waits for the Mover.
+    [[nodiscard]] bool isHandingOver() const { return m_leave && !m_leave->hasPlaces; }
+    /// Begins to leave. \a request is answered at the end, or after a minute if places still move.
+    void begin(RequestId request, qint64 nowMs)
+    {
+        m_leave = Leave{request, nowMs, m_node.placement.hasLayout()};
+    }
+    /// Lets \a request wait for the end, if the earlier one has been answered. Returns true then.
+    bool attach(RequestId request, qint64 nowMs);
     /// Notes that \a peer, which is caught up, has taken all records in a comparison.
     void comparedWith(NodeId peer);
-    enum class Step : quint8 { None, Left, GaveUp };
-    /// Takes the next step, at each tick.
-    [[nodiscard]] Step tick(const Turn &turn);
+    enum class Step : quint8 { None, Emptied, Left, GaveUp };
+    /// Takes the next step, at each tick. \a isEmpty: see Mover::isEmpty().
+    [[nodiscard]] Step tick(bool isEmpty, const Turn &turn);
     /// Answers the operator and stops leaving.
     void end(OperatorOutcome outcome, const Turn &turn);
 
 private:
     struct Leave
     {
-        RequestId request;
-        qint64 startMs;
-        bool isDrained;            ///< No client's write is under way any more.
-        std::set<NodeId> handedTo; ///< Members that hold everything this node held then.
+        std::optional<RequestId> request = {};
+        qint64 startMs = 0;
+        bool hasPlaces = false;
+        bool isDrained = false;         ///< No client's write is under way any more.
+        std::set<NodeId> handedTo = {}; ///< Members that hold everything this node held then.
     };
 
     [[nodiscard]] bool isHandedToAll() const;

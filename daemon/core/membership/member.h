@@ -126,6 +126,7 @@ struct PersistedState
     quint64 founders = 0;
     std::vector<RevokedToken> revokedTokens = {}; ///< Sorted by id, see Revocations.
     quint64 ballotLimit = 0; ///< Every ballot that the node has promised is below this clock.
+    Layout layout = {};
 
     /// Whether this node has Standing::Sound.
     [[nodiscard]] bool isSound() const { return caughtUpOnce && !mayLack; }

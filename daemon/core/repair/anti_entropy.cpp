@@ -26,8 +26,16 @@ std::optional<NodeId> AntiEntropy::takeDue(qint64 nowMs)
     return m_dueMs.extract(first).key();
 }
 
-void AntiEntropy::begin(const Link &link, const SyncSession::Terms &terms, const Turn &turn)
+void AntiEntropy::restart(qint64 nowMs)
 {
+    if (m_running)
+        plan(m_running->peer, nowMs);
+    abandon();
+}
+
+void AntiEntropy::begin(const Link &link, SyncSession::Terms terms, const Turn &turn)
+{
+    terms.peer = link.theirs->node;
     m_running = std::make_unique<Comparison>(Comparison{
         link.theirs->node, turn.now.monoMs, m_node.ids, {m_node, link.id, terms, m_appends}});
     m_running->session.start(turn);

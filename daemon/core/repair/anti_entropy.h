@@ -36,7 +36,7 @@ public:
     /// compared.
     std::optional<NodeId> takeDue(qint64 nowMs);
 
-    void begin(const Link &link, const SyncSession::Terms &terms, const Turn &turn);
+    void begin(const Link &link, SyncSession::Terms terms, const Turn &turn);
     [[nodiscard]] bool isRunningWith(NodeId peer) const
     {
         return m_running && m_running->peer == peer;
@@ -47,6 +47,8 @@ public:
     bool committed(const Committed &event, const Turn &turn);
     /// Ends the comparison without a result.
     void abandon() { m_running.reset(); }
+    /// Ends the comparison without a result, and plans it again.
+    void restart(qint64 nowMs);
     /// Returns the comparison once it has ended, else null.
     std::unique_ptr<Comparison> takeEnded();
 

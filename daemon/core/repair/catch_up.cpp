@@ -43,28 +43,64 @@ bool CatchUp::holdsWhatMajoritiesHold() const
     return isPartOfEveryMajority([this](NodeId id) { return m_caughtUp.contains(id); });
 }
 
-/// Returns whether every majority that acknowledged a write contains a member for which \a isAmong
-/// is true.
-bool CatchUp::isPartOfEveryMajority(const std::function<bool(NodeId)> &isAmong) const
+bool CatchUp::hasAskedAny() const
 {
-    int others = 0;
-    int among = 0;
+    const auto groups = othersByGroup([this](NodeId id) { return m_caughtUp.contains(id); });
+    const auto isAsked = [](const Others &others) { return others.among > 0; };
+    return !m_caughtUp.empty() &&
+           (!m_node.placement.hasLayout() || std::ranges::all_of(groups, isAsked));
+}
+
+/// Counts the members for which \a isAmong is true, in each group whose keys this node has.
+std::vector<CatchUp::Others>
+CatchUp::othersByGroup(const std::function<bool(NodeId)> &isAmong) const
+{
+    const Placement &placement = m_node.placement;
+    const PartitionSet votes = placement.partitionsOf(m_node.state.node, Role::Incoming);
+    const PartitionSet own = !placement.hasLayout()   ? PartitionSet(1)
+                             : m_node.state.isMerging ? votes | placement.leftovers(m_node.records)
+                                                      : votes;
+    std::vector<Others> groups(own.count());
     for (const auto &[id, member] : m_node.members.all()) {
         // An entering member without a link may count by now.
         const bool mayHaveCounted =
             member.standing == Standing::Sound || member.standing == Standing::Lacking ||
             (member.standing == Standing::Entering && !m_node.links.isLinked(id));
-        if (id == m_node.state.node || member.state == MemberState::Left || !mayHaveCounted)
-            continue;
-        ++others;
-        among += isAmong(id) ? 1 : 0;
+        const bool isOther =
+            id != m_node.state.node && member.state != MemberState::Left && mayHaveCounted;
+        const PartitionSet theirs =
+            isOther ? placement.partitionsOf(id, Role::Incoming) : PartitionSet();
+        const int among = isOther && isAmong(id) ? 1 : 0;
+        auto group = groups.begin();
+        for (std::size_t i = 0; group != groups.end(); ++i) {
+            if (!own[i])
+                continue;
+            group->all += theirs[i] ? 1 : 0;
+            group->among += theirs[i] ? among : 0;
+            // Unless it is new, this node was in those majorities too.
+            group->isWithSelf = votes[i] && (m_node.state.caughtUpOnce || m_node.state.mayLack);
+            ++group;
+        }
     }
-    // Unless it is new, this node was in those majorities too.
-    const int self = m_node.state.caughtUpOnce || m_node.state.mayLack ? 1 : 0;
-    const int holders = majorityOf(others + self) - self;
+    if (placement.hasLayout())
+        std::erase_if(groups, [](const Others &others) { return others.all == 0; });
+    return groups;
+}
+
+/// Returns whether every majority that acknowledged a write contains a member for which \a isAmong
+/// is true. A node without partitions needs any one member.
+bool CatchUp::isPartOfEveryMajority(const std::function<bool(NodeId)> &isAmong) const
+{
     // For example, 2 of 3 members hold a write. So a new node needs more than 1 of them. A damaged
     // member needs both others, because only 1 of them may hold the write.
-    return among > std::max(others - holders, 0);
+    const auto isCovered = [](const Others &others) {
+        const int self = others.isWithSelf ? 1 : 0;
+        const int holders = majorityOf(others.all + self) - self;
+        return others.among > std::max(others.all - holders, 0);
+    };
+    return std::ranges::any_of(m_node.members.all(),
+                               [&](const auto &each) { return isAmong(each.first); }) &&
+           std::ranges::all_of(othersByGroup(isAmong), isCovered);
 }
 
 bool CatchUp::hasAskedAllThatAreUp() const

@@ -14,6 +14,8 @@ namespace dynakv::core {
 /// one whose file was damaged may lack any record. Each compares its table with other members:
 /// - after a restart, with one member that was caught up;
 /// - a new or damaged node, with so many that every possible majority contains one of them.
+///
+/// With a layout, this holds for each partition that the node has.
 class CatchUp : Observer
 {
 public:
@@ -35,7 +37,8 @@ public:
 
     /// Whether \a peer was compared when it was caught up.
     [[nodiscard]] bool hasAsked(NodeId peer) const { return m_caughtUp.contains(peer); }
-    [[nodiscard]] bool hasAskedAny() const { return !m_caughtUp.empty(); }
+    /// Whether a voter of each partition of this node was compared when it was caught up.
+    [[nodiscard]] bool hasAskedAny() const;
 
     /// Whether a restarted node may serve although no member was caught up. It was compared with
     /// each linked member, and all other members are gone or had time to appear.
@@ -53,6 +56,15 @@ public:
 
 private:
     [[nodiscard]] bool isPartOfEveryMajority(const std::function<bool(NodeId)> &isAmong) const;
+    /// Other members that may have acknowledged writes of a partition.
+    struct Others
+    {
+        int all = 0;
+        int among = 0;
+        bool isWithSelf = false; ///< This node may have too.
+    };
+    [[nodiscard]] std::vector<Others>
+    othersByGroup(const std::function<bool(NodeId)> &isAmong) const;
 
     std::set<NodeId> m_compared = {};
     std::set<NodeId> m_caughtUp = {}; ///< Those of them that were caught up then.

@@ -243,14 +243,14 @@ bool HintedHandoff::resumed(const Resumed &event, const Turn &turn)
     for (auto &[id, member] : m_members) {
         if (event.ticket != 0 && member.link.resume == event.ticket) {
             member.link.resume = 0;
-            sendBatch(member, turn);
+            sendBatch(id, member, turn);
             return true;
         }
     }
     return false;
 }
 
-void HintedHandoff::sendBatch(Member &member, const Turn &turn)
+void HintedHandoff::sendBatch(NodeId peer, Member &member, const Turn &turn)
 {
     Push push;
     std::vector<QByteArray> keys;
@@ -258,7 +258,7 @@ void HintedHandoff::sendBatch(Member &member, const Turn &turn)
     auto next = member.hints.begin();
     while (next != member.hints.end() && bytes < kPushBytesTarget && keys.size() < kPieceRecords) {
         auto record = m_node.records.find(next->first);
-        if (!record) {
+        if (!record || m_node.placement.roleOf(slotOf(next->first).partition, peer) == Role::None) {
             next = erase(member, next);
             continue;
         }

@@ -128,7 +128,7 @@ private:
     Hints::iterator erase(Member &member, Hints::iterator hint);
     void settle(Member &member, const Sent &push);
     void proceed(Member &member, const Turn &turn);
-    void sendBatch(Member &member, const Turn &turn);
+    void sendBatch(NodeId peer, Member &member, const Turn &turn);
 
     std::map<NodeId, Member> m_members = {};
     qint64 m_bytes = 0;

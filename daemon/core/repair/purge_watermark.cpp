@@ -16,9 +16,9 @@ quint64 countedUpTo(const Holdings &told, quint64 members)
 
 } // namespace
 
-void PurgeWatermark::follow(const MemberTable &table)
+void PurgeWatermark::follow(const MemberTable &table, quint64 layout)
 {
-    if (m_tableHash == table.hash())
+    if (m_tableHash == table.hash() && m_layout == layout)
         return;
     m_tableHash = table.hash();
     std::set<NodeId> members;
@@ -26,15 +26,15 @@ void PurgeWatermark::follow(const MemberTable &table)
         if (member.state != MemberState::Left)
             members.insert(id);
     }
-    setMembers(members);
+    setMembers(members, layout);
 }
 
-void PurgeWatermark::setMembers(const std::set<NodeId> &members)
+void PurgeWatermark::setMembers(const std::set<NodeId> &members, quint64 layout)
 {
-    if (members == m_members)
+    if (members == m_members && layout == m_layout)
         return;
     m_members = members;
-    m_membersHash = 0;
+    m_membersHash = m_layout = layout;
     for (const NodeId member : members)
         m_membersHash = hashBytes(toHex16(member), m_membersHash);
     reset();
@@ -77,7 +77,7 @@ void PurgeWatermark::compared(NodeId peer, quint64 members, quint64 mine, quint6
     if (members != m_membersHash)
         return;
     m_agreed.reset();
-    if (told.members == m_membersHash)
+    if (told.members == m_membersHash && m_layout == 0)
         m_holdsUpTo = std::max(m_holdsUpTo, told.upTo);
     quint64 &upTo = m_comparedUpTo[peer];
     upTo = std::max(upTo, std::min(mine, theirs));

@@ -26,8 +26,9 @@ namespace dynakv::core {
 /// Later, a record up to the watermark that is unknown here must have been purged. It comes from a
 /// node that is no member any more, and is refused.
 ///
-/// All of this is true only for one set of members. When the set changes it starts again, and what
-/// a peer says about another set is ignored.
+/// All of this is true only for one set of members and one layout. When either changes it starts
+/// again, and what a peer says about another one is ignored. With a layout, "everything" means the
+/// member's own partitions, and each member has to compare itself with all others.
 class PurgeWatermark
 {
 public:
@@ -37,9 +38,10 @@ public:
     }
 
     /// Takes over the members of \a table that have not left. Cheap if it has not changed.
-    void follow(const MemberTable &table);
+    /// \a layout: see Placement::hash().
+    void follow(const MemberTable &table, quint64 layout);
     /// Sets the members that have to hold everything, this node included.
-    void setMembers(const std::set<NodeId> &members);
+    void setMembers(const std::set<NodeId> &members, quint64 layout = 0);
     /// Forgets every comparison, since this node is new or may lack records.
     void reset();
 
@@ -79,6 +81,7 @@ private:
     NodeId m_self;
     std::optional<quint64> m_tableHash = {}; ///< Of the table that the members are from.
     std::set<NodeId> m_members;
+    quint64 m_layout = 0;
     quint64 m_membersHash = 0;
     std::map<NodeId, quint64> m_comparedUpTo;
     std::map<NodeId, Holdings> m_told;

@@ -46,8 +46,10 @@ void Purger::saved(const Turn &turn)
 
 void Purger::compared(NodeId peer, const SyncSession &session, Time now)
 {
-    if (session.totals().declined == 0) {
-        m_purging.follow(m_node.members);
+    // Learners and members with leftovers can lack deletes. So purging waits until the moves end.
+    if (session.totals().declined == 0 && !m_node.placement.isMoving() &&
+        m_node.placement.leftovers(m_node.records).none()) {
+        m_purging.follow(m_node.members, m_node.placement.hash());
         m_purging.compared(peer, session.terms().membersHash, session.terms().promise,
                            session.theirs().promise, session.theirs().holdings);
     }
@@ -61,7 +63,7 @@ void Purger::compared(NodeId peer, const SyncSession &session, Time now)
 
 Holdings Purger::holdings()
 {
-    m_purging.follow(m_node.members);
+    m_purging.follow(m_node.members, m_node.placement.hash());
     return {m_purging.storedUpTo(), m_purging.membersHash(), m_node.state.watermark};
 }
 
@@ -81,7 +83,7 @@ quint64 Purger::promise(Time now)
 
 SyncSession::Terms Purger::syncTerms(Time now)
 {
-    m_purging.follow(m_node.members);
+    m_purging.follow(m_node.members, m_node.placement.hash());
     SyncSession::Terms terms;
     terms.promise = promise(now);
     terms.expiredMs = expiredUpToMs(now);
@@ -94,7 +96,7 @@ SyncSession::Terms Purger::syncTerms(Time now)
 
 void Purger::tick(bool isReady, const Turn &turn)
 {
-    m_purging.follow(m_node.members);
+    m_purging.follow(m_node.members, m_node.placement.hash());
     if (!isReady)
         return;
     if (m_node.members.memberCount() <= 1)

@@ -24,8 +24,10 @@ void SyncSession::handle(const RootsReply &reply, const Turn &turn)
         return fail();
     const TreeRoots mine = m_node.records.treeRoots();
     for (size_t i = 0; i < mine.size(); ++i) {
-        if (mine[i] != reply.roots[i])
-            m_waiting.push_back(static_cast<quint8>(i));
+        const auto number = static_cast<quint8>(i);
+        if (mine[i] != reply.roots[i] && m_node.placement.isVoter(number, m_terms.peer) &&
+            (mine[i] != 0 || m_node.placement.ownRole(number) != Role::None))
+            m_waiting.push_back(number);
     }
     m_totals.differing = static_cast<int>(m_waiting.size());
     openNext(turn);
@@ -36,7 +38,7 @@ void SyncSession::openNext(const Turn &turn)
     while (m_open.size() < kPartitionsAtOnce && !m_waiting.empty()) {
         const quint8 number = m_waiting.front();
         m_waiting.pop_front();
-        turn.send(m_link, LeavesRequest{await(m_open[number], Step::Leaves), number});
+        turn.send(m_link, LeavesRequest{await(m_open[number] = {number}, Step::Leaves), number});
     }
     if (m_open.empty() && m_state == State::Running)
         m_state = m_totals.refused > 0 ? State::Full : State::Complete;
@@ -65,6 +67,8 @@ void SyncSession::proceed(Partitions::iterator at, const Turn &turn)
     Partition &partition = at->second;
     if (partition.awaited != 0 || m_state != State::Running)
         return;
+    if (m_node.placement.ownRole(partition.number) == Role::None)
+        partition.wanted.clear();
     if (!partition.wanted.empty()) {
         if (partition.brought.empty())
             fetch(partition, turn);
@@ -136,7 +140,7 @@ void SyncSession::compareSlice(quint8 number, Partition &partition)
     const std::vector<KeyStamp> &theirs = partition.theirs;
     std::size_t &their = partition.their;
     const auto wantUnknown = [&](const KeyStamp &unknown) {
-        if (!isPurgedHere(unknown.stamp.version.clock))
+        if (unknown.stamp.version.clock > m_node.refusedUpTo(number))
             partition.wanted.push_back(unknown.key);
     };
     const StampSlice mine =
@@ -169,10 +173,17 @@ void SyncSession::compareSlice(quint8 number, Partition &partition)
 void SyncSession::sortOwn(Partition &partition, const KeyStamp &my, bool isUnknownThere) const
 {
     const quint64 clock = my.stamp.version.clock;
-    const bool wasPurgedThere = isUnknownThere && !m_theirs.mayLack && clock <= m_theirWatermark;
-    if ((m_terms.isRepairing && wasPurgedThere) || (m_terms.isMerging && clock <= mergeBase()))
+    const bool hasAllThere =
+        !m_theirs.mayLack &&
+        m_node.placement.roleOf(partition.number, m_terms.peer) >= Role::Outgoing;
+    const bool wasPurgedThere = isUnknownThere && hasAllThere && clock <= m_theirWatermark;
+    // A partition that this node has given up gets no deletes, so its values may be outdated.
+    const bool isOutdated =
+        wasPurgedThere && m_node.placement.ownRole(partition.number) == Role::None;
+    if ((m_terms.isRepairing && wasPurgedThere && !isOutdated) ||
+        (m_terms.isMerging && clock <= mergeBase()))
         partition.renewed.push_back(my.key);
-    else
+    else if (!isOutdated)
         partition.given.push_back(my.key);
 }
 
@@ -231,7 +242,7 @@ void SyncSession::handle(const FetchReply &reply, const Turn &turn)
         // A record that was not asked for breaks the protocol.
         if (!std::binary_search(partition.wanted.begin(), answeredEnd, record.key))
             return fail();
-        if (isNews(record))
+        if (isNews(at->first, record))
             news.push_back(record);
     }
     // A missing record was purged there since its stamp was sent. This node would miss the delete.
@@ -249,7 +260,7 @@ void SyncSession::takeBrought(Partitions::iterator at, const Turn &turn)
     auto passed = partition.brought.begin();
     for (const QByteArray &key : partition.wanted) {
         passed = std::ranges::lower_bound(passed, partition.brought.end(), key, {}, &Record::key);
-        if (isNews(*passed))
+        if (isNews(at->first, *passed))
             news.push_back(std::move(*passed));
         ++passed;
     }
@@ -260,10 +271,10 @@ void SyncSession::takeBrought(Partitions::iterator at, const Turn &turn)
 
 /// Returns whether \a record is still newer than the table. It may have arrived in another way
 /// since it was compared.
-bool SyncSession::isNews(const Record &record) const
+bool SyncSession::isNews(quint8 number, const Record &record) const
 {
     const auto held = m_node.records.stampOf(record.key);
-    return held ? *held < stampOf(record) : !isPurgedHere(record.version.clock);
+    return held ? *held < stampOf(record) : record.version.clock > m_node.refusedUpTo(number);
 }
 
 void SyncSession::store(Partitions::iterator at, std::vector<Record> records, const Turn &turn)
@@ -314,13 +325,16 @@ bool SyncSession::resumed(const Resumed &event, const Turn &turn)
 
 void SyncSession::give(Partition &partition, const Turn &turn)
 {
-    Push push{.restores = m_node.state.refusedUpTo() != 0};
+    Push push{.restores = m_node.refusedUpTo(partition.number) != 0};
     qsizetype bytes = 0;
     while (!partition.given.empty() && bytes < kPushBytesTarget &&
            push.records.size() < kPieceRecords) {
         auto record = m_node.records.find(partition.given.front());
         // The peer has purged these already, and this node does so soon.
-        if (record && !isPurgedThere(*record)) {
+        // A move must not wait until this node trusts its clock enough to purge expired values.
+        if (record && !isPurgedThere(*record) &&
+            !(m_node.placement.hasLayout() &&
+              isPurgeable(*record, {m_theirWatermark, turn.wallMs()}))) {
             bytes += record->key.size() + record->value.size();
             push.records.push_back(std::move(*record));
         }

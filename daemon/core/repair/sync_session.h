@@ -18,6 +18,9 @@ namespace dynakv::core {
 /// that are newer here. If this node has no records in a leaf, the peer sends records instead of
 /// stamps.
 ///
+/// With a layout, only partitions are compared for which the peer is a voter. If this node has no
+/// role for one, it only gives. A new layout ends the session.
+///
 /// Memory is limited on both sides: at most kPartitionsAtOnce partitions are compared at a time,
 /// and each has one message under way. No call looks at more than kVisitsMax records.
 class SyncSession : Part
@@ -45,6 +48,7 @@ public:
         bool isMerging = false; ///< It has records from before it joined this cluster.
         /// It needs the peer's promise, to know above which clock it has to stamp.
         bool needsPromise = false;
+        NodeId peer = 0;
     };
     struct Totals
     {
@@ -87,6 +91,7 @@ private:
     enum class Step : quint8 { Leaves, Stamps, Fetch, Append, Push, Resume };
     struct Partition
     {
+        quint8 number = 0;
         LeafSet leaves = {};
         bool isEmptyHere = false;          ///< This node has no records in these leaves.
         QByteArray after = {};             ///< The last key that was compared.
@@ -113,7 +118,7 @@ private:
     void fetch(Partition &partition, const Turn &turn);
     void takeBrought(Partitions::iterator at, const Turn &turn);
     void store(Partitions::iterator at, std::vector<Record> records, const Turn &turn);
-    [[nodiscard]] bool isNews(const Record &record) const;
+    [[nodiscard]] bool isNews(quint8 number, const Record &record) const;
     void give(Partition &partition, const Turn &turn);
     /// Gives a new version to own records that the others would refuse as purged, or that would
     /// win over newer writes.
@@ -123,10 +128,6 @@ private:
     bool isWellFormed(quint8 number, const Partition &partition, const StampsReply &reply) const;
     /// Records that a merging node brings along are stamped above this.
     [[nodiscard]] quint64 mergeBase() const { return std::max(m_theirs.promise, m_theirWatermark); }
-    [[nodiscard]] bool isPurgedHere(quint64 clock) const
-    {
-        return clock <= m_node.state.refusedUpTo();
-    }
     [[nodiscard]] bool isPurgedThere(const Record &record) const
     {
         return isPurgeable(record, {m_theirWatermark, m_terms.expiredMs});

@@ -15,9 +15,14 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
     std::vector<Record> newer;
     for (const Record &record : push.records) {
         m_node.clock.observe(record.version.clock, turn.now);
+        const quint8 group = m_node.placement.groupOf(record.key);
+        if (m_node.placement.ownRole(group) == Role::None) {
+            ack.isOutbid = true; // The sender has an older layout, and gets this node's first.
+            continue;
+        }
         const auto held = m_node.records.stampOf(record.key);
         const bool isRestored = push.restores && record.isLive(turn.wallMs());
-        if (!isRestored && !held && record.version.clock <= m_node.state.refusedUpTo()) {
+        if (!isRestored && !held && record.version.clock <= m_node.refusedUpTo(group)) {
             m_refusedCount += link == kOwnLink ? 0 : 1;
             ack.isStored = false;
             continue;
@@ -92,6 +97,8 @@ CopyReply Acceptor::replyTo(const CopyRequest &request, const Turn &turn)
     reply.isAccepted =
         record && (!record->isCopy || m_node.promises.allows(record->key, record->version));
     reply.isStoring = m_inFlight.contains(request.key);
+    if (request.wantsRecord && record && record->value.size() <= kQueryValueBytesMax)
+        reply.records.push_back(*record);
     return reply;
 }
 

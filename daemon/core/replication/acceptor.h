@@ -60,6 +60,11 @@ public:
     {
         return m_received.empty() ? 0 : nowMs - m_received.begin()->second.arrivedMs;
     }
+    /// Whether the Append of a push with a ticket up to \a last is under way.
+    [[nodiscard]] bool hasPushesUpTo(Ticket last) const
+    {
+        return !m_received.empty() && m_received.begin()->first <= last;
+    }
     /// Returns the least clock of the pushed records on their way, or the greatest number.
     [[nodiscard]] quint64 oldestPushed() const;
 

@@ -2,6 +2,7 @@
 #include "daemon/core/replication/client_requests.h"
 
 #include <algorithm>
+#include <cmath>
 #include <limits>
 #include <memory>
 #include <tuple>
@@ -19,7 +20,7 @@ void ClientRequests::read(Job<ReadRequest> job, const Turn &turn)
 {
     const auto then = [this, answer = std::move(job.answer)](Found found, const Turn &later) {
         const ReadOutcome &outcome = found.outcome;
-        if (outcome.record && isStrong(found.read.concern, outcome.replicas) &&
+        if (outcome.record && m_node.placement.isStrong(found.read.concern, outcome.replicas) &&
             (!outcome.isSettled || outcome.record->isExpired(later.wallMs())))
             settleAt(homeOf(found.read.key, later.now.monoMs), answer, found, later);
         else
@@ -67,8 +68,16 @@ void ClientRequests::readNext(const std::shared_ptr<Reads> &reads, const Turn &t
 
 void ClientRequests::ask(ReadJob read, const Turn &turn)
 {
+    const quint8 partition = slotOf(read.what.key).partition;
+    ask(std::move(read), partition, turn);
+}
+
+void ClientRequests::ask(ReadJob read, quint8 partition, const Turn &turn)
+{
+    const Placement &placement = m_node.placement;
     std::vector<LinkId> links;
-    for (const auto &[peer, link] : m_node.links.byPeer()) {
+    for (const Link *const link : linksOf(partition, turn.now.monoMs)) {
+        const NodeId peer = link->theirs->node;
         // A member that leaves may be the only one with the latest write.
         const MemberRecord *const member = m_node.members.find(peer);
         const bool isLeaving = member != nullptr && member->state == MemberState::Leaving;
@@ -77,11 +86,43 @@ void ClientRequests::ask(ReadJob read, const Turn &turn)
             links.push_back(link->id);
     }
     // For a majority, this node counts even if it is behind: it has what it has acknowledged.
+    const int replicas = placement.replicasOf(partition, turn.replicas);
     const bool isMajority =
-        requiredOf(read.what.concern, turn.replicas) >= majorityOf(turn.replicas);
-    const bool countsItself =
-        m_node.readiness == Readiness::Ready && (isMajority || !isBehind(turn.now.monoMs));
-    m_reader.read(std::move(read), links, countsItself, turn);
+        placement.requiredOf(read.what.concern, replicas) >= majorityOf(replicas);
+    const Role role = placement.ownRole(partition);
+    const bool countsItself = m_node.readiness == Readiness::Ready && role >= Role::Incoming &&
+                              (isMajority || (role == Role::Reader && !isBehind(turn.now.monoMs)) ||
+                               (role != Role::Reader && links.empty()));
+    m_reader.read(std::move(read), links, countsItself, turn, partition);
+}
+
+/// Returns the links to the voters of \a partition. With a layout, the best one for a request
+/// comes first. Members that are about equally near share the partitions.
+std::vector<const Link *> ClientRequests::linksOf(quint8 partition, qint64 nowMs) const
+{
+    constexpr double kNearMs = 5;
+    std::vector<const Link *> links;
+    if (!m_node.placement.hasLayout()) {
+        for (const auto &[peer, link] : m_node.links.byPeer())
+            links.push_back(link);
+        return links;
+    }
+    const Group &group = m_node.placement.layout().groups[partition];
+    for (const NodeId voter : group.voters) {
+        if (const Link *const link = m_node.links.to(voter))
+            links.push_back(link);
+    }
+    if (!links.empty())
+        std::rotate(links.begin(), links.begin() + partition % std::ssize(links), links.end());
+    std::ranges::stable_sort(links, {}, [&](const Link *link) {
+        const NodeId peer = link->theirs->node;
+        return std::tuple(!m_node.detector.isOnTime(peer, nowMs),
+                          group.roleOf(peer) != Role::Reader,
+                          (link->last.problems & kRefusesWrites) != 0,
+                          (link->last.problems & (kDiskLags | bitOf(ProblemKind::Behind))) != 0,
+                          std::floor(link->rttMs.value_or(0) / kNearMs));
+    });
+    return links;
 }
 
 /// Sends \a home a write whose condition never holds. The home settles the record of the read
@@ -118,6 +159,9 @@ void ClientRequests::settleAt(NodeId home, Job<ReadRequest>::Answer answer, Foun
 void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &turn)
 {
     std::deque<LinkId> links;
+    if (m_node.placement.hasLayout() && m_node.readiness == Readiness::Ready &&
+        !isBehind(turn.now.monoMs))
+        links.push_back(kOwnLink);
     for (const Link *const link : servingLinks())
         links.push_back(link->id);
     m_listings.list(listing, std::move(links), turn);

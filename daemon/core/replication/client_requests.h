@@ -19,7 +19,8 @@ namespace dynakv::core {
 ///
 /// Replicator coordinates a write without a condition at the node that was asked. A conditional
 /// write is forwarded to the home of its key. That node judges the conditional writes of the key
-/// one after the other (ConditionJudge). A node that joins or catches up uses standIn().
+/// one after the other (ConditionJudge). A node that joins or catches up, or does not have the
+/// key, forwards its writes to a voter.
 ///
 /// The sources are client_writes.cpp and client_reads.cpp.
 class ClientRequests final : Part
@@ -44,6 +45,15 @@ public:
     /// Passes \a message to the parts that handle it. Ignores messages of membership and repair.
     void receive(const Link &link, const Message &message, const Turn &turn);
 
+    /// Takes this node's own answer to AnswerListing.
+    void listedHere(const ListReply &reply, const Turn &turn)
+    {
+        m_listings.answered(kOwnLink, reply, turn);
+    }
+    /// Begins all reads and listings again, and the writes that are not stored yet. What members
+    /// have said under the old layout does not count.
+    void layoutChanged(const Turn &turn);
+
     /// Returns false if \a committed does not answer an Append of a write.
     bool committed(const Committed &committed, const Turn &turn);
     void stateSaved(const Turn &turn) { m_acceptor.sendPromises(turn); }
@@ -60,7 +70,16 @@ public:
     void wokeUp(qint64 nowMs);
 
     /// Whether a write of a client is under way.
-    [[nodiscard]] bool hasWrites() const { return m_replicator.hasWrites(); }
+    [[nodiscard]] bool hasWrites() const
+    {
+        return m_replicator.hasWrites() ||
+               (m_node.placement.hasLayout() && m_forwarder.hasWrites());
+    }
+    /// Whether a write or push whose Append had a ticket up to \a last is under way.
+    [[nodiscard]] bool hasWritesUpTo(Ticket last) const
+    {
+        return m_replicator.hasWritesUpTo(last) || m_acceptor.hasPushesUpTo(last);
+    }
     /// See Replicator::diskWaitMs().
     [[nodiscard]] qint64 diskWaitMs(qint64 nowMs) const { return m_replicator.diskWaitMs(nowMs); }
     [[nodiscard]] qint64 refusedRecords() const { return m_acceptor.refusedCount(); }
@@ -76,6 +95,8 @@ public:
     [[nodiscard]] QByteArray clockFault() const;
     /// Returns how many members that count can store a write now, this node included.
     [[nodiscard]] int reachableMembers(qint64 nowMs) const;
+    /// The same for the voters of \a partition.
+    [[nodiscard]] int reachableVoters(quint8 partition, qint64 nowMs) const;
     /// See Replicator::promise().
     [[nodiscard]] quint64 promise(quint64 wanted, qint64 nowMs)
     {
@@ -85,7 +106,10 @@ public:
 private:
     struct Reads;
 
-    void admit(Job<WriteGroup> group, const Turn &turn);
+    void route(Job<WriteGroup> group, bool isForwarded, const Turn &turn);
+    [[nodiscard]] const Link *standInFor(const WriteRequest &write, bool isForwarded,
+                                         qint64 nowMs) const;
+    [[nodiscard]] bool mayJudge(quint8 partition, NodeId member) const;
     void distribute(Job<WriteGroup> group, const Turn &turn);
     void write(Job<WriteGroup> group, const Turn &turn);
     void coordinate(Job<WriteGroup> group, const Turn &turn);
@@ -94,9 +118,11 @@ private:
                  const Turn &turn);
     void read(Job<ReadRequest> job, const Turn &turn);
     void ask(ReadJob read, const Turn &turn);
+    void ask(ReadJob read, quint8 partition, const Turn &turn);
     void readNext(const std::shared_ptr<Reads> &reads, const Turn &turn);
     void settleAt(NodeId home, Job<ReadRequest>::Answer answer, Found found, const Turn &turn);
     [[nodiscard]] std::vector<const Link *> servingLinks() const;
+    [[nodiscard]] std::vector<const Link *> linksOf(quint8 partition, qint64 nowMs) const;
     [[nodiscard]] static bool isJudged(const WriteRequest &write);
     [[nodiscard]] NodeId homeOf(QByteArrayView key, qint64 nowMs) const;
     [[nodiscard]] bool hasBadLine(NodeId member, qint64 nowMs) const;
@@ -104,13 +130,13 @@ private:
 
     [[nodiscard]] std::optional<WriteOutcome> refusalOf(const WriteRequest &write,
                                                         const Turn &turn) const;
-    [[nodiscard]] std::optional<WriteOutcome> refusalOf(const WriteConcern &concern,
+    [[nodiscard]] std::optional<WriteOutcome> refusalOf(const WriteRequest &write,
                                                         bool isConditional, const Turn &turn) const;
     [[nodiscard]] std::optional<WriteOutcome> refusalForSpace(const WriteRequest &write,
                                                               const Turn &turn) const;
 
-    [[nodiscard]] std::vector<Recipient> recipients(qint64 nowMs) const;
-    [[nodiscard]] std::vector<NodeId> absentMembers() const;
+    [[nodiscard]] std::vector<Recipient> recipients(quint8 partition, qint64 nowMs) const;
+    [[nodiscard]] std::vector<NodeId> absentMembers(quint8 partition) const;
     [[nodiscard]] bool isSound(NodeId id) const;
     [[nodiscard]] bool isCaughtUp(const Link &link) const;
 
@@ -118,7 +144,7 @@ private:
     HintedHandoff &m_handoff;
     Acceptor m_acceptor{m_node};
     Replicator m_replicator{m_node, m_acceptor};
-    ClockRound m_clockRound;
+    std::map<quint8, std::shared_ptr<ClockRound>> m_clockRounds; ///< By Placement::groupOf().
     Forwarder m_forwarder{m_node};
     ConditionJudge m_judge;
     ReplicaInquiry m_inquiry{m_node};

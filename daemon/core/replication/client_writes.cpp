@@ -10,6 +10,42 @@
 #include <tuple>
 
 namespace dynakv::core {
+namespace {
+
+/// Splits \a group by the result of \a partOf for each write. Passes each part and that result to
+/// \a handle. The group is answered when all parts are.
+void scatter(Job<WriteGroup> group, auto partOf, auto handle)
+{
+    std::vector<WriteRequest> &writes = group.what.writes;
+    const std::size_t count = writes.size();
+    if (count == 1)
+        return handle(partOf(writes.front(), 0), group);
+    std::map<decltype(partOf(writes.front(), 0)), std::vector<std::size_t>> parts;
+    for (std::size_t place = 0; place < count; ++place)
+        parts[partOf(writes[place], place)].push_back(place);
+    if (parts.size() == 1)
+        return handle(parts.begin()->first, group);
+    const auto all =
+        std::make_shared<std::pair<std::size_t, WriteGroup::Outcome>>(parts.size(), count);
+    const int timeoutMs = writes.front().timeoutMs;
+    for (const auto &[name, indexes] : parts) {
+        Job<WriteGroup> part;
+        for (const std::size_t place : indexes)
+            part.what.writes.push_back(std::move(writes[place]));
+        part.what.writes.front().timeoutMs = timeoutMs;
+        part.answer = [all, places = indexes, answer = group.answer](WriteGroup::Outcome some,
+                                                                     const Turn &later) {
+            auto &[missing, outcomes] = *all;
+            for (std::size_t i = 0; i < places.size(); ++i)
+                outcomes[places[i]] = std::move(some[i]);
+            if (--missing == 0)
+                answer(std::move(outcomes), later);
+        };
+        handle(name, part);
+    }
+}
+
+} // namespace
 
 ClientRequests::ClientRequests(NodeContext &node, const ClusterMemory &clusterMemory,
                                HintedHandoff &handoff)
@@ -23,23 +59,56 @@ ClientRequests::ClientRequests(NodeContext &node, const ClusterMemory &clusterMe
 
 void ClientRequests::handle(Asked<WriteRequest> &asked, const Turn &turn)
 {
-    admit(groupOf(std::move(asked.what), answerTo<WriteRequest>(asked.request)), turn);
+    route(groupOf(std::move(asked.what), answerTo<WriteRequest>(asked.request)), false, turn);
 }
 
 void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
 {
-    admit({std::move(group.what), answerTo<WriteGroup>(group.request)}, turn);
+    route({std::move(group.what), answerTo<WriteGroup>(group.request)}, false, turn);
 }
 
-/// A write passes four functions. admit() chooses between this node and its stand-in. distribute()
+/// A write passes four functions. route() chooses between this node and a stand-in. distribute()
 /// sends conditional writes to their homes. write() lets strong writes wait for the clocks of a
 /// majority. coordinate() refuses the write, or passes it to the Replicator.
-void ClientRequests::admit(Job<WriteGroup> group, const Turn &turn)
+void ClientRequests::route(Job<WriteGroup> group, bool isForwarded, const Turn &turn)
 {
-    if (const Link *const link = standIn(turn.now.monoMs))
-        m_forwarder.forward(std::move(group), 0, link->id, false, turn);
-    else
-        distribute(std::move(group), turn);
+    const auto linkOf = [&](const WriteRequest &write, std::size_t) {
+        const Link *const link = standInFor(write, isForwarded, turn.now.monoMs);
+        return link != nullptr ? link->id : kOwnLink;
+    };
+    scatter(std::move(group), linkOf, [&](LinkId link, Job<WriteGroup> &part) {
+        if (link == kOwnLink)
+            distribute(std::move(part), turn);
+        else
+            m_forwarder.forward(std::move(part), kNoHome, link, false, turn);
+    });
+}
+
+/// Returns the link to the member that takes \a write. Null: this node takes or refuses it. A
+/// forwarded write goes on only if its sender had an older layout. So it never goes in circles.
+const Link *ClientRequests::standInFor(const WriteRequest &write, bool isForwarded,
+                                       qint64 nowMs) const
+{
+    const Placement &placement = m_node.placement;
+    const quint8 group = slotOf(write.key).partition;
+    const Role role = placement.ownRole(group);
+    const bool isReady = m_node.readiness == Readiness::Ready;
+    if ((isReady && role == Role::Reader) || (isForwarded && role >= Role::Incoming))
+        return nullptr;
+    if (!placement.hasLayout())
+        return standIn(nowMs);
+    if (isReady ? nowMs < m_awakeMs || (m_node.problems & bitOf(ProblemKind::ClockWrong)) != 0
+                : standIn(nowMs) == nullptr)
+        return nullptr;
+    const NodeId home = isJudged(write) ? homeOf(write.key, nowMs) : kNoHome;
+    const Link *best = nullptr;
+    for (const Link *const link : linksOf(group, nowMs)) {
+        const NodeId peer = link->theirs->node;
+        if (link->last.caughtUp && m_node.detector.isOnTime(peer, nowMs) &&
+            (best == nullptr || peer == home))
+            best = link;
+    }
+    return best;
 }
 
 const Link *ClientRequests::standIn(qint64 nowMs) const
@@ -62,34 +131,19 @@ const Link *ClientRequests::standIn(qint64 nowMs) const
 /// because a later line for the same key may have passed.
 void ClientRequests::distribute(Job<WriteGroup> group, const Turn &turn)
 {
-    if (std::ranges::none_of(group.what.writes, isJudged))
-        return write(std::move(group), turn);
-    const std::size_t count = group.what.writes.size();
-    const auto all = std::make_shared<std::pair<std::size_t, WriteGroup::Outcome>>(count, count);
-    const auto gather = [all, answer = group.answer](std::size_t place, WriteOutcome outcome,
-                                                     const Turn &later) {
-        auto &[missing, outcomes] = *all;
-        outcomes[place] = std::move(outcome);
-        if (--missing == 0)
-            answer(std::move(outcomes), later);
+    constexpr std::size_t kFirstGroup = std::size_t{1} << 30;
+    const bool isSingle = group.what.writes.size() == 1;
+    // A conditional write is a part of its own. The others are one part for each group.
+    const auto partOf = [this](const WriteRequest &write, std::size_t place) {
+        return isJudged(write) ? place : kFirstGroup + m_node.placement.groupOf(write.key);
     };
-    WriteGroup plain;
-    std::vector<std::size_t> places;
-    for (std::size_t place = 0; place < count; ++place) {
-        if (WriteRequest &each = group.what.writes[place]; isJudged(each)) {
-            const bool mayReturn = count == 1 && !each.isForHome;
-            judge(groupOf(std::move(each), std::bind_front(gather, place)), mayReturn, turn);
-        } else {
-            plain.writes.push_back(std::move(each));
-            places.push_back(place);
-        }
-    }
-    const auto gatherPlain = [gather, places](WriteGroup::Outcome outcomes, const Turn &later) {
-        for (std::size_t i = 0; i < places.size(); ++i)
-            gather(places[i], std::move(outcomes[i]), later);
-    };
-    if (!places.empty())
-        write({std::move(plain), gatherPlain}, turn);
+    scatter(std::move(group), partOf, [&](std::size_t name, Job<WriteGroup> &part) {
+        const bool mayReturn = isSingle && !part.what.writes.front().isForHome;
+        if (name < kFirstGroup)
+            judge(std::move(part), mayReturn, turn);
+        else
+            write(std::move(part), turn);
+    });
 }
 
 bool ClientRequests::isJudged(const WriteRequest &write)
@@ -102,31 +156,43 @@ void ClientRequests::write(Job<WriteGroup> group, const Turn &turn)
 {
     const WriteRequest &first = group.what.writes.front();
     if (turn.replicas > 1 && isStrong(first.concern, turn.replicas) && !first.asOfClock &&
-        !refusalOf(first.concern, false, turn))
-        m_clockRound.add(std::move(group), turn.now.monoMs);
-    else
-        coordinate(std::move(group), turn);
+        !refusalOf(first, false, turn)) {
+        auto &round = m_clockRounds[m_node.placement.groupOf(first.key)];
+        if (!round)
+            round = std::make_shared<ClockRound>();
+        return round->add(std::move(group), turn.now.monoMs);
+    }
+    coordinate(std::move(group), turn);
 }
 
 void ClientRequests::coordinate(Job<WriteGroup> group, const Turn &turn)
 {
-    if (const auto refused = refusalOf(group.what.writes.front().concern, false, turn))
+    if (const auto refused = refusalOf(group.what.writes.front(), false, turn))
         return group.answer(std::vector(group.what.writes.size(), *refused), turn);
     const auto refusal = [&](const WriteRequest &each) { return refusalForSpace(each, turn); };
     m_replicator.write(std::move(group), refusal, turn);
 }
 
+/// An outgoing voter must not judge. An unfinished write on its disk alone could replace a record
+/// that all voters of the next layout hold, and that a read has taken for settled.
+bool ClientRequests::mayJudge(quint8 partition, NodeId member) const
+{
+    const Role role = m_node.placement.roleOf(partition, member);
+    return role == Role::Incoming || role == Role::Reader;
+}
+
 /// Returns the member that judges conditional writes of \a key: the one that ranks highest for it
-/// (rendezvous hashing) among those that are up. Members that refuse writes come last, after slow
-/// ones.
+/// (rendezvous hashing) among its voters that are up. Members that refuse writes come last, after
+/// slow ones.
 NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
 {
     constexpr quint32 kSlow = kDiskLags | bitOf(ProblemKind::Behind);
     const auto isGood = [&](const auto &each) { return !hasBadLine(each.first, nowMs); };
     const bool isOwnLineBad = std::ranges::none_of(m_node.links.byPeer(), isGood);
     std::tuple<bool, bool, quint64, NodeId> highest;
+    const quint8 group = m_node.placement.groupOf(key);
     for (const auto &[id, member] : m_node.members.all()) {
-        if (!isUp(member))
+        if (!isUp(member) || !mayJudge(group, id))
             continue;
         const Link *const link = m_node.links.to(id);
         const quint32 problems = id == m_node.state.node ? m_node.problems
@@ -157,14 +223,17 @@ void ClientRequests::proceed(const Turn &turn)
     for (bool hasMore = true; hasMore;) {
         for (ReadJob &question : m_judge.takeQuestions())
             ask(std::move(question), turn);
-        if (auto question = m_clockRound.takeQuestion(turn.now.monoMs)) {
+        for (const auto &[partition, each] : m_clockRounds) {
+            auto question = each->takeQuestion(turn.now.monoMs);
+            if (!question)
+                continue;
             question->what.ballot = m_replicator.newBallot(turn.now);
-            const auto then = [this, id = question->request](const Found &found,
-                                                             const Turn &later) {
-                for (Job<WriteGroup> &group : m_clockRound.answered(id, found.outcome, later))
+            const auto then = [this, round = each, id = question->request](const Found &found,
+                                                                           const Turn &later) {
+                for (Job<WriteGroup> &group : round->answered(id, found.outcome, later))
                     coordinate(std::move(group), later);
             };
-            ask({question->what, then}, turn);
+            ask({question->what, then}, partition, turn);
         }
         const std::vector<Message> replies = m_acceptor.takeOwnReplies();
         for (const Message &reply : replies) {
@@ -175,6 +244,21 @@ void ClientRequests::proceed(const Turn &turn)
         }
         hasMore = m_reader.deliver(turn) || !replies.empty();
     }
+}
+
+void ClientRequests::layoutChanged(const Turn &turn)
+{
+    const qint64 nowMs = turn.now.monoMs;
+    for (ReadJob &read : m_reader.takeAll(nowMs)) {
+        if (!read.what.key.isEmpty()) // The others belong to the clock rounds.
+            ask(std::move(read), turn);
+    }
+    for (const auto &[partition, round] : std::exchange(m_clockRounds, {})) {
+        for (Job<WriteGroup> &group : round->takeAll(nowMs))
+            route(std::move(group), true, turn);
+    }
+    for (const Asked<ListingRequest> &listing : m_listings.takeAll(nowMs))
+        handle(listing, turn);
 }
 
 /// Returns the link to \a member. If this node does not hear it, returns the link to a member that
@@ -193,7 +277,9 @@ void ClientRequests::judge(Job<WriteGroup> write, bool mayReturn, const Turn &tu
     const NodeId home = m_node.readiness == Readiness::Ready
                             ? homeOf(write.what.writes.front().key, turn.now.monoMs)
                             : m_node.state.node;
-    judgeAt(home, linkTowards(home, turn.now.monoMs), std::move(write), mayReturn, turn);
+    const quint8 group = m_node.placement.groupOf(write.what.writes.front().key);
+    judgeAt(home, linkTowards(home, turn.now.monoMs), std::move(write),
+            mayReturn && mayJudge(group, m_node.state.node), turn);
 }
 
 /// Sends \a write over \a link, on its way to \a home. Without a link, this node judges it.
@@ -203,7 +289,13 @@ void ClientRequests::judgeAt(NodeId home, const Link *link, Job<WriteGroup> writ
     WriteRequest &asked = write.what.writes.front();
     if (link != nullptr && m_node.members.find(home) != nullptr && turn.now.monoMs >= m_awakeMs) {
         m_forwarder.forward(std::move(write), home, link->id, mayReturn, turn);
-    } else if (auto refused = refusalOf(asked.concern, true, turn)) {
+    } else if (const Link *const other =
+                   home == m_node.state.node && !mayJudge(m_node.placement.groupOf(asked.key), home)
+                       ? standInFor(asked, false, turn.now.monoMs)
+                       : nullptr) {
+        m_forwarder.forward(std::move(write), kNoHome, other->id, false,
+                            turn); // The key has moved.
+    } else if (auto refused = refusalOf(asked, true, turn)) {
         write.answer({*std::move(refused)}, turn);
     } else {
         const auto then = [answer = std::move(write.answer)](auto outcome, const Turn &later) {
@@ -224,8 +316,8 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
         },
         [&](const ForwardedWrite &sent) {
             auto group = m_forwarder.accept(link.id, sent, turn);
-            if (group && sent.home == 0)
-                distribute(*std::move(group), turn);
+            if (group && sent.home == kNoHome)
+                route(*std::move(group), true, turn);
             else if (group)
                 judgeAt(sent.home, m_node.links.to(sent.home), *std::move(group), false, turn);
         },
@@ -235,7 +327,8 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
         },
         [&](const CopyRequest &request) {
             if (auto reply = m_acceptor.ask(link.id, request, turn)) {
-                reply->isBehind = isBehind(turn.now.monoMs);
+                reply->isBehind = isBehind(turn.now.monoMs) ||
+                                  m_node.placement.ownRole(request.key) != Role::Reader;
                 turn.send(link.id, *reply);
             }
         },
@@ -273,9 +366,11 @@ bool ClientRequests::committed(const Committed &committed, const Turn &turn)
         }
         return true;
     }
-    if (const auto *const written = m_replicator.coordinatedAs(committed.ticket); written && isDone)
-        m_handoff.missed(absentMembers(), *written);
-    auto pushes = m_replicator.committed(committed, recipients(turn.now.monoMs), turn);
+    const auto *const written = m_replicator.coordinatedAs(committed.ticket);
+    const quint8 group = written != nullptr ? m_node.placement.groupOf(written->front().key) : 0;
+    if (written != nullptr && isDone)
+        m_handoff.missed(absentMembers(group), *written);
+    auto pushes = m_replicator.committed(committed, recipients(group, turn.now.monoMs), turn);
     if (!pushes)
         return false;
     for (SentPush &push : *pushes)
@@ -299,7 +394,10 @@ void ClientRequests::expire(const Turn &turn)
     }
     m_node.promises.tick(nowMs);
     m_acceptor.sendPromises(turn);
-    m_clockRound.expire(turn);
+    std::erase_if(m_clockRounds, [&](const auto &each) {
+        each.second->expire(turn);
+        return each.second->isIdle(nowMs);
+    });
     m_judge.tick(turn);
     m_forwarder.expire(turn);
     m_inquiry.expire(turn);
@@ -336,29 +434,33 @@ void ClientRequests::wokeUp(qint64 nowMs)
 }
 
 /// Returns the members that a write is pushed to.
-std::vector<Recipient> ClientRequests::recipients(qint64 nowMs) const
+std::vector<Recipient> ClientRequests::recipients(quint8 partition, qint64 nowMs) const
 {
     using Pace = Recipient::Pace;
     std::vector<Recipient> recipients;
-    recipients.reserve(m_node.links.byPeer().size());
+    recipients.reserve(kCopiesDefault);
     for (const auto &[peer, link] : m_node.links.byPeer()) {
+        if (m_node.placement.roleOf(partition, peer) == Role::None)
+            continue;
         // A member that is catching up reads from others, so that writes need not wait for it.
         const bool isPrompt = isCaughtUp(*link) && !m_handoff.isSlow(peer);
         const bool isHeard = m_node.detector.isOnTime(peer, nowMs);
-        recipients.push_back({link->id, !isHeard   ? Pace::Silent
-                                        : isPrompt ? Pace::Prompt
-                                                   : Pace::Slow});
+        recipients.push_back({link->id,
+                              !isHeard   ? Pace::Silent
+                              : isPrompt ? Pace::Prompt
+                                         : Pace::Slow,
+                              peer});
     }
     return recipients;
 }
 
 /// Returns the members that a write cannot be pushed to.
-std::vector<NodeId> ClientRequests::absentMembers() const
+std::vector<NodeId> ClientRequests::absentMembers(quint8 partition) const
 {
     std::vector<NodeId> absent;
     for (const auto &[id, member] : m_node.members.all()) {
         if (id != m_node.state.node && member.state != MemberState::Left &&
-            !m_node.links.isLinked(id))
+            !m_node.links.isLinked(id) && m_node.placement.roleOf(partition, id) != Role::None)
             absent.push_back(id);
     }
     return absent;
@@ -379,23 +481,37 @@ int ClientRequests::reachableMembers(qint64 nowMs) const
     return 1 + static_cast<int>(std::ranges::count_if(m_node.links.byPeer(), isReachable));
 }
 
+int ClientRequests::reachableVoters(quint8 partition, qint64 nowMs) const
+{
+    if (!m_node.placement.hasLayout())
+        return reachableMembers(nowMs);
+    const auto isReachable = [this, nowMs](NodeId id) {
+        return id == m_node.state.node ||
+               (m_node.links.isLinked(id) && isSound(id) && m_node.detector.isOnTime(id, nowMs));
+    };
+    return static_cast<int>(
+        std::ranges::count_if(m_node.placement.layout().groups[partition].voters, isReachable));
+}
+
 std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
                                                       const Turn &turn) const
 {
-    auto refused = refusalOf(write.concern, isJudged(write), turn);
+    auto refused = refusalOf(write, isJudged(write), turn);
     return refused || write.keepsValue ? refused : refusalForSpace(write, turn);
 }
 
-/// Returns why this node writes nothing with \a concern now, whatever the key. A write that too few
+/// Returns why this node cannot coordinate \a write now, whatever its size. A write that too few
 /// members can take must be refused before it is stored anywhere: later it could replace one that
 /// was acknowledged elsewhere.
-std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteConcern &concern,
-                                                      bool isConditional, const Turn &turn) const
+std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write, bool isConditional,
+                                                      const Turn &turn) const
 {
     using Status = WriteOutcome::Status;
-    const int replicas = turn.replicas;
-    const int required =
-        std::max(requiredOf(concern, replicas), isConditional ? majorityOf(replicas) : 1);
+    const Placement &placement = m_node.placement;
+    const quint8 group = placement.groupOf(write.key);
+    const int replicas = placement.replicasOf(group, turn.replicas);
+    const int required = std::max(placement.requiredOf(write.concern, replicas),
+                                  isConditional ? majorityOf(replicas) : 1);
     const auto refusal = [&](const QByteArray &detail, Status status = Status::NotReady) {
         return WriteOutcome{
             .status = status, .required = required, .replicas = replicas, .detail = detail};
@@ -409,9 +525,16 @@ std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteConcern &concer
         return refusal("the disk of this node fails; nothing was changed");
     if (const QByteArray fault = clockFault(); !fault.isEmpty())
         return refusal(fault, Status::ClockOff);
-    if (required > replicas)
-        return refusal("the cluster has only " + base::api::countText(replicas, "member"));
-    const int reached = required > 1 ? reachableMembers(turn.now.monoMs) : 1;
+    if (!placement.isVoter(group, m_node.state.node))
+        return refusal("this node reaches none of the members that have this key; nothing was "
+                       "changed");
+    if (isConditional && !mayJudge(group, m_node.state.node))
+        return refusal("this key is moving to another member; nothing was changed, try again");
+    if (required > replicas) {
+        return refusal((placement.hasLayout() ? "this key is on only " : "the cluster has only ") +
+                       base::api::countText(replicas, "member"));
+    }
+    const int reached = required > 1 ? reachableVoters(group, turn.now.monoMs) : 1;
     if (required <= reached)
         return std::nullopt;
     return refusal(QByteArray::number(required) + " of " + QByteArray::number(replicas) +

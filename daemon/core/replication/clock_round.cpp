@@ -60,6 +60,16 @@ std::vector<Job<WriteGroup>> ClockRound::answered(RequestId question, const Read
     return ready;
 }
 
+std::vector<Job<WriteGroup>> ClockRound::takeAll(qint64 nowMs)
+{
+    std::vector<Job<WriteGroup>> all;
+    for (Waiting &each : std::exchange(m_waiting, {})) {
+        const auto leftMs = static_cast<int>(std::max<qint64>(each.deadlineMs - nowMs, 1));
+        all.emplace_back(std::move(each)).what.writes.front().timeoutMs = leftMs;
+    }
+    return all;
+}
+
 void ClockRound::expire(const Turn &turn)
 {
     std::erase_if(m_waiting, [&turn](const Waiting &each) {

@@ -9,7 +9,8 @@ namespace dynakv::core {
 
 /// Holds strong writes without a condition until a majority has told its clock. The version of such
 /// a write is then above that of every strong request that ended before it began, however wrong the
-/// wall clocks are. One question serves all writes that wait. The driver limits their number.
+/// wall clocks are. One question serves all writes of a group that wait. The driver limits their
+/// number.
 class ClockRound
 {
 public:
@@ -22,6 +23,9 @@ public:
                                           const Turn &turn);
     /// Refuses the writes whose time is up.
     void expire(const Turn &turn);
+    /// Takes out all writes, in their order, each with the time it has left.
+    std::vector<Job<WriteGroup>> takeAll(qint64 nowMs);
+    [[nodiscard]] bool isIdle(qint64 nowMs) const { return m_waiting.empty() && nowMs >= m_nextMs; }
 
 private:
     struct Waiting : Job<WriteGroup>

@@ -8,8 +8,9 @@ namespace dynakv::core {
 
 /// Returns a text about the first member that is up and uses more than \a permille of its limit.
 /// This node comes first. A member that is down cannot store a record anyway, and a new one does
-/// not count yet.
-std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille) const
+/// not count yet. With \a partition, only its voters count.
+std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille,
+                                                    std::optional<quint8> partition) const
 {
     const auto text = [](const QByteArray &member, quint32 used) {
         return member + " uses " + QByteArray::number(used / 10) + " % of its memory limit";
@@ -23,7 +24,8 @@ std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille) const
         if (used <= permille || !link.isEstablished)
             continue;
         const MemberRecord *member = m_node.members.find(link.theirs->node);
-        if (member != nullptr && member->state < MemberState::Down && isReplica(*member))
+        if (member != nullptr && member->state < MemberState::Down && isReplica(*member) &&
+            (!partition || m_node.placement.isVoter(*partition, member->id)))
             return text("member " + toHex16(member->id) + " at " + member->api.toString(), used);
     }
     return std::nullopt;
@@ -31,11 +33,12 @@ std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille) const
 
 std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write) const
 {
+    const quint8 group = m_node.placement.groupOf(write.key);
     // The delete of an unknown key needs memory, so it passes only up to the limit itself.
     if (write.kind == RecordKind::Tombstone &&
-        (!fullMember(1000) || m_node.records.stampOf(write.key)))
+        (!fullMember(1000, group) || m_node.records.stampOf(write.key)))
         return std::nullopt;
-    if (const auto full = fullMember(OwnMemory::kFullPermille)) {
+    if (const auto full = fullMember(OwnMemory::kFullPermille, group)) {
         return "the memory is full: " + *full +
                " (--max-memory); delete keys, or raise it; nothing was changed";
     }

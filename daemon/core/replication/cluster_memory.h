@@ -5,8 +5,8 @@
 
 namespace dynakv::core {
 
-/// Refuses clients' values as soon as the memory of one member is full, since each value needs room
-/// at every replica. OwnMemory is the part of this node.
+/// Refuses clients' values as soon as the memory of one member is full, if they belong to its
+/// partitions. Each value needs room at every voter. OwnMemory is the part of this node.
 class ClusterMemory : Observer
 {
 public:
@@ -24,7 +24,8 @@ public:
     bool tick(const Turn &turn);
 
 private:
-    [[nodiscard]] std::optional<QByteArray> fullMember(quint32 permille) const;
+    [[nodiscard]] std::optional<QByteArray> fullMember(quint32 permille,
+                                                       std::optional<quint8> partition = {}) const;
 
     quint32 m_peersPermille = 0; ///< No peer uses more of its limit; maybe all use less.
     quint32 m_toldPermille = 0;  ///< What the peers know of this node.

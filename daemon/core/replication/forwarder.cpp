@@ -23,10 +23,10 @@ void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool ma
     constexpr quint32 kCannotStore = bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken);
     const bool canStore =
         (m_node.problems & kCannotStore) == 0 &&
-        (home != 0 || m_node.ownMemory.usedPermille() <= OwnMemory::kFullPermille);
+        (home != kNoHome || m_node.ownMemory.usedPermille() <= OwnMemory::kFullPermille);
     // Reachable can replace Quorum only for a conditional write, which needs a majority anyway.
     Kind &kind = first.concern.kind;
-    const bool mayWaitForAll = kind == Kind::Reachable || (kind == Kind::Quorum && home != 0);
+    const bool mayWaitForAll = kind == Kind::Reachable || (kind == Kind::Quorum && home != kNoHome);
     const bool needsCopy = canStore || !mayWaitForAll;
     if (!needsCopy)
         kind = Kind::Reachable;
@@ -64,6 +64,7 @@ const QByteArray *Forwarder::missingKey(const Outgoing &group) const
     for (std::size_t i = group.outcomes.size(); group.needsCopy && i-- > 0;) {
         const QByteArray &key = group.what.writes[i].key;
         if (group.outcomes[i].status == Status::Done &&
+            m_node.placement.ownRole(key) == Role::Reader &&
             m_node.records.stateOf(key, 0).version < group.outcomes[i].version)
             return &key;
     }
@@ -90,7 +91,7 @@ void Forwarder::stored(const Record &record, const Turn &turn)
 std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedWrite &sent,
                                                  const Turn &turn)
 {
-    if (sent.writes.empty() || (sent.home != 0 && sent.writes.size() > 1))
+    if (sent.writes.empty() || (sent.home != kNoHome && sent.writes.size() > 1))
         return std::nullopt;
     WriteGroup group{sent.writes};
     qsizetype bytes = 0;

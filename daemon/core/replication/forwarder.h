@@ -9,12 +9,14 @@
 namespace dynakv::core {
 
 /// Writes that travel between the node that a client asked and the one that coordinates them. A
-/// conditional write goes to the home of its key. A node that joins or catches up sends all writes
-/// to a member that serves, its *stand-in*. This class handles both ends.
+/// conditional write goes to the home of its key. A node that joins or catches up, or does not
+/// have the key, sends all writes to a voter that serves, its *stand-in*. This class handles both
+/// ends.
 ///
 /// A client must find its write at the node that answered it. So the answer waits until this node
-/// has the record too, or until the time-out. If this node cannot store it, a write with the
-/// default concern waits for all reachable members instead: they answer the reads of this node.
+/// has the record too, if it answers reads of that key, or until the time-out. If this node cannot
+/// store it, a write with the default concern waits for all reachable members instead: they answer
+/// the reads of this node.
 ///
 /// A node that does not hear the home sends the write to another member that does. That one passes
 /// on the write, the record and the outcome.
@@ -24,7 +26,7 @@ public:
     using Part::Part;
 
     /// Sends a conditional write to \a home over \a link, which leads there or to a member that
-    /// passes it on. If \a home is 0, sends any writes to the stand-in on \a link.
+    /// passes it on. If \a home is kNoHome, sends any writes to the stand-in on \a link.
     void forward(Job<WriteGroup> group, NodeId home, LinkId link, bool mayReturn, const Turn &turn);
     /// Takes the outcomes of such writes. If the home has refused its write and \a mayReturn was
     /// set, returns the write with the time it has left: then this node judges it.
@@ -37,6 +39,7 @@ public:
     std::optional<Job<WriteGroup>> accept(LinkId link, const ForwardedWrite &sent,
                                           const Turn &turn);
 
+    [[nodiscard]] bool hasWrites() const { return !m_outgoing.empty(); }
     void linkLost(LinkId link, const Turn &turn);
     /// Answers the writes whose time is up.
     void expire(const Turn &turn);

@@ -1,68 +1,124 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/listing_reader.h"
 
+#include <algorithm>
+#include <utility>
+
 namespace dynakv::core {
 
 void ListingReader::list(const Asked<ListingRequest> &listing, std::deque<LinkId> links,
                          const Turn &turn)
 {
     if (m_listings.size() >= kListingsMax)
-        return askNext({listing}, "overloaded: too much is being listed", turn);
-    Open open{listing, std::move(links)};
-    open.deadlineMs = turn.now.monoMs + listing.what.timeoutMs;
-    askNext(std::move(open), "there is no connection with a member that is caught up", turn);
+        return turn.answer<ListingRequest>(listing.request,
+                                           {{}, "overloaded: too much is being listed"});
+    const qint64 deadlineMs = turn.now.monoMs + listing.what.timeoutMs;
+    ask(m_listings.insert(m_listings.end(), {listing, std::move(links), deadlineMs}),
+        listing.what.query.partitions,
+        m_node.placement.hasLayout()
+            ? "for some keys there is no connection with a member that has them and is caught up"
+            : "there is no connection with a member that is caught up",
+        turn);
 }
 
-/// Asks the next member. It gets half of the remaining time, so that there is some for another one.
-/// If there is none, the client gets \a fault.
-void ListingReader::askNext(Open open, const char *fault, const Turn &turn)
+std::vector<Asked<ListingRequest>> ListingReader::takeAll(qint64 nowMs)
 {
-    if (open.others.empty() || turn.now.monoMs >= open.deadlineMs)
-        return turn.answer<ListingRequest>(open.request, {{}, fault});
-    open.asked = open.others.front();
-    open.others.pop_front();
-    const qint64 leftMs = open.deadlineMs - turn.now.monoMs;
-    open.dueMs = turn.now.monoMs + (open.others.empty() ? leftMs : (leftMs + 1) / 2);
-    turn.send(open.asked, ListRequest{++m_node.ids, open.what.query, open.what.hasValues});
-    m_listings.emplace(m_node.ids, std::move(open));
+    std::vector<Asked<ListingRequest>> listings;
+    for (const Open &open : std::exchange(m_listings, {}))
+        listings.emplace_back(open).what.timeoutMs = static_cast<int>(open.deadlineMs - nowMs);
+    return listings;
+}
+
+PartitionSet ListingReader::partitionsAt(LinkId link) const
+{
+    const auto at = m_node.links.all().find(link);
+    const NodeId member =
+        at == m_node.links.all().end() ? m_node.state.node : at->second.theirs->node;
+    return m_node.placement.partitionsOf(member, Role::Reader);
+}
+
+/// Asks members for the \a wanted partitions. They get half of the remaining time, so that there is
+/// some for others. If nobody has a partition, the client gets \a fault.
+void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *fault,
+                        const Turn &turn)
+{
+    const qint64 leftMs = at->deadlineMs - turn.now.monoMs;
+    const qint64 dueMs = turn.now.monoMs + (at->links.size() == 1 ? leftMs : (leftMs + 1) / 2);
+    do {
+        const auto best = std::ranges::max_element(
+            at->links, {}, [&](LinkId link) { return (partitionsAt(link) & wanted).count(); });
+        ListRequest request{++m_node.ids, at->what.query, at->what.hasValues};
+        PartitionSet &part = request.query.partitions;
+        part = best == at->links.end() ? PartitionSet() : partitionsAt(*best) & wanted;
+        if (part.none() || leftMs <= 0) {
+            turn.answer<ListingRequest>(at->request, {{}, fault});
+            m_listings.erase(at);
+            return;
+        }
+        wanted &= ~part;
+        at->questions[request.id] = {*best, part, dueMs};
+        if (*best == kOwnLink)
+            turn.out.push_back(AnswerListing{kOwnLink, std::move(request)});
+        else
+            turn.send(*best, std::move(request));
+    } while (wanted.any());
 }
 
 void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &turn)
 {
-    const auto at = m_listings.find(reply.id);
-    if (at == m_listings.end() || at->second.asked != link)
+    const auto at = std::ranges::find_if(m_listings, [&](const Open &open) {
+        return open.questions.contains(reply.id) && open.questions.at(reply.id).link == link;
+    });
+    if (at == m_listings.end())
         return;
-    Open open = std::move(m_listings.extract(at).mapped());
+    const auto isIt = [&reply](quint64 id, const Question &) { return id == reply.id; };
     if (!reply.isAnswered)
-        return askNext(std::move(open), "each member that was asked lacks writes or is busy", turn);
-    if (isAnswerTo(open.what.query, reply.page) &&
-        (open.what.hasValues || reply.page.values.empty()))
-        return turn.answer<ListingRequest>(open.request, {reply.page, {}});
-    turn.warn("a member answered a listing with something else");
-    askNext(std::move(open), "what the members answered was none", turn);
+        return passOn(isIt, "each member that was asked lacks writes or is busy", turn);
+    if (!isAnswerTo(at->what.query, reply.page) ||
+        (!at->what.hasValues && !reply.page.values.empty())) {
+        turn.warn("a member answered a listing with something else");
+        return passOn(isIt, "what the members answered was none", turn);
+    }
+    at->questions.erase(reply.id);
+    at->pages.push_back(reply.page);
+    if (!at->questions.empty())
+        return;
+    turn.answer<ListingRequest>(
+        at->request, {at->pages.size() == 1 ? std::move(at->pages.front())
+                                            : joinPages(at->what.query, std::move(at->pages))});
+    m_listings.erase(at);
 }
 
 void ListingReader::linkLost(LinkId link, const Turn &turn)
 {
-    for (auto &[id, open] : m_listings)
-        std::erase(open.others, link);
-    passOn([link](const Open &open) { return open.asked == link; },
+    for (Open &open : m_listings)
+        std::erase(open.links, link);
+    passOn([link](quint64, const Question &question) { return question.link == link; },
            "the connection with the member that was asked was lost", turn);
 }
 
 void ListingReader::expire(const Turn &turn)
 {
-    passOn([&turn](const Open &open) { return turn.now.monoMs >= open.dueMs; },
+    passOn([&turn](quint64, const Question &question) { return turn.now.monoMs >= question.dueMs; },
            "no member answered in time", turn);
 }
 
-/// Asks the next member for each listing for which \a isOver is true.
-void ListingReader::passOn(const std::function<bool(Open &)> &isOver, const char *fault,
-                           const Turn &turn)
+/// Asks other members in place of each question for which \a isOver is true.
+void ListingReader::passOn(const std::function<bool(quint64, const Question &)> &isOver,
+                           const char *fault, const Turn &turn)
 {
     for (auto it = m_listings.begin(); it != m_listings.end();) {
-        if (const auto at = it++; isOver(at->second))
-            askNext(std::move(m_listings.extract(at).mapped()), fault, turn);
+        const auto at = it++;
+        PartitionSet wanted;
+        std::erase_if(at->questions, [&](const auto &each) {
+            if (!isOver(each.first, each.second))
+                return false;
+            std::erase(at->links, each.second.link);
+            wanted |= each.second.partitions;
+            return true;
+        });
+        if (wanted.any())
+            ask(at, wanted, fault, turn);
     }
 }
 

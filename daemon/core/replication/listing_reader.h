@@ -4,13 +4,15 @@
 #include "daemon/core/node_context.h"
 
 #include <deque>
+#include <list>
 #include <map>
 #include <vector>
 
 namespace dynakv::core {
 
-/// Listings of a node that must not answer from its own table. One member after the other is asked
-/// until one sends a page that can be an answer, see isAnswerTo(). Nothing of the page is stored.
+/// Listings of a node that must not answer from its own table alone. It asks as few members as have
+/// all partitions together, and joins their pages. If a member fails or sends a page that cannot be
+/// an answer (isAnswerTo()), others are asked for its partitions. Nothing of a page is stored.
 class ListingReader : Part
 {
 public:
@@ -19,26 +21,37 @@ public:
 
     using Part::Part;
 
-    /// \a links: to the members that can answer, the nearest first.
+    /// \a links: to the members that can answer, the nearest first. kOwnLink can be one of them.
     void list(const Asked<ListingRequest> &listing, std::deque<LinkId> links, const Turn &turn);
+    /// Takes out the listings that are under way, each with the time it has left.
+    std::vector<Asked<ListingRequest>> takeAll(qint64 nowMs);
     void answered(LinkId link, const ListReply &reply, const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
     /// Asks the next member if one takes too long.
     void expire(const Turn &turn);
 
 private:
+    struct Question
+    {
+        LinkId link = 0;
+        PartitionSet partitions = {};
+        qint64 dueMs = 0; ///< When other members are asked.
+    };
     struct Open : Asked<ListingRequest>
     {
-        std::deque<LinkId> others = {}; ///< Not asked yet.
-        LinkId asked = 0;
-        qint64 dueMs = 0;      ///< When the next member is asked.
-        qint64 deadlineMs = 0; ///< When the client gets an error.
+        std::deque<LinkId> links = {};              ///< To the members that have not failed.
+        qint64 deadlineMs = 0;                      ///< When the client gets an error.
+        std::map<quint64, Question> questions = {}; ///< By the id of their messages.
+        std::vector<ListedPage> pages = {};
     };
+    using Listings = std::list<Open>;
 
-    void askNext(Open open, const char *fault, const Turn &turn);
-    void passOn(const std::function<bool(Open &)> &isOver, const char *fault, const Turn &turn);
+    [[nodiscard]] PartitionSet partitionsAt(LinkId link) const;
+    void ask(Listings::iterator at, PartitionSet wanted, const char *fault, const Turn &turn);
+    void passOn(const std::function<bool(quint64, const Question &)> &isOver, const char *fault,
+                const Turn &turn);
 
-    std::map<quint64, Open> m_listings = {}; ///< By the request under way.
+    Listings m_listings = {};
 };
 
 } // namespace dynakv::core

@@ -7,6 +7,7 @@ namespace dynakv::core {
 namespace {
 
 constexpr qint64 kFetchBytesMax = qint64{64} << 20;
+constexpr qint64 kSpareMs = 50; ///< If the first member takes longer, the others are asked.
 
 Stamp stampOrZero(const std::optional<Record> &record)
 {
@@ -16,23 +17,66 @@ Stamp stampOrZero(const std::optional<Record> &record)
 } // namespace
 
 void QuorumReader::read(ReadJob read, const std::vector<LinkId> &links, bool isReady,
-                        const Turn &turn)
+                        const Turn &turn, quint8 partition)
 {
-    const CopyRequest request{++m_node.ids, read.what.key, read.what.ballot};
+    const Placement &placement = m_node.placement;
+    CopyRequest request{++m_node.ids, read.what.key, read.what.ballot};
     Open open{{read.what, turn.now.monoMs + read.what.timeoutMs},
               std::move(read.answer),
-              m_node.members.memberCount(),
-              turn.now.monoMs,
-              {links.begin(), links.end()}};
-    open.outcome.required = requiredOf(read.what.concern, turn.replicas);
-    open.outcome.replicas = turn.replicas;
+              placement.replicasOf(partition, m_node.members.memberCount()),
+              turn.now.monoMs};
+    open.outcome.replicas = placement.replicasOf(partition, turn.replicas);
+    open.outcome.required = placement.requiredOf(read.what.concern, open.outcome.replicas);
     if (const auto reply = isReady ? m_acceptor.ask(kOwnLink, request, turn) : std::nullopt)
         open.answers[kOwnLink] = {*reply};
     else if (isReady)
         open.awaited.insert(kOwnLink);
-    for (const LinkId link : links)
+    request.wantsRecord = placement.ownRole(partition) != Role::Reader;
+    const bool asksOne =
+        request.wantsRecord && read.what.concern == ReadConcern() && !read.what.atLeast;
+    for (const LinkId link : links) {
+        if (asksOne && link != links.front()) {
+            open.spares.push_back(link);
+            continue;
+        }
+        open.awaited.insert(link);
         turn.send(link, request);
+        request.wantsRecord = false;
+    }
     proceed(m_reads.emplace(request.id, std::move(open)).first, turn);
+}
+
+void QuorumReader::askSpares(Reads::iterator at, const Turn &turn)
+{
+    for (const LinkId link : std::exchange(at->second.spares, {})) {
+        at->second.awaited.insert(link);
+        turn.send(link, CopyRequest{at->first, at->second.read.key, {}, true});
+    }
+}
+
+std::vector<ReadJob> QuorumReader::takeAll(qint64 nowMs)
+{
+    std::vector<ReadJob> reads;
+    for (auto &[id, open] : std::exchange(m_reads, {})) {
+        endFetch(open);
+        open.read.timeoutMs = static_cast<int>(open.deadlineMs - nowMs);
+        reads.push_back({std::move(open.read), std::move(open.answer)});
+    }
+    return reads;
+}
+
+/// Without a layout, a peer may know new members that this node does not know yet.
+void QuorumReader::updateReplicas(Open &open, quint32 told) const
+{
+    int &replicas = open.outcome.replicas;
+    if (!m_node.placement.hasLayout())
+        replicas = std::max(replicas, static_cast<int>(std::min(told, kReplicasMax)));
+}
+
+/// A partition that this node has given up may have outdated records.
+std::optional<Record> QuorumReader::ownRecord(const QByteArray &key) const
+{
+    return m_node.placement.ownRole(key) == Role::None ? std::nullopt : m_node.records.find(key);
 }
 
 void QuorumReader::answered(LinkId link, const CopyReply &reply, const Turn &turn)
@@ -42,10 +86,8 @@ void QuorumReader::answered(LinkId link, const CopyReply &reply, const Turn &tur
     if (at == m_reads.end() || at->second.awaited.erase(link) == 0)
         return;
     ReadOutcome &outcome = at->second.outcome;
-    // It may know new members that this node does not know yet.
-    outcome.replicas =
-        std::max(outcome.replicas, static_cast<int>(std::min(reply.replicas, kReplicasMax)));
-    outcome.required = requiredOf(at->second.read.concern, outcome.replicas);
+    updateReplicas(at->second, reply.replicas);
+    outcome.required = m_node.placement.requiredOf(at->second.read.concern, outcome.replicas);
     Answer &answer = at->second.answers[link] = {reply};
     if (!reply.copy.isHeld)
         answer.copy = {};
@@ -58,8 +100,7 @@ void QuorumReader::answered(LinkId link, const PushAck &ack, const Turn &turn)
     if (at == m_reads.end() || !at->second.answers.contains(link) ||
         at->second.answers[link].repair != Repair::Sent)
         return;
-    int &replicas = at->second.outcome.replicas;
-    replicas = std::max(replicas, static_cast<int>(std::min(ack.replicas, kReplicasMax)));
+    updateReplicas(at->second, ack.replicas);
     at->second.answers[link].repair =
         ack.isStored && !ack.isOutbid ? Repair::Accepted : Repair::Refused;
     proceed(at, turn);
@@ -79,7 +120,7 @@ void QuorumReader::answered(LinkId link, const FetchReply &reply, const Turn &tu
         return proceed(at, turn);
     }
     const Record &fetched = reply.records.front();
-    auto own = m_node.records.find(open.read.key);
+    auto own = ownRecord(open.read.key);
     if (stampOrZero(own) >= stampOf(fetched))
         return choose(at, std::move(own), turn);
     if (!open.answers.contains(kOwnLink))
@@ -93,6 +134,7 @@ void QuorumReader::linkLost(LinkId link, const Turn &turn)
     for (auto it = m_reads.begin(); it != m_reads.end();) {
         const auto at = it++;
         Open &open = at->second;
+        std::erase(open.spares, link);
         // Its record cannot be fetched now, so its answer no longer counts.
         const std::size_t lost = open.answers.erase(link) + open.awaited.erase(link);
         if (open.fetch && open.fetch->link == link)
@@ -107,6 +149,8 @@ void QuorumReader::expire(const Turn &turn)
     for (auto it = m_reads.begin(); it != m_reads.end();) {
         const auto at = it++;
         if (turn.now.monoMs < at->second.deadlineMs) {
+            if (turn.now.monoMs - at->second.beganMs >= kSpareMs)
+                askSpares(at, turn);
             if (at->second.chosen) {
                 settle(at, turn);
             } else if (isLate(at->second, turn.now.monoMs)) {
@@ -163,11 +207,13 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
     const auto &atLeast = open.read.atLeast;
     const bool isAnyCurrent =
         std::ranges::any_of(open.answers, [](const auto &each) { return !each.second.isBehind; });
+    if (!isAnyCurrent && open.awaited.empty())
+        askSpares(at, turn);
     // Any majority has all writes that a majority has acknowledged.
     const bool isMajority = open.outcome.required >= majorityOf(open.outcome.replicas);
     const auto isStalled = [this](LinkId link) { return m_stalled.contains(link); };
-    const bool isComplete =
-        isAnyCurrent || isMajority || std::ranges::all_of(open.awaited, isStalled);
+    const bool isComplete = isAnyCurrent || isMajority ||
+                            (open.spares.empty() && std::ranges::all_of(open.awaited, isStalled));
     open.outcome.acked = isComplete ? static_cast<int>(open.answers.size()) : 0;
     if (open.fetch)
         return;
@@ -185,9 +231,14 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
         return fail(at, ReadOutcome::Status::TooOld,
                     "no replica that can be asked has that version");
     }
-    auto own = m_node.records.find(open.read.key);
+    auto own = ownRecord(open.read.key);
     if (stampOrZero(own) >= newest->second.copy.stamp || newest->first == kOwnLink)
         return choose(at, std::move(own), turn);
+    for (auto &[link, answer] : open.answers) {
+        if (answer.records.size() == 1 && answer.records.front().key == open.read.key &&
+            stampOf(answer.records.front()) == newest->second.copy.stamp)
+            return choose(at, std::move(answer.records.front()), turn);
+    }
     fetch(at, newest->first, turn);
 }
 
@@ -231,7 +282,7 @@ void QuorumReader::settle(Reads::iterator at, const Turn &turn)
         promised += answer.isPromised && answer.copy.stamp <= chosen ? 1 : 0;
     }
     const int majority = majorityOf(outcome.replicas);
-    const bool mustSettle = isStrong(open.read.concern, outcome.replicas);
+    const bool mustSettle = m_node.placement.isStrong(open.read.concern, outcome.replicas);
     const bool isEverywhere = equal >= std::max(open.members, outcome.replicas);
     outcome.isSettled = mustSettle && (!outcome.record || accepted >= majority || isEverywhere);
     open.isPromised = promised >= majority && chosen.version < open.read.ballot;

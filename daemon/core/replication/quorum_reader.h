@@ -34,6 +34,9 @@ using ReadJob = Job<ReadRequest, Found>;
 /// because their disks are full, are not enough: the read waits for one that keeps up, or for all
 /// that can be asked. A member that has not answered for kStalledMs is not waited for.
 ///
+/// A node without the partition asks the first member for the record itself. If one answer is
+/// enough, it asks the others only when that member fails, is behind or is slow.
+///
 /// The driver limits the number of reads, this class the bytes that are fetched at a time.
 class QuorumReader : Part
 {
@@ -46,8 +49,12 @@ public:
     {
     }
 
-    /// \a links: to the members that are caught up. \a isReady: whether this node is.
-    void read(ReadJob read, const std::vector<LinkId> &links, bool isReady, const Turn &turn);
+    /// \a links: to the voters of \a partition that are caught up, the best first. \a isReady:
+    /// whether this node is such a voter.
+    void read(ReadJob read, const std::vector<LinkId> &links, bool isReady, const Turn &turn,
+              quint8 partition = 0);
+    /// Takes out the reads that are under way, each with the time it has left.
+    std::vector<ReadJob> takeAll(qint64 nowMs);
     void answered(LinkId link, const CopyReply &reply, const Turn &turn);
     void answered(LinkId link, const FetchReply &reply, const Turn &turn);
     void answered(LinkId link, const PushAck &ack, const Turn &turn);
@@ -79,9 +86,13 @@ private:
         std::map<LinkId, Answer> answers = {};
         std::optional<Fetch> fetch = {};
         std::optional<Stamp> chosen = {}; ///< Of the record in the outcome, once that is known.
+        std::vector<LinkId> spares = {};  ///< Not asked yet.
     };
     using Reads = std::map<quint64, Open>;
 
+    void askSpares(Reads::iterator at, const Turn &turn);
+    void updateReplicas(Open &open, quint32 told) const;
+    [[nodiscard]] std::optional<Record> ownRecord(const QByteArray &key) const;
     [[nodiscard]] bool reaches(const Stamp &newest, const Version &version) const;
     void proceed(Reads::iterator at, const Turn &turn);
     static bool isLate(Open &open, qint64 nowMs);

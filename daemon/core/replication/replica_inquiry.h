@@ -10,9 +10,9 @@ namespace dynakv::core {
 /// Describes a record of the table without its value.
 ReplicaCopy copyOf(const std::optional<Record> &record);
 
-/// Asks every member for its copy of a key, and collects the answers until all have come or the
-/// time is up. A member without a link is reported as such at once. The driver limits the number of
-/// questions.
+/// Asks every member that has a key for its copy, and collects the answers until all have come or
+/// the time is up. A member without a link is reported as such at once. The driver limits the
+/// number of questions.
 class ReplicaInquiry : Part
 {
 public:

@@ -66,7 +66,7 @@ bool Replicator::propose(const Job<WriteGroup> &write, Record record, const KeyS
     const WriteRequest &asked = write.what.writes.front();
     Pending pending = begin(write.answer, asked, turn);
     pending.isStrong = true;
-    raiseReplicas(pending, turn.replicas);
+    updateReplicas(pending, turn.replicas);
     pending.outcomes.push_back({.version = record.version, .existed = judged.isLive});
     if (asked.keepsValue)
         pending.shared.tag = tagOf(record);
@@ -76,22 +76,24 @@ bool Replicator::propose(const Job<WriteGroup> &write, Record record, const KeyS
 }
 
 Replicator::Pending Replicator::begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,
-                                      const Turn &turn)
+                                      const Turn &turn) const
 {
     Pending pending{std::move(answer), first.concern,
                     isStrong(first.concern, turn.replicas) && !first.asOfClock};
+    pending.partition = slotOf(first.key).partition;
     pending.sinceMs = turn.now.monoMs;
     pending.deadlineMs = turn.now.monoMs + first.timeoutMs;
-    raiseReplicas(pending, turn.replicas);
+    updateReplicas(pending, turn.replicas);
     return pending;
 }
 
-/// Raises N of a write to \a replicas, if the cluster has grown since it began. A majority needs
-/// more members then.
-void Replicator::raiseReplicas(Pending &pending, int replicas)
+/// N of a write follows the layout. Without one it rises to \a members, if the cluster has grown
+/// since the write began. A majority needs more members then.
+void Replicator::updateReplicas(Pending &pending, int members) const
 {
     WriteOutcome &shared = pending.shared;
-    shared.replicas = std::max(shared.replicas, replicas);
+    shared.replicas =
+        m_node.placement.replicasOf(pending.partition, std::max(shared.replicas, members));
     shared.required = std::max(requiredOf(pending.concern, shared.replicas),
                                pending.isStrong ? majorityOf(shared.replicas) : 1);
 }
@@ -179,7 +181,7 @@ std::optional<std::vector<SentPush>> Replicator::committed(const Committed &even
     } else {
         pending.state = State::Spreading;
         pending.sinceMs = turn.now.monoMs;
-        pending.shared.acked = pending.accepted = 1;
+        pending.holders.append({m_node.state.node, true});
         pending.shared.durability = event.durability;
         proceed(write, turn);
     }
@@ -210,6 +212,7 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
                 Share &share = pending.shares[to.link];
                 ++share.pushes;
                 share.pace = to.pace;
+                share.member = to.member;
             }
             turn.send(to.link, Push{id, records});
             pushes.push_back({to.link, id, keys});
@@ -227,7 +230,7 @@ void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, con
     const auto write = m_pending.find(it->second.write);
     m_awaited.erase(it);
     Pending &pending = write->second;
-    raiseReplicas(pending, static_cast<int>(std::min(ack.replicas, kReplicasMax)));
+    updateReplicas(pending, static_cast<int>(std::min(ack.replicas, kReplicasMax)));
     const auto at = pending.shares.find(link);
     if (at == pending.shares.end())
         return;
@@ -237,8 +240,7 @@ void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, con
     if (ack.isStored && isSound) {
         if (--share.pushes > 0)
             return;
-        ++pending.shared.acked;
-        pending.accepted += share.isOutbid ? 0 : 1;
+        pending.holders.append({share.member, !share.isOutbid});
         pending.shared.durability = std::min(pending.shared.durability, share.durability);
     }
     pending.shares.erase(at);
@@ -247,11 +249,13 @@ void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, con
 
 /// A write without `w` waits up to kKeepUpMs for all prompt members. After that it waits only for a
 /// second copy, as long as a member that is heard can still store one.
-bool Replicator::waitsForReachable(const Pending &pending)
+bool Replicator::waitsForReachable(const Pending &pending) const
 {
-    const auto isAwaited = [&pending](const auto &each) {
-        return (pending.state == State::Spreading && each.second.pace == Pace::Prompt) ||
-               (pending.shared.acked == 1 && each.second.pace != Pace::Silent);
+    const auto isAwaited = [&](const auto &each) {
+        const Share &share = each.second;
+        return m_node.placement.isVoter(pending.partition, share.member) &&
+               ((pending.state == State::Spreading && share.pace == Pace::Prompt) ||
+                (pending.shared.acked == 1 && share.pace != Pace::Silent));
     };
     return pending.concern.kind == WriteConcern::Kind::Reachable &&
            std::ranges::any_of(pending.shares, isAwaited);
@@ -261,16 +265,22 @@ bool Replicator::waitsForReachable(const Pending &pending)
 void Replicator::proceed(Writes::iterator write, const Turn &turn)
 {
     Pending &pending = write->second;
-    raiseReplicas(pending, turn.replicas);
+    updateReplicas(pending, turn.replicas);
     const bool isDue = turn.now.monoMs >= pending.deadlineMs;
-    const int missing =
-        pending.isStrong ? majorityOf(pending.shared.replicas) - pending.accepted : 0;
+    int accepted = 0;
+    pending.shared.acked = 0;
+    for (const Holder &holder : pending.holders) {
+        const bool counts = m_node.placement.isVoter(pending.partition, holder.member);
+        pending.shared.acked += counts ? 1 : 0;
+        accepted += counts && holder.hasAccepted ? 1 : 0;
+    }
+    const int missing = pending.isStrong ? majorityOf(pending.shared.replicas) - accepted : 0;
     if (missing <= 0 && pending.shared.acked >= pending.shared.required) {
         if (!isDue && waitsForReachable(pending))
             return;
         answer(pending, WriteOutcome::Status::Done, {}, turn);
     } else if (isDue || missing > std::ssize(pending.shares)) {
-        const bool isOutbid = pending.accepted < pending.shared.acked && missing > 0;
+        const bool isOutbid = accepted < pending.shared.acked && missing > 0;
         answer(pending, WriteOutcome::Status::TooFewReplicas,
                isOutbid ? "another request for the same key came at the same time"
                : isDue  ? "too few replicas answered in time"

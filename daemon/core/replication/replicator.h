@@ -3,6 +3,8 @@
 
 #include "daemon/core/replication/acceptor.h"
 
+#include <QVarLengthArray>
+
 #include <functional>
 #include <map>
 #include <optional>
@@ -22,6 +24,7 @@ struct Recipient
     };
     LinkId link = 0;
     Pace pace = Pace::Prompt;
+    NodeId member = 0;
 };
 
 /// A push that was sent.
@@ -51,6 +54,8 @@ Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn);
 ///                                              v
 ///                   "done" if enough members hold it, "unknown" if they cannot in time
 ///
+/// Learners get the pushes too. Acknowledgements count by the layout at the time of the answer.
+///
 /// Pushes that a link loses are not repeated here: hints and anti-entropy do that. Bounded by its
 /// callers: writes in flight by the driver, pushes by the link's queue.
 class Replicator : Part
@@ -66,7 +71,8 @@ public:
     }
 
     /// Stamps writes without a condition, and appends them together. A single write is a group of
-    /// one. The caller has checked that this node may coordinate them. \a refusal is called right
+    /// one. All must have one Placement::groupOf(). The caller has checked that this node may
+    /// coordinate them. \a refusal is called right
     /// before a write is stamped. A refused write does not stop the others.
     using Refusal = std::function<std::optional<WriteOutcome>(const WriteRequest &)>;
     void write(Job<WriteGroup> group, const Refusal &refusal, const Turn &turn);
@@ -95,6 +101,11 @@ public:
     [[nodiscard]] quint64 promise(quint64 wanted, qint64 nowMs);
     /// Whether a write of a client is under way.
     [[nodiscard]] bool hasWrites() const { return !m_pending.empty(); }
+    /// Whether one with a ticket up to \a last is.
+    [[nodiscard]] bool hasWritesUpTo(Ticket last) const
+    {
+        return hasWrites() && m_pending.begin()->first <= last;
+    }
     /// Returns for how long the oldest write or push has waited for the disk. 0: none does.
     [[nodiscard]] qint64 diskWaitMs(qint64 nowMs) const;
 
@@ -112,6 +123,13 @@ private:
         Durability durability = Durability::Sync; ///< The weakest one of its acknowledgements.
         Recipient::Pace pace = Recipient::Pace::Silent;
         bool isOutbid = false; ///< See PushAck.
+        NodeId member = 0;
+    };
+    /// A member that has stored a write.
+    struct Holder
+    {
+        NodeId member = 0;
+        bool hasAccepted = false; ///< It has no greater promise.
     };
     /// One write, or a group of them: appended, acknowledged and answered as one.
     struct Pending
@@ -126,7 +144,8 @@ private:
         /// Version and existence of each write; one that was refused has its whole outcome.
         std::vector<WriteOutcome> outcomes = {};
         WriteOutcome shared = {}; ///< The other fields, which are the same for all writes.
-        int accepted = 0;         ///< Members that hold it and have no greater promise.
+        quint8 partition = 0;     ///< Of the first write.
+        QVarLengthArray<Holder, 4> holders = {};
         std::map<LinkId, Share> shares = {};
         std::pair<quint64, quint64> pushIds = {}; ///< Above the first, up to the second.
     };
@@ -140,14 +159,14 @@ private:
     /// A deletion by prefix may continue for this long after its last write, see `asOfClock`.
     static constexpr qint64 kAsOfMs = 60'000;
 
-    static Pending begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,
-                         const Turn &turn);
+    [[nodiscard]] Pending begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,
+                                const Turn &turn) const;
     void stamp(Pending &pending, WriteRequest &&asked, bool isAlone, const Turn &turn);
     void append(Pending pending, std::optional<Durability> durability, const Turn &turn);
     std::vector<SentPush> push(Writes::iterator write, const std::vector<Recipient> &recipients,
                                const Turn &turn);
-    static void raiseReplicas(Pending &pending, int replicas);
-    [[nodiscard]] static bool waitsForReachable(const Pending &pending);
+    void updateReplicas(Pending &pending, int members) const;
+    [[nodiscard]] bool waitsForReachable(const Pending &pending) const;
     void proceed(Writes::iterator write, const Turn &turn);
     static void answer(Pending &pending, WriteOutcome::Status status, const QByteArray &detail,
                        const Turn &turn);

@@ -119,6 +119,8 @@ core::ForwardedWrite RandomMessages::forwardedWrite()
         write.condition = {versionSet(), versionSet()};
         if (coin())
             write.durability = static_cast<core::Durability>(m_random.bounded(4));
+        if (coin())
+            write.asOfClock = any() | 1;
         write.timeoutMs = m_random.bounded(60'001);
     }
     result.clock = number();
@@ -148,6 +150,21 @@ std::vector<core::RevokedToken> RandomMessages::revokedTokens()
     quint64 id = 0;
     for (core::RevokedToken &each : result)
         each = {id += 1 + (any() >> 8), static_cast<qint64>(number())};
+    return result;
+}
+
+core::Layout RandomMessages::layout()
+{
+    core::Layout result{number(), number(), number(), {}, m_random.bounded(1025), number()};
+    result.groups.resize(coin() ? core::kPartitionCount : 0);
+    for (core::Group &group : result.groups) {
+        for (core::NodeId id = 1; id <= 4; ++id) {
+            if (coin())
+                group.voters.push_back(id << 60);
+        }
+        group.incoming = coin() ? 7 : 0;
+        group.outgoing = coin() && !group.voters.empty() ? group.voters.front() : 0;
+    }
     return result;
 }
 
@@ -209,7 +226,9 @@ core::Message RandomMessages::message(std::size_t index)
                            number(),
                            coin(),
                            number(),
-                           coin()};
+                           coin(),
+                           signedNumber(),
+                           host()};
     case 1:
         return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(4)), "no",
                              number()};
@@ -232,7 +251,9 @@ core::Message RandomMessages::message(std::size_t index)
                                coin(),
                                static_cast<quint32>(number()),
                                number(),
-                               static_cast<quint32>(number())};
+                               static_cast<quint32>(number()),
+                               number(),
+                               coin()};
     case 3:
         return core::Gossip{members, coin()};
     case 4:
@@ -268,9 +289,9 @@ core::Message RandomMessages::message(std::size_t index)
     case 15:
         return core::FetchReply{number(), records, static_cast<quint32>(number())};
     case 16:
-        return core::CopyRequest{number(), bytes(0, 1024),
-                                 coin() ? std::optional(core::Version{number(), number()})
-                                        : std::nullopt};
+        return core::CopyRequest{
+            number(), bytes(0, 1024),
+            coin() ? std::optional(core::Version{number(), number()}) : std::nullopt, coin()};
     case 17:
         return core::CopyReply{number(),
                                {coin(),
@@ -283,7 +304,8 @@ core::Message RandomMessages::message(std::size_t index)
                                number(),
                                coin(),
                                coin(),
-                               coin()};
+                               coin(),
+                               records};
     case 18:
         return forwardedWrite();
     case 19:
@@ -298,14 +320,17 @@ core::Message RandomMessages::message(std::size_t index)
         request.query.limit = m_random.bounded(1001);
         request.query.order = coin() ? core::Order::Ascending : core::Order::Descending;
         request.hasValues = coin();
+        request.query.partitions = leafSet();
         return request;
     }
     case 21:
         return listReply();
     case 22:
         return core::RevokedTokens{number(), revokedTokens()};
-    default:
+    case 23:
         return core::RevokedTokensKept{number()};
+    default:
+        return layout();
     }
 }
 

@@ -35,6 +35,7 @@ private:
     std::optional<core::VersionSet> versionSet();
     core::ForwardedWrite forwardedWrite();
     core::WriteOutcome outcome();
+    core::Layout layout();
     core::ListReply listReply();
 
     QRandomGenerator m_random;

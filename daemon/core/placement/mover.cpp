@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/placement/mover.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace dynakv::core {
+
+void Mover::introduce(LinkId link, const Turn &turn) const
+{
+    if (m_node.placement.layout() != Layout())
+        turn.send(link, m_node.placement.layout());
+}
+
+bool Mover::adopt(const Layout &layout, const Turn &turn)
+{
+    Placement &placement = m_node.placement;
+    const quint64 before = placement.hash();
+    if (!placement.merge(layout))
+        return false;
+    m_node.saver.edit().layout.merge(layout);
+    for (const LinkId link : m_node.links.established())
+        introduce(link, turn);
+    if (placement.hash() == before)
+        return true; // Only the number of copies is new.
+    const auto moving = std::ranges::count_if(placement.layout().groups, &Group::isMoving);
+    const auto places = placement.partitionsOf(m_node.state.node, Role::Learner).count();
+    turn.info("layout " + QByteArray::number(layout.step) + ": this node has " +
+              QByteArray::number(places) + " of 256 partitions, and " + QByteArray::number(moving) +
+              " are moving");
+    m_sync.restart(turn.now.monoMs);
+    followEpoch();
+    return true;
+}
+
+void Mover::followEpoch()
+{
+    const quint64 followed = m_node.placement.hash() ^ m_node.members.hash();
+    if (std::exchange(m_followed, followed) == followed)
+        return;
+    quint64 epoch = m_node.placement.hash();
+    for (const auto &[id, member] : m_node.members.all())
+        epoch = isReplica(member) ? hashBytes(toHex16(id), epoch) : epoch;
+    if (std::exchange(m_epoch, epoch) == epoch)
+        return;
+    m_epochId = m_node.ids;
+    m_drainedId.reset();
+    m_partners.clear();
+    m_isConfirmed = false;
+}
+
+void Mover::tick(const Turn &turn)
+{
+    if (m_node.readiness != Readiness::Ready) {
+        m_followed = m_epoch = 0; // A node that had to be repaired confirms again.
+        m_isConfirmed = false;
+        m_partners.clear();
+        return;
+    }
+    if (m_node.placement.hasLayout()) {
+        followEpoch();
+        confirm(turn);
+        dropNext(turn);
+    }
+    writeLayout();
+}
+
+void Mover::confirm(const Turn &turn)
+{
+    const Placement &placement = m_node.placement;
+    const qint64 nowMs = turn.now.monoMs;
+    if (m_isConfirmed || m_epoch == 0 || m_requests.hasWritesUpTo(m_epochId))
+        return;
+    if (!m_drainedId) {
+        m_drainedId = ++m_node.ids;
+        const PartitionSet own = placement.partitionsOf(m_node.state.node, Role::Learner) |
+                                 placement.leftovers(m_node.records);
+        for (std::size_t i = 0; i < own.size(); ++i) {
+            const Group &group = placement.layout().groups[static_cast<qsizetype>(i)];
+            if (own[i])
+                m_partners.insert(group.voters.begin(), group.voters.end());
+        }
+        std::erase_if(m_partners, [this](NodeId id) {
+            const MemberRecord *const member = m_node.members.find(id);
+            return id == m_node.state.node || (member && member->state == MemberState::Left);
+        });
+        for (const NodeId partner : m_partners)
+            m_sync.cancel(partner); // It may be planned for much later.
+    }
+    for (const NodeId partner : m_partners) {
+        const Link *const link = m_node.links.to(partner);
+        if (link && link->last.caughtUp && !m_sync.isPlanned(partner) &&
+            !m_sync.isRunningWith(partner))
+            m_sync.plan(partner, nowMs);
+    }
+    if (!m_partners.empty() || m_node.saver.stored().layout.number() < placement.layout().number())
+        return;
+    m_isConfirmed = true;
+    m_node.links.beatToAll(nowMs);
+}
+
+void Mover::compared(NodeId peer, quint64 beganId, bool isWhole, const Turn &turn)
+{
+    if (!m_partners.contains(peer) || beganId < m_drainedId)
+        return;
+    if (isWhole)
+        m_partners.erase(peer);
+    else
+        m_sync.plan(peer, turn.now.monoMs + AntiEntropy::kPeriodMs); // Room takes time.
+}
+
+void Mover::dropNext(const Turn &turn)
+{
+    if (!m_isConfirmed || m_drop != 0)
+        return;
+    const PartitionSet leftovers = m_node.placement.leftovers(m_node.records);
+    for (std::size_t i = 0; i < leftovers.size() && m_drop == 0; ++i) {
+        if (!leftovers[i])
+            continue;
+        m_drop = ++m_node.ids;
+        turn.out.push_back(Append{m_drop, {}, true, {}, static_cast<quint8>(i)});
+    }
+}
+
+bool Mover::committed(const Committed &event, const Turn &turn)
+{
+    if (m_drop == 0 || event.ticket != m_drop)
+        return false;
+    m_drop = 0;
+    if (event.result == Committed::Result::Done)
+        dropNext(turn);
+    return true;
+}
+
+/// The first layout has the same voters as the cluster without one. So it needs no comparisons.
+bool Mover::hasConfirmed(const MemberRecord &member) const
+{
+    const Link *const link = m_node.links.to(member.id);
+    if (m_node.placement.hasLayout()) {
+        return !isReplica(member) ||
+               (link != nullptr ? link->last.confirmed == m_epoch
+                                : member.id == m_node.state.node && m_isConfirmed);
+    }
+    const bool serves = member.id == m_node.state.node || (link && link->last.caughtUp);
+    return member.state == MemberState::Left ||
+           (serves && isCounted(member) && member.state == MemberState::Alive);
+}
+
+/// Members that this node does not reach take no places. If one member has no memory limit, all
+/// get equal shares.
+Offers Mover::offers() const
+{
+    Offers offers;
+    bool areEqual = false;
+    for (const auto &[id, member] : m_node.members.all()) {
+        if (!isReplica(member))
+            continue;
+        Offer &offer = offers[id] = {0};
+        const Link *const link = m_node.links.to(id);
+        bool takesPlaces = false;
+        if (id == m_node.state.node) {
+            offer = {m_node.config.memoryBytesMax, m_node.config.zone};
+            takesPlaces = !m_isGivingAway;
+        } else if (link != nullptr) {
+            offer = {link->theirs->memoryBytesMax, link->theirs->zone};
+            takesPlaces = link->last.caughtUp && !link->last.isGivingAway;
+        }
+        areEqual |= takesPlaces && offer.share <= 0;
+        offer.share = takesPlaces ? std::max<qint64>(offer.share, 1) : 0;
+    }
+    for (auto &[id, offer] : offers)
+        offer.share = areEqual ? std::min<qint64>(offer.share, 1) : offer.share;
+    return offers;
+}
+
+/// The new layout is used when it is on the disk. Otherwise a crash could make this node write a
+/// second one with the same number.
+void Mover::writeLayout()
+{
+    const Placement &placement = m_node.placement;
+    const auto &members = m_node.members.all();
+    const auto isBefore = [this](const auto &each) {
+        return each.first < m_node.state.node && isReplica(each.second);
+    };
+    const auto isUpBefore = [&](const auto &each) { return isBefore(each) && isUp(each.second); };
+    if ((!placement.hasLayout() && m_node.members.replicaCount() <= placement.copies()) ||
+        m_node.state.layout.number() != placement.layout().number() ||
+        std::ranges::any_of(members, isUpBefore))
+        return;
+    const bool isAgreed = std::ranges::none_of(members, isBefore) &&
+                          std::ranges::all_of(members, [this](const auto &each) {
+                              return hasConfirmed(each.second);
+                          });
+    const Offers offered = offers();
+    quint64 input = m_epoch ^ (static_cast<quint64>(placement.copies()) << 1) ^ (isAgreed ? 1 : 0);
+    for (const auto &[id, offer] : offered)
+        input = hashBytes(QByteArray::number(offer.share) + ' ' + offer.zone, input ^ id);
+    if (std::exchange(m_planned, input) == input)
+        return;
+
+    Layout next = placement.layout();
+    next.writer = m_node.state.node;
+    if (isAgreed) {
+        if (!placement.hasLayout()) {
+            Group all;
+            for (const auto &[id, offer] : offered)
+                all.voters.push_back(id);
+            next.groups.fill(all, kPartitionCount);
+        }
+        advanceMoves(next.groups, offered);
+        planMoves(next.groups, offered, placement.copies());
+        ++next.step;
+        next.revision = 0;
+    } else if (knowsAllOf(next.groups)) {
+        planLostCopies(next.groups, offered, placement.copies());
+        ++next.revision;
+    }
+    if (next.groups != placement.layout().groups)
+        m_node.saver.edit().layout.merge(next);
+}
+
+/// A layout can arrive before the gossip about its members. They must not be taken for lost.
+bool Mover::knowsAllOf(const Groups &groups) const
+{
+    const auto isKnown = [this](NodeId id) {
+        const MemberRecord *const member = m_node.members.find(id);
+        return id == 0 || (member && (isReplica(*member) || member->state == MemberState::Left));
+    };
+    return std::ranges::all_of(groups, [&](const Group &group) {
+        return isKnown(group.incoming) && std::ranges::all_of(group.voters, isKnown);
+    });
+}
+
+OperatorOutcome Mover::setCopies(int copies, const Turn &turn)
+{
+    using Status = OperatorOutcome::Status;
+    if (m_node.readiness != Readiness::Ready)
+        return {Status::Conflict, "this node is not ready: " + m_node.detail};
+    if (copies > m_node.placement.copies() && !fits(copies)) {
+        return {Status::Conflict, "the members have too little memory for so many copies; add "
+                                  "machines, or raise --max-memory"};
+    }
+    const quint64 clock = m_node.clock.next(turn.now, m_node.placement.layout().copiesClock);
+    adopt({.copies = copies, .copiesClock = clock}, turn);
+    return {.members = std::min(copies, m_node.members.replicaCount())};
+}
+
+void Mover::setGivingAway(bool isGivingAway, qint64 nowMs)
+{
+    m_isGivingAway = isGivingAway;
+    m_node.links.beatToAll(nowMs);
+}
+
+bool Mover::isEmpty() const
+{
+    return m_isConfirmed &&
+           m_node.placement.partitionsOf(m_node.state.node, Role::Learner).none() &&
+           m_node.placement.leftovers(m_node.records).none();
+}
+
+} // namespace dynakv::core

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/placement/planner.h"
+#include "daemon/core/repair/anti_entropy.h"
+#include "daemon/core/replication/client_requests.h"
+
+#include <optional>
+#include <set>
+
+namespace dynakv::core {
+
+/// Moves partitions between members. The rules are in docs/decisions/0023-layout.md:
+///
+/// 1. **Confirm.** A member confirms a layout when its older writes have ended, and it has since
+///    compared each of its partitions with each other voter.
+/// 2. **One step.** The member with the smallest id writes the next layout when all members have
+///    confirmed the last one. Each group gains or loses one voter.
+/// 3. **Learners are free.** A copy that is lost for ever is begun again without confirmations.
+/// 4. **The layout comes first.** A member sends a new layout on each link before anything else.
+///    So a request is always counted by a layout that is not older than those of its answers.
+/// 5. **Drop last.** A member empties a partition only after it has confirmed a layout without it.
+class Mover : Part
+{
+public:
+    Mover(NodeContext &node, ClientRequests &requests, AntiEntropy &sync)
+        : Part(node)
+        , m_requests(requests)
+        , m_sync(sync)
+    {
+    }
+
+    /// Sends the layout on a new link.
+    void introduce(LinkId link, const Turn &turn) const;
+    /// Uses \a layout from now on, if it is newer. Returns true then.
+    bool adopt(const Layout &layout, const Turn &turn);
+    void tick(const Turn &turn);
+    /// A comparison with \a peer has ended, which began when NodeContext::ids was \a beganId.
+    /// \a isWhole: the peer serves, and has taken all records.
+    void compared(NodeId peer, quint64 beganId, bool isWhole, const Turn &turn);
+    /// Returns false if \a event does not answer the drop of a partition.
+    bool committed(const Committed &event, const Turn &turn);
+    OperatorOutcome setCopies(int copies, const Turn &turn);
+    /// This node wants to leave, so its places go to the others.
+    void setGivingAway(bool isGivingAway, qint64 nowMs);
+
+    /// Returns the value of Heartbeat::confirmed.
+    [[nodiscard]] quint64 confirmed() const { return m_isConfirmed ? m_epoch : 0; }
+    [[nodiscard]] bool isGivingAway() const { return m_isGivingAway; }
+    /// Whether a confirmation waits for comparisons.
+    [[nodiscard]] bool isComparing() const { return !m_partners.empty(); }
+    /// Whether this node has no place and no record any more.
+    [[nodiscard]] bool isEmpty() const;
+    /// Returns whether the memory of the linked members, except \a without, is enough for \a copies
+    /// of all data. With fewer members than that, each must have room for everything.
+    [[nodiscard]] bool fits(int copies, NodeId without = 0) const;
+    /// Fills in ClusterView::placement, and the fields of the members that belong to it.
+    void show(ClusterView &view, qint64 nowMs) const;
+
+private:
+    /// The memory of a member, in bytes.
+    struct Memory
+    {
+        NodeId id = 0;
+        double usable = 0; ///< Before it refuses values.
+        double used = 0;
+        double places = 0;
+    };
+
+    void followEpoch();
+    void confirm(const Turn &turn);
+    void dropNext(const Turn &turn);
+    void writeLayout();
+    [[nodiscard]] bool hasConfirmed(const MemberRecord &member) const;
+    [[nodiscard]] bool knowsAllOf(const Groups &groups) const;
+    [[nodiscard]] Offers offers() const;
+    [[nodiscard]] std::vector<Memory> memories() const;
+    [[nodiscard]] static double dataBytes(const std::vector<Memory> &members);
+
+    ClientRequests &m_requests;
+    AntiEntropy &m_sync;
+    /// What members confirm: a hash of the layout and of the members that belong to N.
+    quint64 m_epoch = 0;
+    quint64 m_followed = 0;             ///< Hash of the layout and member table that it is from.
+    quint64 m_epochId = 0;              ///< NodeContext::ids when the epoch began.
+    std::optional<quint64> m_drainedId; ///< The same when all older writes had ended.
+    std::set<NodeId> m_partners;        ///< Voters that were not compared since then.
+    bool m_isConfirmed = false;
+    bool m_isGivingAway = false;
+    Ticket m_drop = 0;     ///< Of the drop under way. 0: none.
+    quint64 m_planned = 0; ///< Hash of the input of the last plan.
+};
+
+} // namespace dynakv::core

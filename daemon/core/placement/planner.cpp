@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/placement/planner.h"
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+#include <tuple>
+
+namespace dynakv::core {
+namespace {
+
+class Planner
+{
+public:
+    /// Which moves are made only for the balance.
+    enum class Balance : quint8 {
+        None,
+        Direct, ///< From a member above its share to one below. No place moves twice.
+        Any,
+    };
+
+    Planner(const Groups &groups, const Offers &offers, int copies);
+
+    /// Each begins a move in \a group and returns true, if it finds one.
+    bool grow(Group &group);
+    bool shrink(Group &group);
+    bool exchange(Group &group, Balance balance);
+
+private:
+    struct Member : Offer
+    {
+        NodeId id = 0;
+        int places = 0; ///< When all moves have ended.
+        double due = 0;
+
+        [[nodiscard]] double fullness(int more) const
+        {
+            return share == 0 ? 0 : (places + more) / due;
+        }
+    };
+
+    [[nodiscard]] std::vector<Member *> votersOf(const Group &group);
+    [[nodiscard]] static bool addsZone(const Member &member, const std::vector<Member *> &voters,
+                                       const Member *without = nullptr);
+    [[nodiscard]] Member *bestNewcomer(const Group &group, const Member *replaced);
+    /// Breaks ties, so that each member shares its partitions with many others.
+    [[nodiscard]] quint64 lotOf(const Member &member) const
+    {
+        return hashBytes({reinterpret_cast<const char *>(&m_moves), sizeof m_moves}, member.id);
+    }
+    bool begin(Group &group, Member *incoming, Member *outgoing);
+
+    std::map<NodeId, Member> m_members;
+    int m_copies;
+    quint64 m_moves = 0;
+};
+
+Planner::Planner(const Groups &groups, const Offers &offers, int copies)
+    : m_copies(copies)
+{
+    double shares = 0;
+    for (const auto &[id, offer] : offers)
+        shares += static_cast<double>(offer.share);
+    for (const auto &[id, offer] : offers) {
+        Member &member = m_members[id] = {offer, id};
+        member.due =
+            kPartitionCount * copies * static_cast<double>(offer.share) / std::max(shares, 1.0);
+        for (const Group &group : groups)
+            member.places += group.roleOf(id) != Role::None && id != group.outgoing ? 1 : 0;
+    }
+}
+
+std::vector<Planner::Member *> Planner::votersOf(const Group &group)
+{
+    std::vector<Member *> voters;
+    for (const NodeId id : group.voters) {
+        if (const auto at = m_members.find(id); at != m_members.end())
+            voters.push_back(&at->second);
+    }
+    return voters;
+}
+
+/// Returns whether \a member is in another zone than all other \a voters, except \a without.
+bool Planner::addsZone(const Member &member, const std::vector<Member *> &voters,
+                       const Member *without)
+{
+    return member.zone.isEmpty() || std::ranges::none_of(voters, [&](const Member *each) {
+               return each != &member && each != without && each->zone == member.zone;
+           });
+}
+
+/// Returns the emptiest member outside of \a group, in a new zone if possible. Null: there is none.
+Planner::Member *Planner::bestNewcomer(const Group &group, const Member *replaced)
+{
+    const std::vector<Member *> voters = votersOf(group);
+    Member *best = nullptr;
+    std::tuple<bool, double, quint64> bestRank;
+    for (auto &[id, member] : m_members) {
+        if (member.share == 0 || group.isVoter(id))
+            continue;
+        const std::tuple rank(addsZone(member, voters, replaced), -member.fullness(1),
+                              lotOf(member));
+        if (best == nullptr || rank > bestRank) {
+            best = &member;
+            bestRank = rank;
+        }
+    }
+    return best;
+}
+
+bool Planner::begin(Group &group, Member *incoming, Member *outgoing)
+{
+    ++m_moves;
+    if (incoming != nullptr) {
+        group.incoming = incoming->id;
+        ++incoming->places;
+    }
+    if (outgoing != nullptr) {
+        group.outgoing = outgoing->id;
+        --outgoing->places;
+    }
+    return true;
+}
+
+bool Planner::grow(Group &group)
+{
+    Member *const newcomer =
+        std::ssize(votersOf(group)) < m_copies ? bestNewcomer(group, nullptr) : nullptr;
+    return newcomer != nullptr && begin(group, newcomer, nullptr);
+}
+
+/// Removes a voter if there are too many, or if it leaves and nobody can take its place.
+bool Planner::shrink(Group &group)
+{
+    const std::vector<Member *> voters = votersOf(group);
+    if (voters.size() < 2)
+        return false;
+    Member *const worst = *std::ranges::max_element(voters, {}, [&](const Member *each) {
+        return std::tuple(each->share == 0, !addsZone(*each, voters), each->fullness(0),
+                          lotOf(*each));
+    });
+    const bool isSpare = std::ssize(voters) > m_copies ||
+                         (worst->share == 0 && bestNewcomer(group, worst) == nullptr);
+    return isSpare && begin(group, nullptr, worst);
+}
+
+/// Replaces a voter that leaves, that shares its zone with another voter, or that is too full.
+bool Planner::exchange(Group &group, Balance balance)
+{
+    constexpr double kNoise = 1e-9;
+    const std::vector<Member *> voters = votersOf(group);
+    std::optional<std::tuple<bool, int, double, quint64>> bestRank;
+    std::pair<Member *, Member *> best;
+    for (Member *const voter : voters) {
+        Member *const newcomer = bestNewcomer(group, voter);
+        if (newcomer == nullptr)
+            return false;
+        const int zones = addsZone(*newcomer, voters, voter) - addsZone(*voter, voters);
+        const double gain = voter->fullness(0) - newcomer->fullness(1);
+        const bool isDirect =
+            voter->places > std::floor(voter->due) && newcomer->places < std::ceil(newcomer->due);
+        const bool isBalancing =
+            zones == 0 && gain > kNoise &&
+            (balance == Balance::Any || (balance == Balance::Direct && isDirect));
+        const std::tuple rank(voter->share == 0, zones, gain, lotOf(*voter));
+        if ((voter->share == 0 || zones > 0 || isBalancing) && (!bestRank || rank > *bestRank)) {
+            bestRank = rank;
+            best = {newcomer, voter};
+        }
+    }
+    return bestRank && begin(group, best.first, best.second);
+}
+
+} // namespace
+
+void advanceMoves(Groups &groups, const Offers &members)
+{
+    const auto isGone = [&members](NodeId id) { return !members.contains(id); };
+    for (Group &group : groups) {
+        // A group that has lost a member needs all the others.
+        if (std::erase_if(group.voters, isGone) > 0)
+            group.outgoing = 0;
+        if (group.incoming != 0 && isGone(group.incoming))
+            group.incoming = group.outgoing = 0;
+        if (group.incoming != 0 && !group.isVoter(group.incoming)) {
+            group.voters.insert(std::ranges::lower_bound(group.voters, group.incoming),
+                                group.incoming);
+        } else {
+            std::erase(group.voters, group.outgoing);
+            group.incoming = group.outgoing = 0;
+        }
+    }
+}
+
+void planLostCopies(Groups &groups, const Offers &members, int copies)
+{
+    Planner planner(groups, members, copies);
+    for (Group &group : groups) {
+        if (!members.contains(group.incoming) && group.outgoing == 0)
+            planner.grow(group);
+    }
+}
+
+void planMoves(Groups &groups, const Offers &members, int copies)
+{
+    using Balance = Planner::Balance;
+    Planner planner(groups, members, copies);
+    for (const Balance balance : {Balance::None, Balance::Direct, Balance::Any}) {
+        for (Group &group : groups) {
+            if (!group.isMoving() && !planner.shrink(group) && !planner.grow(group))
+                planner.exchange(group, balance);
+        }
+        if (std::ranges::any_of(groups, &Group::isMoving))
+            return;
+    }
+}
+
+} // namespace dynakv::core

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/placement/layout.h"
+
+#include <QByteArray>
+
+#include <map>
+
+/// Pure functions that compute the next layout. A member that is not in `members` is gone for ever.
+namespace dynakv::core {
+
+/// What a member offers.
+struct Offer
+{
+    qint64 share = 1;     ///< Its places are in proportion to this. 0: it takes none.
+    QByteArray zone = {}; ///< Empty: a zone of its own.
+};
+using Offers = std::map<NodeId, Offer>;
+
+/// Takes one step in each group that moves: a learner becomes a voter, or the outgoing voter is
+/// removed. Members that are gone are removed too.
+void advanceMoves(Groups &groups, const Offers &members);
+
+/// Gives a learner to each group with fewer than \a copies voters. Changes no voter.
+void planLostCopies(Groups &groups, const Offers &members, int copies);
+
+/// Begins the moves that lead to \a copies voters in each group, in as many zones as possible, with
+/// places in proportion to the shares. With equal shares and no zones, they differ by at most one.
+/// Changes no voter. Nothing moves afterwards only if the goal is reached.
+void planMoves(Groups &groups, const Offers &members, int copies);
+
+} // namespace dynakv::core

@@ -1,0 +1,408 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/sim/real_wire.h"
+#include "tests/sim/sim_questions.h"
+
+#include <QTest>
+
+using namespace dynakv::core;
+using namespace dynakv::sim;
+
+namespace {
+
+constexpr int kKeys = 600;
+
+/// A cluster with three copies of each key.
+struct Split : SimCluster
+{
+    explicit Split(quint64 seed = 1)
+        : SimCluster(seed)
+    {
+        setCopies(3);
+        useRealWire(*this);
+    }
+
+    bool begin(int nodes) { return form(nodes) && becomesBalanced(*this) && (run(1000), true); }
+    int join()
+    {
+        start(addNode({0, 1, 2}));
+        return count() - 1;
+    }
+    /// Writes the keys 0 to \a keys - 1 in one batch. Returns how many were stored.
+    int fill(int keys = kKeys, const QByteArray &value = "v", int node = 0)
+    {
+        WriteGroup group;
+        for (int i = 0; i < keys; ++i)
+            group.writes.push_back(
+                {.key = keyOf(i), .value = value, .concern = kDefaultWriteConcern});
+        return static_cast<int>(
+            std::ranges::count(outcomesOf(node, group), WriteStatus::Done, &WriteOutcome::status));
+    }
+    [[nodiscard]] Group groupOf(const QByteArray &key, int node = 0) const
+    {
+        return view(node).placement.groups.at(slotOf(key).partition);
+    }
+    /// Returns the machines that have \a role for \a key, as \a node knows it.
+    [[nodiscard]] std::vector<int> having(Role role, const QByteArray &key, int node = 0) const
+    {
+        std::vector<int> nodes;
+        for (int each = 0; each < count(); ++each) {
+            if (groupOf(key, node).roleOf(idOf(each)) == role)
+                nodes.push_back(each);
+        }
+        return nodes;
+    }
+    [[nodiscard]] qint64 recordsInAll() const
+    {
+        qint64 sum = 0;
+        for (int node = 0; node < count(); ++node)
+            sum += isRunning(node) ? records(node).recordCount() : 0;
+        return sum;
+    }
+    [[nodiscard]] int placesOf(int node) const
+    {
+        return memberSeenBy(*this, node, idOf(node)).places;
+    }
+    QByteArray valueAt(int node, const QByteArray &key, ReadConcern concern = {})
+    {
+        const ReadOutcome outcome = readOutcomeOf(*this, read(node, {key, concern}));
+        return outcome.record ? outcome.record->value : outcome.detail;
+    }
+    ListingOutcome pageAt(int node, const ListQuery &query, bool hasValues = false)
+    {
+        const std::size_t listing = list(node, {query, hasValues});
+        runUntil(5000, [&] { return listingResult(listing).isAnswered; });
+        return listingResult(listing).outcome;
+    }
+};
+
+} // namespace
+
+/// A cluster with more members than copies.
+class TestPartitions : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void fourthMemberBringsTheFirstLayout()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(3));
+        QCOMPARE(cluster.fill(), kKeys);
+        QCOMPARE(cluster.sent<Layout>(), 0);
+        cluster.join();
+        QVERIFY(becomesBalanced(cluster));
+        QCOMPARE(cluster.placesOf(3), 192);
+        QCOMPARE(cluster.recordsInAll(), 3 * kKeys);
+    }
+
+    void joinCopiesOnlyItsShare()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4));
+        QCOMPARE(cluster.fill(), kKeys);
+        int stored = 0;
+        cluster.onStore([&stored](const Record &) { ++stored; });
+        const int added = cluster.join();
+        QVERIFY(becomesBalanced(cluster));
+        QCOMPARE(stored, cluster.records(added).recordCount());
+        QCOMPARE(cluster.recordsInAll(), 3 * kKeys);
+    }
+
+    void everyNodeAnswersEveryRequest()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(6));
+        for (int node = 0; node < 6; ++node) {
+            const QByteArray value = QByteArray::number(node);
+            const WriteOutcome plain =
+                outcomeOf(cluster, cluster.put(node, "k", value, kDefaultWriteConcern));
+            QCOMPARE(std::pair(plain.acked, plain.replicas), std::pair(3, 3));
+            QCOMPARE(cluster.valueAt((node + 1) % 6, "k"), value);
+            const WriteRequest replace{
+                .key = "k", .value = "new", .condition = {VersionSet{false, {plain.version}}}};
+            QVERIFY(succeeds(cluster, cluster.write(node, replace)));
+            QCOMPARE(statusOf(cluster, cluster.write(node, replace)), WriteStatus::ConditionFailed);
+            QCOMPARE(cluster.valueAt(node, "k", kAll), "new");
+            QCOMPARE(cluster.fill(100, value, node), 100);
+            for (const ReadOutcome &each :
+                 cluster.outcomesOf((node + 1) % 6, ReadGroup{{keyOf(1), keyOf(2), keyOf(3)}}))
+                QCOMPARE(each.record.value_or(Record()).value, value);
+        }
+        QCOMPARE(cluster.recordsInAll(), 3 * 101);
+    }
+
+    void readOfForeignKeyTakesOneRoundTrip()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(5));
+        QVERIFY(succeeds(cluster, cluster.put(0, "k", "v", kAll)));
+        const int outsider = cluster.having(Role::None, "k").front();
+        cluster.resetSent();
+        QCOMPARE(cluster.valueAt(outsider, "k"), "v");
+        QCOMPARE(cluster.sent<CopyRequest>() + cluster.sent<FetchRequest>(), 1);
+        for (const int voter : cluster.having(Role::Reader, "k")) {
+            cluster.setPaused(voter, true);
+            const qint64 beganMs = cluster.nowMs();
+            QCOMPARE(cluster.valueAt(outsider, "k"), "v");
+            QVERIFY(cluster.nowMs() - beganMs <= 200);
+            cluster.setPaused(voter, false);
+        }
+    }
+
+    void quorumIsThatOfTheKey()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(7));
+        const std::vector<int> voters = cluster.having(Role::Reader, "k");
+        const int outsider = cluster.having(Role::None, "k").front();
+        cluster.crash(voters[0]);
+        cluster.run(6000);
+        QVERIFY(succeeds(cluster, cluster.put(outsider, "k", "v", kQuorum)));
+        cluster.crash(voters[1]);
+        cluster.run(6000);
+        QCOMPARE(statusOf(cluster, cluster.put(outsider, "k", "x", kQuorum)),
+                 WriteStatus::NotReady);
+        QCOMPARE(cluster.valueAt(outsider, "k"), "v");
+        const auto problems = memberSeenBy(cluster, outsider, cluster.idOf(outsider)).problems;
+        QCOMPARE(problems.size(), 1U);
+        QCOMPARE(problems[0].kind, ProblemKind::NoMajority);
+        QVERIFY(cluster.view(outsider).takesWrites());
+        cluster.crash(voters[2]);
+        cluster.run(6000);
+        QCOMPARE(cluster.view(outsider).placement.copiesUp, 0);
+        QVERIFY(outcomeOf(cluster, cluster.put(outsider, "k", "x")).detail.contains("none of"));
+        QVERIFY(!cluster.pageAt(outsider, {}).page);
+        const OperatorOutcome refused = cluster.operate(outsider, {OperatorRequest::Kind::Forget});
+        QVERIFY2(refused.detail.contains("last copy"), refused.detail);
+    }
+
+    void listsHaveEachKeyOnceWhileNodesJoin_data()
+    {
+        QTest::addColumn<bool>("isDescending");
+        QTest::addRow("ascending") << false;
+        QTest::addRow("descending") << true;
+    }
+    void listsHaveEachKeyOnceWhileNodesJoin()
+    {
+        QFETCH(const bool, isDescending);
+        Split cluster;
+        QVERIFY(cluster.begin(5));
+        QCOMPARE(cluster.fill(), kKeys);
+        cluster.join();
+        cluster.join();
+        ListQuery query{.limit = 7, .order = isDescending ? Order::Descending : Order::Ascending};
+        QByteArrayList keys;
+        for (bool hasMore = true; hasMore; query.after = keys.back()) {
+            const ListingOutcome outcome = cluster.pageAt(cluster.randomBelow(5), query, true);
+            QVERIFY2(outcome.page, outcome.detail);
+            QCOMPARE(outcome.page->values.size(), outcome.page->listing.keys.size());
+            for (const ListedKey &row : outcome.page->listing.keys)
+                keys += row.key;
+            hasMore = outcome.page->listing.hasMore;
+        }
+        QVERIFY(cluster.placesOf(6) > 0);
+        QByteArrayList wanted;
+        for (int i = 0; i < kKeys; ++i)
+            wanted += keyOf(i);
+        std::ranges::sort(wanted, [&](auto &one, auto &other) {
+            return isDescending ? other < one : one < other;
+        });
+        QCOMPARE(keys, wanted);
+    }
+
+    void listsAddUpGroupsAndSurviveSilentMember()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(6));
+        QCOMPARE(cluster.fill(), kKeys);
+        for (int silent = 1; silent < 6; ++silent) {
+            cluster.setPaused(silent, true);
+            const auto page = cluster.pageAt(0, {.delimiter = "k"}).page;
+            QVERIFY(page);
+            QCOMPARE(page->listing.prefixes, (std::vector<ListedPrefix>{{"k", kKeys}}));
+            QCOMPARE(page->listing.totalEstimate, kKeys);
+            cluster.setPaused(silent, false);
+            cluster.run(5000);
+        }
+    }
+
+    void leavingMemberServesUntilItIsEmpty()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(5));
+        QCOMPARE(cluster.fill(), kKeys);
+        for (int node = 4; node > 0; --node) {
+            const std::size_t leave = cluster.beginOperation(node, {OperatorRequest::Kind::Leave});
+            QVERIFY(succeeds(cluster, cluster.put(node, keyOf(0), "w", kQuorum)));
+            QVERIFY(cluster.runUntil(30'000, [&] { return !!cluster.operationOutcome(leave); }));
+            QCOMPARE(cluster.operationOutcome(leave)->status, OperatorStatus::Done);
+            QCOMPARE(cluster.records(node).recordCount(), 0);
+            cluster.run(100);
+            cluster.crash(node);
+            QVERIFY(becomesBalanced(cluster));
+            QCOMPARE(cluster.recordsInAll(), std::min(node, 3) * kKeys);
+        }
+        cluster.join();
+        cluster.join();
+        QVERIFY(becomesBalanced(cluster));
+        QCOMPARE(cluster.recordsInAll(), 3 * kKeys);
+    }
+
+    void leaveGoesOnAfterItsAnswer()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(5));
+        const std::size_t leave = cluster.beginOperation(4, {OperatorRequest::Kind::Leave});
+        cluster.crash(1);
+        cluster.run(60'000);
+        QCOMPARE(cluster.operationOutcome(leave).value().status, OperatorStatus::NotInTime);
+        QVERIFY(cluster.operate(3, {OperatorRequest::Kind::Leave}).detail.contains("are up"));
+        cluster.start(1);
+        QCOMPARE(operatorOutcomeOf(cluster, 4, {OperatorRequest::Kind::Leave}, 30'000).status,
+                 OperatorStatus::Done);
+    }
+
+    void lostCopyIsMadeAgainWhileAnotherMemberIsDown()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(7));
+        QCOMPARE(cluster.fill(), kKeys);
+        const std::vector<int> voters = cluster.having(Role::Reader, keyOf(0));
+        const int asked = voters[2];
+        cluster.crash(voters[0]);
+        cluster.crash(voters[1]);
+        cluster.run(10'000);
+        QCOMPARE(cluster.view(asked).placement.moving, 0);
+        QCOMPARE(forget(cluster, asked, cluster.idOf(voters[0])).status, OperatorStatus::Done);
+        cluster.run(5000);
+        const std::vector<int> learners = cluster.having(Role::Learner, keyOf(0), asked);
+        QCOMPARE(learners.size(), 1U);
+        QCOMPARE(valueOn(cluster, learners[0], keyOf(0)), "v");
+        QVERIFY(memberSeenBy(cluster, asked, cluster.idOf(voters[1])).holdsMovesBack);
+        cluster.start(voters[1]);
+        QVERIFY(becomesBalanced(cluster));
+        QCOMPARE(cluster.recordsInAll(), 3 * kKeys);
+    }
+
+    void operatorSetsTheCopies()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(6));
+        QCOMPARE(cluster.fill(), kKeys);
+        for (const int copies : {5, 2, 100}) {
+            QCOMPARE(cluster.operate(copies % 6, settingCopies(copies)).members,
+                     std::min(copies, 6));
+            QVERIFY(becomesBalanced(cluster, 30'000, copies));
+            QCOMPARE(cluster.recordsInAll(), std::min(copies, 6) * kKeys);
+        }
+        cluster.crashAll();
+        cluster.startAll();
+        QCOMPARE(cluster.view(0).placement.copies, 100);
+    }
+
+    void mergingNodeGivesItsKeysToTheirVoters()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(5));
+        const int single = cluster.addNode({});
+        cluster.start(single);
+        QVERIFY(becomesReady(cluster, single));
+        QCOMPARE(cluster.fill(kKeys, "own", single), kKeys);
+        cluster.crash(single);
+        cluster.setJoin(single, {0});
+        cluster.start(single);
+        QVERIFY(becomesBalanced(cluster));
+        QCOMPARE(cluster.recordsInAll(), 3 * kKeys);
+    }
+
+    void deletedKeysArePurgedAndStayDeleted()
+    {
+        Split cluster;
+        cluster.setPurgeDelay(2000);
+        QVERIFY(cluster.begin(4));
+        QCOMPARE(cluster.fill(), kKeys);
+        const std::size_t beforeDrops = cluster.diskWrites(0);
+        cluster.join();
+        cluster.join();
+        QVERIFY(becomesBalanced(cluster));
+        for (int i = 0; i < kKeys; ++i)
+            cluster.remove(1, keyOf(i), kAll);
+        QVERIFY(cluster.runUntil(200'000, [&] { return cluster.recordsInAll() == 0; }));
+        // The old file has the values, also in the partitions that the node has dropped since.
+        cluster.crash(0);
+        cluster.truncateDisk(0, beforeDrops);
+        cluster.start(0);
+        QVERIFY(becomesBalanced(cluster, 60'000));
+        for (int node = 0; node < 6; ++node)
+            QCOMPARE(cluster.records(node).liveCount(), 0);
+    }
+
+    void placesFollowMemoryAndZones()
+    {
+        Split cluster;
+        for (int node = 0; node < 6; ++node) {
+            cluster.addNode(node == 0 ? std::vector<int>() : std::vector{0});
+            cluster.setMemoryMax(node, node < 3 ? 1'000'000 : 3'000'000);
+            cluster.setZone(node, "zone" + QByteArray::number(node % 3));
+        }
+        cluster.startAll();
+        cluster.run(30'000);
+        QVERIFY(cluster.isConverged());
+        for (int node = 0; node < 6; ++node)
+            QVERIFY(std::abs(cluster.placesOf(node) - (node < 3 ? 64 : 192)) <= 1);
+        for (const Group &group : cluster.view(0).placement.groups) {
+            for (int zone = 0; zone < 3; ++zone)
+                QVERIFY(group.isVoter(cluster.idOf(zone)) != group.isVoter(cluster.idOf(zone + 3)));
+        }
+    }
+
+    void fullMemberStopsOnlyItsPartitions()
+    {
+        constexpr qint64 kLimit = 200'000;
+        Split cluster;
+        for (int node = 0; node < 8; ++node)
+            cluster.setMemoryMax(cluster.addNode(node == 0 ? std::vector<int>() : std::vector{0}),
+                                 kLimit);
+        cluster.startAll();
+        QVERIFY(becomesBalanced(cluster));
+        cluster.run(2000);
+        const PlacementView::Room empty = cluster.view(0).placement.room.value();
+        QCOMPARE(empty.maxBytes, kLimit * 95 / 100 * 8 / 3);
+        QVERIFY(empty.survivesLoss);
+
+        const int full = cluster.having(Role::Reader, "big").front();
+        cluster.storeLocally(
+            full, {.key = "big", .version = {1, 1}, .value = QByteArray(kLimit * 96 / 100, 'x')});
+        cluster.setDelay([](int, int, const Message &message) {
+            return std::holds_alternative<RootsRequest>(message) ? std::nullopt : std::optional(0);
+        });
+        cluster.run(2000);
+        const int other = (full + 1) % 8;
+        QCOMPARE(cluster.view(other).placement.full, 96);
+        QVERIFY(cluster.view(other).takesWrites());
+        for (int i = 0; i < 20; ++i) {
+            QCOMPARE(statusOf(cluster, cluster.put(other, keyOf(i), "v")),
+                     cluster.groupOf(keyOf(i)).isVoter(cluster.idOf(full)) ? WriteStatus::NoSpace
+                                                                           : WriteStatus::Done);
+        }
+    }
+
+    void roomIsCheckedBeforeDataMoves()
+    {
+        Split cluster;
+        for (int node = 0; node < 4; ++node)
+            cluster.setMemoryMax(cluster.addNode(node == 0 ? std::vector<int>() : std::vector{0}),
+                                 1'000'000);
+        cluster.startAll();
+        QVERIFY(becomesBalanced(cluster));
+        QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
+        cluster.run(2000);
+        const PlacementView::Room room = cluster.view(0).placement.room.value();
+        QVERIFY(std::abs(room.usedBytes - 1'052'000) < 5000);
+        QVERIFY(!room.survivesLoss);
+        QVERIFY(cluster.operate(0, {OperatorRequest::Kind::Leave}).detail.contains("memory"));
+        QVERIFY(cluster.operate(0, settingCopies(4)).detail.contains("memory"));
+    }
+};
+
+QTEST_APPLESS_MAIN(TestPartitions)
+#include "tst_partitions.moc"
