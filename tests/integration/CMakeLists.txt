@@ -6,7 +6,7 @@ set(tests
     tst_locks tst_membership
     tst_operations tst_protocol_versions tst_purge_cluster tst_quick_start tst_replaced_machine
     tst_replica_reads
-    tst_standard_streams tst_start_errors tst_transfer tst_watch_cluster)
+    tst_standard_streams tst_start_errors tst_transfer tst_watch_and_edit tst_watch_cluster)
 if(NOT DYNAKV_SANITIZE) # These take minutes, and the other tests cover the same code.
     list(APPEND tests tst_memory tst_namespaces tst_write_sessions)
     list(APPEND tests tst_thread_limit) # Sanitizers need more address space than it allows.
@@ -16,6 +16,7 @@ dynakv_tests(integration_tests
     TESTS ${tests}
     SOURCES
         curl_cases.h curl_cases.cpp
+        fake_node_runs.h
         frame_relay.h frame_relay.cpp
         front_proxy.h front_proxy.cpp
         naive_backend.h naive_backend.cpp ${mocs}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/api/cluster_status.h"
 #include "shared/base/file_system.h"
+#include "tests/integration/fake_node_runs.h"
 #include "tests/shared/client/fake_node.h"
 #include "tests/support/cluster_fixture.h"
 
@@ -18,13 +19,11 @@
 
 using namespace dynakv;
 using test::ExitResult;
+using test::nodeAnswer;
+using test::nodeWith;
+using test::runWithFakes;
 
 namespace {
-
-QByteArray nodeAnswer(int status, const QByteArray &body, const QByteArray &headers = {})
-{
-    return test::FakeNode::response(status, body, "X-Request-Id: 1\r\n" + headers);
-}
 
 /// Returns the last frame of a backup.
 QByteArray seal()
@@ -32,30 +31,9 @@ QByteArray seal()
     return ("DYKF" + QByteArray(8, '\0') + '\5').leftJustified(48, '\0');
 }
 
-/// Runs \a line with fake nodes, which need the event loop of this thread.
-ExitResult runWithFakes(const QByteArray &line, const QString &directory)
-{
-    const auto command =
-        test::startClient(QProcess::splitCommand(QString::fromLatin1(line)), directory);
-    if (!test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000))
-        return {};
-    return {command->exitCode(), command->readAllStandardOutput(), command->readAllStandardError()};
-}
-
 ExitResult backUp(const QByteArray &nodes, const QString &directory)
 {
     return runWithFakes("backup - --node " + nodes, directory);
-}
-
-/// Returns a fake node that reports \a status, and begins an endless answer to other requests.
-test::FakeNode::Handler nodeWith(const base::api::ClusterStatus &status,
-                                 const QByteArray &stream = {})
-{
-    return [=](const test::FakeRequest &request) -> QByteArray {
-        if (request.target == "/v1/cluster")
-            return nodeAnswer(200, QJsonDocument(toJson(status)).toJson());
-        return "HTTP/1.1 200 OK\r\nX-Request-Id: 1\r\nContent-Length: 9999\r\n\r\n" + stream;
-    };
 }
 
 } // namespace
@@ -75,8 +53,6 @@ private Q_SLOTS:
     void outputKeepsItsFile_data();
     void outputKeepsItsFile();
     void brokenLinkIsNotReplaced();
-    void editKeepsTextAndExpiry();
-    void watchLeavesNodeThatIsCutOff();
     void statusPassesOverNodeThatHasLeft();
     void completionKnowsKeysAndNodes();
     void longListingsAreComplete();
@@ -345,52 +321,6 @@ void TestEverydayTasks::brokenLinkIsNotReplaced()
     QVERIFY(QFile::link(path("unmounted/backup.db"), path("link")));
     QVERIFY(run("backup link").err.contains("which does not exist"));
     QVERIFY(QFileInfo(path("link")).isSymbolicLink());
-}
-
-void TestEverydayTasks::editKeepsTextAndExpiry()
-{
-#ifndef Q_OS_UNIX
-    QSKIP("needs a POSIX shell");
-#endif
-    const auto edit = [this](const QString &script) {
-        return test::runClient(
-            {QStringLiteral("edit"), QStringLiteral("edited")}, m_cluster.directory(),
-            {{QStringLiteral("VISUAL"), QStringLiteral("f() { %1; }; f").arg(script)},
-             {QStringLiteral("TMPDIR"), m_cluster.directory()}},
-            60'000);
-    };
-    QVERIFY(done("put edited old --ttl 1h").contains("stored"));
-    QVERIFY(!edit(QStringLiteral("false")).err.contains("your text is in"));
-    QVERIFY(edit(QStringLiteral("echo work >\"$1\"; false")).err.contains("your text is in"));
-    // Ctrl-C reaches `dynakv` and the shell too.
-    QVERIFY(edit(QStringLiteral("kill -INT $PPID $$; echo new >\"$1\"")).out.contains("stored"));
-
-    // A PATCH sets an expiry while the editor is open.
-    int reads = 0;
-    const test::FakeNode node([&reads](const test::FakeRequest &request) {
-        const bool isFirst = request.method == "GET" && ++reads == 1;
-        return nodeAnswer(200, !isFirst
-                                   ? R"({"value":"old","expires_at":"2100-01-01T00:00:00.000Z"})"
-                                   : R"({"value":"old"})");
-    });
-    qputenv("VISUAL", "echo new >");
-    runWithFakes("edit k --node " + node.endpoint().toString(), m_cluster.directory());
-    qunsetenv("VISUAL");
-    QVERIFY(!node.seen().empty() && node.seen().back().method == "PUT");
-    QVERIFY(node.seen().back().target.contains("ttl="));
-}
-
-void TestEverydayTasks::watchLeavesNodeThatIsCutOff()
-{
-    const test::FakeNode cutOff(
-        nodeWith({.state = "ready", .members = {{.isSelf = true, .problems = {{"no_majority"}}}}}));
-    const test::FakeNode healthy(
-        nodeWith({.state = "ready"}, "event: put\nid: 1\ndata: {\"key\":\"news\"}\n\n"));
-    const ExitResult result =
-        runWithFakes("watch --count 1 --node " + cutOff.endpoint().toString() + ',' +
-                         healthy.endpoint().toString(),
-                     m_cluster.directory());
-    QVERIFY2(result.code == 0 && result.out.endsWith("news\n"), result.err.constData());
 }
 
 void TestEverydayTasks::statusPassesOverNodeThatHasLeft()

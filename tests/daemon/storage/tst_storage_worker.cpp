@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/storage/storage_engine.h"
 #include "daemon/storage/storage_worker.h"
+#include "tests/daemon/storage/worker_bench.h"
 #include "tests/support/sim_disk.h"
 
 #include <QCryptographicHash>
@@ -13,18 +14,11 @@
 using namespace dynakv;
 using namespace dynakv::storage;
 using dynakv::test::DiskImage;
+using dynakv::test::makeRecord;
 using dynakv::test::SimDisk;
+using Bench = dynakv::test::WorkerBench;
 
 namespace {
-
-core::Record makeRecord(const QByteArray &key, quint64 clock, const QByteArray &value = "v")
-{
-    core::Record record;
-    record.key = key;
-    record.version = {clock, 1};
-    record.value = value;
-    return record;
-}
 
 /// Writes of a clean stop: the seal.
 constexpr int kSealWrites = 1;
@@ -43,73 +37,6 @@ bool isSafe(const SimDisk &disk, const QByteArray &key)
                table.find(key).has_value();
     });
 }
-
-/// A simulated disk that calls a function of the test before it looks for or removes a file.
-class WatchedDisk final : public SimDisk
-{
-public:
-    using Hook = std::function<void()>;
-
-    /// Calls \a hook once, after the next failed attempt to open \a path.
-    void onceMissing(const QString &path, Hook hook) { m_missing = {path, std::move(hook)}; }
-    /// Calls \a hook once, after the next sync of the directory \a path.
-    void onceSynced(const QString &path, Hook hook) { m_synced = {path, std::move(hook)}; }
-    /// Calls \a hook once, before \a path is removed.
-    void onceRemoved(const QString &path, Hook hook) { m_removed = {path, std::move(hook)}; }
-
-    base::Result<std::unique_ptr<base::File>> open(const QString &path, OpenMode mode) override
-    {
-        auto file = SimDisk::open(path, mode);
-        if (!file)
-            call(m_missing, path);
-        return file;
-    }
-    base::Result<void> syncDirectory(const QString &path) override
-    {
-        auto synced = SimDisk::syncDirectory(path);
-        call(m_synced, path);
-        return synced;
-    }
-    base::Result<void> remove(const QString &path) override
-    {
-        call(m_removed, path);
-        return SimDisk::remove(path);
-    }
-
-private:
-    using Watched = std::pair<QString, Hook>;
-
-    static void call(Watched &watched, const QString &path)
-    {
-        if (withoutDrive(path) == watched.first)
-            std::exchange(watched, {}).second();
-    }
-
-    Watched m_missing, m_synced, m_removed;
-};
-
-/// A worker on a simulated disk. Its thread can be blocked to let commits queue up.
-struct Bench
-{
-    explicit Bench(core::Durability durability = core::Durability::Sync)
-        : worker(std::make_unique<StorageWorker>(disk, table, durability))
-    {
-    }
-
-    bool open() { return worker->open(QStringLiteral("/data")).ok(); }
-
-    /// Blocks the storage thread until the returned promise has a value.
-    std::shared_ptr<std::promise<void>> blockThread() const
-    {
-        auto gate = std::make_shared<std::promise<void>>();
-        worker->runBetweenCommits([gate] { gate->get_future().wait(); });
-        return gate;
-    }
-
-    WatchedDisk disk;
-    store::Table table;
-    std::unique_ptr<StorageWorker> worker;
-};
 
 } // namespace
 
@@ -322,44 +249,6 @@ private Q_SLOTS:
         const auto calls = [&] { return bench.disk.callCount() - before; };
         QTRY_VERIFY_WITH_TIMEOUT(calls() > 2, 10'000);
         QVERIFY2(calls() < 50, QByteArray::number(calls()).constData());
-    }
-
-    void smallDiskIsCompactedEarlier_data()
-    {
-        QTest::addColumn<qint64>("diskBytes");
-        QTest::addColumn<bool>("isCompacted");
-        QTest::newRow("small") << (qint64{1} << 20) << true;
-        QTest::newRow("large") << (qint64{1} << 30) << false;
-    }
-    void smallDiskIsCompactedEarlier()
-    {
-        QFETCH(const qint64, diskBytes);
-        QFETCH(const bool, isCompacted);
-        Bench bench;
-        bench.disk.setSpace({diskBytes / 2, diskBytes});
-        QVERIFY(bench.open());
-        for (quint64 clock = 1; clock <= 300; ++clock) {
-            QVERIFY(
-                bench.worker->commitAndWait({{makeRecord("k", clock, QByteArray(1000, 'v'))}, {}}));
-        }
-        // The worker checks once a second, after a commit, whether a compaction is needed.
-        for (quint64 clock = 301; clock <= 330; ++clock) {
-            QTest::qWait(50);
-            QVERIFY(bench.worker->commitAndWait({{makeRecord("k", clock)}, {}}));
-        }
-        QCOMPARE(!bench.worker->keeper().jobs().empty(), isCompacted);
-    }
-
-    void requiredFreeSpaceDependsOnTheDiskSize()
-    {
-        constexpr qint64 spare = (qint64{1} << 20) / 16;
-        Bench bench;
-        bench.disk.setSpace({spare - 1, qint64{1} << 20});
-        QVERIFY(bench.open());
-        QCOMPARE(bench.worker->keeper().compact().error().code, base::ErrorCode::NoSpace);
-        QCOMPARE(bench.worker->keeper().backup("b").error().code, base::ErrorCode::NoSpace);
-        bench.disk.setSpace({spare, qint64{1} << 20});
-        QVERIFY(bench.worker->keeper().compact());
     }
 
     void compactionKeepsAllRecordsAndReportsItsResult()
@@ -602,59 +491,6 @@ private Q_SLOTS:
         QCOMPARE(report->tornBytes, 4);
         QVERIFY(table.find("k"));
         QCOMPARE(full.liveImage().files[QStringLiteral("/data/storage.db")], whole);
-    }
-
-    void valuesLeaveTheDiskReserveFree()
-    {
-        Bench bench;
-        bench.disk.setSpace({qint64{1} << 30, qint64{1} << 30});
-        QVERIFY(bench.open());
-        CommitRequest value{{makeRecord("k", 1)}, {}};
-        value.mayUseReserve = false;
-        QVERIFY(bench.worker->commitAndWait(value));
-        bench.disk.setSpace({qint64{1} << 20, qint64{1} << 30});
-        QTRY_VERIFY(!bench.worker->commitAndWait(value)); // The disk is measured once a second.
-        QCOMPARE(bench.worker->commitAndWait(value).error().code, base::ErrorCode::NoSpace);
-        QVERIFY(bench.worker->commitAndWait({{makeRecord("peer", 2)}, {}}));
-        QTRY_VERIFY(bench.worker->keeper().status().whyFull.startsWith("the disk is full"));
-        QCOMPARE(bench.worker->keeper().status().diskUsedPermille, 999U);
-        bench.disk.setSpace({qint64{1} << 29, qint64{1} << 30});
-        QTRY_VERIFY(bench.worker->keeper().status().whyFull.isEmpty()); // Without a commit.
-        QVERIFY(bench.worker->commitAndWait(value));
-    }
-
-    void valuesOfOtherMembersLeaveRoomForDeletesAndACompaction()
-    {
-        Bench bench;
-        bench.disk.setSpace({qint64{20} << 20, qint64{1} << 30});
-        QVERIFY(bench.open());
-        core::Record tombstone = makeRecord("deleted", 2, {});
-        tombstone.kind = core::RecordKind::Tombstone;
-        // The reserve is 32 MiB. Each value counts twice, so two fit into a quarter of the 20 MiB.
-        const QByteArray value(1 << 20, 'v');
-        for (const char *key : {"a", "b"})
-            QVERIFY(bench.worker->commitAndWait({{makeRecord(key, 1, value)}, {}}));
-        const auto stored =
-            bench.worker->commitAndWait({{makeRecord("k", 1, value), tombstone}, {}});
-        QVERIFY(!stored);
-        QCOMPARE(stored.error().code, base::ErrorCode::NoSpace);
-        QVERIFY(!bench.table.stampOf("k") && bench.table.stampOf("deleted"));
-        tombstone.key = "k";
-        QVERIFY(bench.worker->commitAndWait({{tombstone}, {{"state", "s"}}, {}, false}));
-        QVERIFY(bench.worker->keeper().compact());
-    }
-
-    void valuesOfOneGroupCommitShareTheFreeSpace()
-    {
-        Bench bench;
-        bench.disk.setSpace({qint64{1} << 20, qint64{1} << 20});
-        QVERIFY(bench.open());
-        const auto gate = bench.blockThread();
-        for (const char *key : {"a", "b", "c"})
-            bench.worker->commit({{makeRecord(key, 1, QByteArray(400'000, 'v'))}, {}}, [](auto) {});
-        gate->set_value();
-        bench.worker.reset();
-        QCOMPARE(bench.table.stats().records, 1);
     }
 
     void queueIsLimitedTo256Mebibytes()

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/integration/fake_node_runs.h"
+#include "tests/support/cluster_fixture.h"
+
+#include <QTest>
+
+using namespace dynakv;
+using test::ExitResult;
+using test::nodeAnswer;
+using test::nodeWith;
+using test::runWithFakes;
+
+/// Tests `dynakv watch` and `dynakv edit`.
+class TestWatchAndEdit : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void initTestCase() { QVERIFY(m_cluster.start()); }
+    void editKeepsTextAndExpiry();
+    void watchLeavesNodeThatIsCutOff();
+
+private:
+    /// Edits the key `edited` with the variables \a environment.
+    ExitResult editWith(QMap<QString, QString> environment)
+    {
+        environment[QStringLiteral("TMPDIR")] = m_cluster.directory();
+        return test::runClient({QStringLiteral("edit"), QStringLiteral("edited"),
+                                QStringLiteral("--node"),
+                                QString::number(m_cluster.node(0).address().port)},
+                               m_cluster.directory(), environment, 60'000);
+    }
+
+    test::Cluster m_cluster{1};
+};
+
+void TestWatchAndEdit::editKeepsTextAndExpiry()
+{
+#ifndef Q_OS_UNIX
+    QSKIP("needs a POSIX shell");
+#endif
+    const auto edit = [this](const QString &script) {
+        return editWith({{QStringLiteral("VISUAL"), QStringLiteral("f() { %1; }; f").arg(script)}});
+    };
+    QCOMPARE(m_cluster.rest(0).put("/key/edited?ttl=3600", R"({"value":"old"})").status, 200);
+    QVERIFY(!edit(QStringLiteral("false")).err.contains("your text is in"));
+    QVERIFY(edit(QStringLiteral("echo work >\"$1\"; false")).err.contains("your text is in"));
+    // Ctrl-C reaches `dynakv` and the shell too.
+    QVERIFY(edit(QStringLiteral("kill -INT $PPID $$; echo new >\"$1\"")).out.contains("stored"));
+
+    // A PATCH sets an expiry while the editor is open.
+    int reads = 0;
+    const test::FakeNode node([&reads](const test::FakeRequest &request) {
+        const bool isFirst = request.method == "GET" && ++reads == 1;
+        return nodeAnswer(200, !isFirst
+                                   ? R"({"value":"old","expires_at":"2100-01-01T00:00:00.000Z"})"
+                                   : R"({"value":"old"})");
+    });
+    qputenv("VISUAL", "echo new >");
+    runWithFakes("edit k --node " + node.endpoint().toString(), m_cluster.directory());
+    qunsetenv("VISUAL");
+    QVERIFY(!node.seen().empty() && node.seen().back().method == "PUT");
+    QVERIFY(node.seen().back().target.contains("ttl="));
+}
+
+void TestWatchAndEdit::watchLeavesNodeThatIsCutOff()
+{
+    const test::FakeNode cutOff(
+        nodeWith({.state = "ready", .members = {{.isSelf = true, .problems = {{"no_majority"}}}}}));
+    const test::FakeNode healthy(
+        nodeWith({.state = "ready"}, "event: put\nid: 1\ndata: {\"key\":\"news\"}\n\n"));
+    const ExitResult result =
+        runWithFakes("watch --count 1 --node " + cutOff.endpoint().toString() + ',' +
+                         healthy.endpoint().toString(),
+                     m_cluster.directory());
+    QVERIFY2(result.code == 0 && result.out.endsWith("news\n"), result.err.constData());
+}
+
+QTEST_GUILESS_MAIN(TestWatchAndEdit)
+#include "tst_watch_and_edit.moc"
