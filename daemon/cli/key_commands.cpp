@@ -115,7 +115,9 @@ ExitCode runPut(Session &session, const PutOptions &options)
 /// Opens \a file in the user's editor and waits for it. Returns whether it succeeded.
 bool runEditor(const QString &file)
 {
-    QString editor = qEnvironmentVariable("VISUAL", qEnvironmentVariable("EDITOR"));
+    QString editor = qEnvironmentVariable("VISUAL");
+    if (editor.isEmpty())
+        editor = qEnvironmentVariable("EDITOR");
 #ifdef Q_OS_WIN
     QStringList command =
         QProcess::splitCommand(editor.isEmpty() ? QStringLiteral("notepad") : editor);

@@ -17,6 +17,7 @@ class TestWatchAndEdit : public QObject
 private Q_SLOTS:
     void initTestCase() { QVERIFY(m_cluster.start()); }
     void editKeepsTextAndExpiry();
+    void emptyVisualCountsAsUnset();
     void watchLeavesNodeThatIsCutOff();
 
 private:
@@ -60,6 +61,18 @@ void TestWatchAndEdit::editKeepsTextAndExpiry()
     qunsetenv("VISUAL");
     QVERIFY(!node.seen().empty() && node.seen().back().method == "PUT");
     QVERIFY(node.seen().back().target.contains("ttl="));
+}
+
+void TestWatchAndEdit::emptyVisualCountsAsUnset()
+{
+#ifndef Q_OS_UNIX
+    QSKIP("needs a POSIX shell");
+#endif
+    // This PATH has no vi, which would wait for input.
+    const ExitResult result = editWith({{QStringLiteral("VISUAL"), QStringLiteral("")},
+                                        {QStringLiteral("EDITOR"), QStringLiteral("echo other >")},
+                                        {QStringLiteral("PATH"), m_cluster.directory()}});
+    QVERIFY2(result.out.contains("stored"), result.err.constData());
 }
 
 void TestWatchAndEdit::watchLeavesNodeThatIsCutOff()
