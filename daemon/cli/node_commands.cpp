@@ -7,8 +7,12 @@
 #include "shared/client/answer_reader.h"
 #include "shared/console/address.h"
 
+#include <QHostAddress>
+#include <QHostInfo>
+
 #include <algorithm>
 #include <memory>
+#include <set>
 
 /// Operations that one particular node carries out.
 namespace dynakv::cli {
@@ -94,7 +98,23 @@ ExitCode runLeave(Session &session, const NodeOptions &options)
                    [](const QJsonObject &answer) { return "left: " + textIn(answer, "detail"); });
 }
 
-ExitCode runForget(Session &session, const QByteArray &name, bool isAsked, bool isForced)
+/// Returns the addresses of the members that \a name leads to. It is a host, with or without a
+/// port.
+std::set<QByteArray> membersAt(const base::api::ClusterStatus &status, const QByteArray &name)
+{
+    const auto target = console::parseTarget(name);
+    if (!target)
+        return {};
+    std::set<QByteArray> addresses{target->toString()};
+    if (const QString host = QString::fromUtf8(target->host); QHostAddress(host).isNull()) {
+        for (const QHostAddress &each : QHostInfo::fromName(host).addresses())
+            addresses.insert(Endpoint{each.toString().toUtf8(), target->port}.toString());
+    }
+    std::erase_if(addresses, [&](const QByteArray &each) { return !idOf(status, each, "down"); });
+    return addresses;
+}
+
+ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForced)
 {
     const bool isAll = name == "down";
     const Exchange cluster = session.askCluster();
@@ -103,10 +123,17 @@ ExitCode runForget(Session &session, const QByteArray &name, bool isAsked, bool 
     const auto status = client::readCluster(cluster);
     if (!status)
         return failToRead(cluster, status.error());
-    const auto id = isAll ? std::optional(name) : idOf(*status, name, "down");
-    if (!id)
-        return fail(ExitCode::NotFound,
-                    "the cluster has no member " + name + "; `dynakv members` lists them");
+    if (!isAll && !idOf(*status, name, "down")) {
+        const std::set<QByteArray> found = membersAt(*status, name);
+        if (found.empty())
+            return fail(ExitCode::NotFound,
+                        "the cluster has no member " + name + "; `dynakv members` lists them");
+        if (found.size() > 1)
+            return fail(ExitCode::Usage,
+                        name + " leads to several members; `dynakv members` lists their ids");
+        name = *found.begin();
+    }
+    const QByteArray id = isAll ? name : *idOf(*status, name, "down");
     if (isAsked &&
         !isConfirmed(
             "Remove " + (isAll ? "all nodes that are down" : name) +
@@ -114,7 +141,7 @@ ExitCode runForget(Session &session, const QByteArray &name, bool isAsked, bool 
             "--yes"))
         return ExitCode::Usage;
     const Exchange exchange = session.ask(
-        request(Method::Post, "/v1/admin/forget?node=" + *id + (isForced ? "&force" : "")));
+        request(Method::Post, "/v1/admin/forget?node=" + id + (isForced ? "&force" : "")));
     if (!isDone(exchange))
         return fail(exchange);
     return print("forgot " + safe(name) + ": " + safe(textIn(objectIn(exchange), "detail")) + '\n');
@@ -233,8 +260,7 @@ Command forgetCommand()
                      .form = Option::Word,
                      .store = into(options->member, console::asBytes),
                      .isRequired = true,
-                     .help = "address or id of the node, as `members` shows it, or `down` for all "
-                             "nodes that are down"},
+                     .help = "HOST:PORT or id of the node, or `down` for all nodes that are down"},
                     toggle(
                         "force", options->isForced,
                         "do it without a majority; make sure that the others are not just cut off"),

@@ -70,6 +70,7 @@ private Q_SLOTS:
     void backupWaitsNoLongerThanOtherCommands();
     void brokenConnectionGivesWarning();
     void copyFromMinorityHasWarning();
+    void minorityForgetsHostOnlyWithForce();
 
 private:
     /// Runs \a line in the directory of the cluster. Arguments with spaces are in double quotes.
@@ -594,6 +595,19 @@ void TestEverydayTasks::copyFromMinorityHasWarning()
         QVERIFY2(result.code == 0 && result.err.contains("may lack recent writes"),
                  result.err.constData());
     }
+}
+
+void TestEverydayTasks::minorityForgetsHostOnlyWithForce()
+{
+    const base::Endpoint dead = m_cluster.node(1).address();
+    QVERIFY(test::waitUntil(
+        [&] { return run("status").out.contains(dead.toString() + " has been down for "); },
+        60'000));
+    const QByteArray line = "forget --yes localhost:" + QByteArray::number(dead.port);
+    const ExitResult refused = run(line.constData());
+    QVERIFY2(refused.code == 3 && refused.err.contains("--force"), refused.err.constData());
+    QVERIFY(done((line + " --force").constData()).startsWith("forgot " + dead.toString()));
+    QVERIFY(test::waitUntil([this] { return run("status").out.contains("1 of 1 up"); }, 60'000));
 }
 
 QTEST_GUILESS_MAIN(TestEverydayTasks)
