@@ -22,6 +22,16 @@ QByteArray literalOf(const QHostAddress &address)
     return plain.toString().toLatin1().toLower();
 }
 
+/// Returns the first of \a targets that may be on another machine, or null.
+const JoinTarget *firstElsewhere(const std::vector<JoinTarget> &targets,
+                                 const std::vector<QByteArray> &ownHosts)
+{
+    const auto found = std::ranges::find_if(targets, [&](const JoinTarget &target) {
+        return !target.api.isLoopback() && std::ranges::count(ownHosts, target.api.host) == 0;
+    });
+    return found == targets.end() ? nullptr : &*found;
+}
+
 std::optional<StartFailure> probe(const Endpoint &where, const char *what, const char *option)
 {
     QTcpServer server;
@@ -110,18 +120,43 @@ JoinPlan planJoin(const std::vector<JoinTarget> &asked, const Endpoint &listen,
     // All machines can have the same list. But a list with nothing else is probably a mistake.
     if (plan.targets.empty() && !own.isEmpty())
         plan.remarks.push_back("JOIN " + own + " is this node's own address and was ignored");
-    const auto isElsewhere = [&](const JoinTarget &target) {
-        return !target.api.isLoopback() &&
-               std::ranges::find(ownHosts, target.api.host) == ownHosts.end();
-    };
-    const auto elsewhere = std::ranges::find_if(plan.targets, isElsewhere);
-    if (listen.isLoopback() && elsewhere != plan.targets.end()) {
+    const JoinTarget *const elsewhere = firstElsewhere(plan.targets, ownHosts);
+    if (listen.isLoopback() && elsewhere) {
         plan.remarks.push_back(
             "this node listens on " + listen.host + ", which other machines cannot reach. If " +
             elsewhere->api.toString() + " is on another machine, listen on 0.0.0.0:" +
             QByteArray::number(listen.port) + " or on an IP address of this machine");
     }
     return plan;
+}
+
+std::optional<QByteArray> advertiseWarning(const Endpoint &advertise,
+                                           const std::vector<JoinTarget> &join,
+                                           const std::vector<QByteArray> &ownHosts)
+{
+    const QByteArray option = "--advertise " + advertise.host;
+    if (advertise.isLoopback()) {
+        const JoinTarget *const elsewhere = firstElsewhere(join, ownHosts);
+        if (!elsewhere)
+            return std::nullopt;
+        return option + " cannot be reached from other machines. If " + elsewhere->api.toString() +
+               " is on another machine, advertise an address that it can reach";
+    }
+    if (advertise.isEmpty() || std::ranges::count(ownHosts, advertise.host) > 0)
+        return std::nullopt;
+    const QString host = QString::fromLatin1(advertise.host);
+    if (QHostAddress(host).isNull()) {
+        const QList<QHostAddress> addresses = QHostInfo::fromName(host).addresses();
+        if (addresses.isEmpty())
+            return option + ": the name has no address here. Check it, because clients will use it";
+        // Debian maps the name of a machine to 127.0.1.1 on that machine.
+        if (std::ranges::any_of(addresses, [&](const QHostAddress &each) {
+                return each.isLoopback() || std::ranges::count(ownHosts, literalOf(each)) > 0;
+            }))
+            return std::nullopt;
+    }
+    return option + " is not an address of this machine. Correct it, unless it is forwarded to "
+                    "this node, for example by NAT";
 }
 
 } // namespace dynakv::app

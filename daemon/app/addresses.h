@@ -35,4 +35,10 @@ struct JoinPlan
 JoinPlan planJoin(const std::vector<base::JoinTarget> &asked, const base::Endpoint &listen,
                   const std::vector<QByteArray> &ownHosts);
 
+/// Returns a warning if \a advertise probably does not lead others to this machine. May ask a name
+/// server and block, so call it only at the start.
+std::optional<QByteArray> advertiseWarning(const base::Endpoint &advertise,
+                                           const std::vector<base::JoinTarget> &join,
+                                           const std::vector<QByteArray> &ownHosts);
+
 } // namespace dynakv::app

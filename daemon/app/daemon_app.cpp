@@ -183,6 +183,8 @@ std::optional<StartFailure> DaemonApp::startNode()
     chooseMemoryLimit();
     JoinPlan plan = planJoin(m_options.join, m_listen, ownHosts());
     m_options.remarks.insert(m_options.remarks.end(), plan.remarks.begin(), plan.remarks.end());
+    if (const auto warning = advertiseWarning(m_options.advertise, plan.targets, ownHosts()))
+        m_options.remarks.push_back(*warning);
 
     cluster::NodeServiceConfig config;
     config.state = m_state;

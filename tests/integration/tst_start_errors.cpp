@@ -58,6 +58,7 @@ private Q_SLOTS:
     void secondProcessOnDirectoryIsRefused();
     void damagedFileIsRefusedAndKept();
     void startErrorIsLoggedAsJson();
+    void foreignAdvertisedAddressOnlyWarns();
 
 private:
     /// Runs `dynakvd LISTEN options` and checks the exit code and the error line.
@@ -257,6 +258,14 @@ void TestStartErrors::startErrorIsLoggedAsJson()
     QVERIFY2(ended.err.startsWith("{\"time\":") && ended.err.endsWith("}\n"),
              ended.err.constData());
     QVERIFY2(ended.err.contains(R"("level":"error")"), ended.err.constData());
+}
+
+void TestStartErrors::foreignAdvertisedAddressOnlyWarns()
+{
+    test::DaemonProcess node(test::freeAddress(), m_directory->path());
+    node.setOptions({QStringLiteral("--advertise"), QStringLiteral("192.0.2.1")});
+    QVERIFY(node.start());
+    QTRY_VERIFY_WITH_TIMEOUT(node.log().contains("192.0.2.1 is not an address of this"), 30'000);
 }
 
 QTEST_GUILESS_MAIN(TestStartErrors)

@@ -31,6 +31,7 @@ private Q_SLOTS:
     void portInUseIsReportedWithRemedy();
     void foreignAddressIsReported();
     void namesResolve();
+    void wrongAdvertisedHostGivesWarning();
 };
 
 void TestAddresses::ownAddressIsNotJoined_data()
@@ -129,6 +130,20 @@ void TestAddresses::namesResolve()
     QCOMPARE(app::resolveListen({"localhost", 1}).value(), (Endpoint{"127.0.0.1", 1}));
     QCOMPARE(app::resolveListen({"::1", 1}).value(), (Endpoint{"::1", 1}));
     QVERIFY(!app::resolveListen({"no-such-host.invalid", 1}));
+}
+
+void TestAddresses::wrongAdvertisedHostGivesWarning()
+{
+    const auto warning = [](const char *host, const char *join) {
+        return app::advertiseWarning({host, 0}, targets({join}), {"localhost", "me", "10.0.0.5"})
+            .value_or(QByteArray());
+    };
+    for (const char *host : {"", "me", "10.0.0.5"})
+        QCOMPARE(warning(host, "a:6660"), QByteArray());
+    QVERIFY(warning("10.0.0.6", "a:6660").contains("not an address of this machine"));
+    QVERIFY(warning("no-such-host.invalid", "a:6660").contains("has no address"));
+    QVERIFY(warning("127.0.0.1", "a:6660").contains("If a:6660 is on another machine"));
+    QCOMPARE(warning("127.0.0.1", "me:6661"), QByteArray());
 }
 
 QTEST_GUILESS_MAIN(TestAddresses)
