@@ -23,38 +23,23 @@ constexpr int kBackupPatienceMs = 3'600'000;
 
 using Sink = std::function<bool(const QByteArray &)>;
 
-/// A whole backup ends with a seal, which is a frame header of type 5. See storage_db.md.
-constexpr qsizetype kSealBytes = 48;
-
-bool isSeal(const QByteArray &bytes)
-{
-    return bytes.size() == kSealBytes && bytes.startsWith("DYKF") && bytes[12] == 5;
-}
-
 Exchange downloadFrom(Session &session, const base::Endpoint &node, const Sink &sink)
 {
     const auto status =
         client::readCluster(session.askOnly(node, request(Method::Get, "/v1/cluster")));
     client::Request wanted = request(Method::Post, "/v1/backup");
-    QByteArray tail;
-    bool isWritten = true;
+    bool hasBegun = false;
     wanted.sink = [&](const QByteArray &piece) {
-        tail = (tail + piece.right(kSealBytes)).right(kSealBytes);
-        isWritten = sink(piece);
-        return isWritten;
+        hasBegun = true;
+        return sink(piece);
     };
     Exchange exchange = session.askOnly(node, wanted, kBackupPatienceMs);
     exchange.failure.outcomeUnknown = false; // A backup changes nothing.
-    // Qt sometimes takes a connection that was closed too early for the end of the answer.
-    if (isDone(exchange) && isWritten && !isSeal(tail)) {
-        exchange.status = 0;
-        exchange.failure.message = node.toString() + ": the backup ended too early";
-    }
     if (exchange.status == 0) {
         exchange.failure.kind = client::FailureKind::Refused; // The node has just answered.
         exchange.failure.message +=
-            !tail.isEmpty() ? "; a node also ends a backup that is not read for 30 seconds"
-                            : "; if the node could not write the backup, its log says why";
+            hasBegun ? "; a node also ends a backup that is not read for 30 seconds"
+                     : "; if the node could not write the backup, its log says why";
     }
     if (isDone(exchange) && status)
         warnIfCutOff(*status);

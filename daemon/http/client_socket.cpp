@@ -136,15 +136,10 @@ void ClientSocket::close()
         native::close(release());
 }
 
-void ClientSocket::setResetOnClose(bool isOn)
-{
-    if (isOpen())
-        native::setResetOnClose(m_descriptor, isOn);
-}
-
 void ClientSocket::cut()
 {
-    setResetOnClose(true);
+    if (isOpen())
+        native::setResetOnClose(m_descriptor);
     close();
 }
 

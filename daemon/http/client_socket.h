@@ -56,8 +56,6 @@ public:
     /// Closes the sending side of the connection once everything has been sent.
     void closeWriting();
     void limitSendBuffer(int bytes);
-    /// See native::setResetOnClose().
-    void setResetOnClose(bool isOn);
     void close();
     /// Resets the connection. After close() the system would keep unsent data for minutes if the
     /// client does not read it.

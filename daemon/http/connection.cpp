@@ -35,6 +35,7 @@ constexpr Refusal kTokenBusy{503, "overload",
                              "Half of all connections use this token already. Give each program a "
                              "token of its own, or raise --max-connections."};
 constexpr Refusal kNotDispatched{500, "internal", "The server lost this request."};
+constexpr Refusal kNoBody{500, "internal", "The node could not make the answer; its log says why."};
 
 } // namespace
 
@@ -286,7 +287,10 @@ void Connection::sendReply(const HttpReply &reply)
         return sendReply(replyFor(kTooMuchUnsent));
     const bool isStream = m_stream && !exchange.isHead;
     const bool closes = !exchange.keepsAlive || m_door.isDraining() || isStream;
-    queueReply(reply, exchange.requestId, closes);
+    if (isStream && m_stream->hasEnd())
+        m_reply = reply; // beginBody() sends it.
+    else
+        queueReply(reply, exchange.requestId, closes);
     if (isStream)
         return beginStream();
     m_stream.reset();
@@ -327,8 +331,9 @@ void Connection::queueReply(const HttpReply &reply, QByteArrayView requestId, bo
     QByteArray &wire = m_client.unsent();
     const qsizetype before = wire.size();
     const auto &date = m_door.httpDate();
-    const AnswerFrame frame{date,   requestId,         exchange.isHead,
-                            closes, exchange.isHttp10, m_stream != nullptr};
+    // A stream with a length is sent like all streams of HTTP/1.0: without chunks.
+    const bool isPlain = exchange.isHttp10 || (m_stream && m_stream->hasEnd() && !exchange.isHead);
+    const AnswerFrame frame{date, requestId, exchange.isHead, closes, isPlain, m_stream != nullptr};
     if (m_door.config().hosts.origins.empty())
         appendReply(wire, reply, frame);
     else
@@ -425,13 +430,29 @@ void Connection::beginStream()
     m_client.setReading(true);
     // Otherwise the system would buffer megabytes for each client that does not read.
     m_client.limitSendBuffer(kStreamSystemBytes);
-    // HTTP/1.0, which nginx speaks, has no chunks. Only a reset shows that the body is incomplete.
-    m_client.setResetOnClose(m_stream->hasEnd() && m_reader.exchange().isHttp10);
     flush();
     if (m_hasInputEnded)
         leave();
     else if (m_door.isDraining() && !m_stream->hasEnd())
         endStream();
+}
+
+void Connection::beginBody(qint64 bytes)
+{
+    m_reply->headers.emplace_back("Content-Length", QByteArray::number(bytes));
+    queueReply(*std::exchange(m_reply, std::nullopt), m_reader.exchange().requestId, true);
+    flush();
+}
+
+void Connection::refuseBody()
+{
+    m_stream.reset();
+    refuse(kNoBody);
+}
+
+bool Connection::isChunked() const
+{
+    return m_stream && !m_stream->hasEnd() && !m_reader.exchange().isHttp10;
 }
 
 bool Connection::hasRoom() const
@@ -443,16 +464,14 @@ void Connection::sendPart(const QByteArray &part)
 {
     if (m_phase != Phase::Streaming)
         return;
-    sendNow(m_reader.exchange().isHttp10
-                ? part
-                : QByteArray::number(part.size(), 16) + "\r\n" + part + "\r\n");
+    sendNow(isChunked() ? QByteArray::number(part.size(), 16) + "\r\n" + part + "\r\n" : part);
 }
 
 void Connection::endStream()
 {
-    m_client.setResetOnClose(false);
+    const bool needsLastChunk = isChunked();
     m_stream.reset();
-    if (!m_reader.exchange().isHttp10)
+    if (needsLastChunk)
         sendNow("0\r\n\r\n");
     linger();
 }

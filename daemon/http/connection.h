@@ -13,7 +13,7 @@ namespace dynakv::http {
 
 class FrontDoor;
 
-/// Produces a body of unknown length, in parts that it passes to Connection::sendPart(). The
+/// Produces a body in parts that it passes to Connection::sendPart(). The
 /// connection owns it, and destroys it when the client leaves or the node stops.
 ///
 /// Thread: the connection's.
@@ -27,8 +27,8 @@ public:
 
     /// Called when the last part has been sent and there is room for the next one.
     virtual void onSent() = 0;
-    /// Whether only the stream may end the body. Otherwise the connection ends it after any part,
-    /// when the node stops or the client's token expires.
+    /// Whether the body has a length, which the stream passes to Connection::beginBody(). Otherwise
+    /// the connection ends it after any part, when the node stops or the client's token expires.
     [[nodiscard]] virtual bool hasEnd() const { return false; }
 };
 
@@ -69,10 +69,14 @@ public:
     /// Answers the request that was taken. Call it once for each request, now or later.
     void answer(HttpReply reply);
 
-    // For an answer with a body of unknown length.
+    // For an answer with a body in parts.
     /// Lets \a stream send the body of the current answer. Call it before answer(), which then
     /// sends only the head. For a HEAD request \a stream is destroyed unused.
     void setBodyStream(std::unique_ptr<BodyStream> stream);
+    /// Sends the head, which waits for this if the stream has an end.
+    void beginBody(qint64 bytes);
+    /// Answers with an error instead of beginBody(). Destroys the stream.
+    void refuseBody();
     /// Whether the last part has been sent. A stream that waits for this never has more than one
     /// part in memory.
     [[nodiscard]] bool hasRoom() const;
@@ -104,6 +108,7 @@ private:
     void refuse(const Refusal &refusal);
     void expectRequest();
     void beginStream();
+    [[nodiscard]] bool isChunked() const;
     void linger();
     void queueReply(const HttpReply &reply, QByteArrayView requestId, bool closes);
     void sendNow(QByteArrayView wire);
@@ -130,7 +135,7 @@ private:
     qint64 m_timedBody = 0;       ///< Body bytes that m_deadlineMs already takes into account.
     qsizetype m_accountedBody = 0;         ///< Body bytes that the door has counted.
     HttpRequest *m_untaken = nullptr;      ///< The request, until the handler takes it.
-    std::optional<HttpReply> m_reply = {}; ///< The answer, until Qt returns from the handler.
+    std::optional<HttpReply> m_reply = {}; ///< The answer, until it can be sent.
     std::unique_ptr<BodyStream> m_stream = {};
     qsizetype m_accountedUnsent = 0; ///< Unsent bytes that the door has counted.
 };

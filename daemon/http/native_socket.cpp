@@ -186,10 +186,10 @@ void close(qintptr descriptor)
 #endif
 }
 
-void setResetOnClose(qintptr descriptor, bool isOn)
+void setResetOnClose(qintptr descriptor)
 {
     linger option = {};
-    option.l_onoff = isOn ? 1 : 0;
+    option.l_onoff = 1;
     ::setsockopt(handleOf(descriptor), SOL_SOCKET, SO_LINGER,
                  reinterpret_cast<const char *>(&option), sizeof(option));
 }

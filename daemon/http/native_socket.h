@@ -41,9 +41,8 @@ struct Ends
 void closeWriting(qintptr descriptor);
 void limitSendBuffer(qintptr descriptor, int bytes);
 void close(qintptr descriptor);
-/// Sets whether the end of the socket, or of this process, resets the connection: unsent data is
-/// dropped, and the peer gets an error.
-void setResetOnClose(qintptr descriptor, bool isOn);
+/// Makes a close reset the connection: unsent data is dropped, and the peer gets an error.
+void setResetOnClose(qintptr descriptor);
 
 /// Whether fewer than \a spare descriptors are left. \a latest is the newest one: Unix always hands
 /// out the lowest free number. Always false on Windows, which has no such limit.

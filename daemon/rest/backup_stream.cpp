@@ -53,12 +53,16 @@ void BackupStream::awaitBackup()
     m_poll.stop();
     const auto started = m_reader.start();
     auto file = started ? m_files.openBackup(m_request.name) : started.error();
-    if (!file) {
-        qCWarning(lcBackup, "a client got no backup: %s", file.error().message.constData());
-        return m_client.leave(); // Destroys this.
+    const auto bytes = file ? (*file)->size() : file.error();
+    if (!bytes) {
+        qCWarning(lcBackup, "a client got no backup: %s", bytes.error().message.constData());
+        return m_client.refuseBody(); // Destroys this.
     }
     m_file = std::move(*file);
-    sendNext();
+    const auto self = m_self;
+    m_client.beginBody(*bytes);
+    if (*self)
+        sendNext();
 }
 
 void BackupStream::sendNext()

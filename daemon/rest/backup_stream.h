@@ -14,8 +14,8 @@
 namespace dynakv::rest {
 
 /// Sends a backup to a client, once it is written. The file is read on another thread, one part at
-/// a time, whenever the client has taken the last one. If something fails, the connection is cut,
-/// so that the client sees that the body is not complete.
+/// a time, whenever the client has taken the last one. The head names the length, so that the
+/// client notices a body that was cut.
 ///
 /// A temporary backup is removed when the client has it or leaves.
 ///

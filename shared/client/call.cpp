@@ -71,6 +71,11 @@ int statusOf(const QNetworkReply &reply)
     return reply.attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
 }
 
+qint64 announcedBytes(const QNetworkReply &reply)
+{
+    return reply.header(QNetworkRequest::ContentLengthHeader).toLongLong();
+}
+
 bool isSuccess(int status)
 {
     return status >= 200 && status < 300;
@@ -194,7 +199,7 @@ void Call::noteProgress()
         return;
     }
     m_silence.start();
-    const qint64 announced = m_reply->header(QNetworkRequest::ContentLengthHeader).toLongLong();
+    const qint64 announced = announcedBytes(*m_reply);
     if (std::max(announced, m_body.size() + m_reply->bytesAvailable()) > m_request.answerBytesMax) {
         abortAttempt(FailureKind::TooLarge, "its answer is larger than " +
                                                 QByteArray::number(m_request.answerBytesMax) +
@@ -225,7 +230,7 @@ void Call::passOn()
     const QByteArray piece = isOpen ? m_reply->readAll() : QByteArray();
     if (piece.isEmpty())
         return;
-    m_hasDelivered = true;
+    m_deliveredBytes += piece.size();
     m_isSinkDone = !m_request.sink(piece);
     if (m_isSinkDone)
         m_reply->abort(); // Emits finished().
@@ -252,7 +257,10 @@ void Call::finishAttempt()
     m_reply = nullptr;
     reply->disconnect(this); // An aborted reply still reports a head that was on its way.
     reply->deleteLater();
-    const auto error = reply->error();
+    // Qt sometimes takes a connection that was closed too early for the end of the answer.
+    const bool isCut = reply->error() == QNetworkReply::NoError && status != 304 &&
+                       m_deliveredBytes + m_body.size() < announcedBytes(*reply);
+    const auto error = isCut ? QNetworkReply::RemoteHostClosedError : reply->error();
     // Qt reports status codes from 400 up as errors above UnknownProxyError. They are answers too.
     const bool isAnswer =
         m_isSinkDone ||
@@ -296,7 +304,7 @@ void Call::finishAttempt()
 /// Returns false if the sink has a part of the answer, or if the write could take effect twice.
 bool Call::maySendAgain() const
 {
-    return !m_hasDelivered && (m_request.mayRepeat || !m_outcomeUnknown);
+    return m_deliveredBytes == 0 && (m_request.mayRepeat || !m_outcomeUnknown);
 }
 
 void Call::failAttempt(FailureKind kind, const QByteArray &why)

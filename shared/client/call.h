@@ -64,7 +64,7 @@ private:
     int m_totalSteps = 0;
     QElapsedTimer m_elapsed;
     QByteArray m_body = {};        ///< Of the answer to this attempt, so far.
-    bool m_hasDelivered = false;   ///< The sink has got a part of the answer.
+    qint64 m_deliveredBytes = 0;   ///< Bytes of the answer that the sink has got.
     bool m_isSinkDone = false;     ///< The sink has returned false.
     bool m_wasSent = false;        ///< The request of this attempt was sent completely.
     bool m_isClockWrong = false;   ///< The node's certificate is not valid at this time.

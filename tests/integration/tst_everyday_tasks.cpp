@@ -25,12 +25,6 @@ using test::runWithFakes;
 
 namespace {
 
-/// Returns the last frame of a backup.
-QByteArray seal()
-{
-    return ("DYKF" + QByteArray(8, '\0') + '\5').leftJustified(48, '\0');
-}
-
 ExitResult backUp(const QByteArray &nodes, const QString &directory)
 {
     return runWithFakes("backup - --node " + nodes, directory);
@@ -65,7 +59,7 @@ private Q_SLOTS:
     void ctrlCEndsTransferByItsSignal();
     void failedRenameLeavesNoFile();
     void failedBackupPointsToLog();
-    void backupWithoutItsEndIsNotSaved();
+    void cutAnswerIsNotSaved();
     void backupPassesOverFullNode();
     void backupWaitsNoLongerThanOtherCommands();
     void brokenConnectionGivesWarning();
@@ -502,7 +496,7 @@ void TestEverydayTasks::failedRenameLeavesNoFile()
 {
     const test::FakeNode node([this](const test::FakeRequest &) {
         QDir().mkdir(path("taken")); // The command would refuse it at its start.
-        return nodeAnswer(200, seal());
+        return nodeAnswer(200, "data");
     });
     const auto backup =
         test::startClient({QStringLiteral("backup"), QStringLiteral("taken"),
@@ -529,13 +523,16 @@ void TestEverydayTasks::failedBackupPointsToLog()
     QVERIFY2(backup->exitCode() != 0 && error.endsWith("its log says why\n"), error.constData());
 }
 
-void TestEverydayTasks::backupWithoutItsEndIsNotSaved()
+void TestEverydayTasks::cutAnswerIsNotSaved()
 {
-    for (const QByteArray &body : {QByteArray(), seal().chopped(1)}) {
-        const test::FakeNode node([&](const test::FakeRequest &) { return nodeAnswer(200, body); });
-        const QByteArray line = "backup short.db --node " + node.endpoint().toString();
-        QCOMPARE(runWithFakes(line, m_cluster.directory()).code, 7);
-        QVERIFY(!QFileInfo::exists(path("short.db")));
+    const test::FakeNode node([](const test::FakeRequest &request) {
+        return request.method == "POST" || request.target.startsWith("/key/")
+                   ? test::FakeNode::cutResponse(R"({"value":1})")
+                   : nodeAnswer(200, "{}");
+    });
+    for (const char *command : {"backup short --node ", "get k --output short --node "}) {
+        QCOMPARE(runWithFakes(command + node.endpoint().toString(), m_cluster.directory()).code, 7);
+        QCOMPARE(QDir(m_cluster.directory()).entryList({QStringLiteral("short*")}), QStringList());
     }
 }
 
@@ -545,13 +542,13 @@ void TestEverydayTasks::backupPassesOverFullNode()
         return request.method == "POST" ? nodeAnswer(503, R"({"status":503,"code":"full"})")
                                         : nodeAnswer(200, "{}");
     });
-    const test::FakeNode other([](const test::FakeRequest &) { return nodeAnswer(200, seal()); });
+    const test::FakeNode other([](const test::FakeRequest &) { return nodeAnswer(200, "data"); });
     const QByteArray first = full.endpoint().toString();
     QCOMPARE(backUp(first, m_cluster.directory()).code, 4);
     const ExitResult result =
         backUp(first + ',' + other.endpoint().toString(), m_cluster.directory());
     QCOMPARE(result.code, 0);
-    QCOMPARE(result.out, seal());
+    QCOMPARE(result.out, QByteArray("data"));
     const test::FakeNode inMemory([](const test::FakeRequest &request) {
         return request.method == "POST" ? nodeAnswer(409, R"({"status":409,"code":"memory_mode"})")
                                         : nodeAnswer(200, "{}");
@@ -573,7 +570,7 @@ void TestEverydayTasks::brokenConnectionGivesWarning()
     base::api::ClusterStatus status;
     status.members = {{.rttMs = 1, .problems = {{"connection_broken"}}}};
     const test::FakeNode node([&status](const test::FakeRequest &request) {
-        return nodeAnswer(200, request.method == "POST" ? seal()
+        return nodeAnswer(200, request.method == "POST" ? QByteArray("data")
                                                         : QJsonDocument(toJson(status)).toJson());
     });
     const auto warns = [&] {

@@ -4,18 +4,13 @@
 #include <QTcpSocket>
 #include <QTest>
 
-#ifndef Q_OS_WIN
-#include <poll.h>
-#endif
-
 using namespace dynakv;
 
 namespace {
 
 constexpr int kWaitMs = 20'000;
-const QByteArray kLastChunk("0\r\n\r\n");
 
-/// Returns a backup that needs several chunks and does not fit into a socket's send buffer.
+/// Returns a backup that needs several parts and does not fit into a socket's send buffer.
 QByteArray largeContent()
 {
     QByteArray content;
@@ -35,10 +30,9 @@ private Q_SLOTS:
     void init() { m_server = std::make_unique<test::ServerFixture>(); }
     void newBackupIsSentAndNotKept();
     void webPageCannotStartBackup();
-    void failedBackupCutsAnswer();
+    void failedBackupIsAnError();
     void backupIsRemovedAfterClientLeaves();
     void keptBackupsAreListedSentAndDeleted();
-    void incompleteBackupWithoutChunksEndsWithReset();
 
 private:
     void request(QTcpSocket &client, const QByteArray &line)
@@ -65,12 +59,16 @@ void TestBackups::newBackupIsSentAndNotKept()
 {
     const QByteArray content = largeContent();
     m_server->file.writeBackups(content);
-    const QByteArray answer = answerTo("POST /v1/backup HTTP/1.0");
-    QVERIFY(answer.startsWith("HTTP/1.1 200 "));
-    QVERIFY(answer.contains("\r\nContent-Disposition: attachment; filename=\""));
-    QVERIFY(answer.sliced(answer.indexOf("\r\n\r\n") + 4) == content);
-    QTRY_COMPARE_WITH_TIMEOUT(backupCount(), 0U, kWaitMs);
-    QVERIFY(answerTo("POST /v1/backup HTTP/1.1").endsWith(kLastChunk));
+    for (const char *line : {"POST /v1/backup HTTP/1.0", "POST /v1/backup HTTP/1.1"}) {
+        const QByteArray answer = answerTo(line);
+        const QByteArray head = answer.first(answer.indexOf("\r\n\r\n") + 4);
+        QVERIFY(head.startsWith("HTTP/1.1 200 "));
+        QVERIFY(head.contains("\r\nContent-Disposition: attachment; filename=\""));
+        // Without the length, Qt and nginx can take half a backup for a whole one.
+        QVERIFY(head.contains("\r\nContent-Length: " + QByteArray::number(content.size()) + '\r'));
+        QVERIFY(!head.contains("chunked") && answer.sliced(head.size()) == content);
+        QTRY_COMPARE_WITH_TIMEOUT(backupCount(), 0U, kWaitMs);
+    }
 }
 
 /// A browser sends a GET for every page that contains the address of an image.
@@ -84,19 +82,18 @@ void TestBackups::webPageCannotStartBackup()
     QVERIFY(m_server->file.jobs().empty());
 }
 
-void TestBackups::failedBackupCutsAnswer()
+void TestBackups::failedBackupIsAnError()
 {
     QTcpSocket client;
     request(client, "POST /v1/backup HTTP/1.1");
     QTRY_VERIFY_WITH_TIMEOUT(m_server->file.job(1), kWaitMs);
-    QTRY_VERIFY_WITH_TIMEOUT(client.bytesAvailable() > 0, kWaitMs); // The head is sent first.
     storage::StorageJob job = *m_server->file.job(1);
     job.state = storage::StorageJob::State::Failed;
     m_server->file.setJob(job);
     QTRY_COMPARE_WITH_TIMEOUT(client.state(), QAbstractSocket::UnconnectedState, kWaitMs);
     const QByteArray answer = client.readAll();
-    QVERIFY(answer.startsWith("HTTP/1.1 200 "));
-    QVERIFY(!answer.endsWith(kLastChunk));
+    QVERIFY2(answer.startsWith("HTTP/1.1 500 ") && answer.contains("its log says why"),
+             answer.constData());
 }
 
 void TestBackups::backupIsRemovedAfterClientLeaves()
@@ -125,24 +122,6 @@ void TestBackups::keptBackupsAreListedSentAndDeleted()
     for (const char *line :
          {"GET /v1/backups/monday HTTP/1.1", "DELETE /v1/backups/monday HTTP/1.1"})
         QVERIFY2(answerTo(line).startsWith("HTTP/1.1 404 "), line);
-}
-
-/// Otherwise nginx passes half a backup on as a whole one.
-void TestBackups::incompleteBackupWithoutChunksEndsWithReset()
-{
-#ifdef Q_OS_WIN
-    QSKIP("uses POSIX socket calls, because Qt hides a reset");
-#else
-    QTcpSocket client;
-    request(client, "POST /v1/backup HTTP/1.0");
-    QTRY_VERIFY_WITH_TIMEOUT(client.bytesAvailable() > 0, kWaitMs);
-    storage::StorageJob job = *m_server->file.job(1);
-    job.state = storage::StorageJob::State::Failed;
-    m_server->file.setJob(job);
-    pollfd ended{static_cast<int>(client.socketDescriptor()), POLLIN, 0};
-    QCOMPARE(::poll(&ended, 1, kWaitMs), 1);
-    QVERIFY((ended.revents & (POLLERR | POLLHUP)) != 0);
-#endif
 }
 
 QTEST_GUILESS_MAIN(TestBackups)

@@ -106,4 +106,11 @@ QByteArray FakeNode::response(int status, const QByteArray &body, const QByteArr
            "\r\n" + body;
 }
 
+QByteArray FakeNode::cutResponse(const QByteArray &part)
+{
+    return "HTTP/1.1 200 OK\r\nX-Request-Id: 1\r\nTransfer-Encoding: chunked\r\nContent-Length: " +
+           QByteArray::number(2 * part.size()) + "\r\n\r\n" + QByteArray::number(part.size(), 16) +
+           "\r\n" + part + "\r\n0\r\n\r\n";
+}
+
 } // namespace dynakv::test

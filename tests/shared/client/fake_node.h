@@ -54,6 +54,9 @@ public:
     static QByteArray response(int status, const QByteArray &body,
                                const QByteArray &extraHeaders = {},
                                const QByteArray &contentType = "application/json");
+    /// Returns an answer with \a part, which is less than it announces. Qt reports no error for it.
+    /// Qt does the same with a closed connection, but only in a rare race.
+    static QByteArray cutResponse(const QByteArray &part);
 
 private:
     void serve(QTcpSocket *socket);
