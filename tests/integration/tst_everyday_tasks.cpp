@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/api/cluster_status.h"
 #include "shared/base/file_system.h"
+#include "tests/integration/fake_node_runs.h"
 #include "tests/shared/client/fake_node.h"
 #include "tests/support/cluster_fixture.h"
 
@@ -18,44 +19,15 @@
 
 using namespace dynakv;
 using test::ExitResult;
+using test::nodeAnswer;
+using test::nodeWith;
+using test::runWithFakes;
 
 namespace {
-
-QByteArray nodeAnswer(int status, const QByteArray &body, const QByteArray &headers = {})
-{
-    return test::FakeNode::response(status, body, "X-Request-Id: 1\r\n" + headers);
-}
-
-/// Returns the last frame of a backup.
-QByteArray seal()
-{
-    return ("DYKF" + QByteArray(8, '\0') + '\5').leftJustified(48, '\0');
-}
-
-/// Runs \a line with fake nodes, which need the event loop of this thread.
-ExitResult runWithFakes(const QByteArray &line, const QString &directory)
-{
-    const auto command =
-        test::startClient(QProcess::splitCommand(QString::fromLatin1(line)), directory);
-    if (!test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000))
-        return {};
-    return {command->exitCode(), command->readAllStandardOutput(), command->readAllStandardError()};
-}
 
 ExitResult backUp(const QByteArray &nodes, const QString &directory)
 {
     return runWithFakes("backup - --node " + nodes, directory);
-}
-
-/// Returns a fake node that reports \a status, and begins an endless answer to other requests.
-test::FakeNode::Handler nodeWith(const base::api::ClusterStatus &status,
-                                 const QByteArray &stream = {})
-{
-    return [=](const test::FakeRequest &request) -> QByteArray {
-        if (request.target == "/v1/cluster")
-            return nodeAnswer(200, QJsonDocument(toJson(status)).toJson());
-        return "HTTP/1.1 200 OK\r\nX-Request-Id: 1\r\nContent-Length: 9999\r\n\r\n" + stream;
-    };
 }
 
 } // namespace
@@ -75,8 +47,6 @@ private Q_SLOTS:
     void outputKeepsItsFile_data();
     void outputKeepsItsFile();
     void brokenLinkIsNotReplaced();
-    void editKeepsTextAndExpiry();
-    void watchLeavesNodeThatIsCutOff();
     void statusPassesOverNodeThatHasLeft();
     void completionKnowsKeysAndNodes();
     void longListingsAreComplete();
@@ -89,11 +59,12 @@ private Q_SLOTS:
     void ctrlCEndsTransferByItsSignal();
     void failedRenameLeavesNoFile();
     void failedBackupPointsToLog();
-    void backupWithoutItsEndIsNotSaved();
+    void cutAnswerIsNotSaved();
     void backupPassesOverFullNode();
     void backupWaitsNoLongerThanOtherCommands();
     void brokenConnectionGivesWarning();
     void copyFromMinorityHasWarning();
+    void minorityForgetsHostOnlyWithForce();
 
 private:
     /// Runs \a line in the directory of the cluster. Arguments with spaces are in double quotes.
@@ -347,52 +318,6 @@ void TestEverydayTasks::brokenLinkIsNotReplaced()
     QVERIFY(QFileInfo(path("link")).isSymbolicLink());
 }
 
-void TestEverydayTasks::editKeepsTextAndExpiry()
-{
-#ifndef Q_OS_UNIX
-    QSKIP("needs a POSIX shell");
-#endif
-    const auto edit = [this](const QString &script) {
-        return test::runClient(
-            {QStringLiteral("edit"), QStringLiteral("edited")}, m_cluster.directory(),
-            {{QStringLiteral("VISUAL"), QStringLiteral("f() { %1; }; f").arg(script)},
-             {QStringLiteral("TMPDIR"), m_cluster.directory()}},
-            60'000);
-    };
-    QVERIFY(done("put edited old --ttl 1h").contains("stored"));
-    QVERIFY(!edit(QStringLiteral("false")).err.contains("your text is in"));
-    QVERIFY(edit(QStringLiteral("echo work >\"$1\"; false")).err.contains("your text is in"));
-    // Ctrl-C reaches `dynakv` and the shell too.
-    QVERIFY(edit(QStringLiteral("kill -INT $PPID $$; echo new >\"$1\"")).out.contains("stored"));
-
-    // A PATCH sets an expiry while the editor is open.
-    int reads = 0;
-    const test::FakeNode node([&reads](const test::FakeRequest &request) {
-        const bool isFirst = request.method == "GET" && ++reads == 1;
-        return nodeAnswer(200, !isFirst
-                                   ? R"({"value":"old","expires_at":"2100-01-01T00:00:00.000Z"})"
-                                   : R"({"value":"old"})");
-    });
-    qputenv("VISUAL", "echo new >");
-    runWithFakes("edit k --node " + node.endpoint().toString(), m_cluster.directory());
-    qunsetenv("VISUAL");
-    QVERIFY(!node.seen().empty() && node.seen().back().method == "PUT");
-    QVERIFY(node.seen().back().target.contains("ttl="));
-}
-
-void TestEverydayTasks::watchLeavesNodeThatIsCutOff()
-{
-    const test::FakeNode cutOff(
-        nodeWith({.state = "ready", .members = {{.isSelf = true, .problems = {{"no_majority"}}}}}));
-    const test::FakeNode healthy(
-        nodeWith({.state = "ready"}, "event: put\nid: 1\ndata: {\"key\":\"news\"}\n\n"));
-    const ExitResult result =
-        runWithFakes("watch --count 1 --node " + cutOff.endpoint().toString() + ',' +
-                         healthy.endpoint().toString(),
-                     m_cluster.directory());
-    QVERIFY2(result.code == 0 && result.out.endsWith("news\n"), result.err.constData());
-}
-
 void TestEverydayTasks::statusPassesOverNodeThatHasLeft()
 {
     const test::FakeNode left(nodeWith({.state = "left"}));
@@ -571,7 +496,7 @@ void TestEverydayTasks::failedRenameLeavesNoFile()
 {
     const test::FakeNode node([this](const test::FakeRequest &) {
         QDir().mkdir(path("taken")); // The command would refuse it at its start.
-        return nodeAnswer(200, seal());
+        return nodeAnswer(200, "data");
     });
     const auto backup =
         test::startClient({QStringLiteral("backup"), QStringLiteral("taken"),
@@ -598,13 +523,16 @@ void TestEverydayTasks::failedBackupPointsToLog()
     QVERIFY2(backup->exitCode() != 0 && error.endsWith("its log says why\n"), error.constData());
 }
 
-void TestEverydayTasks::backupWithoutItsEndIsNotSaved()
+void TestEverydayTasks::cutAnswerIsNotSaved()
 {
-    for (const QByteArray &body : {QByteArray(), seal().chopped(1)}) {
-        const test::FakeNode node([&](const test::FakeRequest &) { return nodeAnswer(200, body); });
-        const QByteArray line = "backup short.db --node " + node.endpoint().toString();
-        QCOMPARE(runWithFakes(line, m_cluster.directory()).code, 7);
-        QVERIFY(!QFileInfo::exists(path("short.db")));
+    const test::FakeNode node([](const test::FakeRequest &request) {
+        return request.method == "POST" || request.target.startsWith("/key/")
+                   ? test::FakeNode::cutResponse(R"({"value":1})")
+                   : nodeAnswer(200, "{}");
+    });
+    for (const char *command : {"backup short --node ", "get k --output short --node "}) {
+        QCOMPARE(runWithFakes(command + node.endpoint().toString(), m_cluster.directory()).code, 7);
+        QCOMPARE(QDir(m_cluster.directory()).entryList({QStringLiteral("short*")}), QStringList());
     }
 }
 
@@ -614,13 +542,13 @@ void TestEverydayTasks::backupPassesOverFullNode()
         return request.method == "POST" ? nodeAnswer(503, R"({"status":503,"code":"full"})")
                                         : nodeAnswer(200, "{}");
     });
-    const test::FakeNode other([](const test::FakeRequest &) { return nodeAnswer(200, seal()); });
+    const test::FakeNode other([](const test::FakeRequest &) { return nodeAnswer(200, "data"); });
     const QByteArray first = full.endpoint().toString();
     QCOMPARE(backUp(first, m_cluster.directory()).code, 4);
     const ExitResult result =
         backUp(first + ',' + other.endpoint().toString(), m_cluster.directory());
     QCOMPARE(result.code, 0);
-    QCOMPARE(result.out, seal());
+    QCOMPARE(result.out, QByteArray("data"));
     const test::FakeNode inMemory([](const test::FakeRequest &request) {
         return request.method == "POST" ? nodeAnswer(409, R"({"status":409,"code":"memory_mode"})")
                                         : nodeAnswer(200, "{}");
@@ -642,7 +570,7 @@ void TestEverydayTasks::brokenConnectionGivesWarning()
     base::api::ClusterStatus status;
     status.members = {{.rttMs = 1, .problems = {{"connection_broken"}}}};
     const test::FakeNode node([&status](const test::FakeRequest &request) {
-        return nodeAnswer(200, request.method == "POST" ? seal()
+        return nodeAnswer(200, request.method == "POST" ? QByteArray("data")
                                                         : QJsonDocument(toJson(status)).toJson());
     });
     const auto warns = [&] {
@@ -664,6 +592,19 @@ void TestEverydayTasks::copyFromMinorityHasWarning()
         QVERIFY2(result.code == 0 && result.err.contains("may lack recent writes"),
                  result.err.constData());
     }
+}
+
+void TestEverydayTasks::minorityForgetsHostOnlyWithForce()
+{
+    const base::Endpoint dead = m_cluster.node(1).address();
+    QVERIFY(test::waitUntil(
+        [&] { return run("status").out.contains(dead.toString() + " has been down for "); },
+        60'000));
+    const QByteArray line = "forget --yes localhost:" + QByteArray::number(dead.port);
+    const ExitResult refused = run(line.constData());
+    QVERIFY2(refused.code == 3 && refused.err.contains("--force"), refused.err.constData());
+    QVERIFY(done((line + " --force").constData()).startsWith("forgot " + dead.toString()));
+    QVERIFY(test::waitUntil([this] { return run("status").out.contains("1 of 1 up"); }, 60'000));
 }
 
 QTEST_GUILESS_MAIN(TestEverydayTasks)
