@@ -172,7 +172,7 @@ private Q_SLOTS:
         QVERIFY(outcomeOf(cluster, cluster.put(outsider, "k", "x")).detail.contains("none of"));
         QVERIFY(!cluster.pageAt(outsider, {}).page);
         const OperatorOutcome refused = cluster.operate(outsider, {OperatorRequest::Kind::Forget});
-        QVERIFY2(refused.detail.contains("last copy"), refused.detail);
+        QVERIFY2(refused.detail.contains("last copy"), refused.detail.constData());
     }
 
     void listsHaveEachKeyOnceWhileNodesJoin_data()
@@ -193,7 +193,7 @@ private Q_SLOTS:
         QByteArrayList keys;
         for (bool hasMore = true; hasMore; query.after = keys.back()) {
             const ListingOutcome outcome = cluster.pageAt(cluster.randomBelow(5), query, true);
-            QVERIFY2(outcome.page, outcome.detail);
+            QVERIFY2(outcome.page, outcome.detail.constData());
             QCOMPARE(outcome.page->values.size(), outcome.page->listing.keys.size());
             for (const ListedKey &row : outcome.page->listing.keys)
                 keys += row.key;
