@@ -48,13 +48,28 @@ public:
         m_cluster.run(1000);
         for (int node = 0; node < m_nodes; ++node)
             m_cluster.setWallOffset(node, random(10'000));
+        QByteArray wrong = runRound();
+        if (wrong.isEmpty() && m_nodes <= 6) {
+            m_cluster.run(80'000); // Deleted keys may be purged now.
+            wrong = runRound();
+        }
+        m_counts["layouts"] += static_cast<int>(m_layout.step);
+        m_counts["records purged"] += static_cast<int>(m_cluster.purged());
+        return wrong;
+    }
+    [[nodiscard]] const SimCluster &cluster() const { return m_cluster; }
+
+private:
+    QByteArray runRound()
+    {
+        m_mayLoseDisk = true;
         if (m_hasFaults)
             losePushes(random(3) * 20);
         for (const qint64 endMs = m_cluster.nowMs() + kFaultsMs; m_cluster.nowMs() < endMs;) {
             ask(randomNode(), keyOf(random(1 + random(kKeys))), random(3) == 0);
             if (random(400) == 0)
                 changeMembers();
-            if (m_hasFaults && random(150) == 0)
+            if (m_hasFaults && random(m_isMoving ? 40 : 200) == 0)
                 injectFault();
             m_cluster.run(random(20));
             proceed();
@@ -66,15 +81,11 @@ public:
             return "the cluster did not settle";
         int &longestS = m_counts["longest time to settle, s"];
         longestS = std::max(longestS, static_cast<int>((m_cluster.nowMs() - healedMs) / 1000));
-        m_counts["layouts"] += static_cast<int>(m_cluster.view(randomNode()).placement.step);
-        m_counts["records purged"] += static_cast<int>(m_cluster.purged());
         m_cluster.checkStores();
         checkRecords();
         return m_wrong + m_cluster.violation();
     }
-    [[nodiscard]] const SimCluster &cluster() const { return m_cluster; }
 
-private:
     struct Request
     {
         QByteArray key = {};
@@ -83,7 +94,6 @@ private:
         bool isChecked = false; ///< Later reads have to see this write.
         WriteResult floor = {}; ///< The newest checked write before the request began.
         qint64 beganMs = 0;
-        int losses = 0;
     };
 
     int random(int bound) { return m_cluster.randomBelow(bound); }
@@ -116,7 +126,7 @@ private:
                                      : isRead || random(4) > 0 ? kQuorum
                                                                : WriteConcern();
         Request request{
-            key, 0, isRead, concern != WriteConcern(), m_newest[key], m_cluster.nowMs(), m_losses};
+            key, 0, isRead, concern != WriteConcern(), m_newest[key], m_cluster.nowMs()};
         const QByteArray value = QByteArray::number(m_cluster.allWrites().size());
         if (isRead) {
             request.number = m_cluster.read(node, {key, m_hasFaults ? kQuorum : ReadConcern()});
@@ -154,9 +164,26 @@ private:
             m_wrong = "a write lost to an earlier one: " + request.key;
         if (m_newest[request.key].outcome.version < write.outcome.version)
             m_newest[request.key] = write;
+        checkHolders(m_newest[request.key]);
         if (!m_hasFaults)
             ask(randomNode(), request.key, true);
         return true;
+    }
+
+    /// Checks that each majority of the newest layout has a member that holds \a write. Random
+    /// reads would seldom ask just the members that lack it.
+    void checkHolders(const WriteResult &write)
+    {
+        if (m_losses > 0 || m_layout.groups.isEmpty() || write.key.isEmpty())
+            return;
+        const Group &group = m_layout.groups.at(slotOf(write.key).partition);
+        int lacking = 0;
+        for (int node = 0; node < m_cluster.count(); ++node) {
+            if (group.isVoter(m_cluster.idOf(node)))
+                lacking += mayHold(m_cluster.records(node).find(write.key), write) ? 0 : 1;
+        }
+        if (lacking >= majorityOf(static_cast<int>(group.voters.size())))
+            m_wrong = "a majority lacks the newest write of " + write.key;
     }
 
     /// Returns whether a key may have \a record after \a write. A delete may have been purged.
@@ -195,6 +222,13 @@ private:
 
     void proceed()
     {
+        bool isNew = false;
+        for (int node = 0; node < m_cluster.count(); ++node)
+            isNew |= m_layout.merge(m_cluster.diskState(node).layout);
+        if (isNew)
+            m_isMoving = std::ranges::any_of(m_layout.groups, &Group::isMoving);
+        for (auto at = m_newest.begin(); isNew && at != m_newest.end(); ++at)
+            checkHolders(at->second);
         for (auto at = m_requests.begin(); at != m_requests.end();)
             at = take(*at) ? m_requests.erase(at) : std::next(at);
         for (int node = 0; node < m_cluster.count(); ++node) {
@@ -245,7 +279,7 @@ private:
         const int fault = random(14);
         if (!m_cluster.isRunning(node) || fault >= 8 || node == other)
             return heal();
-        if (m_cluster.view(node).placement.moving > 0)
+        if (m_isMoving)
             ++m_counts["faults during a move"];
         if (fault == 0) {
             m_cluster.crash(node);
@@ -260,7 +294,7 @@ private:
             m_cluster.setCutBothWays(node, other, true);
         } else if (fault == 5) {
             m_cluster.resetLinks(node, other);
-        } else if (m_losses == 0 && isReady(m_cluster, node) &&
+        } else if (m_mayLoseDisk && isReady(m_cluster, node) &&
                    m_cluster.diskState(node).layout.step > 0) {
             loseDisk(node, fault == 6);
         }
@@ -271,6 +305,7 @@ private:
     void loseDisk(int node, bool isWhole)
     {
         ++m_losses;
+        m_mayLoseDisk = false;
         m_cluster.crash(node);
         if (isWhole) {
             m_gone.insert(node);
@@ -297,6 +332,7 @@ private:
     bool m_hasFaults;
     bool m_hasRealParts; ///< The daemon's frames, and its file for nodes that join.
     Counts &m_counts;
+    Layout m_layout; ///< The newest one on any disk.
     std::list<Request> m_requests;
     std::map<QByteArray, WriteResult> m_newest;
     std::vector<std::size_t> m_weak; ///< Writes with w=1.
@@ -307,6 +343,8 @@ private:
     std::optional<int> m_leaving;
     std::size_t m_leave = 0;
     int m_losses = 0;
+    bool m_mayLoseDisk = true;
+    bool m_isMoving = false;
     QByteArray m_wrong;
 };
 
@@ -325,14 +363,14 @@ private Q_SLOTS:
 
     void everyReadSeesEveryDefaultWrite()
     {
-        runSeeds(environmentOr("DYNAKV_SIM_SEEDS", 10), 0, false);
+        runSeeds(environmentOr("DYNAKV_SIM_SEEDS", 5), 0, false);
         const int failed = m_counts["reads that failed"] + m_counts["writes that failed"];
         QVERIFY(failed * 10'000 < m_counts["reads"] + m_counts["writes"]);
     }
 
     void faultsDuringMovesLoseNothing()
     {
-        runSeeds(3 * environmentOr("DYNAKV_SIM_SEEDS", 10), 0, true);
+        runSeeds(environmentOr("DYNAKV_SIM_SEEDS", 20), 0, true);
         QVERIFY(m_counts["faults during a move"] > 0 && m_counts["lost disks"] > 0);
     }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/hybrid_clock.h"
 #include "tests/sim/real_wire.h"
 #include "tests/sim/sim_questions.h"
 
@@ -73,6 +74,53 @@ struct Split : SimCluster
         runUntil(5000, [&] { return listingResult(listing).isAnswered; });
         return listingResult(listing).outcome;
     }
+};
+
+/// Five members. The key moves from `outgoing` to `incoming`, and the test decides when.
+struct Move : Split
+{
+    /// Returns when `incoming` is a learner and has copied the value "old".
+    bool begin()
+    {
+        if (!Split::begin(4) || fill(kKeys, "old") != kKeys)
+            return false;
+        setCodec([this](LinkId, Message message) {
+            auto *const beat = std::get_if<Heartbeat>(&message);
+            for (int node = 0; beat != nullptr && node < count(); ++node)
+                beat->confirmed = diskState(node).layout.step < lastStep ? beat->confirmed : 0;
+            return message;
+        });
+        lastStep = stepAt(0) + 1;
+        incoming = join();
+        run(5000);
+        for (int i = 0; i < kKeys && groupOf(key).incoming == 0; ++i)
+            key = keyOf(i);
+        for (const int node : having(Role::Reader, key))
+            (idOf(node) == groupOf(key).outgoing ? outgoing : staying) = node;
+        return valueOn(*this, incoming, key) == "old";
+    }
+    [[nodiscard]] quint64 stepAt(int node) const { return view(node).placement.step; }
+    /// Allows one more layout. Stops in the millisecond in which \a node has it.
+    bool step(int node)
+    {
+        ++lastStep;
+        for (int ms = 0; ms < 5000 && stepAt(node) < lastStep; ++ms)
+            run(1);
+        return stepAt(node) == lastStep;
+    }
+    void losePushesTo(int node)
+    {
+        setDelay([node](int, int to, const Message &message) {
+            const bool isLost = to == node && std::holds_alternative<Push>(message);
+            return isLost ? std::nullopt : std::optional(0);
+        });
+    }
+
+    quint64 lastStep = 0; ///< Confirmations of this layout do not arrive.
+    QByteArray key = keyOf(0);
+    int incoming = 0;
+    int outgoing = 0;
+    int staying = 0;
 };
 
 } // namespace
@@ -281,6 +329,186 @@ private Q_SLOTS:
         cluster.start(voters[1]);
         QVERIFY(becomesBalanced(cluster));
         QCOMPARE(cluster.recordsInAll(), 3 * kKeys);
+    }
+
+    void newVoterDoesNotAnswerAlone()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        move.losePushesTo(move.incoming);
+        QVERIFY(succeeds(move, move.put(move.staying, move.key, "new", kDefaultWriteConcern)));
+        QVERIFY(move.step(move.incoming));
+        QCOMPARE(valueOn(move, move.incoming, move.key), "old");
+        QCOMPARE(move.valueAt(move.incoming, move.key), "new");
+    }
+
+    void outgoingVoterDoesNotAnswerAlone()
+    {
+        Move move;
+        QVERIFY(move.begin() && move.step(move.outgoing));
+        QVERIFY(!move.view(move.outgoing).placement.readable[slotOf(move.key).partition]);
+        // Members with the next layout no longer send it their writes.
+        move.losePushesTo(move.outgoing);
+        QVERIFY(succeeds(move, move.put(move.staying, move.key, "new", kQuorum)));
+        QCOMPARE(move.valueAt(move.outgoing, move.key), "new");
+    }
+
+    void outgoingVoterJudgesNoCondition()
+    {
+        Move move;
+        QVERIFY(move.begin() && move.step(move.outgoing));
+        move.run(1000);
+        int judged = 0;
+        move.setDelay([&](int from, int, const Message &message) {
+            const auto *const request = std::get_if<CopyRequest>(&message);
+            if (request != nullptr && request->ballot)
+                judged += move.groupOf(request->key).outgoing == move.idOf(from) ? 1 : 0;
+            return 0;
+        });
+        for (int i = 0; i < 100; ++i) {
+            const WriteRequest write{.key = keyOf(i), .condition = {VersionSet{true}}};
+            QVERIFY(succeeds(move, move.write(i % 5, write)));
+        }
+        QCOMPARE(judged, 0);
+    }
+
+    void learnerCountsForNothing()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        move.setDelay([&](int, int to, const Message &message) {
+            const bool isLost = to != move.incoming && std::holds_alternative<Push>(message);
+            return isLost ? std::nullopt : std::optional(0);
+        });
+        const WriteOutcome outcome =
+            outcomeOf(move, move.put(move.staying, move.key, "new", kQuorum));
+        QCOMPARE(valueOn(move, move.incoming, move.key), "new");
+        QCOMPARE(std::pair(outcome.status, outcome.acked),
+                 std::pair(WriteStatus::TooFewReplicas, 1));
+    }
+
+    void twoOfThreeBecomeThreeOfFour()
+    {
+        Move move;
+        QVERIFY(move.begin() && move.step(move.staying));
+        const WriteConcern two{WriteConcern::Kind::Count, 2};
+        QCOMPARE(outcomeOf(move, move.put(move.staying, move.key, "new", two)).required, 3);
+        QCOMPARE(readOutcomeOf(move, move.read(move.staying, {move.key, two})).required, 3);
+    }
+
+    void memberConfirmsAfterItsOlderWrites()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        move.setDelay([](int, int, const Message &message) {
+            return std::holds_alternative<PushAck>(message) ? 8000 : 0;
+        });
+        const std::size_t write =
+            move.write(move.staying, {.key = move.key, .concern = kQuorum, .timeoutMs = 30'000});
+        move.run(100);
+        move.setDelay({});
+        QVERIFY(move.step(move.staying));
+        QVERIFY(!move.step(move.staying));
+        QVERIFY(succeeds(move, write));
+        QCOMPARE(move.result(write).outcome.required, 3);
+        QVERIFY(becomesBalanced(move));
+    }
+
+    void memberConfirmsOnlyWhatItHasStored()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        const int last = move.idOf(0) < move.idOf(1) ? 1 : 0; // It does not write the layouts.
+        move.setDiskFull(last, true);
+        QVERIFY(move.step(last));
+        QVERIFY(!move.step(last));
+        move.setDiskFull(last, false);
+        QVERIFY(becomesBalanced(move));
+    }
+
+    void lastCopyIsGivenBeforeTheDrop()
+    {
+        Move move;
+        QVERIFY(move.begin() && move.step(move.outgoing));
+        move.run(1000);
+        // A write with w=1 that no other member has got.
+        move.storeLocally(
+            move.outgoing,
+            {.key = move.key, .version = {clockAt(move.wallMs(0)), 1}, .value = "new"});
+        QVERIFY(move.step(move.outgoing));
+        QCOMPARE(valueOn(move, move.staying, move.key), "old");
+        QVERIFY(becomesBalanced(move));
+        QCOMPARE(move.valueAt(move.outgoing, move.key), "new");
+    }
+
+    /// Otherwise members that have dropped the key could be the majority of the old layout.
+    void readsBeginAgainWithEachLayout()
+    {
+        Split cluster;
+        cluster.setCopies(5);
+        QVERIFY(cluster.form(6) && becomesBalanced(cluster, 30'000, 5));
+        QCOMPARE(cluster.fill(), kKeys);
+        cluster.setDelay([](int, int, const Message &message) {
+            return std::holds_alternative<CopyRequest>(message) ? 20'000 : 0;
+        });
+        for (int i = 0; i < kKeys; ++i)
+            cluster.read(0, {keyOf(i), kQuorum, {}, 30'000});
+        cluster.setDelay({});
+        cluster.operate(0, settingCopies(2));
+        cluster.run(30'000);
+        for (std::size_t read = 0; read < kKeys; ++read)
+            QVERIFY(cluster.readResult(read).outcome.record);
+    }
+
+    void restartedMemberCatchesUpInEachPartition()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(7));
+        cluster.crash(6);
+        cluster.run(6000);
+        QCOMPARE(cluster.fill(), kKeys);
+        cluster.crashAll(); // The hints are lost.
+        for (int node = 0; node < 6; ++node)
+            cluster.start(node);
+        QVERIFY(cluster.runUntil(30'000, [&] { return cluster.allReady(); }));
+        cluster.start(6);
+        for (int ms = 0; ms < 10'000 && !isReady(cluster, 6); ++ms)
+            cluster.run(1);
+        QVERIFY(isReady(cluster, 6));
+        QCOMPARE(cluster.recordsInAll(), 3 * kKeys);
+    }
+
+    void purgeWaitsForMoves()
+    {
+        Move move;
+        move.setPurgeDelay(2000);
+        QVERIFY(move.begin());
+        QVERIFY(succeeds(move, move.remove(0, move.key, kAll)));
+        move.run(200'000);
+        QCOMPARE(move.purged(), 0);
+        move.lastStep += 10;
+        QVERIFY(move.runUntil(200'000, [&] { return move.recordsInAll() == 3 * (kKeys - 1); }));
+        // Members must not refuse the old records of their new partitions as purged.
+        QCOMPARE(operatorOutcomeOf(move, 0, {OperatorRequest::Kind::Leave}, 30'000).status,
+                 OperatorStatus::Done);
+        QCOMPARE(move.recordsInAll(), 3 * (kKeys - 1));
+    }
+
+    /// The member is compared with the others all the time, but they do not have the key.
+    void purgeWaitsForVoterThatMissesDelete()
+    {
+        Split cluster;
+        cluster.setPurgeDelay(2000);
+        QVERIFY(cluster.begin(6));
+        QVERIFY(succeeds(cluster, cluster.put(0, "k", "v", kAll)));
+        const std::vector<int> voters = cluster.having(Role::Reader, "k");
+        cluster.setCutBothWays(voters[0], voters[1], true);
+        cluster.setCutBothWays(voters[0], voters[2], true);
+        QVERIFY(succeeds(cluster, cluster.remove(voters[1], "k", kQuorum)));
+        cluster.run(300'000);
+        cluster.healAll();
+        QVERIFY(becomesBalanced(cluster, 60'000));
+        QCOMPARE(cluster.records(voters[0]).liveCount(), 0);
     }
 
     void operatorSetsTheCopies()
