@@ -35,7 +35,8 @@ base::Result<void> readInto(Content &content, const QString &path)
                            [&](QByteArrayView name, QByteArrayView value) {
                                if (name == cluster::kStateMetaName)
                                    state = value.toByteArray();
-                           }});
+                           },
+                           [&](quint8 partition) { content.table.drop(partition); }});
     if (!report)
         return report.error();
     if (!report->isIntact()) {

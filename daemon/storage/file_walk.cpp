@@ -112,7 +112,8 @@ base::Result<void> Walk::readFrame(const Frame &frame)
                             [&](QByteArrayView name, QByteArrayView value) {
                                 ++m_report.metas;
                                 m_sink.meta(name, value);
-                            }};
+                            },
+                            m_sink.drop};
     return readEntries(frame.header, frame.payload, sink, RecordCheck::Checksum);
 }
 

@@ -49,8 +49,8 @@ enum class OnDamage : quint8 {
     Skip, ///< Read everything that is intact. A block that cannot be read counts as damage.
 };
 
-/// Reads the file at \a path from beginning to end, checks every checksum, and passes the records
-/// and metas to \a sink. Does not change the file.
+/// Reads the file at \a path from beginning to end, checks every checksum, and passes the entries
+/// to \a sink. Does not change the file.
 ///
 /// Damage is reported in the result, not as an error. Errors: Corrupt if both superblocks are
 /// damaged, because frames cannot be recognized without one; Unsupported, NotFound, Denied, Io.

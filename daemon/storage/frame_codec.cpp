@@ -11,6 +11,8 @@ namespace {
 
 constexpr quint32 kFrameMagic = 0x464B5944; // "DYKF" in the file.
 constexpr quint8 kOpMeta = 2;
+constexpr quint8 kOpDrop = 3;
+constexpr qsizetype kDropBytes = 6;
 constexpr qsizetype kHeaderCrcOffset = 44;
 constexpr qsizetype kMetaOverheadMax = 16;
 constexpr qsizetype kKeptBytesMax = qsizetype{8} << 20;
@@ -56,6 +58,24 @@ base::Result<void> takeMeta(QByteArrayView &in, const EntrySink &sink)
     return {};
 }
 
+QByteArray encodeDrop(quint8 partition)
+{
+    QByteArray bytes;
+    putLittleEndian(kOpDrop, bytes);
+    putLittleEndian(partition, bytes);
+    putLittleEndian(crc32c(bytes), bytes);
+    return bytes;
+}
+
+base::Result<void> takeDrop(QByteArrayView &in, const EntrySink &sink)
+{
+    if (in.size() < kDropBytes || !in.startsWith(encodeDrop(static_cast<quint8>(in[1]))))
+        return {base::ErrorCode::Corrupt, "drop: damaged"};
+    sink.drop(static_cast<quint8>(in[1]));
+    in = in.sliced(kDropBytes);
+    return {};
+}
+
 base::Result<void> takeEntry(QByteArrayView &in, const EntrySink &sink, RecordCheck check)
 {
     if (in.isEmpty())
@@ -63,7 +83,9 @@ base::Result<void> takeEntry(QByteArrayView &in, const EntrySink &sink, RecordCh
     const auto op = static_cast<quint8>(in[0]);
     if (op == kOpMeta)
         return takeMeta(in, sink);
-    if (op > kOpMeta)
+    if (op == kOpDrop)
+        return takeDrop(in, sink);
+    if (op > kOpDrop)
         return {base::ErrorCode::Unsupported,
                 "an entry of an unknown kind, written by a newer version"};
     const auto record = decodeRecordView(in, check);
@@ -99,7 +121,7 @@ FrameChain chainAtStart(const FileIdentity &identity, quint64 generation)
 
 qsizetype encodedSize(const CommitRequest &request)
 {
-    qsizetype bytes = 0;
+    qsizetype bytes = request.dropped ? kDropBytes : 0;
     for (const core::Record &record : request.records)
         bytes += encodedSize(core::viewOf(record));
     for (const auto &[name, value] : request.metas)
@@ -128,6 +150,8 @@ base::Result<void> FrameBuilder::add(const CommitRequest &request)
         add(core::viewOf(record));
     for (const auto &[name, value] : request.metas)
         addMeta(name, value);
+    if (request.dropped)
+        addEncoded(encodeDrop(*request.dropped), 1);
     return {};
 }
 

@@ -72,7 +72,7 @@ class FrameBuilder
 public:
     explicit FrameBuilder(FrameType type = FrameType::Batch, quint32 tag = 0) { clear(type, tag); }
 
-    /// Adds all records and metas of \a request. If one exceeds a limit or the frame has no room
+    /// Adds all entries of \a request. If one exceeds a limit or the frame has no room
     /// for them, adds nothing and returns the reason.
     base::Result<void> add(const CommitRequest &request);
     /// Adds a record that the caller has already checked (see checkRecord()).
@@ -116,6 +116,8 @@ struct EntrySink
 {
     std::function<void(const core::RecordView &)> record = [](const auto &) {};
     std::function<void(QByteArrayView name, QByteArrayView value)> meta = [](auto, auto) {};
+    /// A reader that keeps records must forget all that it has received of this partition.
+    std::function<void(quint8 partition)> drop = [](quint8) {};
 };
 /// Returns a function for EntrySink::meta that puts the metas into \a metas.
 inline auto storeIn(Metas &metas)

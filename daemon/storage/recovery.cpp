@@ -176,7 +176,8 @@ base::Result<void> Recovery::applyFrame(const Frame &frame)
                                 hasMeta = true;
                                 m_open.metas.insert_or_assign(name.toByteArray(),
                                                               value.toByteArray());
-                            }};
+                            },
+                            [this](quint8 partition) { m_table.drop(partition); }};
     if (const auto read = readEntries(frame.header, frame.payload, sink); !read)
         return read;
     if (hasMeta)

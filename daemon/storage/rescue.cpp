@@ -18,7 +18,8 @@ struct Content
 
     [[nodiscard]] EntrySink sink()
     {
-        return {[this](const core::RecordView &record) { table.apply(record); }, storeIn(metas)};
+        return {[this](const core::RecordView &record) { table.apply(record); }, storeIn(metas),
+                [this](quint8 partition) { table.drop(partition); }};
     }
 };
 

@@ -145,6 +145,8 @@ core::Durability StorageEngine::modeOf(const CommitRequest &request) const
 {
     if (m_options.durability == core::Durability::Memory)
         return core::Durability::Memory;
+    if (request.dropped)
+        return core::Durability::Sync;
     return qMax(request.durability.value_or(m_options.durability), core::Durability::Os);
 }
 
@@ -158,6 +160,21 @@ std::vector<CommitResult> StorageEngine::commit(std::vector<CommitRequest> reque
 }
 
 void StorageEngine::commit(std::vector<CommitRequest> requests, const Done &done)
+{
+    // A drop ends its frame. Later requests must not find their records in the table, which is
+    // about to lose them, and must not be applied before the drop.
+    std::size_t first = 0;
+    for (std::size_t end = 1; end <= requests.size(); ++end) {
+        if (end < requests.size() && !requests[end - 1].dropped)
+            continue;
+        commitFrame(
+            std::span(requests).subspan(first, end - first),
+            [&](std::size_t i, CommitResult result) { done(first + i, std::move(result)); });
+        first = end;
+    }
+}
+
+void StorageEngine::commitFrame(std::span<CommitRequest> requests, const Done &done)
 {
     m_frame.clear(FrameType::Batch);
     std::vector<base::Result<void>> added(requests.size());
@@ -401,6 +418,8 @@ void StorageEngine::apply(const CommitRequest &request)
     m_metrics.records.add(static_cast<qint64>(request.records.size()));
     for (const auto &[name, value] : request.metas)
         m_open.metas.insert_or_assign(name, value);
+    if (request.dropped)
+        m_table.drop(*request.dropped);
 }
 
 SnapshotWriter::Source StorageEngine::source() const

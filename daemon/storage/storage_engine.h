@@ -9,6 +9,7 @@
 #include <atomic>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace dynakv::storage {
@@ -54,6 +55,7 @@ public:
 
     /// Writes all requests as one group commit, in one frame. Calls \a done once for each request:
     /// before the sync for those that need none, after it for the others, each group in order.
+    /// A request that drops a partition is always synced, and those after it get a new frame.
     void commit(std::vector<CommitRequest> requests, const Done &done);
     /// Writes all requests as above. Returns the results in the order of the requests.
     std::vector<CommitResult> commit(std::vector<CommitRequest> requests);
@@ -106,6 +108,7 @@ private:
     base::Result<void> lockAgain();
     base::Result<void> checkPath();
     [[nodiscard]] core::Durability modeOf(const CommitRequest &request) const;
+    void commitFrame(std::span<CommitRequest> requests, const Done &done);
     /// Removes the records that the table already holds in the same or a newer version. Replication
     /// and repair may deliver the same record several times.
     void dropKnownRecords(CommitRequest &request) const;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/store/listing_merge.h"
 
-#include "daemon/core/key_hash.h"
-
 #include <utility>
 
 namespace dynakv::store {
@@ -89,12 +87,14 @@ ListingMerge::ListingMerge(std::span<const Partition> partitions, const ListQuer
     : m_prefixBytes(query.prefix.size())
     , m_order(query.order)
 {
-    // Keys are spread by hash: a partition gives about limit/256 rows, rarely twice as many.
+    // Keys are spread by hash: a partition rarely gives much more than its share of the rows.
     const auto limit = static_cast<std::size_t>(query.limit);
-    const std::size_t batch = 2 + limit * 5 / 4 / core::kPartitionCount;
+    const std::size_t batch = 2 + limit * 5 / 4 / qMax<std::size_t>(1, query.partitions.count());
     m_cursors.reserve(partitions.size());
-    for (const Partition &partition : partitions) {
-        ListingCursor cursor(partition, query, start, batch);
+    for (std::size_t i = 0; i < partitions.size(); ++i) {
+        if (!query.partitions[i])
+            continue;
+        ListingCursor cursor(partitions[i], query, start, batch);
         if (cursor.hasRow())
             m_cursors.push_back(std::move(cursor));
     }

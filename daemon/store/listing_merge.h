@@ -60,8 +60,8 @@ private:
     bool m_isAtEnd = false;
 };
 
-/// Merges the rows of all partitions into one ordered listing, with a heap of cursors. A group with
-/// keys in several partitions is one row.
+/// Merges the rows of the query's partitions into one ordered listing, with a heap of cursors. A
+/// group with keys in several partitions is one row.
 ///
 /// Thread: its owner's. \a partitions and \a query must outlive it.
 class ListingMerge

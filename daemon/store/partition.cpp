@@ -78,6 +78,26 @@ PackedRecord::Owner Partition::remove(const PackedRecord &held, quint8 leaf, qui
     return {removed, {&m_pool}};
 }
 
+void Partition::clear(const std::function<void(const PackedRecord &)> &removed)
+{
+    Slots oldSlots(Less(), m_slots.get_allocator());
+    Leaves oldLeaves(m_leaves.get_allocator());
+    {
+        const std::unique_lock lock(m_mutex);
+        m_slots.swap(oldSlots);
+        m_leaves.swap(oldLeaves);
+        m_root = 0;
+    }
+    for (const Slot &slot : oldSlots)
+        removed(*PackedRecord::Owner(slot.record, {&m_pool}));
+}
+
+qint64 Partition::size() const
+{
+    const std::shared_lock lock(m_mutex);
+    return static_cast<qint64>(m_slots.size());
+}
+
 void Partition::rebuildTree(quint64 treeKey)
 {
     if (m_slots.empty())

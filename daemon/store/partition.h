@@ -45,7 +45,7 @@ struct Change
 /// lock for both. Each slot of the btree contains the first eight bytes of its key, so that most
 /// comparisons need not read the record.
 ///
-/// Thread: any for reading. Only one thread at a time may call apply(), remove() and rebuildTree().
+/// Thread: any for reading. Only one thread at a time may call the functions that change it.
 /// Because no other thread changes the partition, the writer reads without the lock and takes it
 /// only to make its change.
 class Partition
@@ -69,7 +69,10 @@ public:
     void rebuildTree(quint64 treeKey);
     /// Removes \a held, a record of this partition, and gives it to the caller.
     PackedRecord::Owner remove(const PackedRecord &held, quint8 leaf, quint64 treeKey);
+    /// Removes all records. Passes each to \a removed before its memory is freed.
+    void clear(const std::function<void(const PackedRecord &)> &removed);
 
+    [[nodiscard]] qint64 size() const;
     [[nodiscard]] std::optional<core::Record> find(QByteArrayView key) const;
     [[nodiscard]] std::optional<core::Stamp> stampOf(QByteArrayView key) const;
     [[nodiscard]] core::KeyState stateOf(QByteArrayView key, qint64 wallMs) const;

@@ -95,23 +95,30 @@ void Table::Impl::removeFromStats(const PackedRecord &record)
         dead.remove(&record);
 }
 
-qint64 Table::Impl::estimate(const QByteArray &prefix, qint64 wallMs)
+qint64 Table::Impl::estimate(const ListQuery &query)
 {
-    const qint64 live = qMax<qint64>(0, records - tombstones - expiries.expiredAt(wallMs));
-    if (prefix.isEmpty())
+    const qint64 live = qMax<qint64>(0, records - tombstones - expiries.expiredAt(query.wallMs));
+    if (query.prefix.isEmpty() && query.partitions.all())
         return live;
     // Keys are distributed by hash, so a few partitions are a fair sample. Tombstones and expired
     // records are assumed to be distributed evenly as well.
-    const QByteArray end = endOfPrefix(prefix);
+    const bool hasPrefix = !query.prefix.isEmpty();
+    const QByteArray end = endOfPrefix(query.prefix);
     qint64 counted = 0;
     int sampled = 0;
-    while (sampled < core::kPartitionCount && counted < kEstimateKeysEnough) {
-        const Partition &partition = partitions[static_cast<std::size_t>(sampled++)];
-        counted += partition.count(prefix, end, kEstimateKeysMax);
+    for (std::size_t i = 0; i < partitions.size(); ++i) {
+        if (!query.partitions[i])
+            continue;
+        ++sampled;
+        counted += hasPrefix ? partitions[i].count(query.prefix, end, kEstimateKeysMax)
+                             : partitions[i].size();
+        if (hasPrefix && counted >= kEstimateKeysEnough)
+            break;
     }
     const double liveShare =
         static_cast<double>(live) / static_cast<double>(qMax<qint64>(1, records));
-    return qRound64(static_cast<double>(counted) * liveShare * core::kPartitionCount / sampled);
+    return qRound64(static_cast<double>(counted) * liveShare *
+                    static_cast<double>(query.partitions.count()) / qMax(1, sampled));
 }
 
 Table::Table()
@@ -276,9 +283,8 @@ Listing Table::list(const ListQuery &asked) const
         }
         listing.hasMore = rows.hasRow();
     }
-    listing.totalEstimate = isAllCounted && !listing.hasMore
-                                ? counted
-                                : qMax(counted, m_impl->estimate(query.prefix, query.wallMs));
+    listing.totalEstimate =
+        isAllCounted && !listing.hasMore ? counted : qMax(counted, m_impl->estimate(query));
     return listing;
 }
 
@@ -354,6 +360,13 @@ bool Table::purge(const core::PurgeBound &bound, int max)
         ++m_impl->purged;
     }
     return handled == max || static_cast<int>(expired.size()) == max;
+}
+
+void Table::drop(quint8 partition)
+{
+    const std::scoped_lock lock(m_impl->writer);
+    m_impl->partitions[partition].clear(
+        [this](const PackedRecord &record) { m_impl->removeFromStats(record); });
 }
 
 void Table::setTreeKey(quint64 clusterId)

@@ -97,6 +97,9 @@ public:
     /// Returns false if none are left.
     bool purge(const core::PurgeBound &bound, int max);
 
+    /// Removes all records of \a partition at once. changes() shows nothing of it.
+    void drop(quint8 partition);
+
     /// Sets the key of the hash tree. If it changes, the tree is rebuilt, which takes O(records).
     void setTreeKey(quint64 clusterId);
 

@@ -67,7 +67,7 @@ struct Table::Impl
 {
     void addToStats(const core::RecordView &record, const Change &change);
     void removeFromStats(const PackedRecord &record);
-    qint64 estimate(const QByteArray &prefix, qint64 wallMs);
+    qint64 estimate(const ListQuery &query);
 
     Impl();
     [[nodiscard]] qint64 memoryBytes();

@@ -1,8 +1,8 @@
 # Not for the thread sanitizer: it dies where tst_storage_files starts a process.
 dynakv_tests(storage_tests
     TESTS
-        tst_crash tst_disk_reserve tst_frame_codec tst_golden tst_record_codec tst_rescue tst_rewrite_pacer
-        tst_set_aside tst_storage_files
+        tst_crash tst_disk_reserve tst_drop tst_frame_codec tst_golden tst_record_codec tst_rescue
+        tst_rewrite_pacer tst_set_aside tst_storage_files
     SOURCES crash_sweep.h crash_sweep.cpp
     LINK dynakv_storage dynakv_sim_disk)
 target_compile_definitions(storage_tests PRIVATE

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/key_hash.h"
 #include "tests/daemon/storage/worker_bench.h"
 
 #include <QTest>
@@ -90,6 +91,17 @@ private Q_SLOTS:
         tombstone.key = "k";
         QVERIFY(bench.worker->commitAndWait({{tombstone}, {{"state", "s"}}, {}, false}));
         QVERIFY(bench.worker->keeper().compact());
+    }
+
+    void dropWorksOnAFullDiskAndCompactionFreesTheSpace()
+    {
+        Bench bench;
+        QVERIFY(bench.open());
+        QVERIFY(bench.worker->commitAndWait({{makeRecord("k", 1, QByteArray(2 << 20, 'v'))}, {}}));
+        bench.disk.setSpace({qint64{20} << 20, qint64{1} << 30});
+        QTRY_VERIFY_WITH_TIMEOUT(!bench.worker->keeper().status().whyFull.isEmpty(), 60'000);
+        QVERIFY(bench.worker->commitAndWait({.dropped = core::slotOf("k").partition}));
+        QTRY_VERIFY_WITH_TIMEOUT(bench.worker->keeper().status().fileBytes < 100'000, 60'000);
     }
 
     void valuesOfOneGroupCommitShareTheFreeSpace()

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/key_hash.h"
 #include "daemon/store/table.h"
 #include "daemon/store/table_loader.h"
 #include "tests/support/map_records.h"
@@ -70,7 +71,66 @@ private Q_SLOTS:
     void eachCallPurgesALimitedNumber();
     void loadedRecordsArePurged();
     void purgingReleasesAllMemory();
+    void droppedPartitionsLeaveNoTrace();
+    void listingOfSomePartitionsIgnoresTheOthers();
 };
+
+void TestTablePurge::droppedPartitionsLeaveNoTrace()
+{
+    std::mt19937_64 random(1);
+    Table table;
+    Table expected;
+    for (int i = 0; i < 5000; ++i) {
+        const core::Record record = randomRecord(random);
+        table.apply(record);
+        if (core::slotOf(record.key).partition % 2 == 0)
+            expected.apply(record);
+    }
+    const qint64 fullBytes = table.memoryBytes();
+    for (int partition = 1; partition < core::kPartitionCount; partition += 2)
+        table.drop(static_cast<quint8>(partition));
+    // Purging visits the indexes of expiries and tombstones.
+    for (const core::PurgeBound bound : {core::PurgeBound{}, {quint64{1000} << 16, 2000}}) {
+        purgeAll(table, bound);
+        purgeAll(expected, bound);
+        QCOMPARE(table.recordCount(), expected.recordCount());
+        QCOMPARE(table.liveCount(), expected.liveCount());
+        QCOMPARE(table.byteCount(), expected.byteCount());
+        QVERIFY(table.treeRoots() == expected.treeRoots());
+        QVERIFY(table.treeLeaves(1) == core::TreeLeaves{});
+    }
+    for (int partition = 0; partition < core::kPartitionCount; ++partition)
+        table.drop(static_cast<quint8>(partition));
+    QVERIFY(table.memoryBytes() < fullBytes);
+}
+
+void TestTablePurge::listingOfSomePartitionsIgnoresTheOthers()
+{
+    store::ListQuery query;
+    for (std::size_t partition = 0; partition < query.partitions.size(); partition += 3)
+        query.partitions.reset(partition);
+    Table table;
+    Table expected;
+    for (int i = 0; i < 1000; ++i) {
+        core::Record record;
+        record.key = "a" + QByteArray::number(i % 50) + '/' + QByteArray::number(i);
+        table.apply(record);
+        if (query.partitions[core::slotOf(record.key).partition])
+            expected.apply(record);
+    }
+    query.limit = 20;
+    for (const char *prefix : {"", "a"}) {
+        query.prefix = prefix;
+        for (const char *delimiter : {"", "/"}) {
+            query.delimiter = delimiter;
+            store::ListQuery all = query;
+            all.partitions.set();
+            QVERIFY(table.list(query) == expected.list(all));
+        }
+    }
+    query.partitions.reset();
+    QCOMPARE(table.list(query).totalEstimate, 0);
+}
 
 void TestTablePurge::onlyPurgeableRecordsAreRemoved_data()
 {

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/key_hash.h"
+#include "daemon/storage/rescue.h"
+#include "daemon/storage/storage_engine.h"
+#include "tests/support/sim_disk.h"
+
+#include <QTest>
+
+#include <algorithm>
+
+using namespace dynakv;
+using namespace dynakv::storage;
+using dynakv::test::DiskImage;
+using dynakv::test::SimDisk;
+
+namespace {
+
+constexpr quint8 kDropped = 7;
+
+/// Returns a request with the key number \a number of \a partition. Its value is \a value.
+CommitRequest put(quint8 partition, int number, const QByteArray &value, quint64 clock)
+{
+    core::Record record;
+    for (int i = 0; number >= 0; ++i) {
+        record.key = "key" + QByteArray::number(i);
+        number -= core::slotOf(record.key).partition == partition ? 1 : 0;
+    }
+    record.value = value;
+    record.version = {clock, 1};
+    return {{record}};
+}
+
+CommitRequest drop()
+{
+    return {.dropped = kDropped};
+}
+
+struct Node
+{
+    explicit Node(SimDisk &disk, core::Durability durability = core::Durability::Sync)
+        : engine(disk, table, {durability, {}, 512})
+        , isOpen(engine.open(QStringLiteral("/data"), {QByteArray("0123456789abcdef"), 1}).ok())
+    {
+    }
+    bool commit(std::vector<CommitRequest> requests)
+    {
+        return engine.commit(std::move(requests)).back().status == CommitResult::Status::Done;
+    }
+    /// Returns all values in alphabetical order.
+    [[nodiscard]] QByteArray values() const
+    {
+        QByteArrayList all;
+        for (const store::ListedKey &row : table.list({}).keys)
+            all += table.find(row.key)->value;
+        std::sort(all.begin(), all.end());
+        return all.join(' ');
+    }
+    store::Table table;
+    StorageEngine engine;
+    bool isOpen;
+};
+
+/// Runs up to \a steps steps of \a writer. Returns whether the base section is complete.
+bool writeBase(SnapshotWriter &writer, int steps = 1000)
+{
+    for (; steps > 0; --steps) {
+        if (const auto isDone = writer.step(); !isDone || *isDone)
+            return isDone.ok();
+    }
+    return false;
+}
+
+/// Returns a disk with one old value of the partition in the base section and one in the log.
+DiskImage filledDisk()
+{
+    SimDisk disk;
+    {
+        Node node(disk);
+        node.commit({put(kDropped, 0, "base", 10), put(kDropped + 1, 0, "other", 10)});
+        const auto writer = node.engine.beginRewrite();
+        if (!writeBase(**writer) || !node.engine.finishRewrite(**writer))
+            return {};
+        node.commit({put(kDropped, 1, "log", 10)});
+    }
+    return disk.liveImage();
+}
+
+QByteArray valuesIn(const QByteArray &file)
+{
+    SimDisk disk(DiskImage{{{QStringLiteral("/data/storage.db"), file}},
+                           {QStringLiteral("/"), QStringLiteral("/data")}});
+    return Node(disk).values();
+}
+
+} // namespace
+
+/// Checks that the records of a dropped partition never return, and that later ones stay.
+class TestDrop : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    void dropHasTheDocumentedBytes()
+    {
+        FrameBuilder frame;
+        QVERIFY(frame.add(drop()));
+        QCOMPARE(frame.seal({}, 0).sliced(kFrameHeaderBytes).toByteArray().toHex(),
+                 "0307a0bb4c110000");
+    }
+
+    void requestsOfOneBatchKeepTheirOrder()
+    {
+        SimDisk disk(filledDisk());
+        CommitRequest unsynced = put(kDropped, 3, "unsynced", 10);
+        unsynced.durability = core::Durability::Os;
+        {
+            Node node(disk);
+            // The table still has "log" when the batch begins.
+            QVERIFY(node.commit(
+                {put(kDropped, 2, "before", 10), drop(), unsynced, put(kDropped, 1, "log", 10)}));
+            QCOMPARE(node.values(), "log other unsynced");
+        }
+        QCOMPARE(Node(disk).values(), "log other unsynced");
+    }
+
+    void oldValuesStayAwayAfterAnyCrash_data()
+    {
+        QTest::addColumn<int>("stepsBeforeDrop");
+        QTest::addColumn<bool>("syncs");
+        QTest::newRow("a rewrite has not reached the partition") << 2 << true;
+        QTest::newRow("a rewrite has passed the partition") << 20 << true;
+        QTest::newRow("values are not synced") << 20 << false;
+    }
+
+    /// Drops the partition during a rewrite and takes it again, with a power cut at each call.
+    void oldValuesStayAwayAfterAnyCrash()
+    {
+        QFETCH(int, stepsBeforeDrop);
+        QFETCH(bool, syncs);
+        const DiskImage filled = filledDisk();
+        const QByteArrayList states = {"base log other", "other", "again other"};
+        for (int call = 1, done = 0; done < 3; ++call) {
+            SimDisk disk(filled);
+            Node node(disk, syncs ? core::Durability::Sync : core::Durability::Os);
+            const auto writer = node.engine.beginRewrite();
+            writeBase(**writer, stepsBeforeDrop);
+            disk.powerOffAtCall(disk.callCount() + call);
+            done = !node.commit({drop()})                                         ? 0
+                   : !node.commit({put(kDropped, 1, "again", 5)})                 ? 1
+                   : !writeBase(**writer) || !node.engine.finishRewrite(**writer) ? 2
+                                                                                  : 3;
+            const int safe = qMin(done, syncs || done == 3 ? 2 : 1);
+            for (const DiskImage &image : disk.crashImages(static_cast<quint64>(call), 2)) {
+                SimDisk crashed(image);
+                {
+                    Node again(crashed);
+                    QVERIFY(again.isOpen);
+                    QVERIFY2(states.indexOf(again.values()) >= safe, again.values().constData());
+                    if (again.values() == states.front())
+                        QVERIFY(again.commit({drop()}));
+                    QVERIFY(again.commit({put(kDropped, 1, "again", 5)}));
+                }
+                QCOMPARE(Node(crashed).values(), states.back());
+            }
+        }
+    }
+
+    void failedDropKeepsTheRecords()
+    {
+        SimDisk disk(filledDisk());
+        {
+            Node node(disk);
+            disk.failCalls(disk.callCount() + 1, 1, SimDisk::Fault::NoSpace);
+            QVERIFY(!node.commit({drop()}));
+            QCOMPARE(node.values(), "base log other");
+        }
+        QCOMPARE(Node(disk).values(), "base log other");
+    }
+
+    void backupAndRescueHonourTheDrop()
+    {
+        SimDisk disk(filledDisk());
+        const QString backup = QStringLiteral("/data/backup");
+        Node node(disk);
+        const auto writer = node.engine.beginBackup(backup, 1);
+        writeBase(**writer, 20);
+        QVERIFY(node.commit({drop(), put(kDropped, 1, "again", 5)}));
+        QVERIFY(writeBase(**writer) && (*writer)->copyLog(node.engine.logEnd()) &&
+                (*writer)->finish(true));
+        QVERIFY(restoreInto(disk, backup, QStringLiteral("/new"), node.engine.identity()));
+        QCOMPARE(valuesIn(disk.liveImage().files.at(QStringLiteral("/new/storage.db"))),
+                 "again other");
+        const QString saved = QStringLiteral("/data/saved");
+        QVERIFY(recoverInto(disk, QStringLiteral("/data/storage.db"), saved, OnDamage::Skip));
+        QCOMPARE(valuesIn(disk.liveImage().files.at(saved)), "again other");
+    }
+};
+
+QTEST_APPLESS_MAIN(TestDrop)
+#include "tst_drop.moc"
