@@ -86,6 +86,11 @@ void Node::Impl::updateJoining()
             }
             info("it replaces " + name);
             applyUpdate(asForgotten(*lost)); // The others learn both changes from one message.
+        } else if (!m_node.placement.hasLayout() &&
+                   m_node.members.replicaCount() >= m_node.placement.copies()) {
+            return setReadiness(Readiness::Joining,
+                                "joining: it gets its share of the keys when all members are up. "
+                                "Start those that are down, or forget them");
         }
         m_sync.abandon(); // It began before the announcement.
         m_isAnnounced = true;

@@ -23,9 +23,20 @@ struct Split : SimCluster
     }
 
     bool begin(int nodes) { return form(nodes) && becomesBalanced(*this) && (run(1000), true); }
-    int join()
+    /// The same with a memory limit for each node, and one zone of \a zones after the other.
+    bool begin(int nodes, qint64 memoryBytes, const QByteArrayList &zones = {{}})
     {
-        start(addNode({0, 1, 2}));
+        for (int node = 0; node < nodes; ++node) {
+            setMemoryMax(addNode(node == 0 ? std::vector<int>() : std::vector{0}), memoryBytes);
+            setZone(node, zones[node % zones.size()]);
+        }
+        startAll();
+        return becomesBalanced(*this) && (run(2000), true);
+    }
+    int join(qint64 memoryBytes = 0)
+    {
+        setMemoryMax(addNode({0, 1, 2}), memoryBytes);
+        start(count() - 1);
         return count() - 1;
     }
     /// Writes the keys 0 to \a keys - 1 in one batch. Returns how many were stored.
@@ -82,7 +93,7 @@ struct Move : Split
     /// Returns when `incoming` is a learner and has copied the value "old".
     bool begin()
     {
-        if (!Split::begin(4) || fill(kKeys, "old") != kKeys)
+        if (!Split::begin(4, memoryBytes) || fill(kKeys, "old") != kKeys)
             return false;
         setCodec([this](LinkId, Message message) {
             auto *const beat = std::get_if<Heartbeat>(&message);
@@ -91,7 +102,7 @@ struct Move : Split
             return message;
         });
         lastStep = stepAt(0) + 1;
-        incoming = join();
+        incoming = join(memoryBytes);
         run(5000);
         for (int i = 0; i < kKeys && groupOf(key).incoming == 0; ++i)
             key = keyOf(i);
@@ -116,6 +127,7 @@ struct Move : Split
         });
     }
 
+    qint64 memoryBytes = 0;
     quint64 lastStep = 0; ///< Confirmations of this layout do not arrive.
     QByteArray key = keyOf(0);
     int incoming = 0;
@@ -542,6 +554,12 @@ private Q_SLOTS:
         QCOMPARE(cluster.recordsInAll(), 3 * kKeys);
     }
 
+    void deletedKeysArePurgedAndStayDeleted_data()
+    {
+        QTest::addColumn<bool>("hasNewVoters");
+        QTest::addRow("all members have purged") << false;
+        QTest::addRow("new voters have no watermark") << true;
+    }
     void deletedKeysArePurgedAndStayDeleted()
     {
         Split cluster;
@@ -555,12 +573,16 @@ private Q_SLOTS:
         for (int i = 0; i < kKeys; ++i)
             cluster.remove(1, keyOf(i), kAll);
         QVERIFY(cluster.runUntil(200'000, [&] { return cluster.recordsInAll() == 0; }));
+        QFETCH(const bool, hasNewVoters);
+        for (int i = 0; hasNewVoters && i < 3; ++i)
+            cluster.join();
+        QVERIFY(becomesBalanced(cluster));
         // The old file has the values, also in the partitions that the node has dropped since.
         cluster.crash(0);
         cluster.truncateDisk(0, beforeDrops);
         cluster.start(0);
         QVERIFY(becomesBalanced(cluster, 60'000));
-        for (int node = 0; node < 6; ++node)
+        for (int node = 0; node < cluster.count(); ++node)
             QCOMPARE(cluster.records(node).liveCount(), 0);
     }
 
@@ -587,12 +609,7 @@ private Q_SLOTS:
     {
         constexpr qint64 kLimit = 200'000;
         Split cluster;
-        for (int node = 0; node < 8; ++node)
-            cluster.setMemoryMax(cluster.addNode(node == 0 ? std::vector<int>() : std::vector{0}),
-                                 kLimit);
-        cluster.startAll();
-        QVERIFY(becomesBalanced(cluster));
-        cluster.run(2000);
+        QVERIFY(cluster.begin(8, kLimit));
         const PlacementView::Room empty = cluster.view(0).placement.room.value();
         QCOMPARE(empty.maxBytes, kLimit * 95 / 100 * 8 / 3);
         QVERIFY(empty.survivesLoss);
@@ -614,14 +631,108 @@ private Q_SLOTS:
         }
     }
 
+    void smallFourthMemberTakesWhatFits()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(3, 2'000'000));
+        QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
+        const int small = cluster.join(500'000);
+        cluster.run(30'000);
+        QVERIFY(cluster.isConverged());
+        QCOMPARE(cluster.placesOf(small), 59);
+    }
+
+    void fourthMemberWaitsForMemberThatIsDown()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(3));
+        cluster.crash(2);
+        const int added = cluster.join();
+        cluster.run(20'000);
+        QVERIFY(cluster.view(added).detail.contains("when all members are up"));
+        QVERIFY(succeeds(cluster, cluster.put(added, "k", "v", kQuorum)));
+        QCOMPARE(cluster.valueAt(added, "k"), "v");
+        cluster.start(2);
+        QVERIFY(becomesBalanced(cluster));
+    }
+
+    void lostCopiesWaitForRoom()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4, 1'000'000));
+        QCOMPARE(cluster.fill(1000, QByteArray(1050, 'x')), 1000);
+        cluster.crash(3);
+        cluster.run(10'000);
+        QCOMPARE(forget(cluster, 0, cluster.idOf(3)).status, OperatorStatus::Done);
+        cluster.run(30'000);
+        QVERIFY(cluster.isConverged());
+        QCOMPARE(cluster.view(0).placement.copiesUp, 2);
+        cluster.join(1'000'000);
+        cluster.run(30'000);
+        QVERIFY(cluster.isConverged());
+        QCOMPARE(cluster.recordsInAll(), 3000);
+    }
+
+    /// One partition is far larger than the others, which the plan does not know.
+    void learnerThatBecomesFullIsWithdrawn()
+    {
+        Move move;
+        move.memoryBytes = 10'000'000;
+        QVERIFY(move.begin());
+        for (int i = 0; move.records(move.incoming).memoryBytes() < 9'600'000; ++i) {
+            const Record record{.key = "big" + QByteArray::number(i),
+                                .version = {1, 1},
+                                .value = QByteArray(100'000, 'x')};
+            if (move.groupOf(record.key).incoming != 0)
+                move.storeLocally(move.incoming, record);
+        }
+        move.setDelay([](int, int, const Message &message) {
+            return std::holds_alternative<RootsRequest>(message) ? std::nullopt : std::optional(0);
+        });
+        move.run(5000);
+        QCOMPARE(move.view(0).placement.moving, 0);
+        move.setDelay({});
+        move.lastStep += 10;
+        QVERIFY(move.runUntil(60'000, [&] { return move.isConverged(); }));
+        QCOMPARE(move.records(move.incoming).recordCount(), 0);
+    }
+
+    void replacementGetsThePlacesOfTheLostMember()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(5));
+        QCOMPARE(cluster.fill(), kKeys);
+        int stored = 0;
+        cluster.onStore([&stored](const Record &) { ++stored; });
+        cluster.crash(4);
+        cluster.wipe(4);
+        cluster.start(4);
+        cluster.run(50'000);
+        QVERIFY(becomesBalanced(cluster));
+        QVERIFY(stored <= cluster.records(4).recordCount() + 10);
+    }
+
+    void roomComesBeforeZones()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(8, 1'000'000, {"a", "b"}));
+        const int lone = cluster.join(1'000'000);
+        cluster.run(30'000);
+        QCOMPARE(cluster.placesOf(lone), 256);
+        for (int i = 0; i < 2000; ++i) {
+            cluster.put(0, keyOf(i), QByteArray(1000, 'x'));
+            cluster.run(50);
+        }
+        cluster.run(30'000);
+        QVERIFY(cluster.isConverged());
+        QVERIFY(cluster.placesOf(lone) < 128);
+        QVERIFY(cluster.recordsInAll() > 3 * 1800);
+    }
+
     void roomIsCheckedBeforeDataMoves()
     {
         Split cluster;
-        for (int node = 0; node < 4; ++node)
-            cluster.setMemoryMax(cluster.addNode(node == 0 ? std::vector<int>() : std::vector{0}),
-                                 1'000'000);
-        cluster.startAll();
-        QVERIFY(becomesBalanced(cluster));
+        QVERIFY(cluster.begin(4, 1'000'000));
         QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
         cluster.run(2000);
         const PlacementView::Room room = cluster.view(0).placement.room.value();

@@ -35,6 +35,12 @@ public:
 
     [[nodiscard]] const MemberRecord &self() const;
     [[nodiscard]] const MemberRecord *find(NodeId id) const;
+    /// False for a member that is not known yet.
+    [[nodiscard]] bool hasLeft(NodeId id) const
+    {
+        const MemberRecord *const member = find(id);
+        return member != nullptr && member->state == MemberState::Left;
+    }
     [[nodiscard]] const std::map<NodeId, MemberRecord> &all() const { return m_members; }
     [[nodiscard]] std::vector<MemberRecord> records() const;
     /// Returns how many members have not left. Members that are down count.

@@ -62,7 +62,7 @@ void Mover::tick(const Turn &turn)
         confirm(turn);
         dropNext(turn);
     }
-    writeLayout();
+    writeLayout(turn.now.monoMs);
 }
 
 void Mover::confirm(const Turn &turn)
@@ -81,8 +81,7 @@ void Mover::confirm(const Turn &turn)
                 m_partners.insert(group.voters.begin(), group.voters.end());
         }
         std::erase_if(m_partners, [this](NodeId id) {
-            const MemberRecord *const member = m_node.members.find(id);
-            return id == m_node.state.node || (member && member->state == MemberState::Left);
+            return id == m_node.state.node || m_node.members.hasLeft(id);
         });
         for (const NodeId partner : m_partners)
             m_sync.cancel(partner); // It may be planned for much later.
@@ -114,8 +113,11 @@ void Mover::dropNext(const Turn &turn)
     if (!m_isConfirmed || m_drop != 0)
         return;
     const PartitionSet leftovers = m_node.placement.leftovers(m_node.records);
+    const Groups &groups = m_node.placement.layout().groups;
+    const auto hasLeft = [this](NodeId id) { return m_node.members.hasLeft(id); };
     for (std::size_t i = 0; i < leftovers.size() && m_drop == 0; ++i) {
-        if (!leftovers[i])
+        // If all voters are lost, these records are the last ones. The next voter gets them.
+        if (!leftovers[i] || std::ranges::all_of(groups[static_cast<qsizetype>(i)].voters, hasLeft))
             continue;
         m_drop = ++m_node.ids;
         turn.out.push_back(Append{m_drop, {}, true, {}, static_cast<quint8>(i)});
@@ -142,7 +144,7 @@ bool Mover::hasConfirmed(const MemberRecord &member) const
                                 : member.id == m_node.state.node && m_isConfirmed);
     }
     const bool serves = member.id == m_node.state.node || (link && link->last.caughtUp);
-    return member.state == MemberState::Left ||
+    return !isReplica(member) ||
            (serves && isCounted(member) && member.state == MemberState::Alive);
 }
 
@@ -173,9 +175,42 @@ Offers Mover::offers() const
     return offers;
 }
 
+/// Partitions differ in size, so a learner can become full all the same. Then it gets no places for
+/// a while.
+void Mover::limitPlaces(Offers &offers, qint64 nowMs)
+{
+    constexpr qint64 kRestMs = 600'000;
+    const Placement &placement = m_node.placement;
+    const std::vector<Memory> members = memories();
+    const double partitionBytes = std::max(dataBytes(members) / kPartitionCount, 1.0);
+    std::erase_if(m_fullLearners, [nowMs](const auto &each) { return each.second <= nowMs; });
+    for (const Memory &member : members) {
+        if (member.used >= member.limit * (OwnMemory::kFullPermille - 1) / 1000 &&
+            placement.partitionsOf(member.id, Role::Learner) !=
+                placement.partitionsOf(member.id, Role::Incoming))
+            m_fullLearners[member.id] = nowMs + kRestMs;
+        const double places = member.limit * OwnMemory::kEasedPermille / 1000 / partitionBytes;
+        offers[member.id].placesMax =
+            m_fullLearners.contains(member.id)
+                ? 0
+                : static_cast<int>(std::clamp<double>(places, 1, kAmplePlaces));
+    }
+}
+
+/// A new node waits for the first layout instead of becoming one more member with all keys.
+bool Mover::needsLayout() const
+{
+    const auto isNew = [this](const auto &each) {
+        const MemberRecord *const member = m_node.members.find(each.first);
+        return member != nullptr && member->standing == Standing::New;
+    };
+    const int spare = m_node.members.replicaCount() - m_node.placement.copies();
+    return spare > 0 || (spare == 0 && std::ranges::any_of(m_node.links.byPeer(), isNew));
+}
+
 /// The new layout is used when it is on the disk. Otherwise a crash could make this node write a
 /// second one with the same number.
-void Mover::writeLayout()
+void Mover::writeLayout(qint64 nowMs)
 {
     const Placement &placement = m_node.placement;
     const auto &members = m_node.members.all();
@@ -183,7 +218,7 @@ void Mover::writeLayout()
         return each.first < m_node.state.node && isReplica(each.second);
     };
     const auto isUpBefore = [&](const auto &each) { return isBefore(each) && isUp(each.second); };
-    if ((!placement.hasLayout() && m_node.members.replicaCount() <= placement.copies()) ||
+    if ((!placement.hasLayout() && !needsLayout()) ||
         m_node.state.layout.number() != placement.layout().number() ||
         std::ranges::any_of(members, isUpBefore))
         return;
@@ -191,10 +226,20 @@ void Mover::writeLayout()
                           std::ranges::all_of(members, [this](const auto &each) {
                               return hasConfirmed(each.second);
                           });
-    const Offers offered = offers();
+    // A node that replaces a lost one is about to serve, and should get its places.
+    const auto isEntering = [&](const auto &each) {
+        const MemberRecord *const member = m_node.members.find(each.first);
+        return member != nullptr && isReplica(*member) && !each.second->last.caughtUp &&
+               placement.partitionsOf(each.first, Role::Learner).none();
+    };
+    if (!isAgreed && std::ranges::any_of(m_node.links.byPeer(), isEntering))
+        return;
+    Offers offered = offers();
+    limitPlaces(offered, nowMs);
     quint64 input = m_epoch ^ (static_cast<quint64>(placement.copies()) << 1) ^ (isAgreed ? 1 : 0);
     for (const auto &[id, offer] : offered)
-        input = hashBytes(QByteArray::number(offer.share) + ' ' + offer.zone, input ^ id);
+        input = hashBytes(toHex16(id) + toHex16(static_cast<quint64>(offer.share)) + offer.zone,
+                          input + static_cast<quint64>(offer.placesMax));
     if (std::exchange(m_planned, input) == input)
         return;
 

@@ -52,7 +52,8 @@ public:
     /// Whether this node has no place and no record any more.
     [[nodiscard]] bool isEmpty() const;
     /// Returns whether the memory of the linked members, except \a without, is enough for \a copies
-    /// of all data. With fewer members than that, each must have room for everything.
+    /// of all data. Members that leave do not count. With fewer members than that, each must have
+    /// room for everything.
     [[nodiscard]] bool fits(int copies, NodeId without = 0) const;
     /// Fills in ClusterView::placement, and the fields of the members that belong to it.
     void show(ClusterView &view, qint64 nowMs) const;
@@ -62,15 +63,18 @@ private:
     struct Memory
     {
         NodeId id = 0;
-        double usable = 0; ///< Before it refuses values.
+        double limit = 0;
         double used = 0;
         double places = 0;
+        bool isGivingAway = false;
     };
 
     void followEpoch();
     void confirm(const Turn &turn);
     void dropNext(const Turn &turn);
-    void writeLayout();
+    void writeLayout(qint64 nowMs);
+    [[nodiscard]] bool needsLayout() const;
+    void limitPlaces(Offers &offers, qint64 nowMs);
     [[nodiscard]] bool hasConfirmed(const MemberRecord &member) const;
     [[nodiscard]] bool knowsAllOf(const Groups &groups) const;
     [[nodiscard]] Offers offers() const;
@@ -87,8 +91,9 @@ private:
     std::set<NodeId> m_partners;        ///< Voters that were not compared since then.
     bool m_isConfirmed = false;
     bool m_isGivingAway = false;
-    Ticket m_drop = 0;     ///< Of the drop under way. 0: none.
-    quint64 m_planned = 0; ///< Hash of the input of the last plan.
+    std::map<NodeId, qint64> m_fullLearners; ///< Until when each gets no places.
+    Ticket m_drop = 0;                       ///< Of the drop under way. 0: none.
+    quint64 m_planned = 0;                   ///< Hash of the input of the last plan.
 };
 
 } // namespace dynakv::core

@@ -19,11 +19,14 @@ std::vector<Mover::Memory> Mover::memories() const
             static_cast<double>(link ? link->theirs->memoryBytesMax : m_node.config.memoryBytesMax);
         if (limit <= 0)
             return {};
-        const double used = link ? limit * link->last.memoryUsedPermille / 1000
-                                 : static_cast<double>(m_node.records.memoryBytes());
+        // The per mille are rounded up, which can be much for a large machine.
+        const double used =
+            link ? std::max(limit * (link->last.memoryUsedPermille - 1.0) / 1000,
+                            static_cast<double>(std::max<qint64>(link->last.bytes, 0)))
+                 : static_cast<double>(m_node.records.memoryBytes());
         const auto places = m_node.placement.partitionsOf(id, Role::Incoming).count();
-        members.push_back(
-            {id, limit * OwnMemory::kFullPermille / 1000, used, static_cast<double>(places)});
+        members.push_back({id, limit, used, static_cast<double>(places),
+                           link ? link->last.isGivingAway : m_isGivingAway});
     }
     return members;
 }
@@ -46,8 +49,9 @@ bool Mover::fits(int copies, NodeId without) const
     const double data = dataBytes(members);
     double spare = 0;
     for (const Memory &member : members) {
-        if (member.id != without) // No member has a key twice.
-            spare += std::min(member.usable, data) - (copies-- > 0 ? data : 0);
+        if (member.id != without && !member.isGivingAway) // No member has a key twice.
+            spare += std::min(member.limit * OwnMemory::kEasedPermille / 1000, data) -
+                     (copies-- > 0 ? data : 0);
     }
     return spare > -1;
 }
@@ -87,9 +91,10 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
     double room = 1e18;
     for (const Memory &member : members) {
         if (member.places > 0)
-            room = std::min(room, member.usable * kPartitionCount / member.places);
+            room = std::min(room, member.limit * OwnMemory::kFullPermille / 1000 * kPartitionCount /
+                                      member.places);
     }
-    const NodeId largest = std::ranges::max_element(members, {}, &Memory::usable)->id;
+    const NodeId largest = std::ranges::max_element(members, {}, &Memory::limit)->id;
     shown.room = {static_cast<qint64>(std::min(dataBytes(members), 1e18)),
                   static_cast<qint64>(room), fits(shown.copies, largest)};
 }

@@ -37,6 +37,8 @@ private:
         {
             return share == 0 ? 0 : (places + more) / due;
         }
+        /// For a zone it may take more than its share, but it keeps room to grow.
+        [[nodiscard]] bool hasRoomForZone() const { return places < placesMax * 3 / 4; }
     };
 
     [[nodiscard]] std::vector<Member *> votersOf(const Group &group);
@@ -96,10 +98,10 @@ Planner::Member *Planner::bestNewcomer(const Group &group, const Member *replace
     Member *best = nullptr;
     std::tuple<bool, double, quint64> bestRank;
     for (auto &[id, member] : m_members) {
-        if (member.share == 0 || group.isVoter(id))
+        if (member.share == 0 || member.places >= member.placesMax || group.isVoter(id))
             continue;
-        const std::tuple rank(addsZone(member, voters, replaced), -member.fullness(1),
-                              lotOf(member));
+        const std::tuple rank(addsZone(member, voters, replaced) && member.hasRoomForZone(),
+                              -member.fullness(1), lotOf(member));
         if (best == nullptr || rank > bestRank) {
             best = &member;
             bestRank = rank;
@@ -139,8 +141,11 @@ bool Planner::shrink(Group &group)
         return std::tuple(each->share == 0, !addsZone(*each, voters), each->fullness(0),
                           lotOf(*each));
     });
+    const auto couldReplace = [&group](const auto &each) {
+        return each.second.share != 0 && !group.isVoter(each.first);
+    };
     const bool isSpare = std::ssize(voters) > m_copies ||
-                         (worst->share == 0 && bestNewcomer(group, worst) == nullptr);
+                         (worst->share == 0 && std::ranges::none_of(m_members, couldReplace));
     return isSpare && begin(group, nullptr, worst);
 }
 
@@ -159,11 +164,12 @@ bool Planner::exchange(Group &group, Balance balance)
         const double gain = voter->fullness(0) - newcomer->fullness(1);
         const bool isDirect =
             voter->places > std::floor(voter->due) && newcomer->places < std::ceil(newcomer->due);
+        const bool isAllowed = balance == Balance::Any || (balance == Balance::Direct && isDirect);
         const bool isBalancing =
-            zones == 0 && gain > kNoise &&
-            (balance == Balance::Any || (balance == Balance::Direct && isDirect));
+            gain > kNoise && isAllowed && (zones >= 0 || voter->places > voter->placesMax);
+        const bool isSpreading = zones > 0 && newcomer->hasRoomForZone();
         const std::tuple rank(voter->share == 0, zones, gain, lotOf(*voter));
-        if ((voter->share == 0 || zones > 0 || isBalancing) && (!bestRank || rank > *bestRank)) {
+        if ((voter->share == 0 || isSpreading || isBalancing) && (!bestRank || rank > *bestRank)) {
             bestRank = rank;
             best = {newcomer, voter};
         }
@@ -194,6 +200,12 @@ void advanceMoves(Groups &groups, const Offers &members)
 
 void planLostCopies(Groups &groups, const Offers &members, int copies)
 {
+    for (Group &group : groups) {
+        const auto learner = members.find(group.incoming);
+        if (learner != members.end() && learner->second.placesMax == 0 &&
+            !group.isVoter(group.incoming))
+            group.incoming = group.outgoing = 0;
+    }
     Planner planner(groups, members, copies);
     for (Group &group : groups) {
         if (!members.contains(group.incoming) && group.outgoing == 0)

@@ -10,11 +10,14 @@
 /// Pure functions that compute the next layout. A member that is not in `members` is gone for ever.
 namespace dynakv::core {
 
+inline constexpr int kAmplePlaces = 2 * kPartitionCount;
+
 /// What a member offers.
 struct Offer
 {
-    qint64 share = 1;     ///< Its places are in proportion to this. 0: it takes none.
-    QByteArray zone = {}; ///< Empty: a zone of its own.
+    qint64 share = 1;             ///< Its places are in proportion to this. 0: it takes none.
+    QByteArray zone = {};         ///< Empty: a zone of its own.
+    int placesMax = kAmplePlaces; ///< So many partitions fit into its memory.
 };
 using Offers = std::map<NodeId, Offer>;
 
@@ -22,12 +25,14 @@ using Offers = std::map<NodeId, Offer>;
 /// removed. Members that are gone are removed too.
 void advanceMoves(Groups &groups, const Offers &members);
 
-/// Gives a learner to each group with fewer than \a copies voters. Changes no voter.
+/// Ends the moves to learners without any room. Gives a learner to each group with fewer than
+/// \a copies voters. Changes no voter.
 void planLostCopies(Groups &groups, const Offers &members, int copies);
 
 /// Begins the moves that lead to \a copies voters in each group, in as many zones as possible, with
 /// places in proportion to the shares. With equal shares and no zones, they differ by at most one.
-/// Changes no voter. Nothing moves afterwards only if the goal is reached.
+/// No member gets more than fits, and room comes before zones. Changes no voter. Nothing moves
+/// afterwards only if the goal is reached.
 void planMoves(Groups &groups, const Offers &members, int copies);
 
 } // namespace dynakv::core

@@ -20,6 +20,11 @@ void SyncSession::handle(const RootsReply &reply, const Turn &turn)
     m_progress = {turn.now.monoMs};
     m_theirs = reply;
     m_theirWatermark = reply.holdings.watermark;
+    // A voter that got its partitions lately has no watermark yet, but lacks the purged keys too.
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
+        if (m_node.placement.hasLayout())
+            m_theirWatermark = std::max(m_theirWatermark, link->last.holdings.watermark);
+    }
     if (m_terms.needsPromise && reply.promise == 0)
         return fail();
     const TreeRoots mine = m_node.records.treeRoots();
@@ -176,14 +181,13 @@ void SyncSession::sortOwn(Partition &partition, const KeyStamp &my, bool isUnkno
     const bool hasAllThere =
         !m_theirs.mayLack &&
         m_node.placement.roleOf(partition.number, m_terms.peer) >= Role::Outgoing;
-    const bool wasPurgedThere = isUnknownThere && hasAllThere && clock <= m_theirWatermark;
-    // A partition that this node has given up gets no deletes, so its values may be outdated.
-    const bool isOutdated =
-        wasPurgedThere && m_node.placement.ownRole(partition.number) == Role::None;
-    if ((m_terms.isRepairing && wasPurgedThere && !isOutdated) ||
-        (m_terms.isMerging && clock <= mergeBase()))
+    const bool isOld = isUnknownThere && clock <= m_theirWatermark;
+    // A partition that this node has given up gets no deletes. An old file can bring it back.
+    const Role role = m_node.placement.ownRole(partition.number);
+    const bool mayLackDelete = role != Role::None && (m_terms.isRepairing || role < Role::Outgoing);
+    if ((mayLackDelete && isOld && hasAllThere) || (m_terms.isMerging && clock <= mergeBase()))
         partition.renewed.push_back(my.key);
-    else if (!isOutdated)
+    else if (!isOld || role >= Role::Outgoing)
         partition.given.push_back(my.key);
 }
 
@@ -280,7 +284,10 @@ bool SyncSession::isNews(quint8 number, const Record &record) const
 void SyncSession::store(Partitions::iterator at, std::vector<Record> records, const Turn &turn)
 {
     // A node that leaves stores nothing, so that a failing disk does not keep it from leaving.
-    if (m_node.readiness == Readiness::Leaving)
+    // A learner leaves the reserve to the partitions for which it counts.
+    if (m_node.readiness == Readiness::Leaving ||
+        (m_node.placement.ownRole(at->first) == Role::Learner &&
+         m_node.ownMemory.usedPermille() > OwnMemory::kFullPermille))
         m_totals.refused += std::ssize(std::exchange(records, {}));
     for (Record &record : records)
         record.isCopy = true; // These do not pass the Acceptor.

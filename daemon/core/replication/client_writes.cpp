@@ -493,10 +493,11 @@ int ClientRequests::reachableVoters(quint8 partition, qint64 nowMs) const
         std::ranges::count_if(m_node.placement.layout().groups[partition].voters, isReachable));
 }
 
+/// Returns why this node cannot propose \a write as the judge of its key.
 std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
                                                       const Turn &turn) const
 {
-    auto refused = refusalOf(write, isJudged(write), turn);
+    auto refused = refusalOf(write, true, turn);
     return refused || write.keepsValue ? refused : refusalForSpace(write, turn);
 }
 

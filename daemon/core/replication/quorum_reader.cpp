@@ -73,10 +73,10 @@ void QuorumReader::updateReplicas(Open &open, quint32 told) const
         replicas = std::max(replicas, static_cast<int>(std::min(told, kReplicasMax)));
 }
 
-/// A partition that this node has given up may have outdated records.
+/// Only the records of a voter can be trusted.
 std::optional<Record> QuorumReader::ownRecord(const QByteArray &key) const
 {
-    return m_node.placement.ownRole(key) == Role::None ? std::nullopt : m_node.records.find(key);
+    return m_node.placement.ownRole(key) < Role::Incoming ? std::nullopt : m_node.records.find(key);
 }
 
 void QuorumReader::answered(LinkId link, const CopyReply &reply, const Turn &turn)

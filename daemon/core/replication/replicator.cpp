@@ -194,8 +194,9 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
     std::vector<SentPush> pushes;
     Pending &pending = write->second;
     constexpr WriteConcern kOneCopy{WriteConcern::Kind::Count, 1};
-    const bool isAwaited =
-        pending.state != State::Abandoned && (pending.isStrong || pending.concern != kOneCopy);
+    const bool isAwaited = pending.state != State::Abandoned &&
+                           (pending.isStrong || pending.concern != kOneCopy ||
+                            !m_node.placement.isVoter(pending.partition, m_node.state.node));
     const std::vector<Record> all = std::exchange(pending.records, {});
     pending.pushIds.first = m_node.ids;
     auto first = all.begin();
