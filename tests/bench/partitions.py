@@ -1,0 +1,339 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Measures a cluster with more nodes than copies. Needs Linux, wrk and 2 GiB of memory.
+
+room     values until the first `503 full`: six nodes of 256 MiB against one
+reads    GET through a node without the key against one with it, and reads that miss a write
+writes   CPU time of the busiest node for each write: six nodes against three
+grow     from 3 to 6 and back to 4 nodes under 5,000 writes a second
+faults   kills, pauses and lost disks at random moments of moves (not run by default, 20 minutes)
+"""
+
+import argparse
+import json
+import os
+import random
+import selectors
+import shutil
+import signal
+import socket
+import statistics
+import subprocess
+import tempfile
+import threading
+import time
+from collections import Counter
+from http.client import HTTPConnection, HTTPException
+from multiprocessing import Event, Process, Queue, Value
+from pathlib import Path
+
+LUA = Path(__file__).with_name("http.lua")
+VALUE = "v" * 100
+
+
+def wait_until(condition, what, seconds=180):
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"waited too long until {what}")
+        time.sleep(0.1)
+
+
+def spread(numbers):
+    return f"{statistics.median(numbers):.2f} ({min(numbers):.2f} to {max(numbers):.2f})"
+
+
+class Node:
+    def __init__(self, cluster, port):
+        self.cluster = cluster
+        self.port = port
+        self.process = None
+        self.connections = threading.local()
+
+    def start(self):
+        others = [f"127.0.0.1:{node.port}" for node in self.cluster.nodes if node is not self]
+        with open(self.cluster.directory / f"{self.port}.log", "a") as log:
+            self.process = subprocess.Popen(
+                [self.cluster.program, f"127.0.0.1:{self.port}", *others, "--http-threads", "1",
+                 "--data-dir", self.cluster.directory / str(self.port), *self.cluster.options], stderr=log)
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def ask(self, method, target, body=None):
+        """Returns the status and the body. The status is 0 if there is no answer."""
+        if not hasattr(self.connections, "own"):
+            self.connections.own = HTTPConnection("127.0.0.1", self.port, timeout=70)
+        try:
+            headers = {"Content-Type": "application/x-ndjson"} if "batch" in target else {}
+            self.connections.own.request(method, target, body, headers)
+            answer = self.connections.own.getresponse()
+            return answer.status, answer.read()
+        except (OSError, HTTPException):
+            self.connections.own.close()
+            return 0, b""
+
+    def json(self, target):
+        status, body = self.ask("GET", target)
+        return json.loads(body) if status == 200 else {}
+
+    def batch(self, lines, query=""):
+        body = self.ask("POST", "/v1/batch" + query, "".join(json.dumps(line) + "\n" for line in lines))[1]
+        return [json.loads(line) for line in body.splitlines()]
+
+    def cpu_seconds(self):
+        fields = Path(f"/proc/{self.process.pid}/stat").read_text().split()
+        return (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
+
+
+class Cluster:
+    next_port = int(os.environ.get("DYNAKV_BENCH_PORT", 17600))
+
+    def __init__(self, program, size, *options):
+        self.program = program
+        self.options = options
+        self.directory = Path(tempfile.mkdtemp(prefix="dynakv-bench.", dir=os.environ.get("TMPDIR", "/var/tmp")))
+        self.nodes = []
+        for _ in range(size):
+            self.add()
+            self.settle()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, error, *_):
+        for node in self.nodes:
+            node.kill()
+        if error:
+            print("the logs are in", self.directory)
+        else:
+            shutil.rmtree(self.directory)
+
+    def add(self):
+        self.nodes.append(Node(self, Cluster.next_port))
+        Cluster.next_port += 1
+        self.nodes[-1].start()
+
+    def remove(self, node):
+        self.nodes.remove(node)
+        node.kill()
+
+    def places(self):
+        """Returns the partitions of each member, or nothing while some are moving or a member is away."""
+        for node in self.nodes:
+            view = node.json("/v1/cluster")
+            members = [each for each in view.get("members", []) if each["state"] != "left"]
+            if ([each["state"] for each in members] != ["alive"] * len(self.nodes) or view["placement"]["moving"]
+                    or node.ask("GET", "/readyz")[0] != 200):
+                return []
+        return [each["partitions"] for each in members]
+
+    def is_settled(self):
+        places = self.places()
+        return sum(places) == 256 * min(3, len(self.nodes)) and max(places) - min(places) <= 1
+
+    def settle(self):
+        wait_until(self.is_settled, "the places are even")
+
+    def copies(self):
+        return sum(node.json("/v1/stats").get("keys", 0) for node in self.nodes)
+
+    def check(self, keys):
+        """Prints how many of `keys` are lost, and waits until each key is on exactly three members."""
+        lost = sum(line["status"] != 200 for first in range(0, len(keys), 5000) for line in
+                   self.nodes[0].batch(({"op": "get", "key": key} for key in keys[first:first + 5000]), "?timeout=60s"))
+        listed, after = 0, ""
+        while after is not None:
+            page = self.nodes[-1].json(f"/v1/keys?limit=1000{after}")
+            listed += len(page["keys"])
+            after = f"&after={page['next']}" if page.get("next") else None
+        wait_until(lambda: self.copies() == 3 * listed, "each key has three copies", 30)
+        print(f"  {lost} of {len(keys)} acknowledged writes are lost; {listed} keys, 3 copies each, places {self.places()}")
+
+
+def wrk(node, connections, path, *arguments):
+    return subprocess.Popen(["wrk", "-t1", f"-c{connections}", "-d2s", "-s", LUA, f"http://127.0.0.1:{node.port}{path}",
+                             "--", *arguments], stdout=subprocess.PIPE, text=True)
+
+
+def result_of(run):
+    """Returns the requests per second, and their p50 in ms."""
+    rate, p50, _, _, failed = run.communicate()[0].rpartition("#")[2].split()
+    if failed != "0":
+        raise RuntimeError(f"{failed} requests failed")
+    return float(rate), float(p50)
+
+
+def room(program, _):
+    counts = []
+    for size in (1, 6):
+        with Cluster(program, size, "--max-memory", "256MiB", "--durability", "os") as cluster:
+            statuses = Counter()
+            while not statuses[503]:
+                lines = ({"op": "put", "key": f"k{statuses[200] + i}", "value": VALUE * 10} for i in range(500))
+                statuses.update(line["status"] for line in random.choice(cluster.nodes).batch(lines))
+            counts.append(statuses[200])
+    print(f"  {counts[1]} against {counts[0]} values: {counts[1] / counts[0]:.2f}")
+
+
+def reads(program, pairs):
+    with Cluster(program, 6) as cluster:
+        cluster.nodes[0].ask("PUT", "/key/bench", json.dumps({"value": VALUE}))
+        holders = [each["address"] for each in cluster.nodes[0].json("/v1/key-replicas/bench")["replicas"]]
+        inside, outside = (next(node for node in cluster.nodes if (f"127.0.0.1:{node.port}" in holders) == has)
+                           for has in (True, False))
+        runs = [[result_of(wrk(node, connections, "/key/bench", "get")) for connections in (32, 1)
+                 for node in (outside, inside)] for _ in range(pairs)]
+        print("  rate without the key, to with it:", spread([run[0][0] / run[1][0] for run in runs]))
+        print("  p50 of one client in us, without:", spread([run[2][1] * 1000 for run in runs]),
+              "with:", spread([run[3][1] * 1000 for run in runs]))
+        missed = 0
+        for number in range(20_000):
+            writer, reader = random.sample(cluster.nodes, 2)
+            key = f"/key/k{number % 1000}"
+            if writer.ask("PUT", key, json.dumps({"value": number}))[0] != 200:
+                raise RuntimeError("a write failed")
+            missed += reader.json(key).get("value") != number
+        print(f"  {missed} of 20000 reads missed the write before them")
+
+
+def writes(program, pairs):
+    def capacity(cluster):
+        before = [node.cpu_seconds() for node in cluster.nodes]
+        runs = [wrk(node, 64, "", "put") for node in cluster.nodes]
+        count = 2 * sum(result_of(run)[0] for run in runs)
+        return count / max(node.cpu_seconds() - seconds for node, seconds in zip(cluster.nodes, before))
+
+    with Cluster(program, 3) as three, Cluster(program, 6) as six:
+        runs = [(capacity(six), capacity(three)) for _ in range(pairs)]
+    print("  writes for each CPU second of the busiest node: six", spread([run[0] for run in runs]),
+          "three", spread([run[1] for run in runs]), "ratio", spread([run[0] / run[1] for run in runs]))
+
+
+def write_steadily(ports, phase, is_over, results):
+    """Sends 5,000 writes a second, whether or not the earlier ones are answered."""
+    selector = selectors.DefaultSelector()
+    idle = {port: [] for port in ports}
+    answers = []
+    began = time.monotonic()
+    sent = 0
+    while not is_over.is_set() or selector.get_map():
+        while not is_over.is_set() and began + sent / 5000 < time.monotonic() and len(selector.get_map()) < 900:
+            port = ports[sent % len(ports)]
+            client = idle[port].pop() if idle[port] else socket.create_connection(("127.0.0.1", port))
+            body = f'{{"value":"{VALUE}"}}'
+            client.send(f"PUT /key/w{sent} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+            selector.register(client, selectors.EVENT_READ, (port, sent, phase.value))
+            sent += 1
+        for event, _ in selector.select(0.001):
+            port, number, name = event.data
+            answer = event.fileobj.recv(4096)
+            answers.append((name, number, answer[9:12] == b"200", time.monotonic() - began - number / 5000))
+            selector.unregister(event.fileobj)
+            if answer:
+                idle[port].append(event.fileobj)
+    results.put(answers)
+
+
+def grow(program, _):
+    names = ["3 nodes", "to 6", "6 nodes", "to 4", "4 nodes"]
+    with Cluster(program, 3) as cluster:
+        phase, is_over, results = Value("i", 0), Event(), Queue()
+        Process(target=write_steadily, args=([node.port for node in cluster.nodes], phase, is_over, results),
+                daemon=True).start()
+        time.sleep(20)
+        phase.value = 1
+        for _ in range(3):
+            cluster.add()
+        cluster.settle()
+        phase.value = 2
+        time.sleep(10)
+        phase.value = 3
+        for node in cluster.nodes[4:]:
+            wait_until(lambda: node.ask("POST", "/v1/admin/leave")[0] == 200, "a node has left")
+            cluster.remove(node)
+        cluster.settle()
+        phase.value = 4
+        time.sleep(10)
+        is_over.set()
+        answers = results.get()
+        for number, name in enumerate(names):
+            times = sorted(answer[3] * 1000 for answer in answers if answer[0] == number)
+            print(f"  {name}: {len(times) / 5000:.1f} s, p50 {times[len(times) // 2]:.1f} ms, "
+                  f"p99 {times[len(times) * 99 // 100]:.1f} ms")
+        print(f"  {sum(not answer[2] for answer in answers)} of {len(answers)} requests failed")
+        cluster.check([f"w{answer[1]}" for answer in answers if answer[2]])
+
+
+def faults(program, _):
+    with Cluster(program, 5) as cluster:
+        keys = [f"k{number}" for number in range(20_000)]
+        for first in range(0, len(keys), 5000):
+            cluster.nodes[0].batch({"op": "put", "key": key, "value": VALUE} for key in keys[first:first + 5000])
+        is_over = threading.Event()
+
+        def write():
+            number = 0
+            while not is_over.wait(0.005):
+                number += 1
+                if random.choice(cluster.nodes).ask("PUT", f"/key/w{number}?w=quorum", '{"value":1}')[0] == 200:
+                    keys.append(f"w{number}")
+
+        threading.Thread(target=write, daemon=True).start()
+        counts = Counter()
+        while counts.total() < 200:
+            leaving = random.choice(cluster.nodes) if len(cluster.nodes) > 5 else None
+            if leaving:
+                threading.Thread(target=leaving.ask, args=("POST", "/v1/admin/leave"), daemon=True).start()
+            else:
+                cluster.add()
+            witness = next(node for node in cluster.nodes if node is not leaving)
+            wait_until(lambda: witness.json("/v1/cluster").get("placement", {}).get("moving"), "a move has begun")
+            time.sleep(random.uniform(0, 1))
+            if witness.json("/v1/cluster")["placement"]["moving"]:
+                counts[strike(cluster, random.choice(cluster.nodes))] += 1
+
+            def has_settled():
+                if leaving in cluster.nodes and b'"left"' in leaving.ask("GET", "/readyz")[1]:
+                    cluster.remove(leaving)
+                return cluster.is_settled()
+
+            wait_until(has_settled, "the cluster has settled")
+        is_over.set()
+        time.sleep(5)
+        print(" ", dict(counts))
+        cluster.check(keys)
+
+
+def strike(cluster, node):
+    fault = random.choice(["kill", "kill", "pause", "lost disk"])
+    if fault == "pause":
+        node.process.send_signal(signal.SIGSTOP)
+        time.sleep(random.choice([0.5, 2, 6]))
+        node.process.send_signal(signal.SIGCONT)
+    elif fault == "kill":
+        node.kill()
+        time.sleep(random.choice([0, 0.5, 2]))
+        node.start()
+    else:
+        target = "/v1/admin/forget?node=" + node.json("/v1/cluster")["node_id"]
+        cluster.remove(node)
+        wait_until(lambda: random.choice(cluster.nodes).ask("POST", target)[0] == 200, "the node is forgotten")
+    return fault
+
+
+def main():
+    parts = {part.__name__: part for part in (room, reads, writes, grow, faults)}
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("dynakvd", type=Path)
+    parser.add_argument("parts", nargs="*", default=list(parts)[:-1])
+    parser.add_argument("--pairs", type=int, default=7)
+    options = parser.parse_args()
+    for name in options.parts:
+        print("==", name, flush=True)
+        parts[name](options.dynakvd.resolve(), options.pairs)
+
+
+if __name__ == "__main__":
+    main()
