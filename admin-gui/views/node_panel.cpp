@@ -64,7 +64,8 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
         bool isFinal = false;
     };
     const Operation operations[] = {
-        {"backup", tr("Back up"), tr("Copies all data into the folder backups on this node.")},
+        {"backup", tr("Back up"),
+         tr("Copies the keys that this node has into its folder backups.")},
         {"compact", tr("Compact"), tr("Rewrites its data file without deleted data.")},
         {"repair", tr("Repair"), tr("Starts to compare its keys with all other nodes.")},
         {"leave", tr("Leave"), tr("The node hands over its data and leaves for ever."), true},

@@ -3,6 +3,7 @@
 
 #include "daemon/app/usage.h"
 #include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/core/placement/placement.h"
 #include "daemon/storage/rescue.h"
 #include "daemon/storage/storage_worker.h"
 #include "shared/base/api/amount_text.h"
@@ -119,6 +120,7 @@ struct Owner
 {
     core::NodeId node = 0;
     quint64 clusterId = 0;
+    qint64 partitions = core::kPartitionCount;
 };
 
 /// Returns a sink that stores the last identity in the file in \a owner.
@@ -129,15 +131,37 @@ storage::EntrySink lookForOwner(Owner &owner)
                 if (name != cluster::kStateMetaName)
                     return;
                 if (const auto state = cluster::decodeState(value.toByteArray()))
-                    owner = {state->node, state->clusterId};
+                    owner = {state->node, state->clusterId,
+                             static_cast<qint64>(partitionsIn(*state).count())};
             }};
+}
+
+QByteArray shareText(const Owner &owner)
+{
+    return "only this node's part of the cluster, " + QByteArray::number(owner.partitions) +
+           " of 256 partitions";
+}
+
+base::Result<void> checkIsWhole(const storage::Metas &metas)
+{
+    Owner owner;
+    for (const auto &[name, value] : metas)
+        lookForOwner(owner).meta(name, value);
+    if (owner.partitions == core::kPartitionCount)
+        return {};
+    return {base::ErrorCode::Unsupported,
+            "the file has " + shareText(owner) +
+                ". Run `dynakvd export DIRECTORY --output FILE` on the files of all members, "
+                "then `dynakv import FILE` on a new cluster"};
 }
 
 QByteArray toText(const Owner &owner)
 {
     if (owner.node == 0)
         return "unknown: the readable part of the file has no node identity";
-    return core::toHex16(owner.node) + " of cluster " + core::toHex16(owner.clusterId);
+    return core::toHex16(owner.node) + " of cluster " + core::toHex16(owner.clusterId) +
+           (owner.partitions < core::kPartitionCount ? "; the file has " + shareText(owner)
+                                                     : QByteArray());
 }
 
 QByteArray toText(const storage::FileReport &report)
@@ -199,6 +223,7 @@ QByteArray toJson(const storage::FileReport &report, const Owner &owner)
         {QStringLiteral("created_ms"), superblock.identity.createdMs},
         {QStringLiteral("node_id"), idOrNull(owner.node)},
         {QStringLiteral("cluster_id"), idOrNull(owner.clusterId)},
+        {QStringLiteral("partitions"), owner.partitions},
         {QStringLiteral("base_records"), static_cast<qint64>(report.baseRecords)},
         {QStringLiteral("log_records"), static_cast<qint64>(report.logRecords)},
         {QStringLiteral("last_entry"), static_cast<qint64>(report.lastSeq)},
@@ -273,13 +298,19 @@ int runRestore(const FileOptions &options)
     if (const auto checked = checkHashBeside(backup); !checked)
         return fail(checked.error());
     const QString directory = absolute(options.dataDir);
-    const auto restored =
-        storage::restoreInto(base::realFileSystem(), backup, directory, storage::newFileIdentity());
+    const auto restored = storage::restoreInto(base::realFileSystem(), backup, directory,
+                                               storage::newFileIdentity(), checkIsWhole);
     if (!restored)
         return failToCopy(backup, restored.error());
     return finish("restored " + countText(restored->records, "record") + " to " +
                   directory.toUtf8() +
                   "; start a node there without JOIN to found a new cluster\n");
+}
+
+core::PartitionSet partitionsIn(const core::PersistedState &state)
+{
+    return core::Placement(state.node, core::kCopiesDefault, state.layout)
+        .partitionsOf(state.node, core::Role::Incoming);
 }
 
 QStringList filesSetAside(const QString &directory)

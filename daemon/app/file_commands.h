@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/app/options.h"
+#include "daemon/core/membership/member.h"
 
 #include <QStringList>
 
@@ -19,9 +20,12 @@ int runRestore(const FileOptions &options);
 /// directory, and the old data can still be exported. Refuses files of other nodes.
 int runSetAside(const FileOptions &options);
 
-/// Runs `dynakvd export FILE`: exports a storage.db that no node uses, for example a backup. Loads
-/// all data into memory. Refuses a damaged file, which `dynakvd recover` has to repair first.
+/// Runs `dynakvd export FILE...`: exports the newest value of each key in files that no node uses,
+/// for example those of a backup. Refuses a damaged file, and files that lack a partition.
 int runExport(const FileOptions &options);
+
+/// Returns the partitions for which the node with \a state is a voter. Without a layout: all.
+core::PartitionSet partitionsIn(const core::PersistedState &state);
 
 /// Returns the sorted names of the files that were set aside in a data directory.
 QStringList filesSetAside(const QString &directory);

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/app/file_commands.h"
 
+#include "daemon/app/usage.h"
 #include "daemon/cluster/persisted_state_codec.h"
-#include "daemon/storage/file_walk.h"
-#include "daemon/storage/storage_worker.h"
-#include "daemon/store/table.h"
+#include "daemon/storage/merged_files.h"
 #include "shared/base/api/amount_text.h"
-#include "shared/base/limits.h"
 #include "shared/console/exit_code.h"
 #include "shared/transfer/export_file.h"
 
@@ -14,42 +12,70 @@
 #include <QDir>
 #include <QFileInfo>
 
+#include <algorithm>
 #include <cstdio>
 
 namespace dynakv::app {
 namespace {
 
-/// The content of a data file.
-struct Content
-{
-    store::Table table;
-    core::PersistedState state; ///< Empty if the file has no identity, as after a restore.
-};
+using States = std::vector<core::PersistedState>; ///< One for each file. Empty after a restore.
 
-base::Result<void> readInto(Content &content, const QString &path)
+/// Returns the absolute paths of the files to read. A directory stands for its files `*.db`.
+base::Result<QStringList> pathsToExport(const FileOptions &options)
 {
-    QByteArray state;
-    const auto report =
-        storage::walkFile(base::realFileSystem(), path, storage::OnDamage::Stop,
-                          {[&](const core::RecordView &record) { content.table.apply(record); },
-                           [&](QByteArrayView name, QByteArrayView value) {
-                               if (name == cluster::kStateMetaName)
-                                   state = value.toByteArray();
-                           },
-                           [&](quint8 partition) { content.table.drop(partition); }});
-    if (!report)
-        return report.error();
-    if (!report->isIntact()) {
-        return {base::ErrorCode::Corrupt,
-                path.toUtf8() + " is damaged; write its intact part to a new file with "
-                                "`dynakvd recover`, then export that"};
+    QStringList paths;
+    for (const QString &input : options.inputs) {
+        const QFileInfo named(input);
+        const QFileInfoList files =
+            named.isDir() ? QDir(input).entryInfoList({QStringLiteral("*.db")}, QDir::Files)
+                          : QFileInfoList{named};
+        if (files.isEmpty())
+            return {base::ErrorCode::Invalid, input.toUtf8() + " has no file that ends with .db"};
+        for (const QFileInfo &file : files) {
+            paths += QDir::cleanPath(file.absoluteFilePath());
+            if (!options.output.isEmpty() && file.canonicalFilePath() == options.output)
+                return {base::ErrorCode::Denied, "the export would replace " +
+                                                     paths.last().toUtf8() +
+                                                     "; choose another file name"};
+        }
     }
-    if (state.isEmpty())
-        return {};
-    auto decoded = cluster::decodeState(state);
-    if (!decoded)
-        return decoded.error();
-    content.state = *std::move(decoded);
+    return paths;
+}
+
+/// Adds the state in \a metas to \a states, and returns the partitions of its file that count.
+base::Result<core::PartitionSet> addState(States &states, const storage::Metas &metas)
+{
+    const auto stored = metas.find(cluster::kStateMetaName.toByteArray());
+    const auto state =
+        stored == metas.end() ? core::PersistedState() : cluster::decodeState(stored->second);
+    if (!state)
+        return state.error();
+    // An older file would bring back keys that were deleted since.
+    for (const core::PersistedState &other : states) {
+        if (other.clusterId != state->clusterId || other.node == state->node || other.isForgotten ||
+            state->isForgotten)
+            return {base::ErrorCode::Invalid, "several files must be from different members of one "
+                                              "cluster; export other files one by one"};
+    }
+    states.push_back(*state);
+    // A forgotten node may have writes that it could not hand over.
+    return state->isForgotten ? ~core::PartitionSet() : partitionsIn(*state);
+}
+
+/// Fails unless the files with \a states have all keys of their cluster.
+base::Result<void> checkCoverage(const States &states)
+{
+    core::PartitionSet found;
+    for (const core::PersistedState &state : states)
+        found |= partitionsIn(state);
+    if (!found.all())
+        return {base::ErrorCode::Invalid, QByteArray::number((~found).count()) +
+                                              " of 256 partitions are in none of the files"};
+    const auto [oldest, newest] = std::ranges::minmax_element(
+        states, {}, [](const auto &state) { return state.layout.step; });
+    if (newest->layout.step - oldest->layout.step > 1)
+        return {base::ErrorCode::Invalid,
+                "partitions have moved between the times of the files, so writes may be missing"};
     return {};
 }
 
@@ -63,50 +89,63 @@ transfer::ExportRecord recordOf(const core::Record &record)
             record.expiresAtMs == 0 ? std::nullopt : std::optional(record.expiresAtMs)};
 }
 
-base::Result<transfer::ExportTrailer> write(const Content &content, const FileOptions &options)
+base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const States &states,
+                                            const FileOptions &options)
 {
+    constexpr qsizetype kFlushBytes = qsizetype{256} << 10;
     const qint64 wallMs = QDateTime::currentMSecsSinceEpoch();
     transfer::ExportFile file(base::realFileSystem(), options.output);
-    if (const auto created =
-            file.create({core::toHex16(content.state.clusterId), core::toHex16(content.state.node),
-                         options.prefix, wallMs});
+    const core::NodeId node = states.size() == 1 ? states.front().node : 0;
+    if (const auto created = file.create(
+            {core::toHex16(states.front().clusterId), core::toHex16(node), options.prefix, wallMs});
         !created)
         return created.error();
-    store::ListQuery query;
-    query.prefix = options.prefix;
-    query.limit = base::limits::kPageKeysMax;
-    query.wallMs = wallMs;
-    for (bool hasMore = true; hasMore;) {
-        const store::Listing page = content.table.list(query);
-        for (const store::ListedKey &row : page.keys) {
-            if (const auto added = file.add(recordOf(*content.table.find(row.key))); !added)
-                return added.error();
-        }
-        if (const auto flushed = file.flush(); !flushed)
-            return flushed.error();
-        query.after = page.lastRow;
-        hasMore = page.hasMore;
-    }
-    return file.finish();
+    qsizetype bytes = 0;
+    const auto written = merged.read([&](const core::Record &record) -> base::Result<void> {
+        if (!record.isLive(wallMs) || !record.key.startsWith(options.prefix))
+            return {};
+        bytes += storage::encodedSize(record);
+        if (const auto added = file.add(recordOf(record)); !added || bytes < kFlushBytes)
+            return added;
+        bytes = 0;
+        return file.flush();
+    });
+    return written ? file.finish() : written.error();
 }
 
-base::Result<transfer::ExportTrailer> exportFile(const FileOptions &options)
+base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
 {
-    const QString path = QDir::cleanPath(QDir::current().absoluteFilePath(options.file));
-    if (!options.output.isEmpty() && QFileInfo(path).canonicalFilePath() == options.output)
-        return {base::ErrorCode::Denied,
-                "the export would replace " + path.toUtf8() + "; choose another file name"};
-    Content content;
-    if (const auto read = readInto(content, path); !read)
-        return read.error();
-    return write(content, options);
+    const auto paths = pathsToExport(options);
+    if (!paths)
+        return paths.error();
+    storage::MergedFiles merged(base::realFileSystem());
+    States states;
+    base::Result<void> whole;
+    for (const QString &path : *paths) {
+        const auto choose = [&](const storage::FileReport &report, const storage::Metas &metas) {
+            if (report.isCutBackup())
+                whole = {base::ErrorCode::Corrupt, "the end of " + path.toUtf8() + " is missing"};
+            return addState(states, metas);
+        };
+        if (const auto added = merged.add(path, choose); !added)
+            return added.error();
+    }
+    if (whole)
+        whole = checkCoverage(states);
+    if (!whole && !options.allowsPartial && !states.front().isForgotten)
+        return {whole.error().code,
+                whole.error().message +
+                    "; name all files of one backup, or add --partial to export what there is"};
+    if (!whole)
+        print(stderr, "dynakvd: warning: " + whole.error().message + '\n');
+    return write(merged, states, options);
 }
 
 } // namespace
 
 int runExport(const FileOptions &options)
 {
-    const auto trailer = exportFile(options);
+    const auto trailer = exportFiles(options);
     const QByteArray line = trailer ? "exported " + base::api::countText(trailer->count, "key") +
                                           ", sha256 " + trailer->sha256
                                     : trailer.error().message;

@@ -71,7 +71,8 @@ std::vector<Task> allTasks(Options &options, QByteArray &configFile)
         {Action::Export,
          {"dynakvd export",
           "monday.db --output keys.ndjson",
-          {word("file", file.file),
+          {{"file", Option::Words, into(file.inputs, asPath), true},
+           toggle("partial", file.allowsPartial, true),
            {"output", Option::Value, into(file.output, console::parseOutput)},
            {"prefix", Option::Value, into(file.prefix, parsePrefix)}}}},
     };

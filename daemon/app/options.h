@@ -34,12 +34,14 @@ enum class LogFormat : quint8 { Text, Json };
 struct FileOptions
 {
     QString file = {};
-    QString newFile = {};   ///< `recover`: the file to write.
-    bool salvages = false;  ///< `recover`: also keeps intact records after the damage.
-    QString dataDir = {};   ///< `restore` and `set-aside`.
-    bool isJson = false;    ///< `verify`: prints JSON.
-    QString output = {};    ///< `export`: empty for standard output.
-    QByteArray prefix = {}; ///< `export`: only keys that begin with it.
+    QString newFile = {};             ///< `recover`: the file to write.
+    bool salvages = false;            ///< `recover`: also keeps intact records after the damage.
+    QString dataDir = {};             ///< `restore` and `set-aside`.
+    bool isJson = false;              ///< `verify`: prints JSON.
+    std::vector<QString> inputs = {}; ///< `export`: files, or directories with files.
+    bool allowsPartial = false;       ///< `export`: partitions may be missing.
+    QString output = {};              ///< `export`: empty for standard output.
+    QByteArray prefix = {};           ///< `export`: only keys that begin with it.
     bool operator==(const FileOptions &) const = default;
 };
 

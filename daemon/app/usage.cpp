@@ -30,9 +30,10 @@ USAGE
                                             is lost
   dynakvd set-aside --data-dir DIR          rename the data file of a node that was forgotten or
                                             left, so that a new node can use the directory
-  dynakvd export FILE [--prefix P] [--output NDJSON]
+  dynakvd export FILE...|DIR [--prefix P] [--output NDJSON] [--partial]
                                             write the keys and values of a backup or a file set
-                                            aside as JSON lines, for dynakv import
+                                            aside as JSON lines, for dynakv import; --partial
+                                            accepts files that lack a part of the cluster's keys
 
   LISTEN  HOST:PORT of the REST API of this node.
   JOIN    HOST:APIPORT[/CLUSTERPORT] of members to join. If all of these nodes are new and have

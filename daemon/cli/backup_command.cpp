@@ -9,9 +9,14 @@
 #include "shared/console/stop_signals.h"
 
 #include <QCoreApplication>
+#include <QDir>
 #include <QElapsedTimer>
+#include <QFileInfo>
+#include <QJsonArray>
 #include <QThread>
 
+#include <algorithm>
+#include <bitset>
 #include <cstdlib>
 #include <memory>
 
@@ -20,13 +25,46 @@ namespace {
 
 /// A node writes the whole backup before it begins to send it.
 constexpr int kBackupPatienceMs = 3'600'000;
+constexpr int kStatusPatienceMs = 15'000;
+/// How long a backup waits for a compaction, or begins again because partitions move.
+constexpr int kRetryMs = 600'000;
+constexpr std::size_t kPartitions = 256;
 
 using Sink = std::function<bool(const QByteArray &)>;
 
-Exchange downloadFrom(Session &session, const base::Endpoint &node, const Sink &sink)
+/// The partitions of one node.
+struct Share
 {
-    const auto status =
-        client::readCluster(session.askOnly(node, request(Method::Get, "/v1/cluster")));
+    Exchange answer = {}; ///< The node's status. If that failed, the other fields mean nothing.
+    QString node = {};
+    qint64 step = 0; ///< The step of the layout. 0: every member has every key.
+    std::bitset<kPartitions> partitions = {};
+    bool isWhole = true; ///< The node has every key, and is not about to give some away.
+};
+
+Share shareOf(Session &session, const base::Endpoint &node)
+{
+    Share share;
+    // Only a cluster with a layout is asked for the long answer.
+    for (const char *target : {"/v1/cluster", "/v1/cluster?placement"}) {
+        share.answer = session.askOnly(node, request(Method::Get, target), kStatusPatienceMs);
+        const QJsonValue status = objectIn(share.answer);
+        share.node = status[u"node_id"].toString();
+        share.step = status[u"placement"][u"step"].toInteger();
+        const QJsonArray groups = status[u"groups"].toArray();
+        for (std::size_t i = 0; i < kPartitions; ++i) {
+            const QJsonValue voters = groups.at(static_cast<qsizetype>(i))[u"voters"];
+            share.partitions[i] = share.step == 0 || voters.toArray().contains(share.node);
+        }
+        share.isWhole = share.partitions.all() && status[u"placement"][u"moving"].toInt() == 0;
+        if (share.step == 0)
+            break;
+    }
+    return share;
+}
+
+Exchange downloadShare(Session &session, const base::Endpoint &node, const Sink &sink)
+{
     client::Request wanted = request(Method::Post, "/v1/backup");
     bool hasBegun = false;
     wanted.sink = [&](const QByteArray &piece) {
@@ -41,14 +79,33 @@ Exchange downloadFrom(Session &session, const base::Endpoint &node, const Sink &
             hasBegun ? "; a node also ends a backup that is not read for 30 seconds"
                      : "; if the node could not write the backup, its log says why";
     }
-    if (isDone(exchange) && status)
-        warnIfCutOff(*status);
     return exchange;
 }
 
-/// Downloads a backup into \a sink, from a node that has all data and room for a copy of it. Waits
-/// while that node compacts its data file.
-Exchange download(Access access, const Sink &sink)
+/// Like downloadShare(), but fails unless the node has all keys, before and afterwards.
+Exchange downloadWhole(Session &session, const base::Endpoint &node, const Sink &sink)
+{
+    Share share = shareOf(session, node);
+    if (share.isWhole) {
+        Exchange exchange = downloadShare(session, node, sink);
+        if (!isDone(exchange))
+            return exchange;
+        if (const auto status = client::readCluster(share.answer))
+            warnIfCutOff(*status);
+        if (Share after = shareOf(session, node); isDone(after.answer))
+            share = std::move(after);
+        if (share.isWhole)
+            return isDone(share.answer) ? exchange : share.answer;
+    }
+    share.answer.failure.message = "each member of this cluster has only a part of the keys; name "
+                                   "a directory for their files: dynakv backup DIRECTORY/";
+    return share.answer;
+}
+
+/// Downloads a backup into \a sink, from a node that is up to date and has room for a copy of its
+/// data. Waits while that node compacts its data file.
+Exchange download(Access access, const Sink &sink,
+                  decltype(downloadWhole) *downloadFrom = downloadWhole)
 {
     QElapsedTimer waited;
     waited.start();
@@ -67,7 +124,7 @@ Exchange download(Access access, const Sink &sink)
             printNote(exchange.failure.message + "; asking another node");
             continue;
         }
-        const int patienceMs = code == "conflict" ? 600'000 : code == "catching_up" ? 15'000 : 0;
+        const int patienceMs = code == "conflict" ? kRetryMs : code == "catching_up" ? 15'000 : 0;
         if (waited.elapsed() >= patienceMs)
             return exchange;
         QThread::sleep(1);
@@ -95,39 +152,191 @@ ExitCode printBackup(Session &session)
     return ExitCode::Done;
 }
 
+/// Files that are being downloaded. Those that were not published are removed at the end, also if
+/// the program is interrupted.
+class Drafts
+{
+public:
+    Drafts()
+    {
+        QObject::connect(&m_signals, &console::StopSignals::stopRequested, &m_signals, [this] {
+            keepFirst(0);
+            console::StopSignals::passOnInterrupt();
+            std::_Exit(static_cast<int>(ExitCode::Interrupted));
+        });
+    }
+    ~Drafts() { keepFirst(0); }
+    Q_DISABLE_COPY_MOVE(Drafts)
+
+    /// Downloads a backup that publish() will call \a path. An error is one of the local disk.
+    base::Result<Exchange> add(const QString &path, const Access &access,
+                               decltype(downloadWhole) *downloadFrom)
+    {
+        auto file = m_files.open(draftOf(path), base::FileSystem::OpenMode::New);
+        if (!file)
+            return file.error();
+        Draft &draft = m_drafts.emplace_back(Draft{path, *std::move(file)});
+        std::optional<base::Error> error;
+        const Sink sink = [&](const QByteArray &piece) {
+            auto written = draft.file->writeAt(draft.bytes, piece);
+            draft.bytes += written.written;
+            error = std::move(written.error);
+            return !error;
+        };
+        Exchange exchange = download(access, sink, downloadFrom);
+        if (error)
+            return *error;
+        return exchange;
+    }
+    /// Removes all files except the first \a count.
+    void keepFirst(std::size_t count)
+    {
+        for (; m_drafts.size() > count; m_drafts.pop_back()) {
+            m_drafts.back().file.reset();
+            (void)m_files.remove(draftOf(m_drafts.back().path)).ok(); // A rest does no harm.
+        }
+    }
+    /// Gives the files their names, and returns their total size.
+    base::Result<qint64> publish()
+    {
+        qint64 bytes = 0;
+        for (Draft &draft : m_drafts) {
+            if (const auto done =
+                    base::publish(m_files, std::move(draft.file), draftOf(draft.path), draft.path);
+                !done)
+                return done.error();
+            bytes += draft.bytes;
+        }
+        return bytes;
+    }
+
+private:
+    struct Draft
+    {
+        QString path = {};
+        std::unique_ptr<base::File> file = {};
+        qint64 bytes = 0;
+    };
+    /// Another backup to the same file must not disturb this one.
+    static QString draftOf(const QString &path)
+    {
+        return path + QStringLiteral(".partial-%1").arg(QCoreApplication::applicationPid());
+    }
+
+    base::FileSystem &m_files = base::realFileSystem();
+    const console::StopSignals m_signals;
+    std::vector<Draft> m_drafts;
+};
+
 ExitCode saveBackup(Session &session, const QString &path)
 {
-    base::FileSystem &files = base::realFileSystem();
-    // Another backup to the same file must not disturb this one.
-    const QString partial =
-        path + QStringLiteral(".partial-%1").arg(QCoreApplication::applicationPid());
-    const console::StopSignals signals;
-    QObject::connect(&signals, &console::StopSignals::stopRequested, &signals, [&] {
-        (void)files.remove(partial).ok(); // An incomplete backup is useless.
-        console::StopSignals::passOnInterrupt();
-        std::_Exit(static_cast<int>(ExitCode::Interrupted));
-    });
-    auto file = files.open(partial, base::FileSystem::OpenMode::New);
-    if (!file)
-        return fail(file.error());
-    qint64 size = 0;
-    std::optional<base::Error> error;
-    const Exchange exchange = download(session.access(), [&](const QByteArray &piece) {
-        auto written = (*file)->writeAt(size, piece);
-        size += written.written;
-        error = std::move(written.error);
-        return !error;
-    });
-    if (!error && isDone(exchange)) {
-        if (const auto done = base::publish(files, std::move(*file), partial, path); !done)
-            error = done.error();
+    Drafts drafts;
+    const auto exchange = drafts.add(path, session.access(), downloadWhole);
+    if (exchange && !isDone(*exchange))
+        return fail(*exchange);
+    const auto size = exchange ? drafts.publish() : exchange.error();
+    return size ? print(summaryOf(*size, *exchange, path.toUtf8()) + '\n') : fail(size.error());
+}
+
+/// Downloads one file from each of the nodes of \a members that can give one, and returns their
+/// shares. Conflict if the layout is not the same for all files: a write could then be in none.
+base::Result<std::vector<Share>> downloadMembers(const Access &members, const QDir &directory,
+                                                 Drafts &drafts)
+{
+    const base::Error moved = {base::ErrorCode::Conflict, "partitions are moving between members"};
+    std::vector<Share> shares;
+    for (const base::Endpoint &node : members.nodes) {
+        Access access = members;
+        access.nodes = {node};
+        Session session(access);
+        Share share = shareOf(session, node);
+        const qint64 step = shares.empty() ? share.step : shares.front().step;
+        if (isDone(share.answer) && share.step == step) {
+            // The name comes from the network, so it must not be able to be a path.
+            const QString name =
+                QString::fromLatin1(share.node.toUtf8().toPercentEncoding() + ".db");
+            const auto exchange =
+                drafts.add(directory.absoluteFilePath(name), access, downloadShare);
+            if (!exchange)
+                return {base::ErrorCode::Io, exchange.error().message};
+            share = isDone(*exchange) ? shareOf(session, node) : Share{*exchange};
+        }
+        if (!isDone(share.answer))
+            printNote("warning: no file from " + node.toString() + ": " +
+                      share.answer.failure.message);
+        else if (share.step != step)
+            return moved;
+        else
+            shares.push_back(std::move(share));
+        drafts.keepFirst(shares.size());
     }
-    if (error || !isDone(exchange)) {
-        file->reset();
-        (void)files.remove(partial).ok(); // It is useless, but harmless too.
-        return error ? fail(*error) : fail(exchange);
+    return shares;
+}
+
+/// Publishes the files with \a shares, if they have all partitions.
+ExitCode finishDirectory(const std::vector<Share> &shares, std::size_t members, Drafts &drafts,
+                         const QByteArray &path)
+{
+    std::bitset<kPartitions> once;
+    std::bitset<kPartitions> twice;
+    for (const Share &share : shares) {
+        twice |= once & share.partitions;
+        once |= share.partitions;
     }
-    return print(summaryOf(size, exchange, path.toUtf8()) + '\n');
+    if (!once.all())
+        return fail(ExitCode::Refused, "no backup was written: no member gave " +
+                                           QByteArray::number((~once).count()) +
+                                           " of 256 partitions; see `dynakv status`");
+    if (!twice.all() && members > 1)
+        printNote("warning: the files have only one copy of " +
+                  QByteArray::number((~twice).count()) +
+                  " of 256 partitions, so they may lack recent writes");
+    const auto size = drafts.publish();
+    if (!size)
+        return fail(size.error());
+    return print("wrote " + sizeText(*size) + " from " + QByteArray::number(shares.size()) +
+                 " of " + countText(static_cast<qint64>(members), "member") + " to " + path +
+                 "; `dynakvd export` and `dynakv import` fill a new cluster with it\n");
+}
+
+ExitCode saveDirectory(Session &session, const QString &path)
+{
+    // Files of an older backup would bring deleted keys back.
+    const QDir directory(path);
+    if (directory.exists() && !directory.isEmpty(QDir::Files))
+        return fail(ExitCode::CannotCreate, path.toUtf8() + " is not empty; name a new directory");
+    if (const auto made = base::realFileSystem().makeDirectory(directory.absolutePath()); !made)
+        return fail(made.error());
+    QElapsedTimer waited;
+    waited.start();
+    for (unsigned long pauseS = 1;; pauseS = std::min(2 * pauseS, 16UL)) {
+        const Exchange found = session.askCluster();
+        const auto status = client::readCluster(found);
+        if (!isDone(found) || !status)
+            return isDone(found) ? failToRead(found, status.error()) : fail(found);
+        Access members = session.access();
+        members.nodes = client::addressesOf(*status, found.node);
+        members.cluster = status->clusterId;
+        Drafts drafts;
+        const auto shares = downloadMembers(members, directory, drafts);
+        if (shares)
+            return finishDirectory(*shares, members.nodes.size(), drafts, path.toUtf8());
+        if (shares.error().code != base::ErrorCode::Conflict)
+            return fail(shares.error());
+        if (waited.elapsed() >= kRetryMs)
+            return fail(ExitCode::Refused, shares.error().message + "; try again later");
+        printNote(shares.error().message + "; starting again");
+        QThread::sleep(pauseS);
+    }
+}
+
+/// Like console::parseOutput(), but accepts directories too. Their path ends with a slash.
+base::Result<QString> parsePlace(const QByteArray &text)
+{
+    const QString path = QString::fromUtf8(text);
+    if (text.endsWith('/'))
+        return path;
+    return text != "-" && QFileInfo(path).isDir() ? path + u'/' : console::parseOutput(text);
 }
 
 } // namespace
@@ -138,19 +347,25 @@ Command backupCommand()
     return {
         .name = "backup",
         .topic = Topic::Operation,
-        .summary = "save all data of one moment to a file, to restore a lost cluster",
-        .details = "To restore: `dynakvd restore FILE --data-dir DIR` on a machine without a node, "
-                   "then start a\n"
-                   "node there. To copy keys into a cluster that runs, use `export` and `import`.",
-        .options = {{.name = "file",
-                     .form = Option::Word,
-                     .store = into(*file, console::parseOutput),
-                     .isRequired = true,
-                     .help =
-                         "the file to write, and to replace if it exists; - is standard output"}},
-        .examples = {{"backup monday.db", "back up the cluster"}},
+        .summary = "save all data to a file or a directory, to restore a lost cluster",
+        .details = "A FILE needs a member that has all keys, as with up to three members. To "
+                   "restore it, run\n"
+                   "`dynakvd restore FILE --data-dir DIR`, and start a node there.\n"
+                   "A DIRECTORY/ gets one file from each member. To restore it, run `dynakvd "
+                   "export DIRECTORY`,\n"
+                   "and `dynakv import` the result into a new cluster.",
+        .options =
+            {{.name = "file",
+              .form = Option::Word,
+              .store = into(*file, parsePlace),
+              .isRequired = true,
+              .help = "the file to write or replace, or a new DIRECTORY/; - is standard output"}},
+        .examples = {{"backup monday.db", "back up a cluster of up to three members"},
+                     {"backup monday/", "back up a cluster of any size"}},
         .synonyms = {"snapshot"},
         .run = [file](Session &session) {
+            if (file->endsWith(u'/'))
+                return saveDirectory(session, *file);
             return file->isEmpty() ? printBackup(session) : saveBackup(session, *file);
         }};
 }

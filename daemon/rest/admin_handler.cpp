@@ -12,6 +12,8 @@
 #include <QJsonObject>
 #include <QRandomGenerator>
 
+#include <algorithm>
+
 namespace dynakv::rest {
 namespace {
 
@@ -52,13 +54,19 @@ HttpReply begunReply(const base::Result<quint64> &begun, const ApiContext &conte
     return acceptedReply(job ? toJson(*job) : QJsonObject(), context);
 }
 
-/// Returns the current time in UTC as a file name.
+/// Returns the current time in UTC as a file name. It says so if this node has only some keys.
 QByteArray nameOfNow(const ApiContext &context)
 {
+    const auto view = context.coordinator.clusterView();
+    const bool isWhole =
+        std::ranges::all_of(view->placement.groups, [&view](const core::Group &group) {
+            return group.isVoter(view->self);
+        });
     return QDateTime::fromMSecsSinceEpoch(context.wallMs())
-        .toUTC()
-        .toString(QStringLiteral("yyyyMMdd-HHmmss"))
-        .toLatin1();
+               .toUTC()
+               .toString(QStringLiteral("yyyyMMdd-HHmmss"))
+               .toLatin1() +
+           (isWhole ? QByteArray() : "-part-" + core::toHex16(view->self));
 }
 
 /// Returns the backup name at the end of the path, or nothing for a temporary backup. Names need no

@@ -34,12 +34,13 @@ public:
     base::Result<void> load(store::Table &table, int threads);
 
     [[nodiscard]] const BaseIndex &index() const { return m_index; }
+    /// Returns the position of the first frame of \a partition.
+    [[nodiscard]] FrameChain chainOf(std::size_t partition) const;
 
 private:
     base::Result<void> loadGroup(FileWindow &window, store::Table &table, int group) const;
     base::Result<void> loadPartition(FileWindow &window, std::size_t partition,
                                      const EntrySink &sink) const;
-    [[nodiscard]] FrameChain chainOf(std::size_t partition) const;
     [[nodiscard]] FrameChain chainAfterPartition(std::size_t partition) const;
 
     base::FileSystem &m_files;

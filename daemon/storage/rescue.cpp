@@ -112,18 +112,19 @@ base::Result<FileReport> recoverInto(base::FileSystem &files, const QString &fro
 }
 
 base::Result<Restored> restoreInto(base::FileSystem &files, const QString &backup,
-                                   const QString &directory, const FileIdentity &identity)
+                                   const QString &directory, const FileIdentity &identity,
+                                   const CheckMetas &check)
 {
     Content content;
     const auto report = walkFile(files, backup, OnDamage::Stop, content.sink());
     if (!report)
         return report.error();
-    // The end of a file can be missing without a trace, but a whole backup ends with a seal.
-    const bool isCutShort = report->superblock.isBackup && !report->isSealed;
-    if (!report->isIntact() || report->tornBytes != 0 || isCutShort)
+    if (!report->isIntact() || report->tornBytes != 0 || report->isCutBackup())
         return {base::ErrorCode::Corrupt,
                 backup.toUtf8() +
                     " is damaged or cut short: `dynakvd verify` shows where; use another backup"};
+    if (const auto checked = check ? check(content.metas) : base::Result<void>(); !checked)
+        return checked.error();
     if (const auto made = files.makeDirectory(directory); !made)
         return made.error();
     const DataPaths paths(directory);
