@@ -17,6 +17,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The cluster reports {{ $labels.code }}. `dynakv status` names the node."}
+      - alert: DynaKVNoRoomForLoss
+        expr: min by (job) (dynakv_placement_survives_loss) == 0
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "If a machine is lost, the others have no room for its data. Add a machine."}
       - alert: DynaKVDiskErrors
         expr: increase(dynakv_storage_sync_failures_total[5m]) > 0
         labels: {severity: critical}

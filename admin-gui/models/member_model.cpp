@@ -45,7 +45,7 @@ bool isSortedBefore(const MemberStatus &a, const MemberStatus &b)
 
 bool isFigure(MemberModel::Column column)
 {
-    return column >= MemberModel::KeysColumn && column <= MemberModel::BehindColumn;
+    return column >= MemberModel::PartitionsColumn && column <= MemberModel::BehindColumn;
 }
 
 } // namespace
@@ -118,9 +118,14 @@ QString MemberModel::text(const MemberStatus &member, Column column) const
 {
     switch (column) {
     case StateColumn:
-        return displayState(member.state);
+        return displayState(member.isGivingAway && member.state == "alive" ? "leaving"
+                                                                           : member.state);
     case AddressColumn:
         return displayKey(member.address);
+    case ZoneColumn:
+        return member.zone.isEmpty() ? unknown() : displayKey(member.zone);
+    case PartitionsColumn:
+        return displayCount(member.partitions);
     case KeysColumn:
         return member.keys ? displayCount(*member.keys) : unknown();
     case DataColumn:
@@ -190,10 +195,11 @@ QVariant MemberModel::headerData(int section, Qt::Orientation orientation, int r
     if (role != Qt::DisplayRole)
         return {};
     static constexpr const char *kTitles[] = {
-        QT_TR_NOOP("State"),      QT_TR_NOOP("Address"),  QT_TR_NOOP("Keys"),
-        QT_TR_NOOP("Data"),       QT_TR_NOOP("Memory"),   QT_TR_NOOP("Disk"),
-        QT_TR_NOOP("To be sent"), QT_TR_NOOP("Compared"), QT_TR_NOOP("Round trip"),
-        QT_TR_NOOP("Since"),      QT_TR_NOOP("Version")};
+        QT_TR_NOOP("State"),      QT_TR_NOOP("Address"),    QT_TR_NOOP("Zone"),
+        QT_TR_NOOP("Partitions"), QT_TR_NOOP("Keys"),       QT_TR_NOOP("Data"),
+        QT_TR_NOOP("Memory"),     QT_TR_NOOP("Disk"),       QT_TR_NOOP("To be sent"),
+        QT_TR_NOOP("Compared"),   QT_TR_NOOP("Round trip"), QT_TR_NOOP("Since"),
+        QT_TR_NOOP("Version")};
     return tr(kTitles[section]);
 }
 

@@ -18,6 +18,8 @@ public:
     enum Column {
         StateColumn,
         AddressColumn,
+        ZoneColumn,
+        PartitionsColumn,
         KeysColumn,
         DataColumn,
         MemoryColumn,

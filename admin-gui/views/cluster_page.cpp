@@ -133,6 +133,11 @@ void ClusterPage::refresh()
         return m_model.clear();
     m_model.setMembers(m_session.status().members, m_session.nodeInUse().toString(),
                        m_session.status().timeMs);
+    m_table->setColumnHidden(MemberModel::PartitionsColumn,
+                             !m_session.status().placement.hasLayout());
+    m_table->setColumnHidden(MemberModel::ZoneColumn,
+                             std::ranges::all_of(m_model.members(), &QByteArray::isEmpty,
+                                                 &base::api::MemberStatus::zone));
     showProblems();
     showSafety();
     showNode();
@@ -148,7 +153,7 @@ void ClusterPage::showProblems()
     m_attention->setVisible(!problems.empty());
 }
 
-/// Says in words whether all keys are on all nodes, and what is missing.
+/// Says in words on how many nodes the keys are, what is missing, and how much fits.
 void ClusterPage::showSafety()
 {
     const base::api::ClusterStatus &status = m_session.status();
@@ -162,6 +167,9 @@ void ClusterPage::showSafety()
         details.append(tr("Compared %1 ago.").arg(displayDuration(*safety.comparedAgoMs / 1000)));
     for (const QByteArray &reason : safety.reasons)
         details.append(displayKey(reason));
+    for (const QByteArray &text : {movesText(status), layoutText(status), roomText(status)})
+        if (!text.isEmpty())
+            details.append(displayKey(text));
     QStringList unaware;
     for (const auto &member : status.members)
         if (member.holdsPurgeBack)

@@ -15,7 +15,7 @@ class RowTable;
 class Session;
 class TextLabel;
 
-/// Shows whether all nodes have all keys, and the members as the node in use sees them.
+/// Shows whether all keys have all their copies, and the members as the node in use sees them.
 class ClusterPage final : public QScrollArea
 {
     Q_OBJECT

@@ -263,7 +263,7 @@ void KeyActions::remove(const Ranges &ranges)
                             std::ranges::any_of(ranges, &KeyRange::isFolder)
                                 ? tr("Keys added to a folder since it was counted are deleted too. "
                                      "This cannot be undone.")
-                                : tr("This happens on every node and cannot be undone."),
+                                : tr("This happens in the whole cluster and cannot be undone."),
                             {{tr("Delete"), Question::Kind::Destructive}}};
     confirm(m_page, question, [=, this] { change(tr("Delete"), source, step); });
 }

@@ -64,7 +64,7 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
         bool isFinal = false;
     };
     const Operation operations[] = {
-        {"backup", tr("Back up"), tr("Copies all data into the folder backups on this node.")},
+        {"backup", tr("Back up"), tr("Copies the data of this node into its folder backups.")},
         {"compact", tr("Compact"), tr("Rewrites its data file without deleted data.")},
         {"repair", tr("Repair"), tr("Starts to compare its keys with all other nodes.")},
         {"leave", tr("Leave"), tr("The node hands over its data and leaves for ever."), true},
@@ -160,17 +160,20 @@ void NodePanel::run(const QString &title, const QByteArray &operation,
     client::RestClient *node =
         m_session.clientFor(isDirect ? *address : m_session.nodeInUse()).release();
     node->setParent(this);
-    node->setSilenceTimeoutMs(70'000); // A node tries for a minute to hand over its data.
+    node->setSilenceTimeoutMs(130'000); // A node that leaves can need two minutes to answer.
     const QString what = tr("%1 (%2): ").arg(title, displayKey(member.address));
     setRole(m_result, "muted")->setText(what + tr("running…"));
     const QByteArray target = "/v1/admin/" + operation + "?node=" + member.id.toPercentEncoding();
     runToEnd(*node, {client::Method::Post, target}, this, [=, this](const client::Exchange &end) {
         const QString state = operation == "repair" ? tr("started") : tr("done");
         const QString why = displaySentence(end.failure.message);
-        if (!m_result->text().isEmpty()) // Otherwise the window has left that cluster.
-            setRole(m_result, why.isEmpty() ? "muted" : "bad")
-                ->setText(what + (why.isEmpty() ? state : why));
         node->deleteLater();
+        if (m_result->text().isEmpty()) // The window has left that cluster.
+            return;
+        if (end.failure.problem.code == "still_moving")
+            return run(title, operation, member);
+        setRole(m_result, why.isEmpty() ? "muted" : "bad")
+            ->setText(what + (why.isEmpty() ? state : why));
     });
 }
 

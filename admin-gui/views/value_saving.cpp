@@ -349,11 +349,11 @@ void ValuePanel::askToDelete()
         return;
     const QString unsaved =
         isModified() ? QLatin1Char(' ') + tr("Your unsaved text goes with it.") : QString();
-    const Question question{Tone::Bad,
-                            tr("Delete this key?"),
-                            tr("“%1” is deleted on every node.").arg(displayKey(m_document.key())) +
-                                unsaved,
-                            {{tr("Delete key"), Question::Kind::Destructive}, {tr("Cancel")}}};
+    const Question question{
+        Tone::Bad,
+        tr("Delete this key?"),
+        tr("“%1” is deleted in the whole cluster.").arg(displayKey(m_document.key())) + unsaved,
+        {{tr("Delete key"), Question::Kind::Destructive}, {tr("Cancel")}}};
     m_isAsking = true;
     askAboutKey(question, [this](int choice) {
         m_isAsking = false;

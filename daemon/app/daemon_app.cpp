@@ -198,6 +198,7 @@ std::optional<StartFailure> DaemonApp::startNode()
     config.node.join = std::move(plan.targets);
     config.node.listedAs = plan.listedAs;
     config.node.clusterSize = m_options.clusterSize;
+    config.node.zone = m_options.zone;
     config.node.durability = m_options.durability;
     config.node.writeConcern = m_options.writeConcern;
     config.node.readConcern = m_options.readConcern;

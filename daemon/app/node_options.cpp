@@ -89,6 +89,16 @@ Result<QByteArray> parseAllowedOrigin(const QByteArray &text)
                                                      : origin;
 }
 
+Result<QByteArray> parseZone(const QByteArray &text)
+{
+    const auto isPrintable = [](char c) { return c >= ' ' && c <= '~'; };
+    if (text.size() <= base::limits::kZoneBytesMax && std::ranges::all_of(text, isPrintable))
+        return text;
+    return {ErrorCode::Invalid, "'" + text + "' is not a zone; use at most " +
+                                    QByteArray::number(base::limits::kZoneBytesMax) +
+                                    " printable ASCII characters"};
+}
+
 /// Returns a parser for numbers from \a least to \a most. \a what completes "is not a ...".
 auto number(int least, int most, const char *what = "number")
 {
@@ -190,6 +200,7 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
         {"join", Option::Words, into(options.join, parseJoin)},
         {"cluster-size", Option::Value,
          into(options.clusterSize, number(1, kMembersMax, "number of nodes"))},
+        {"zone", Option::Value, into(options.zone, parseZone)},
         {"data-dir", Option::Value, into(options.dataDir, asPath)},
         {"cluster-port", Option::Value, into(options.clusterPort, number(1, 65535, "port"))},
         {"cluster-secret-file", Option::Value, into(options.clusterSecretFile, asPath)},

@@ -60,6 +60,7 @@ struct Options
     base::Endpoint listen = {}; ///< A canonical IP address or a host name.
     std::vector<base::JoinTarget> join = {};
     int clusterSize = 0; ///< How many nodes found a new cluster. 0: one for each join address.
+    QByteArray zone = {};
     QString dataDir = {};
     quint16 clusterPort = 0;
     QString clusterSecretFile = {};

@@ -51,11 +51,12 @@ OPTIONS OF A NODE
   --advertise HOST[:PORT]   API address for other nodes and clients (default: detected)
   --cluster-size N          how many new nodes start a cluster. Needed only if one JOIN name has the
                             IP addresses of several nodes
+  --zone NAME               the rack or room of this machine. Copies of a key go to different zones
   --durability MODE         when to acknowledge a write: sync (default; it is on disk), interval
                             (written, on disk within a second), os (written), memory (no file)
   --write-replicas N        how many nodes must store a write before it is acknowledged: reachable
-                            (default; all members that are up and not slow), quorum, all or a
-                            number. A request can override it with ?w=
+                            (default; all that have the key and are up and not slow), quorum, all or
+                            a number. A request can override it with ?w=
   --read-replicas N         how many nodes to ask when a key is read: quorum, all or a number
                             (default: 1). A request can override it with ?r=
   --max-memory SIZE         memory for the data: 512M, 4G or a share of the machine's or container's

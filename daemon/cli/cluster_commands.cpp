@@ -5,6 +5,7 @@
 #include "daemon/cli/key_options.h"
 #include "daemon/cli/output.h"
 #include "shared/base/api/key_text.h"
+#include "shared/base/limits.h"
 #include "shared/client/answer_reader.h"
 #include "shared/console/address.h"
 
@@ -58,6 +59,35 @@ ExitCode runReplicas(Session &session, const QByteArray &key, bool isJson)
     return print(table(rows) + (answer[QLatin1String("equal")].toBool()
                                     ? "All nodes that answered hold the same.\n"
                                     : "The nodes differ; they repair this by themselves.\n"));
+}
+
+base::Result<int> parseCopies(const QByteArray &text)
+{
+    const int copies = text == "all" ? base::limits::kMembersMax : text.toInt();
+    if (copies < 2 || copies > base::limits::kMembersMax)
+        return {base::ErrorCode::Invalid, "'" + text + "' is not a number from 2 to 1024, or all"};
+    return copies;
+}
+
+/// Sets the number of copies, or shows it if \a copies is 0.
+ExitCode runCopies(Session &session, int copies)
+{
+    const auto keeps = [](qint64 count) -> QByteArray {
+        return "The cluster keeps each key on " +
+               (count == base::limits::kMembersMax ? "all nodes" : countText(count, "node"));
+    };
+    const Exchange exchange =
+        copies == 0 ? session.askCluster()
+                    : session.ask(request(Method::Post,
+                                          "/v1/admin/copies?count=" + QByteArray::number(copies)));
+    if (!isDone(exchange))
+        return fail(exchange);
+    if (copies != 0)
+        return print(keeps(copies) + " from now on. `dynakv status` shows the progress.\n");
+    const auto status = client::readCluster(exchange);
+    if (!status)
+        return failToRead(exchange, status.error());
+    return print(keeps(status->placement.copies) + ".\n");
 }
 
 /// What `dynakv health` was asked for.
@@ -142,14 +172,33 @@ Command replicasCommand()
     const auto options = std::make_shared<Options>();
     return {.name = "replicas",
             .topic = Topic::Cluster,
-            .summary = "show what each node holds for a key",
+            .summary = "show the copies of a key on its nodes",
             .options = {keyOption(options->key),
                         toggle("json", options->isJson, "print the answer of the node")},
             .examples = {{"replicas user/1", "compare the copies of a key"}},
-            .synonyms = {"copies", "where", "compare"},
+            .synonyms = {"where", "compare"},
             .run = [options](Session &session) {
                 return runReplicas(session, options->key, options->isJson);
             }};
+}
+
+Command copiesCommand()
+{
+    const auto copies = std::make_shared<int>(0);
+    return {.name = "copies",
+            .topic = Topic::Operation,
+            .summary = "show or change how many nodes keep each key",
+            .details =
+                "The default is 3. In a cluster with fewer nodes, every node has every key. With\n"
+                "2 copies, conditional writes and w=quorum need both of them.",
+            .options = {{.name = "number",
+                         .form = Option::Word,
+                         .store = into(*copies, parseCopies),
+                         .help = "2 to 1024, or `all`"}},
+            .examples = {{"copies", "show the number"},
+                         {"copies 5", "keep a majority of each key while two nodes are down"}},
+            .synonyms = {"replication", "redundancy"},
+            .run = [copies](Session &session) { return runCopies(session, *copies); }};
 }
 
 Command healthCommand()

@@ -47,6 +47,28 @@ QByteArray copiesText(const ClusterStatus &status)
                                   : "");
 }
 
+/// Returns a line of the overview, or nothing if \a text is empty.
+QByteArray lineOf(const QByteArray &title, const QByteArray &text)
+{
+    return text.isEmpty() ? text : QByteArray(title.leftJustified(9) + oneLine(text) + '\n');
+}
+
+QByteArray layoutLines(const ClusterStatus &status)
+{
+    if (!status.placement.hasLayout())
+        return {};
+    std::vector<Row> rows{{"         NODE", "PARTITIONS", "ZONE"}};
+    for (const MemberStatus &member : status.members) {
+        if (isMember(member)) {
+            rows.push_back(
+                {"         " + safe(member.address),
+                 QByteArray::number(member.partitions) + (member.isGivingAway ? " (leaving)" : ""),
+                 member.zone.isEmpty() ? "-" : safe(member.zone)});
+        }
+    }
+    return lineOf("layout", layoutText(status)) + table(rows);
+}
+
 } // namespace
 
 QByteArray memberTable(const ClusterStatus &status)
@@ -69,11 +91,15 @@ QByteArray overview(const ClusterStatus &status)
         if (member.isSelf && member.keys && member.bytes)
             data = countText(*member.keys, "key") + ", " + sizeText(*member.bytes);
     }
+    if (const auto &placement = status.placement; placement.hasLayout())
+        data = "about " + countText(placement.keys, "key") + ", " + sizeText(placement.bytes);
     const std::vector<MemberProblem> problems = problemsOf(status);
     QByteArray text = "cluster  " +
                       (status.clusterId.isEmpty() ? "none yet" : safe(status.clusterId)) +
                       "\nnodes    " + QByteArray::number(up) + " of " + QByteArray::number(all) +
-                      " up\ndata     " + data + "\ncopies   " + copiesText(status) + "\nhealth   " +
+                      " up\ndata     " + data + "\ncopies   " + copiesText(status) + '\n' +
+                      lineOf("room", roomText(status)) + layoutLines(status) +
+                      lineOf("moves", movesText(status)) + "health   " +
                       (problems.empty() ? "good" : "needs attention") + '\n';
     for (const MemberProblem &problem : problems)
         text += "  - " + safe(problem.detail) + '\n';

@@ -60,6 +60,7 @@ Command backupCommand();   // backup_command.cpp
 Command repairCommand();   // node_commands.cpp
 Command compactCommand();  // node_commands.cpp
 Command logLevelCommand(); // node_commands.cpp
+Command copiesCommand();   // cluster_commands.cpp
 Command leaveCommand();    // node_commands.cpp
 Command forgetCommand();   // node_commands.cpp
 

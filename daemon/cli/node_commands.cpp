@@ -20,8 +20,9 @@ namespace {
 
 using base::Endpoint;
 
-/// A node hands over its data for up to a minute before it leaves.
-constexpr int kLeavePatienceMs = 90'000;
+/// A node moves its partitions for up to 50 s before it answers. Its last hand-over can then take a
+/// minute more.
+constexpr int kLeavePatienceMs = 130'000;
 constexpr int kOperationPatienceMs = 10'000;
 
 struct NodeOptions
@@ -94,8 +95,21 @@ ExitCode runLeave(Session &session, const NodeOptions &options)
                 "for a while, stop dynakvd instead.",
             "--yes"))
         return ExitCode::Usage;
-    return operate(session, options.node, "/v1/admin/leave", kLeavePatienceMs,
-                   [](const QJsonObject &answer) { return "left: " + textIn(answer, "detail"); });
+    const QByteArray node = options.node.toString();
+    for (bool isRepeated = false;; isRepeated = true) {
+        const Exchange exchange =
+            askToOperate(session, options.node, "/v1/admin/leave", kLeavePatienceMs);
+        const QByteArray &code = exchange.failure.problem.code;
+        if (isDone(exchange))
+            return print(node + " left: " + safe(textIn(objectIn(exchange), "detail")) + '\n');
+        if (isRepeated && code == "left") // It has finished between two requests.
+            return print(node + " left. Stop it now\n");
+        if (code != "still_moving")
+            return fail(exchange);
+        printNote("the partitions of " + node +
+                  " are still moving; `dynakv status` shows the "
+                  "progress. The node also leaves if you end this command, unless you restart it");
+    }
 }
 
 /// Returns the addresses of the members that \a name leads to. It is a host, with or without a
@@ -233,9 +247,10 @@ Command leaveCommand()
     return {.name = "leave",
             .topic = Topic::Operation,
             .summary = "take a running node out of the cluster for ever",
-            .details = "The node first makes sure that the other nodes have all of its data. Stop "
-                       "it afterwards;\n"
-                       "`dynakvd set-aside` frees its data directory for a new node.",
+            .details =
+                "Waits until the other nodes have all of its data, which can take long. Stop "
+                "it afterwards;\n"
+                "`dynakvd set-aside` frees its data directory for a new node.",
             .options = {nodeOption(options->node, true), yesOption(options->isConfirmed)},
             .examples = {{"leave 127.0.0.1:6662", "remove a node that runs"}},
             .synonyms = {"decommission", "drain", "remove-node"},

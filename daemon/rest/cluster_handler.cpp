@@ -45,7 +45,62 @@ base::api::MemberStatus toStatus(const core::MemberView &member)
             member.partitionsEqual,
             member.comparedMs == 0 ? std::nullopt : std::optional(member.comparedMs),
             member.holdsPurgeBack,
-            std::move(problems)};
+            std::move(problems),
+            member.places,
+            member.zone,
+            member.isGivingAway,
+            member.holdsMovesBack};
+}
+
+base::api::PlacementStatus toStatus(const core::PlacementView &view)
+{
+    base::api::PlacementStatus status{view.copies, static_cast<qint64>(view.step), view.moving,
+                                      view.full, view.copiesUp};
+    if (const auto &room = view.room)
+        status.room = {room->usedBytes, room->maxBytes, room->survivesLoss};
+    return status;
+}
+
+/// Estimates the keys and bytes of all partitions from those of the members that told theirs. The
+/// result is too high during a move, because members have partitions that do not count for them.
+void estimateTotals(base::api::ClusterStatus &status)
+{
+    double keys = 0;
+    double bytes = 0;
+    double partitions = 0;
+    for (const base::api::MemberStatus &member : status.members) {
+        const bool counts = status.placement.hasLayout() ? member.partitions > 0 : member.isSelf;
+        if (!counts || !member.keys || !member.bytes)
+            continue;
+        keys += static_cast<double>(*member.keys);
+        bytes += static_cast<double>(*member.bytes);
+        partitions += static_cast<double>(member.partitions);
+    }
+    const double scale = partitions > 0 ? core::kPartitionCount / partitions : 1;
+    // The numbers come from other nodes, so they need a limit.
+    const auto scaled = [scale](double sum) {
+        return qRound64(std::clamp(sum * scale, 0.0, 1e18));
+    };
+    status.placement.keys = scaled(keys);
+    status.placement.bytes = scaled(bytes);
+}
+
+QJsonArray groupsOf(const core::Groups &groups)
+{
+    const auto idOf = [](core::NodeId id) { return QString::fromLatin1(core::toHex16(id)); };
+    QJsonArray list;
+    for (const core::Group &group : groups) {
+        QJsonArray voters;
+        for (const core::NodeId id : group.voters)
+            voters.append(idOf(id));
+        QJsonObject each{{QStringLiteral("voters"), voters}};
+        if (group.incoming != 0)
+            each.insert(QStringLiteral("incoming"), idOf(group.incoming));
+        if (group.outgoing != 0)
+            each.insert(QStringLiteral("outgoing"), idOf(group.outgoing));
+        list.append(each);
+    }
+    return list;
 }
 
 base::api::ClusterStatus toStatus(const core::ClusterView &view)
@@ -62,6 +117,7 @@ base::api::ClusterStatus toStatus(const core::ClusterView &view)
         status.purgedUpToMs = view.purgedUpToMs;
     for (const core::MemberView &member : view.members)
         status.members.push_back(toStatus(member));
+    status.placement = toStatus(view.placement);
     return status;
 }
 
@@ -77,7 +133,7 @@ QJsonArray listOf(const List &texts)
 /// Returns the request \a wanted for the node thread. \a describe converts the outcome to JSON if
 /// the request succeeded.
 template <typename Describe>
-Answer operate(OperatorRequest wanted, Describe describe)
+Pending<OperatorRequest> operate(OperatorRequest wanted, Describe describe)
 {
     const auto toReply = [describe](const OperatorOutcome &outcome) {
         switch (outcome.status) {
@@ -108,9 +164,13 @@ Answer getMembership(const HttpRequest &, const Query &, const ApiContext &conte
     return jsonReply(QJsonDocument(listOf(addresses)).toJson(QJsonDocument::Compact));
 }
 
-Answer getCluster(const HttpRequest &, const Query &, const ApiContext &context)
+Answer getCluster(const HttpRequest &, const Query &query, const ApiContext &context)
 {
-    base::api::ClusterStatus status = toStatus(*context.coordinator.clusterView());
+    const auto wantsGroups = query.flag("placement");
+    if (!wantsGroups)
+        return problemReply(400, "bad_parameter", wantsGroups.error().message);
+    const auto view = context.coordinator.clusterView();
+    base::api::ClusterStatus status = toStatus(*view);
     status.timeMs = context.wallMs();
     // The view is up to a second old. A client that has just written a key expects it here.
     const auto self = std::ranges::find(status.members, true, &base::api::MemberStatus::isSelf);
@@ -118,7 +178,25 @@ Answer getCluster(const HttpRequest &, const Query &, const ApiContext &context)
         self->keys = context.table.liveCount();
         self->bytes = context.table.byteCount();
     }
-    return jsonReply(toJson(status));
+    estimateTotals(status);
+    QJsonObject object = toJson(status);
+    if (*wantsGroups)
+        object.insert(QStringLiteral("groups"), groupsOf(view->placement.groups));
+    return jsonReply(object);
+}
+
+Answer postCopies(const HttpRequest &, const Query &query, const ApiContext &)
+{
+    const auto count = query.number("count", 0, core::kCopiesMin, base::limits::kMembersMax);
+    if (!count || *count == 0)
+        return problemReply(400, "bad_parameter",
+                            "Name the number of copies: ?count= and 2 to 1024.");
+    const int copies = static_cast<int>(*count);
+    return operate({.kind = OperatorRequest::Kind::Copies, .copies = copies},
+                   [copies](const OperatorOutcome &outcome) {
+                       return QJsonObject{{QStringLiteral("copies"), copies},
+                                          {QStringLiteral("members"), outcome.members}};
+                   });
 }
 
 Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)
@@ -163,11 +241,25 @@ Answer postLeave(const HttpRequest &, const Query &query, const ApiContext &cont
                             "it.");
     }
     const core::NodeId self = context.coordinator.clusterView()->self;
-    return operate({OperatorRequest::Kind::Leave, 0}, [self](const OperatorOutcome &outcome) {
+    auto leave = operate({OperatorRequest::Kind::Leave, 0}, [self](const OperatorOutcome &outcome) {
         return QJsonObject{{QStringLiteral("left"), QString::fromLatin1(core::toHex16(self))},
                            {QStringLiteral("handed_to"), outcome.members},
                            {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
     });
+    const auto toReply = [others = leave.toReply,
+                          &node = context.coordinator](const OperatorOutcome &outcome) {
+        const auto view = node.clusterView();
+        const auto goesOn = [](const core::MemberView &each) {
+            return each.isSelf && each.isGivingAway;
+        };
+        // A node that gives up is not ready until it has stopped giving its partitions away.
+        const bool isMoving = outcome.status == OperatorOutcome::Status::NotInTime &&
+                              view->readiness == core::Readiness::Ready &&
+                              std::ranges::any_of(view->members, goesOn);
+        return isMoving ? unavailableReply("still_moving", outcome.detail) : others(outcome);
+    };
+    leave.toReply = toReply;
+    return leave;
 }
 
 Answer postRepair(const HttpRequest &, const Query &, const ApiContext &)

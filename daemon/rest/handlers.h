@@ -27,6 +27,7 @@ Handler getWatch;   ///< The changes of this node as server-sent events.
 // The cluster.
 Handler getMembership; ///< The API addresses of the alive and suspect members, sorted bytewise.
 Handler getCluster;    ///< Every known member as this node sees it.
+Handler postCopies;    ///< Sets how many members have each key.
 Handler postForget;    ///< 404 for an unknown node, 409 for one that is not down.
 Handler postLeave;     ///< Answers when other nodes hold all data of this node.
 Handler postRepair;    ///< Compares with every connected member now.

@@ -151,7 +151,8 @@ void addProcessFamilies(MetricsText &text, const ApiContext &context)
 void addTable(MetricsText &text, const ApiContext &context)
 {
     const store::TableStats stats = context.table.stats();
-    text.gauge("store_keys", "Keys with a value, expired ones that are still held included.",
+    text.gauge("store_keys",
+               "Keys with a value on this node, including expired ones that it still holds.",
                stats.records - stats.tombstones);
     text.gauge("store_tombstones", "Deleted keys that are still remembered.", stats.tombstones);
     text.counter("store_purged_total", "Deleted keys and expired values that were purged.",
@@ -291,12 +292,34 @@ void addMembers(MetricsText &text, const core::ClusterView &view)
               "Keys written through this node while a member was away, to be sent to it.",
               [](const MemberView &member) { return std::optional(member.hintsPending); });
     perMember(text, view, "sync_partitions_equal",
-              "Partitions of 256 that were equal when they were last compared with a member.",
+              "256 minus the partitions that differed at the last comparison with a member.",
               &MemberView::partitionsEqual);
     perMember(text, view, "sync_last_timestamp_seconds", "When that was, Unix time.",
               [](const MemberView &member) {
                   return member.comparedMs == 0 ? std::nullopt : secondsOf(member.comparedMs);
               });
+}
+
+void addPlacement(MetricsText &text, const core::ClusterView &view)
+{
+    const core::PlacementView &placement = view.placement;
+    const auto self = std::ranges::find(view.members, true, &core::MemberView::isSelf);
+    text.gauge("placement_copies", "Wanted copies of each key. A member has at most one.",
+               placement.copies);
+    text.gauge("placement_copies_up", "Fewest copies of any key that this node reaches.",
+               placement.copiesUp);
+    text.gauge("placement_partitions", "Partitions of 256 that this node has.",
+               self == view.members.end() ? 0 : self->places);
+    text.gauge("placement_moving", "Partitions that are moving between members.", placement.moving);
+    if (!placement.room)
+        return;
+    text.gauge("placement_room_used_bytes", "Memory that one copy of all data takes.",
+               placement.room->usedBytes);
+    text.gauge("placement_room_max_bytes", "What it may take before a member is full.",
+               placement.room->maxBytes);
+    text.gauge("placement_survives_loss",
+               "1 if the other members could take over the data of the largest one.",
+               placement.room->survivesLoss ? 1 : 0);
 }
 
 void addTraffic(MetricsText &text, const core::TrafficCounts &traffic)
@@ -344,6 +367,7 @@ void addSyncs(MetricsText &text, const core::SyncCounts &syncs)
 void addClusterFamilies(MetricsText &text, const core::ClusterView &view)
 {
     addMembers(text, view);
+    addPlacement(text, view);
     const core::ClusterCounts &counts = view.counts;
     text.family("writes_total", Type::Counter,
                 "Writes that this node coordinated, by what became of them.");

@@ -482,6 +482,8 @@ void TestContract::operationsPass()
     expect(200, "POST", "/v1/admin/log-level?level=info");
     expect(400, "POST", "/v1/admin/log-level?level=loud");
     expect(200, "POST", "/v1/admin/repair");
+    expect(200, "POST", "/v1/admin/copies?count=3");
+    expect(200, "GET", "/v1/cluster?placement=true");
     expect(404, "POST", "/v1/admin/forget?node=00000000000000a1");
     expect(400, "POST", "/v1/admin/forget?node=me");
     expect(200, "GET", "/v1/key-replicas/l%2Fb?timeout=2000");

@@ -14,7 +14,7 @@ ROOT = HERE.parent.parent
 ADDRESSES = [f"10.0.0.{number}:6660" for number in (1, 2, 3)]
 # Runs a command in a network of its own that has these addresses. All its processes end with it.
 ISOLATED = ["unshare", "--map-root-user", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-ec",
-            'ip link set lo up; for n in 1 2 3; do ip address add 10.0.0.$n/32 dev lo; done; exec "$@"', "sh"]
+            'ip link set lo up; for n in 1 2 3 4; do ip address add 10.0.0.$n/32 dev lo; done; exec "$@"', "sh"]
 
 
 def main():

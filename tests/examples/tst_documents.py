@@ -53,6 +53,7 @@ PAGES = {
 # How the test changes commands that run until Ctrl-C, or whose lock could expire on a slow machine.
 CHANGES = {
     r"^dynakvd .*(a:6660 b:6660 c:6660|--cluster-size 3)": r"on_three_machines \g<0>",
+    r"^dynakvd .* --zone .*": r"\g<0> 2>4.log &",
     r"^\(sleep 1; (.*)\) &": r"(while sleep 1; do \1; done) >/dev/null 2>&1 &",
     r"^dynakv watch locks/app --values": r"\g<0> --count 1",
     r"^(dynakv lock .*) -- ./app": r"\1 --ttl 10m -- ./app &\nawait web1 'dynakv leader locks/app'",

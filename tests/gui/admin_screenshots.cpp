@@ -7,6 +7,7 @@
 #include "tests/support/cluster_fixture.h"
 
 #include <QApplication>
+#include <QLabel>
 #include <QLineEdit>
 #include <QTableView>
 #include <QTest>
@@ -100,10 +101,35 @@ public:
                 30'000))
             return false;
         save("cluster-node-down");
-        return true;
+        return saveSixNodes();
     }
 
 private:
+    bool saveSixNodes()
+    {
+        const auto shows = [this](const char *text) {
+            const auto &details = m_driver.find<QLabel>("safetyDetails");
+            return QTest::qWaitFor([&] { return details.text().contains(QLatin1String(text)); },
+                                   60'000);
+        };
+        while (m_cluster.size() < 6)
+            m_cluster.add();
+        for (int i = 2; i < 6; ++i) {
+            m_cluster.node(i).setOptions({QStringLiteral("--zone=rack%1").arg(i / 2)});
+            if (!m_cluster.node(i).start({m_cluster.node(0).address().toString()}))
+                return false;
+        }
+        if (!shows("has 128 of 256"))
+            return false;
+        QTest::qWait(5000); // Until the old copies are dropped.
+        save("six-nodes");
+        m_cluster.node(5).killHard();
+        if (!shows("is down"))
+            return false;
+        save("six-nodes-one-down");
+        return true;
+    }
+
     void put(const QByteArray &key, const QByteArray &json)
     {
         if (!m_cluster.rest(0).putValue(key, json))

@@ -38,6 +38,7 @@ private Q_SLOTS:
     void updateKeepsRowsOfRemainingMembers();
     void stateChangeUpdatesRow();
     void unknownFiguresAreShownAsDash();
+    void placeInLayoutIsShown();
     void unknownStateIsShownUnchanged();
     void problemsAreShownAtTheState();
     void membersThatLeftAreNotCounted();
@@ -98,6 +99,16 @@ void MemberModelTest::unknownFiguresAreShownAsDash()
           MemberModel::DiskColumn, MemberModel::BehindColumn, MemberModel::ComparedColumn,
           MemberModel::RoundTripColumn, MemberModel::VersionColumn})
         QCOMPARE(column(model, which), QStringList{QStringLiteral("–")});
+}
+
+void MemberModelTest::placeInLayoutIsShown()
+{
+    MemberModel model;
+    model.setMembers({{.state = "alive", .partitions = 77, .zone = "rack1", .isGivingAway = true}},
+                     {}, 0);
+    QCOMPARE(column(model, MemberModel::PartitionsColumn), QStringList{QStringLiteral("77")});
+    QCOMPARE(column(model, MemberModel::ZoneColumn), QStringList{QStringLiteral("rack1")});
+    QCOMPARE(column(model, MemberModel::StateColumn), QStringList{QStringLiteral("Leaving")});
 }
 
 void MemberModelTest::unknownStateIsShownUnchanged()

@@ -53,6 +53,13 @@ QJsonObject memberToJson(const MemberStatus &member)
         putText(object, "compared_at", toTimestamp(*member.comparedMs));
     if (member.holdsPurgeBack)
         object.insert(QLatin1String("holds_purge_back"), true);
+    object.insert(QLatin1String("partitions"), member.partitions);
+    if (!member.zone.isEmpty())
+        putText(object, "zone", member.zone);
+    if (member.isGivingAway)
+        object.insert(QLatin1String("giving_away"), true);
+    if (member.holdsMovesBack)
+        object.insert(QLatin1String("holds_moves_back"), true);
     QJsonArray problems;
     for (const MemberProblem &problem : member.problems) {
         QJsonObject each;
@@ -89,6 +96,10 @@ Result<MemberStatus> memberFromJson(const QJsonObject &object)
     member.partitionsEqual = reader.optionalInteger("partitions_equal");
     member.comparedMs = reader.optionalTimestamp("compared_at");
     member.holdsPurgeBack = reader.optionalFlag("holds_purge_back");
+    member.partitions = reader.optionalInteger("partitions").value_or(0);
+    member.zone = reader.optionalText("zone");
+    member.isGivingAway = reader.optionalFlag("giving_away");
+    member.holdsMovesBack = reader.optionalFlag("holds_moves_back");
     for (const QJsonValue &value : object.value(QLatin1String("problems")).toArray()) {
         const QJsonObject each = value.toObject();
         JsonReader problem(each, "problem of a member");
@@ -99,6 +110,41 @@ Result<MemberStatus> memberFromJson(const QJsonObject &object)
     if (!reader.ok())
         return reader.error();
     return member;
+}
+
+QJsonObject placementToJson(const PlacementStatus &placement)
+{
+    QJsonObject object{
+        {QLatin1String("copies"), placement.copies},      {QLatin1String("step"), placement.step},
+        {QLatin1String("moving"), placement.moving},      {QLatin1String("full"), placement.full},
+        {QLatin1String("copies_up"), placement.copiesUp}, {QLatin1String("keys"), placement.keys},
+        {QLatin1String("bytes"), placement.bytes}};
+    if (const auto &room = placement.room) {
+        object.insert(QLatin1String("room_used_bytes"), room->usedBytes);
+        object.insert(QLatin1String("room_max_bytes"), room->maxBytes);
+        object.insert(QLatin1String("survives_loss"), room->survivesLoss);
+    }
+    return object;
+}
+
+Result<PlacementStatus> placementFromJson(const QJsonObject &object)
+{
+    JsonReader reader(object, "placement");
+    PlacementStatus placement;
+    placement.copies = reader.integer("copies");
+    placement.step = reader.integer("step");
+    placement.moving = reader.integer("moving");
+    placement.full = reader.integer("full");
+    placement.copiesUp = reader.integer("copies_up");
+    placement.keys = reader.integer("keys");
+    placement.bytes = reader.integer("bytes");
+    if (const auto maxBytes = reader.optionalInteger("room_max_bytes")) {
+        placement.room = PlacementStatus::Room{reader.integer("room_used_bytes"), *maxBytes,
+                                               reader.optionalFlag("survives_loss")};
+    }
+    if (!reader.ok())
+        return reader.error();
+    return placement;
 }
 
 } // namespace
@@ -125,6 +171,7 @@ QJsonObject toJson(const ClusterStatus &status)
         putText(object, "detail", status.detail);
     object.insert(QLatin1String("takes_writes"), status.takesWrites);
     object.insert(QLatin1String("members"), members);
+    object.insert(QLatin1String("placement"), placementToJson(status.placement));
     if (status.purgedUpToMs)
         putText(object, "purged_up_to", toTimestamp(*status.purgedUpToMs));
     return object;
@@ -145,6 +192,12 @@ Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object)
     const QJsonArray members = reader.array("members");
     if (!reader.ok())
         return reader.error();
+    if (const QJsonValue value = object.value(QLatin1String("placement")); !value.isUndefined()) {
+        const auto placement = placementFromJson(value.toObject());
+        if (!placement)
+            return placement.error();
+        status.placement = *placement;
+    }
     if (members.size() > limits::kMembersMax)
         return {ErrorCode::Invalid, "cluster status: too many members"};
     status.members.reserve(static_cast<std::size_t>(members.size()));

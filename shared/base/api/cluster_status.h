@@ -45,13 +45,42 @@ struct MemberStatus
     std::optional<qint64> hintsPending = {};
     /// There were too many hints to remember; anti-entropy will find the remaining keys.
     bool areHintsDropped = false;
-    /// How many of the 256 partitions were equal at the last comparison with the answering node.
+    /// 256 minus the partitions that differed at the last comparison with the answering node.
     std::optional<qint64> partitionsEqual = {};
     std::optional<qint64> comparedMs = {}; ///< Time of that comparison, Unix ms.
     /// The cluster keeps its tombstones because this member has not confirmed them yet.
     bool holdsPurgeBack = false;
     std::vector<MemberProblem> problems = {}; ///< Empty if all is well.
+    qint64 partitions = 0;                    ///< How many of the 256 it has.
+    QByteArray zone = {};                     ///< Empty if it has none, or is not reached.
+    bool isGivingAway = false;   ///< It wants to leave, and its partitions go to the others.
+    bool holdsMovesBack = false; ///< Moving partitions wait for it.
     bool operator==(const MemberStatus &) const = default;
+};
+
+/// Where the keys of a cluster are, and how much fits.
+struct PlacementStatus
+{
+    /// The memory for one copy of all data.
+    struct Room
+    {
+        qint64 usedBytes = 0;
+        qint64 maxBytes = 0;
+        bool survivesLoss = true; ///< The others could take over the data of the largest member.
+        bool operator==(const Room &) const = default;
+    };
+
+    qint64 copies = 0;   ///< Of each key, as wanted. A smaller cluster has one on each member.
+    qint64 step = 0;     ///< Counts the layouts. 0: there is none, and every member has every key.
+    qint64 moving = 0;   ///< Number of partitions.
+    qint64 full = 0;     ///< Partitions that refuse values, because the memory of a member is full.
+    qint64 copiesUp = 0; ///< The answering node reaches at least so many copies of each key.
+    qint64 keys = 0;     ///< Of the whole cluster. With a layout, this is an estimate.
+    qint64 bytes = 0;    ///< Size of these keys and their values.
+    std::optional<Room> room = {}; ///< Empty if a member has no memory limit.
+
+    [[nodiscard]] bool hasLayout() const { return step > 0; }
+    bool operator==(const PlacementStatus &) const = default;
 };
 
 /// The answer of `GET /v1/cluster`: the cluster as one node sees it.
@@ -67,6 +96,7 @@ struct ClusterStatus
     std::vector<MemberStatus> members = {};
     /// Tombstones and expired records up to this time are purged (Unix ms); empty if none are yet.
     std::optional<qint64> purgedUpToMs = {};
+    PlacementStatus placement = {};
     bool operator==(const ClusterStatus &) const = default;
 };
 

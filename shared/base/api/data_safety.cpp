@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/api/data_safety.h"
 
+#include "shared/base/api/amount_text.h"
+
+#include <QByteArrayList>
 #include <QLocale>
 
 #include <algorithm>
+#include <functional>
+#include <map>
 
 namespace dynakv::base::api {
 namespace {
@@ -24,25 +29,29 @@ bool missesWrites(const MemberStatus &member)
     });
 }
 
+bool hasFullDisk(const MemberStatus &member)
+{
+    return std::ranges::count(member.problems, QByteArray("disk_full"), &MemberProblem::code) > 0;
+}
+
 /// Returns whether \a member has a full disk and other data than \a peer. One of the two must be
 /// the answering node.
 bool isFullAndDiffers(const MemberStatus &member, const MemberStatus &peer)
 {
     const MemberStatus &compared = member.isSelf ? peer : member;
-    return std::ranges::count(member.problems, QByteArray("disk_full"), &MemberProblem::code) > 0 &&
-           peer.state == "alive" &&
+    return hasFullDisk(member) && peer.state == "alive" &&
            (member.keys != peer.keys || member.bytes != peer.bytes ||
             compared.partitionsEqual.value_or(kPartitions) < kPartitions);
 }
 
 /// Returns why \a member does not count as a full copy. Empty if it does.
-QByteArray whyIncomplete(const MemberStatus &member, const MemberStatus &self)
+QByteArray whyIncomplete(const MemberStatus &member, bool hasLackedRoom)
 {
     if (member.state == "down")
         return "is down. Start it again; it then catches up by itself.";
     if (missesWrites(member))
         return "does not store new writes in time.";
-    if (isFullAndDiffers(member, self))
+    if (hasLackedRoom)
         return "has a full disk, and may lack new writes.";
     if (member.mayLack || member.state == "joining" || member.hintsPending.value_or(0) > 0 ||
         member.areHintsDropped)
@@ -65,6 +74,64 @@ QByteArray hostOf(const MemberStatus &member)
     return member.address.first(std::max<qsizetype>(member.address.lastIndexOf(':'), 0));
 }
 
+constexpr const char *kOneMachine = "All nodes run on one machine. If it fails, all are gone.";
+
+bool isOneMachine(const ClusterStatus &status, const MemberStatus &self)
+{
+    return std::ranges::all_of(status.members, [&self](const MemberStatus &each) {
+        return each.state == "left" || hostOf(each) == hostOf(self);
+    });
+}
+
+qint64 countNodes(const ClusterStatus &status)
+{
+    return std::ssize(status.members) -
+           std::ranges::count(status.members, "left", &MemberStatus::state);
+}
+
+/// Returns the first addresses of the members that \a isWanted selects. Empty if there is none.
+template <typename Predicate>
+QByteArray addressesOf(const ClusterStatus &status, Predicate isWanted)
+{
+    constexpr qsizetype shownMax = 3;
+    QByteArrayList all;
+    for (const MemberStatus &member : status.members) {
+        if (std::invoke(isWanted, member))
+            all.append(member.address);
+    }
+    const qsizetype more = all.size() - shownMax;
+    return all.mid(0, shownMax).join(", ") +
+           (more > 0 ? " and " + QByteArray::number(more) + " more" : QByteArray());
+}
+
+/// With a layout, members have different keys, and the answering node compares only its own
+/// partitions. So counts of keys and comparisons say nothing about the whole cluster.
+DataSafety safetyWithLayout(const ClusterStatus &status, const MemberStatus &self)
+{
+    const qint64 nodes = countNodes(status);
+    const qint64 wanted = std::min(status.placement.copies, nodes);
+    const qint64 up = status.placement.copiesUp;
+    DataSafety safety{DataSafety::Level::AtRisk, {}, {}, {}};
+    for (const MemberStatus &member : status.members) {
+        const QByteArray why = whyIncomplete(member, hasFullDisk(member));
+        if (member.partitions > 0 && !why.isEmpty())
+            safety.reasons.push_back(member.address + ' ' + why);
+    }
+    if (up == 0) {
+        safety.headline = "Some keys are on no node that answers.";
+    } else if (up < wanted) {
+        safety.headline = "Some keys are on only " + shareText(up, nodes) + '.';
+    } else if (!safety.reasons.empty()) {
+        safety.headline = "Some keys may be on fewer than " + countText(wanted, "node") + '.';
+    } else {
+        safety.level = DataSafety::Level::Safe;
+        safety.headline = "All keys are on " + shareText(wanted, nodes) + '.';
+    }
+    if (isOneMachine(status, self))
+        safety.reasons.emplace_back(kOneMachine);
+    return safety;
+}
+
 } // namespace
 
 DataSafety dataSafetyOf(const ClusterStatus &status)
@@ -72,6 +139,8 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
     const auto self = std::ranges::find(status.members, true, &MemberStatus::isSelf);
     if (status.state != "ready" || self == status.members.end() || !self->keys)
         return {DataSafety::Level::Unknown, "The node in use is not ready.", {status.detail}, {}};
+    if (status.placement.hasLayout() && countNodes(status) > 1)
+        return safetyWithLayout(status, *self);
     const auto hasMore = [&self](const MemberStatus &peer) {
         return isFullAndDiffers(*self, peer);
     };
@@ -82,15 +151,12 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
         safety.level = std::max(safety.level, level);
         safety.reasons.push_back(reason);
     };
-    qint64 nodes = 1;
+    const qint64 nodes = countNodes(status);
     qint64 copies = 1;
-    bool isOneMachine = true;
     for (const MemberStatus &member : status.members) {
         if (member.isSelf || member.state == "left")
             continue;
-        ++nodes;
-        isOneMachine = isOneMachine && hostOf(member) == hostOf(*self);
-        const QByteArray why = whyIncomplete(member, *self);
+        const QByteArray why = whyIncomplete(member, isFullAndDiffers(member, *self));
         if (!why.isEmpty()) {
             lower(DataSafety::Level::AtRisk, member.address + ' ' + why);
             continue;
@@ -111,8 +177,8 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
     }
     if (nodes == 1)
         lower(DataSafety::Level::AtRisk, "If its disk fails, they are lost. Start a second node.");
-    else if (isOneMachine)
-        lower(DataSafety::Level::Safe, "All nodes run on one machine. If it fails, all are gone.");
+    else if (isOneMachine(status, *self))
+        lower(DataSafety::Level::Safe, kOneMachine);
     if (safety.level == DataSafety::Level::Unknown)
         safety.comparedAgoMs.reset(); // Not all were.
     if (*self->keys == 0)
@@ -124,6 +190,64 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
     else
         safety.headline = allKeysAre(*self->keys) + " on " + shareText(copies, nodes) + '.';
     return safety;
+}
+
+QByteArray roomText(const ClusterStatus &status)
+{
+    const PlacementStatus &placement = status.placement;
+    if (!placement.room)
+        return {};
+    QByteArray text = "The data uses " + sizeText(placement.room->usedBytes) + " of " +
+                      sizeText(placement.room->maxBytes) + '.';
+    if (placement.hasLayout() && placement.full > 0)
+        return text + " No values fit into " + QByteArray::number(placement.full) +
+               " of 256 partitions. Add a machine.";
+    if (countNodes(status) <= placement.copies)
+        return text; // Every node has all data, so there is nothing to take over.
+    return text + (placement.room->survivesLoss
+                       ? " If a machine is lost, the others can take over its data."
+                       : " If a machine is lost, the others have no room for its data. Add one.");
+}
+
+QByteArray layoutText(const ClusterStatus &status)
+{
+    if (!status.placement.hasLayout())
+        return {};
+    qint64 least = kPartitions;
+    qint64 most = 0;
+    std::map<QByteArray, qint64> zones;
+    for (const MemberStatus &member : status.members) {
+        if (member.state == "left")
+            continue;
+        least = std::min(least, member.partitions);
+        most = std::max(most, member.partitions);
+        if (!member.zone.isEmpty())
+            ++zones[member.zone];
+    }
+    QByteArrayList names;
+    for (const auto &[zone, nodes] : zones)
+        names.append(zone + " (" + countText(nodes, "node") + ')');
+    return "Each node has " + (least < most ? QByteArray::number(least) + " to " : QByteArray()) +
+           QByteArray::number(most) + " of 256 partitions." +
+           (names.isEmpty() ? QByteArray() : " Zones: " + names.join(", ") + '.');
+}
+
+QByteArray movesText(const ClusterStatus &status)
+{
+    const PlacementStatus &placement = status.placement;
+    const QByteArray down =
+        addressesOf(status, [](const MemberStatus &each) { return each.state == "down"; });
+    if (placement.moving == 0) {
+        return down.isEmpty() || countNodes(status) <= placement.copies
+                   ? QByteArray()
+                   : "Partitions cannot move until you start or forget " + down + '.';
+    }
+    const QByteArray text =
+        "Moving " + QByteArray::number(placement.moving) + " of 256 partitions.";
+    if (!down.isEmpty())
+        return text + " This waits until you start or forget " + down + '.';
+    const QByteArray busy = addressesOf(status, &MemberStatus::holdsMovesBack);
+    return busy.isEmpty() ? text : QByteArray(text + " Waiting for " + busy + '.');
 }
 
 } // namespace dynakv::base::api

@@ -9,8 +9,8 @@ namespace dynakv::base::api {
 struct DataSafety
 {
     enum class Level : quint8 {
-        Safe,     ///< At the last comparison, all nodes had the same keys.
-        Repaired, ///< They differed then, and were made equal.
+        Safe,     ///< Each key is on as many nodes as it should be.
+        Repaired, ///< The nodes differed at the last comparison, and were made equal.
         Unknown,  ///< They were not compared yet, or the answering node is not ready.
         AtRisk,   ///< Some keys are on fewer nodes than they should be.
     };
@@ -23,5 +23,13 @@ struct DataSafety
 };
 
 DataSafety dataSafetyOf(const ClusterStatus &status);
+
+/// Says how much memory the data uses, and whether a lost machine would leave enough. Empty if a
+/// member has no memory limit.
+QByteArray roomText(const ClusterStatus &status);
+/// Says how the partitions are spread over nodes and zones. Empty without a layout.
+QByteArray layoutText(const ClusterStatus &status);
+/// Says how many partitions are moving, and which nodes hold that up. Can be empty.
+QByteArray movesText(const ClusterStatus &status);
 
 } // namespace dynakv::base::api

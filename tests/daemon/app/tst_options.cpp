@@ -92,6 +92,7 @@ void TestOptions::everyOptionIsStored()
                                 "--slow-request-ms=250",
                                 "--purge-after-s=7",
                                 "--cluster-size=5",
+                                "--zone=rack 1",
                                 "--http-threads=3",
                                 "--max-connections=4096",
                                 "--max-memory=4g",
@@ -115,6 +116,7 @@ void TestOptions::everyOptionIsStored()
     QCOMPARE(options->slowRequestMs, 250);
     QCOMPARE(options->purgeAfterS, 7);
     QCOMPARE(options->clusterSize, 5);
+    QCOMPARE(options->zone, QByteArray("rack 1"));
     QCOMPARE(options->httpThreads, 3);
     QCOMPARE(options->connectionsMax, 4096);
     QCOMPARE(options->valueBytesMax, qsizetype(2) << 20);
@@ -161,6 +163,8 @@ void TestOptions::wrongValuesAreReportedWithOriginAndRemedy_data()
     row("threads", {"127.0.0.1:1", "--http-threads=0"}, "--http-threads: '0'", "1 to 64");
     row("connections", {"127.0.0.1:1", "--max-connections=lots"}, "--max-connections: 'lots'",
         "1 to 100000");
+    row("long zone", {"127.0.0.1:1", "--zone=" + QByteArray(65, 'z')}, "--zone: 'z", "64");
+    row("zone with a tab", {"127.0.0.1:1", "--zone=a\tb"}, "--zone: 'a", "printable");
     row("cluster size", {"127.0.0.1:1", "--cluster-size=0"}, "--cluster-size: '0'", "nodes");
     row("purge", {"127.0.0.1:1", "--purge-after-s=0"}, "--purge-after-s: '0'", "seconds");
     row("slow", {"127.0.0.1:1", "--slow-request-ms=1s"}, "--slow-request-ms: '1s'", "milliseconds");

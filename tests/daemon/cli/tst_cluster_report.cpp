@@ -15,6 +15,7 @@ private Q_SLOTS:
     void membersFormATable();
     void memberWithMissingDataIsShownAsRepairing();
     void textFromNodesIsEscaped();
+    void overviewShowsLayout();
 };
 
 void TestClusterReport::membersFormATable()
@@ -70,6 +71,41 @@ void TestClusterReport::textFromNodesIsEscaped()
     const QByteArray table = cli::memberTable(status);
     QCOMPARE(table.count('\n'), 2);
     QVERIFY(!table.contains('\x1b') && !table.contains('\r'));
+}
+
+void TestClusterReport::overviewShowsLayout()
+{
+    ClusterStatus status;
+    status.clusterId = "c1";
+    status.state = "ready";
+    status.placement = {2, 7, 9, 0, 2, 300, 2048, base::api::PlacementStatus::Room{4096, 8192}};
+    status.members = {{.address = "a:1",
+                       .state = "alive",
+                       .isSelf = true,
+                       .keys = 1,
+                       .partitions = 200,
+                       .zone = "x"},
+                      {.address = "b:1",
+                       .state = "alive",
+                       .partitions = 212,
+                       .zone = "x",
+                       .holdsMovesBack = true},
+                      {.address = "c:1", .state = "alive", .partitions = 100, .isGivingAway = true},
+                      {.address = "d:1", .state = "left"}};
+    QCOMPARE(cli::overview(status),
+             "cluster  c1\n"
+             "nodes    3 of 3 up\n"
+             "data     about 300 keys, 2.0 KiB\n"
+             "copies   All keys are on 2 of 3 nodes.\n"
+             "room     The data uses 4.0 KiB of 8.0 KiB. If a machine is lost, the others can take "
+             "over its data.\n"
+             "layout   Each node has 100 to 212 of 256 partitions. Zones: x (2 nodes).\n"
+             "         NODE  PARTITIONS     ZONE\n"
+             "         a:1   200            x\n"
+             "         b:1   212            x\n"
+             "         c:1   100 (leaving)  -\n"
+             "moves    Moving 9 of 256 partitions. Waiting for b:1.\n"
+             "health   good\n");
 }
 
 QTEST_APPLESS_MAIN(TestClusterReport)

@@ -149,6 +149,12 @@ void FakeCoordinator::setHeldUpTo(quint64 clock)
     m_view.heldUpTo = clock;
 }
 
+void FakeCoordinator::setLayout(core::PlacementView placement)
+{
+    const std::lock_guard lock(m_mutex);
+    m_view.placement = std::move(placement);
+}
+
 void FakeCoordinator::setMembers(std::vector<core::MemberView> members)
 {
     const std::lock_guard lock(m_mutex);

@@ -25,6 +25,7 @@ public:
 
     void setReadiness(core::Readiness readiness);
     void setMembers(std::vector<core::MemberView> members);
+    void setLayout(core::PlacementView placement);
     void setBehind();
     void setStandIn();
     void setHeldUpTo(quint64 clock);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/router.h"
+#include "shared/base/api/cluster_status.h"
 #include "tests/daemon/rest/api_test.h"
 
 #include <QJsonArray>
@@ -21,6 +22,9 @@ class TestApi : public test::ApiTest
 private Q_SLOTS:
     void listsAliveAndSuspectMembersSorted();
     void returnsEveryMember();
+    void layoutIsInStatusAndMetrics();
+    void copiesNeedValidNumber();
+    void leaveTellsWhetherItGoesOn();
     void isReadyWhenCaughtUp();
     void isNotReadyWhileValuesAreRefused();
     void indexListsAllEndpoints();
@@ -76,6 +80,72 @@ void TestApi::returnsEveryMember()
     QCOMPARE(whole[QLatin1String("keys")].toInt(), 7);
     QCOMPARE(whole[QLatin1String("hints_pending")].toInt(-1), 0);
     QVERIFY(whole[QLatin1String("hints_dropped")].isUndefined());
+}
+
+void TestApi::layoutIsInStatusAndMetrics()
+{
+    core::MemberView self{.id = 1, .isSelf = true, .places = 64, .zone = "a"};
+    core::MemberView other{.id = 2, .keys = 29, .bytes = 0, .places = 128, .isGivingAway = true};
+    core::MemberView down{.id = 3, .places = 128, .holdsMovesBack = true};
+    m_api->coordinator.setMembers({self, other, down});
+    m_api->coordinator.setLayout({.step = 7,
+                                  .groups = core::Groups(256, core::Group{{2, 3}, 1, 2}),
+                                  .moving = 12,
+                                  .copiesUp = 2,
+                                  .room = core::PlacementView::Room{10, 20, false}});
+    store("k", "1");
+    QVERIFY(!objectOf(get("/v1/cluster")).contains(QLatin1String("groups")));
+    const QJsonObject body = objectOf(get("/v1/cluster?placement"));
+    const auto status = base::api::clusterStatusFromJson(body);
+    QVERIFY(status);
+    // 30 keys in 192 partitions.
+    const base::api::PlacementStatus expected{3,
+                                              7,
+                                              12,
+                                              0,
+                                              2,
+                                              40,
+                                              status->placement.bytes,
+                                              base::api::PlacementStatus::Room{10, 20, false}};
+    QVERIFY(status->placement == expected);
+    QCOMPARE(status->members[0].partitions, 64);
+    QCOMPARE(status->members[0].zone, "a");
+    QVERIFY(status->members[1].isGivingAway && status->members[2].holdsMovesBack);
+    const QJsonValue group = body[QLatin1String("groups")][255];
+    QCOMPARE(group[QLatin1String("voters")][1].toString(), QLatin1String("0000000000000003"));
+    QCOMPARE(group[QLatin1String("incoming")].toString(), QLatin1String("0000000000000001"));
+    QCOMPARE(group[QLatin1String("outgoing")].toString(), QLatin1String("0000000000000002"));
+
+    const QByteArray metrics = get("/metrics").body;
+    for (const char *line : {"copies 3", "copies_up 2", "partitions 64", "moving 12",
+                             "room_used_bytes 10", "room_max_bytes 20", "survives_loss 0"})
+        QVERIFY2(metrics.contains("\ndynakv_placement_" + QByteArray(line) + '\n'), line);
+}
+
+void TestApi::copiesNeedValidNumber()
+{
+    for (const char *wrong : {"", "?count=1", "?count=1025", "?count=x"})
+        QCOMPARE(reply(request(Method::Post, QByteArray("/v1/admin/copies") + wrong)).status, 400);
+    const auto answer =
+        rest::route(request(Method::Post, "/v1/admin/copies?count=5"), m_api->context);
+    QCOMPARE(std::get<rest::Pending<core::OperatorRequest>>(answer).request.copies, 5);
+}
+
+void TestApi::leaveTellsWhetherItGoesOn()
+{
+    const QByteArray target =
+        "/v1/admin/leave?node=" + core::toHex16(m_api->coordinator.clusterView()->self);
+    const auto answer = rest::route(request(Method::Post, target), m_api->context);
+    const auto code = [&answer] {
+        const HttpReply late = std::get<rest::Pending<core::OperatorRequest>>(answer).toReply(
+            {core::OperatorOutcome::Status::NotInTime, "why"});
+        return objectOf(late).value(QLatin1String("code")).toString();
+    };
+    QCOMPARE(code(), QLatin1String("not_handed_over"));
+    m_api->coordinator.setMembers({{.isSelf = true, .isGivingAway = true}});
+    QCOMPARE(code(), QLatin1String("still_moving"));
+    m_api->coordinator.setReadiness(core::Readiness::Leaving);
+    QCOMPARE(code(), QLatin1String("not_handed_over"));
 }
 
 void TestApi::isReadyWhenCaughtUp()

@@ -54,6 +54,7 @@ const std::map<QByteArray, Row> kTable{
     {"POST /v1/admin/backup", {"", "/v1/admin/backup"}},
     {"POST /v1/admin/log-level", {"", "/v1/admin/log-level"}},
     {"POST /v1/admin/forget", {"", "/v1/admin/forget"}},
+    {"POST /v1/admin/copies", {"", "/v1/admin/copies"}},
     {"POST /v1/admin/repair", {"", "/v1/admin/repair"}},
     {"POST /v1/admin/leave", {"", "/v1/admin/leave"}},
     {"POST /v1/admin/revoke", {"", "/v1/admin/revoke"}},

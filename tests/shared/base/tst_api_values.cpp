@@ -40,6 +40,10 @@ ClusterStatus exampleStatus()
     full.partitionsEqual = 255;
     full.comparedMs = 1709210096789;
     full.holdsPurgeBack = true;
+    full.partitions = 128;
+    full.zone = "rack1";
+    full.isGivingAway = true;
+    full.holdsMovesBack = true;
     full.problems = {{"disk_full", "127.0.0.1:6660 refuses values"}, {"behind", "it is slow"}};
     MemberStatus bare;
     bare.id = "fedcba9876543210";
@@ -55,6 +59,7 @@ ClusterStatus exampleStatus()
     status.takesWrites = false;
     status.members = {full, bare};
     status.purgedUpToMs = 1709210000000;
+    status.placement = {3, 7, 12, 5, 2, 900, 8000, PlacementStatus::Room{10, 20, false}};
     return status;
 }
 

@@ -34,6 +34,22 @@ ClusterStatus healthyCluster()
     return status;
 }
 
+/// Returns six nodes with different keys. The answering node has compared with none of the others.
+ClusterStatus clusterWithLayout()
+{
+    ClusterStatus status;
+    status.state = "ready";
+    status.placement = {.copies = 3, .step = 5, .copiesUp = 3};
+    for (const char *address : {"a:1", "b:1", "c:1", "d:1", "e:1", "f:1"}) {
+        status.members.push_back({.address = address,
+                                  .state = "alive",
+                                  .isSelf = status.members.empty(),
+                                  .keys = std::ssize(status.members),
+                                  .partitions = 128});
+    }
+    return status;
+}
+
 } // namespace
 
 class DataSafetyTest final : public QObject
@@ -42,6 +58,9 @@ class DataSafetyTest final : public QObject
 private Q_SLOTS:
     void equalNodesAreSafe();
     void fullNodeWithOtherDataIsNoCopy();
+    void layoutCountsCopiesOfPartitions();
+    void roomSaysWhetherLossFits();
+    void movesNameWhomTheyWaitFor();
     void problemIsReported_data();
     void problemIsReported();
 };
@@ -67,6 +86,61 @@ void DataSafetyTest::fullNodeWithOtherDataIsNoCopy()
     status.members[2].problems = {{"disk_full"}};
     status.members[2].partitionsEqual = 255;
     QCOMPARE(dataSafetyOf(status).headline, "All 23,008 keys are on 2 of 3 nodes.");
+}
+
+void DataSafetyTest::layoutCountsCopiesOfPartitions()
+{
+    ClusterStatus status = clusterWithLayout();
+    QCOMPARE(dataSafetyOf(status).level, Level::Safe);
+    QCOMPARE(dataSafetyOf(status).headline, "All keys are on 3 of 6 nodes.");
+    status.members.push_back({.address = "g:1", .state = "joining"}); // It has no partition yet.
+    QCOMPARE(dataSafetyOf(status).headline, "All keys are on 3 of 7 nodes.");
+
+    status.members[0].problems = {{"disk_full"}};
+    QCOMPARE(dataSafetyOf(status).level, Level::AtRisk);
+    QCOMPARE(dataSafetyOf(status).headline, "Some keys may be on fewer than 3 nodes.");
+    status = clusterWithLayout();
+    status.placement.copiesUp = 2; // A lost member was forgotten.
+    QCOMPARE(dataSafetyOf(status).level, Level::AtRisk);
+    QCOMPARE(dataSafetyOf(status).headline, "Some keys are on only 2 of 6 nodes.");
+    status.placement.copiesUp = 0;
+    QCOMPARE(dataSafetyOf(status).headline, "Some keys are on no node that answers.");
+    status.placement.copiesUp = 2;
+    status.members.resize(2);
+    QCOMPARE(dataSafetyOf(status).headline, "All keys are on both nodes.");
+    status.members.resize(1);
+    QCOMPARE(dataSafetyOf(status).level, Level::AtRisk);
+}
+
+void DataSafetyTest::roomSaysWhetherLossFits()
+{
+    ClusterStatus status = clusterWithLayout();
+    QCOMPARE(roomText(status), "");
+    status.placement.room = PlacementStatus::Room{1024, 2048, true};
+    QVERIFY(roomText(status).endsWith("the others can take over its data."));
+    status.placement.room->survivesLoss = false;
+    QVERIFY(roomText(status).contains("the others have no room"));
+    status.placement.full = 128;
+    QVERIFY(roomText(status).contains("No values fit into 128 of 256 partitions"));
+    status.placement.step = 0;
+    status.members.resize(3);
+    QCOMPARE(roomText(status), "The data uses 1.0 KiB of 2.0 KiB.");
+}
+
+void DataSafetyTest::movesNameWhomTheyWaitFor()
+{
+    ClusterStatus status = clusterWithLayout();
+    QCOMPARE(movesText(status), "");
+    status.placement.moving = 9;
+    for (MemberStatus &member : status.members)
+        member.holdsMovesBack = !member.isSelf;
+    QCOMPARE(movesText(status),
+             "Moving 9 of 256 partitions. Waiting for b:1, c:1, d:1 and 2 more.");
+    status.members[5].state = "down";
+    QCOMPARE(movesText(status),
+             "Moving 9 of 256 partitions. This waits until you start or forget f:1.");
+    status.placement.moving = 0;
+    QCOMPARE(movesText(status), "Partitions cannot move until you start or forget f:1.");
 }
 
 void DataSafetyTest::problemIsReported_data()

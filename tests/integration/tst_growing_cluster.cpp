@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/integration/fake_node_runs.h"
+#include "tests/support/cluster_fixture.h"
+
+#include <QJsonArray>
+#include <QTest>
+
+using namespace dynakv;
+
+/// Tests the commands for a cluster in which not every node has every key.
+class TestGrowingCluster : public QObject
+{
+    Q_OBJECT
+
+private Q_SLOTS:
+    void copiesAndZonesDecideThePlaces();
+    void leaveWaitsWhilePartitionsMove();
+};
+
+void TestGrowingCluster::copiesAndZonesDecideThePlaces()
+{
+    test::Cluster cluster(4);
+    for (int i = 0; i < cluster.size(); ++i)
+        cluster.node(i).setOptions(
+            {QStringLiteral("--zone"), QLatin1String(i < 2 ? "east" : "west")});
+    QVERIFY(cluster.start());
+    const auto run = [&cluster](const QByteArray &line, int node = 0) {
+        const QByteArray all = line + " --node " + cluster.node(node).address().toString();
+        return test::runClient(QProcess::splitCommand(QString::fromUtf8(all)), cluster.directory(),
+                               {}, 180'000);
+    };
+    const auto shows = [&run](const char *copies, const char *layout) {
+        return test::waitUntil(
+            [&] {
+                const QByteArray status = run("status").out;
+                return status.contains(copies) && status.contains(layout) &&
+                       !status.contains("Moving");
+            },
+            120'000);
+    };
+    QCOMPARE(run("copies").out, "The cluster keeps each key on 3 nodes.\n");
+    QVERIFY(shows("All keys are on 3 of 4 nodes.",
+                  "has 192 of 256 partitions. Zones: east (2 nodes), west (2 nodes)."));
+    QVERIFY(run("copies 1").err.contains("2 to 1024"));
+
+    QCOMPARE(run("copies 2", 3).code, 0);
+    QVERIFY(shows("All keys are on 2 of 4 nodes.", "has 128 of 256 partitions."));
+    QVERIFY(test::waitUntil(
+        [&] { return cluster.node(3).log().contains("POST /v1/admin/copies?count=2: 200"); },
+        30'000));
+    const QJsonObject answer = cluster.rest(0).get("/v1/cluster?placement").object();
+    QMap<QString, QString> zones;
+    for (const QJsonValue &member : answer[QLatin1String("members")].toArray())
+        zones[member[QLatin1String("id")].toString()] = member[QLatin1String("zone")].toString();
+    const QJsonArray groups = answer[QLatin1String("groups")].toArray();
+    QCOMPARE(groups.size(), 256);
+    for (const QJsonValue &group : groups) {
+        const QJsonArray voters = group[QLatin1String("voters")].toArray();
+        QCOMPARE(voters.size(), 2);
+        QVERIFY(zones[voters[0].toString()] != zones[voters[1].toString()]);
+    }
+
+    QCOMPARE(run("copies all").code, 0);
+    QVERIFY(shows("All keys are on all 4 nodes.", "has 256 of 256 partitions."));
+    QCOMPARE(run("copies").out, "The cluster keeps each key on all nodes.\n");
+}
+
+void TestGrowingCluster::leaveWaitsWhilePartitionsMove()
+{
+    const QTemporaryDir directory;
+    int requests = 0;
+    const test::FakeNode node([&requests](const test::FakeRequest &request) -> QByteArray {
+        if (request.method == "GET")
+            return test::nodeWith({})(request);
+        const QByteArray code = ++requests < 3 ? "still_moving" : "left";
+        return test::FakeNode::response(
+            503, R"({"status":503,"title":"t","detail":"d","code":")" + code + "\"}",
+            "X-Request-Id: 1\r\n", "application/problem+json");
+    });
+    const test::ExitResult result =
+        test::runWithFakes("leave --yes " + node.endpoint().toString(), directory.path());
+    QVERIFY2(result.code == 0, result.err.constData());
+    QCOMPARE(result.err.count("are still moving"), 2);
+    QCOMPARE(requests, 3);
+}
+
+QTEST_GUILESS_MAIN(TestGrowingCluster)
+#include "tst_growing_cluster.moc"
