@@ -19,6 +19,7 @@ import signal
 import socket
 import statistics
 import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -31,7 +32,7 @@ LUA = Path(__file__).with_name("http.lua")
 VALUE = "v" * 100
 
 
-def wait_until(condition, what, seconds=180):
+def wait_until(condition, what, seconds=90):
     deadline = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > deadline:
@@ -78,6 +79,9 @@ class Node:
         status, body = self.ask("GET", target)
         return json.loads(body) if status == 200 else {}
 
+    def leave(self):
+        return self.ask("POST", "/v1/admin/leave?node=" + self.json("/v1/cluster").get("node_id", ""))[0] == 200
+
     def batch(self, lines, query=""):
         body = self.ask("POST", "/v1/batch" + query, "".join(json.dumps(line) + "\n" for line in lines))[1]
         return [json.loads(line) for line in body.splitlines()]
@@ -95,11 +99,16 @@ class Cluster:
         self.options = options
         self.directory = Path(tempfile.mkdtemp(prefix="dynakv-bench.", dir=os.environ.get("TMPDIR", "/var/tmp")))
         self.nodes = []
-        for _ in range(size):
-            self.add()
-            self.settle()
+        self.size = size
 
     def __enter__(self):
+        try:
+            for _ in range(self.size):
+                self.add()
+                self.settle()
+        except BaseException as error:
+            self.__exit__(error)
+            raise
         return self
 
     def __exit__(self, error, *_):
@@ -168,7 +177,7 @@ def result_of(run):
 def room(program, _):
     counts = []
     for size in (1, 6):
-        with Cluster(program, size, "--max-memory", "256MiB", "--durability", "os") as cluster:
+        with Cluster(program, size, "--max-memory", "256M", "--durability", "os") as cluster:
             statuses = Counter()
             while not statuses[503]:
                 lines = ({"op": "put", "key": f"k{statuses[200] + i}", "value": VALUE * 10} for i in range(500))
@@ -201,7 +210,7 @@ def reads(program, pairs):
 def writes(program, pairs):
     def capacity(cluster):
         before = [node.cpu_seconds() for node in cluster.nodes]
-        runs = [wrk(node, 64, "", "put") for node in cluster.nodes]
+        runs = [wrk(node, 256, "", "put") for node in cluster.nodes]
         count = 2 * sum(result_of(run)[0] for run in runs)
         return count / max(node.cpu_seconds() - seconds for node, seconds in zip(cluster.nodes, before))
 
@@ -251,7 +260,7 @@ def grow(program, _):
         time.sleep(10)
         phase.value = 3
         for node in cluster.nodes[4:]:
-            wait_until(lambda: node.ask("POST", "/v1/admin/leave")[0] == 200, "a node has left")
+            wait_until(node.leave, "a node has left")
             cluster.remove(node)
         cluster.settle()
         phase.value = 4
@@ -285,7 +294,7 @@ def faults(program, _):
         while counts.total() < 200:
             leaving = random.choice(cluster.nodes) if len(cluster.nodes) > 5 else None
             if leaving:
-                threading.Thread(target=leaving.ask, args=("POST", "/v1/admin/leave"), daemon=True).start()
+                threading.Thread(target=leaving.leave, daemon=True).start()
             else:
                 cluster.add()
             witness = next(node for node in cluster.nodes if node is not leaving)
@@ -330,6 +339,7 @@ def main():
     parser.add_argument("parts", nargs="*", default=list(parts)[:-1])
     parser.add_argument("--pairs", type=int, default=7)
     options = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     for name in options.parts:
         print("==", name, flush=True)
         parts[name](options.dynakvd.resolve(), options.pairs)

@@ -91,11 +91,11 @@ void TestMessageCodec::helloMatchesDocumentation()
     hello.hasData = true;
     hello.programVersion = "0.1.0";
     hello.claim = 0x654f0007;
-    QCOMPARE(encodeMessage(hello).toHex(), "0000003b0100b1"
+    QCOMPARE(encodeMessage(hello).toHex(), "0000003f0100b3"
                                            "0101021b11223344556677880318a104030507"
                                            "064007191a0508194115"
                                            "09020af50bf40c45302e312e30"
-                                           "0d1a654f00070e000ff4100011f4");
+                                           "0d1a654f00070e000ff4100011f412001340");
 }
 
 // Golden bytes: every later version must be able to read them.
@@ -120,24 +120,25 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
     beat.diskUsedPermille = 900;
     beat.replaceable = 7;
     beat.problems = 4;
-    QCOMPARE(encodeMessage(beat).toHex(), "000000570300b5"
+    QCOMPARE(encodeMessage(beat).toHex(), "0000005b0300b7"
                                           "0107021b0123456789abcdef031bfffffffffffffffe"
                                           "041b0000018bcfe56800051913880600072008030919012c0af5"
                                           "0b1903b70cf50d1901f40e1b11223344556677890f0710081109"
                                           "12f413190384"
-                                          "14071504");
+                                          "14071504160017f4");
 }
 
 void TestMessageCodec::copyMessagesMatchGoldenBytes()
 {
-    QCOMPARE(encodeMessage(core::CopyRequest{7, "key"}).toHex(), "0000000c1a00a30107"
-                                                                 "02436b65790340");
+    QCOMPARE(encodeMessage(core::CopyRequest{7, "key"}).toHex(), "0000000e1a00a40107"
+                                                                 "02436b6579034004f4");
     const core::ReplicaCopy copy{
         true, {{0x11, 0xa1}, 0x0123456789abcdef}, core::RecordKind::Tombstone, 0, 5, 9};
-    QCOMPARE(encodeMessage(core::CopyReply{7, copy, 3}).toHex(), "0000002a1b00af010702f5031104"
-                                                                 "18a1051b0123456789abcdef"
-                                                                 "060107000805"
-                                                                 "09090a030bf40c000df40ef40ff4");
+    QCOMPARE(encodeMessage(core::CopyReply{7, copy, 3}).toHex(),
+             "0000002c1b00b0010702f5031104"
+             "18a1051b0123456789abcdef"
+             "060107000805"
+             "09090a030bf40c000df40ef40ff41040");
 }
 
 void TestMessageCodec::listMessagesMatchGoldenBytes()
@@ -147,9 +148,10 @@ void TestMessageCodec::listMessagesMatchGoldenBytes()
     request.query.delimiter = "/";
     request.query.after = "p/a";
     request.query.order = core::Order::Descending;
-    QCOMPARE(encodeMessage(request).toHex(), "0000001a1e00a80107"
+    QCOMPARE(encodeMessage(request).toHex(), "0000003d1e00a90107"
                                              "0242702f03412f0440"
-                                             "0543702f61061864070108f4");
+                                             "0543702f61061864070108f4095820" +
+                                                 QByteArray(64, 'f'));
     core::ListReply reply{7, true};
     reply.page.listing.keys = {{"p/b", {0x11, 0xa1}, 5, 0, 6}};
     reply.page.listing.prefixes = {{"p/c/", 3, true}};
@@ -218,7 +220,9 @@ void TestMessageCodec::unknownKeysAreIgnored()
         const core::Message message = random.message(i);
         Frame frame = frameOf(message);
         // 50: [{1: 'x'}, 1.5], 99999: "abc"
-        frame.body[0] = static_cast<char>(frame.body[0] + 2);
+        QVERIFY(static_cast<quint8>(frame.body[0]) < 0xb8); // The head has the number of fields.
+        frame.body.replace(0, 1,
+                           QByteArray(1, '\xb8') + static_cast<char>((frame.body[0] & 31) + 2));
         frame.body += QByteArray::fromHex("183282a1014178f93e001a0001869f63616263");
         const auto back = decodeMessage(frame);
         QVERIFY2(back, back ? "" : back.error().message.constData());
@@ -290,6 +294,17 @@ void TestMessageCodec::invalidFieldsAreRefused_data()
     row("order 2", core::ListRequest{5}, 7, 2);
     row("long prefix", core::ListRequest{5}, 2, QByteArray(1025, 'p'));
     row("long last row", core::ListRequest{5}, 5, QByteArray(1025, 'a'));
+    const auto layoutRow = [&](const char *name, const char *group, int groups = 256) {
+        const QByteArray ids = "0003" + QByteArray(31, '0') + '5' + QByteArray(15, '0') + '6';
+        row(name, core::Layout(), 4, QByteArray::fromHex(ids + QByteArray(group).repeated(groups)));
+    };
+    layoutRow("255 groups", "0002 0001 0002 0000 0000", 255);
+    layoutRow("257 groups", "0002 0001 0002 0000 0000", 257);
+    layoutRow("voters out of order", "0002 0002 0001 0000 0000");
+    layoutRow("voter twice", "0002 0001 0001 0000 0000");
+    layoutRow("voter 0", "0001 0000 0000 0000");
+    layoutRow("unknown index", "0001 0003 0000 0000");
+    layoutRow("outgoing member is no voter", "0001 0001 0000 0002");
     row("garbage record", core::Push{5}, 2, QByteArray(40, 'r'));
     row("line break", core::Refusal{}, 2, QByteArray("a\nb"));
     row("long text", core::Refusal{}, 2, QByteArray(1025, 'a'));

@@ -98,7 +98,8 @@ void TestPersistedStateCodec::stateMatchesGoldenBytes()
     state.mayLack = true;
     state.claim = 9;
     QCOMPARE(encodeState(state).toHex(),
-             QByteArray("af0118a102030305040705f5068007f508f409000af40b090c000d000e800f00"));
+             QByteArray("b50118a102030305040705f5068007f508f409000af40b090c000d000e800f00"
+                        "100011001200134014001500"));
 }
 
 void TestPersistedStateCodec::unsortedMembersAreRefused()
