@@ -93,7 +93,7 @@ struct MemberView
     int places = kPartitionCount; ///< Partitions for which it is a voter.
     QByteArray zone = {};         ///< Empty: it has none, or there is no link with it.
     bool isGivingAway = false;    ///< It wants to leave, and its places go to the others.
-    bool holdsMovesBack = false;  ///< Partitions are moving, and it has not confirmed the layout.
+    bool holdsMovesBack = false;  ///< Partitions have to move, and it has not confirmed the layout.
     bool operator==(const MemberView &) const = default;
 };
 

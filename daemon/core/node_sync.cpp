@@ -80,6 +80,7 @@ void Node::Impl::finishSync()
     const bool isWhole = totals.declined == 0;
     if (session.state() != SyncSession::State::Failed && session.theirs().caughtUp && isWhole)
         m_departure.comparedWith(peer);
+    m_mover.compared(*result, turn());
     if (session.state() == SyncSession::State::Full) {
         // A full node must serve after a restart, so that clients can delete keys.
         if (m_node.state.isSound() && !session.theirs().caughtUp)
@@ -106,7 +107,6 @@ void Node::Impl::finishSync()
         scheduleSync(peer, AntiEntropy::kPeriodMs);
     }
     m_catchUp.compared(peer, session.theirs().caughtUp && !isRejected);
-    m_mover.compared(peer, result->beganId, isWhole && session.theirs().caughtUp, turn());
     updateReadiness();
     m_isSyncUrgent = m_node.readiness != Readiness::Ready || m_mover.isComparing();
 }

@@ -697,6 +697,22 @@ private Q_SLOTS:
         QCOMPARE(move.records(move.incoming).recordCount(), 0);
     }
 
+    void newMachineRelievesOverfullMember()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4, 2'000'000));
+        cluster.crash(3);
+        QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
+        cluster.setMemoryMax(3, 600'000);
+        cluster.start(3);
+        cluster.run(30'000);
+        cluster.join(2'000'000);
+        cluster.run(120'000);
+        QVERIFY(cluster.isConverged());
+        QCOMPARE(cluster.recordsInAll(), 3000);
+        QCOMPARE(cluster.view(0).placement.full, 0);
+    }
+
     void replacementGetsThePlacesOfTheLostMember()
     {
         Split cluster;

@@ -46,6 +46,7 @@ void Mover::followEpoch()
     m_epochId = m_node.ids;
     m_drainedId.reset();
     m_partners.clear();
+    m_decliners.clear();
     m_isConfirmed = false;
 }
 
@@ -55,6 +56,7 @@ void Mover::tick(const Turn &turn)
         m_followed = m_epoch = 0; // A node that had to be repaired confirms again.
         m_isConfirmed = false;
         m_partners.clear();
+        m_decliners.clear();
         return;
     }
     if (m_node.placement.hasLayout()) {
@@ -73,11 +75,11 @@ void Mover::confirm(const Turn &turn)
         return;
     if (!m_drainedId) {
         m_drainedId = ++m_node.ids;
-        const PartitionSet own = placement.partitionsOf(m_node.state.node, Role::Learner) |
-                                 placement.leftovers(m_node.records);
-        for (std::size_t i = 0; i < own.size(); ++i) {
+        m_given = placement.partitionsOf(m_node.state.node, Role::Learner) |
+                  placement.leftovers(m_node.records);
+        for (std::size_t i = 0; i < m_given.size(); ++i) {
             const Group &group = placement.layout().groups[static_cast<qsizetype>(i)];
-            if (own[i])
+            if (m_given[i])
                 m_partners.insert(group.voters.begin(), group.voters.end());
         }
         std::erase_if(m_partners, [this](NodeId id) {
@@ -92,20 +94,49 @@ void Mover::confirm(const Turn &turn)
             !m_sync.isRunningWith(partner))
             m_sync.plan(partner, nowMs);
     }
-    if (!m_partners.empty() || m_node.saver.stored().layout.number() < placement.layout().number())
+    if (!hasGivenEnough() || m_node.saver.stored().layout.number() < placement.layout().number())
         return;
     m_isConfirmed = true;
     m_node.links.beatToAll(nowMs);
 }
 
-void Mover::compared(NodeId peer, quint64 beganId, bool isWhole, const Turn &turn)
+/// A full member must not stop the moves that would relieve it. So one voter of a group may lack
+/// records: each majority still has another one.
+bool Mover::hasGivenEnough() const
 {
-    if (!m_partners.contains(peer) || beganId < m_drainedId)
+    if (m_partners != m_decliners)
+        return false;
+    for (std::size_t i = 0; i < m_given.size() && !m_decliners.empty(); ++i) {
+        const Group &group = m_node.placement.layout().groups[static_cast<qsizetype>(i)];
+        const auto count = [&group](auto isSo) {
+            return std::ranges::count_if(group.voters, isSo);
+        };
+        const auto lacking = count([this](NodeId id) { return m_decliners.contains(id); });
+        const auto staying =
+            count([&](NodeId id) { return id != group.outgoing && !m_node.members.hasLeft(id); });
+        if (m_given[i] && lacking > (staying > 1 ? 1 : 0))
+            return false;
+    }
+    return true;
+}
+
+void Mover::compared(const AntiEntropy::Comparison &ended, const Turn &turn)
+{
+    const SyncSession &session = ended.session;
+    const Placement &placement = m_node.placement;
+    const bool isLearner = placement.partitionsOf(m_node.state.node, Role::Learner) !=
+                           placement.partitionsOf(m_node.state.node, Role::Incoming);
+    if (!m_partners.contains(ended.peer) || ended.beganId < m_drainedId ||
+        !session.hasVisitedAll() || !session.theirs().caughtUp ||
+        (isLearner && session.totals().refused > 0))
         return;
-    if (isWhole)
-        m_partners.erase(peer);
-    else
-        m_sync.plan(peer, turn.now.monoMs + AntiEntropy::kPeriodMs); // Room takes time.
+    if (session.totals().declined == 0) {
+        m_partners.erase(ended.peer);
+        m_decliners.erase(ended.peer);
+    } else {
+        m_decliners.insert(ended.peer);
+        m_sync.plan(ended.peer, turn.now.monoMs + AntiEntropy::kPeriodMs); // Room takes time.
+    }
 }
 
 void Mover::dropNext(const Turn &turn)

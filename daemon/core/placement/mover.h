@@ -35,9 +35,7 @@ public:
     /// Uses \a layout from now on, if it is newer. Returns true then.
     bool adopt(const Layout &layout, const Turn &turn);
     void tick(const Turn &turn);
-    /// A comparison with \a peer has ended, which began when NodeContext::ids was \a beganId.
-    /// \a isWhole: the peer serves, and has taken all records.
-    void compared(NodeId peer, quint64 beganId, bool isWhole, const Turn &turn);
+    void compared(const AntiEntropy::Comparison &ended, const Turn &turn);
     /// Returns false if \a event does not answer the drop of a partition.
     bool committed(const Committed &event, const Turn &turn);
     OperatorOutcome setCopies(int copies, const Turn &turn);
@@ -48,7 +46,7 @@ public:
     [[nodiscard]] quint64 confirmed() const { return m_isConfirmed ? m_epoch : 0; }
     [[nodiscard]] bool isGivingAway() const { return m_isGivingAway; }
     /// Whether a confirmation waits for comparisons.
-    [[nodiscard]] bool isComparing() const { return !m_partners.empty(); }
+    [[nodiscard]] bool isComparing() const { return m_partners.size() > m_decliners.size(); }
     /// Whether this node has no place and no record any more.
     [[nodiscard]] bool isEmpty() const;
     /// Returns whether the memory of the linked members, except \a without, is enough for \a copies
@@ -71,6 +69,7 @@ private:
 
     void followEpoch();
     void confirm(const Turn &turn);
+    [[nodiscard]] bool hasGivenEnough() const;
     void dropNext(const Turn &turn);
     void writeLayout(qint64 nowMs);
     [[nodiscard]] bool needsLayout() const;
@@ -89,6 +88,8 @@ private:
     quint64 m_epochId = 0;              ///< NodeContext::ids when the epoch began.
     std::optional<quint64> m_drainedId; ///< The same when all older writes had ended.
     std::set<NodeId> m_partners;        ///< Voters that were not compared since then.
+    std::set<NodeId> m_decliners;       ///< Those of them that had no room for some records.
+    PartitionSet m_given = {};          ///< The partitions that this node had then.
     bool m_isConfirmed = false;
     bool m_isGivingAway = false;
     std::map<NodeId, qint64> m_fullLearners; ///< Until when each gets no places.

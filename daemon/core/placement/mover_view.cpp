@@ -73,10 +73,16 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
         row.places = static_cast<int>(places.count());
         row.zone = row.isSelf ? m_node.config.zone : link ? link->theirs->zone : QByteArray();
         row.isGivingAway = row.isSelf ? m_isGivingAway : link && link->last.isGivingAway;
-        row.holdsMovesBack = placement.isMoving() && !hasConfirmed(member);
+        row.holdsMovesBack = placement.hasLayout() && !hasConfirmed(member);
         if (row.memoryUsedPermille > qint64{OwnMemory::kFullPermille})
             full |= places;
     }
+    const auto waits = [](const MemberView &row) {
+        return row.isGivingAway || (row.state == MemberState::Alive && row.places == 0);
+    };
+    const bool isDue = placement.isMoving() || std::ranges::any_of(view.members, waits);
+    for (MemberView &row : view.members)
+        row.holdsMovesBack &= isDue;
     shown.full = static_cast<int>(full.count());
     shown.moving = static_cast<int>(std::ranges::count_if(shown.groups, &Group::isMoving));
     shown.copiesUp = std::numeric_limits<int>::max();

@@ -82,6 +82,11 @@ public:
     void linkWasBusy() { m_progress.busyMs += kTickMs; }
 
     [[nodiscard]] State state() const { return m_state; }
+    /// Whether it has ended after all partitions, with or without room for the records.
+    [[nodiscard]] bool hasVisitedAll() const
+    {
+        return m_state == State::Complete || (m_state == State::Full && m_open.empty());
+    }
     [[nodiscard]] LinkId link() const { return m_link; }
     [[nodiscard]] const Terms &terms() const { return m_terms; }
     [[nodiscard]] const RootsReply &theirs() const { return m_theirs; }
