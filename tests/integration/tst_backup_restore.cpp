@@ -11,6 +11,7 @@
 #include <QStandardPaths>
 #include <QTest>
 
+#include <algorithm>
 #include <optional>
 
 using namespace dynakv;
@@ -78,6 +79,24 @@ QString clusterIdOf(const RestProbe &rest)
     return rest.get("/v1/cluster").object().value(QLatin1String("cluster_id")).toString();
 }
 
+/// Waits until each node sees a layout in which nothing moves and it has an equal share.
+bool waitForEqualShares(Cluster &cluster)
+{
+    const auto isSettled = [&cluster](int index) {
+        const QJsonValue status = cluster.rest(index).get("/v1/cluster").object();
+        const QJsonArray members = status[u"members"].toArray();
+        return status[u"placement"][u"moving"] == 0 &&
+               std::all_of(members.begin(), members.end(), [&](const QJsonValue &each) {
+                   return qAbs(each[u"partitions"].toInt() - 3 * 256 / cluster.size()) <= 1;
+               });
+    };
+    for (int index = 0; index < cluster.size(); ++index) {
+        if (!test::waitUntil([&] { return isSettled(index); }, 200'000))
+            return false;
+    }
+    return true;
+}
+
 } // namespace
 
 /// Tests the backup of a running node, and how to restore it.
@@ -92,6 +111,7 @@ private Q_SLOTS:
     void backupIsDownloaded();
     void invalidBackupIsRefused();
     void restoredNodeCannotJoinButItsDataCanBeImported();
+    void backupOfSixNodesFillsFourOthers();
 
 private:
     void writeKeys(const RestProbe &rest);
@@ -422,6 +442,87 @@ void TestBackupRestore::restoredNodeCannotJoinButItsDataCanBeImported()
     };
     QVERIFY(isNewer("/key/changed", changedAt));
     QVERIFY(isNewer("/key/kept", keptAt));
+}
+
+void TestBackupRestore::backupOfSixNodesFillsFourOthers()
+{
+    constexpr int kKeys = 1000;
+    const QString directory = m_cluster->directory();
+    const auto onNode = [](const char *line, test::DaemonProcess &node) {
+        return QProcess::splitCommand(
+            QString::fromLatin1(line + (" --node " + node.address().toString())));
+    };
+    const auto client = [&](const char *line, test::DaemonProcess &node) {
+        return test::runClient(onNode(line, node), directory, {}, 120'000);
+    };
+    const auto daemon = [this](const QString &line) { return run(QProcess::splitCommand(line)); };
+    const auto ends = [](const ExitResult &ended, int code, const char *text) {
+        qInfo("%d: %s%s", ended.code, ended.out.left(300).constData(), ended.err.constData());
+        return ended.code == code && (ended.out + ended.err).contains(text);
+    };
+    QVERIFY(m_cluster->start());
+    test::DaemonProcess &first = m_cluster->node(0);
+    QByteArray lines;
+    for (int i = 0; i < kKeys; ++i)
+        lines += R"({"op":"put","key":"k)" + QByteArray::number(i) +
+                 R"(","value":1})"
+                 "\n";
+    QCOMPARE(first.rest().batch(lines).status, 200);
+    QVERIFY(first.rest().putValue("k1", "2"));
+    QCOMPARE(first.rest().del("/key/k0").status, 200);
+    while (m_cluster->size() < 6)
+        QVERIFY(m_cluster->add().start({first.address().toString()}));
+    QVERIFY(m_cluster->waitForAll(120'000));
+
+    // Partitions usually still move during the first backup, and never during the second.
+    QByteArrayList acknowledged;
+    for (const char *line : {"backup moving/", "backup settled/"}) {
+        m_keys = acknowledged;
+        const auto backup = test::startClient(onNode(line, first), directory);
+        QVERIFY(test::waitUntil(
+            [&] {
+                const QByteArray key = racingKey(++m_racing);
+                if (m_cluster->rest(m_racing % 6).putValue(key, "1"))
+                    acknowledged += key;
+                return backup->state() == QProcess::NotRunning;
+            },
+            200'000));
+        QVERIFY(ends(
+            {backup->exitCode(), backup->readAllStandardOutput(), backup->readAllStandardError()},
+            0, "of 6 members"));
+        QVERIFY(waitForEqualShares(*m_cluster));
+    }
+    QVERIFY(ends(daemon(QStringLiteral("export moving --prefix k")), 0, "exported 999 keys"));
+    QVERIFY(ends(daemon(QStringLiteral("export settled --output all.ndjson")), 0, "exported"));
+
+    // Nothing takes a part of the data for the whole.
+    QVERIFY(ends(client("backup one.db", first), 4, "dynakv backup DIRECTORY/"));
+    QVERIFY(ends(client("backup -", first), 4, "dynakv backup DIRECTORY/"));
+    QVERIFY(ends(client("backup settled", first), kExitCannotCreate, "is not empty"));
+    const QString part =
+        QStringLiteral("settled/") + QDir(pathOf("settled")).entryList(QDir::Files).first();
+    QVERIFY(ends(daemon(QStringLiteral("verify ") + part), 0, "only this node's part"));
+    QVERIFY(ends(daemon(QStringLiteral("restore --data-dir never ") + part), kExitBadData,
+                 "dynakvd export"));
+    QVERIFY(ends(daemon(QStringLiteral("export ") + part), kExitBadData, "in none of the files"));
+    QVERIFY(ends(daemon(QStringLiteral("export --partial ") + part), 0, "warning"));
+    QVERIFY(
+        ends(daemon(QStringLiteral("export moving settled")), kExitBadData, "different members"));
+    for (int index = 1; index < 6; ++index)
+        m_cluster->node(index).killHard();
+    QVERIFY(ends(client("backup lacking/", first), 4, "of 256 partitions"));
+    QVERIFY(QDir(pathOf("lacking")).isEmpty());
+    first.killHard();
+
+    Cluster next(4);
+    QVERIFY(next.start() && waitForEqualShares(next));
+    QVERIFY(ends(client("import all.ndjson --overwrite", next.node(0)), 0, ""));
+    for (int i = 2; i < kKeys; ++i)
+        m_keys += "k" + QByteArray::number(i);
+    for (const QByteArray &key : std::as_const(m_keys))
+        QVERIFY2(test::waitUntil([&] { return next.rest(1).value(key) == "1"; }, 60'000),
+                 key.constData());
+    QVERIFY(next.waitForValue("k1", "2") && next.waitForValue("k0", {}));
 }
 
 QTEST_GUILESS_MAIN(TestBackupRestore)

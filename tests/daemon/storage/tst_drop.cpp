@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/key_hash.h"
+#include "daemon/storage/merged_files.h"
 #include "daemon/storage/rescue.h"
 #include "daemon/storage/storage_engine.h"
 #include "tests/support/sim_disk.h"
 
+#include <QLoggingCategory>
 #include <QTest>
 
 #include <algorithm>
+#include <random>
 
 using namespace dynakv;
 using namespace dynakv::storage;
@@ -100,6 +103,8 @@ class TestDrop : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void initTestCase() { QLoggingCategory::setFilterRules(QStringLiteral("dynakv.*=false")); }
+
     void dropHasTheDocumentedBytes()
     {
         FrameBuilder frame;
@@ -193,6 +198,49 @@ private Q_SLOTS:
         const QString saved = QStringLiteral("/data/saved");
         QVERIFY(recoverInto(disk, QStringLiteral("/data/storage.db"), saved, OnDamage::Skip));
         QCOMPARE(valuesIn(disk.liveImage().files.at(saved)), "again other");
+    }
+
+    /// The files have large base frames, logs, drops, and different versions of the same keys.
+    void mergedFilesGiveTheNewestRecordsInOrder()
+    {
+        std::mt19937_64 random(1);
+        store::Table expected;
+        DiskImage image;
+        const core::PartitionSet chosen = ~core::PartitionSet().set(kDropped + 1);
+        std::vector<CommitRequest> keys;
+        for (int i = 0; i < 30; ++i)
+            keys.push_back(put(static_cast<quint8>(kDropped + i % 3), i / 3, {}, 1));
+        for (int file = 0; file < 3; ++file) {
+            SimDisk disk;
+            Node node(disk);
+            for (int i = 0; i < 100; ++i) {
+                CommitRequest request = keys[random() % keys.size()];
+                request.records[0].version.clock += random() % 1000;
+                request.records[0].value.fill('v', static_cast<qsizetype>(random() % 40'000));
+                QVERIFY(node.commit({i == 90 && file != 0 ? drop() : request}));
+                if (i != 70 || file == 2)
+                    continue;
+                const auto writer = node.engine.beginRewrite();
+                QVERIFY(writeBase(**writer) && node.engine.finishRewrite(**writer));
+            }
+            for (const store::ListedKey &row : node.table.list({.partitions = chosen}).keys)
+                expected.apply(node.table.find(row.key).value());
+            image.files[QStringLiteral("/%1").arg(file)] =
+                disk.liveImage().files.at(QStringLiteral("/data/storage.db"));
+        }
+        SimDisk disk(image);
+        MergedFiles merged(disk);
+        for (const auto &[path, bytes] : image.files)
+            QVERIFY(merged.add(path, [&](const auto &, const auto &) { return chosen; }));
+        std::vector<core::Record> records;
+        QVERIFY(merged.read([&](const core::Record &record) {
+            records.push_back(record);
+            return base::Result<void>();
+        }));
+        std::vector<core::Record> wanted;
+        for (const store::ListedKey &row : expected.list({}).keys)
+            wanted.push_back(expected.find(row.key).value());
+        QVERIFY(!wanted.empty() && records == wanted);
     }
 };
 
