@@ -7,6 +7,7 @@
 #include "daemon/rest/process_hooks.h"
 #include "shared/base/limits.h"
 
+#include <concepts>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -59,13 +60,15 @@ struct Pending
     std::function<HttpReply(const typename Request::Outcome &)> toReply = {};
 };
 
-/// The gets of a batch. Its writes may follow.
-template <>
-struct Pending<core::ReadGroup>
+using ReplyOrWrites = std::variant<HttpReply, Pending<core::WriteGroup>>;
+
+/// Writes may follow the gets of a batch, and the listing of a deletion by prefix.
+template <typename Request>
+requires std::same_as<Request, core::ReadGroup> || std::same_as<Request, core::ListingRequest>
+struct Pending<Request>
 {
-    using Next = std::variant<HttpReply, Pending<core::WriteGroup>>;
-    core::ReadGroup request = {};
-    std::function<Next(const core::ReadGroup::Outcome &)> toReply = {};
+    Request request = {};
+    std::function<ReplyOrWrites(const typename Request::Outcome &)> toReply = {};
 };
 
 /// An endless stream of changes.

@@ -114,8 +114,7 @@ void ApiService::answer(http::Connection *client, const RequestTrace &trace, Htt
     m_log.answered(trace, status, m_door.nowUs());
 }
 
-void ApiService::answer(http::Connection *client, const RequestTrace &trace,
-                        Pending<core::ReadGroup>::Next next)
+void ApiService::answer(http::Connection *client, const RequestTrace &trace, ReplyOrWrites next)
 {
     if (auto *const reply = std::get_if<HttpReply>(&next))
         answer(client, trace, std::move(*reply));

@@ -34,8 +34,7 @@ private:
     void submit(Pending<Request> pending, http::Connection &client, RequestTrace trace);
     /// \a client is null if it has left.
     void answer(http::Connection *client, const RequestTrace &trace, HttpReply reply);
-    void answer(http::Connection *client, const RequestTrace &trace,
-                Pending<core::ReadGroup>::Next next);
+    void answer(http::Connection *client, const RequestTrace &trace, ReplyOrWrites next);
 
     const ApiContext m_context;
     http::FrontDoor &m_door;

@@ -116,9 +116,8 @@ std::optional<core::WriteOutcome> weakest(const std::vector<core::WriteOutcome> 
 }
 
 /// Returns the step after the gets: the writes of \a batch, or its answer if it has no writes.
-Pending<core::ReadGroup>::Next writesOf(const std::shared_ptr<Batch> &batch,
-                                        const core::WriteRequest &options,
-                                        const ApiContext &context)
+ReplyOrWrites writesOf(const std::shared_ptr<Batch> &batch, const core::WriteRequest &options,
+                       const ApiContext &context)
 {
     if (!batch->hasWrites())
         return linesReply(batch->answer({}, core::Readiness::Ready));
@@ -307,8 +306,10 @@ Answer postBatch(const HttpRequest &request, const Query &query, const ApiContex
 
     const auto batch = std::make_shared<Batch>();
     addLines(*batch, request.body, context.settings.valueBytesMax, *request.rights);
-    const bool asksOthers = mustAskOthers(*view) || *concern != core::ReadConcern{};
-    if (auto keys = asksOthers ? batch->keysToRead() : std::vector<QByteArray>(); !keys.empty()) {
+    const auto asksOthers = [&](const QByteArray &key) {
+        return !canRead(*view, key) || *concern != core::ReadConcern{};
+    };
+    if (auto keys = batch->keysToRead(); std::ranges::any_of(keys, asksOthers)) {
         const auto then = [batch, options, &context](const core::ReadGroup::Outcome &outcomes) {
             auto next = outcomes.begin();
             batch->readAll([&next](const QByteArray &) { return *next++; }, context.wallMs());

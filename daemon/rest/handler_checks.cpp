@@ -67,6 +67,11 @@ bool mustAskOthers(const core::ClusterView &view)
     return view.isBehind || isOutside(view.readiness);
 }
 
+bool canRead(const core::ClusterView &view, QByteArrayView key)
+{
+    return !mustAskOthers(view) && view.placement.readable[core::slotOf(key).partition];
+}
+
 bool missesChanges(const core::ClusterView &view)
 {
     const auto hasBadDisk = [](const core::MemberView &member) {
@@ -78,18 +83,28 @@ bool missesChanges(const core::ClusterView &view)
     return view.isBehind && std::ranges::any_of(view.members, hasBadDisk);
 }
 
+qsizetype copiesOf(const core::ClusterView &view)
+{
+    const qsizetype members =
+        std::ssize(view.members) -
+        std::ranges::count(view.members, core::MemberState::Left, &core::MemberView::state);
+    return view.placement.groups.isEmpty() ? members
+                                           : std::min<qsizetype>(members, view.placement.copies);
+}
+
 bool isCutOff(const core::ClusterView &view)
 {
-    const auto count = [&view](core::MemberState state) {
-        return std::ranges::count(view.members, state, &core::MemberView::state);
-    };
-    const auto down = count(core::MemberState::Down);
-    if (down > 0 && 2 * down >= std::ssize(view.members) - count(core::MemberState::Left))
+    const auto down =
+        std::ranges::count(view.members, core::MemberState::Down, &core::MemberView::state);
+    const auto up =
+        view.placement.groups.isEmpty() ? copiesOf(view) - down : view.placement.copiesUp;
+    if (down > 0 && 2 * up <= copiesOf(view))
         return true;
-    return std::ranges::any_of(view.members, [](const core::MemberView &member) {
+    return std::ranges::any_of(view.members, [&view](const core::MemberView &member) {
         const bool isLinked = member.isSelf || member.rttMs.has_value();
-        return !isLinked && std::ranges::count(member.problems, core::ProblemKind::ConnectionBroken,
-                                               &core::Problem::kind) > 0;
+        return (!isLinked || !view.placement.readable.all()) &&
+               std::ranges::count(member.problems, core::ProblemKind::ConnectionBroken,
+                                  &core::Problem::kind) > 0;
     });
 }
 

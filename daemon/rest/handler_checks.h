@@ -19,9 +19,14 @@ QByteArray allowedKeysText(const security::Rights &rights, bool isWrite);
 
 /// Whether other nodes must answer a read, because this one may lack keys and could not say 404.
 bool mustAskOthers(const core::ClusterView &view);
+/// Whether the table of this node may answer a read of \a key.
+bool canRead(const core::ClusterView &view, QByteArrayView key);
 /// Whether this node lacks writes of others and cannot store them. Its watches would stay silent.
 bool missesChanges(const core::ClusterView &view);
-/// Whether half of the members seem down, or one is up and has no connection to this node.
+/// Returns how many members have each key. 0 before this node has joined.
+qsizetype copiesOf(const core::ClusterView &view);
+/// Whether a listing may lack writes that were made behind a cut. That is so if half of the copies
+/// of a key seem down, or if a member that is up has no connection to one that lists.
 bool isCutOff(const core::ClusterView &view);
 /// Returns 503 while this node has not caught up with the others.
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context);

@@ -115,22 +115,21 @@ ReadLive readFrom(const std::vector<core::Record> &values)
     };
 }
 
-/// Returns the page that another member listed. Its event id belongs to that member: a watch from
-/// there has no gap, and a watch on this node starts with a `reset`.
-HttpReply otherMemberReply(const ListRequest &asked, const core::ListingOutcome &outcome,
-                           const core::ClusterView &cluster)
+/// Returns the page that other members listed.
+HttpReply listedReply(const ListRequest &asked, core::ListedPage page, const EventId &eventId)
 {
-    if (outcome.page) {
-        core::ListedPage page = *outcome.page;
-        KeySearch search(asked.search, asked.list.limit);
-        if (!asked.search.isEmpty()) {
-            search.add(page.listing);
-            page.listing = search.found();
-            std::erase_if(page.values, [&](const auto &each) { return !search.matches(each.key); });
-        }
-        return pageReply(asked, page.listing, asked.hasValues ? readFrom(page.values) : ReadLive(),
-                         {page.boot, page.seq}, search.searched());
+    KeySearch search(asked.search, asked.list.limit);
+    if (!asked.search.isEmpty()) {
+        search.add(page.listing);
+        page.listing = search.found();
+        std::erase_if(page.values, [&](const auto &each) { return !search.matches(each.key); });
     }
+    return pageReply(asked, page.listing, asked.hasValues ? readFrom(page.values) : ReadLive(),
+                     eventId, search.searched());
+}
+
+HttpReply notListedReply(const core::ListingOutcome &outcome, const core::ClusterView &cluster)
+{
     if (cluster.readiness == core::Readiness::Ready)
         return unavailableReply("overload", outcome.detail);
     return unavailableReply(readinessCode(cluster.readiness),
@@ -186,13 +185,36 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
         addDurability(reply, outcomes.front());
         return reply;
     }
-    rest.options.asOfClock = outcomes.front().version.clock;
+    // With a layout, several members have made the versions. Each knows the clocks of its own keys.
+    const bool hasLayout = !context.coordinator.clusterView()->placement.groups.isEmpty();
+    const auto newest = hasLayout
+                            ? std::ranges::max_element(outcomes, {}, &core::WriteOutcome::version)
+                            : outcomes.begin();
+    rest.options.asOfClock = newest->version.clock;
     if (const auto job = context.deletions.begin(rest))
         return acceptedReply(toJson(*job), context);
     return http::unknownOutcomeReply(
         "overload",
         "The node cannot start another deletion job now: " + QByteArray::number(rest.deleted) +
             " keys were deleted, the others were not. Repeat the request.");
+}
+
+/// Deletes the keys of \a listing, which is the first page of the prefix.
+ReplyOrWrites firstStep(const store::Listing &listing, PrefixDeletions::Order order,
+                        const ApiContext &context)
+{
+    if (listing.keys.empty())
+        return deletedReply(0, order.wasBehind);
+    Pending<core::WriteGroup> group;
+    group.request.writes.reserve(listing.keys.size());
+    for (const store::ListedKey &listed : listing.keys)
+        group.request.writes.emplace_back(order.options).key = listed.key;
+    order.after = listing.keys.back().key;
+    order.expected = listing.totalEstimate;
+    group.toReply = [&context, order, hasMore = listing.hasMore](const auto &outcomes) {
+        return firstStepReply(outcomes, order, hasMore, context);
+    };
+    return group;
 }
 
 } // namespace
@@ -206,8 +228,10 @@ Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &contex
     if (!asked->search.isEmpty())
         list.limit = base::limits::kPageKeysMax;
     // Taken before the clock and the listing, so that every later change has a later event id.
-    const quint64 heldUpTo = context.coordinator.clusterView()->heldUpTo;
-    const EventId eventId = {context.table.boot(), context.table.changes().lastSeq(), heldUpTo};
+    const auto view = context.coordinator.clusterView();
+    const bool hasLayout = !view->placement.groups.isEmpty();
+    const EventId eventId = {context.table.boot(), context.table.changes().lastSeq(),
+                             hasLayout ? 0 : view->heldUpTo};
     list.wallMs = context.wallMs();
     if (const auto after = query.value("after")) {
         const auto cursor = PageCursor::fromText(*after, identityOf(list));
@@ -218,12 +242,16 @@ Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &contex
         }
         list.after = cursor->lastKey;
     }
-    if (mustAskOthers(*context.coordinator.clusterView())) {
+    if (mustAskOthers(*view) || !view->placement.readable.all()) {
         return Pending<core::ListingRequest>{
             {list, asked->hasValues, base::limits::kRequestTimeoutMsDefault},
-            [asked = *asked,
-             &coordinator = context.coordinator](const core::ListingOutcome &outcome) {
-                return otherMemberReply(asked, outcome, *coordinator.clusterView());
+            [asked = *asked, hasLayout, eventId, &context](const core::ListingOutcome &outcome) {
+                if (!outcome.page)
+                    return notListedReply(outcome, *context.coordinator.clusterView());
+                // Without a layout, the id is that of the one member that has listed. A watch on
+                // this node starts with a `reset` then.
+                const EventId theirs = {outcome.page->boot, outcome.page->seq};
+                return listedReply(asked, *outcome.page, hasLayout ? eventId : theirs);
             }};
     }
     ReadLive readLive;
@@ -281,26 +309,24 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
         return *std::move(refused);
 
     const auto view = context.coordinator.clusterView();
-    const bool isBehind = view->isBehind || isCutOff(*view);
-    store::ListQuery list;
-    list.prefix = *prefix;
-    list.limit = base::limits::kPageKeysMax;
-    list.wallMs = context.wallMs();
-    const store::Listing listing = context.table.list(list);
-    if (*isDryRun)
-        return countReply(listing);
-    if (listing.keys.empty())
-        return deletedReply(0, isBehind);
-    Pending<core::WriteGroup> group;
-    group.request.writes.reserve(listing.keys.size());
-    for (const store::ListedKey &listed : listing.keys)
-        group.request.writes.emplace_back(options).key = listed.key;
-    const PrefixDeletions::Order rest{
-        *prefix, listing.lastRow, options, 0, listing.totalEstimate, request.rights->id, isBehind};
-    group.toReply = [&context, rest, hasMore = listing.hasMore](const auto &outcomes) {
-        return firstStepReply(outcomes, rest, hasMore, context);
+    const bool listsHere = view->placement.readable.all();
+    const PrefixDeletions::Order order{.prefix = *prefix,
+                                       .options = options,
+                                       .token = request.rights->id,
+                                       .wasBehind =
+                                           (listsHere && view->isBehind) || isCutOff(*view)};
+    const auto then = [&context, order, isDryRun = *isDryRun](const store::Listing &listing) {
+        return isDryRun ? countReply(listing) : firstStep(listing, order, context);
     };
-    return group;
+    const store::ListQuery list{
+        .prefix = *prefix, .limit = base::limits::kPageKeysMax, .wallMs = context.wallMs()};
+    if (listsHere)
+        return std::visit([](auto next) -> Answer { return next; }, then(context.table.list(list)));
+    return Pending<core::ListingRequest>{
+        {list, false, options.timeoutMs}, [&context, then](const core::ListingOutcome &outcome) {
+            return outcome.page ? then(outcome.page->listing)
+                                : notListedReply(outcome, *context.coordinator.clusterView());
+        }};
 }
 
 } // namespace dynakv::rest

@@ -12,6 +12,7 @@ namespace dynakv::rest {
 namespace {
 
 constexpr int kDeletionsMax = 16;
+constexpr char kNodeStopped[] = "the node stopped";
 
 } // namespace
 
@@ -88,19 +89,22 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
         if (core::isRevoked(m_coordinator.clusterView()->revokedTokens, order.token))
             return "the token was revoked";
         query.wallMs = m_wallMs();
-        const store::Listing page = m_table.list(query);
+        const core::ListingOutcome found = list(query, order.options.timeoutMs);
+        if (!found.page)
+            return found.detail + "; repeat the request";
+        const store::Listing &page = found.page->listing;
         hasMore = page.hasMore;
-        query.after = page.lastRow;
         std::vector<core::WriteRequest> group;
         for (const store::ListedKey &listed : page.keys) {
+            query.after = listed.key;
             if (listed.version.clock < order.options.asOfClock)
                 group.emplace_back(order.options).key = listed.key;
         }
         if (group.empty())
             continue;
-        const auto outcomes = submitAndWait(std::move(group));
+        const auto outcomes = submitAndWait(core::WriteGroup{std::move(group)});
         if (!outcomes)
-            return "the node stopped; repeat the request";
+            return QByteArray(kNodeStopped) + "; repeat the request";
         for (const core::WriteOutcome &outcome : *outcomes) {
             if (outcome.status != core::WriteOutcome::Status::Done)
                 return outcome.detail + "; repeat the request";
@@ -112,18 +116,28 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
     return order.wasBehind ? kKeysMayRemain : "";
 }
 
-std::optional<PrefixDeletions::Outcomes>
-PrefixDeletions::submitAndWait(std::vector<core::WriteRequest> group)
+/// Partitions may move away while a job runs, so each page looks where the keys are.
+core::ListingOutcome PrefixDeletions::list(const core::ListQuery &query, int timeoutMs)
 {
-    m_coordinator.submit(core::WriteGroup{std::move(group)},
-                         [shared = m_shared](Outcomes outcomes) {
-                             const std::scoped_lock lock(shared->mutex);
-                             shared->outcomes = std::move(outcomes);
-                             shared->changed.notify_one();
-                         });
+    if (m_coordinator.clusterView()->placement.readable.all())
+        return {core::ListedPage{m_table.list(query)}};
+    return submitAndWait(core::ListingRequest{query, false, timeoutMs})
+        .value_or(core::ListingOutcome{{}, kNodeStopped});
+}
+
+/// Returns nothing after stop().
+template <typename Request>
+std::optional<typename Request::Outcome> PrefixDeletions::submitAndWait(Request request)
+{
+    const auto answer = std::make_shared<std::optional<typename Request::Outcome>>();
+    m_coordinator.submit(std::move(request), [shared = m_shared, answer](auto outcome) {
+        const std::scoped_lock lock(shared->mutex);
+        *answer = std::move(outcome);
+        shared->changed.notify_one();
+    });
     std::unique_lock lock(m_shared->mutex);
-    m_shared->changed.wait(lock, [this] { return m_shared->outcomes || m_shared->isStopping; });
-    return m_shared->isStopping ? std::nullopt : std::exchange(m_shared->outcomes, std::nullopt);
+    m_shared->changed.wait(lock, [&] { return *answer || m_shared->isStopping; });
+    return m_shared->isStopping ? std::nullopt : std::move(*answer);
 }
 
 void PrefixDeletions::publish(const PrefixDeletion &job)

@@ -61,19 +61,19 @@ public:
     void stop();
 
 private:
-    using Outcomes = std::vector<core::WriteOutcome>;
     /// Shared with completions, which may run after this object is destroyed.
     struct Shared
     {
         std::mutex mutex;
         std::condition_variable changed;
         base::JobList<PrefixDeletion> jobs;
-        std::optional<Outcomes> outcomes; ///< Of the group under way, once they have arrived.
         bool isStopping = false;
     };
 
     QByteArray carryOut(const Order &order, PrefixDeletion &job);
-    std::optional<Outcomes> submitAndWait(std::vector<core::WriteRequest> group);
+    core::ListingOutcome list(const core::ListQuery &query, int timeoutMs);
+    template <typename Request>
+    std::optional<typename Request::Outcome> submitAndWait(Request request);
     void publish(const PrefixDeletion &job);
 
     const store::Table &m_table;

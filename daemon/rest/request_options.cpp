@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/request_options.h"
 
+#include "daemon/rest/handler_checks.h"
 #include "daemon/rest/http_names.h"
 #include "shared/base/limits.h"
 #include "shared/text/field_text.h"
@@ -124,7 +125,7 @@ bool hasWeakMatch(const HttpRequest &request)
     return request.ifMatch && request.ifMatch->contains("W/\"");
 }
 
-/// Returns \a concern if there are enough members. The error message is the end of a sentence that
+/// Returns \a concern if there are enough copies. The error message is the end of a sentence that
 /// begins with the name of the parameter. \a words lists its valid words, for that message.
 static base::Result<core::WriteConcern>
 checkedConcern(const std::optional<core::WriteConcern> &concern, const QByteArray &words,
@@ -132,9 +133,7 @@ checkedConcern(const std::optional<core::WriteConcern> &concern, const QByteArra
 {
     if (!concern || concern->count > limits::kMembersMax)
         return {base::ErrorCode::Invalid, "must be " + words + " or a number of replicas from 1."};
-    qint64 replicas = 0;
-    for (const core::MemberView &member : view.members)
-        replicas += member.state != core::MemberState::Left ? 1 : 0;
+    const qsizetype replicas = copiesOf(view);
     // Before this node has joined, the coordinator refuses the write with a better reason.
     if (replicas > 0 && concern->count > replicas) {
         return {base::ErrorCode::Invalid,

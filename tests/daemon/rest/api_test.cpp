@@ -42,7 +42,7 @@ HttpReply ApiTest::reply(const HttpRequest &request)
     if (const auto *listing = std::get_if<rest::Pending<core::ListingRequest>>(&answer)) {
         m_api->coordinator.submit(listing->request,
                                   [&made, listing](const core::ListingOutcome &outcome) {
-                                      made = listing->toReply(outcome);
+                                      made = std::get<http::HttpReply>(listing->toReply(outcome));
                                   });
     }
     return made;

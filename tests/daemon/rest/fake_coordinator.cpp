@@ -11,7 +11,7 @@ constexpr core::NodeId kSelf = 0x5e1f;
 }
 
 FakeCoordinator::FakeCoordinator(store::Table &table)
-    : m_table(table)
+    : m_table(&table)
 {
     m_view.clusterId = 7;
     m_view.self = kSelf;
@@ -73,7 +73,7 @@ core::ReadOutcome FakeCoordinator::answerTo(const core::ReadRequest &request)
     if (m_fixedRead)
         return *m_fixedRead;
     if (m_view.readiness == core::Readiness::Ready)
-        return {.record = m_table.find(request.key), .acked = 1};
+        return {.record = m_table->find(request.key), .acked = 1};
     return {.status = core::ReadOutcome::Status::TooFewReplicas};
 }
 
@@ -91,7 +91,7 @@ core::ListingOutcome FakeCoordinator::answerTo(const core::ListingRequest &reque
     if (m_fixedListing)
         return *m_fixedListing;
     if (m_view.readiness == core::Readiness::Ready)
-        return {core::ListedPage{m_table.list(request.query), {}, 0, 0}, {}};
+        return {core::ListedPage{m_table->list(request.query), {}, 0, 0}, {}};
     return {{}, "no other member is reachable"};
 }
 
@@ -141,6 +141,15 @@ void FakeCoordinator::setStandIn()
 {
     const std::lock_guard lock(m_mutex);
     m_view.hasStandIn = true;
+}
+
+void FakeCoordinator::moveKeysTo(store::Table &others, int copiesUp)
+{
+    const std::lock_guard lock(m_mutex);
+    m_table = &others;
+    m_view.placement.groups.fill({{1, 2, 3}}, core::kPartitionCount);
+    m_view.placement.readable.reset();
+    m_view.placement.copiesUp = copiesUp;
 }
 
 void FakeCoordinator::setHeldUpTo(quint64 clock)
@@ -209,13 +218,13 @@ void FakeCoordinator::run()
 core::WriteOutcome FakeCoordinator::apply(const core::WriteRequest &request)
 {
     core::WriteOutcome outcome;
-    if (const auto held = m_table.stampOf(request.key);
+    if (const auto held = m_table->stampOf(request.key);
         held && request.asOfClock && held->version.clock >= *request.asOfClock)
         return outcome;
     outcome.version = {request.asOfClock ? *request.asOfClock : ++m_clock, kSelf};
     outcome.acked = 1;
     outcome.replicas = 3;
-    const auto before = m_table.find(request.key);
+    const auto before = m_table->find(request.key);
     outcome.existed = before && before->isLive(outcome.version.clockMs());
     const auto live = outcome.existed ? std::optional(before->version) : std::nullopt;
     if (!request.condition.holds(live)) {
@@ -224,13 +233,13 @@ core::WriteOutcome FakeCoordinator::apply(const core::WriteRequest &request)
         return outcome;
     }
     const qint64 expiresAtMs = request.ttlMs ? outcome.version.clockMs() + *request.ttlMs : 0;
-    m_table.apply(core::Record{request.key,
-                               request.kind,
-                               outcome.version,
-                               expiresAtMs,
-                               request.contentType,
-                               {},
-                               request.value});
+    m_table->apply(core::Record{request.key,
+                                request.kind,
+                                outcome.version,
+                                expiresAtMs,
+                                request.contentType,
+                                {},
+                                request.value});
     return outcome;
 }
 

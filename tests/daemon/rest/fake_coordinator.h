@@ -27,6 +27,9 @@ public:
     void setMembers(std::vector<core::MemberView> members);
     void setBehind();
     void setStandIn();
+    /// Gives the cluster a layout in which this node has no partition. From now on, requests use
+    /// the table of the \a others.
+    void moveKeysTo(store::Table &others, int copiesUp = 3);
     void setHeldUpTo(quint64 clock);
     void setReplicas(std::vector<core::ReplicaView> replicas);
     /// Makes all following writes return \a outcome without changing the table.
@@ -66,7 +69,7 @@ private:
     void run();
     core::WriteOutcome apply(const core::WriteRequest &request);
 
-    store::Table &m_table;
+    store::Table *m_table;
     mutable std::mutex m_mutex;
     std::condition_variable m_wake;
     std::deque<Writes> m_writes = {};

@@ -68,7 +68,7 @@ private:
         m_asked.reset();
         if (const auto *reads = std::get_if<Pending<core::ReadGroup>>(&answer)) {
             m_asked = reads->request.concern;
-            Pending<core::ReadGroup>::Next next;
+            ReplyOrWrites next;
             m_api->coordinator.submit(
                 reads->request, [&](const auto &outcomes) { next = reads->toReply(outcomes); });
             answer = std::visit([](auto each) -> Answer { return each; }, next);

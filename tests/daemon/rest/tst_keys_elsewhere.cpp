@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/watch_event.h"
+#include "tests/daemon/rest/server_fixture.h"
+
+#include <QTest>
+
+#include <memory>
+
+using namespace dynakv;
+
+/// Tests the REST API of a node that has no partition. Its own table has only an outdated key.
+class TestKeysElsewhere : public QObject
+{
+    Q_OBJECT
+
+private:
+    /// \a line is the method and the target.
+    static QByteArray request(const QByteArray &line, const QByteArray &body = {})
+    {
+        return line + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " +
+               QByteArray::number(body.size()) + "\r\n\r\n" + body;
+    }
+    test::RawAnswer ask(const QByteArray &line, const QByteArray &body = {}) const
+    {
+        return m_node->ask(request(line, body));
+    }
+    void fill(const QByteArray &prefix, int count)
+    {
+        for (int i = 0; i < count; ++i) {
+            m_others->apply(core::Record{
+                prefix + QByteArray::number(i), core::RecordKind::Value, {1, 7}, 0, {}, {}, "1"});
+        }
+    }
+    bool isJob(const QByteArray &state) const
+    {
+        return ask("GET /v1/jobs/d1").body.contains("\"state\":\"" + state);
+    }
+
+    std::unique_ptr<store::Table> m_others;
+    std::unique_ptr<test::ServerFixture> m_node;
+
+private Q_SLOTS:
+    void init()
+    {
+        m_others = std::make_unique<store::Table>();
+        m_node = std::make_unique<test::ServerFixture>();
+        m_node->put("a-outdated", "0");
+        m_node->coordinator.moveKeysTo(*m_others);
+        m_node->coordinator.setMembers(std::vector<core::MemberView>(6));
+    }
+    void cleanup() { m_node.reset(); }
+
+    void batchReadsAtOtherMembers()
+    {
+        fill("a", 1);
+        const QByteArray gets = "{\"op\":\"get\",\"key\":\"a0\"}"
+                                "\n"
+                                "{\"op\":\"get\",\"key\":\"a-outdated\"}";
+        const auto lines = m_node->ask(test::batchRequest(gets)).body.split('\n');
+        QVERIFY(lines.value(0).contains("\"status\":200"));
+        QVERIFY(lines.value(1).contains("\"status\":404"));
+    }
+
+    void listingHasKeysOfOthersAndOwnEventId()
+    {
+        fill("a", 12);
+        m_node->coordinator.setHeldUpTo(5); // It says nothing about the keys of others.
+        const test::RawAnswer page = ask("GET /v1/keys");
+        QCOMPARE(page.body.count("\"key\":"), 12);
+        const auto id = rest::EventId::fromText(page.header("dynakv-event-id"));
+        QVERIFY(id && id->boot == test::ServerFixture::kBoot && id->clock == 0);
+        QCOMPARE(ask("GET /v1/keys?search=A1").body.count("\"key\":"), 3);
+    }
+
+    void deletionUsesListingOfCluster()
+    {
+        fill("a", 2500);
+        fill("b", 3);
+        m_node->coordinator.setBehind(); // Other members list, so no key remains.
+        QCOMPARE(ask("DELETE /v1/keys?prefix=b&dry_run=true").body, "{\"count\":3}");
+        QCOMPARE(ask("DELETE /v1/keys?prefix=b").body, "{\"deleted\":3}");
+        QCOMPARE(ask("DELETE /v1/keys?prefix=a").status, 202);
+        QTRY_VERIFY_WITH_TIMEOUT(isJob("done"), 60'000);
+        QCOMPARE(m_others->liveCount(), 0);
+    }
+
+    void deletionFailsWithoutListing()
+    {
+        fill("a", 1001);
+        m_node->coordinator.hold();
+        test::RawClient first(m_node->server.port());
+        first.send(request("DELETE /v1/keys?prefix=a"));
+        QTRY_COMPARE_WITH_TIMEOUT(m_node->coordinator.submittedCount(), 1, 60'000);
+        m_node->coordinator.answerListingsWith({{}, "no member answered"});
+        m_node->coordinator.release();
+        QCOMPARE(first.answer().status, 202);
+        QTRY_VERIFY_WITH_TIMEOUT(isJob("failed"), 60'000);
+        QCOMPARE(ask("DELETE /v1/keys?prefix=a").status, 503);
+        QCOMPARE(ask("DELETE /v1/keys?prefix=a&dry_run=true").status, 503);
+    }
+
+    void deletionNeedsMostCopiesOfEachKey()
+    {
+        std::vector<core::MemberView> members(6);
+        members[0].state = members[1].state = core::MemberState::Down;
+        m_node->coordinator.setMembers(members);
+        m_node->coordinator.moveKeysTo(*m_others, 2);
+        QCOMPARE(ask("DELETE /v1/keys?prefix=a").status, 200);
+        m_node->coordinator.moveKeysTo(*m_others, 1);
+        QVERIFY(ask("DELETE /v1/keys?prefix=a").body.contains("\"outcome\":\"unknown\""));
+    }
+
+    void replicasGoUpToNumberOfCopies()
+    {
+        QCOMPARE(ask("PUT /key/a?w=3", "{\"value\":1}").status, 200);
+        QCOMPARE(ask("PUT /key/a?w=4", "{\"value\":1}").status, 400);
+        QCOMPARE(ask("GET /key/a?r=3").status, 200);
+        QCOMPARE(ask("GET /key/a?r=4").status, 400);
+    }
+};
+
+QTEST_GUILESS_MAIN(TestKeysElsewhere)
+#include "tst_keys_elsewhere.moc"
