@@ -30,9 +30,10 @@ USAGE
                                             is lost
   dynakvd set-aside --data-dir DIR          rename the data file of a node that was forgotten or
                                             left, so that a new node can use the directory
-  dynakvd export FILE [--prefix P] [--output NDJSON]
+  dynakvd export FILE...|DIR [--prefix P] [--output NDJSON] [--partial]
                                             write the keys and values of a backup or a file set
-                                            aside as JSON lines, for dynakv import
+                                            aside as JSON lines, for dynakv import; --partial
+                                            accepts files that lack a part of the cluster's keys
 
   LISTEN  HOST:PORT of the REST API of this node.
   JOIN    HOST:APIPORT[/CLUSTERPORT] of members to join. If all of these nodes are new and have
@@ -51,11 +52,12 @@ OPTIONS OF A NODE
   --advertise HOST[:PORT]   API address for other nodes and clients (default: detected)
   --cluster-size N          how many new nodes start a cluster. Needed only if one JOIN name has the
                             IP addresses of several nodes
+  --zone NAME               the rack or room of this machine. Copies of a key go to different zones
   --durability MODE         when to acknowledge a write: sync (default; it is on disk), interval
                             (written, on disk within a second), os (written), memory (no file)
   --write-replicas N        how many nodes must store a write before it is acknowledged: reachable
-                            (default; all members that are up and not slow), quorum, all or a
-                            number. A request can override it with ?w=
+                            (default; all that have the key and are up and not slow), quorum, all or
+                            a number. A request can override it with ?w=
   --read-replicas N         how many nodes to ask when a key is read: quorum, all or a number
                             (default: 1). A request can override it with ?r=
   --max-memory SIZE         memory for the data: 512M, 4G or a share of the machine's or container's
