@@ -3,6 +3,8 @@ dynakv_library(dynakv_cluster
     SOURCES
         background_pacer.h background_pacer.cpp
         cbor_fields.h cbor_fields.cpp
+        change_follower.h change_follower.cpp
+        change_source.h change_source.cpp
         dial_pool.h dial_pool.cpp
         frame_codec.h frame_codec.cpp
         group_in_parts.h group_in_parts.cpp

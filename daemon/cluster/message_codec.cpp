@@ -18,7 +18,7 @@ constexpr MessageType kTypes[] = {
     MessageType::FetchReply,     MessageType::CopyRequest,      MessageType::CopyReply,
     MessageType::ForwardedWrite, MessageType::ForwardedOutcome, MessageType::ListRequest,
     MessageType::ListReply,      MessageType::RevokedTokens,    MessageType::RevokedTokensKept,
-    MessageType::Layout,
+    MessageType::Layout,         MessageType::ChangesRequest,   MessageType::ChangesReply,
 };
 static_assert(std::size(kTypes) == core::kMessageKinds);
 

@@ -38,6 +38,8 @@ enum class MessageType : quint8 {
     RevokedTokens = 32,
     RevokedTokensKept = 33,
     Layout = 34,
+    ChangesRequest = 35,
+    ChangesReply = 36,
 };
 
 /// Encodes \a message as one frame. Receivers refuse more than core::kFrameBytesMax.

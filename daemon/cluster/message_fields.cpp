@@ -2,6 +2,7 @@
 #include "daemon/cluster/message_fields.h"
 
 #include "daemon/storage/record_codec.h"
+#include "daemon/store/change_ring.h"
 #include "shared/base/limits.h"
 
 #include <QtEndian>
@@ -38,6 +39,11 @@ void pack(Of<core::ListedKey> auto &row, auto &&fields)
 void pack(Of<core::ListedPrefix> auto &row, auto &&fields)
 {
     fields(row.count, row.isEstimated, row.prefix);
+}
+void pack(Of<core::ChangedKey> auto &row, auto &&fields)
+{
+    fields(row.version.clock, row.version.writer, row.kind, row.valueBytes, row.laterS, row.aheadS,
+           row.key);
 }
 
 template <typename T>
@@ -414,6 +420,22 @@ void put(Output &out, const std::vector<core::ListedPrefix> &rows)
 Fault take(Input &in, std::vector<core::ListedPrefix> &rows)
 {
     return takeRows(in, rows, base::limits::kPageKeysMax, "too many rows", "a row is cut short");
+}
+
+void put(Output &out, const std::vector<core::ChangedKey> &rows)
+{
+    putBytes(out, packed(rows));
+}
+
+Fault take(Input &in, std::vector<core::ChangedKey> &rows)
+{
+    if (const Fault fault =
+            takeRows(in, rows, core::kChangesMax, "too many changes", "a change is cut short"))
+        return fault;
+    const auto isKnown = [](const core::ChangedKey &row) {
+        return row.kind <= static_cast<quint8>(store::ChangeKind::Expire);
+    };
+    return std::ranges::all_of(rows, isKnown) ? nullptr : "a change has an unknown kind";
 }
 
 /// A newer version may send an unknown reason. That becomes Protocol.

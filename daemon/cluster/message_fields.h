@@ -46,6 +46,8 @@ void put(Output &out, const std::vector<core::ListedKey> &rows);
 Fault take(Input &in, std::vector<core::ListedKey> &rows);
 void put(Output &out, const std::vector<core::ListedPrefix> &rows);
 Fault take(Input &in, std::vector<core::ListedPrefix> &rows);
+void put(Output &out, const std::vector<core::ChangedKey> &rows);
+Fault take(Input &in, std::vector<core::ChangedKey> &rows);
 
 void describe(Of<core::Hello> auto &m, auto &&visit)
 {
@@ -317,6 +319,27 @@ void describe(Of<core::RevokedTokensKept> auto &m, auto &&visit)
 void describe(Of<core::Layout> auto &m, auto &&visit)
 {
     describeLayout(m, visit, 0);
+}
+
+void describe(Of<core::ChangesRequest> auto &m, auto &&visit)
+{
+    visit(1, m.id);
+    visit(2, m.run);
+    visit(3, m.seq);
+    visit(4, m.sinceNs);
+    visit(5, m.partitions);
+    visit(6, m.mayWait);
+}
+
+void describe(Of<core::ChangesReply> auto &m, auto &&visit)
+{
+    visit(1, m.id);
+    visit(2, m.nowNs);
+    visit(3, Id{m.run});
+    visit(4, m.seq);
+    visit(5, m.changes);
+    visit(6, m.hasMore);
+    visit(7, m.isLost);
 }
 
 } // namespace dynakv::cluster::cbor

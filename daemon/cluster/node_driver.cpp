@@ -62,7 +62,12 @@ NodeDriver::NodeDriver(NodeServiceConfig config, store::Table &table,
                   std::move(config.linkKeys))
     , m_background(inbox)
     , m_listingWorker(table)
+    , m_source(table.changes(), std::bind_front(&Transport::send, &m_transport))
+    , m_follower(
+          table, [this](core::NodeId member) { return m_node->linkTo(member); },
+          std::bind_front(&Transport::send, &m_transport))
 {
+    connect(&m_sourceTimer, &QTimer::timeout, this, &NodeDriver::answerFollowers);
     m_tick.setTimerType(Qt::PreciseTimer);
     connect(&m_tick, &QTimer::timeout, this, &NodeDriver::tick);
 }
@@ -99,6 +104,7 @@ void NodeDriver::tick()
     m_lastTickUs = nowUs;
     m_table.tellExpired(currentTime().wallMs + m_clockCorrectionMs, kExpiriesPerTick);
     if (!m_isTreeRebuilding) {
+        withEventsHeld([this] { m_follower.tick(); });
         storage::FileStatus file = m_storage.keeper().status();
         enqueue(core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken),
                             std::move(file.whyNotCompacted)},
@@ -114,6 +120,8 @@ void NodeDriver::handleEvents()
     std::size_t handled = 0;
     while (handled < m_events.size() && !m_isTreeRebuilding && m_phase != Phase::Stopped) {
         core::Event event = std::move(m_events[handled++]); // Handling it may append to the list.
+        if (const auto *const received = std::get_if<core::Received>(&event))
+            passChanges(*received);
         applyEffects(m_node->handle(std::move(event), currentTime()));
     }
     m_events.erase(m_events.begin(), m_events.begin() + static_cast<std::ptrdiff_t>(handled));
@@ -121,6 +129,34 @@ void NodeDriver::handleEvents()
         m_counts.turnUs.add(monotonicUs() - startUs);
     m_isHandlingEvents = false;
     continueStop();
+}
+
+/// Handles the messages for clients that watch. Core only takes them as a sign of life.
+void NodeDriver::passChanges(const core::Received &received)
+{
+    if (const auto *const reply = std::get_if<core::ChangesReply>(&received.message))
+        return m_follower.receive(m_node->peerAt(received.link), *reply);
+    const auto *const request = std::get_if<core::ChangesRequest>(&received.message);
+    if (!request || m_node->peerAt(received.link) == 0)
+        return;
+    m_source.receive(received.link, *request);
+    if (!m_sourceTimer.isActive())
+        m_sourceTimer.start(ChangeSource::kAnswerMs);
+}
+
+void NodeDriver::answerFollowers()
+{
+    withEventsHeld([this] { m_source.answerWaiting(); });
+    if (!m_source.hasWaiting())
+        m_sourceTimer.stop();
+}
+
+/// Runs \a work, which sends messages. A send can cause an event, which has to wait until the end.
+void NodeDriver::withEventsHeld(const std::function<void()> &work)
+{
+    m_isHandlingEvents = true;
+    work();
+    handleEvents();
 }
 
 void NodeDriver::applyEffects(core::Effects effects)
@@ -278,6 +314,8 @@ void NodeDriver::publishView()
 {
     core::ClusterView view = m_node->view();
     m_clockCorrectionMs = view.clockCorrectionMs;
+    m_source.setReadiness(view.readiness);
+    m_follower.setView(view);
     m_counts.traffic = m_transport.counts();
     static_cast<core::DriverCounts &>(view.counts) = m_counts;
     if (m_phase != Phase::Running)

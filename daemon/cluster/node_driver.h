@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/cluster/background_pacer.h"
+#include "daemon/cluster/change_follower.h"
 #include "daemon/cluster/listing_worker.h"
 #include "daemon/cluster/node_service.h"
 #include "daemon/cluster/transport.h"
@@ -61,6 +62,9 @@ private:
     void enqueue(core::Event event);
     void tick();
     void handleEvents();
+    void passChanges(const core::Received &received);
+    void answerFollowers();
+    void withEventsHeld(const std::function<void()> &work);
     void applyEffects(core::Effects effects);
     void apply(core::Dial &dial) { m_transport.dial(dial.dial, dial.target, dial.turn); }
     void apply(core::CloseLink &close) { m_transport.close(close.link); }
@@ -113,6 +117,9 @@ private:
     qint64 m_phaseEndMs = 0; ///< Deadline of the current phase of a stop.
     std::function<void()> m_stopped = {};
     ListingWorker m_listingWorker;
+    ChangeSource m_source;
+    QTimer m_sourceTimer; ///< Runs only while other members follow.
+    ChangeFollower m_follower;
 };
 
 } // namespace dynakv::cluster

@@ -43,7 +43,9 @@ const char *kindName(std::size_t index)
                                       "list_reply",
                                       "revoked_tokens",
                                       "revoked_tokens_kept",
-                                      "layout"};
+                                      "layout",
+                                      "changes_request",
+                                      "changes_reply"};
     static_assert(names.size() == kMessageKinds);
     return names.at(index);
 }

@@ -286,11 +286,49 @@ struct RevokedTokensKept
     bool operator==(const RevokedTokensKept &) const = default;
 };
 
+/// Asks for the changes of the receiver's table, for clients that watch. The driver handles this
+/// message and its reply, see cluster::ChangeFollower.
+struct ChangesRequest
+{
+    quint64 id = 0;
+    quint64 run = 0; ///< With `seq`, the position of the last reply. 0: there was none.
+    quint64 seq = 0;
+    /// Without a position: the time to begin at, by the receiver's clock. 0: only tell that clock.
+    qint64 sinceNs = 0;
+    PartitionSet partitions = {};
+    bool mayWait = false; ///< The receiver may wait for a change before it answers.
+    bool operator==(const ChangesRequest &) const = default;
+};
+/// See store::KeyChange.
+struct ChangedKey
+{
+    QByteArray key = {};
+    Version version = {};
+    quint8 kind = 0;
+    quint32 valueBytes = 0;
+    quint32 laterS = 0;
+    quint32 aheadS = 0;
+    bool operator==(const ChangedKey &) const = default;
+};
+inline constexpr int kChangesMax = 1024;
+struct ChangesReply
+{
+    quint64 id = 0;
+    qint64 nowNs = 0; ///< The sender's monotonic clock.
+    quint64 run = 0;  ///< Random, and new each time that the sender has caught up.
+    quint64 seq = 0;
+    std::vector<ChangedKey> changes = {};
+    bool hasMore = false;
+    bool isLost = false; ///< Changes before `seq` are not known any more.
+    bool operator==(const ChangesReply &) const = default;
+};
+
 using AnyMessage =
     std::variant<Hello, Refusal, Heartbeat, Gossip, ProbeRequest, ProbeReply, Push, PushAck,
                  RootsRequest, RootsReply, LeavesRequest, LeavesReply, StampsRequest, StampsReply,
                  FetchRequest, FetchReply, CopyRequest, CopyReply, ForwardedWrite, ForwardedOutcome,
-                 ListRequest, ListReply, RevokedTokens, RevokedTokensKept, Layout>;
+                 ListRequest, ListReply, RevokedTokens, RevokedTokensKept, Layout, ChangesRequest,
+                 ChangesReply>;
 
 inline constexpr std::size_t kMessageKinds = std::variant_size_v<AnyMessage>;
 

@@ -61,6 +61,19 @@ std::optional<MemberState> Node::stateOf(NodeId member) const
     return m_impl->stateOf(member);
 }
 
+LinkId Node::linkTo(NodeId peer) const
+{
+    const Link *const link = m_impl->links().to(peer);
+    return link != nullptr ? link->id : 0;
+}
+
+NodeId Node::peerAt(LinkId link) const
+{
+    const auto at = m_impl->links().all().find(link);
+    return at != m_impl->links().all().end() && at->second.isEstablished ? at->second.theirs->node
+                                                                         : 0;
+}
+
 const PersistedState &Node::persistedState() const
 {
     return m_impl->persistedState();

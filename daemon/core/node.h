@@ -102,6 +102,9 @@ public:
     /// The same as in view(), but cheap.
     [[nodiscard]] Readiness readiness() const;
     [[nodiscard]] std::optional<MemberState> stateOf(NodeId member) const;
+    /// Returns the established link with \a peer, and the peer of an established link. 0: none.
+    [[nodiscard]] LinkId linkTo(NodeId peer) const;
+    [[nodiscard]] NodeId peerAt(LinkId link) const;
     [[nodiscard]] const PersistedState &persistedState() const;
 
 private:

@@ -32,6 +32,7 @@ public:
     [[nodiscard]] ClusterView view() const;
     [[nodiscard]] Readiness readiness() const { return m_node.readiness; }
     [[nodiscard]] std::optional<MemberState> stateOf(NodeId id) const;
+    [[nodiscard]] const Links &links() const { return m_node.links; }
     [[nodiscard]] const PersistedState &persistedState() const { return m_node.state; }
 
 private:

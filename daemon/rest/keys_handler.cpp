@@ -230,8 +230,7 @@ Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &contex
     // Taken before the clock and the listing, so that every later change has a later event id.
     const auto view = context.coordinator.clusterView();
     const bool hasLayout = !view->placement.groups.isEmpty();
-    const EventId eventId = {context.table.boot(), context.table.changes().lastSeq(),
-                             hasLayout ? 0 : view->heldUpTo};
+    const EventId eventId = idBeforeListing(context.table, *view);
     list.wallMs = context.wallMs();
     if (const auto after = query.value("after")) {
         const auto cursor = PageCursor::fromText(*after, identityOf(list));

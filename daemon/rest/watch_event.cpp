@@ -10,9 +10,11 @@
 
 #include <openssl/evp.h>
 
+#include <algorithm>
 #include <array>
 #include <memory>
 #include <mutex>
+#include <utility>
 
 namespace dynakv::rest {
 namespace {
@@ -114,6 +116,17 @@ void appendComment(QByteArray &text)
     text.append(":\n\n");
 }
 
+EventId idBeforeListing(const store::Table &table, const core::ClusterView &view)
+{
+    if (view.placement.groups.isEmpty())
+        return {table.boot(), table.changes().lastSeq(), view.heldUpTo};
+    // The member that lists may get a write later than the one that reports it. If it lags longer
+    // than this, it is behind and does not list.
+    constexpr qint64 kLagNs = 2'000'000'000;
+    const qint64 sinceNs = std::max<qint64>(1, store::steadyNs() - kLagNs);
+    return {table.boot(), table.changes().placeAt(sinceNs), 0, sinceNs};
+}
+
 QByteArray EventId::toText() const
 {
     QByteArray place(kPlaceBytes, '\0');
@@ -122,6 +135,8 @@ QByteArray EventId::toText() const
     QByteArray text = crypted(place, true).toHex();
     if (clock != 0)
         text += ':' + core::toHex16(clock);
+    else if (sinceNs > 0)
+        text += '-' + core::toHex16(static_cast<quint64>(sinceNs));
     return text;
 }
 
@@ -134,8 +149,10 @@ std::optional<EventId> EventId::fromText(QByteArrayView text)
     if (encrypted.size() != kPlaceBytes || !clock)
         return std::nullopt;
     const QByteArray place = crypted(encrypted, false);
-    const EventId id{qFromBigEndian<quint64>(place.constData()),
-                     qFromBigEndian<quint64>(place.constData() + sizeof(boot)), *clock};
+    EventId id{qFromBigEndian<quint64>(place.constData()),
+               qFromBigEndian<quint64>(place.constData() + sizeof(boot)), *clock};
+    if (text.contains('-'))
+        id.sinceNs = static_cast<qint64>(std::exchange(id.clock, 0));
     return id.toText() == text ? std::optional(id) : std::nullopt; // Every id has one form.
 }
 

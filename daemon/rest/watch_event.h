@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/cluster_view.h"
 #include "daemon/core/record.h"
-#include "daemon/store/change_ring.h"
+#include "daemon/store/table.h"
 
 #include <QByteArray>
 
@@ -12,9 +13,9 @@
 namespace dynakv::rest {
 
 /// A position in the change log of one run of a node. Clients see it as 32 hex digits, and
-/// `:<clock>` with 16 hex digits if the clock is known. The first part is encrypted, and only this
-/// process can read it: `seq` would tell how many changes there were, also of keys that the client
-/// may not read.
+/// `:<clock>` with 16 hex digits if the clock is known, or `-<sinceNs>`. The first part is
+/// encrypted, and only this process can read it: `seq` would tell how many changes there were, also
+/// of keys that the client may not read.
 struct EventId
 {
     quint64 boot = 0;
@@ -22,11 +23,17 @@ struct EventId
     /// Every change of the cluster up to this clock comes before that position. So the client can
     /// go on at another node, with the changes after this clock. 0: not known.
     quint64 clock = 0;
+    /// Only with a layout, instead of the clock. The client needs the changes that other members
+    /// have applied since then, see store::WatchDemand.
+    qint64 sinceNs = 0;
 
     [[nodiscard]] QByteArray toText() const;
     static std::optional<EventId> fromText(QByteArrayView text);
     bool operator==(const EventId &) const = default;
 };
+
+/// Returns the id for a listing that is about to begin.
+EventId idBeforeListing(const store::Table &table, const core::ClusterView &view);
 
 /// Largest value that is sent with its event.
 inline constexpr qsizetype kWatchValueBytesMax = 64 * 1024;

@@ -5,8 +5,10 @@
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/watch_event.h"
 #include "daemon/store/table.h"
+#include "daemon/store/watch_demand.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::rest {
 namespace {
@@ -20,6 +22,17 @@ constexpr int kTurnMs = 5;
 /// A client gets a bookmark after this many changes that it did not want. Otherwise its last id
 /// could be too old to reconnect with: the ring holds at least four times as many changes.
 constexpr quint64 kBookmarkChanges = 16'384;
+/// Limits for reads of values from other members: for one part, and for all parts of a thread.
+constexpr int kPartReads = 64;
+constexpr int kHubReads = 512;
+
+/// Returns \a record if it still has the value that \a change has written.
+const core::Record *stillCurrent(const store::KeyChange &change,
+                                 const std::optional<core::Record> &record, qint64 wallMs)
+{
+    return record && tagOf(*record) == change.version && record->isLive(wallMs) ? &*record
+                                                                                : nullptr;
+}
 
 } // namespace
 
@@ -36,7 +49,7 @@ public:
     ~Watcher() override { m_hub.remove(*this); }
     void onSent() override
     {
-        if (cursor.seq < m_hub.m_passSeq || !greeting.isEmpty())
+        if (cursor.seq < m_hub.m_passSeq || part || !greeting.isEmpty())
             m_hub.enqueue(*this);
     }
 
@@ -46,7 +59,8 @@ public:
     quint64 sentSeq = 0;   ///< Position in the last event id that was sent.
     quint64 sentClock = 0; ///< Clock in the last bookmark that was sent.
     qint64 nextBeatMs = 0;
-    QByteArray greeting = {}; ///< Its first event.
+    QByteArray greeting = {};              ///< Its first event.
+    std::shared_ptr<const Part> part = {}; ///< Its next part, while that waits for values.
     bool isBeatDue = false;
     bool isQueued = false;
 
@@ -96,7 +110,14 @@ void WatchHub::begin(Watcher &watcher, const std::optional<QByteArray> &after)
     const quint64 boot = m_context.table.boot();
     const auto id = after ? EventId::fromText(*after) : std::nullopt;
     const quint64 last = m_changes.lastSeq();
-    const bool isOfOtherNode = id && id->boot != boot && id->clock != 0;
+    const bool isOfOtherNode = id && id->boot != boot && id->clock != 0 && !m_hasLayout;
+    store::WatchDemand &demand = m_context.table.watchDemand();
+    const qint64 nowNs = store::steadyNs();
+    const bool isFollowed = demand.begin(id && id->boot == boot ? id->sinceNs : nowNs, nowNs);
+    if (const qint64 sinceNs = demand.period(nowNs).sinceNs; sinceNs != m_sinceNs) {
+        m_sinceNs = sinceNs;
+        m_part.reset(); // Its ids have the old time.
+    }
     if (after && !isOfOtherNode && (!id || id->boot != boot || id->seq > last))
         return reset(watcher.greeting, watcher, "unknown_id");
     watcher.cursor.seq = id ? id->seq : last;
@@ -108,7 +129,7 @@ void WatchHub::begin(Watcher &watcher, const std::optional<QByteArray> &after)
         watcher.filter.seenClock = id->clock;
         watcher.filter.seenSeq = last;
     }
-    if (!m_changes.holdsAllAfter(watcher.cursor.seq))
+    if (!m_changes.holdsAllAfter(watcher.cursor.seq) || (m_hasLayout && !isFollowed))
         return reset(watcher.greeting, watcher, "too_old");
     watcher.sentSeq = watcher.cursor.seq;
     appendBookmark(watcher.greeting, idAt(watcher.sentSeq));
@@ -126,7 +147,9 @@ void WatchHub::reset(QByteArray &text, Watcher &watcher, QByteArrayView reason)
 void WatchHub::updateHeld()
 {
     constexpr std::size_t kHeldMax = 256;
-    const quint64 clock = m_context.coordinator.clusterView()->heldUpTo;
+    const auto view = m_context.coordinator.clusterView();
+    m_hasLayout = !view->placement.groups.isEmpty();
+    const quint64 clock = m_hasLayout ? 0 : view->heldUpTo; // It covers only its own partitions.
     if (!m_held.empty() && clock < m_held.back().clock)
         m_held.clear(); // The members have changed, and a new one may bring older records.
     if (clock == 0 || (!m_held.empty() && clock == m_held.back().clock))
@@ -141,7 +164,7 @@ EventId WatchHub::idAt(quint64 seq) const
 {
     const auto later = std::ranges::upper_bound(m_held, seq, {}, &Held::seq);
     const quint64 clock = later == m_held.begin() ? 0 : std::prev(later)->clock;
-    return {m_context.table.boot(), seq, clock};
+    return {m_context.table.boot(), seq, clock, m_hasLayout ? m_sinceNs : 0};
 }
 
 void WatchHub::enqueue(Watcher &watcher)
@@ -157,6 +180,7 @@ void WatchHub::enqueue(Watcher &watcher)
 void WatchHub::remove(Watcher &watcher)
 {
     m_watchers.erase(&watcher);
+    m_context.table.watchDemand().end(store::steadyNs());
     m_context.metrics->watchers.add(-1);
     if (watcher.isQueued)
         std::replace(m_queue.begin(), m_queue.end(), &watcher, static_cast<Watcher *>(nullptr));
@@ -233,7 +257,11 @@ void WatchHub::serve(Watcher &watcher)
     if (!watcher.connection.hasRoom())
         return; // onSent() queues it again.
     QByteArray text = std::exchange(watcher.greeting, {});
-    if (watcher.cursor.seq < m_passSeq)
+    if (!watcher.part && watcher.cursor.seq < m_passSeq)
+        watcher.part = partFor(watcher);
+    // If it has to wait for values, readEnded() queues it again.
+    const bool goesOn = watcher.part && watcher.part->reads == 0;
+    if (goesOn)
         appendChanges(text, watcher);
     const bool isBeatDue = std::exchange(watcher.isBeatDue, false);
     const quint64 unsent = watcher.cursor.seq - watcher.sentSeq;
@@ -245,7 +273,7 @@ void WatchHub::serve(Watcher &watcher)
     } else if (isBeatDue) {
         appendComment(text);
     }
-    if (watcher.cursor.seq < m_passSeq)
+    if (goesOn && watcher.cursor.seq < m_passSeq)
         enqueue(watcher);
     // Last, because sendPart() may destroy the watcher.
     if (!text.isEmpty())
@@ -254,12 +282,14 @@ void WatchHub::serve(Watcher &watcher)
 
 void WatchHub::appendChanges(QByteArray &text, Watcher &watcher)
 {
-    const Part &part = partFor(watcher);
+    const auto taken = std::exchange(watcher.part, {});
+    const Part &part = *taken;
     if (part.read == store::ChangeRead::Lost)
         return reset(text, watcher, "too_old");
     watcher.cursor = part.end;
-    if (part.changes == 0)
+    if (part.text.isEmpty())
         return;
+    m_context.metrics->watchResets.add(part.hasGap ? 1 : 0);
     watcher.sentSeq = part.lastSent;
     m_context.metrics->watchEvents.add(part.changes);
     if (text.isEmpty())
@@ -268,31 +298,84 @@ void WatchHub::appendChanges(QByteArray &text, Watcher &watcher)
         text.append(part.text);
 }
 
-const WatchHub::Part &WatchHub::partFor(const Watcher &watcher)
+/// Returns null if too many values are being read.
+std::shared_ptr<const WatchHub::Part> WatchHub::partFor(const Watcher &watcher)
 {
-    if (m_part.from == watcher.cursor.seq && m_part.end.seq > m_part.from &&
-        m_part.filter == watcher.filter)
-        return m_part;
     const Filter &filter = watcher.filter;
+    if (m_part && m_part->from == watcher.cursor.seq && m_part->end.seq > m_part->from &&
+        m_part->filter == filter)
+        return m_part;
+    if (filter.hasValues && m_reads >= kHubReads)
+        return nullptr;
     const qint64 wallMs = m_context.wallMs();
-    Part part = {watcher.filter, watcher.cursor.seq, {}, 0, 0, watcher.cursor, {}};
+    const auto view =
+        filter.hasValues && m_hasLayout ? m_context.coordinator.clusterView() : nullptr;
+    const auto part =
+        std::make_shared<Part>(Part{filter, watcher.cursor.seq, {}, 0, 0, watcher.cursor});
+    qsizetype bytes = 0;
     const auto add = [&](quint64 seq, const store::KeyChange &change) {
         const bool isSeen = seq <= filter.seenSeq && change.clock() <= filter.seenClock;
-        if (isSeen || !change.key.startsWith(filter.prefix))
+        part->hasGap = change.kind == store::ChangeKind::Gap;
+        if (!part->hasGap && (isSeen || !change.key.startsWith(filter.prefix)))
             return true;
-        std::optional<core::Record> record;
-        if (filter.hasValues && change.kind == store::ChangeKind::Put &&
-            change.valueBytes <= kWatchValueBytesMax)
-            record = m_context.table.find(change.key);
-        const bool isStill = record && tagOf(*record) == change.version && record->isLive(wallMs);
-        appendChange(part.text, idAt(seq), change, isStill ? &*record : nullptr);
-        ++part.changes;
-        part.lastSent = seq;
-        return part.text.size() < kPartBytes;
+        part->lastSent = seq;
+        QByteArray &text = part->reads == 0 ? part->text : part->events.emplace_back();
+        if (part->hasGap) {
+            appendReset(text, idAt(seq), "gap");
+            return false;
+        }
+        ++part->changes;
+        const bool hasValue = filter.hasValues && change.kind == store::ChangeKind::Put &&
+                              change.valueBytes <= kWatchValueBytesMax;
+        if (hasValue && (change.isForeign || (view && !canRead(*view, change.key)))) {
+            readValue(part, idAt(seq), change);
+            bytes += change.key.size() + change.valueBytes;
+        } else {
+            bytes -= text.size();
+            const auto record = hasValue ? m_context.table.find(change.key) : std::nullopt;
+            appendChange(text, idAt(seq), change, stillCurrent(change, record, wallMs));
+            bytes += text.size();
+        }
+        return bytes < kPartBytes && part->reads < kPartReads;
     };
-    part.read = m_changes.read(part.end, kPartChanges, add);
-    m_part = std::move(part);
-    return m_part;
+    part->read = m_changes.read(part->end, kPartChanges, add);
+    return m_part = part;
+}
+
+/// Adds an event to \a part whose value another member has. If none answers, it has no value.
+void WatchHub::readValue(const std::shared_ptr<Part> &part, EventId id,
+                         const store::KeyChange &change)
+{
+    ++m_reads;
+    ++part->reads;
+    const std::size_t index = part->events.size();
+    part->events.emplace_back();
+    const QByteArray key = change.key.toByteArray();
+    auto done = [part, index, id, key, kept = change, wallMs = m_context.wallMs(), post = m_post,
+                 weak = std::weak_ptr(m_self)](const core::ReadOutcome &outcome) mutable {
+        kept.key = key;
+        QByteArray event;
+        appendChange(event, id, kept, stillCurrent(kept, outcome.record, wallMs));
+        post([part, index, event, weak] {
+            part->events[index] = event;
+            if (const auto self = weak.lock())
+                (*self)->readEnded(*part);
+        });
+    };
+    m_context.coordinator.submit(core::ReadRequest{key, {}, change.version}, std::move(done));
+}
+
+void WatchHub::readEnded(Part &part)
+{
+    --m_reads;
+    if (--part.reads > 0)
+        return;
+    for (const QByteArray &event : std::exchange(part.events, {}))
+        part.text += event;
+    for (Watcher *watcher : m_watchers) {
+        if (watcher->filter.hasValues)
+            enqueue(*watcher);
+    }
 }
 
 } // namespace dynakv::rest

@@ -14,6 +14,7 @@
 #include <memory>
 #include <set>
 #include <tuple>
+#include <vector>
 
 namespace dynakv::rest {
 
@@ -22,7 +23,8 @@ namespace dynakv::rest {
 /// last one has been sent. If the ring no longer holds its place, it gets a reset.
 ///
 /// Clients with the same filter and the same place share the text of a part. So a change costs
-/// little more than one write for each client.
+/// little more than one write for each client. Values that only other members have are read
+/// from them, and the part waits for that.
 ///
 /// Thread: the HTTP thread's; the ring wakes it through \a post.
 class WatchHub
@@ -79,6 +81,9 @@ private:
         quint64 lastSent = 0; ///< The last change in the text.
         store::ChangeCursor end = {};
         store::ChangeRead read = store::ChangeRead::Lost;
+        bool hasGap = false;                 ///< It ends with a reset.
+        std::vector<QByteArray> events = {}; ///< They follow the text when all reads have ended.
+        int reads = 0;                       ///< Reads of values that are under way.
     };
 
     void enqueue(Watcher &watcher);
@@ -92,7 +97,9 @@ private:
     void updateHeld();
     [[nodiscard]] EventId idAt(quint64 seq) const;
     void reset(QByteArray &text, Watcher &watcher, QByteArrayView reason);
-    [[nodiscard]] const Part &partFor(const Watcher &watcher);
+    [[nodiscard]] std::shared_ptr<const Part> partFor(const Watcher &watcher);
+    void readValue(const std::shared_ptr<Part> &part, EventId id, const store::KeyChange &change);
+    void readEnded(Part &part);
 
     const ApiContext &m_context;
     const store::ChangeRing &m_changes;
@@ -107,7 +114,10 @@ private:
     std::deque<Watcher *> m_queue = {};           ///< Null for a client that has left.
     quint64 m_passSeq = 0;                        ///< Every client gets the changes up to here.
     bool m_isArmed = false;                       ///< The ring will wake us.
-    Part m_part = {};
+    std::shared_ptr<const Part> m_part = {};      ///< The last one that was made.
+    int m_reads = 0;                              ///< Of all parts.
+    bool m_hasLayout = false;
+    qint64 m_sinceNs = 0;         ///< See EventId.
     std::deque<Held> m_held = {}; ///< The latest ones, the oldest first.
 };
 

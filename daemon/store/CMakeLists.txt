@@ -14,4 +14,5 @@ dynakv_library(dynakv_store
         table.h table.cpp
         table_impl.h
         table_loader.h table_loader.cpp
+        watch_demand.h watch_demand.cpp
     LINK dynakv_core dynakv_base Qt6::Core absl::btree)

@@ -2,6 +2,7 @@
 #include "daemon/store/change_ring.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstring>
 #include <limits>
@@ -18,12 +19,15 @@ struct Header
     quint32 valueBytes;
     quint32 laterS;
     quint32 aheadS;
+    quint32 afterMs; ///< Since the start of its segment.
     quint16 keyBytes;
+    bool isForeign;
     ChangeKind kind;
 };
 /// Without the padding at its end.
 constexpr std::size_t kHeaderBytes = offsetof(Header, kind) + sizeof(ChangeKind);
 
+constexpr qint64 kNsPerMs = 1'000'000;
 constexpr std::size_t kSegmentBytesMax = 64 * 1024;
 constexpr std::size_t kSegmentBytesMin = 4 * 1024; // Large enough for the longest key.
 
@@ -31,6 +35,7 @@ struct Entry
 {
     KeyChange change = {};
     std::size_t bytes = 0;
+    quint32 afterMs = 0;
 };
 
 Entry entryAt(const char *at)
@@ -42,11 +47,18 @@ Entry entryAt(const char *at)
              header.valueBytes,
              {at + kHeaderBytes, qsizetype{header.keyBytes}},
              header.laterS,
-             header.aheadS},
-            kHeaderBytes + header.keyBytes};
+             header.aheadS,
+             header.isForeign},
+            kHeaderBytes + header.keyBytes,
+            header.afterMs};
 }
 
 } // namespace
+
+qint64 steadyNs()
+{
+    return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
+}
 
 ChangeRing::ChangeRing(std::size_t bytesMax)
     : m_segmentBytes(std::clamp(bytesMax / 16, kSegmentBytesMin, kSegmentBytesMax))
@@ -58,13 +70,21 @@ void ChangeRing::append(const KeyChange &change)
 {
     const quint64 seq = m_lastSeq.load(std::memory_order_relaxed) + 1;
     const auto keyBytes = static_cast<std::size_t>(change.key.size());
-    const Header header = {
-        change.version.clock, change.version.writer,          change.valueBytes, change.laterS,
-        change.aheadS,        static_cast<quint16>(keyBytes), change.kind};
-    if (!m_tail || m_tailBytes + kHeaderBytes + keyBytes > m_segmentBytes)
-        startSegment(seq);
+    const qint64 nowMs = steadyNs() / kNsPerMs;
+    if (!m_tail || m_tailBytes + kHeaderBytes + keyBytes > m_segmentBytes ||
+        !std::in_range<quint32>(nowMs - m_tailMs))
+        startSegment(seq, nowMs);
+    const Header header = {change.version.clock,
+                           change.version.writer,
+                           change.valueBytes,
+                           change.laterS,
+                           change.aheadS,
+                           static_cast<quint32>(nowMs - m_tailMs),
+                           static_cast<quint16>(keyBytes),
+                           change.isForeign,
+                           change.kind};
     std::memcpy(m_tail + m_tailBytes, &header, kHeaderBytes);
-    std::memcpy(m_tail + m_tailBytes + kHeaderBytes, change.key.data(), keyBytes);
+    std::ranges::copy(change.key, m_tail + m_tailBytes + kHeaderBytes);
     m_tailBytes += kHeaderBytes + keyBytes;
     // whenMore() accesses these two in the opposite order. Thus at least one side sees the other's
     // change, and no reader misses its wake-up.
@@ -73,10 +93,11 @@ void ChangeRing::append(const KeyChange &change)
         wakeAll();
 }
 
-void ChangeRing::startSegment(quint64 firstSeq)
+void ChangeRing::startSegment(quint64 firstSeq, qint64 nowMs)
 {
     auto segment = std::make_shared<Segment>();
     segment->firstSeq = firstSeq;
+    segment->firstMs = m_tailMs = nowMs;
     segment->bytes.reset(new char[m_segmentBytes]);
     m_tail = segment->bytes.get();
     m_tailBytes = 0;
@@ -104,6 +125,26 @@ std::optional<quint64> ChangeRing::placeBeforeAllAbove(quint64 clock) const
     if (m_missingClock > clock)
         return std::nullopt;
     return m_segments.empty() ? 0 : m_segments.front()->firstSeq - 1;
+}
+
+quint64 ChangeRing::placeAt(qint64 timeNs) const
+{
+    const qint64 timeMs = timeNs / kNsPerMs;
+    const quint64 last = lastSeq();
+    const std::scoped_lock lock(m_mutex);
+    const auto next = std::ranges::lower_bound(m_segments, timeMs, {}, &Segment::firstMs);
+    if (next == m_segments.begin())
+        return 0;
+    const Segment &segment = **std::prev(next);
+    const quint64 end = next == m_segments.end() ? last : std::min(last, (*next)->firstSeq - 1);
+    quint64 seq = segment.firstSeq - 1;
+    for (const char *at = segment.bytes.get(); seq < end; ++seq) {
+        const Entry entry = entryAt(at);
+        if (segment.firstMs + entry.afterMs >= timeMs)
+            break;
+        at += entry.bytes;
+    }
+    return seq;
 }
 
 bool ChangeRing::holdsAllAfter(quint64 seq) const

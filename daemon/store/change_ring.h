@@ -16,7 +16,12 @@
 
 namespace dynakv::store {
 
-enum class ChangeKind : quint8 { Put, Delete, Expire };
+/// Returns the time of a clock that is never set.
+qint64 steadyNs();
+
+/// The first three are also numbers of the cluster protocol. A Gap has no key: changes of other
+/// members are missing before it.
+enum class ChangeKind : quint8 { Put, Delete, Expire, Gap };
 
 /// A change of one key. It does not contain the value; readers can get that from the table. The
 /// table may already have a newer value by then, whose change follows later in the ring.
@@ -29,7 +34,8 @@ struct KeyChange
     /// When the change happened, if that was later than the version says. Unix time, rounded up.
     /// Set for an Expire, for a Put that takes one back, and for a record that was taken over.
     quint32 laterS = 0;
-    quint32 aheadS = 0; ///< See core::Record::setUpdatedAt().
+    quint32 aheadS = 0;     ///< See core::Record::setUpdatedAt().
+    bool isForeign = false; ///< Whether it is a change of another member's table.
 
     /// Returns the time of the change, in the form of a version's clock.
     [[nodiscard]] quint64 clock() const
@@ -73,6 +79,9 @@ public:
     [[nodiscard]] bool holdsAllAfter(quint64 seq) const;
     /// Returns the place before the oldest change, if no change after \a clock is missing.
     [[nodiscard]] std::optional<quint64> placeBeforeAllAbove(quint64 clock) const;
+    /// Returns the place before all changes that were appended at \a timeNs or later, see
+    /// steadyNs(). If some of them may be dropped, reading from there gives ChangeRead::Lost.
+    [[nodiscard]] quint64 placeAt(qint64 timeNs) const;
     /// Says that the table had changes up to \a clock before this ring. Call it before append().
     void startAfter(quint64 clock) { m_missingClock = clock; }
 
@@ -91,6 +100,7 @@ private:
     struct Segment
     {
         quint64 firstSeq = 0;
+        qint64 firstMs = 0; ///< When it was begun, see steadyNs().
         std::unique_ptr<char[]> bytes = {};
     };
     /// A segment that stays valid while it is in use, and the number of the first change after it.
@@ -100,7 +110,7 @@ private:
         quint64 endSeq = 0;
     };
 
-    void startSegment(quint64 firstSeq);
+    void startSegment(quint64 firstSeq, qint64 nowMs);
     void dropSegment();
     [[nodiscard]] Found find(quint64 seq) const;
     void wakeAll() const;
@@ -111,6 +121,7 @@ private:
     // Only for the thread that appends:
     char *m_tail = nullptr;
     std::size_t m_tailBytes = 0;
+    qint64 m_tailMs = 0;
 
     /// Increased after the change was written, so that readers see complete changes only.
     std::atomic<quint64> m_lastSeq = 0;

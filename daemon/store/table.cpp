@@ -139,7 +139,7 @@ Applied Table::apply(const core::RecordView &record)
     m_impl->addToStats(record, change);
     if (record.version.clock > m_impl->newestClock)
         m_impl->newestClock = record.version.clock;
-    if (m_impl->boot != 0) {
+    if (m_impl->boot != 0 && !m_impl->isUnreported[slot.partition]) {
         const bool isDelete = record.kind == core::RecordKind::Tombstone;
         const auto laterS = static_cast<quint32>(
             tagOf(record) == record.version ? 0
@@ -318,6 +318,26 @@ quint64 Table::boot() const
     return m_impl->boot;
 }
 
+void Table::setUnreported(const core::PartitionSet &partitions)
+{
+    for (std::size_t i = 0; i < partitions.size(); ++i)
+        m_impl->isUnreported[i] = partitions[i];
+}
+
+void Table::addChanges(const std::vector<KeyChange> &changes)
+{
+    if (changes.empty())
+        return;
+    const std::scoped_lock lock(m_impl->writer);
+    for (const KeyChange &change : changes)
+        m_impl->changes.append(change);
+}
+
+WatchDemand &Table::watchDemand() const
+{
+    return m_impl->watchDemand;
+}
+
 void Table::tellExpired(qint64 wallMs, int max)
 {
     m_impl->expiries.expiredAt(wallMs); // For liveCount().
@@ -328,6 +348,8 @@ void Table::tellExpired(qint64 wallMs, int max)
     const auto tell = [this](ChangeKind kind, const std::vector<Expiry> &expiries) {
         for (const Expiry &each : expiries) {
             const PackedRecord &record = each.held();
+            if (m_impl->isUnreported[core::slotOf(record.key()).partition])
+                continue;
             const auto expiresS = static_cast<quint32>((each.atMs + 999) / 1000);
             m_impl->changes.append({kind, record.tag(), static_cast<quint32>(record.valueBytes()),
                                     record.key(), expiresS, record.aheadS()});

@@ -16,6 +16,8 @@
 
 namespace dynakv::store {
 
+class WatchDemand;
+
 enum class Applied : quint8 {
     Newer,     ///< The record was stored.
     Identical, ///< The table already holds a record with this stamp; nothing changed.
@@ -88,6 +90,11 @@ public:
     void startChanges(quint64 boot, qint64 wallMs);
     [[nodiscard]] const ChangeRing &changes() const;
     [[nodiscard]] quint64 boot() const;
+    /// Leaves the changes of \a partitions out of changes(), for example while they are copied.
+    void setUnreported(const core::PartitionSet &partitions);
+    /// Adds changes of other members to changes().
+    void addChanges(const std::vector<KeyChange> &changes);
+    [[nodiscard]] WatchDemand &watchDemand() const;
     /// Adds values that have expired by \a wallMs to changes(): each value once, and at most \a max
     /// per call. If the clock was set back, adds those that exist again as written. If another
     /// thread is writing, does nothing instead of waiting.

@@ -6,6 +6,7 @@
 #include "daemon/store/expiry_index.h"
 #include "daemon/store/partition.h"
 #include "daemon/store/table.h"
+#include "daemon/store/watch_demand.h"
 
 #include <absl/container/btree_set.h>
 
@@ -78,6 +79,8 @@ struct Table::Impl
     ExpiryIndex expiries;
     DeadIndex dead;
     ChangeRing changes;
+    WatchDemand watchDemand;
+    std::array<std::atomic<bool>, core::kPartitionCount> isUnreported = {};
     std::atomic<quint64> boot = 0; ///< 0 until startChanges().
     std::atomic<qint64> records = 0;
     std::atomic<qint64> tombstones = 0;

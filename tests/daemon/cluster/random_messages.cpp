@@ -329,8 +329,23 @@ core::Message RandomMessages::message(std::size_t index)
         return core::RevokedTokens{number(), revokedTokens()};
     case 23:
         return core::RevokedTokensKept{number()};
-    default:
+    case 24:
         return layout();
+    case 25:
+        return core::ChangesRequest{number(),  number(), number(), static_cast<qint64>(number()),
+                                    leafSet(), coin()};
+    default: {
+        core::ChangesReply reply{
+            number(), static_cast<qint64>(number() >> 1), number() | 1, number(), {}, coin(),
+            coin()};
+        reply.changes.resize(std::size_t{m_random.bounded(20U)});
+        for (core::ChangedKey &each : reply.changes) {
+            each = {
+                bytes(1, 1024),      {number(), number()}, static_cast<quint8>(m_random.bounded(3)),
+                m_random.generate(), m_random.generate(),  m_random.generate()};
+        }
+        return reply;
+    }
     }
 }
 

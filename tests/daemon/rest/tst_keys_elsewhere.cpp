@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/watch_event.h"
+#include "daemon/store/watch_demand.h"
 #include "tests/daemon/rest/server_fixture.h"
+#include "tests/support/event_stream.h"
 
 #include <QTest>
 
@@ -108,6 +110,40 @@ private Q_SLOTS:
         QCOMPARE(ask("DELETE /v1/keys?prefix=a").status, 200);
         m_node->coordinator.moveKeysTo(*m_others, 1);
         QVERIFY(ask("DELETE /v1/keys?prefix=a").body.contains("\"outcome\":\"unknown\""));
+    }
+
+    void watchReadsValuesAtOtherMembers()
+    {
+        test::EventStream stream({"127.0.0.1", m_node->server.port()},
+                                 "/v1/watch?prefix=a&values=true");
+        QCOMPARE(stream.next().value().name, "bookmark");
+        QVERIFY(m_node->table.watchDemand().period(store::steadyNs()).isActive);
+        fill("a", 200);
+        for (int i = 0; i < 200; ++i) {
+            const QByteArray key = 'a' + QByteArray::number(i);
+            m_node->table.addChanges({{.version = {1, 7}, .key = key, .isForeign = true},
+                                      {.version = {1, 7}, .key = "b", .isForeign = true},
+                                      {.version = {0, 7}, .key = key, .isForeign = true}});
+        }
+        m_node->table.addChanges({{.kind = store::ChangeKind::Gap, .isForeign = true}});
+        for (int i = 0; i < 400; ++i) {
+            const test::StreamEvent event = stream.next().value();
+            QCOMPARE(event.key(), 'a' + QByteArray::number(i / 2));
+            QCOMPARE(event.data.contains("\"value\":1"), i % 2 == 0); // The others are outdated.
+        }
+        QCOMPARE(stream.next().value().name, "reset");
+    }
+
+    void watchResetsIfChangesOfOthersAreNotKnown()
+    {
+        const auto firstAfter = [this](const QByteArray &id) {
+            return test::EventStream({"127.0.0.1", m_node->server.port()}, "/v1/watch?after=" + id)
+                .next()
+                .value()
+                .name;
+        };
+        QCOMPARE(firstAfter(ask("GET /v1/keys").header("dynakv-event-id")), "bookmark");
+        QCOMPARE(firstAfter(rest::EventId{0xe15e, 1, ~quint64{0}}.toText()), "reset");
     }
 
     void replicasGoUpToNumberOfCopies()

@@ -63,6 +63,20 @@ class TestChangeRing : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void placeOfTimeIsBeforeLaterChanges()
+    {
+        ChangeRing ring(kSmall);
+        append(ring, 1, 3);
+        QTest::qSleep(2); // The ring counts milliseconds.
+        const qint64 timeNs = steadyNs();
+        QCOMPARE(ring.placeAt(timeNs), 3U);
+        append(ring, 4, 6);
+        QCOMPARE(ring.placeAt(timeNs), 3U);
+        QCOMPARE(ring.placeAt(1), 0U);
+        append(ring, 7, 100'000);
+        QVERIFY(!ring.holdsAllAfter(ring.placeAt(timeNs)));
+    }
+
     void changesAreReadInOrder()
     {
         ChangeRing ring(kSmall);

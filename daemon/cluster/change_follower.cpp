@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/cluster/change_follower.h"
+
+#include "daemon/store/table.h"
+#include "daemon/store/watch_demand.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace dynakv::cluster {
+
+void ChangeFollower::setView(const core::ClusterView &view)
+{
+    m_self = view.self;
+    if (!hasCaughtUp(view.readiness))
+        m_caughtUpNs.reset();
+    else if (!m_caughtUpNs)
+        m_caughtUpNs = store::steadyNs();
+    m_members.clear();
+    for (const core::MemberView &member : view.members) {
+        if (!view.placement.groups.isEmpty() && !member.isSelf &&
+            member.state != core::MemberState::Left)
+            m_members[member.id] = member.state;
+    }
+    if (view.placement.groups != m_groups)
+        setGroups(view.placement.groups);
+}
+
+void ChangeFollower::setGroups(const core::Groups &groups)
+{
+    cover();
+    const qint64 sinceNs = m_groups.isEmpty() ? 0 : store::steadyNs();
+    m_groups = groups;
+    core::PartitionSet unreported;
+    for (std::size_t i = 0; i < m_holders.size(); ++i) {
+        const core::Group group = groups.value(static_cast<qsizetype>(i));
+        const auto before = std::exchange(m_holders[i], {});
+        for (const core::NodeId voter : group.voters) {
+            if (voter != group.incoming)
+                m_holders[i][voter] = before.contains(voter) ? before.at(voter) : sinceNs;
+        }
+        unreported[i] = !groups.isEmpty() && !group.isVoter(m_self);
+    }
+    m_table.setUnreported(unreported);
+    askAll();
+}
+
+void ChangeFollower::tick()
+{
+    constexpr qint64 kRepeatNs = 5'000'000'000; // A full send queue drops messages.
+    const qint64 nowNs = store::steadyNs();
+    if (m_groups.isEmpty() && m_caughtUpNs)
+        m_table.watchDemand().setComplete(nowNs);
+    const auto period = m_table.watchDemand().period(nowNs);
+    m_isActive = period.isActive && !m_groups.isEmpty();
+    if (!m_isActive) {
+        m_added = AddedKeys();
+        m_addedBefore = AddedKeys();
+        return;
+    }
+    if (std::exchange(m_sinceNs, period.sinceNs) != period.sinceNs) {
+        m_streams.clear();
+        m_coveredNs.fill(m_sinceNs);
+    }
+    if (const core::PartitionSet lost = cover(); lost.any()) {
+        m_table.addChanges({{.kind = store::ChangeKind::Gap, .isForeign = true}});
+        for (std::size_t i = 0; i < lost.size(); ++i)
+            m_coveredNs[i] = lost[i] ? store::steadyNs() : m_coveredNs[i];
+    }
+    std::erase_if(m_streams, [this](const auto &each) { return !m_members.contains(each.first); });
+    for (const auto &[member, state] : m_members) {
+        Stream &stream =
+            m_streams.try_emplace(member, Stream{m_sinceNs, m_sinceNs, ++m_ids}).first->second;
+        if (stream.link != m_linkTo(member)) {
+            ask(member, stream, false);
+        } else if (stream.link != 0 && nowNs - stream.sentNs > kRepeatNs) {
+            stream.sentNs = nowNs;
+            m_send(stream.link, stream.request);
+        }
+    }
+}
+
+void ChangeFollower::ask(core::NodeId member, Stream &stream, bool mayWait)
+{
+    const core::LinkId link = m_isActive ? m_linkTo(member) : 0;
+    if (std::exchange(stream.link, link) != link)
+        stream.request.sinceNs = 0; // It may be another machine, with another clock.
+    stream.request.id = ++m_ids;
+    if (link == 0)
+        return;
+    for (std::size_t i = 0; i < m_holders.size(); ++i) {
+        // This node applies the changes of its own partitions itself.
+        const auto own = m_holders[i].find(m_self);
+        stream.request.partitions[i] =
+            own == m_holders[i].end() || !m_caughtUpNs ||
+            std::max(own->second, *m_caughtUpNs) > stream.untilNs ||
+            m_groups.at(static_cast<qsizetype>(i)).roleOf(m_self) != core::Role::Reader;
+    }
+    stream.request.mayWait = mayWait;
+    stream.askedNs = stream.sentNs = store::steadyNs();
+    m_send(link, stream.request);
+}
+
+/// Asks all members for an answer at once, so that they cover the time up to now.
+void ChangeFollower::askAll()
+{
+    for (auto &[member, stream] : m_streams)
+        ask(member, stream, false);
+}
+
+void ChangeFollower::receive(core::NodeId member, const core::ChangesReply &reply)
+{
+    const auto at = m_streams.find(member);
+    if (at == m_streams.end() || at->second.request.id != reply.id)
+        return;
+    Stream &stream = at->second;
+    core::ChangesRequest &request = stream.request;
+    if (request.run == 0 && request.sinceNs == 0) {
+        // The result is a little too early: by the way of the reply, and for clocks that drift.
+        const qint64 agoNs = store::steadyNs() - stream.untilNs;
+        request.sinceNs =
+            std::max<qint64>(1, std::max<qint64>(reply.nowNs, 0) - agoNs - agoNs / 1000);
+        return ask(member, stream, false);
+    }
+    std::vector<store::KeyChange> changes;
+    for (const core::ChangedKey &each : reply.changes) {
+        const store::KeyChange change{static_cast<store::ChangeKind>(each.kind),
+                                      each.version,
+                                      each.valueBytes,
+                                      each.key,
+                                      each.laterS,
+                                      each.aheadS,
+                                      true};
+        if (isNew(change, stream.number))
+            changes.push_back(change);
+    }
+    m_table.addChanges(changes);
+    request.run = reply.run;
+    request.seq = reply.seq;
+    if (reply.isLost) {
+        cover();
+        stream.fromNs = stream.untilNs = store::steadyNs();
+        return askAll();
+    }
+    if (!reply.hasMore)
+        stream.untilNs = stream.askedNs;
+    ask(member, stream, !reply.hasMore);
+}
+
+/// Returns false for a change that another member has reported, or has replaced by a later one.
+bool ChangeFollower::isNew(const store::KeyChange &change, quint64 stream)
+{
+    constexpr std::size_t kAddedMax = 65'536;
+    if (m_added.size() == kAddedMax)
+        m_addedBefore = std::exchange(m_added, {});
+    const quint64 hash = core::hashBytes(change.key, m_seed);
+    const auto [at, isFirst] = m_added.try_emplace(hash);
+    Added &last = at->second;
+    if (isFirst && m_addedBefore.contains(hash))
+        last = m_addedBefore.at(hash);
+    const bool isExpiry = change.kind == store::ChangeKind::Expire;
+    // A version comes again when it expires, and when it is taken over.
+    const bool isLater =
+        isExpiry ? change.version == last.version && !last.isExpiry : change.clock() > last.clock;
+    if (stream != last.stream && change.version <= last.version && !isLater)
+        return false;
+    last = {change.version, change.clock(), stream, isExpiry};
+    return true;
+}
+
+core::PartitionSet ChangeFollower::cover()
+{
+    const qint64 nowNs = store::steadyNs();
+    core::PartitionSet lost;
+    for (std::size_t i = 0; i < m_holders.size(); ++i) {
+        bool isReached = false;
+        bool goesOn = false;
+        for (const auto &[member, sinceNs] : m_holders[i]) {
+            Stream stream{m_sinceNs, m_sinceNs};
+            bool isUp = m_caughtUpNs.has_value();
+            if (member == m_self) {
+                stream = {m_caughtUpNs.value_or(nowNs), nowNs};
+            } else {
+                stream = m_streams.contains(member) ? m_streams.at(member) : stream;
+                isUp = m_members.contains(member) &&
+                       m_members.at(member) != core::MemberState::Joining && m_linkTo(member) != 0;
+            }
+            isReached |= isUp;
+            if (std::max(sinceNs, stream.fromNs) > m_coveredNs[i])
+                continue;
+            m_coveredNs[i] = std::max(m_coveredNs[i], stream.untilNs);
+            goesOn |= isUp;
+        }
+        lost[i] = isReached && !goesOn;
+    }
+    return lost;
+}
+
+} // namespace dynakv::cluster
