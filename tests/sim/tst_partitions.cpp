@@ -701,15 +701,24 @@ private Q_SLOTS:
     {
         Split cluster;
         QVERIFY(cluster.begin(4, 2'000'000));
-        cluster.crash(3);
-        QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
-        cluster.setMemoryMax(3, 600'000);
-        cluster.start(3);
+        isolate(cluster, 3);
+        cluster.run(6000);
+        for (int i = 0; i < 1000; ++i)
+            cluster.put(0, keyOf(i), QByteArray(1000, 'x'));
+        // Both sides of the cut have written. Together it is too much for the member.
+        for (int i = 0; cluster.records(3).memoryBytes() < 1'800'000; ++i) {
+            if (const QByteArray key = "own" + keyOf(i);
+                cluster.groupOf(key).isVoter(cluster.idOf(3)))
+                cluster.storeLocally(
+                    3, {.key = key, .version = {1, 1}, .value = QByteArray(1000, 'x')});
+        }
+        cluster.healAll();
         cluster.run(30'000);
-        cluster.join(2'000'000);
+        QVERIFY(!cluster.recordsAgree());
+        for (int added = 0; added < 3; ++added)
+            cluster.join(2'000'000);
         cluster.run(120'000);
         QVERIFY(cluster.isConverged());
-        QCOMPARE(cluster.recordsInAll(), 3000);
         QCOMPARE(cluster.view(0).placement.full, 0);
     }
 
