@@ -150,8 +150,10 @@ class Cluster:
 
     def check(self, keys):
         """Prints how many of `keys` are lost, and waits until each key is on exactly three members."""
-        lost = sum(line["status"] != 200 for first in range(0, len(keys), 5000) for line in
-                   self.nodes[0].batch(({"op": "get", "key": key} for key in keys[first:first + 5000]), "?timeout=60s"))
+        lost = len(keys)
+        for first in range(0, len(keys), 5000):
+            lines = ({"op": "get", "key": key} for key in keys[first:first + 5000])
+            lost -= sum(line["status"] == 200 for line in self.nodes[0].batch(lines, "?timeout=60000"))
         listed, after = 0, ""
         while after is not None:
             page = self.nodes[-1].json(f"/v1/keys?limit=1000{after}")
