@@ -93,6 +93,12 @@ class Host:
             return self.ask("GET", "/readyz") is not None
         wait_until(is_ready, f"{self.name} is ready")
 
+    def has_its_share(self):
+        """Returns whether the node has partitions and none is moving. Then each key has all its copies."""
+        view = json.loads(self.ask("GET", "/v1/cluster") or "{}")
+        return (any(each["id"] == view["node_id"] and each["partitions"] for each in view.get("members", []))
+                and not view["placement"]["moving"])
+
     def kill(self, seconds):
         self.stop()
         time.sleep(seconds)

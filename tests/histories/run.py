@@ -62,6 +62,8 @@ class Run:
             fault(host, random.choice([0.1, 0.5, 1.5, 3, 7]))
             end = time.monotonic()
             host.wait_until_ready()
+            if fault in WIPES:
+                wait_until(host.has_its_share, f"{host.name} has its share")
             self.faults.append((fault.__name__, f"{host.name} {start:.4f} {end:.4f}, ready {time.monotonic():.4f}"))
             self.healthy.append(host)
 
@@ -125,6 +127,7 @@ def main():
         host.start()
     for host in hosts:
         host.wait_until_ready()
+        wait_until(host.has_its_share, f"{host.name} has its share")
     run = Run(hosts)
     try:
         run.run(options.seconds)
