@@ -34,6 +34,8 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
     m_isViewDirty |= link.last.isReceiverBehind != heartbeat.isReceiverBehind ||
                      link.last.problems != heartbeat.problems ||
                      link.last.caughtUp != heartbeat.caughtUp;
+    const auto offsetMs =
+        link.last.sequence != 0 ? std::optional(link.clockOffsetMs) : std::nullopt;
     link.last = heartbeat;
     if (!m_node.links.isStranger(link.theirs->node))
         m_purger.heard(link.theirs->node, heartbeat.holdings);
@@ -48,7 +50,7 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
     link.noteClock(wallMs + rttMs.value_or(0) / 2 - m_now.wallMs,
                    rttMs ? *rttMs / 2 : Link::kClockErrorUnknownMs, m_now.monoMs);
     // Until the next tick, values would expire by a time that is known to be wrong.
-    if (std::abs(link.clockOffsetMs - m_clockCorrectionMs) >= kClockStepMs)
+    if (std::abs(link.clockOffsetMs - offsetMs.value_or(m_clockCorrectionMs)) >= kClockStepMs)
         m_clockCorrectionMs = m_node.links.clockCorrectionMs(m_clockCorrectionMs);
     m_node.clock.observe(heartbeat.clock, m_now);
     compareTrees(link, heartbeat);

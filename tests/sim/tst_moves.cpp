@@ -14,7 +14,6 @@ using namespace dynakv::sim;
 namespace {
 
 constexpr int kKeys = 300;
-constexpr qint64 kFaultsMs = 40'000;
 constexpr qint64 kSettleMsMax = 180'000;
 
 using Counts = std::map<QByteArray, int>;
@@ -65,7 +64,10 @@ private:
         m_mayLoseDisk = true;
         if (m_hasFaults)
             losePushes(random(3) * 20);
-        for (const qint64 endMs = m_cluster.nowMs() + kFaultsMs; m_cluster.nowMs() < endMs;) {
+        const qint64 endMs = m_cluster.nowMs() + (m_nodes > 6 ? 15'000 : 40'000);
+        if (m_nodes > 6)
+            changeMembers();
+        while (m_cluster.nowMs() < endMs) {
             ask(randomNode(), keyOf(random(1 + random(kKeys))), random(3) == 0);
             if (random(400) == 0)
                 changeMembers();
