@@ -115,7 +115,6 @@ void ClusterPage::buildTable()
     QHeaderView *header = m_table->horizontalHeader();
     header->setSectionResizeMode(QHeaderView::ResizeToContents);
     header->setStretchLastSection(true);
-    m_table->setMinimumHeight(5 * kRowHeight);
     m_table->addAction(tr("Use this node"), this, [this] {
         if (const auto node = base::parseEndpoint(
                 m_table->currentIndex().data(MemberModel::AddressRole).toByteArray()))
@@ -138,6 +137,7 @@ void ClusterPage::refresh()
     m_table->setColumnHidden(MemberModel::ZoneColumn,
                              std::ranges::all_of(m_model.members(), &QByteArray::isEmpty,
                                                  &base::api::MemberStatus::zone));
+    m_table->setMinimumHeight((std::clamp(m_model.rowCount(), 3, 10) + 2) * kRowHeight);
     showProblems();
     showSafety();
     showNode();

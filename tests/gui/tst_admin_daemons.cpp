@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/key_model.h"
+#include "admin-gui/models/member_model.h"
 #include "admin-gui/values/json_editor.h"
 #include "admin-gui/widgets/text_label.h"
 #include "shared/client/credentials.h"
@@ -57,6 +58,7 @@ private Q_SLOTS:
     void foldersShowChangesOfOtherClients();
     void memberTableShowsNodeFailureAndReturn();
     void clusterPageCountsNodesWithAllKeys();
+    void clusterPageShowsLayout();
     void unsavedTextSurvivesNodeFailures();
     void hangingNodeIsReplacedByAnother();
     void otherClusterAtKnownAddressIsNotUsed();
@@ -260,6 +262,25 @@ void AdminDaemonsTest::clusterPageCountsNodesWithAllKeys()
                 .text()
                 .contains(QString::fromUtf8(m_cluster->node(2).address().toString()) +
                           QStringLiteral(" is down")));
+}
+
+void AdminDaemonsTest::clusterPageShowsLayout()
+{
+    connectWindow();
+    const auto &table = m_driver->find<QTableView>("memberTable");
+    QTRY_VERIFY_WITH_TIMEOUT(table.isColumnHidden(MemberModel::PartitionsColumn), kWaitMs);
+    QVERIFY(table.isColumnHidden(MemberModel::ZoneColumn));
+    DaemonProcess &fourth = m_cluster->add();
+    fourth.setOptions({QStringLiteral("--zone=east")});
+    QVERIFY(fourth.start({m_cluster->node(0).address().toString()}));
+    const auto shows = [this](const char *label, const char *text) {
+        return m_driver->find<QLabel>(label).text().contains(QLatin1String(text));
+    };
+    QTRY_VERIFY_WITH_TIMEOUT(shows("safetyHeadline", "All keys are on 3 of 4 nodes.") &&
+                                 shows("safetyDetails", "of 256 partitions. Zones: east (1 node)."),
+                             3 * kWaitMs);
+    QVERIFY(!table.isColumnHidden(MemberModel::PartitionsColumn));
+    QVERIFY(!table.isColumnHidden(MemberModel::ZoneColumn));
 }
 
 void AdminDaemonsTest::otherClusterAtKnownAddressIsNotUsed()

@@ -7,6 +7,7 @@
 #include <QLocale>
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <map>
 
@@ -197,16 +198,19 @@ QByteArray roomText(const ClusterStatus &status)
     const PlacementStatus &placement = status.placement;
     if (!placement.room)
         return {};
-    QByteArray text = "The data uses " + sizeText(placement.room->usedBytes) + " of " +
-                      sizeText(placement.room->maxBytes) + '.';
+    // A percentage, because members tell only which share of their memory they use.
+    const double share = static_cast<double>(placement.room->usedBytes) /
+                         static_cast<double>(std::max<qint64>(placement.room->maxBytes, 1));
+    QByteArray text = "The data uses " + QByteArray::number(std::ceil(100 * share), 'f', 0) +
+                      " % of " + sizeText(placement.room->maxBytes) + '.';
     if (placement.hasLayout() && placement.full > 0)
         return text + " No values fit into " + QByteArray::number(placement.full) +
-               " of 256 partitions. Add a machine.";
+               " of 256 partitions. Add a node.";
     if (countNodes(status) <= placement.copies)
         return text; // Every node has all data, so there is nothing to take over.
     return text + (placement.room->survivesLoss
-                       ? " If a machine is lost, the others can take over its data."
-                       : " If a machine is lost, the others have no room for its data. Add one.");
+                       ? " If a node is lost, the others can take over its data."
+                       : " If a node is lost, the others have no room for its data. Add one.");
 }
 
 QByteArray layoutText(const ClusterStatus &status)

@@ -124,7 +124,7 @@ void DataSafetyTest::roomSaysWhetherLossFits()
     QVERIFY(roomText(status).contains("No values fit into 128 of 256 partitions"));
     status.placement.step = 0;
     status.members.resize(3);
-    QCOMPARE(roomText(status), "The data uses 1.0 KiB of 2.0 KiB.");
+    QCOMPARE(roomText(status), "The data uses 50 % of 2.0 KiB.");
 }
 
 void DataSafetyTest::movesNameWhomTheyWaitFor()
