@@ -313,9 +313,9 @@ void addPlacement(MetricsText &text, const core::ClusterView &view)
     text.gauge("placement_moving", "Partitions that are moving between members.", placement.moving);
     if (!placement.room)
         return;
-    text.gauge("placement_room_used_bytes", "Memory that one copy of all data takes.",
+    text.gauge("placement_memory_bytes", "Memory that one copy of all data takes.",
                placement.room->usedBytes);
-    text.gauge("placement_room_max_bytes", "What it may take before a member is full.",
+    text.gauge("placement_memory_limit_bytes", "What it may take before a member is full.",
                placement.room->maxBytes);
     text.gauge("placement_survives_loss",
                "1 if the other members could take over the data of the largest one.",

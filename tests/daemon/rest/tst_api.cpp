@@ -118,7 +118,7 @@ void TestApi::layoutIsInStatusAndMetrics()
 
     const QByteArray metrics = get("/metrics").body;
     for (const char *line : {"copies 3", "copies_up 2", "partitions 64", "moving 12",
-                             "room_used_bytes 10", "room_max_bytes 20", "survives_loss 0"})
+                             "memory_bytes 10", "memory_limit_bytes 20", "survives_loss 0"})
         QVERIFY2(metrics.contains("\ndynakv_placement_" + QByteArray(line) + '\n'), line);
 }
 
