@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/change_follower.h"
+#include "daemon/cluster/message_codec.h"
 #include "daemon/store/table.h"
 #include "daemon/store/watch_demand.h"
 
 #include <QTest>
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <utility>
@@ -211,6 +213,20 @@ private Q_SLOTS:
         QCOMPARE(m_node->run(), "");
         m_node->put({1, 2, kFollower}, "b", 1);
         QCOMPARE(m_node->run(), "put:b");
+    }
+
+    void peerCannotSendUnknownKindOfChange()
+    {
+        const auto isAccepted = [](store::ChangeKind kind) {
+            const core::ChangesReply reply{.run = 1,
+                                           .changes = {{"a", {}, static_cast<quint8>(kind)}}};
+            const QByteArray body = cluster::encodeMessage(reply).sliced(cluster::kFrameHeadBytes);
+            return cluster::decodeMessage(
+                       {static_cast<quint8>(cluster::MessageType::ChangesReply), 0, body})
+                .ok();
+        };
+        QVERIFY(isAccepted(store::ChangeKind::Expire));
+        QVERIFY(!isAccepted(store::ChangeKind::Gap));
     }
 
     void demandKnowsWhichChangesItCanGet()
