@@ -408,6 +408,23 @@ private Q_SLOTS:
         QCOMPARE(readOutcomeOf(move, move.read(move.staying, {move.key, two})).required, 3);
     }
 
+    /// The learner has copied already, and the outgoing voter is one of the two that have the
+    /// write.
+    void votersCompareBeforeOneOfThemGoes()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        move.setDelay([&](int, int to, const Message &message) {
+            const bool isLost = to != move.outgoing && std::holds_alternative<Push>(message);
+            return isLost ? std::nullopt : std::optional(0);
+        });
+        QVERIFY(succeeds(move, move.put(move.staying, move.key, "new", kQuorum)));
+        move.setDelay({});
+        QVERIFY(move.step(move.staying) && move.step(move.staying));
+        for (const int voter : move.having(Role::Reader, move.key, move.staying))
+            QCOMPARE(valueOn(move, voter, move.key), "new");
+    }
+
     void memberConfirmsAfterItsOlderWrites()
     {
         Move move;
@@ -447,7 +464,12 @@ private Q_SLOTS:
         move.storeLocally(
             move.outgoing,
             {.key = move.key, .version = {clockAt(move.wallMs(0)), 1}, .value = "new"});
+        move.setDelay([](int, int, const Message &message) {
+            return std::holds_alternative<RootsRequest>(message) ? 3000 : 0;
+        });
         QVERIFY(move.step(move.outgoing));
+        move.run(2000);
+        move.setDelay({});
         QCOMPARE(valueOn(move, move.staying, move.key), "old");
         QVERIFY(becomesBalanced(move));
         QCOMPARE(move.valueAt(move.outgoing, move.key), "new");

@@ -49,7 +49,11 @@ bool NetworkCluster::start(int nodes)
 {
     std::vector<int> all(static_cast<std::size_t>(nodes));
     std::iota(all.begin(), all.end(), 0);
-    return std::all_of(all.begin(), all.end(),
+    const auto keepsAllCopies = [&] {
+        return nodes <= 3 || ask(0, "POST", "/v1/admin/copies?count=1024").status == 200;
+    };
+    return startNode(0) && waitUntil(keepsAllCopies, 30'000) &&
+           std::all_of(all.begin() + 1, all.end(),
                        [this](int machine) { return startNode(machine); }) &&
            waitForMembers(all, all, 30'000) && waitForLinks(all);
 }

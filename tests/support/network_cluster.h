@@ -28,7 +28,7 @@ public:
         return *m_nodes.at(static_cast<std::size_t>(machine));
     }
     /// Starts the first \a nodes daemons. All others join machine 0. Waits until every node is
-    /// ready, lists all members and is connected to them.
+    /// ready, lists all members and is connected to them. Every node has every key.
     bool start(int nodes);
     /// Starts the daemon of one machine. It joins machine 0, unless it is machine 0 itself.
     bool startNode(int machine);
