@@ -276,7 +276,7 @@ void TestContract::wrongDocumentIsDetected()
         {R"("schema": {"type": "array", "items": {"type": "string"}})",
          R"("schema": {"type": "object"})", "GET", "/membership"},
         {R"("maximum": 1000})", R"("maximum": 5})", "GET", "/v1/keys?limit=10"},
-        {R"("pattern": "^[0-9a-f]{32}(:[0-9a-f]{16})?$")", R"("pattern": "^x$")", "GET",
+        {R"("pattern": "^[0-9a-f]{32}([:-][0-9a-f]{16})?$")", R"("pattern": "^x$")", "GET",
          "/v1/keys"},
         {R"({"description": "It does.", "content": {"text/plain")",
          R"({"description": "It does.", "content": {"text/html")", "GET", "/livez"},
@@ -621,6 +621,7 @@ void TestContract::nodeLeavesCluster()
     const QByteArray leave = "/v1/admin/leave?node=" + m_cluster->rest(1).nodeId();
     expect(200, "POST", leave);
     expect(503, "POST", leave);
+    expect(503, "POST", "/v1/admin/copies?count=3");
     expect(503, "POST", "/v1/admin/revoke?token=5f0c2a9be4d17733");
     expect(503, "POST", "/v1/backup");
     m_proxy = m_main.get();
