@@ -295,6 +295,12 @@ int runRecover(const FileOptions &options)
 int runRestore(const FileOptions &options)
 {
     const QString backup = absolute(options.file);
+    if (QFileInfo(backup).isDir()) {
+        return fail(
+            {base::ErrorCode::Invalid,
+             "a directory has the backups of several nodes. Run `dynakvd export` on it, and "
+             "`dynakv import` in the new cluster"});
+    }
     if (const auto checked = checkHashBeside(backup); !checked)
         return fail(checked.error());
     const QString directory = absolute(options.dataDir);

@@ -83,7 +83,11 @@ ExitCode runCopies(Session &session, int copies)
     if (!isDone(exchange))
         return fail(exchange);
     if (copies != 0)
-        return print(keeps(copies) + " from now on. `dynakv status` shows the progress.\n");
+        return print(
+            keeps(copies) + " from now on. `dynakv status` shows the progress.\n" +
+            (copies == 2
+                 ? "While a node is down, conditional writes and w=quorum fail for its keys.\n"
+                 : ""));
     const auto status = client::readCluster(exchange);
     if (!status)
         return failToRead(exchange, status.error());

@@ -75,9 +75,10 @@ private:
 
     // node_operator.cpp
     void on(Asked<OperatorRequest> &client);
+    [[nodiscard]] OperatorOutcome forget(const OperatorRequest &request);
+    [[nodiscard]] QByteArray lossByForgetting(NodeId id) const;
     [[nodiscard]] OperatorOutcome forget(NodeId id);
     [[nodiscard]] OperatorOutcome forgetAllDown();
-    [[nodiscard]] QByteArray whyNotForget(NodeId id) const;
     void beginLeave(RequestId request);
     [[nodiscard]] QByteArray whyNotLeave() const;
     void proceedLeaving();

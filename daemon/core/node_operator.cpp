@@ -18,10 +18,7 @@ void Node::Impl::on(Asked<OperatorRequest> &client)
     };
     switch (client.what.kind) {
     case OperatorRequest::Kind::Forget:
-        if (const QByteArray why = whyNotForget(client.what.member);
-            !why.isEmpty() && !client.what.isForced)
-            return answer({OperatorOutcome::Status::Conflict, why});
-        return answer(client.what.member == 0 ? forgetAllDown() : forget(client.what.member));
+        return answer(forget(client.what));
     case OperatorRequest::Kind::Repair:
         for (const auto &[peer, link] : m_node.links.byPeer())
             scheduleSync(peer, 0);
@@ -37,36 +34,66 @@ void Node::Impl::on(Asked<OperatorRequest> &client)
     }
 }
 
-/// Returns why an operator has to insist on forgetting \a id, or all members that are down if that
-/// is 0. Empty: there is no reason.
-QByteArray Node::Impl::whyNotForget(NodeId id) const
+/// An operator has to insist if the other members may still serve, or if writes may be lost.
+OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
 {
+    using Status = OperatorOutcome::Status;
+    const QByteArray loss = lossByForgetting(request.member);
     const auto isHeard = [this](const auto &each) {
         return isReplica(each.second) && (each.first == m_node.state.node ||
                                           (m_node.links.isLinked(each.first) &&
                                            m_node.detector.isOnTime(each.first, m_now.monoMs)));
     };
     const int members = m_node.members.replicaCount();
-    if (const auto reached = std::ranges::count_if(m_node.members.all(), isHeard);
-        reached < majorityOf(members)) {
-        return "this node reaches only " + QByteArray::number(reached) + " of " +
-               QByteArray::number(members) +
-               " members. The others may still serve, and would stop for ever. Ask one of them. If "
-               "they are lost, use `dynakv forget --force`";
+    const auto reached = std::ranges::count_if(m_node.members.all(), isHeard);
+    if (reached < majorityOf(members) && !request.isForced) {
+        return {Status::Conflict,
+                loss + "this node reaches only " + QByteArray::number(reached) + " of " +
+                    QByteArray::number(members) +
+                    " members. The others may still serve, and would stop for ever. Ask one of "
+                    "them. If they are lost, use `dynakv forget --force`"};
     }
-    PartitionSet kept;
-    for (const auto &[each, member] : m_node.members.all()) {
-        const bool goes = id == 0
-                              ? each != m_node.state.node && isGone(m_node, member, m_now.monoMs)
-                              : each == id;
-        if (!goes && member.state != MemberState::Left)
-            kept |= m_node.placement.partitionsOf(each, Role::Incoming);
+    if (!loss.isEmpty() && !request.isForced) {
+        return {Status::Conflict, loss + "start a member that is down, or use `dynakv forget "
+                                         "--force` if they are lost"};
     }
-    if (kept.all())
+    OperatorOutcome outcome = request.member == 0 ? forgetAllDown() : forget(request.member);
+    if (outcome.status == Status::Done && !loss.isEmpty()) {
+        outcome.detail.prepend(loss);
+        warn(outcome.detail);
+    }
+    return outcome;
+}
+
+/// Says which partitions lose the majority of their voters if \a id is forgotten, or all members
+/// that are down if that is 0. Empty: none does.
+QByteArray Node::Impl::lossByForgetting(NodeId id) const
+{
+    const auto goes = [&](NodeId each) {
+        const MemberRecord *const member = m_node.members.find(each);
+        return member != nullptr && each != m_node.state.node && (id == 0 || each == id) &&
+               isGone(m_node, *member, m_now.monoMs);
+    };
+    int withoutCopy = 0;
+    int withoutMajority = 0;
+    for (const Group &group : m_node.placement.layout().groups) {
+        if (std::ranges::none_of(group.voters, goes))
+            continue;
+        const auto voters = static_cast<int>(group.voters.size());
+        const auto lost = std::ranges::count_if(
+            group.voters, [&](NodeId each) { return goes(each) || m_node.members.hasLeft(each); });
+        withoutCopy += lost == voters ? 1 : 0;
+        withoutMajority += lost >= majorityOf(voters) ? 1 : 0;
+    }
+    if (withoutCopy > 0) {
+        return QByteArray::number(withoutCopy) +
+               " of 256 partitions lose their last copy, so their keys have to be imported from a "
+               "backup; ";
+    }
+    if (withoutMajority == 0)
         return {};
-    return "that would lose the last copy of " + QByteArray::number((~kept).count()) +
-           " of 256 partitions. Start a member that is down. If they are lost, use `dynakv forget "
-           "--force`, and import a backup";
+    return QByteArray::number(withoutMajority) +
+           " of 256 partitions lose most of their copies, and perhaps their last writes; ";
 }
 
 /// Removes a member that is down for ever. A member that runs would go on answering clients,

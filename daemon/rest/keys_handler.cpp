@@ -131,7 +131,8 @@ HttpReply listedReply(const ListRequest &asked, core::ListedPage page, const Eve
 HttpReply notListedReply(const core::ListingOutcome &outcome, const core::ClusterView &cluster)
 {
     if (cluster.readiness == core::Readiness::Ready)
-        return unavailableReply("overload", outcome.detail);
+        return unavailableReply(cluster.placement.copiesUp == 0 ? "too_few_replicas" : "overload",
+                                outcome.detail);
     return unavailableReply(readinessCode(cluster.readiness),
                             readinessDetail(cluster) + "; " + outcome.detail);
 }

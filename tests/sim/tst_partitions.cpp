@@ -233,6 +233,12 @@ private Q_SLOTS:
         QVERIFY(!cluster.pageAt(outsider, {}).page);
         const OperatorOutcome refused = cluster.operate(outsider, {OperatorRequest::Kind::Forget});
         QVERIFY2(refused.detail.contains("last copy"), refused.detail.constData());
+        const OperatorRequest one{OperatorRequest::Kind::Forget, cluster.idOf(voters[0])};
+        QCOMPARE(cluster.operate(outsider, one).status, OperatorStatus::Done);
+        const OperatorRequest two{OperatorRequest::Kind::Forget, cluster.idOf(voters[1])};
+        QVERIFY(cluster.operate(outsider, two).detail.contains("most of their copies"));
+        QVERIFY(forget(cluster, outsider, kAllDown).detail.contains("last copy"));
+        QVERIFY(becomesBalanced(cluster));
     }
 
     void listsHaveEachKeyOnceWhileNodesJoin_data()

@@ -227,7 +227,10 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
         if (!open.awaited.empty())
             return;
         if (!areEnough)
-            return fail(at, ReadOutcome::Status::TooFewReplicas, "too few replicas can be asked");
+            return fail(at, ReadOutcome::Status::TooFewReplicas,
+                        m_node.placement.hasLayout()
+                            ? "too few of the members that have this key can be asked"
+                            : "too few replicas can be asked");
         return fail(at, ReadOutcome::Status::TooOld,
                     "no replica that can be asked has that version");
     }

@@ -208,6 +208,8 @@ QByteArray roomText(const ClusterStatus &status)
                " of 256 partitions. Add a node.";
     if (countNodes(status) <= placement.copies)
         return text; // Every node has all data, so there is nothing to take over.
+    if (placement.copiesUp < placement.copies && placement.room->survivesLoss)
+        return text; // There is room, but another loss may take the last copy of a key.
     return text + (placement.room->survivesLoss
                        ? " If a node is lost, the others can take over its data."
                        : " If a node is lost, the others have no room for its data. Add one.");
