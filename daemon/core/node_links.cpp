@@ -153,7 +153,8 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
 
 void Node::Impl::refusedBy(Link &link, const Refusal &refusal)
 {
-    warn("refused by " + link.peerHost + ": " + refusal.text);
+    if (refusal.reason != Refusal::Reason::Forgotten || !m_departure.isHandingOver())
+        warn("refused by " + link.peerHost + ": " + refusal.text);
     if (refusal.reason == Refusal::Reason::Forgotten && link.theirs &&
         link.theirs->clusterId == m_node.state.clusterId)
         return becomeForgotten();

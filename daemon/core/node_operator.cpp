@@ -210,6 +210,7 @@ void Node::Impl::becomeForgotten()
 {
     if (m_node.state.isForgotten)
         return;
+    m_departure.forgotten(turn());
     m_node.saver.edit().isForgotten = true;
     m_isViewDirty = true;
     updateReadiness();

@@ -82,7 +82,11 @@ void Node::Impl::updateJoining()
             if (!m_catchUp.hasAskedAllThatAreUp() || !m_replacement.mayReplace(*lost, m_now)) {
                 return setReadiness(Readiness::Joining,
                                     "joining: it replaces " + name +
-                                        ", when that one has been down for a minute");
+                                        ", when that one has been down for a minute" +
+                                        (m_node.placement.hasLayout()
+                                             ? " and most copies of its keys are up. If these are "
+                                               "lost too, use `dynakv forget --force`"
+                                             : ""));
             }
             info("it replaces " + name);
             applyUpdate(asForgotten(*lost)); // The others learn both changes from one message.

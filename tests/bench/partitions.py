@@ -23,7 +23,7 @@ import sys
 import tempfile
 import threading
 import time
-from collections import Counter
+from collections import Counter, deque
 from http.client import HTTPConnection, HTTPException
 from multiprocessing import Event, Process, Queue, Value
 from pathlib import Path
@@ -225,14 +225,14 @@ def writes(program, pairs):
 def write_steadily(ports, phase, is_over, results):
     """Sends 5,000 writes a second, whether or not the earlier ones are answered."""
     selector = selectors.DefaultSelector()
-    idle = {port: [] for port in ports}
+    idle = {port: deque() for port in ports}
     answers = []
     began = time.monotonic()
     sent = 0
     while not is_over.is_set() or selector.get_map():
         while not is_over.is_set() and began + sent / 5000 < time.monotonic() and len(selector.get_map()) < 900:
             port = ports[sent % len(ports)]
-            client = idle[port].pop() if idle[port] else socket.create_connection(("127.0.0.1", port))
+            client = idle[port].popleft() if idle[port] else socket.create_connection(("127.0.0.1", port))
             body = f'{{"value":"{VALUE}"}}'
             client.send(f"PUT /key/w{sent} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
             selector.register(client, selectors.EVENT_READ, (port, sent, phase.value))
@@ -249,7 +249,8 @@ def write_steadily(ports, phase, is_over, results):
 
 def grow(program, _):
     names = ["3 nodes", "to 6", "6 nodes", "to 4", "4 nodes"]
-    with Cluster(program, 3) as cluster:
+    # All nodes share one disk here, so its syncs would hide everything else.
+    with Cluster(program, 3, "--durability", "interval") as cluster:
         phase, is_over, results = Value("i", 0), Event(), Queue()
         Process(target=write_steadily, args=([node.port for node in cluster.nodes], phase, is_over, results),
                 daemon=True).start()

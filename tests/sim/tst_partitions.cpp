@@ -313,6 +313,39 @@ private Q_SLOTS:
         QCOMPARE(cluster.recordsInAll(), 3 * kKeys);
     }
 
+    void memberCanBeStoppedAsSoonAsItHasLeft()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(5));
+        const std::size_t leave = cluster.beginOperation(4, {OperatorRequest::Kind::Leave});
+        for (int ms = 0; ms < 30'000 && !cluster.operationOutcome(leave); ++ms)
+            cluster.run(1);
+        isolate(cluster, 4);
+        QVERIFY(std::ranges::any_of(std::array{0, 1, 2, 3}, [&](int node) {
+            return cluster.stateSeenBy(node, 4) == MemberState::Left;
+        }));
+    }
+
+    void learnerLeavesWithoutEndingItsMove()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        QCOMPARE(
+            operatorOutcomeOf(move, move.incoming, {OperatorRequest::Kind::Leave}, 30'000).status,
+            OperatorStatus::Done);
+        QCOMPARE(move.stepAt(0), move.lastStep);
+    }
+
+    void learnerWithFullDiskIsWithdrawn()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        move.setDiskFull(move.incoming, true);
+        QVERIFY(succeeds(move, move.put(move.staying, move.key, "new", kAll)));
+        move.run(3000);
+        QCOMPARE(move.view(0).placement.moving, 0);
+    }
+
     void leaveGoesOnAfterItsAnswer()
     {
         Split cluster;
@@ -763,6 +796,28 @@ private Q_SLOTS:
         cluster.run(50'000);
         QVERIFY(becomesBalanced(cluster));
         QVERIFY(stored <= cluster.records(4).recordCount() + 10);
+    }
+
+    /// For example, the disks of a rack were not mounted.
+    void emptyNodesDoNotReplaceMostVotersOfKey()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(7));
+        QVERIFY(succeeds(cluster, cluster.put(0, "k", "v", kAll)));
+        const int outsider = cluster.having(Role::None, "k").front();
+        const std::vector<int> voters = cluster.having(Role::Reader, "k");
+        const Group before = cluster.groupOf("k");
+        for (const int node : voters) {
+            cluster.crash(node);
+            cluster.wipe(node);
+            cluster.setJoin(node, {outsider});
+            cluster.start(node);
+        }
+        cluster.run(200'000);
+        QVERIFY(cluster.view(voters[0]).detail.contains("--force"));
+        QVERIFY(cluster.groupOf("k", outsider) == before);
+        QCOMPARE(forget(cluster, outsider, kAllDown).status, OperatorStatus::Done);
+        QVERIFY(becomesBalanced(cluster));
     }
 
     void roomComesBeforeZones()

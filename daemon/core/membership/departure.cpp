@@ -12,6 +12,7 @@ namespace {
 constexpr qint64 kLeavePatienceMs = 10'000;
 /// After this time a node that could hand over nothing stays in the cluster.
 constexpr qint64 kLeaveMsMax = 60'000;
+constexpr qint64 kRefusalMs = 2000;
 
 } // namespace
 
@@ -43,6 +44,10 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
         }
         return Step::None;
     }
+    // A member that has forgotten this node refuses its link. Until then the operator must not stop
+    // the node, or the others would keep it as a member.
+    if (m_leave->announcedMs)
+        return turn.now.monoMs - *m_leave->announcedMs < kRefusalMs ? Step::None : Step::Left;
     if (tookMs >= kLeaveMsMax) {
         end({OperatorOutcome::Status::NotInTime,
              "no member that is caught up could take over in time what this node holds; it stays"},
@@ -58,14 +63,10 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
         m_sync.abandon(); // It may have missed what was written since it began.
     }
     if (!m_leave->handedTo.empty() && (isHandedToAll() || tookMs >= kLeavePatienceMs)) {
-        end({OperatorOutcome::Status::Done,
-             "the other nodes have all of its data. Stop it now. To use its data directory for a "
-             "new node, run `dynakvd set-aside` there",
-             static_cast<int>(m_leave->handedTo.size())},
-            turn);
+        m_leave->announcedMs = turn.now.monoMs;
         for (const LinkId link : m_node.links.established())
             turn.send(link, Gossip{{asForgotten(m_node.members.self())}, false});
-        return Step::Left;
+        return Step::None;
     }
     for (const auto &[peer, link] : m_node.links.byPeer()) {
         if (link->last.caughtUp && !m_leave->handedTo.contains(peer) && !m_sync.isRunningWith(peer))
@@ -87,6 +88,21 @@ void Departure::comparedWith(NodeId peer)
 {
     if (m_leave && m_leave->isDrained)
         m_leave->handedTo.insert(peer);
+}
+
+void Departure::forgotten(const Turn &turn)
+{
+    if (!m_leave)
+        return;
+    if (!m_leave->announcedMs)
+        return end({OperatorOutcome::Status::Conflict,
+                    "the cluster has forgotten this node before it had handed over its data"},
+                   turn);
+    end({OperatorOutcome::Status::Done,
+         "the other nodes have all of its data. Stop it now. To use its data directory for a "
+         "new node, run `dynakvd set-aside` there",
+         static_cast<int>(m_leave->handedTo.size())},
+        turn);
 }
 
 void Departure::end(OperatorOutcome outcome, const Turn &turn)

@@ -38,6 +38,8 @@ public:
     enum class Step : quint8 { None, Emptied, Left, GaveUp };
     /// Takes the next step, at each tick. \a isEmpty: see Mover::isEmpty().
     [[nodiscard]] Step tick(bool isEmpty, const Turn &turn);
+    /// This node is out of its cluster. Answers the operator, if it has asked for that.
+    void forgotten(const Turn &turn);
     /// Answers the operator and stops leaving.
     void end(OperatorOutcome outcome, const Turn &turn);
 
@@ -49,6 +51,7 @@ private:
         bool hasPlaces = false;
         bool isDrained = false;         ///< No client's write is under way any more.
         std::set<NodeId> handedTo = {}; ///< Members that hold everything this node held then.
+        std::optional<qint64> announcedMs = {}; ///< When it told the others to forget it.
     };
 
     [[nodiscard]] bool isHandedToAll() const;

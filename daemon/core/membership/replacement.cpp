@@ -30,7 +30,17 @@ bool Replacement::mayReplace(const MemberRecord &lost, Time now) const
     };
     const auto saysSo = [&](const auto &each) { return each.second->last.replaceable == lost.id; };
     const auto down = std::ranges::count_if(m_node.members.all(), isDown);
+    const auto isAway = [&](NodeId id) {
+        const MemberRecord *const member = m_node.members.find(id);
+        return member == nullptr || member->state == MemberState::Left ||
+               isGone(m_node, *member, now.monoMs);
+    };
+    const auto losesMajority = [&](const Group &group) {
+        return group.isVoter(lost.id) && std::ranges::count_if(group.voters, isAway) >=
+                                             majorityOf(static_cast<int>(group.voters.size()));
+    };
     return down < majorityOf(m_node.members.replicaCount()) &&
+           std::ranges::none_of(m_node.placement.layout().groups, losesMajority) &&
            (isReplaceable(lost, now) || std::ranges::any_of(m_node.links.byPeer(), saysSo));
 }
 

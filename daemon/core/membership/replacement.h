@@ -25,6 +25,7 @@ public:
     [[nodiscard]] const MemberRecord *replacedMember(qint64 sinceStartMs, Time now) const;
     /// Returns whether this node may take the place of \a lost now. If as many members are down as
     /// a quorum has, they may go on behind a cut of the network, so that an operator has to decide.
+    /// The same holds for the voters of each of its partitions.
     [[nodiscard]] bool mayReplace(const MemberRecord &lost, Time now) const;
 
 private:

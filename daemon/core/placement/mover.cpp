@@ -123,12 +123,9 @@ bool Mover::hasGivenEnough() const
 void Mover::compared(const AntiEntropy::Comparison &ended, const Turn &turn)
 {
     const SyncSession &session = ended.session;
-    const Placement &placement = m_node.placement;
-    const bool isLearner = placement.partitionsOf(m_node.state.node, Role::Learner) !=
-                           placement.partitionsOf(m_node.state.node, Role::Incoming);
     if (!m_partners.contains(ended.peer) || ended.beganId < m_drainedId ||
         !session.hasVisitedAll() || !session.theirs().caughtUp ||
-        (isLearner && session.totals().refused > 0))
+        (isLearner(m_node.state.node) && session.totals().refused > 0))
         return;
     if (session.totals().declined == 0) {
         m_partners.erase(ended.peer);
@@ -206,26 +203,40 @@ Offers Mover::offers() const
     return offers;
 }
 
-/// Partitions differ in size, so a learner can become full all the same. Then it gets no places for
-/// a while.
+/// Sets how many places fit. Partitions differ in size and disks can be small, so a learner can
+/// become full all the same. Then it gets no places for a while.
 void Mover::limitPlaces(Offers &offers, qint64 nowMs)
 {
     constexpr qint64 kRestMs = 600'000;
-    const Placement &placement = m_node.placement;
     const std::vector<Memory> members = memories();
     const double partitionBytes = std::max(dataBytes(members) / kPartitionCount, 1.0);
     std::erase_if(m_fullLearners, [nowMs](const auto &each) { return each.second <= nowMs; });
-    for (const Memory &member : members) {
-        if (member.used >= member.limit * (OwnMemory::kFullPermille - 1) / 1000 &&
-            placement.partitionsOf(member.id, Role::Learner) !=
-                placement.partitionsOf(member.id, Role::Incoming))
-            m_fullLearners[member.id] = nowMs + kRestMs;
-        const double places = member.limit * OwnMemory::kEasedPermille / 1000 / partitionBytes;
-        offers[member.id].placesMax =
-            m_fullLearners.contains(member.id)
-                ? 0
-                : static_cast<int>(std::clamp<double>(places, 1, kAmplePlaces));
+    for (auto &[id, offer] : offers) {
+        const Link *const link = m_node.links.to(id);
+        if (link == nullptr && id != m_node.state.node)
+            continue;
+        const bool hasFullDisk =
+            ((link ? link->last.problems : m_node.problems) & bitOf(ProblemKind::DiskFull)) != 0;
+        const bool hasFullMemory =
+            (link ? link->last.memoryUsedPermille : m_node.ownMemory.usedPermille()) >=
+            OwnMemory::kFullPermille;
+        if ((hasFullDisk || hasFullMemory) && isLearner(id))
+            m_fullLearners[id] = nowMs + kRestMs;
+        if (const auto memory = std::ranges::find(members, id, &Memory::id);
+            memory != members.end()) {
+            const double places = memory->limit * OwnMemory::kEasedPermille / 1000 / partitionBytes;
+            offer.placesMax = static_cast<int>(std::clamp<double>(places, 1, kAmplePlaces));
+        }
+        if (hasFullDisk || m_fullLearners.contains(id) ||
+            (link ? link->last.isGivingAway : m_isGivingAway))
+            offer.placesMax = 0;
     }
+}
+
+bool Mover::isLearner(NodeId id) const
+{
+    return m_node.placement.partitionsOf(id, Role::Learner) !=
+           m_node.placement.partitionsOf(id, Role::Incoming);
 }
 
 /// A new node waits for the first layout instead of becoming one more member with all keys.

@@ -72,6 +72,7 @@ private:
     [[nodiscard]] bool hasGivenEnough() const;
     void dropNext(const Turn &turn);
     void writeLayout(qint64 nowMs);
+    [[nodiscard]] bool isLearner(NodeId id) const;
     [[nodiscard]] bool needsLayout() const;
     void limitPlaces(Offers &offers, qint64 nowMs);
     [[nodiscard]] bool hasConfirmed(const MemberRecord &member) const;

@@ -92,7 +92,8 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
     }
 
     const std::vector<Memory> members = memories();
-    if (members.empty())
+    if (m_node.state.isForgotten ||
+        std::ranges::all_of(members, [](auto &each) { return each.places < 1; }))
         return;
     double room = 1e18;
     for (const Memory &member : members) {

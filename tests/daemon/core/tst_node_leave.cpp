@@ -30,6 +30,9 @@ struct Pair : Bench
         tick();
         if (answers)
             answerComparisons(peer, true);
+        const auto gossip = sentOn<Gossip>(peer.link);
+        if (!gossip.empty() && std::ranges::any_of(gossip.back().members, isForgotten))
+            receive(peer, Refusal{Refusal::Reason::Forgotten});
     }
     void leave() { feed(Asked<OperatorRequest>{7, {OperatorRequest::Kind::Leave, 0}}); }
     [[nodiscard]] quint64 lastRoots() const
