@@ -80,7 +80,7 @@ private:
         heal();
         const qint64 healedMs = m_cluster.nowMs();
         if (!m_cluster.runUntil(kSettleMsMax, [this] { return proceed(), isSettled(); }))
-            return "the cluster did not settle";
+            return "the cluster did not settle: " + whyNotSettled();
         int &longestS = m_counts["longest time to settle, s"];
         longestS = std::max(longestS, static_cast<int>((m_cluster.nowMs() - healedMs) / 1000));
         m_cluster.checkStores();
@@ -107,6 +107,20 @@ private:
         return node;
     }
     bool isSettled() { return m_lost.empty() && !m_leaving && isBalanced(m_cluster); }
+
+    QByteArray whyNotSettled()
+    {
+        const ClusterView view = m_cluster.view(randomNode());
+        QByteArray text = QByteArray::number(view.placement.moving) + " moving, places";
+        for (const MemberView &member : view.members) {
+            text += ' ' + QByteArray::number(member.places);
+            if (member.state != MemberState::Alive || member.holdsMovesBack)
+                text += " (" + member.address + ' ' + toText(member.state) + ')';
+        }
+        return text + (m_lost.empty() ? "" : ", one is not forgotten") +
+               (m_leaving ? ", one is leaving" : "") +
+               (m_cluster.recordsAgree() ? "" : ", records differ");
+    }
 
     void losePushes(int percent)
     {
