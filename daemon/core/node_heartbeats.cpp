@@ -74,9 +74,10 @@ PartitionSet Node::Impl::sharedWith(const Link &link) const
 void Node::Impl::compareTrees(Link &link, const Heartbeat &heartbeat)
 {
     constexpr int kMismatchesMax = 3; // Fewer can be a write in flight.
-    // A rare heartbeat says little: much may have been written since the one before.
+    // A rare heartbeat says little: much may have been written since the one before. But in a
+    // large cluster with a layout, few monitors share partitions with this node.
     const bool isFrequent = heartbeat.intervalMs <= kHeartbeatMs;
-    if (heartbeat.treeHash == 0 || !isFrequent)
+    if (heartbeat.treeHash == 0 || !(isFrequent || m_node.placement.hasLayout()))
         return;
     const bool areCaughtUp = heartbeat.caughtUp && m_node.readiness == Readiness::Ready;
     if (!areCaughtUp ||
@@ -88,7 +89,8 @@ void Node::Impl::compareTrees(Link &link, const Heartbeat &heartbeat)
     const int mismatchesMax = m_node.state.node < peer ? kMismatchesMax : 2 * kMismatchesMax;
     const bool isFresh =
         link.comparedMs && m_now.monoMs - *link.comparedMs < AntiEntropy::kPeriodMs;
-    if (++link.treeMismatches >= mismatchesMax && !isFresh)
+    link.treeMismatches += isFrequent ? 1 : kMismatchesMax;
+    if (link.treeMismatches >= mismatchesMax && !isFresh)
         scheduleSync(peer, 0);
 }
 
