@@ -150,6 +150,12 @@ void ChangeFollower::receive(core::NodeId member, const core::ChangesReply &repl
 /// Returns false for a change that another member has reported, or has replaced by a later one.
 bool ChangeFollower::isNew(const store::KeyChange &change, quint64 stream)
 {
+    // A voter reports its own changes, and those are not in m_added.
+    const qsizetype partition = core::slotOf(change.key).partition;
+    if (partition < m_groups.size() && m_groups.at(partition).isVoter(m_self)) {
+        if (const auto own = m_table.stampOf(change.key); own && change.version < own->version)
+            return false;
+    }
     constexpr std::size_t kAddedMax = 65'536;
     if (m_added.size() == kAddedMax)
         m_addedBefore = std::exchange(m_added, {});

@@ -215,6 +215,15 @@ private Q_SLOTS:
         QCOMPARE(m_node->run(), "put:b");
     }
 
+    void oldChangeDoesNotFollowOwnNewerOne()
+    {
+        follow();
+        m_node->put({1, 2, 3}, "a", 1);
+        m_node->setGroup({{1, 2, 3, kFollower}, kFollower, 3});
+        m_node->put({kFollower}, "a", 2);
+        QCOMPARE(m_node->run(), "put:a");
+    }
+
     void peerCannotSendUnknownKindOfChange()
     {
         const auto isAccepted = [](store::ChangeKind kind) {
