@@ -12,6 +12,10 @@ bool WatchDemand::begin(qint64 sinceNs, qint64 nowNs)
     const bool isPossible = sinceNs >= std::min(m_sinceNs, nowNs - kRewindNs);
     if (!isPossible)
         sinceNs = nowNs;
+    // Each rewind restarts the streams of all members, so clients must not cause many.
+    constexpr qint64 kStepNs = 10'000'000'000;
+    if (sinceNs < m_sinceNs && (m_watches > 0 || nowNs < m_endNs))
+        sinceNs = std::max(sinceNs - sinceNs % kStepNs, m_completeNs);
     if (sinceNs < m_sinceNs || (m_watches == 0 && sinceNs > m_endNs))
         m_sinceNs = sinceNs;
     ++m_watches;

@@ -242,15 +242,17 @@ private Q_SLOTS:
     {
         constexpr qint64 kHour = 3600'000'000'000;
         store::WatchDemand demand;
-        const qint64 start = store::steadyNs() + kHour;
+        constexpr qint64 kStep = 10'000'000'000;
+        const qint64 start = (store::steadyNs() / kHour + 2) * kHour;
         QVERIFY(!demand.period(start).isActive);
         QVERIFY(demand.begin(start, start + 5));
         QVERIFY(demand.begin(start - 1, start + 6)); // Another client has listed earlier.
-        demand.end(start + 7);
-        demand.end(start + 7);
+        QVERIFY(demand.begin(start - 2, start + 6)); // This causes no second rewind.
+        for (int i = 0; i < 3; ++i)
+            demand.end(start + 7);
         QVERIFY(demand.period(start + 8).isActive && !demand.period(start + kHour).isActive);
         QVERIFY(demand.begin(start - 1, start + kHour)); // It goes on where it has stopped.
-        QCOMPARE(demand.period(start + kHour).sinceNs, start - 1);
+        QCOMPARE(demand.period(start + kHour).sinceNs, start - kStep);
         demand.end(start + kHour);
         QVERIFY(demand.begin(start + 2 * kHour, start + 2 * kHour));
         QVERIFY(!demand.begin(start - 1, start + 2 * kHour));
