@@ -25,8 +25,8 @@ struct PrefixDeletion : base::Job
 
 /// A node that is behind still deletes the keys that it has: its disk may be full.
 inline constexpr char kKeysMayRemain[] =
-    "this node may lack recent writes, so it has deleted only the keys that it has; repeat the "
-    "request, or send it to another node";
+    "some keys may remain, because this node is behind or does not reach enough members; repeat "
+    "the request at another node, or when the members are back";
 
 /// Deletes all keys of a prefix, a thousand at a time, one prefix after the other. Each tombstone
 /// has the clock of the request. So a value that was written after the request wins, even if the
