@@ -3,8 +3,12 @@
 
 #include "daemon/app/options.h"
 #include "daemon/core/membership/member.h"
+#include "shared/base/result.h"
 
+#include <QByteArrayList>
 #include <QStringList>
+
+#include <vector>
 
 /// The commands that work on the files of a stopped node. Each function returns the exit code.
 namespace dynakv::app {
@@ -23,6 +27,11 @@ int runSetAside(const FileOptions &options);
 /// Runs `dynakvd export FILE...`: exports the newest value of each key in files that no node uses,
 /// for example those of a backup. Refuses a damaged file, and files that lack a partition.
 int runExport(const FileOptions &options);
+
+/// Fails unless the files with \a states have all partitions. Returns warnings if writes may be
+/// missing anyway. \a timesMs says when each file was written. There must be at least one file.
+base::Result<QByteArrayList> checkCoverage(const std::vector<core::PersistedState> &states,
+                                           const std::vector<qint64> &timesMs);
 
 /// Returns the partitions for which the node with \a state is a voter. Without a layout: all.
 core::PartitionSet partitionsIn(const core::PersistedState &state);

@@ -13,6 +13,7 @@
 #include <QFileInfo>
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 
 namespace dynakv::app {
@@ -50,7 +51,7 @@ base::Result<core::PartitionSet> addState(States &states, const storage::Metas &
         stored == metas.end() ? core::PersistedState() : cluster::decodeState(stored->second);
     if (!state)
         return state.error();
-    // An older file would bring back keys that were deleted since.
+    // Two files of one member are from different backups. Other old files only cause a warning.
     for (const core::PersistedState &other : states) {
         if (other.clusterId != state->clusterId || other.node == state->node || other.isForgotten ||
             state->isForgotten)
@@ -62,21 +63,12 @@ base::Result<core::PartitionSet> addState(States &states, const storage::Metas &
     return state->isForgotten ? ~core::PartitionSet() : partitionsIn(*state);
 }
 
-/// Fails unless the files with \a states have all keys of their cluster.
-base::Result<void> checkCoverage(const States &states)
+/// Returns whether the cluster of \a state has a layout, or is about to get one.
+bool isPartitioned(const core::PersistedState &state)
 {
-    core::PartitionSet found;
-    for (const core::PersistedState &state : states)
-        found |= partitionsIn(state);
-    if (!found.all())
-        return {base::ErrorCode::Invalid, QByteArray::number((~found).count()) +
-                                              " of 256 partitions are in none of the files"};
-    const auto [oldest, newest] = std::ranges::minmax_element(
-        states, {}, [](const auto &state) { return state.layout.step; });
-    if (newest->layout.step - oldest->layout.step > 1)
-        return {base::ErrorCode::Invalid,
-                "partitions have moved between the times of the files, so writes may be missing"};
-    return {};
+    const auto isMember = [](const auto &each) { return each.state != core::MemberState::Left; };
+    return !state.layout.groups.isEmpty() ||
+           std::ranges::count_if(state.members, isMember) > core::kCopiesDefault;
 }
 
 transfer::ExportRecord recordOf(const core::Record &record)
@@ -120,28 +112,73 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
         return paths.error();
     storage::MergedFiles merged(base::realFileSystem());
     States states;
+    std::vector<qint64> timesMs;
     base::Result<void> whole;
     for (const QString &path : *paths) {
         const auto choose = [&](const storage::FileReport &report, const storage::Metas &metas) {
             if (report.isCutBackup())
                 whole = {base::ErrorCode::Corrupt, "the end of " + path.toUtf8() + " is missing"};
+            timesMs.push_back(report.superblock.isBackup
+                                  ? report.superblock.identity.createdMs
+                                  : QFileInfo(path).lastModified().toMSecsSinceEpoch());
             return addState(states, metas);
         };
         if (const auto added = merged.add(path, choose); !added)
             return added.error();
     }
-    if (whole)
-        whole = checkCoverage(states);
+    const auto warnings = checkCoverage(states, timesMs);
+    if (whole && !warnings)
+        whole = warnings.error();
     if (!whole && !options.allowsPartial && !states.front().isForgotten)
         return {whole.error().code,
                 whole.error().message +
                     "; name all files of one backup, or add --partial to export what there is"};
     if (!whole)
         print(stderr, "dynakvd: warning: " + whole.error().message + '\n');
+    for (const QByteArray &warning : warnings ? *warnings : QByteArrayList())
+        print(stderr, "dynakvd: warning: " + warning + '\n');
     return write(merged, states, options);
 }
 
 } // namespace
+
+base::Result<QByteArrayList> checkCoverage(const States &states, const std::vector<qint64> &timesMs)
+{
+    const bool needsSound = std::ranges::any_of(states, isPartitioned);
+    std::array<std::size_t, core::kPartitionCount> files = {};
+    for (const core::PersistedState &state : states) {
+        const auto held =
+            needsSound && !state.isSound() ? core::PartitionSet() : partitionsIn(state);
+        for (std::size_t i = 0; i < files.size(); ++i)
+            files[i] += held[i] ? 1U : 0U;
+    }
+    if (const auto missing = std::ranges::count(files, 0U); missing > 0)
+        return {base::ErrorCode::Invalid,
+                QByteArray::number(missing) +
+                    " of 256 partitions are in none of the files, or only in those of nodes that "
+                    "were joining or being repaired"};
+    const auto [oldest, newest] = std::ranges::minmax_element(
+        states, {}, [](const auto &state) { return state.layout.step; });
+    if (newest->layout.step - oldest->layout.step > 1)
+        return {base::ErrorCode::Invalid,
+                "partitions have moved between the times of the files, so writes may be missing"};
+    int thin = 0;
+    for (std::size_t i = 0; i < files.size(); ++i) {
+        // Fewer files can all be from outside of the majority that has a write.
+        const std::size_t voters =
+            newest->layout.groups.value(static_cast<qsizetype>(i)).voters.size();
+        thin += files[i] < voters - voters / 2 ? 1 : 0;
+    }
+    QByteArrayList warnings;
+    if (thin > 0)
+        warnings += "the files have too few copies of " + QByteArray::number(thin) +
+                    " of 256 partitions, so they may lack recent writes, even those with w=quorum";
+    constexpr qint64 kApartMsMax = 3'600'000;
+    if (std::ranges::max(timesMs) - std::ranges::min(timesMs) > kApartMsMax)
+        warnings += "the files were written more than an hour apart, so the export may have old "
+                    "values and deleted keys";
+    return warnings;
+}
 
 int runExport(const FileOptions &options)
 {
