@@ -433,7 +433,7 @@ func (c *Cache) load(ctx context.Context, node, prefix string) (io.ReadCloser, e
 	if err := c.client.send(ctx, "GET", node+"/readyz?reads&current", nil, nil); err != nil {
 		return nil, err
 	}
-	stream, err := c.client.open(ctx, "GET", node+"/v1/watch?prefix="+escape(prefix), nil, nil)
+	stream, err := c.client.open(ctx, "GET", node+"/v1/watch?after=list&prefix="+escape(prefix), nil, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -206,7 +206,8 @@ export class Client {
     const ending = new AbortController();
     const end = () => ending.abort();
     signal.addEventListener("abort", end);
-    const parts = this.#stream(node, target("/v1/watch", { prefix }), { signal: ending.signal, silenceMs: SILENCE_MS });
+    const watch = target("/v1/watch", { prefix, after: "list" });
+    const parts = this.#stream(node, watch, { signal: ending.signal, silenceMs: SILENCE_MS });
     try {
       await parts.next(); // The watch begins before the listing, so no change is missed.
       await apply(node, await this.#list(node, prefix));

@@ -307,7 +307,8 @@ class Cache:
         connection = self._client._connect(node)
         self._socket, ended = connection.sock, threading.Event()
         try:
-            connection.request("GET", _target("/v1/watch", prefix=self._prefix), headers=self._client._headers)
+            target = _target("/v1/watch", prefix=self._prefix, after="list")
+            connection.request("GET", target, headers=self._client._headers)
             with connection.getresponse() as stream:
                 if stream.status != 200:
                     raise _error_of(stream.status, stream.read(_EVENT_BYTES_MAX))

@@ -282,11 +282,18 @@ Answer getWatch(const HttpRequest &request, const Query &query, const ApiContext
     // While a node catches up, the changes it fetches are old.
     if (auto refused = refusedUntilCaughtUp(context))
         return *std::move(refused);
-    if (missesChanges(*context.coordinator.clusterView()))
+    const auto view = context.coordinator.clusterView();
+    if (missesChanges(*view))
         return unavailableReply("catching_up", "This node cannot store changes; ask another node.");
     // After a reconnect Last-Event-ID is newer than the `after` of the address.
-    return PendingWatch{prefix, *hasValues,
-                        request.lastEventId ? request.lastEventId : query.value("after")};
+    std::optional<QByteArray> after =
+        request.lastEventId ? request.lastEventId : query.value("after");
+    if (after && *after == "list") { // The client lists next.
+        after.reset();
+        if (!view->placement.groups.isEmpty())
+            after = idBeforeListing(context.table, *view).toText();
+    }
+    return PendingWatch{prefix, *hasValues, after};
 }
 
 Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiContext &context)

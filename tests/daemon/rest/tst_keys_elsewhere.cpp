@@ -146,6 +146,23 @@ private Q_SLOTS:
         QCOMPARE(firstAfter(rest::EventId{0xe15e, 1, ~quint64{0}}.toText()), "reset");
     }
 
+    void watchBeforeListingStartsEarlier()
+    {
+        const auto startOf = [this](const QByteArray &target) {
+            test::EventStream stream({"127.0.0.1", m_node->server.port()}, target);
+            const test::StreamEvent first = stream.next().value();
+            return first.name == "bookmark" ? rest::EventId::fromText(first.id) : std::nullopt;
+        };
+        // The listing may come from a member that lacks this change.
+        const qint64 beforeNs = store::steadyNs();
+        m_node->table.addChanges({{.version = {1, 7}, .key = "a", .isForeign = true}});
+        const rest::EventId early = startOf("/v1/watch?after=list").value();
+        QVERIFY(early.sinceNs <= store::steadyNs() - 2'000'000'000);
+        const quint64 last = m_node->table.changes().lastSeq();
+        QVERIFY(early.seq < last || early.sinceNs > beforeNs); // The latter on a slow machine.
+        QCOMPARE(startOf("/v1/watch").value().seq, last);
+    }
+
     void replicasGoUpToNumberOfCopies()
     {
         QCOMPARE(ask("PUT /key/a?w=3", "{\"value\":1}").status, 200);
