@@ -16,6 +16,7 @@
 #include <QThread>
 
 #include <algorithm>
+#include <array>
 #include <bitset>
 #include <cstdlib>
 #include <memory>
@@ -39,6 +40,7 @@ struct Share
     QString node = {};
     qint64 step = 0; ///< The step of the layout. 0: every member has every key.
     std::bitset<kPartitions> partitions = {};
+    std::array<qsizetype, kPartitions> voters = {}; ///< Their number. 0 without a layout.
     bool isWhole = true; ///< The node has every key, and is not about to give some away.
 };
 
@@ -55,6 +57,7 @@ Share shareOf(Session &session, const base::Endpoint &node)
         for (std::size_t i = 0; i < kPartitions; ++i) {
             const QJsonValue voters = groups.at(static_cast<qsizetype>(i))[u"voters"];
             share.partitions[i] = share.step == 0 || voters.toArray().contains(share.node);
+            share.voters[i] = voters.toArray().size();
         }
         share.isWhole = share.partitions.all() && status[u"placement"][u"moving"].toInt() == 0;
         if (share.step == 0)
@@ -280,20 +283,24 @@ base::Result<std::vector<Share>> downloadMembers(const Access &members, const QD
 ExitCode finishDirectory(const std::vector<Share> &shares, std::size_t members, Drafts &drafts,
                          const QByteArray &path)
 {
-    std::bitset<kPartitions> once;
-    std::bitset<kPartitions> twice;
-    for (const Share &share : shares) {
-        twice |= once & share.partitions;
-        once |= share.partitions;
+    int missing = 0;
+    int thin = 0;
+    for (std::size_t i = 0; i < kPartitions; ++i) {
+        const auto files =
+            std::ranges::count_if(shares, [i](const Share &each) { return each.partitions[i]; });
+        const qsizetype voters = shares.empty() ? 0 : shares.front().voters[i];
+        // Fewer files can all be from outside of the majority that has a write.
+        const qsizetype needed = voters > 0 ? voters - voters / 2 : members > 1 ? 2 : 1;
+        missing += files == 0 ? 1 : 0;
+        thin += files < needed ? 1 : 0;
     }
-    if (!once.all())
+    if (missing > 0)
         return fail(ExitCode::Refused, "no backup was written: no member gave " +
-                                           QByteArray::number((~once).count()) +
+                                           QByteArray::number(missing) +
                                            " of 256 partitions; see `dynakv status`");
-    if (!twice.all() && members > 1)
-        printNote("warning: the files have only one copy of " +
-                  QByteArray::number((~twice).count()) +
-                  " of 256 partitions, so they may lack recent writes");
+    if (thin > 0)
+        printNote("warning: the files have too few copies of " + QByteArray::number(thin) +
+                  " of 256 partitions, so they may lack recent writes, even those with w=quorum");
     const auto size = drafts.publish();
     if (!size)
         return fail(size.error());
