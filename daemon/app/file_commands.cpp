@@ -268,6 +268,11 @@ QByteArray nextSteps(const QString &path)
 
 int runVerify(const FileOptions &options)
 {
+    if (QFileInfo(options.file).isDir()) {
+        return fail({base::ErrorCode::Invalid,
+                     options.file.toUtf8() +
+                         " is a directory; run `dynakvd verify` on each of its .db files"});
+    }
     Owner owner;
     const auto report = storage::walkFile(base::realFileSystem(), absolute(options.file),
                                           storage::OnDamage::Skip, lookForOwner(owner));

@@ -58,15 +58,20 @@ std::optional<QByteArray> idOf(const base::api::ClusterStatus &status, const QBy
 
 /// Asks \a node for an operation, and names its id: somebody on the network path could send the
 /// request to another node. All members know which id belongs to an address.
-Exchange askToOperate(Session &session, const Endpoint &node, QByteArray target, int patienceMs)
+/// Prints \a layoutNote first if the cluster has a layout.
+Exchange askToOperate(Session &session, const Endpoint &node, QByteArray target, int patienceMs,
+                      const QByteArray &layoutNote = {})
 {
     const Exchange cluster = session.askOnly(node, request(Method::Get, "/v1/cluster"));
     if (!isDone(cluster))
         return cluster;
     // A node can also be reached at an address that the members do not know, such as localhost.
-    if (const auto status = client::readCluster(cluster))
+    if (const auto status = client::readCluster(cluster)) {
         addParameter(target, "node",
                      idOf(*status, node.toString(), "alive").value_or(status->nodeId));
+        if (status->placement.step > 0 && !layoutNote.isEmpty())
+            printNote(layoutNote);
+    }
     return session.askOnly(node, request(Method::Post, target), patienceMs);
 }
 
@@ -97,8 +102,13 @@ ExitCode runLeave(Session &session, const NodeOptions &options)
         return ExitCode::Usage;
     const QByteArray node = options.node.toString();
     for (bool isRepeated = false;; isRepeated = true) {
+        const QByteArray note =
+            isRepeated
+                ? QByteArray()
+                : QByteArray("asking " + node +
+                             " to move its partitions to the other members; this can take minutes");
         const Exchange exchange =
-            askToOperate(session, options.node, "/v1/admin/leave", kLeavePatienceMs);
+            askToOperate(session, options.node, "/v1/admin/leave", kLeavePatienceMs, note);
         const QByteArray &code = exchange.failure.problem.code;
         if (isDone(exchange))
             return print(node + " left: " + safe(textIn(objectIn(exchange), "detail")) + '\n');

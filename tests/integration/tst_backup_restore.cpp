@@ -501,6 +501,7 @@ void TestBackupRestore::backupOfSixNodesFillsFourOthers()
     QVERIFY(ends(client("backup settled", first), kExitCannotCreate, "is not empty"));
     const QString part =
         QStringLiteral("settled/") + QDir(pathOf("settled")).entryList(QDir::Files).first();
+    QVERIFY(ends(daemon(QStringLiteral("verify settled")), 74, "each of its .db files"));
     QVERIFY(ends(daemon(QStringLiteral("verify ") + part), 0, "only this node's part"));
     QVERIFY(ends(daemon(QStringLiteral("restore --data-dir never ") + part), kExitBadData,
                  "dynakvd export"));
