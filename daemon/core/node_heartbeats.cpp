@@ -70,7 +70,7 @@ PartitionSet Node::Impl::sharedWith(const Link &link) const
 
 /// Plans a comparison with a peer whose records have differed for several heartbeats. The node with
 /// the smaller id begins it; the other one only if that does not happen. If the cluster is written
-/// to all the time, there is one comparison with each monitored peer in each period.
+/// to all the time, there is one comparison with each such peer in each period.
 void Node::Impl::compareTrees(Link &link, const Heartbeat &heartbeat)
 {
     constexpr int kMismatchesMax = 3; // Fewer can be a write in flight.

@@ -72,18 +72,16 @@ QByteArray Node::Impl::lossByForgetting(NodeId id) const
     const auto goes = [&](NodeId each) {
         const MemberRecord *const member = m_node.members.find(each);
         return member != nullptr && each != m_node.state.node && (id == 0 || each == id) &&
-               isGone(m_node, *member, m_now.monoMs);
+               member->state != MemberState::Left && isGone(m_node, *member, m_now.monoMs);
     };
     int withoutCopy = 0;
     int withoutMajority = 0;
     for (const Group &group : m_node.placement.layout().groups) {
         if (std::ranges::none_of(group.voters, goes))
             continue;
-        const auto voters = static_cast<int>(group.voters.size());
-        const auto lost = std::ranges::count_if(
-            group.voters, [&](NodeId each) { return goes(each) || m_node.members.hasLeft(each); });
-        withoutCopy += lost == voters ? 1 : 0;
-        withoutMajority += lost >= majorityOf(voters) ? 1 : 0;
+        const auto isLost = [&](NodeId each) { return goes(each) || m_node.members.hasLeft(each); };
+        withoutCopy += std::ranges::all_of(group.voters, isLost) ? 1 : 0;
+        withoutMajority += mayLoseWrites(group, isLost) ? 1 : 0;
     }
     if (withoutCopy > 0) {
         return QByteArray::number(withoutCopy) +
@@ -170,6 +168,9 @@ QByteArray Node::Impl::whyNotLeave() const
     if (m_node.readiness != Readiness::Ready)
         return "a node that is not ready has nothing to hand over: " + m_node.detail;
     const auto stays = [](const auto &each) { return !each.second->last.isGivingAway; };
+    const auto hasFullDisk = [](const auto &each) {
+        return (each.second->last.problems & bitOf(ProblemKind::DiskFull)) != 0;
+    };
     if (m_node.members.memberCount() <= 1)
         return "this node is the only member: nobody could take its data over; stop it";
     const int replicas = m_node.members.replicaCount();
@@ -183,6 +184,8 @@ QByteArray Node::Impl::whyNotLeave() const
                "or forget them";
     } else if (std::ranges::none_of(m_node.links.byPeer(), stays)) {
         return "all other members are leaving: nobody could take its data over";
+    } else if (std::ranges::any_of(m_node.links.byPeer(), hasFullDisk)) {
+        return "another member has a full disk, and could not take its data over";
     } else if (!m_mover.fits(m_node.placement.copies(), m_node.state.node)) {
         return "the other members have too little memory for its data: add a machine first";
     }

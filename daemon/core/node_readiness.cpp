@@ -93,7 +93,7 @@ void Node::Impl::updateJoining()
         } else if (!m_node.placement.hasLayout() &&
                    m_node.members.replicaCount() >= m_node.placement.copies()) {
             return setReadiness(Readiness::Joining,
-                                "joining: it gets its share of the keys when all members are up. "
+                                "joining: it gets its share of the keys when all members serve. "
                                 "Start those that are down, or forget them");
         }
         m_sync.abandon(); // It began before the announcement.

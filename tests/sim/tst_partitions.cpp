@@ -95,6 +95,7 @@ struct Move : Split
     {
         if (!Split::begin(4, memoryBytes) || fill(kKeys, "old") != kKeys)
             return false;
+        run(restMs);
         setCodec([this](LinkId, Message message) {
             auto *const beat = std::get_if<Heartbeat>(&message);
             for (int node = 0; beat != nullptr && node < count(); ++node)
@@ -128,6 +129,7 @@ struct Move : Split
     }
 
     qint64 memoryBytes = 0;
+    qint64 restMs = 0;    ///< Before the move.
     quint64 lastStep = 0; ///< Confirmations of this layout do not arrive.
     QByteArray key = keyOf(0);
     int incoming = 0;
@@ -710,7 +712,7 @@ private Q_SLOTS:
         cluster.crash(2);
         const int added = cluster.join();
         cluster.run(20'000);
-        QVERIFY(cluster.view(added).detail.contains("when all members are up"));
+        QVERIFY(cluster.view(added).detail.contains("when all members serve"));
         QVERIFY(succeeds(cluster, cluster.put(added, "k", "v", kQuorum)));
         QCOMPARE(cluster.valueAt(added, "k"), "v");
         cluster.start(2);
@@ -818,6 +820,24 @@ private Q_SLOTS:
         QVERIFY(cluster.groupOf("k", outsider) == before);
         QCOMPARE(forget(cluster, outsider, kAllDown).status, OperatorStatus::Done);
         QVERIFY(becomesBalanced(cluster));
+    }
+
+    void formerVoterSavesPartitionWhoseVotersAreLost()
+    {
+        Move move;
+        move.setPurgeDelay(2000);
+        move.restMs = 100'000;
+        QVERIFY(move.begin() && move.step(move.outgoing));
+        move.run(1000);
+        QVERIFY(move.diskState(move.outgoing).watermark > move.records(0).newestClock());
+        QVERIFY(move.step(move.outgoing));
+        for (const int voter : move.having(Role::Reader, move.key, move.outgoing))
+            move.crash(voter);
+        move.run(10'000);
+        move.lastStep += 100;
+        QCOMPARE(forget(move, move.outgoing, kAllDown).status, OperatorStatus::Done);
+        QVERIFY(becomesBalanced(move));
+        QCOMPARE(move.valueAt(move.outgoing, move.key), "old");
     }
 
     void roomComesBeforeZones()

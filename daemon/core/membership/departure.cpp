@@ -12,7 +12,7 @@ namespace {
 constexpr qint64 kLeavePatienceMs = 10'000;
 /// After this time a node that could hand over nothing stays in the cluster.
 constexpr qint64 kLeaveMsMax = 60'000;
-constexpr qint64 kRefusalMs = 2000;
+constexpr qint64 kRefusalMs = 2000; ///< Longest wait for a member to confirm the leave.
 
 } // namespace
 

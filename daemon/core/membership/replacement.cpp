@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/membership/replacement.h"
 
+#include "daemon/core/placement/planner.h"
+
 #include <algorithm>
 
 namespace dynakv::core {
@@ -36,8 +38,7 @@ bool Replacement::mayReplace(const MemberRecord &lost, Time now) const
                isGone(m_node, *member, now.monoMs);
     };
     const auto losesMajority = [&](const Group &group) {
-        return group.isVoter(lost.id) && std::ranges::count_if(group.voters, isAway) >=
-                                             majorityOf(static_cast<int>(group.voters.size()));
+        return group.isVoter(lost.id) && mayLoseWrites(group, isAway);
     };
     return down < majorityOf(m_node.members.replicaCount()) &&
            std::ranges::none_of(m_node.placement.layout().groups, losesMajority) &&

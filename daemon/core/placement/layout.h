@@ -48,7 +48,7 @@ using Groups = QList<Group>; ///< By partition. Copies share their memory.
 struct Layout
 {
     quint64 step = 0;     ///< Counts the layouts that were written after all members had confirmed.
-    quint64 revision = 0; ///< Counts the layouts since then. These only add learners.
+    quint64 revision = 0; ///< Counts the layouts since then. These only change learners.
     NodeId writer = 0;
     Groups groups = {}; ///< Empty: there is no layout yet, and every member has every key.
     /// How many copies an operator wants of each key, and the clock of that command. 0: not set.

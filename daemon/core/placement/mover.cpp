@@ -100,8 +100,8 @@ void Mover::confirm(const Turn &turn)
     m_node.links.beatToAll(nowMs);
 }
 
-/// A full member must not stop the moves that would relieve it. So one voter of a group may lack
-/// records: each majority still has another one.
+/// A member with full memory must not stop the moves that would relieve it. So one voter of a group
+/// may lack records: each majority still has another one.
 bool Mover::hasGivenEnough() const
 {
     if (m_partners != m_decliners)
@@ -264,8 +264,8 @@ void Mover::writeLayout(qint64 nowMs)
         m_node.state.layout.number() != placement.layout().number() ||
         std::ranges::any_of(members, isUpBefore))
         return;
-    const bool isAgreed = std::ranges::none_of(members, isBefore) &&
-                          std::ranges::all_of(members, [this](const auto &each) {
+    const bool isFirst = std::ranges::none_of(members, isBefore);
+    const bool isAgreed = isFirst && std::ranges::all_of(members, [this](const auto &each) {
                               return hasConfirmed(each.second);
                           });
     // A node that replaces a lost one is about to serve, and should get its places.
@@ -274,10 +274,17 @@ void Mover::writeLayout(qint64 nowMs)
         return member != nullptr && isReplica(*member) && !each.second->last.caughtUp &&
                placement.partitionsOf(each.first, Role::Learner).none();
     };
-    if (!isAgreed && std::ranges::any_of(m_node.links.byPeer(), isEntering))
+    if (!isAgreed && (std::ranges::any_of(m_node.links.byPeer(), isEntering) ||
+                      !knowsAllOf(placement.layout().groups)))
         return;
     Offers offered = offers();
     limitPlaces(offered, nowMs);
+    // A member before this one may have stored a layout in which a learner is a voter. So only the
+    // first member withdraws learners.
+    for (auto &[id, offer] : offered) {
+        if (offer.placesMax == 0 && !isFirst)
+            offer = {0, offer.zone};
+    }
     quint64 input = m_epoch ^ (static_cast<quint64>(placement.copies()) << 1) ^ (isAgreed ? 1 : 0);
     for (const auto &[id, offer] : offered)
         input = hashBytes(toHex16(id) + toHex16(static_cast<quint64>(offer.share)) + offer.zone,
@@ -298,7 +305,7 @@ void Mover::writeLayout(qint64 nowMs)
         planMoves(next.groups, offered, placement.copies());
         ++next.step;
         next.revision = 0;
-    } else if (knowsAllOf(next.groups)) {
+    } else {
         planLostCopies(next.groups, offered, placement.copies());
         ++next.revision;
     }

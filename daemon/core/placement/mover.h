@@ -13,10 +13,10 @@ namespace dynakv::core {
 /// Moves partitions between members. The rules are in docs/decisions/0023-layout.md:
 ///
 /// 1. **Confirm.** A member confirms a layout when its older writes have ended, and it has since
-///    compared each of its partitions with each other voter.
+///    compared each of its partitions with each other voter. One of them may be full.
 /// 2. **One step.** The member with the smallest id writes the next layout when all members have
 ///    confirmed the last one. Each group gains or loses one voter.
-/// 3. **Learners are free.** A copy that is lost for ever is begun again without confirmations.
+/// 3. **Learners are free.** They are added for lost copies, and withdrawn, without confirmations.
 /// 4. **The layout comes first.** A member sends a new layout on each link before anything else.
 ///    So a request is always counted by a layout that is not older than those of its answers.
 /// 5. **Drop last.** A member empties a partition only after it has confirmed a layout without it.

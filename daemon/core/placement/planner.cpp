@@ -166,7 +166,8 @@ bool Planner::exchange(Group &group, Balance balance)
             voter->places > std::floor(voter->due) && newcomer->places < std::ceil(newcomer->due);
         const bool isAllowed = balance == Balance::Any || (balance == Balance::Direct && isDirect);
         const bool isBalancing =
-            gain > kNoise && isAllowed && (zones >= 0 || voter->places > voter->placesMax);
+            gain > kNoise && isAllowed &&
+            (zones >= 0 || (voter->placesMax > 0 && voter->places > voter->placesMax));
         const bool isSpreading = zones > 0 && newcomer->hasRoomForZone();
         const std::tuple rank(voter->share == 0, zones, gain, lotOf(*voter));
         if ((voter->share == 0 || isSpreading || isBalancing) && (!bestRank || rank > *bestRank)) {
@@ -178,6 +179,17 @@ bool Planner::exchange(Group &group, Balance balance)
 }
 
 } // namespace
+
+bool mayLoseWrites(const Group &group, const std::function<bool(NodeId)> &isLost)
+{
+    int voters = 0;
+    int lost = 0;
+    for (const NodeId id : group.voters) {
+        voters += id != group.incoming ? 1 : 0;
+        lost += id != group.incoming && isLost(id) ? 1 : 0;
+    }
+    return 2 * lost > voters;
+}
 
 void advanceMoves(Groups &groups, const Offers &members)
 {

@@ -5,6 +5,7 @@
 
 #include <QByteArray>
 
+#include <functional>
 #include <map>
 
 /// Pure functions that compute the next layout. A member that is not in `members` is gone for ever.
@@ -21,6 +22,10 @@ struct Offer
 };
 using Offers = std::map<NodeId, Offer>;
 
+/// Returns whether a quorum write can be gone with the members for which \a isLost is true. A voter
+/// that has just come may not have it yet.
+bool mayLoseWrites(const Group &group, const std::function<bool(NodeId)> &isLost);
+
 /// Takes one step in each group that moves: a learner becomes a voter, or the outgoing voter is
 /// removed. Members that are gone are removed too.
 void advanceMoves(Groups &groups, const Offers &members);
@@ -31,8 +36,7 @@ void planLostCopies(Groups &groups, const Offers &members, int copies);
 
 /// Begins the moves that lead to \a copies voters in each group, in as many zones as possible, with
 /// places in proportion to the shares. With equal shares and no zones, they differ by at most one.
-/// No member gets more than fits, and room comes before zones. Changes no voter. Nothing moves
-/// afterwards only if the goal is reached.
+/// No member gets more than fits, and room comes before zones. Changes no voter.
 void planMoves(Groups &groups, const Offers &members, int copies);
 
 } // namespace dynakv::core

@@ -22,7 +22,7 @@ void SyncSession::handle(const RootsReply &reply, const Turn &turn)
     m_theirWatermark = reply.holdings.watermark;
     // A voter that got its partitions lately has no watermark yet, but lacks the purged keys too.
     for (const auto &[peer, link] : m_node.links.byPeer()) {
-        if (m_node.placement.hasLayout())
+        if (m_node.placement.hasLayout() && !m_node.links.isStranger(peer))
             m_theirWatermark = std::max(m_theirWatermark, link->last.holdings.watermark);
     }
     if (m_terms.needsPromise && reply.promise == 0)
@@ -181,8 +181,14 @@ void SyncSession::sortOwn(Partition &partition, const KeyStamp &my, bool isUnkno
     const bool hasAllThere =
         !m_theirs.mayLack &&
         m_node.placement.roleOf(partition.number, m_terms.peer) >= Role::Outgoing;
-    const bool isOld = isUnknownThere && clock <= m_theirWatermark;
-    // A partition that this node has given up gets no deletes. An old file can bring it back.
+    // A partition that this node has given up gets no deletes, and an old file can bring it back.
+    // So its old records go to nobody, unless all voters were lost.
+    const auto isOnlyVoter = [&] {
+        const Group &group = m_node.placement.layout().groups[partition.number];
+        return group.incoming == m_terms.peer && group.voters.size() == 1;
+    };
+    const bool isOld = isUnknownThere && clock <= m_theirWatermark &&
+                       !(m_node.placement.hasLayout() && isOnlyVoter());
     const Role role = m_node.placement.ownRole(partition.number);
     const bool mayLackDelete = role != Role::None && (m_terms.isRepairing || role < Role::Outgoing);
     if ((mayLackDelete && isOld && hasAllThere) || (m_terms.isMerging && clock <= mergeBase()))
@@ -191,8 +197,8 @@ void SyncSession::sortOwn(Partition &partition, const KeyStamp &my, bool isUnkno
         partition.given.push_back(my.key);
 }
 
-/// - A damaged node may have lost a delete that the others have purged already. It deletes the key
-///   again.
+/// - A damaged node, or one that gets the partition again, may lack a delete that the others have
+///   purged already. It deletes the key again.
 /// - A node that joined may bring records that are older than the others' watermark or promises.
 ///   They get versions right above those, so that recent writes of the members still win.
 void SyncSession::renew(Partition &partition, const Turn &turn)
