@@ -82,6 +82,12 @@ class Node:
     def leave(self):
         return self.ask("POST", "/v1/admin/leave?node=" + self.json("/v1/cluster").get("node_id", ""))[0] == 200
 
+    def ask_to_leave(self):
+        """Asks again while the node refuses, for example because it has not heard a member yet."""
+        process = self.process
+        while not self.leave() and process.poll() is None:
+            time.sleep(0.2)
+
     def batch(self, lines, query=""):
         body = self.ask("POST", "/v1/batch" + query, "".join(json.dumps(line) + "\n" for line in lines))[1]
         return [json.loads(line) for line in body.splitlines()]
@@ -296,13 +302,14 @@ def faults(program, _):
         counts = Counter()
         while counts.total() < 200:
             leaving = random.choice(cluster.nodes) if len(cluster.nodes) > 5 else None
+            step = cluster.nodes[0].json("/v1/cluster")["placement"]["step"]
             if leaving:
-                threading.Thread(target=leaving.leave, daemon=True).start()
+                threading.Thread(target=leaving.ask_to_leave, daemon=True).start()
             else:
                 cluster.add()
             witness = next(node for node in cluster.nodes if node is not leaving)
-            wait_until(lambda: witness.json("/v1/cluster").get("placement", {}).get("moving"), "a move has begun")
-            time.sleep(random.uniform(0, 1))
+            wait_until(lambda: witness.json("/v1/cluster")["placement"]["step"] > step, "a move has begun")
+            time.sleep(random.uniform(0, 0.5))
             if witness.json("/v1/cluster")["placement"]["moving"]:
                 counts[strike(cluster, random.choice(cluster.nodes))] += 1
 
