@@ -67,6 +67,10 @@ void ChangeFollower::tick()
         for (std::size_t i = 0; i < lost.size(); ++i)
             m_coveredNs[i] = lost[i] ? store::steadyNs() : m_coveredNs[i];
     }
+    for (auto &[member, stream] : m_streams) {
+        if (!m_members.contains(member) || stream.link != m_linkTo(member))
+            interrupt(stream);
+    }
     std::erase_if(m_streams, [this](const auto &each) { return !m_members.contains(each.first); });
     for (const auto &[member, state] : m_members) {
         Stream &stream =
@@ -108,6 +112,13 @@ void ChangeFollower::askAll()
         ask(member, stream, false);
 }
 
+/// A stream that goes on corrects its old changes. If it does not, the clients have to list again.
+void ChangeFollower::interrupt(Stream &stream)
+{
+    if (std::exchange(stream.isFarBehind, false))
+        m_table.addChanges({{.kind = store::ChangeKind::Gap, .isForeign = true}});
+}
+
 void ChangeFollower::receive(core::NodeId member, const core::ChangesReply &reply)
 {
     const auto at = m_streams.find(member);
@@ -135,15 +146,19 @@ void ChangeFollower::receive(core::NodeId member, const core::ChangesReply &repl
             changes.push_back(change);
     }
     m_table.addChanges(changes);
+    stream.isFarBehind |= !changes.empty() && stream.untilNs < m_forgottenNs;
     request.run = reply.run;
     request.seq = reply.seq;
     if (reply.isLost) {
+        interrupt(stream);
         cover();
         stream.fromNs = stream.untilNs = store::steadyNs();
         return askAll();
     }
-    if (!reply.hasMore)
+    if (!reply.hasMore) {
         stream.untilNs = stream.askedNs;
+        stream.isFarBehind = false;
+    }
     ask(member, stream, !reply.hasMore);
 }
 
@@ -157,8 +172,10 @@ bool ChangeFollower::isNew(const store::KeyChange &change, quint64 stream)
             return false;
     }
     constexpr std::size_t kAddedMax = 65'536;
-    if (m_added.size() == kAddedMax)
+    if (m_added.size() == kAddedMax) {
         m_addedBefore = std::exchange(m_added, {});
+        m_forgottenNs = std::exchange(m_addedFromNs, store::steadyNs());
+    }
     const quint64 hash = core::hashBytes(change.key, m_seed);
     const auto [at, isFirst] = m_added.try_emplace(hash);
     Added &last = at->second;

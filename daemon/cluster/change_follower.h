@@ -50,6 +50,8 @@ private:
         core::LinkId link = 0;             ///< On which it was sent. 0: it has to be sent.
         qint64 askedNs = 0;
         qint64 sentNs = 0; ///< Later than `askedNs` if it was repeated.
+        /// It lags so far that it may have added a change after a newer one of the same key.
+        bool isFarBehind = false;
     };
     /// The last change of a key that was added, and the stream that it came from.
     struct Added
@@ -64,6 +66,7 @@ private:
     void setGroups(const core::Groups &groups);
     void ask(core::NodeId member, Stream &stream, bool mayWait);
     void askAll();
+    void interrupt(Stream &stream);
     bool isNew(const store::KeyChange &change, quint64 stream);
     /// Moves m_coveredNs forward. Returns the partitions for which that is not possible any more.
     core::PartitionSet cover();
@@ -88,6 +91,8 @@ private:
     const quint64 m_seed = QRandomGenerator::system()->generate64();
     AddedKeys m_added = {};
     AddedKeys m_addedBefore = {}; ///< The previous m_added, after that was full.
+    qint64 m_addedFromNs = 0;     ///< When m_added began.
+    qint64 m_forgottenNs = 0;     ///< Changes that were added before are in neither of the two.
 };
 
 } // namespace dynakv::cluster

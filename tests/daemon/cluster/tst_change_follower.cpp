@@ -79,6 +79,7 @@ public:
     store::Table table;
     std::map<core::NodeId, core::LinkId> links; ///< 0: it is not reached.
     int requests = 0;
+    std::function<void(core::NodeId, const core::ChangesReply &)> afterReply = {};
 
 private:
     struct Member
@@ -86,8 +87,11 @@ private:
         Member(Following &all, core::NodeId id)
             : source(table.changes(), [&all, id](core::LinkId link, const core::Message &reply) {
                 all.m_network.emplace_back([&all, id, link, reply] {
-                    if (all.links[id] == link)
-                        all.m_follower.receive(id, std::get<core::ChangesReply>(reply));
+                    if (all.links[id] != link)
+                        return;
+                    all.m_follower.receive(id, std::get<core::ChangesReply>(reply));
+                    if (all.afterReply)
+                        all.afterReply(id, std::get<core::ChangesReply>(reply));
                 });
             })
         {
@@ -222,6 +226,30 @@ private Q_SLOTS:
         m_node->setGroup({{1, 2, 3, kFollower}, kFollower, 3});
         m_node->put({kFollower}, "a", 2);
         QCOMPARE(m_node->run(), "put:a");
+    }
+
+    void oldChangeOfStreamThatEndsIsFollowedByGap()
+    {
+        follow();
+        const core::LinkId link = std::exchange(m_node->links[3], 0);
+        m_node->put({3}, "a", 1);
+        for (int i = 0; i < 5000; ++i)
+            m_node->put({3}, "filler", static_cast<quint64>(i) + 1);
+        m_node->put({1, 2, 3}, "a", 2);
+        for (int i = 0; i < 140'000; ++i) { // The follower forgets the key.
+            m_node->put({1}, QByteArray::number(i), 1);
+            if (i % 20'000 == 0)
+                QVERIFY(!m_node->run().contains("gap"));
+        }
+        QVERIFY(!m_node->run().contains("gap"));
+        m_node->links[3] = link;
+        m_node->afterReply = [this](core::NodeId id, const core::ChangesReply &reply) {
+            if (id == 3 && reply.hasMore)
+                m_node->links[3] = 0;
+        };
+        const QByteArray changes = m_node->run();
+        QVERIFY(changes.startsWith("put:a "));
+        QVERIFY(changes.endsWith(" gap:"));
     }
 
     void peerCannotSendUnknownKindOfChange()
