@@ -10,6 +10,7 @@
 #include <cmath>
 #include <functional>
 #include <map>
+#include <numeric>
 
 namespace dynakv::base::api {
 namespace {
@@ -206,6 +207,17 @@ QByteArray roomText(const ClusterStatus &status)
     if (placement.hasLayout() && placement.full > 0)
         return text + " No values fit into " + QByteArray::number(placement.full) +
                " of 256 partitions. Add a node.";
+    const auto isAway = [](const MemberStatus &each) {
+        return each.state != "alive" && each.state != "left";
+    };
+    const auto addPlaces = [](qint64 sum, const MemberStatus &each) {
+        return sum + each.partitions;
+    };
+    if (placement.hasLayout() && placement.moving == 0 && !placement.room->survivesLoss &&
+        std::ranges::none_of(status.members, isAway) &&
+        std::accumulate(status.members.begin(), status.members.end(), qint64{0}, addPlaces) <
+            kPartitions * std::min(placement.copies, countNodes(status)))
+        return text + " The nodes have no room for the missing copies. Add one.";
     if (countNodes(status) <= placement.copies)
         return text; // Every node has all data, so there is nothing to take over.
     if (placement.copiesUp < placement.copies && placement.room->survivesLoss)

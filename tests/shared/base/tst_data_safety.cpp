@@ -120,6 +120,8 @@ void DataSafetyTest::roomSaysWhetherLossFits()
     QVERIFY(roomText(status).endsWith("the others can take over its data."));
     status.placement.room->survivesLoss = false;
     QVERIFY(roomText(status).contains("the others have no room"));
+    status.members.back().partitions = 100;
+    QVERIFY(roomText(status).contains("no room for the missing copies"));
     status.placement.full = 128;
     QVERIFY(roomText(status).contains("No values fit into 128 of 256 partitions"));
     status.placement.step = 0;
