@@ -6,6 +6,7 @@ room     values until the first `503 full`: six nodes of 256 MiB against one
 reads    GET through a node without the key against one with it, and reads that miss a write
 writes   CPU time of the busiest node for each write: six nodes against three
 grow     from 3 to 6 and back to 4 nodes under 5,000 writes a second
+same     three nodes against those of the program given with --before (not run by default)
 faults   kills, pauses and lost disks at random moments of moves (not run by default, 20 minutes)
 """
 
@@ -139,10 +140,10 @@ class Cluster:
         for node in self.nodes:
             view = node.json("/v1/cluster")
             members = [each for each in view.get("members", []) if each["state"] != "left"]
-            if ([each["state"] for each in members] != ["alive"] * len(self.nodes) or view["placement"]["moving"]
-                    or node.ask("GET", "/readyz")[0] != 200):
+            if ([each["state"] for each in members] != ["alive"] * len(self.nodes)
+                    or view.get("placement", {}).get("moving") or node.ask("GET", "/readyz")[0] != 200):
                 return []
-        return [each["partitions"] for each in members]
+        return [each.get("partitions", 256) for each in members]
 
     def is_settled(self):
         places = self.places()
@@ -169,17 +170,17 @@ class Cluster:
         print(f"  {lost} of {len(keys)} acknowledged writes are lost; {listed} keys, 3 copies each, places {self.places()}")
 
 
-def wrk(node, connections, path, *arguments):
-    return subprocess.Popen(["wrk", "-t1", f"-c{connections}", "-d2s", "-s", LUA, f"http://127.0.0.1:{node.port}{path}",
-                             "--", *arguments], stdout=subprocess.PIPE, text=True)
+def wrk(node, connections, path, *arguments, seconds=2):
+    return subprocess.Popen(["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "-s", LUA,
+                             f"http://127.0.0.1:{node.port}{path}", "--", *arguments], stdout=subprocess.PIPE, text=True)
 
 
 def result_of(run):
-    """Returns the requests per second, and their p50 in ms."""
-    rate, p50, _, _, failed = run.communicate()[0].rpartition("#")[2].split()
+    """Returns the requests per second, and their p50 and p99 in ms."""
+    rate, p50, p99, _, failed = run.communicate()[0].rpartition("#")[2].split()
     if failed != "0":
         raise RuntimeError(f"{failed} requests failed")
-    return float(rate), float(p50)
+    return float(rate), float(p50), float(p99)
 
 
 def room(program, _):
@@ -194,14 +195,14 @@ def room(program, _):
     print(f"  {counts[1]} against {counts[0]} values: {counts[1] / counts[0]:.2f}")
 
 
-def reads(program, pairs):
+def reads(program, options):
     with Cluster(program, 6) as cluster:
         cluster.nodes[0].ask("PUT", "/key/bench", json.dumps({"value": VALUE}))
         holders = [each["address"] for each in cluster.nodes[0].json("/v1/key-replicas/bench")["replicas"]]
         inside, outside = (next(node for node in cluster.nodes if (f"127.0.0.1:{node.port}" in holders) == has)
                            for has in (True, False))
         runs = [[result_of(wrk(node, connections, "/key/bench", "get")) for connections in (32, 1)
-                 for node in (outside, inside)] for _ in range(pairs)]
+                 for node in (outside, inside)] for _ in range(options.pairs)]
         print("  rate without the key, to with it:", spread([run[0][0] / run[1][0] for run in runs]))
         print("  p50 of one client in us, without:", spread([run[2][1] * 1000 for run in runs]),
               "with:", spread([run[3][1] * 1000 for run in runs]))
@@ -215,7 +216,7 @@ def reads(program, pairs):
         print(f"  {missed} of 20000 reads missed the write before them")
 
 
-def writes(program, pairs):
+def writes(program, options):
     def capacity(cluster):
         before = [node.cpu_seconds() for node in cluster.nodes]
         runs = [wrk(node, 256, "", "put") for node in cluster.nodes]
@@ -223,9 +224,29 @@ def writes(program, pairs):
         return count / max(node.cpu_seconds() - seconds for node, seconds in zip(cluster.nodes, before))
 
     with Cluster(program, 3) as three, Cluster(program, 6) as six:
-        runs = [(capacity(six), capacity(three)) for _ in range(pairs)]
+        runs = [(capacity(six), capacity(three)) for _ in range(options.pairs)]
     print("  writes for each CPU second of the busiest node: six", spread([run[0] for run in runs]),
           "three", spread([run[1] for run in runs]), "ratio", spread([run[0] / run[1] for run in runs]))
+
+
+def same(program, options):
+    def measure(cluster):
+        """Returns rate, p50 and p99 of GET and of PUT."""
+        return [number for path, kind in (("/key/key-000000000001", "get"), ("", "put"))
+                for number in result_of(wrk(cluster.nodes[0], 32, path, kind, seconds=1))]
+
+    ratios = []
+    # Processes of one program differ too, so each pair gets new ones. The order changes with each pair.
+    for pair in range(options.pairs):
+        results = [None, None]
+        for index in (0, 1) if pair % 2 else (1, 0):
+            with Cluster((program, options.before.resolve())[index], 3) as cluster:
+                cluster.nodes[0].ask("PUT", "/key/key-000000000001", json.dumps({"value": VALUE}))
+                results[index] = measure(cluster)
+        ratios.append([now / before for now, before in zip(*results)])
+    for name, numbers in zip(["GET rate", "GET p50", "GET p99", "PUT rate", "PUT p50", "PUT p99"], zip(*ratios)):
+        medians = sorted(statistics.median(random.choices(numbers, k=len(numbers))) for _ in range(1000))
+        print(f"  {name}: {statistics.median(numbers):.3f}, 95 % interval {medians[25]:.3f} to {medians[974]:.3f}")
 
 
 def write_steadily(ports, phase, is_over, results):
@@ -343,16 +364,17 @@ def strike(cluster, node):
 
 
 def main():
-    parts = {part.__name__: part for part in (room, reads, writes, grow, faults)}
+    parts = {part.__name__: part for part in (room, reads, writes, grow, same, faults)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("dynakvd", type=Path)
-    parser.add_argument("parts", nargs="*", default=list(parts)[:-1])
+    parser.add_argument("parts", nargs="*", default=list(parts)[:-2])
+    parser.add_argument("--before", type=Path)
     parser.add_argument("--pairs", type=int, default=7)
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     for name in options.parts:
         print("==", name, flush=True)
-        parts[name](options.dynakvd.resolve(), options.pairs)
+        parts[name](options.dynakvd.resolve(), options)
 
 
 if __name__ == "__main__":
