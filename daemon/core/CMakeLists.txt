@@ -49,13 +49,16 @@ dynakv_library(dynakv_core
         membership/revocations.h membership/revocations.cpp
 
         placement/layout.h placement/layout.cpp
-        placement/mover.h placement/mover.cpp placement/mover_view.cpp
+        placement/layout_writer.h placement/layout_writer.cpp
+        placement/mover.h placement/mover.cpp
         placement/placement.h placement/placement.cpp
         placement/planner.h placement/planner.cpp
+        placement/room.h placement/room.cpp
 
         replication/acceptor.h replication/acceptor.cpp
         replication/client_reads.cpp
-        replication/client_requests.h
+        replication/client_requests.h replication/client_requests.cpp
+        replication/client_routes.cpp
         replication/client_writes.cpp
         replication/clock_round.h replication/clock_round.cpp
         replication/cluster_memory.h replication/cluster_memory.cpp

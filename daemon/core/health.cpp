@@ -93,13 +93,15 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
     const qint64 memory = row.memoryUsedPermille.value_or(0);
     const qint64 disk = row.diskUsedPermille.value_or(0);
     if (memory > OwnMemory::kFullPermille && isReplica(member))
-        addProblem(row, ProblemKind::MemoryFull,
-                   "uses " + percentText(memory) +
-                       (m_node.placement.hasLayout()
-                            ? " of its memory limit, so values of its partitions are refused; add "
-                              "a machine, delete keys, or raise --max-memory"
-                            : " of its memory limit, so all nodes refuse values; delete keys, or "
-                              "raise --max-memory"));
+        addProblem(
+            row, ProblemKind::MemoryFull,
+            "uses " + percentText(memory) +
+                (m_node.placement.hasLayout()
+                     ? QByteArray(" of its memory limit, so values of its partitions are "
+                                  "refused; add a machine, delete keys, or raise --max-memory")
+                     : " of its memory limit, so all nodes refuse values; delete keys, raise "
+                       "--max-memory, or grow to more than " +
+                           QByteArray::number(m_node.placement.copies()) + " machines"));
     else if (memory >= kNearlyFullPermille)
         addProblem(row, ProblemKind::MemoryNearlyFull,
                    "uses " + percentText(memory) + " of its memory limit");

@@ -38,8 +38,9 @@ struct NodeContext
     OwnMemory ownMemory{records, config.memoryBytesMax};
     DiskSpace disk = {};
     Readiness readiness = Readiness::Joining;
-    QByteArray detail = {}; ///< Why this node is not ready.
-    quint32 problems = 0;   ///< What the heartbeats tell the peers, see health.h.
+    QByteArray detail = {};    ///< Why this node is not ready.
+    quint32 problems = 0;      ///< What the heartbeats tell the peers, see health.h.
+    bool isGivingAway = false; ///< This node wants to leave, so its places go to the others.
 
     MemberTable members{state.node};
     std::map<NodeId, MemberHistory> history = {};

@@ -144,7 +144,7 @@ void Node::Impl::loseTrust()
             {OperatorOutcome::Status::Conflict,
              "the data directory of this node is a copy or an old state: it cannot leave"},
             turn());
-    if (m_mover.isGivingAway())
+    if (m_node.isGivingAway)
         m_mover.setGivingAway(false, m_now.monoMs);
     m_catchUp.startOver();
     m_purger.reset();

@@ -117,7 +117,7 @@ void Node::Impl::sendHeartbeats()
     beat.holdings = m_purger.holdings();
     beat.problems = m_node.problems;
     beat.confirmed = m_mover.confirmed();
-    beat.isGivingAway = m_mover.isGivingAway();
+    beat.isGivingAway = m_node.isGivingAway;
     const TreeRoots roots = m_node.records.treeRoots();
     while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
         link->isSeldom = !m_node.links.isMonitor(link->theirs->node);

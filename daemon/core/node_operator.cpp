@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/node_impl.h"
+#include "daemon/core/placement/room.h"
 
 #include <algorithm>
 
@@ -186,7 +187,7 @@ QByteArray Node::Impl::whyNotLeave() const
         return "all other members are leaving: nobody could take its data over";
     } else if (std::ranges::any_of(m_node.links.byPeer(), hasFullDisk)) {
         return "another member has a full disk, and could not take its data over";
-    } else if (!m_mover.fits(m_node.placement.copies(), m_node.state.node)) {
+    } else if (!Room(m_node).fits(m_node.placement.copies(), m_node.state.node)) {
         return "the other members have too little memory for its data: add a machine first";
     }
     return {};
@@ -194,7 +195,7 @@ QByteArray Node::Impl::whyNotLeave() const
 
 void Node::Impl::proceedLeaving()
 {
-    switch (m_departure.tick(m_mover.isGivingAway() && m_mover.isEmpty(), turn())) {
+    switch (m_departure.tick(m_node.isGivingAway && m_mover.isEmpty(), turn())) {
     case Departure::Step::None:
         break;
     case Departure::Step::Emptied:

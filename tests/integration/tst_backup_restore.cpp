@@ -509,7 +509,16 @@ void TestBackupRestore::backupOfSixNodesFillsFourOthers()
     QVERIFY(ends(daemon(QStringLiteral("export --partial ") + part), 0, "warning"));
     QVERIFY(
         ends(daemon(QStringLiteral("export moving settled")), kExitBadData, "different members"));
-    for (int index = 1; index < 6; ++index)
+    QVERIFY(ends(daemon(QStringLiteral("restore --data-dir never settled")), 64,
+                 "backups of several nodes"));
+
+    // Two files of a partition have every quorum write. One file may not.
+    m_cluster->node(5).killHard();
+    const auto ofFive = client("backup five/", first);
+    QVERIFY(ends(ofFive, 0, "from 5 of 6 members") && !ofFive.err.contains("too few copies"));
+    m_cluster->node(4).killHard();
+    QVERIFY(ends(client("backup four/", first), 0, "too few copies"));
+    for (int index = 1; index < 4; ++index)
         m_cluster->node(index).killHard();
     QVERIFY(ends(client("backup lacking/", first), 4, "of 256 partitions"));
     QVERIFY(QDir(pathOf("lacking")).isEmpty());

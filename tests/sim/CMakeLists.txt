@@ -2,7 +2,7 @@ dynakv_library(dynakv_sim
     SOURCES
         sim_cluster.h sim_cluster.cpp sim_storage.cpp sim_checks.cpp sim_network.cpp sim_questions.h
         random_clients.h random_clients.cpp random_faults.h random_faults.cpp
-        write_sessions.h write_sessions.cpp
+        split_cluster.h write_sessions.h write_sessions.cpp
         node_store.h real_store.h real_store.cpp real_wire.h real_wire.cpp
     LINK dynakv_map_records dynakv_cluster dynakv_storage dynakv_sim_disk)
 
@@ -11,7 +11,7 @@ dynakv_tests(sim_tests
         tst_cluster_sim tst_common_list tst_conditional_writes tst_copies tst_false_downs
         tst_fenced_reads tst_forget tst_founding tst_full_members tst_joining_node tst_large_cluster
         tst_later_writes tst_leave tst_linearizable tst_lone_accuser tst_missed_writes tst_monitors
-        tst_moves tst_names tst_new_addresses tst_partitions
+        tst_move_steps tst_moves tst_names tst_new_addresses tst_partitions tst_room
         tst_purge tst_purge_faults tst_quorum_reads tst_random_faults tst_repair
         tst_replaced_nodes tst_returns tst_revocations tst_slow_members tst_stand_ins tst_truncated_files
     LINK dynakv_sim

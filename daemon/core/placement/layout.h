@@ -14,7 +14,7 @@ namespace dynakv::core {
 inline constexpr int kCopiesDefault = 3;
 inline constexpr int kCopiesMin = 2;
 
-/// What a member is for a partition. Each role can do what the ones before it can.
+/// A member's role in a partition, from the weakest to the strongest.
 enum class Role : quint8 {
     None,
     Learner,  ///< It copies the partition and gets its writes, but counts for nothing.

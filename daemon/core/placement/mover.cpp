@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/placement/mover.h"
 
+#include "daemon/core/placement/room.h"
+
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace dynakv::core {
@@ -64,7 +67,10 @@ void Mover::tick(const Turn &turn)
         confirm(turn);
         dropNext(turn);
     }
-    writeLayout(turn.now.monoMs);
+    if (!m_writer.isOnDuty())
+        return;
+    const auto hasDone = [this](const auto &each) { return hasConfirmed(each.second); };
+    m_writer.write(m_epoch, std::ranges::all_of(m_node.members.all(), hasDone), turn.now.monoMs);
 }
 
 void Mover::confirm(const Turn &turn)
@@ -125,7 +131,7 @@ void Mover::compared(const AntiEntropy::Comparison &ended, const Turn &turn)
     const SyncSession &session = ended.session;
     if (!m_partners.contains(ended.peer) || ended.beganId < m_drainedId ||
         !session.hasVisitedAll() || !session.theirs().caughtUp ||
-        (isLearner(m_node.state.node) && session.totals().refused > 0))
+        (m_node.placement.isLearner(m_node.state.node) && session.totals().refused > 0))
         return;
     if (session.totals().declined == 0) {
         m_partners.erase(ended.peer);
@@ -176,161 +182,12 @@ bool Mover::hasConfirmed(const MemberRecord &member) const
            (serves && isCounted(member) && member.state == MemberState::Alive);
 }
 
-/// Members that this node does not reach take no places. If one member has no memory limit, all
-/// get equal shares.
-Offers Mover::offers() const
-{
-    Offers offers;
-    bool areEqual = false;
-    for (const auto &[id, member] : m_node.members.all()) {
-        if (!isReplica(member))
-            continue;
-        Offer &offer = offers[id] = {0};
-        const Link *const link = m_node.links.to(id);
-        bool takesPlaces = false;
-        if (id == m_node.state.node) {
-            offer = {m_node.config.memoryBytesMax, m_node.config.zone};
-            takesPlaces = !m_isGivingAway;
-        } else if (link != nullptr) {
-            offer = {link->theirs->memoryBytesMax, link->theirs->zone};
-            takesPlaces = link->last.caughtUp && !link->last.isGivingAway;
-        }
-        areEqual |= takesPlaces && offer.share <= 0;
-        offer.share = takesPlaces ? std::max<qint64>(offer.share, 1) : 0;
-    }
-    for (auto &[id, offer] : offers)
-        offer.share = areEqual ? std::min<qint64>(offer.share, 1) : offer.share;
-    return offers;
-}
-
-/// Sets how many places fit. Partitions differ in size and disks can be small, so a learner can
-/// become full all the same. Then it gets no places for a while.
-void Mover::limitPlaces(Offers &offers, qint64 nowMs)
-{
-    constexpr qint64 kRestMs = 600'000;
-    const std::vector<Memory> members = memories();
-    const double partitionBytes = std::max(dataBytes(members) / kPartitionCount, 1.0);
-    std::erase_if(m_fullLearners, [nowMs](const auto &each) { return each.second <= nowMs; });
-    for (auto &[id, offer] : offers) {
-        const Link *const link = m_node.links.to(id);
-        if (link == nullptr && id != m_node.state.node)
-            continue;
-        const bool hasFullDisk =
-            ((link ? link->last.problems : m_node.problems) & bitOf(ProblemKind::DiskFull)) != 0;
-        const bool hasFullMemory =
-            (link ? link->last.memoryUsedPermille : m_node.ownMemory.usedPermille()) >=
-            OwnMemory::kFullPermille;
-        if ((hasFullDisk || hasFullMemory) && isLearner(id))
-            m_fullLearners[id] = nowMs + kRestMs;
-        if (const auto memory = std::ranges::find(members, id, &Memory::id);
-            memory != members.end()) {
-            const double places = memory->limit * OwnMemory::kEasedPermille / 1000 / partitionBytes;
-            offer.placesMax = static_cast<int>(std::clamp<double>(places, 1, kAmplePlaces));
-        }
-        if (hasFullDisk || m_fullLearners.contains(id) ||
-            (link ? link->last.isGivingAway : m_isGivingAway))
-            offer.placesMax = 0;
-    }
-}
-
-bool Mover::isLearner(NodeId id) const
-{
-    return m_node.placement.partitionsOf(id, Role::Learner) !=
-           m_node.placement.partitionsOf(id, Role::Incoming);
-}
-
-/// A new node waits for the first layout instead of becoming one more member with all keys.
-bool Mover::needsLayout() const
-{
-    const auto isNew = [this](const auto &each) {
-        const MemberRecord *const member = m_node.members.find(each.first);
-        return member != nullptr && member->standing == Standing::New;
-    };
-    const int spare = m_node.members.replicaCount() - m_node.placement.copies();
-    return spare > 0 || (spare == 0 && std::ranges::any_of(m_node.links.byPeer(), isNew));
-}
-
-/// The new layout is used when it is on the disk. Otherwise a crash could make this node write a
-/// second one with the same number.
-void Mover::writeLayout(qint64 nowMs)
-{
-    const Placement &placement = m_node.placement;
-    const auto &members = m_node.members.all();
-    const auto isBefore = [this](const auto &each) {
-        return each.first < m_node.state.node && isReplica(each.second);
-    };
-    const auto isUpBefore = [&](const auto &each) { return isBefore(each) && isUp(each.second); };
-    if ((!placement.hasLayout() && !needsLayout()) ||
-        m_node.state.layout.number() != placement.layout().number() ||
-        std::ranges::any_of(members, isUpBefore))
-        return;
-    const bool isFirst = std::ranges::none_of(members, isBefore);
-    const bool isAgreed = isFirst && std::ranges::all_of(members, [this](const auto &each) {
-                              return hasConfirmed(each.second);
-                          });
-    // A node that replaces a lost one is about to serve, and should get its places.
-    const auto isEntering = [&](const auto &each) {
-        const MemberRecord *const member = m_node.members.find(each.first);
-        return member != nullptr && isReplica(*member) && !each.second->last.caughtUp &&
-               placement.partitionsOf(each.first, Role::Learner).none();
-    };
-    if (!isAgreed && (std::ranges::any_of(m_node.links.byPeer(), isEntering) ||
-                      !knowsAllOf(placement.layout().groups)))
-        return;
-    Offers offered = offers();
-    limitPlaces(offered, nowMs);
-    // A member before this one may have stored a layout in which a learner is a voter. So only the
-    // first member withdraws learners.
-    for (auto &[id, offer] : offered) {
-        if (offer.placesMax == 0 && !isFirst)
-            offer = {0, offer.zone};
-    }
-    quint64 input = m_epoch ^ (static_cast<quint64>(placement.copies()) << 1) ^ (isAgreed ? 1 : 0);
-    for (const auto &[id, offer] : offered)
-        input = hashBytes(toHex16(id) + toHex16(static_cast<quint64>(offer.share)) + offer.zone,
-                          input + static_cast<quint64>(offer.placesMax));
-    if (std::exchange(m_planned, input) == input)
-        return;
-
-    Layout next = placement.layout();
-    next.writer = m_node.state.node;
-    if (isAgreed) {
-        if (!placement.hasLayout()) {
-            Group all;
-            for (const auto &[id, offer] : offered)
-                all.voters.push_back(id);
-            next.groups.fill(all, kPartitionCount);
-        }
-        advanceMoves(next.groups, offered);
-        planMoves(next.groups, offered, placement.copies());
-        ++next.step;
-        next.revision = 0;
-    } else {
-        planLostCopies(next.groups, offered, placement.copies());
-        ++next.revision;
-    }
-    if (next.groups != placement.layout().groups)
-        m_node.saver.edit().layout.merge(next);
-}
-
-/// A layout can arrive before the gossip about its members. They must not be taken for lost.
-bool Mover::knowsAllOf(const Groups &groups) const
-{
-    const auto isKnown = [this](NodeId id) {
-        const MemberRecord *const member = m_node.members.find(id);
-        return id == 0 || (member && (isReplica(*member) || member->state == MemberState::Left));
-    };
-    return std::ranges::all_of(groups, [&](const Group &group) {
-        return isKnown(group.incoming) && std::ranges::all_of(group.voters, isKnown);
-    });
-}
-
 OperatorOutcome Mover::setCopies(int copies, const Turn &turn)
 {
     using Status = OperatorOutcome::Status;
     if (m_node.readiness != Readiness::Ready)
         return {Status::Conflict, "this node is not ready: " + m_node.detail};
-    if (copies > m_node.placement.copies() && !fits(copies)) {
+    if (copies > m_node.placement.copies() && !Room(m_node).fits(copies)) {
         return {Status::Conflict, "the members have too little memory for so many copies; add "
                                   "machines, or raise --max-memory"};
     }
@@ -341,7 +198,7 @@ OperatorOutcome Mover::setCopies(int copies, const Turn &turn)
 
 void Mover::setGivingAway(bool isGivingAway, qint64 nowMs)
 {
-    m_isGivingAway = isGivingAway;
+    m_node.isGivingAway = isGivingAway;
     m_node.links.beatToAll(nowMs);
 }
 
@@ -350,6 +207,44 @@ bool Mover::isEmpty() const
     return m_isConfirmed &&
            m_node.placement.partitionsOf(m_node.state.node, Role::Learner).none() &&
            m_node.placement.leftovers(m_node.records).none();
+}
+
+void Mover::show(ClusterView &view, qint64 nowMs) const
+{
+    const Placement &placement = m_node.placement;
+    PlacementView &shown = view.placement;
+    shown.copies = placement.copies();
+    shown.step = placement.layout().step;
+    shown.groups = placement.layout().groups;
+    shown.readable = placement.partitionsOf(m_node.state.node, Role::Reader);
+    PartitionSet full;
+    for (MemberView &row : view.members) {
+        const MemberRecord &member = *m_node.members.find(row.id);
+        const Link *const link = m_node.links.to(row.id);
+        const PartitionSet places =
+            isReplica(member) ? placement.partitionsOf(row.id, Role::Incoming) : PartitionSet();
+        row.places = static_cast<int>(places.count());
+        row.zone = row.isSelf ? m_node.config.zone : link ? link->theirs->zone : QByteArray();
+        row.isGivingAway = row.isSelf ? m_node.isGivingAway : link && link->last.isGivingAway;
+        row.holdsMovesBack = placement.hasLayout() && !hasConfirmed(member);
+        if (row.memoryUsedPermille > qint64{OwnMemory::kFullPermille})
+            full |= places;
+    }
+    const auto waits = [](const MemberView &row) {
+        return row.isGivingAway || (row.state == MemberState::Alive && row.places == 0);
+    };
+    const bool isDue = placement.isMoving() || std::ranges::any_of(view.members, waits);
+    for (MemberView &row : view.members)
+        row.holdsMovesBack &= isDue;
+    shown.full = static_cast<int>(full.count());
+    shown.moving = static_cast<int>(std::ranges::count_if(shown.groups, &Group::isMoving));
+    shown.copiesUp = std::numeric_limits<int>::max();
+    for (int i = 0; i < (placement.hasLayout() ? kPartitionCount : 1); ++i) {
+        shown.copiesUp =
+            std::min(shown.copiesUp, m_requests.reachableVoters(static_cast<quint8>(i), nowMs));
+    }
+    if (!m_node.state.isForgotten)
+        shown.room = Room(m_node).summary(shown.copies);
 }
 
 } // namespace dynakv::core

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/placement/planner.h"
+#include "daemon/core/placement/layout_writer.h"
 #include "daemon/core/repair/anti_entropy.h"
 #include "daemon/core/replication/client_requests.h"
 
@@ -14,12 +14,11 @@ namespace dynakv::core {
 ///
 /// 1. **Confirm.** A member confirms a layout when its older writes have ended, and it has since
 ///    compared each of its partitions with each other voter. One of them may be full.
-/// 2. **One step.** The member with the smallest id writes the next layout when all members have
-///    confirmed the last one. Each group gains or loses one voter.
-/// 3. **Learners are free.** They are added for lost copies, and withdrawn, without confirmations.
 /// 4. **The layout comes first.** A member sends a new layout on each link before anything else.
 ///    So a request is always counted by a layout that is not older than those of its answers.
 /// 5. **Drop last.** A member empties a partition only after it has confirmed a layout without it.
+///
+/// LayoutWriter has the rules 2 and 3.
 class Mover : Part
 {
 public:
@@ -44,45 +43,23 @@ public:
 
     /// Returns the value of Heartbeat::confirmed.
     [[nodiscard]] quint64 confirmed() const { return m_isConfirmed ? m_epoch : 0; }
-    [[nodiscard]] bool isGivingAway() const { return m_isGivingAway; }
     /// Whether a confirmation waits for comparisons.
     [[nodiscard]] bool isComparing() const { return m_partners.size() > m_decliners.size(); }
     /// Whether this node has no place and no record any more.
     [[nodiscard]] bool isEmpty() const;
-    /// Returns whether the memory of the linked members, except \a without, is enough for \a copies
-    /// of all data. Members that leave do not count. With fewer members than that, each must have
-    /// room for everything.
-    [[nodiscard]] bool fits(int copies, NodeId without = 0) const;
     /// Fills in ClusterView::placement, and the fields of the members that belong to it.
     void show(ClusterView &view, qint64 nowMs) const;
 
 private:
-    /// The memory of a member, in bytes.
-    struct Memory
-    {
-        NodeId id = 0;
-        double limit = 0;
-        double used = 0;
-        double places = 0;
-        bool isGivingAway = false;
-    };
-
     void followEpoch();
     void confirm(const Turn &turn);
     [[nodiscard]] bool hasGivenEnough() const;
     void dropNext(const Turn &turn);
-    void writeLayout(qint64 nowMs);
-    [[nodiscard]] bool isLearner(NodeId id) const;
-    [[nodiscard]] bool needsLayout() const;
-    void limitPlaces(Offers &offers, qint64 nowMs);
     [[nodiscard]] bool hasConfirmed(const MemberRecord &member) const;
-    [[nodiscard]] bool knowsAllOf(const Groups &groups) const;
-    [[nodiscard]] Offers offers() const;
-    [[nodiscard]] std::vector<Memory> memories() const;
-    [[nodiscard]] static double dataBytes(const std::vector<Memory> &members);
 
     ClientRequests &m_requests;
     AntiEntropy &m_sync;
+    LayoutWriter m_writer{m_node};
     /// What members confirm: a hash of the layout and of the members that belong to N.
     quint64 m_epoch = 0;
     quint64 m_followed = 0;             ///< Hash of the layout and member table that it is from.
@@ -92,10 +69,7 @@ private:
     std::set<NodeId> m_decliners;       ///< Those of them that had no room for some records.
     PartitionSet m_given = {};          ///< The partitions that this node had then.
     bool m_isConfirmed = false;
-    bool m_isGivingAway = false;
-    std::map<NodeId, qint64> m_fullLearners; ///< Until when each gets no places.
-    Ticket m_drop = 0;                       ///< Of the drop under way. 0: none.
-    quint64 m_planned = 0;                   ///< Hash of the input of the last plan.
+    Ticket m_drop = 0; ///< Of the drop under way. 0: none.
 };
 
 } // namespace dynakv::core

@@ -47,6 +47,11 @@ public:
     }
     /// Returns the partitions for which \a id has at least the role \a least.
     [[nodiscard]] PartitionSet partitionsOf(NodeId id, Role least) const;
+    /// Whether \a id is a learner of any partition.
+    [[nodiscard]] bool isLearner(NodeId id) const
+    {
+        return partitionsOf(id, Role::Learner) != partitionsOf(id, Role::Incoming);
+    }
     /// Returns the partitions that have records here although this node has no role for them.
     [[nodiscard]] PartitionSet leftovers(const RecordSource &records) const;
 

@@ -131,7 +131,7 @@ bool Planner::grow(Group &group)
     return newcomer != nullptr && begin(group, newcomer, nullptr);
 }
 
-/// Removes a voter if there are too many, or if it leaves and nobody can take its place.
+/// Removes a voter if the group is too large, or if a leaving voter has no replacement.
 bool Planner::shrink(Group &group)
 {
     const std::vector<Member *> voters = votersOf(group);

@@ -18,7 +18,7 @@ struct Offer
 {
     qint64 share = 1;             ///< Its places are in proportion to this. 0: it takes none.
     QByteArray zone = {};         ///< Empty: a zone of its own.
-    int placesMax = kAmplePlaces; ///< So many partitions fit into its memory.
+    int placesMax = kAmplePlaces; ///< The number of partitions that fit into its memory.
 };
 using Offers = std::map<NodeId, Offer>;
 

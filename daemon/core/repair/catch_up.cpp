@@ -60,30 +60,35 @@ CatchUp::othersByGroup(const std::function<bool(NodeId)> &isAmong) const
     const PartitionSet own = !placement.hasLayout()   ? PartitionSet(1)
                              : m_node.state.isMerging ? votes | placement.leftovers(m_node.records)
                                                       : votes;
-    std::vector<Others> groups(own.count());
-    for (const auto &[id, member] : m_node.members.all()) {
+    const auto count = [&](const MemberRecord &member, Others &others) {
         // An entering member without a link may count by now.
         const bool mayHaveCounted =
             member.standing == Standing::Sound || member.standing == Standing::Lacking ||
-            (member.standing == Standing::Entering && !m_node.links.isLinked(id));
-        const bool isOther =
-            id != m_node.state.node && member.state != MemberState::Left && mayHaveCounted;
-        const PartitionSet theirs =
-            isOther ? placement.partitionsOf(id, Role::Incoming) : PartitionSet();
-        const int among = isOther && isAmong(id) ? 1 : 0;
-        auto group = groups.begin();
-        for (std::size_t i = 0; group != groups.end(); ++i) {
-            if (!own[i])
-                continue;
-            group->all += theirs[i] ? 1 : 0;
-            group->among += theirs[i] ? among : 0;
-            // Unless it is new, this node was in those majorities too.
-            group->isWithSelf = votes[i] && (m_node.state.caughtUpOnce || m_node.state.mayLack);
-            ++group;
+            (member.standing == Standing::Entering && !m_node.links.isLinked(member.id));
+        if (member.id == m_node.state.node || member.state == MemberState::Left || !mayHaveCounted)
+            return;
+        ++others.all;
+        others.among += isAmong(member.id) ? 1 : 0;
+    };
+    std::vector<Others> groups;
+    for (std::size_t i = 0; i < own.size(); ++i) {
+        if (!own[i])
+            continue;
+        Others others;
+        // Unless it is new, this node was in those majorities too.
+        others.isWithSelf = votes[i] && (m_node.state.caughtUpOnce || m_node.state.mayLack);
+        if (!placement.hasLayout()) {
+            for (const auto &[id, member] : m_node.members.all())
+                count(member, others);
+            return {others};
         }
+        for (const NodeId voter : placement.layout().groups[static_cast<qsizetype>(i)].voters) {
+            if (const MemberRecord *const member = m_node.members.find(voter))
+                count(*member, others);
+        }
+        if (others.all > 0)
+            groups.push_back(others);
     }
-    if (placement.hasLayout())
-        std::erase_if(groups, [](const Others &others) { return others.all == 0; });
     return groups;
 }
 

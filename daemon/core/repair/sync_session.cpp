@@ -182,7 +182,7 @@ void SyncSession::sortOwn(Partition &partition, const KeyStamp &my, bool isUnkno
         !m_theirs.mayLack &&
         m_node.placement.roleOf(partition.number, m_terms.peer) >= Role::Outgoing;
     // A partition that this node has given up gets no deletes, and an old file can bring it back.
-    // So its old records go to nobody, unless all voters were lost.
+    // So its old records are not sent, unless all voters were lost.
     const auto isOnlyVoter = [&] {
         const Group &group = m_node.placement.layout().groups[partition.number];
         return group.incoming == m_terms.peer && group.voters.size() == 1;

@@ -2,7 +2,6 @@
 #include "daemon/core/replication/client_requests.h"
 
 #include <algorithm>
-#include <cmath>
 #include <limits>
 #include <memory>
 #include <tuple>
@@ -94,35 +93,6 @@ void ClientRequests::ask(ReadJob read, quint8 partition, const Turn &turn)
                               (isMajority || (role == Role::Reader && !isBehind(turn.now.monoMs)) ||
                                (role != Role::Reader && links.empty()));
     m_reader.read(std::move(read), links, countsItself, turn, partition);
-}
-
-/// Returns the links to the voters of \a partition. With a layout, the best one for a request
-/// comes first. Members that are about equally near share the partitions.
-std::vector<const Link *> ClientRequests::linksOf(quint8 partition, qint64 nowMs) const
-{
-    constexpr double kNearMs = 5;
-    std::vector<const Link *> links;
-    if (!m_node.placement.hasLayout()) {
-        for (const auto &[peer, link] : m_node.links.byPeer())
-            links.push_back(link);
-        return links;
-    }
-    const Group &group = m_node.placement.layout().groups[partition];
-    for (const NodeId voter : group.voters) {
-        if (const Link *const link = m_node.links.to(voter))
-            links.push_back(link);
-    }
-    if (!links.empty())
-        std::rotate(links.begin(), links.begin() + partition % std::ssize(links), links.end());
-    std::ranges::stable_sort(links, {}, [&](const Link *link) {
-        const NodeId peer = link->theirs->node;
-        return std::tuple(!m_node.detector.isOnTime(peer, nowMs),
-                          group.roleOf(peer) != Role::Reader,
-                          (link->last.problems & kRefusesWrites) != 0,
-                          (link->last.problems & (kDiskLags | bitOf(ProblemKind::Behind))) != 0,
-                          std::floor(link->rttMs.value_or(0) / kNearMs));
-    });
-    return links;
 }
 
 /// Sends \a home a write whose condition never holds. The home settles the record of the read

@@ -22,7 +22,8 @@ namespace dynakv::core {
 /// one after the other (ConditionJudge). A node that joins or catches up, or does not have the
 /// key, forwards its writes to a voter.
 ///
-/// The sources are client_writes.cpp and client_reads.cpp.
+/// A write begins in client_routes.cpp and goes on in client_writes.cpp. Reads are in
+/// client_reads.cpp.
 class ClientRequests final : Part
 {
 public:

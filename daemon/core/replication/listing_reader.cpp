@@ -38,7 +38,7 @@ PartitionSet ListingReader::partitionsAt(LinkId link) const
 }
 
 /// Asks members for the \a wanted partitions. They get half of the remaining time, so that there is
-/// some for others. If nobody has a partition, the client gets \a fault.
+/// some for others. If no member has a partition, the listing fails with \a fault.
 void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *fault,
                         const Turn &turn)
 {

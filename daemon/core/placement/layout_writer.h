@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/node_context.h"
+#include "daemon/core/placement/planner.h"
+
+#include <map>
+
+namespace dynakv::core {
+
+/// Writes the next layout. The rules are in docs/decisions/0023-layout.md:
+///
+/// 2. **One step.** The member with the smallest id writes the next layout when all members have
+///    confirmed the last one. Each group gains or loses one voter.
+/// 3. **Learners are free.** They are added for lost copies, and withdrawn, without confirmations.
+///
+/// A new layout only goes into the stored state, and is used when it is on the disk. Otherwise a
+/// crash could make this node write a second one with the same number.
+class LayoutWriter : Part
+{
+public:
+    using Part::Part;
+
+    /// Whether this node is the smallest member that is up, and the cluster needs layouts.
+    [[nodiscard]] bool isOnDuty() const;
+    /// Writes a layout, if the last one can be improved. \a epoch: see Mover.
+    void write(quint64 epoch, bool haveAllConfirmed, qint64 nowMs);
+
+private:
+    [[nodiscard]] bool isBefore(const MemberRecord &member) const;
+    [[nodiscard]] bool needsLayout() const;
+    [[nodiscard]] bool knowsAllOf(const Groups &groups) const;
+    [[nodiscard]] Offers offers() const;
+    void limitPlaces(Offers &offers, qint64 nowMs);
+
+    std::map<NodeId, qint64> m_fullLearners; ///< Until when each gets no places.
+    quint64 m_planned = 0;                   ///< Hash of the input of the last plan.
+};
+
+} // namespace dynakv::core

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/client_requests.h"
+
+#include <utility>
+
+/// Passes messages, ticks and lost links to the parts that work on requests.
+namespace dynakv::core {
+
+ClientRequests::ClientRequests(NodeContext &node, const ClusterMemory &clusterMemory,
+                               HintedHandoff &handoff)
+    : Part(node)
+    , m_clusterMemory(clusterMemory)
+    , m_handoff(handoff)
+    , m_judge(node, m_replicator,
+              [this](auto &write, auto &turn) { return refusalOf(write, turn); })
+{
+}
+
+/// A reply that several parts may have asked for goes to all of them. Each knows its own ids.
+void ClientRequests::receive(const Link &link, const Message &message, const Turn &turn)
+{
+    const Cases table{
+        [&](const Push &push) { m_acceptor.receive(link.id, push, turn); },
+        [&](const PushAck &ack) {
+            m_replicator.acknowledged(link.id, ack, isSound(link.theirs->node), turn);
+            m_reader.answered(link.id, ack, turn);
+        },
+        [&](const ForwardedWrite &sent) {
+            auto group = m_forwarder.accept(link.id, sent, turn);
+            if (group && sent.home == kNoHome)
+                route(*std::move(group), true, turn);
+            else if (group)
+                judgeAt(sent.home, m_node.links.to(sent.home), *std::move(group), false, turn);
+        },
+        [&](const ForwardedOutcome &outcome) {
+            if (auto refused = m_forwarder.receive(link.id, outcome, turn))
+                judgeAt(m_node.state.node, nullptr, *std::move(refused), false, turn);
+        },
+        [&](const CopyRequest &request) {
+            if (auto reply = m_acceptor.ask(link.id, request, turn)) {
+                reply->isBehind = isBehind(turn.now.monoMs) ||
+                                  m_node.placement.ownRole(request.key) != Role::Reader;
+                turn.send(link.id, *reply);
+            }
+        },
+        [&](const CopyReply &reply) {
+            m_node.clock.observe(reply.clock, turn.now);
+            m_inquiry.answered(link.id, reply, turn);
+            m_reader.answered(link.id, reply, turn);
+        },
+        [&](const FetchReply &reply) {
+            for (const Record &record : reply.records)
+                m_node.clock.observe(record.version.clock, turn.now);
+            m_reader.answered(link.id, reply, turn);
+        },
+        [&](const ListRequest &request) {
+            // A page from a node that lacks writes would leave out keys without a warning.
+            if (m_node.readiness == Readiness::Ready && !isBehind(turn.now.monoMs))
+                turn.out.push_back(AnswerListing{link.id, request});
+            else
+                turn.send(link.id, ListReply{request.id});
+        },
+        [&](const ListReply &reply) { m_listings.answered(link.id, reply, turn); },
+        [](const auto &) {},
+    };
+    std::visit(table, message);
+}
+
+void ClientRequests::proceed(const Turn &turn)
+{
+    for (bool hasMore = true; hasMore;) {
+        for (ReadJob &question : m_judge.takeQuestions())
+            ask(std::move(question), turn);
+        for (const auto &[partition, each] : m_clockRounds) {
+            auto question = each->takeQuestion(turn.now.monoMs);
+            if (!question)
+                continue;
+            question->what.ballot = m_replicator.newBallot(turn.now);
+            const auto then = [this, round = each, id = question->request](const Found &found,
+                                                                           const Turn &later) {
+                for (Job<WriteGroup> &group : round->answered(id, found.outcome, later))
+                    coordinate(std::move(group), later);
+            };
+            ask({question->what, then}, partition, turn);
+        }
+        const std::vector<Message> replies = m_acceptor.takeOwnReplies();
+        for (const Message &reply : replies) {
+            if (const auto *const ack = std::get_if<PushAck>(&reply))
+                m_reader.answered(kOwnLink, *ack, turn);
+            else
+                m_reader.answered(kOwnLink, std::get<CopyReply>(reply), turn);
+        }
+        hasMore = m_reader.deliver(turn) || !replies.empty();
+    }
+}
+
+void ClientRequests::layoutChanged(const Turn &turn)
+{
+    const qint64 nowMs = turn.now.monoMs;
+    for (ReadJob &read : m_reader.takeAll(nowMs)) {
+        if (!read.what.key.isEmpty()) // The others belong to the clock rounds.
+            ask(std::move(read), turn);
+    }
+    for (const auto &[partition, round] : std::exchange(m_clockRounds, {})) {
+        for (Job<WriteGroup> &group : round->takeAll(nowMs))
+            route(std::move(group), true, turn);
+    }
+    for (const Asked<ListingRequest> &listing : m_listings.takeAll(nowMs))
+        handle(listing, turn);
+}
+
+void ClientRequests::expire(const Turn &turn)
+{
+    const qint64 nowMs = turn.now.monoMs;
+    if (m_replicator.hasWrites()) {
+        for (const auto &[peer, link] : m_node.links.byPeer()) {
+            if (!m_node.detector.isOnTime(peer, nowMs))
+                m_replicator.stopWaitingFor(link->id, turn);
+        }
+        for (const LinkId link : m_replicator.expire(turn)) {
+            m_handoff.tookTooLong(m_node.links.at(link).theirs->node, nowMs);
+            m_node.links.beatAt(m_node.links.at(link), nowMs); // The member has to know at once.
+        }
+    }
+    m_node.promises.tick(nowMs);
+    m_acceptor.sendPromises(turn);
+    std::erase_if(m_clockRounds, [&](const auto &each) {
+        each.second->expire(turn);
+        return each.second->isIdle(nowMs);
+    });
+    m_judge.tick(turn);
+    m_forwarder.expire(turn);
+    m_inquiry.expire(turn);
+    m_reader.expire(turn);
+    m_listings.expire(turn);
+}
+
+void ClientRequests::linkLost(const Link &lost, const Turn &turn)
+{
+    constexpr qint64 kBehindMs = 10'000; // The next link tells more.
+    if (lost.last.isReceiverBehind) {
+        m_behindUntilMs = turn.now.monoMs + kBehindMs;
+        m_behindPeer = lost.theirs->node;
+    }
+    const LinkId link = lost.id;
+    m_acceptor.linkLost(link);
+    m_replicator.linkLost(link, turn);
+    m_forwarder.linkLost(link, turn);
+    m_inquiry.linkLost(link, turn);
+    m_reader.linkLost(link, turn);
+    m_listings.linkLost(link, turn);
+}
+
+void ClientRequests::memberStopped(NodeId member)
+{
+    if (member == m_behindPeer && m_node.links.byPeer().empty())
+        m_behindUntilMs = 0;
+}
+
+void ClientRequests::wokeUp(qint64 nowMs)
+{
+    constexpr qint64 kAwakeMs = 500;
+    m_awakeMs = nowMs + kAwakeMs;
+}
+
+} // namespace dynakv::core

@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/key_hash.h"
+#include "daemon/core/replication/client_requests.h"
+
+#include <algorithm>
+#include <cmath>
+#include <memory>
+#include <tuple>
+
+/// Chooses the node that does the work for a request.
+namespace dynakv::core {
+namespace {
+
+/// The problems that make a member slow.
+constexpr quint32 kSlow = kDiskLags | bitOf(ProblemKind::Behind);
+
+/// Splits \a group by the result of \a partOf for each write. Passes each part and that result to
+/// \a handle. The group is answered when all parts are.
+void scatter(Job<WriteGroup> group, auto partOf, auto handle)
+{
+    std::vector<WriteRequest> &writes = group.what.writes;
+    const std::size_t count = writes.size();
+    if (count == 1)
+        return handle(partOf(writes.front(), 0), group);
+    std::map<decltype(partOf(writes.front(), 0)), std::vector<std::size_t>> parts;
+    for (std::size_t place = 0; place < count; ++place)
+        parts[partOf(writes[place], place)].push_back(place);
+    if (parts.size() == 1)
+        return handle(parts.begin()->first, group);
+    const auto all =
+        std::make_shared<std::pair<std::size_t, WriteGroup::Outcome>>(parts.size(), count);
+    const int timeoutMs = writes.front().timeoutMs;
+    for (const auto &[name, indexes] : parts) {
+        Job<WriteGroup> part;
+        for (const std::size_t place : indexes)
+            part.what.writes.push_back(std::move(writes[place]));
+        part.what.writes.front().timeoutMs = timeoutMs;
+        part.answer = [all, places = indexes, answer = group.answer](WriteGroup::Outcome some,
+                                                                     const Turn &later) {
+            auto &[missing, outcomes] = *all;
+            for (std::size_t i = 0; i < places.size(); ++i)
+                outcomes[places[i]] = std::move(some[i]);
+            if (--missing == 0)
+                answer(std::move(outcomes), later);
+        };
+        handle(name, part);
+    }
+}
+
+} // namespace
+
+void ClientRequests::handle(Asked<WriteRequest> &asked, const Turn &turn)
+{
+    route(groupOf(std::move(asked.what), answerTo<WriteRequest>(asked.request)), false, turn);
+}
+
+void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
+{
+    route({std::move(group.what), answerTo<WriteGroup>(group.request)}, false, turn);
+}
+
+/// A write passes four functions. route() chooses between this node and a stand-in. distribute()
+/// sends conditional writes to their homes. write() lets strong writes wait for the clocks of a
+/// majority. coordinate() refuses the write, or passes it to the Replicator.
+void ClientRequests::route(Job<WriteGroup> group, bool isForwarded, const Turn &turn)
+{
+    const auto linkOf = [&](const WriteRequest &write, std::size_t) {
+        const Link *const link = standInFor(write, isForwarded, turn.now.monoMs);
+        return link != nullptr ? link->id : kOwnLink;
+    };
+    scatter(std::move(group), linkOf, [&](LinkId link, Job<WriteGroup> &part) {
+        if (link == kOwnLink)
+            distribute(std::move(part), turn);
+        else
+            m_forwarder.forward(std::move(part), kNoHome, link, false, turn);
+    });
+}
+
+/// Returns the link to the member that takes \a write. Null: this node takes or refuses it. A
+/// forwarded write goes on only if its sender had an older layout. So it never goes in circles.
+const Link *ClientRequests::standInFor(const WriteRequest &write, bool isForwarded,
+                                       qint64 nowMs) const
+{
+    const Placement &placement = m_node.placement;
+    const quint8 group = slotOf(write.key).partition;
+    const Role role = placement.ownRole(group);
+    const bool isReady = m_node.readiness == Readiness::Ready;
+    if ((isReady && role == Role::Reader) || (isForwarded && role >= Role::Incoming))
+        return nullptr;
+    if (!placement.hasLayout())
+        return standIn(nowMs);
+    if (isReady ? nowMs < m_awakeMs || (m_node.problems & bitOf(ProblemKind::ClockWrong)) != 0
+                : standIn(nowMs) == nullptr)
+        return nullptr;
+    const NodeId home = isJudged(write) ? homeOf(write.key, nowMs) : kNoHome;
+    const Link *best = nullptr;
+    for (const Link *const link : linksOf(group, nowMs)) {
+        const NodeId peer = link->theirs->node;
+        if (link->last.caughtUp && m_node.detector.isOnTime(peer, nowMs) &&
+            (best == nullptr || peer == home))
+            best = link;
+    }
+    return best;
+}
+
+const Link *ClientRequests::standIn(qint64 nowMs) const
+{
+    const bool isComing =
+        m_node.readiness == Readiness::Joining || m_node.readiness == Readiness::CatchingUp;
+    // While this node merges, the members lack its keys and would judge conditions wrongly.
+    if (!isComing || m_node.state.isMerging || nowMs < m_awakeMs ||
+        (m_node.problems & kRefusesWrites) != 0)
+        return nullptr;
+    for (const Link *const link : servingLinks()) {
+        if (m_node.detector.isOnTime(link->theirs->node, nowMs))
+            return link;
+    }
+    return nullptr;
+}
+
+/// Writes without a condition are coordinated here. Each conditional write goes to the home of its
+/// key. If the home refuses a single write, this node judges it. For a line of a batch it does not,
+/// because a later line for the same key may have passed.
+void ClientRequests::distribute(Job<WriteGroup> group, const Turn &turn)
+{
+    constexpr std::size_t kFirstGroup = std::size_t{1} << 30;
+    const bool isSingle = group.what.writes.size() == 1;
+    // A conditional write is a part of its own. The others are one part for each group.
+    const auto partOf = [this](const WriteRequest &write, std::size_t place) {
+        return isJudged(write) ? place : kFirstGroup + m_node.placement.groupOf(write.key);
+    };
+    scatter(std::move(group), partOf, [&](std::size_t name, Job<WriteGroup> &part) {
+        const bool mayReturn = isSingle && !part.what.writes.front().isForHome;
+        if (name < kFirstGroup)
+            judge(std::move(part), mayReturn, turn);
+        else
+            write(std::move(part), turn);
+    });
+}
+
+bool ClientRequests::isJudged(const WriteRequest &write)
+{
+    return write.isForHome || write.keepsValue || !write.condition.isEmpty();
+}
+
+/// Returns the link to \a member. If this node does not hear it, returns the link to a member that
+/// does, or null.
+const Link *ClientRequests::linkTowards(NodeId member, qint64 nowMs) const
+{
+    const Link *const direct = m_node.links.to(member);
+    if (direct != nullptr && m_node.detector.isOnTime(member, nowMs))
+        return direct;
+    return m_node.links.to(m_node.detector.heardBy(member));
+}
+
+/// Sends \a write to the home of its key. See Forwarder::receive() for \a mayReturn.
+void ClientRequests::judge(Job<WriteGroup> write, bool mayReturn, const Turn &turn)
+{
+    const NodeId home = m_node.readiness == Readiness::Ready
+                            ? homeOf(write.what.writes.front().key, turn.now.monoMs)
+                            : m_node.state.node;
+    const quint8 group = m_node.placement.groupOf(write.what.writes.front().key);
+    judgeAt(home, linkTowards(home, turn.now.monoMs), std::move(write),
+            mayReturn && mayJudge(group, m_node.state.node), turn);
+}
+
+/// Sends \a write over \a link, on its way to \a home. Without a link, this node judges it.
+void ClientRequests::judgeAt(NodeId home, const Link *link, Job<WriteGroup> write, bool mayReturn,
+                             const Turn &turn)
+{
+    WriteRequest &asked = write.what.writes.front();
+    if (link != nullptr && m_node.members.find(home) != nullptr && turn.now.monoMs >= m_awakeMs) {
+        m_forwarder.forward(std::move(write), home, link->id, mayReturn, turn);
+    } else if (const Link *const other =
+                   home == m_node.state.node && !mayJudge(m_node.placement.groupOf(asked.key), home)
+                       ? standInFor(asked, false, turn.now.monoMs)
+                       : nullptr) {
+        m_forwarder.forward(std::move(write), kNoHome, other->id, false,
+                            turn); // The key has moved.
+    } else if (auto refused = refusalOf(asked, true, turn)) {
+        write.answer({*std::move(refused)}, turn);
+    } else {
+        const auto then = [answer = std::move(write.answer)](auto outcome, const Turn &later) {
+            answer({std::move(outcome)}, later);
+        };
+        m_judge.add({std::move(asked), then}, turn);
+    }
+}
+
+/// An outgoing voter must not judge. An unfinished write on its disk alone could replace a record
+/// that all voters of the next layout hold, and that a read has taken for settled.
+bool ClientRequests::mayJudge(quint8 partition, NodeId member) const
+{
+    const Role role = m_node.placement.roleOf(partition, member);
+    return role == Role::Incoming || role == Role::Reader;
+}
+
+/// Returns the member that judges conditional writes of \a key: the one that ranks highest for it
+/// (rendezvous hashing) among its voters that are up. Members that refuse writes come last, after
+/// slow ones.
+NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
+{
+    const auto isGood = [&](const auto &each) { return !hasBadLine(each.first, nowMs); };
+    const bool isOwnLineBad = std::ranges::none_of(m_node.links.byPeer(), isGood);
+    std::tuple<bool, bool, quint64, NodeId> highest;
+    const quint8 group = m_node.placement.groupOf(key);
+    for (const auto &[id, member] : m_node.members.all()) {
+        if (!isUp(member) || !mayJudge(group, id))
+            continue;
+        const Link *const link = m_node.links.to(id);
+        const quint32 problems = id == m_node.state.node ? m_node.problems
+                                 : link != nullptr       ? link->last.problems
+                                                         : 0;
+        const bool isPrompt = (problems & kSlow) == 0 && (isOwnLineBad || !hasBadLine(id, nowMs));
+        highest =
+            std::max(highest, {(problems & kRefusesWrites) == 0, isPrompt, hashBytes(key, id), id});
+    }
+    return std::get<3>(highest);
+}
+
+/// Returns whether writes do not reach \a member although it has a link, or had one lately. A
+/// member that this node does not reach at all stays the home, and other members pass writes on to
+/// it.
+bool ClientRequests::hasBadLine(NodeId member, qint64 nowMs) const
+{
+    constexpr qint64 kLagMs = 1000;
+    constexpr qint64 kLatelyMs = 10'000;
+    if (m_handoff.lagMs(member, nowMs) < kLagMs)
+        return false;
+    const auto &contactMs = m_node.history[member].contactMs;
+    return m_node.links.isLinked(member) || (contactMs && nowMs - *contactMs < kLatelyMs);
+}
+
+/// Returns the links to the voters of \a partition. With a layout, the best one for a request
+/// comes first. Members that are about equally near share the partitions.
+std::vector<const Link *> ClientRequests::linksOf(quint8 partition, qint64 nowMs) const
+{
+    constexpr double kNearMs = 5;
+    std::vector<const Link *> links;
+    links.reserve(kCopiesDefault);
+    if (!m_node.placement.hasLayout()) {
+        for (const auto &[peer, link] : m_node.links.byPeer())
+            links.push_back(link);
+        return links;
+    }
+    const Group &group = m_node.placement.layout().groups[partition];
+    QVarLengthArray<std::tuple<bool, bool, bool, bool, double, std::size_t, const Link *>, 8>
+        ranked;
+    for (std::size_t i = 0; i < group.voters.size(); ++i) {
+        const NodeId voter = group.voters[(partition + i) % group.voters.size()];
+        if (const Link *const link = m_node.links.to(voter)) {
+            ranked.append(
+                {!m_node.detector.isOnTime(voter, nowMs), group.roleOf(voter) != Role::Reader,
+                 (link->last.problems & kRefusesWrites) != 0, (link->last.problems & kSlow) != 0,
+                 std::floor(link->rttMs.value_or(0) / kNearMs), i, link});
+        }
+    }
+    std::ranges::sort(ranked);
+    for (const auto &each : ranked)
+        links.push_back(std::get<const Link *>(each));
+    return links;
+}
+
+} // namespace dynakv::core

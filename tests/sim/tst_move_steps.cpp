@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/sim/split_cluster.h"
+
+#include <QTest>
+
+using namespace dynakv::sim;
+using namespace dynakv::sim::split;
+
+/// Stops the move of a partition at each step.
+class TestMoveSteps : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void learnerLeavesWithoutEndingItsMove()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        QCOMPARE(
+            operatorOutcomeOf(move, move.incoming, {OperatorRequest::Kind::Leave}, 30'000).status,
+            OperatorStatus::Done);
+        QCOMPARE(move.stepAt(0), move.lastStep);
+    }
+
+    void newVoterDoesNotAnswerAlone()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        move.losePushesTo(move.incoming);
+        QVERIFY(succeeds(move, move.put(move.staying, move.key, "new", kDefaultWriteConcern)));
+        QVERIFY(move.step(move.incoming));
+        QCOMPARE(valueOn(move, move.incoming, move.key), "old");
+        QCOMPARE(move.valueAt(move.incoming, move.key), "new");
+    }
+
+    void outgoingVoterDoesNotAnswerAlone()
+    {
+        Move move;
+        QVERIFY(move.begin() && move.step(move.outgoing));
+        QVERIFY(!move.view(move.outgoing).placement.readable[slotOf(move.key).partition]);
+        // Members with the next layout no longer send it their writes.
+        move.losePushesTo(move.outgoing);
+        QVERIFY(succeeds(move, move.put(move.staying, move.key, "new", kQuorum)));
+        QCOMPARE(move.valueAt(move.outgoing, move.key), "new");
+    }
+
+    void outgoingVoterJudgesNoCondition()
+    {
+        Move move;
+        QVERIFY(move.begin() && move.step(move.outgoing));
+        move.run(1000);
+        int judged = 0;
+        move.setDelay([&](int from, int, const Message &message) {
+            const auto *const request = std::get_if<CopyRequest>(&message);
+            if (request != nullptr && request->ballot)
+                judged += move.groupOf(request->key).outgoing == move.idOf(from) ? 1 : 0;
+            return 0;
+        });
+        for (int i = 0; i < 100; ++i) {
+            const WriteRequest write{.key = keyOf(i), .condition = {VersionSet{true}}};
+            QVERIFY(succeeds(move, move.write(i % 5, write)));
+        }
+        QCOMPARE(judged, 0);
+    }
+
+    void learnerCountsForNothing()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        move.setDelay([&](int, int to, const Message &message) {
+            const bool isLost = to != move.incoming && std::holds_alternative<Push>(message);
+            return isLost ? std::nullopt : std::optional(0);
+        });
+        const WriteOutcome outcome =
+            outcomeOf(move, move.put(move.staying, move.key, "new", kQuorum));
+        QCOMPARE(valueOn(move, move.incoming, move.key), "new");
+        QCOMPARE(std::pair(outcome.status, outcome.acked),
+                 std::pair(WriteStatus::TooFewReplicas, 1));
+    }
+
+    void twoOfThreeBecomeThreeOfFour()
+    {
+        Move move;
+        QVERIFY(move.begin() && move.step(move.staying));
+        const WriteConcern two{WriteConcern::Kind::Count, 2};
+        QCOMPARE(outcomeOf(move, move.put(move.staying, move.key, "new", two)).required, 3);
+        QCOMPARE(readOutcomeOf(move, move.read(move.staying, {move.key, two})).required, 3);
+    }
+
+    /// The learner has copied already, and the outgoing voter is one of the two that have the
+    /// write.
+    void votersCompareBeforeOneOfThemGoes()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        move.setDelay([&](int, int to, const Message &message) {
+            const bool isLost = to != move.outgoing && std::holds_alternative<Push>(message);
+            return isLost ? std::nullopt : std::optional(0);
+        });
+        QVERIFY(succeeds(move, move.put(move.staying, move.key, "new", kQuorum)));
+        move.setDelay({});
+        QVERIFY(move.step(move.staying) && move.step(move.staying));
+        for (const int voter : move.having(Role::Reader, move.key, move.staying))
+            QCOMPARE(valueOn(move, voter, move.key), "new");
+    }
+
+    void memberConfirmsAfterItsOlderWrites()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        move.setDelay([](int, int, const Message &message) {
+            return std::holds_alternative<PushAck>(message) ? 8000 : 0;
+        });
+        const std::size_t write =
+            move.write(move.staying, {.key = move.key, .concern = kQuorum, .timeoutMs = 30'000});
+        move.run(100);
+        move.setDelay({});
+        QVERIFY(move.step(move.staying));
+        QVERIFY(!move.step(move.staying));
+        QVERIFY(succeeds(move, write));
+        QCOMPARE(move.result(write).outcome.required, 3);
+        QVERIFY(becomesBalanced(move));
+    }
+
+    void memberConfirmsOnlyWhatItHasStored()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        const int last = move.idOf(0) < move.idOf(1) ? 1 : 0; // It does not write the layouts.
+        move.setDiskFull(last, true);
+        QVERIFY(move.step(last));
+        QVERIFY(!move.step(last));
+        move.setDiskFull(last, false);
+        QVERIFY(becomesBalanced(move));
+    }
+
+    void lastCopyIsGivenBeforeTheDrop()
+    {
+        Move move;
+        QVERIFY(move.begin() && move.step(move.outgoing));
+        move.run(1000);
+        // A write with w=1 that no other member has got.
+        move.storeLocally(
+            move.outgoing,
+            {.key = move.key, .version = {clockAt(move.wallMs(0)), 1}, .value = "new"});
+        move.setDelay([](int, int, const Message &message) {
+            return std::holds_alternative<RootsRequest>(message) ? 3000 : 0;
+        });
+        QVERIFY(move.step(move.outgoing));
+        move.run(2000);
+        move.setDelay({});
+        QCOMPARE(valueOn(move, move.staying, move.key), "old");
+        QVERIFY(becomesBalanced(move));
+        QCOMPARE(move.valueAt(move.outgoing, move.key), "new");
+    }
+
+    /// Otherwise members that have dropped the key could be the majority of the old layout.
+    void readsBeginAgainWithEachLayout()
+    {
+        Split cluster;
+        cluster.setCopies(5);
+        QVERIFY(cluster.form(6) && becomesBalanced(cluster, 30'000, 5));
+        QCOMPARE(cluster.fill(), kKeys);
+        cluster.setDelay([](int, int, const Message &message) {
+            return std::holds_alternative<CopyRequest>(message) ? 20'000 : 0;
+        });
+        for (int i = 0; i < kKeys; ++i)
+            cluster.read(0, {keyOf(i), kQuorum, {}, 30'000});
+        cluster.setDelay({});
+        cluster.operate(0, settingCopies(2));
+        cluster.run(30'000);
+        for (std::size_t read = 0; read < kKeys; ++read)
+            QVERIFY(cluster.readResult(read).outcome.record);
+    }
+
+    void purgeWaitsForMoves()
+    {
+        Move move;
+        move.setPurgeDelay(2000);
+        QVERIFY(move.begin());
+        QVERIFY(succeeds(move, move.remove(0, move.key, kAll)));
+        move.run(200'000);
+        QCOMPARE(move.purged(), 0);
+        move.lastStep += 10;
+        QVERIFY(move.runUntil(200'000, [&] { return move.recordsInAll() == 3 * (kKeys - 1); }));
+        // Members must not refuse the old records of their new partitions as purged.
+        QCOMPARE(operatorOutcomeOf(move, 0, {OperatorRequest::Kind::Leave}, 30'000).status,
+                 OperatorStatus::Done);
+        QCOMPARE(move.recordsInAll(), 3 * (kKeys - 1));
+    }
+
+    void formerVoterSavesPartitionWhoseVotersAreLost()
+    {
+        Move move;
+        move.setPurgeDelay(2000);
+        move.restMs = 100'000;
+        QVERIFY(move.begin() && move.step(move.outgoing));
+        move.run(1000);
+        QVERIFY(move.diskState(move.outgoing).watermark > move.records(0).newestClock());
+        QVERIFY(move.step(move.outgoing));
+        for (const int voter : move.having(Role::Reader, move.key, move.outgoing))
+            move.crash(voter);
+        move.run(10'000);
+        move.lastStep += 100;
+        QCOMPARE(forget(move, move.outgoing, kAllDown).status, OperatorStatus::Done);
+        QVERIFY(becomesBalanced(move));
+        QCOMPARE(move.valueAt(move.outgoing, move.key), "old");
+    }
+
+    void onlySmallestMemberWritesLayouts()
+    {
+        Move move;
+        QVERIFY(move.begin() && move.step(move.staying));
+        move.run(1000);
+        QCOMPARE(move.diskState(move.staying).layout.writer, move.idOf(move.first()));
+    }
+
+    void writerUsesLayoutWhenItIsStored()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        move.setDiskFull(move.first(), true);
+        QVERIFY(!move.step(move.first()));
+        move.setDiskFull(move.first(), false);
+        move.lastStep += 10;
+        QVERIFY(becomesBalanced(move));
+    }
+
+    void layoutArrivesBeforeLaterMessages()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        const int first = move.first();
+        const int late = (first + 1) % 5;
+        const int other = (first + 2) % 5;
+        move.setDelay([=](int from, int to, const Message &message) {
+            const bool isLost =
+                from == first && to == late && std::holds_alternative<Layout>(message);
+            return isLost ? std::nullopt : std::optional(0);
+        });
+        QVERIFY(move.step(other));
+        for (int i = 0; i < 20; ++i)
+            QVERIFY(succeeds(move, move.put(other, keyOf(i), "new", kAll)));
+        QCOMPARE(move.stepAt(late), move.lastStep);
+    }
+
+    /// The first member may have stored a layout in which the learner is a voter.
+    void onlyFirstMemberWithdrawsLearners()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        const int first = move.first();
+        QVERIFY(first != move.incoming);
+        move.crash(first);
+        move.run(10'000);
+        move.setDiskFull(move.incoming, true);
+        const int asked = first == 0 ? 1 : 0;
+        move.put(asked, move.key, "new", kQuorum);
+        move.run(5000);
+        QCOMPARE(move.groupOf(move.key, asked).incoming, move.idOf(move.incoming));
+        move.start(first);
+        move.run(10'000);
+        QCOMPARE(move.view(asked).placement.moving, 0);
+    }
+
+    void oneOfFourVotersIsLost_data()
+    {
+        QTest::addColumn<int>("which");
+        QTest::addRow("incoming") << 0;
+        QTest::addRow("outgoing") << 1;
+        QTest::addRow("staying") << 2;
+    }
+    void oneOfFourVotersIsLost()
+    {
+        QFETCH(const int, which);
+        Move move;
+        QVERIFY(move.begin() && move.step(move.staying));
+        QVERIFY(succeeds(move, move.put(move.staying, move.key, "new", kQuorum)));
+        const int lost = std::array{move.incoming, move.outgoing, move.staying}.at(
+            static_cast<std::size_t>(which));
+        const int asked = (lost + 1) % 5;
+        move.crash(lost);
+        move.run(10'000);
+        QCOMPARE(move.operate(asked, {OperatorRequest::Kind::Forget, move.idOf(lost)}).status,
+                 OperatorStatus::Done);
+        move.lastStep += 100;
+        QVERIFY(becomesBalanced(move));
+        QCOMPARE(move.valueAt(asked, move.key, kAll), "new");
+        QCOMPARE(move.recordsInAll(), 3 * kKeys);
+    }
+};
+
+QTEST_APPLESS_MAIN(TestMoveSteps)
+#include "tst_move_steps.moc"

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/sim/split_cluster.h"
+
+#include <QTest>
+
+using namespace dynakv::sim;
+using namespace dynakv::sim::split;
+
+/// Partitions go where memory and disk have room for them.
+class TestRoom : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void learnerWithFullDiskIsWithdrawn()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        move.setDiskFull(move.incoming, true);
+        QVERIFY(succeeds(move, move.put(move.staying, move.key, "new", kAll)));
+        move.run(3000);
+        QCOMPARE(move.view(0).placement.moving, 0);
+    }
+
+    void placesFollowMemoryAndZones()
+    {
+        Split cluster;
+        for (int node = 0; node < 6; ++node) {
+            cluster.addNode(node == 0 ? std::vector<int>() : std::vector{0});
+            cluster.setMemoryMax(node, node < 3 ? 1'000'000 : 3'000'000);
+            cluster.setZone(node, "zone" + QByteArray::number(node % 3));
+        }
+        cluster.startAll();
+        cluster.run(30'000);
+        QVERIFY(cluster.isConverged());
+        for (int node = 0; node < 6; ++node)
+            QVERIFY(std::abs(cluster.placesOf(node) - (node < 3 ? 64 : 192)) <= 1);
+        for (const Group &group : cluster.view(0).placement.groups) {
+            for (int zone = 0; zone < 3; ++zone)
+                QVERIFY(group.isVoter(cluster.idOf(zone)) != group.isVoter(cluster.idOf(zone + 3)));
+        }
+    }
+
+    void fullMemberStopsOnlyItsPartitions()
+    {
+        constexpr qint64 kLimit = 200'000;
+        Split cluster;
+        QVERIFY(cluster.begin(8, kLimit));
+        const PlacementView::Room empty = cluster.view(0).placement.room.value();
+        QCOMPARE(empty.maxBytes, kLimit * 95 / 100 * 8 / 3);
+        QVERIFY(empty.survivesLoss);
+
+        const int full = cluster.having(Role::Reader, "big").front();
+        cluster.storeLocally(
+            full, {.key = "big", .version = {1, 1}, .value = QByteArray(kLimit * 96 / 100, 'x')});
+        cluster.setDelay([](int, int, const Message &message) {
+            return std::holds_alternative<RootsRequest>(message) ? std::nullopt : std::optional(0);
+        });
+        cluster.run(2000);
+        const int other = (full + 1) % 8;
+        QCOMPARE(cluster.view(other).placement.full, 96);
+        QVERIFY(cluster.view(other).takesWrites());
+        for (int i = 0; i < 20; ++i) {
+            QCOMPARE(statusOf(cluster, cluster.put(other, keyOf(i), "v")),
+                     cluster.groupOf(keyOf(i)).isVoter(cluster.idOf(full)) ? WriteStatus::NoSpace
+                                                                           : WriteStatus::Done);
+        }
+    }
+
+    void smallFourthMemberTakesWhatFits()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(3, 2'000'000));
+        QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
+        const int small = cluster.join(500'000);
+        cluster.run(30'000);
+        QVERIFY(cluster.isConverged());
+        QCOMPARE(cluster.placesOf(small), 59);
+    }
+
+    void lostCopiesWaitForRoom()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4, 1'000'000));
+        QCOMPARE(cluster.fill(1000, QByteArray(1050, 'x')), 1000);
+        cluster.crash(3);
+        cluster.run(10'000);
+        QCOMPARE(forget(cluster, 0, cluster.idOf(3)).status, OperatorStatus::Done);
+        cluster.run(30'000);
+        QVERIFY(cluster.isConverged());
+        QCOMPARE(cluster.view(0).placement.copiesUp, 2);
+        cluster.join(1'000'000);
+        cluster.run(30'000);
+        QVERIFY(cluster.isConverged());
+        QCOMPARE(cluster.recordsInAll(), 3000);
+    }
+
+    /// One partition is far larger than the others, which the plan does not know.
+    void learnerThatBecomesFullIsWithdrawn()
+    {
+        Move move;
+        move.memoryBytes = 10'000'000;
+        QVERIFY(move.begin());
+        for (int i = 0; move.records(move.incoming).memoryBytes() < 9'600'000; ++i) {
+            const Record record{.key = "big" + QByteArray::number(i),
+                                .version = {1, 1},
+                                .value = QByteArray(100'000, 'x')};
+            if (move.groupOf(record.key).incoming != 0)
+                move.storeLocally(move.incoming, record);
+        }
+        move.setDelay([](int, int, const Message &message) {
+            return std::holds_alternative<RootsRequest>(message) ? std::nullopt : std::optional(0);
+        });
+        move.run(5000);
+        QCOMPARE(move.view(0).placement.moving, 0);
+        move.setDelay({});
+        move.lastStep += 10;
+        QVERIFY(move.runUntil(60'000, [&] { return move.isConverged(); }));
+        QCOMPARE(move.records(move.incoming).recordCount(), 0);
+    }
+
+    void newMachineRelievesOverfullMember()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4, 2'000'000));
+        isolate(cluster, 3);
+        cluster.run(6000);
+        for (int i = 0; i < 1000; ++i)
+            cluster.put(0, keyOf(i), QByteArray(1000, 'x'));
+        // Both sides of the cut have written. Together it is too much for the member.
+        cluster.overfill(3);
+        cluster.healAll();
+        cluster.run(30'000);
+        QVERIFY(!cluster.recordsAgree());
+        for (int added = 0; added < 3; ++added)
+            cluster.join(2'000'000);
+        cluster.run(120'000);
+        QVERIFY(cluster.isConverged());
+        QCOMPARE(cluster.view(0).placement.full, 0);
+    }
+
+    void roomComesBeforeZones()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(8, 1'000'000, {"a", "b"}));
+        const int lone = cluster.join(1'000'000);
+        cluster.run(30'000);
+        QCOMPARE(cluster.placesOf(lone), 256);
+        for (int i = 0; i < 2000; ++i) {
+            cluster.put(0, keyOf(i), QByteArray(1000, 'x'));
+            cluster.run(50);
+        }
+        cluster.run(30'000);
+        QVERIFY(cluster.isConverged());
+        QVERIFY(cluster.placesOf(lone) < 128);
+        QVERIFY(cluster.recordsInAll() > 3 * 1800);
+    }
+
+    void roomIsCheckedBeforeDataMoves()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4, 1'000'000));
+        QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
+        cluster.run(2000);
+        const PlacementView::Room room = cluster.view(0).placement.room.value();
+        QVERIFY(std::abs(room.usedBytes - 1'052'000) < 5000);
+        QVERIFY(!room.survivesLoss);
+        QVERIFY(cluster.operate(0, {OperatorRequest::Kind::Leave}).detail.contains("memory"));
+        QVERIFY(cluster.operate(0, settingCopies(4)).detail.contains("memory"));
+    }
+
+    void leaveIsRefusedWhileAnotherDiskIsFull()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(5));
+        cluster.setDiskFull(1, true);
+        cluster.fill(20);
+        cluster.run(1000);
+        QVERIFY(cluster.operate(4, {OperatorRequest::Kind::Leave}).detail.contains("full disk"));
+    }
+
+    /// A majority of a group could consist of the two members that lack a write.
+    void twoOverfullVotersStopTheMoves()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4, 2'000'000));
+        isolate(cluster, 2);
+        isolate(cluster, 3);
+        cluster.run(6000);
+        for (int i = 0; i < 1000; ++i)
+            cluster.put(0, keyOf(i), QByteArray(1000, 'x'));
+        cluster.overfill(2);
+        cluster.overfill(3);
+        cluster.healAll();
+        cluster.run(30'000);
+        const quint64 step = cluster.view(0).placement.step;
+        cluster.join(2'000'000);
+        cluster.run(60'000);
+        QCOMPARE(cluster.view(0).placement.step, step);
+    }
+};
+
+QTEST_APPLESS_MAIN(TestRoom)
+#include "tst_room.moc"
