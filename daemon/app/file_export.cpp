@@ -44,7 +44,8 @@ base::Result<QStringList> pathsToExport(const FileOptions &options)
 }
 
 /// Adds the state in \a metas to \a states, and returns the partitions of its file that count.
-base::Result<core::PartitionSet> addState(States &states, const storage::Metas &metas)
+base::Result<core::PartitionSet> addState(States &states, const storage::Metas &metas,
+                                          const QString &path)
 {
     const auto stored = metas.find(cluster::kStateMetaName.toByteArray());
     const auto state =
@@ -55,8 +56,10 @@ base::Result<core::PartitionSet> addState(States &states, const storage::Metas &
     for (const core::PersistedState &other : states) {
         if (other.clusterId != state->clusterId || other.node == state->node || other.isForgotten ||
             state->isForgotten)
-            return {base::ErrorCode::Invalid, "several files must be from different members of one "
-                                              "cluster; export other files one by one"};
+            return {base::ErrorCode::Invalid,
+                    path.toUtf8() +
+                        " does not go with the files before it. They must be from different "
+                        "members of one cluster; export other files one by one"};
     }
     states.push_back(*state);
     // A forgotten node may have writes that it could not hand over.
@@ -121,7 +124,7 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
             timesMs.push_back(report.superblock.isBackup
                                   ? report.superblock.identity.createdMs
                                   : QFileInfo(path).lastModified().toMSecsSinceEpoch());
-            return addState(states, metas);
+            return addState(states, metas, path);
         };
         if (const auto added = merged.add(path, choose); !added)
             return added.error();

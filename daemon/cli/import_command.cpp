@@ -186,6 +186,10 @@ void Importer::begin(const base::api::ClusterStatus &status)
                 print(withFileName("line " + QByteArray::number(line) + ", key " +
                                    key.left(64).toPercentEncoding(":/") + ": refused: " + why));
             });
+    connect(
+        m_writer.get(), &ImportWriter::paused, this,
+        [this](const QByteArray &why) { print("trying again for up to a minute: " + safe(why)); },
+        Qt::SingleShotConnection);
     onSignal([this] {
         m_writer->stop("stopped");
         pump();

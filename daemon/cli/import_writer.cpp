@@ -187,10 +187,10 @@ void ImportWriter::tryAgain(qint64 number, const QByteArray &why, int retryAfter
     if (m_pauseTimer.isActive())
         return;
     const auto pauseMs = m_pause.refused(retryAfterSeconds, m_elapsed.elapsed());
-    if (pauseMs)
-        m_pauseTimer.start(*pauseMs);
-    else
-        stop(why);
+    if (!pauseMs)
+        return stop(why);
+    m_pauseTimer.start(*pauseMs);
+    Q_EMIT paused(why);
 }
 
 void ImportWriter::sendAgain()

@@ -53,6 +53,8 @@ Q_SIGNALS:
     /// Emitted after each answer: hasRoom() and isIdle() may have changed.
     void progressed();
     void recordRefused(qint64 line, const QByteArray &key, const QByteArray &why);
+    /// The cluster cannot take records now. They are sent again after a pause.
+    void paused(const QByteArray &why);
 
 private:
     using Result = qint64 ImportCounts::*;
