@@ -107,10 +107,14 @@ ExitCode runHealth(Session &session, const HealthOptions &options)
 {
     constexpr unsigned long pauseMs = 200;
     const base::Endpoint target = session.chooseNode(options.node);
-    const QByteArray path = options.isForReads ? "/readyz?reads" : "/readyz";
     QElapsedTimer elapsed;
     elapsed.start();
     while (true) {
+        // The next node of a rolling restart may have writes that this one is still getting.
+        const bool mayWait = elapsed.elapsed() < options.waitSeconds * 1000;
+        QByteArray path = options.isForReads ? "/readyz?reads" : "/readyz";
+        if (mayWait && !options.isForReads)
+            path += "?current";
         const Exchange exchange = session.askOnly(target, request(Method::Get, path));
         if (isDone(exchange))
             return print(target.toString() + " is ready\n");
@@ -118,7 +122,7 @@ ExitCode runHealth(Session &session, const HealthOptions &options)
         // yet says that it is of another cluster.
         const bool mayChange = exchange.status == 0 || exchange.status == client::kUnavailable ||
                                exchange.status == client::kOtherCluster;
-        if (mayChange && elapsed.elapsed() < options.waitSeconds * 1000) {
+        if (mayChange && mayWait) {
             QThread::msleep(pauseMs);
             continue;
         }
@@ -219,7 +223,7 @@ Command healthCommand()
                          .store = into(options->node, console::parseTarget),
                          .help = "the node (default: the first node that `dynakv use` shows)"},
                         option("wait", "TIME", into(options->waitSeconds, parseDuration),
-                               "wait until it is ready, at most so long"),
+                               "wait until it is ready and has all writes, at most so long"),
                         toggle("reads", options->isForReads,
                                "it may refuse writes, for example because its disk is full")},
             .examples = {{"health 127.0.0.1:6661", "check one node"},

@@ -205,10 +205,11 @@ void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStat
 
 bool isCutOff(const base::api::ClusterStatus &status)
 {
-    const auto showsCut = [](const base::api::MemberStatus &member) {
+    const auto showsCut = [&status](const base::api::MemberStatus &member) {
         const QByteArray code = member.isSelf ? "no_majority" : "connection_broken";
-        const bool isLinked = member.rttMs.has_value();
-        return !isLinked &&
+        // With a layout, the node lets other members list, and these may be cut off.
+        const bool matters = !member.rttMs || status.placement.hasLayout();
+        return matters &&
                std::ranges::count(member.problems, code, &base::api::MemberProblem::code) > 0;
     };
     return std::ranges::any_of(status.members, showsCut);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/listing_worker.h"
 
-#include "daemon/cluster/node_clock.h"
 #include "daemon/store/table.h"
 #include "shared/base/limits.h"
 
@@ -43,8 +42,7 @@ core::ListReply listFor(const core::ListRequest &request, const store::Table &ta
     // miss has a greater number, and the client gets it as an event.
     reply.page.boot = table.boot();
     reply.page.seq = table.changes().lastSeq();
-    core::ListQuery query = request.query;
-    query.wallMs = currentTime().wallMs;
+    const core::ListQuery &query = request.query;
     reply.page.listing = table.list(query);
     if (request.hasValues)
         addValues(reply.page, query, table);

@@ -290,6 +290,7 @@ void describe(Of<core::ListRequest> auto &m, auto &&visit)
     visit(7, AtMost{m.query.order, core::Order::Descending});
     visit(8, m.hasValues);
     visit(9, m.query.partitions);
+    visit(10, m.mayLack);
 }
 
 void describe(Of<core::ListReply> auto &m, auto &&visit)

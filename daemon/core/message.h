@@ -262,6 +262,7 @@ struct ListRequest
     quint64 id = 0;
     ListQuery query = {}; ///< Its wall time is not sent. The receiver uses its own.
     bool hasValues = false;
+    bool mayLack = false; ///< The receiver answers even if it is behind.
     bool operator==(const ListRequest &) const = default;
 };
 struct ListReply

@@ -85,6 +85,8 @@ void Node::Impl::dispatch(Link &link, const Message &message)
         // Repair
         [&](const PushAck &ack) {
             m_handoff.acknowledged(link.theirs->node, ack, turn());
+            if (link.isToldBehind && !m_handoff.mayLackWrites(link.theirs->node))
+                m_node.links.beatAt(link, m_now.monoMs); // The peer may answer reads again.
             answerRoots(link.id);
             toComparison(ack);
         },

@@ -128,7 +128,7 @@ void Node::Impl::sendHeartbeats()
         beat.echoHeldMs = m_now.monoMs - link->peerSentAtMs;
         beat.intervalMs = static_cast<quint32>(intervalMs);
         beat.treeHash = treeHashOf(roots, sharedWith(*link));
-        beat.isReceiverBehind = m_handoff.mayLackWrites(link->theirs->node);
+        beat.isReceiverBehind = link->isToldBehind = m_handoff.mayLackWrites(link->theirs->node);
         beat.replaceable = m_replacement.replaceableBy(link->theirs->node, m_now);
         send(link->id, beat);
     }

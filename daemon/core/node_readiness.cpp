@@ -56,8 +56,9 @@ void Node::Impl::updateReadiness()
     if (m_node.state.mayLack)
         return updateRepair();
     const bool isAlone = m_node.members.memberCount() <= 1;
-    if (isAlone || m_catchUp.hasAskedAny() ||
-        m_catchUp.mayReturnAlone(m_now.monoMs - m_started.monoMs))
+    const qint64 sinceStartMs = m_now.monoMs - m_started.monoMs;
+    if (isAlone || (m_catchUp.hasAskedAny() && m_catchUp.hasHeardAll(sinceStartMs)) ||
+        m_catchUp.mayReturnAlone(sinceStartMs))
         return setReadiness(Readiness::Ready, {});
     setReadiness(Readiness::CatchingUp, "returned: comparing its data with the other members");
 }

@@ -205,6 +205,7 @@ struct ListingRequest
     ListQuery query = {};   ///< Its wall time is set by the member that answers.
     bool hasValues = false; ///< Whether values are wanted, up to limits::kPageBytesMax.
     int timeoutMs = 3000;
+    bool acceptsGaps = false; ///< A page that may lack keys is better than none.
     bool operator==(const ListingRequest &) const = default;
 };
 
@@ -212,6 +213,7 @@ struct ListingOutcome
 {
     std::optional<ListedPage> page = {}; ///< From a member that is caught up.
     QByteArray detail = {};              ///< Why there is no page.
+    bool mayHaveGaps = false; ///< Members that are behind have listed, or none for some keys.
     bool operator==(const ListingOutcome &) const = default;
 };
 

@@ -100,21 +100,6 @@ HttpReply linesReply(const QByteArray &lines)
     return {200, kLinesType, lines, {{"Cache-Control", "no-store"}}};
 }
 
-/// Returns the weakest durability and the fewest replicas of all writes that were done.
-std::optional<core::WriteOutcome> weakest(const std::vector<core::WriteOutcome> &outcomes)
-{
-    std::optional<core::WriteOutcome> weakest;
-    for (const core::WriteOutcome &each : outcomes) {
-        if (each.status != core::WriteOutcome::Status::Done)
-            continue;
-        if (!weakest)
-            weakest = each;
-        weakest->durability = std::min(weakest->durability, each.durability);
-        weakest->acked = std::min(weakest->acked, each.acked);
-    }
-    return weakest;
-}
-
 /// Returns the step after the gets: the writes of \a batch, or its answer if it has no writes.
 ReplyOrWrites writesOf(const std::shared_ptr<Batch> &batch, const core::WriteRequest &options,
                        const ApiContext &context)

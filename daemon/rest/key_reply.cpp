@@ -249,6 +249,20 @@ HttpReply failureReply(const core::WriteOutcome &outcome, core::Readiness readin
     return reply;
 }
 
+std::optional<core::WriteOutcome> weakest(const std::vector<core::WriteOutcome> &outcomes)
+{
+    std::optional<core::WriteOutcome> weakest;
+    for (const core::WriteOutcome &each : outcomes) {
+        if (each.status != core::WriteOutcome::Status::Done)
+            continue;
+        if (!weakest)
+            weakest = each;
+        weakest->durability = std::min(weakest->durability, each.durability);
+        weakest->acked = std::min(weakest->acked, each.acked);
+    }
+    return weakest;
+}
+
 void addDurability(HttpReply &reply, const core::WriteOutcome &outcome)
 {
     QByteArray text;

@@ -33,6 +33,8 @@ bool isUnknown(const core::WriteOutcome &outcome);
 /// Returns the version that the client sees.
 core::Version etagOf(const core::WriteOutcome &outcome);
 
+/// Returns the weakest durability and the fewest replicas of all writes that were done.
+std::optional<core::WriteOutcome> weakest(const std::vector<core::WriteOutcome> &outcomes);
 /// Adds the header `DynaKV-Durability`.
 void addDurability(HttpReply &reply, const core::WriteOutcome &outcome);
 /// Appends the JSON members of a value: `"value":` with the exact text, or for raw bytes with

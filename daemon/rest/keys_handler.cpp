@@ -153,12 +153,13 @@ base::Result<QByteArray> prefixFrom(const Query &query)
     return prefix;
 }
 
-HttpReply countReply(const store::Listing &listing)
+HttpReply countReply(const store::Listing &listing, bool mayHaveGaps)
 {
     const auto listed = static_cast<qint64>(listing.keys.size());
     QByteArray body = "{\"count\":";
-    if (listing.hasMore)
-        body += QByteArray::number(std::max(listed + 1, listing.totalEstimate)) +
+    if (listing.hasMore || mayHaveGaps)
+        body += QByteArray::number(listing.hasMore ? std::max(listed + 1, listing.totalEstimate)
+                                                   : listed) +
                 ",\"estimated\":true}";
     else
         body += QByteArray::number(listed) + '}';
@@ -178,12 +179,20 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
 {
     const auto failed = std::ranges::find_if(
         outcomes, [](const auto &each) { return each.status != core::WriteOutcome::Status::Done; });
-    if (failed != outcomes.end())
-        return failureReply(*failed, context.coordinator.clusterView()->readiness);
+    const auto held = weakest(outcomes);
+    if (failed != outcomes.end()) {
+        // Keys of different members can have different outcomes.
+        const core::Readiness readiness = context.coordinator.clusterView()->readiness;
+        if (isUnknown(*failed) || !(held || std::ranges::any_of(outcomes, isUnknown)))
+            return failureReply(*failed, readiness);
+        const Failure failure = failureOf(*failed, readiness);
+        return http::unknownOutcomeReply(
+            failure.code, "Only some keys were deleted. For the others: " + failure.detail);
+    }
     rest.deleted = std::ranges::count(outcomes, true, &core::WriteOutcome::existed);
     if (!hasMore) {
         HttpReply reply = deletedReply(rest.deleted, rest.wasBehind);
-        addDurability(reply, outcomes.front());
+        addDurability(reply, *held);
         return reply;
     }
     // With a layout, several members have made the versions. Each knows the clocks of its own keys.
@@ -322,16 +331,21 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
                                        .token = request.rights->id,
                                        .wasBehind =
                                            (listsHere && view->isBehind) || isCutOff(*view)};
-    const auto then = [&context, order, isDryRun = *isDryRun](const store::Listing &listing) {
-        return isDryRun ? countReply(listing) : firstStep(listing, order, context);
+    const auto then = [&context, order, isDryRun = *isDryRun](const store::Listing &listing,
+                                                              bool mayHaveGaps) {
+        PrefixDeletions::Order found = order;
+        found.wasBehind |= mayHaveGaps;
+        return isDryRun ? countReply(listing, mayHaveGaps) : firstStep(listing, found, context);
     };
     const store::ListQuery list{
         .prefix = *prefix, .limit = base::limits::kPageKeysMax, .wallMs = context.wallMs()};
     if (listsHere)
-        return std::visit([](auto next) -> Answer { return next; }, then(context.table.list(list)));
+        return std::visit([](auto next) -> Answer { return next; },
+                          then(context.table.list(list), false));
     return Pending<core::ListingRequest>{
-        {list, false, options.timeoutMs}, [&context, then](const core::ListingOutcome &outcome) {
-            return outcome.page ? then(outcome.page->listing)
+        {list, false, options.timeoutMs, true},
+        [&context, then](const core::ListingOutcome &outcome) {
+            return outcome.page ? then(outcome.page->listing, outcome.mayHaveGaps)
                                 : notListedReply(outcome, *context.coordinator.clusterView());
         }};
 }

@@ -85,6 +85,7 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
     query.prefix = order.prefix;
     query.after = order.after;
     query.limit = base::limits::kPageKeysMax;
+    bool mayHaveGaps = order.wasBehind;
     for (bool hasMore = true; hasMore;) {
         if (core::isRevoked(m_coordinator.clusterView()->revokedTokens, order.token))
             return "the token was revoked";
@@ -94,6 +95,7 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
             return found.detail + "; repeat the request";
         const store::Listing &page = found.page->listing;
         hasMore = page.hasMore;
+        mayHaveGaps |= found.mayHaveGaps;
         std::vector<core::WriteRequest> group;
         for (const store::ListedKey &listed : page.keys) {
             query.after = listed.key;
@@ -113,7 +115,7 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
         job.recordsExpected = std::max(job.recordsExpected, job.records);
         publish(job);
     }
-    return order.wasBehind ? kKeysMayRemain : "";
+    return mayHaveGaps ? kKeysMayRemain : "";
 }
 
 /// Partitions may move away while a job runs, so each page looks where the keys are.
@@ -121,7 +123,7 @@ core::ListingOutcome PrefixDeletions::list(const core::ListQuery &query, int tim
 {
     if (m_coordinator.clusterView()->placement.readable.all())
         return {core::ListedPage{m_table.list(query)}};
-    return submitAndWait(core::ListingRequest{query, false, timeoutMs})
+    return submitAndWait(core::ListingRequest{query, false, timeoutMs, true})
         .value_or(core::ListingOutcome{{}, kNodeStopped});
 }
 

@@ -25,7 +25,7 @@ struct PrefixDeletion : base::Job
 
 /// A node that is behind still deletes the keys that it has: its disk may be full.
 inline constexpr char kKeysMayRemain[] =
-    "some keys may remain, because this node is behind or does not reach enough members; repeat "
+    "some keys may remain, because a node is behind or too few members are reached; repeat "
     "the request at another node, or when the members are back";
 
 /// Deletes all keys of a prefix, a thousand at a time, one prefix after the other. Each tombstone

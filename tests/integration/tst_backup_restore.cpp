@@ -509,7 +509,7 @@ void TestBackupRestore::backupOfSixNodesFillsFourOthers()
     QVERIFY(ends(daemon(QStringLiteral("export --partial ") + part), 0, "warning"));
     QVERIFY(
         ends(daemon(QStringLiteral("export moving settled")), kExitBadData, "different members"));
-    QVERIFY(ends(daemon(QStringLiteral("restore --data-dir never settled")), 64,
+    QVERIFY(ends(daemon(QStringLiteral("restore --data-dir never settled")), 74,
                  "backups of several nodes"));
 
     // Two files of a partition have every quorum write. One file may not.

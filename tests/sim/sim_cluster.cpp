@@ -406,7 +406,6 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
                 m_violation = "a listing was answered twice";
             m_listingResults[listing->request] = {true, std::move(listing->outcome)};
         } else if (auto *asked = std::get_if<core::AnswerListing>(&effect)) {
-            asked->request.query.wallMs = timeAt(machine).wallMs;
             const core::ListReply page{
                 asked->request.id, true,
                 machine.records->list(asked->request.query, asked->request.hasValues)};

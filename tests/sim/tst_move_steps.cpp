@@ -197,13 +197,21 @@ private Q_SLOTS:
         move.run(1000);
         QVERIFY(move.diskState(move.outgoing).watermark > move.records(0).newestClock());
         QVERIFY(move.step(move.outgoing));
+        QByteArrayList saved;
+        for (int i = 0; i < kKeys; ++i) {
+            if (move.groupOf(keyOf(i), move.outgoing) == move.groupOf(move.key, move.outgoing) &&
+                move.records(move.outgoing).find(keyOf(i)))
+                saved += keyOf(i);
+        }
+        QVERIFY(saved.size() > 10);
         for (const int voter : move.having(Role::Reader, move.key, move.outgoing))
             move.crash(voter);
         move.run(10'000);
         move.lastStep += 100;
         QCOMPARE(forget(move, move.outgoing, kAllDown).status, OperatorStatus::Done);
         QVERIFY(becomesBalanced(move));
-        QCOMPARE(move.valueAt(move.outgoing, move.key), "old");
+        for (const QByteArray &key : std::as_const(saved))
+            QCOMPARE(move.valueAt(move.outgoing, key), "old");
     }
 
     void onlySmallestMemberWritesLayouts()

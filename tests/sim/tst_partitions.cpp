@@ -160,6 +160,85 @@ private Q_SLOTS:
         }
     }
 
+    void listsExpireByTheClockOfTheMajority()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(5));
+        for (int i = 0; i < 100; ++i)
+            cluster.write(0, {.key = keyOf(i), .ttlMs = 3'600'000});
+        cluster.setWallOffset(4, 7'200'000);
+        cluster.run(3000);
+        for (int node = 0; node < 5; ++node)
+            QCOMPARE(cluster.pageAt(node, {.limit = 1000}).page.value().listing.keys.size(), 100U);
+    }
+
+    /// Deleting by prefix is how an operator makes room on full disks.
+    void deletionListsAtMembersThatAreBehindOrLeavesGaps()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(6));
+        QCOMPARE(cluster.fill(), kKeys);
+        const int outsider = cluster.having(Role::None, keyOf(0)).front();
+        const std::vector<int> voters = cluster.having(Role::Reader, keyOf(0));
+        const auto listed = [&] {
+            const std::size_t listing =
+                cluster.list(outsider, {{.limit = 1000}, false, 3000, true});
+            cluster.run(3500);
+            return cluster.listingResult(listing).outcome;
+        };
+        QVERIFY(!listed().mayHaveGaps);
+        for (const int voter : voters)
+            cluster.setDiskFull(voter, true);
+        cluster.fill(kKeys, "new", outsider);
+        cluster.run(1000);
+        QVERIFY(!cluster.pageAt(outsider, {}).page);
+        QVERIFY(listed().mayHaveGaps);
+        QCOMPARE(std::ssize(listed().page.value().listing.keys), kKeys);
+        for (const int voter : voters)
+            cluster.crash(voter);
+        const ListingOutcome rest = listed();
+        QVERIFY(rest.mayHaveGaps);
+        const auto count = std::ssize(rest.page.value().listing.keys);
+        QVERIFY(count > kKeys / 2 && count < kKeys);
+    }
+
+    void restartedMemberWritesToAllVoters()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(6));
+        cluster.crash(0);
+        cluster.run(100);
+        cluster.setDelay([](int from, int to, const Message &message) {
+            return from * to == 0 && from + to == 5 && std::holds_alternative<Hello>(message) ? 300
+                                                                                              : 0;
+        });
+        cluster.start(0);
+        for (int ms = 0; ms < 5000 && !isReady(cluster, 0); ++ms)
+            cluster.run(1);
+        WriteGroup group;
+        for (int i = 0; i < 100; ++i) {
+            if (cluster.groupOf(keyOf(i)).isVoter(cluster.idOf(0)))
+                group.writes.push_back({.key = keyOf(i), .concern = kDefaultWriteConcern});
+        }
+        for (const WriteOutcome &outcome : cluster.outcomesOf(0, group))
+            QCOMPARE(outcome.acked, 3);
+    }
+
+    /// Most members of a large cluster send their next heartbeat only after 15 s.
+    void restartedMemberLearnsAtOnceThatItHasAllWrites()
+    {
+        Split cluster;
+        QVERIFY(cluster.formFromDisks(30));
+        cluster.run(30'000);
+        cluster.crash(1);
+        cluster.run(100);
+        QCOMPARE(cluster.fill(5000), 5000);
+        cluster.start(1);
+        QVERIFY(becomesReady(cluster, 1));
+        cluster.run(2000);
+        QVERIFY(!cluster.view(1).isBehind);
+    }
+
     void leavingMemberServesUntilItIsEmpty()
     {
         Split cluster;

@@ -45,12 +45,13 @@ struct Link
 
     quint64 sequence = 0; ///< Of the last heartbeat sent.
     qint64 heartbeatDueMs = 0;
-    bool isSeldom = false;    ///< The last heartbeat sent announced a long interval.
-    Heartbeat last = {};      ///< The last one received. Its sequence is 0 before the first.
-    qint64 peerSentMs = 0;    ///< The peer's time in that heartbeat, which the next one echoes.
-    qint64 peerSentAtMs = 0;  ///< When that heartbeat arrived.
-    qint64 heardMs = 0;       ///< When the last message arrived.
-    qint64 clockOffsetMs = 0; ///< The peer's wall clock minus this node's, about.
+    bool isSeldom = false;     ///< The last heartbeat sent announced a long interval.
+    bool isToldBehind = false; ///< The last heartbeat told the peer that it lacks writes.
+    Heartbeat last = {};       ///< The last one received. Its sequence is 0 before the first.
+    qint64 peerSentMs = 0;     ///< The peer's time in that heartbeat, which the next one echoes.
+    qint64 peerSentAtMs = 0;   ///< When that heartbeat arrived.
+    qint64 heardMs = 0;        ///< When the last message arrived.
+    qint64 clockOffsetMs = 0;  ///< The peer's wall clock minus this node's, about.
     static constexpr qint64 kClockErrorUnknownMs = 1'000'000;
     /// By how much clockOffsetMs can be wrong: half a round trip.
     qint64 clockErrorMs = kClockErrorUnknownMs;

@@ -38,6 +38,18 @@ bool CatchUp::mayReturnAlone(qint64 sinceStartMs) const
            std::ranges::all_of(m_node.members.all(), isAway);
 }
 
+bool CatchUp::hasHeardAll(qint64 sinceStartMs) const
+{
+    constexpr qint64 kPatienceMs = 1000;
+    const auto isHeard = [this](const auto &each) {
+        const auto &[id, member] = each;
+        const Link *const link = m_node.links.to(id);
+        return id == m_node.state.node || !isUp(member) || m_gone.contains(id) ||
+               (link != nullptr && link->last.sequence != 0);
+    };
+    return sinceStartMs >= kPatienceMs || std::ranges::all_of(m_node.members.all(), isHeard);
+}
+
 bool CatchUp::holdsWhatMajoritiesHold() const
 {
     return isPartOfEveryMajority([this](NodeId id) { return m_caughtUp.contains(id); });

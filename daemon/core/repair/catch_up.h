@@ -40,6 +40,9 @@ public:
     /// Whether a voter of each partition of this node was compared when it was caught up.
     [[nodiscard]] bool hasAskedAny() const;
 
+    /// Whether each member that runs has sent a heartbeat, or had a second for that. Until then,
+    /// writes of this node would skip the member, and this node would not know what it has missed.
+    [[nodiscard]] bool hasHeardAll(qint64 sinceStartMs) const;
     /// Whether a restarted node may serve although no member was caught up. It was compared with
     /// each linked member, and all other members are gone or had time to appear.
     [[nodiscard]] bool mayReturnAlone(qint64 sinceStartMs) const;

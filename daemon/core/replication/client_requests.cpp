@@ -53,10 +53,12 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
                 m_node.clock.observe(record.version.clock, turn.now);
             m_reader.answered(link.id, reply, turn);
         },
-        [&](const ListRequest &request) {
+        [&](ListRequest request) {
+            request.query.wallMs = turn.wallMs();
             // A page from a node that lacks writes would leave out keys without a warning.
-            if (m_node.readiness == Readiness::Ready && !isBehind(turn.now.monoMs))
-                turn.out.push_back(AnswerListing{link.id, request});
+            if (m_node.readiness == Readiness::Ready &&
+                (request.mayLack || !isBehind(turn.now.monoMs)))
+                turn.out.push_back(AnswerListing{link.id, std::move(request)});
             else
                 turn.send(link.id, ListReply{request.id});
         },

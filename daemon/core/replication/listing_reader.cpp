@@ -47,13 +47,15 @@ void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *
     do {
         const auto best = std::ranges::max_element(
             at->links, {}, [&](LinkId link) { return (partitionsAt(link) & wanted).count(); });
-        ListRequest request{++m_node.ids, at->what.query, at->what.hasValues};
+        ListRequest request{++m_node.ids, at->what.query, at->what.hasValues, at->mayHaveGaps};
+        request.query.wallMs = turn.wallMs();
         PartitionSet &part = request.query.partitions;
         part = best == at->links.end() ? PartitionSet() : partitionsAt(*best) & wanted;
         if (part.none() || leftMs <= 0) {
-            turn.answer<ListingRequest>(at->request, {{}, fault});
-            m_listings.erase(at);
-            return;
+            if (at->what.acceptsGaps)
+                return askAllowingGaps(at, wanted, fault, turn);
+            at->pages.clear();
+            return finish(at, fault, turn);
         }
         wanted &= ~part;
         at->questions[request.id] = {*best, part, dueMs};
@@ -62,6 +64,37 @@ void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *
         else
             turn.send(*best, std::move(request));
     } while (wanted.any());
+}
+
+/// Asks once more, now also members that are behind. Leaves out the partitions that still remain.
+void ListingReader::askAllowingGaps(Listings::iterator at, PartitionSet wanted, const char *fault,
+                                    const Turn &turn)
+{
+    if (std::exchange(at->mayHaveGaps, true)) {
+        if (at->questions.empty())
+            finish(at, fault, turn);
+        return;
+    }
+    at->links = {kOwnLink};
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
+        if (m_node.detector.isOnTime(peer, turn.now.monoMs))
+            at->links.push_back(link->id);
+    }
+    ask(at, wanted, fault, turn);
+}
+
+/// Answers the client with the pages, or with \a fault if there are none.
+void ListingReader::finish(Listings::iterator at, const char *fault, const Turn &turn)
+{
+    ListingOutcome outcome{.mayHaveGaps = at->mayHaveGaps};
+    if (at->pages.empty())
+        outcome.detail = fault;
+    else if (at->pages.size() == 1)
+        outcome.page = std::move(at->pages.front());
+    else
+        outcome.page = joinPages(at->what.query, std::move(at->pages));
+    turn.answer<ListingRequest>(at->request, std::move(outcome));
+    m_listings.erase(at);
 }
 
 void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &turn)
@@ -81,12 +114,8 @@ void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &tu
     }
     at->questions.erase(reply.id);
     at->pages.push_back(reply.page);
-    if (!at->questions.empty())
-        return;
-    turn.answer<ListingRequest>(
-        at->request, {at->pages.size() == 1 ? std::move(at->pages.front())
-                                            : joinPages(at->what.query, std::move(at->pages))});
-    m_listings.erase(at);
+    if (at->questions.empty())
+        finish(at, "", turn);
 }
 
 void ListingReader::linkLost(LinkId link, const Turn &turn)

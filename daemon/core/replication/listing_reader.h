@@ -43,11 +43,15 @@ private:
         qint64 deadlineMs = 0;                      ///< When the client gets an error.
         std::map<quint64, Question> questions = {}; ///< By the id of their messages.
         std::vector<ListedPage> pages = {};
+        bool mayHaveGaps = false;
     };
     using Listings = std::list<Open>;
 
     [[nodiscard]] PartitionSet partitionsAt(LinkId link) const;
     void ask(Listings::iterator at, PartitionSet wanted, const char *fault, const Turn &turn);
+    void askAllowingGaps(Listings::iterator at, PartitionSet wanted, const char *fault,
+                         const Turn &turn);
+    void finish(Listings::iterator at, const char *fault, const Turn &turn);
     void passOn(const std::function<bool(quint64, const Question &)> &isOver, const char *fault,
                 const Turn &turn);
 

@@ -256,6 +256,12 @@ QByteArray movesText(const ClusterStatus &status)
     const QByteArray down =
         addressesOf(status, [](const MemberStatus &each) { return each.state == "down"; });
     if (placement.moving == 0) {
+        const QByteArray unused = addressesOf(status, [](const MemberStatus &each) {
+            return each.state == "alive" && each.partitions == 0;
+        });
+        if (placement.hasLayout() && down.isEmpty() && !unused.isEmpty())
+            return "No partitions are on " + unused +
+                   ". If that stays so, check disk and memory there.";
         return down.isEmpty() || countNodes(status) <= placement.copies
                    ? QByteArray()
                    : "Partitions cannot move until you start or forget " + down + '.';

@@ -320,6 +320,7 @@ core::Message RandomMessages::message(std::size_t index)
         request.query.limit = m_random.bounded(1001);
         request.query.order = coin() ? core::Order::Ascending : core::Order::Descending;
         request.hasValues = coin();
+        request.mayLack = coin();
         request.query.partitions = leafSet();
         return request;
     }

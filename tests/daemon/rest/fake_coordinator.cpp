@@ -176,6 +176,12 @@ void FakeCoordinator::answerWith(core::WriteOutcome outcome)
     m_fixed = std::move(outcome);
 }
 
+void FakeCoordinator::answerWith(const QByteArray &key, core::WriteOutcome outcome)
+{
+    const std::lock_guard lock(m_mutex);
+    m_fixedByKey[key] = std::move(outcome);
+}
+
 void FakeCoordinator::hold()
 {
     const std::lock_guard lock(m_mutex);
@@ -213,8 +219,12 @@ void FakeCoordinator::run()
         const Writes writes = std::move(m_writes.front());
         m_writes.pop_front();
         std::vector<core::WriteOutcome> outcomes;
-        for (const core::WriteRequest &request : writes.requests)
-            outcomes.push_back(m_fixed ? *m_fixed : apply(request));
+        for (const core::WriteRequest &request : writes.requests) {
+            if (m_fixedByKey.contains(request.key))
+                outcomes.push_back(m_fixedByKey.at(request.key));
+            else
+                outcomes.push_back(m_fixed ? *m_fixed : apply(request));
+        }
         lock.unlock();
         writes.done(std::move(outcomes));
         lock.lock();

@@ -6,6 +6,7 @@
 
 #include <condition_variable>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -35,6 +36,7 @@ public:
     void setReplicas(std::vector<core::ReplicaView> replicas);
     /// Makes all following writes return \a outcome without changing the table.
     void answerWith(core::WriteOutcome outcome);
+    void answerWith(const QByteArray &key, core::WriteOutcome outcome);
     void answerReadsWith(core::ReadOutcome outcome);
     void answerListingsWith(core::ListingOutcome outcome);
     void setRevoked(std::vector<core::RevokedToken> tokens);
@@ -77,6 +79,7 @@ private:
     core::ClusterView m_view = {};
     std::vector<core::ReplicaView> m_replicas = {};
     std::optional<core::WriteOutcome> m_fixed = {};
+    std::map<QByteArray, core::WriteOutcome> m_fixedByKey = {};
     std::optional<core::ReadOutcome> m_fixedRead = {};
     std::optional<core::ListingOutcome> m_fixedListing = {};
     core::WriteRequest m_last = {};

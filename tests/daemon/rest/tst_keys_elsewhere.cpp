@@ -101,6 +101,26 @@ private Q_SLOTS:
         QCOMPARE(ask("DELETE /v1/keys?prefix=a&dry_run=true").status, 503);
     }
 
+    void deletionWithGapsSaysThatKeysMayRemain()
+    {
+        fill("a", 3);
+        m_node->coordinator.answerListingsWith({core::ListedPage{m_others->list({})}, {}, true});
+        QCOMPARE(ask("DELETE /v1/keys?prefix=a&dry_run=true").body,
+                 "{\"count\":3,\"estimated\":true}");
+        QVERIFY(ask("DELETE /v1/keys?prefix=a").body.contains("some keys may remain"));
+        QCOMPARE(m_others->liveCount(), 0);
+    }
+
+    void deletionReportsItsWorstKey()
+    {
+        fill("a", 3);
+        m_node->coordinator.answerWith("a1", {.acked = 1, .replicas = 3});
+        QVERIFY(ask("DELETE /v1/keys?prefix=a").header("dynakv-durability").contains("=1/3"));
+        fill("b", 3);
+        m_node->coordinator.answerWith("b0", {.status = core::WriteOutcome::Status::NotReady});
+        QVERIFY(ask("DELETE /v1/keys?prefix=b").body.contains("\"outcome\":\"unknown\""));
+    }
+
     void deletionNeedsMostCopiesOfEachKey()
     {
         std::vector<core::MemberView> members(6);

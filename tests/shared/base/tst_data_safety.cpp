@@ -133,6 +133,8 @@ void DataSafetyTest::movesNameWhomTheyWaitFor()
 {
     ClusterStatus status = clusterWithLayout();
     QCOMPARE(movesText(status), "");
+    status.members.back().partitions = 0;
+    QVERIFY(movesText(status).startsWith("No partitions are on f:1."));
     status.placement.moving = 9;
     for (MemberStatus &member : status.members)
         member.holdsMovesBack = !member.isSelf;
