@@ -4,7 +4,7 @@
 
 room     values until the first `503 full`: six nodes of 256 MiB against one
 reads    GET through a node without the key against one with it, and reads that miss a write
-writes   CPU time of the busiest node for each write: six nodes against three
+writes   writes per second: six nodes against three
 grow     from 3 to 6 and back to 4 nodes under 5,000 writes a second
 same     three nodes against those of the program given with --before (not run by default)
 faults   kills, pauses and lost disks at random moments of moves (not run by default, 20 minutes)
@@ -170,9 +170,9 @@ class Cluster:
         print(f"  {lost} of {len(keys)} acknowledged writes are lost; {listed} keys, 3 copies each, places {self.places()}")
 
 
-def wrk(node, connections, path, *arguments, seconds=2):
-    return subprocess.Popen(["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "-s", LUA,
-                             f"http://127.0.0.1:{node.port}{path}", "--", *arguments], stdout=subprocess.PIPE, text=True)
+def wrk(node, connections, path, *arguments):
+    return subprocess.Popen(["wrk", "-t1", f"-c{connections}", "-d2s", "-s", LUA, f"http://127.0.0.1:{node.port}{path}",
+                             "--", *arguments], stdout=subprocess.PIPE, text=True)
 
 
 def result_of(run):
@@ -217,33 +217,36 @@ def reads(program, options):
 
 
 def writes(program, options):
-    def capacity(cluster):
-        before = [node.cpu_seconds() for node in cluster.nodes]
-        runs = [wrk(node, 256, "", "put") for node in cluster.nodes]
-        count = 2 * sum(result_of(run)[0] for run in runs)
-        return count / max(node.cpu_seconds() - seconds for node, seconds in zip(cluster.nodes, before))
+    def measure(nodes):
+        """Returns the writes per second, and for each CPU second of the busiest node."""
+        before = [node.cpu_seconds() for node in nodes]
+        runs = [wrk(node, 256, "", "put") for node in nodes]
+        rate = sum(result_of(run)[0] for run in runs)
+        return rate, 2 * rate / max(node.cpu_seconds() - seconds for node, seconds in zip(nodes, before))
 
-    with Cluster(program, 3) as three, Cluster(program, 6) as six:
-        runs = [(capacity(six), capacity(three)) for _ in range(options.pairs)]
-    print("  writes for each CPU second of the busiest node: six", spread([run[0] for run in runs]),
-          "three", spread([run[1] for run in runs]), "ratio", spread([run[0] / run[1] for run in runs]))
+    # Two clusters of three run together, so that each node has the same share of this machine as one of six.
+    with Cluster(program, 3) as three, Cluster(program, 3) as twin, Cluster(program, 6) as six:
+        runs = [(measure(six.nodes), measure(three.nodes + twin.nodes), measure(three.nodes))
+                for _ in range(options.pairs)]
+    print("  writes per second, to one of two clusters of three:", spread([2 * run[0][0] / run[1][0] for run in runs]))
+    print("  by the CPU time of the busiest node:", spread([2 * run[0][1] / run[1][1] for run in runs]))
+    print("  the same, to three nodes that have this machine alone:", spread([run[0][1] / run[2][1] for run in runs]))
 
 
 def same(program, options):
-    def measure(cluster):
-        """Returns rate, p50 and p99 of GET and of PUT."""
-        return [number for path, kind in (("/key/key-000000000001", "get"), ("", "put"))
-                for number in result_of(wrk(cluster.nodes[0], 32, path, kind, seconds=1))]
-
+    programs = [program, options.before.resolve()]
     ratios = []
-    # Processes of one program differ too, so each pair gets new ones. The order changes with each pair.
+    # Both clusters run at the same time, so that they get the same noise. Each pair has new processes.
     for pair in range(options.pairs):
-        results = [None, None]
-        for index in (0, 1) if pair % 2 else (1, 0):
-            with Cluster((program, options.before.resolve())[index], 3) as cluster:
-                cluster.nodes[0].ask("PUT", "/key/key-000000000001", json.dumps({"value": VALUE}))
-                results[index] = measure(cluster)
-        ratios.append([now / before for now, before in zip(*results)])
+        step = 1 if pair % 2 else -1
+        with Cluster(programs[::step][0], 3) as first, Cluster(programs[::step][1], 3) as second:
+            nodes = [first.nodes[0], second.nodes[0]]
+            for node in nodes:
+                node.ask("PUT", "/key/bench", json.dumps({"value": VALUE}))
+            ratios.append([])
+            for path, kind in (("/key/bench", "get"), ("", "put")):
+                results = [result_of(run) for run in [wrk(node, 32, path, kind) for node in nodes]]
+                ratios[-1] += [now / before for now, before in zip(*results[::step])]
     for name, numbers in zip(["GET rate", "GET p50", "GET p99", "PUT rate", "PUT p50", "PUT p99"], zip(*ratios)):
         medians = sorted(statistics.median(random.choices(numbers, k=len(numbers))) for _ in range(1000))
         print(f"  {name}: {statistics.median(numbers):.3f}, 95 % interval {medians[25]:.3f} to {medians[974]:.3f}")
@@ -274,10 +277,9 @@ def write_steadily(ports, phase, is_over, results):
     results.put(answers)
 
 
-def grow(program, _):
+def grow(program, options):
     names = ["3 nodes", "to 6", "6 nodes", "to 4", "4 nodes"]
-    # All nodes share one disk here, so its syncs would hide everything else.
-    with Cluster(program, 3, "--durability", "interval") as cluster:
+    with Cluster(program, 3, "--durability", options.durability) as cluster:
         phase, is_over, results = Value("i", 0), Event(), Queue()
         Process(target=write_steadily, args=([node.port for node in cluster.nodes], phase, is_over, results),
                 daemon=True).start()
@@ -368,6 +370,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("dynakvd", type=Path)
     parser.add_argument("parts", nargs="*", default=list(parts)[:-2])
+    parser.add_argument("--durability", default="sync", help="for `grow`; all nodes share one disk")
     parser.add_argument("--before", type=Path)
     parser.add_argument("--pairs", type=int, default=7)
     options = parser.parse_args()
