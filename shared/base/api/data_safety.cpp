@@ -255,7 +255,10 @@ QByteArray movesText(const ClusterStatus &status)
     const PlacementStatus &placement = status.placement;
     const QByteArray down =
         addressesOf(status, [](const MemberStatus &each) { return each.state == "down"; });
+    const QByteArray busy = addressesOf(status, &MemberStatus::holdsMovesBack);
     if (placement.moving == 0) {
+        if (down.isEmpty() && !busy.isEmpty())
+            return "Partitions have to move. Waiting for " + busy + '.';
         const QByteArray unused = addressesOf(status, [](const MemberStatus &each) {
             return each.state == "alive" && each.partitions == 0;
         });
@@ -270,7 +273,6 @@ QByteArray movesText(const ClusterStatus &status)
         "Moving " + QByteArray::number(placement.moving) + " of 256 partitions.";
     if (!down.isEmpty())
         return text + " This waits until you start or forget " + down + '.';
-    const QByteArray busy = addressesOf(status, &MemberStatus::holdsMovesBack);
     return busy.isEmpty() ? text : QByteArray(text + " Waiting for " + busy + '.');
 }
 

@@ -263,9 +263,13 @@ void TestImportWriter::unavailableNodeIsTriedAgain()
         return ++refusals <= 3 ? refusal(503) : takenWhole(request);
     });
     const auto writer = makeWriter(node.endpoint());
+    bool hasToldWhy = false;
+    connect(writer.get(), &ImportWriter::paused, this,
+            [&](const QByteArray &why) { hasToldWhy = !why.isEmpty(); });
     for (int i = 0; i < 1500; ++i)
         writer->add(record(i), 0);
     QVERIFY(idles(*writer));
+    QVERIFY(hasToldWhy);
     QVERIFY2(writer->stopReason().isEmpty(), writer->stopReason().constData());
     QCOMPARE(writer->counts(), (ImportCounts{1500, 0, 0, 0}));
 }

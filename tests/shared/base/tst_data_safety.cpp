@@ -135,6 +135,9 @@ void DataSafetyTest::movesNameWhomTheyWaitFor()
     QCOMPARE(movesText(status), "");
     status.members.back().partitions = 0;
     QVERIFY(movesText(status).startsWith("No partitions are on f:1."));
+    status.members.front().holdsMovesBack = true;
+    QCOMPARE(movesText(status), "Partitions have to move. Waiting for a:1.");
+    status.members.front().holdsMovesBack = false;
     status.placement.moving = 9;
     for (MemberStatus &member : status.members)
         member.holdsMovesBack = !member.isSelf;
