@@ -281,7 +281,7 @@ void Node::Impl::forgetLink(LinkId id, Redial redial, const QByteArray &fault)
     m_waitingRoots.erase(id);
     m_node.dialer.outdate();
     m_requests.linkLost(*link, turn());
-    m_responder.linkLost(id);
+    m_responder.dropRequests(id);
     m_handoff.linkLost(peer);
     if (m_sync.running(id) != nullptr)
         m_sync.abandon();

@@ -115,6 +115,7 @@ void Node::Impl::finishSync()
 /// them: finding a few keys by comparing costs as much as all the keys in their leaves.
 void Node::Impl::askedForRoots(Link &link, const RootsRequest &request)
 {
+    m_responder.dropRequests(link.id); // They would take the places of the new ones.
     m_waitingRoots[link.id] = request;
     link.comparedMs = m_now.monoMs;
     answerRoots(link.id);

@@ -1,14 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/placement/layout.h"
 
-#include <algorithm>
-
 namespace dynakv::core {
-
-bool Group::isVoter(NodeId id) const
-{
-    return std::ranges::binary_search(voters, id);
-}
 
 Role Group::roleOf(NodeId id) const
 {

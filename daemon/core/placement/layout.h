@@ -6,6 +6,7 @@
 
 #include <QList>
 
+#include <algorithm>
 #include <tuple>
 #include <vector>
 
@@ -36,7 +37,10 @@ struct Group
     NodeId incoming = 0;
     NodeId outgoing = 0;
 
-    [[nodiscard]] bool isVoter(NodeId id) const;
+    [[nodiscard]] bool isVoter(NodeId id) const
+    {
+        return std::ranges::find(voters, id) != voters.end();
+    }
     [[nodiscard]] Role roleOf(NodeId id) const;
     [[nodiscard]] bool isMoving() const { return incoming != 0 || outgoing != 0; }
     bool operator==(const Group &) const = default;

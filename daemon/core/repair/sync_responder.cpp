@@ -40,7 +40,7 @@ bool SyncResponder::resumed(const Resumed &event, const Turn &turn)
     return true;
 }
 
-void SyncResponder::linkLost(LinkId link)
+void SyncResponder::dropRequests(LinkId link)
 {
     std::erase_if(m_waiting, [link](const auto &each) { return each.first == link; });
 }

@@ -28,7 +28,8 @@ public:
     void receive(LinkId link, Request request, const Turn &turn);
     /// Answers the next request. Returns false if \a event is not for this class.
     bool resumed(const Resumed &event, const Turn &turn);
-    void linkLost(LinkId link);
+    /// The link is lost, or its peer begins another comparison.
+    void dropRequests(LinkId link);
 
 private:
     void resumeNext(const Turn &turn);

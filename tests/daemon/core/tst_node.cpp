@@ -5,6 +5,7 @@
 #include <QTest>
 
 #include <algorithm>
+#include <deque>
 
 using namespace dynakv;
 using namespace dynakv::core;
@@ -22,6 +23,7 @@ private Q_SLOTS:
     void onlyCaughtUpMembersAreAskedForListings();
     void onlyReadyNodeAnswersListings();
     void viewReportsPushLag();
+    void abandonedComparisonsDoNotBlockTheNext();
     void founderIsReadyAtOnce();
     void founderWithMembersJoinsNoOtherCluster_data();
     void founderWithMembersJoinsNoOtherCluster();
@@ -117,6 +119,33 @@ void TestNode::onlyReadyNodeAnswersListings()
         QCOMPARE(std::any_of(effects.begin(), effects.end(), isFor), isReady);
         QCOMPARE(std::any_of(effects.begin(), effects.end(), isRefusal), !isReady);
     }
+}
+
+/// Each new layout makes a peer begin its comparison again.
+void TestNode::abandonedComparisonsDoNotBlockTheNext()
+{
+    Bench bench;
+    bench.start();
+    const Bench::Peer peer = bench.join(20);
+    std::deque<Event> events;
+    quint64 id = 0;
+    for (int comparison = 0; comparison < 3; ++comparison) {
+        events.emplace_back(Received{peer.link, RootsRequest{++id}});
+        for (quint8 partition = 0; partition < 32; ++partition)
+            events.emplace_back(Received{peer.link, LeavesRequest{++id, partition}});
+    }
+    std::vector<quint64> answered;
+    for (; !events.empty(); events.pop_front()) {
+        for (const Effect &effect : bench.node->handle(events.front(), bench.now)) {
+            const auto *const send = std::get_if<Send>(&effect);
+            if (const auto *const resume = std::get_if<Resume>(&effect))
+                events.emplace_back(Resumed{resume->ticket});
+            else if (send != nullptr && std::holds_alternative<LeavesReply>(send->message))
+                answered.push_back(std::get<LeavesReply>(send->message).id);
+        }
+    }
+    QCOMPARE(answered.size(), 32U);
+    QCOMPARE(answered.back(), id);
 }
 
 void TestNode::viewReportsPushLag()

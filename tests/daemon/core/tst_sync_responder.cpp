@@ -138,13 +138,13 @@ void TestSyncResponder::lostLinkGetsNoAnswers()
 {
     Bench bench;
     bench.ask(1, 11);
-    bench.responder.linkLost(1);
+    bench.responder.dropRequests(1);
     QVERIFY(!bench.resume());
     QVERIFY(bench.out.empty());
     bench.ask(1, 12);
     bench.ask(2, 21);
     bench.ask(1, 13);
-    bench.responder.linkLost(1);
+    bench.responder.dropRequests(1);
     QVERIFY(bench.resume() == Answer(2, 21));
     QVERIFY(bench.out.empty());
 }
