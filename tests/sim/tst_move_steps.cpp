@@ -206,6 +206,7 @@ private Q_SLOTS:
         QVERIFY(saved.size() > 10);
         for (const int voter : move.having(Role::Reader, move.key, move.outgoing))
             move.crash(voter);
+        move.start(move.addNode({move.outgoing})); // It is empty, so it gets the lost places.
         move.run(10'000);
         move.lastStep += 100;
         QCOMPARE(forget(move, move.outgoing, kAllDown).status, OperatorStatus::Done);

@@ -208,10 +208,8 @@ private Q_SLOTS:
         QVERIFY(cluster.begin(6));
         cluster.crash(0);
         cluster.run(100);
-        cluster.setDelay([](int from, int to, const Message &message) {
-            return from * to == 0 && from + to == 5 && std::holds_alternative<Hello>(message) ? 300
-                                                                                              : 0;
-        });
+        cluster.setDelay(
+            [](int from, int to, const Message &) { return from == 5 && to == 0 ? 700 : 0; });
         cluster.start(0);
         for (int ms = 0; ms < 5000 && !isReady(cluster, 0); ++ms)
             cluster.run(1);
@@ -321,6 +319,9 @@ private Q_SLOTS:
         for (int node = 0; node < 6; ++node)
             cluster.start(node);
         QVERIFY(cluster.runUntil(30'000, [&] { return cluster.allReady(); }));
+        cluster.setDelay([](int from, int, const Message &message) {
+            return from == 6 && std::holds_alternative<RootsRequest>(message) ? 500 : 0;
+        });
         cluster.start(6);
         for (int ms = 0; ms < 10'000 && !isReady(cluster, 6); ++ms)
             cluster.run(1);
