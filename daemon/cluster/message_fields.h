@@ -104,6 +104,7 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(21, m.problems);
     visit(22, m.confirmed);
     visit(23, m.isGivingAway);
+    visit(24, m.diskRoomBytes);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

@@ -107,7 +107,7 @@ void NodeDriver::tick()
         withEventsHeld([this] { m_follower.tick(); });
         storage::FileStatus file = m_storage.keeper().status();
         enqueue(core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken),
-                            std::move(file.whyNotCompacted)},
+                            std::move(file.whyNotCompacted), file.diskRoomBytes},
                            m_transport.busyLinks()});
     }
     continueStop();

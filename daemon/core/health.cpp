@@ -107,7 +107,9 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
                    "uses " + percentText(memory) + " of its memory limit");
     if (disk >= kNearlyFullPermille &&
         std::ranges::count(row.problems, ProblemKind::DiskFull, &Problem::kind) == 0)
-        addProblem(row, ProblemKind::DiskNearlyFull, "uses " + percentText(disk) + " of its disk");
+        addProblem(row, ProblemKind::DiskNearlyFull,
+                   "uses " + percentText(disk) +
+                       " of its disk, counting the space that a compaction needs");
     if (row.mayLack)
         addProblem(row, ProblemKind::Repairing, "had a damaged data file and is being repaired");
 }

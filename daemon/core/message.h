@@ -97,6 +97,7 @@ struct Heartbeat
     quint32 problems = 0;  ///< What is wrong with the sender, see ProblemKind.
     quint64 confirmed = 0; ///< Hash of the layout and members that it confirms, see Mover. 0: none.
     bool isGivingAway = false; ///< It wants to leave, and takes no places.
+    qint64 diskRoomBytes = -1; ///< See DiskUse::roomBytes.
     bool operator==(const Heartbeat &) const = default;
 };
 

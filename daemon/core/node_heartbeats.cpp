@@ -113,6 +113,7 @@ void Node::Impl::sendHeartbeats()
     beat.caughtUp = m_node.readiness == Readiness::Ready;
     beat.memoryUsedPermille = m_node.ownMemory.usedPermille();
     beat.diskUsedPermille = m_node.disk.usedPermille();
+    beat.diskRoomBytes = m_node.disk.roomBytes();
     beat.mayLack = m_node.state.mayLack;
     beat.holdings = m_purger.holdings();
     beat.problems = m_node.problems;

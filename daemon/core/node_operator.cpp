@@ -188,7 +188,7 @@ QByteArray Node::Impl::whyNotLeave() const
     } else if (std::ranges::any_of(m_node.links.byPeer(), hasFullDisk)) {
         return "another member has a full disk, and could not take its data over";
     } else if (!Room(m_node).fits(m_node.placement.copies(), m_node.state.node)) {
-        return "the other members have too little memory for its data: add a machine first";
+        return "the other members have too little memory or disk for its data: add a machine first";
     }
     return {};
 }

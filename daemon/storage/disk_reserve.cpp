@@ -109,8 +109,14 @@ quint32 DiskReserve::usedPermille() const
 {
     if (m_space.total == 0)
         return 0;
-    const qint64 used = qBound<qint64>(0, m_space.total - m_space.free, m_space.total);
+    const qint64 used =
+        qBound<qint64>(0, m_space.total - m_space.free + m_reserveBytes, m_space.total);
     return static_cast<quint32>(qMax<qint64>(1, used * 1000 / m_space.total));
+}
+
+qint64 DiskReserve::roomBytes() const
+{
+    return m_space.total == 0 ? -1 : qMax<qint64>(0, m_roomBytes / 2);
 }
 
 qint64 DiskReserve::liveBytes() const

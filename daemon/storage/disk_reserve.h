@@ -44,8 +44,10 @@ public:
     [[nodiscard]] QByteArray whyFull() const;
     /// Returns whether the disk will soon be full. Then a compaction is worth it for less.
     [[nodiscard]] bool isTight() const;
-    /// Returns the used part of the disk. 0: not known.
+    /// Returns the part of the disk that is used or reserved. At 1000 it is full. 0: not known.
     [[nodiscard]] quint32 usedPermille() const;
+    /// Returns how many more bytes of values fit. -1: not known.
+    [[nodiscard]] qint64 roomBytes() const;
 
     /// Returns the estimated size of a file that holds only the current records.
     [[nodiscard]] qint64 liveBytes() const;

@@ -42,7 +42,8 @@ struct FileStatus
     quint64 generation = 0; ///< 1 for a new file, one more after each rewrite; 0 if there is none.
     QByteArray broken = {}; ///< Why writes are refused; empty if they are not.
     qint64 deadBytes = 0;   ///< Estimate of what a compaction would save.
-    quint32 diskUsedPermille = 0; ///< Used part of the disk. 0: not known.
+    quint32 diskUsedPermille = 0; ///< See DiskReserve.
+    qint64 diskRoomBytes = -1;    ///< See DiskReserve.
     QByteArray whyFull = {};      ///< Why clients' values are refused; empty if they are not.
     /// Why a compaction that is due has failed or cannot begin; empty if it has not.
     QByteArray whyNotCompacted = {};

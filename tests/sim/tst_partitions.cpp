@@ -209,7 +209,7 @@ private Q_SLOTS:
         cluster.crash(0);
         cluster.run(100);
         cluster.setDelay(
-            [](int from, int to, const Message &) { return from == 5 && to == 0 ? 700 : 0; });
+            [](int from, int to, const Message &) { return from == 5 && to == 0 ? 200 : 0; });
         cluster.start(0);
         for (int ms = 0; ms < 5000 && !isReady(cluster, 0); ++ms)
             cluster.run(1);

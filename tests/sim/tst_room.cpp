@@ -19,6 +19,9 @@ private Q_SLOTS:
         QVERIFY(succeeds(move, move.put(move.staying, move.key, "new", kAll)));
         move.run(3000);
         QCOMPARE(move.view(0).placement.moving, 0);
+        move.setDiskFull(move.incoming, false);
+        move.lastStep += 10;
+        QVERIFY(becomesBalanced(move, 40'000));
     }
 
     void placesFollowMemoryAndZones()
@@ -153,6 +156,19 @@ private Q_SLOTS:
         QVERIFY(cluster.isConverged());
         QVERIFY(cluster.placesOf(lone) < 128);
         QVERIFY(cluster.recordsInAll() > 3 * 1800);
+    }
+
+    void smallDisksLimitTheRoom()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(5, 100'000'000));
+        QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
+        for (int node = 0; node < 5; ++node)
+            cluster.setDiskRoom(node, 100'000);
+        cluster.run(2000);
+        const PlacementView::Room room = cluster.view(0).placement.room.value();
+        QVERIFY(room.maxBytes < 2 * room.usedBytes && !room.survivesLoss);
+        QVERIFY(cluster.operate(0, {OperatorRequest::Kind::Leave}).detail.contains("disk"));
     }
 
     void roomIsCheckedBeforeDataMoves()

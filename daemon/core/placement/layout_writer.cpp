@@ -125,12 +125,14 @@ Offers LayoutWriter::offers() const
 }
 
 /// Sets how many places fit. Partitions differ in size and disks can be small, so a learner can
-/// become full all the same. Then it gets no places for a while.
+/// become full all the same. Then it gets no places for a while, and twice as long each time.
 void LayoutWriter::limitPlaces(Offers &offers, qint64 nowMs)
 {
-    constexpr qint64 kRestMs = 600'000;
+    constexpr qint64 kRestMsMin = 15'000;
+    constexpr qint64 kRestMsMax = 600'000;
     const Room room(m_node);
-    std::erase_if(m_fullLearners, [nowMs](const auto &each) { return each.second <= nowMs; });
+    std::erase_if(m_fullLearners,
+                  [nowMs](const auto &each) { return each.second.untilMs + kRestMsMax <= nowMs; });
     for (auto &[id, offer] : offers) {
         const Link *const link = m_node.links.to(id);
         if (link == nullptr && id != m_node.state.node)
@@ -140,10 +142,16 @@ void LayoutWriter::limitPlaces(Offers &offers, qint64 nowMs)
         const bool hasFullMemory =
             (link ? link->last.memoryUsedPermille : m_node.ownMemory.usedPermille()) >=
             OwnMemory::kFullPermille;
-        if ((hasFullDisk || hasFullMemory) && m_node.placement.isLearner(id))
-            m_fullLearners[id] = nowMs + kRestMs;
-        const bool takesNone = hasFullDisk || m_fullLearners.contains(id) ||
-                               (link ? link->last.isGivingAway : m_node.isGivingAway);
+        const auto isResting = [&, member = id] {
+            return m_fullLearners.contains(member) && nowMs < m_fullLearners.at(member).untilMs;
+        };
+        if ((hasFullDisk || hasFullMemory) && m_node.placement.isLearner(id) && !isResting()) {
+            Rest &rest = m_fullLearners[id];
+            rest.lengthMs = std::clamp(2 * rest.lengthMs, kRestMsMin, kRestMsMax);
+            rest.untilMs = nowMs + rest.lengthMs;
+        }
+        const bool takesNone =
+            hasFullDisk || isResting() || (link ? link->last.isGivingAway : m_node.isGivingAway);
         offer.placesMax = takesNone ? 0 : room.placesMax(id);
     }
 }

@@ -27,14 +27,21 @@ public:
     void write(quint64 epoch, bool haveAllConfirmed, qint64 nowMs);
 
 private:
+    /// A time in which a member gets no places.
+    struct Rest
+    {
+        qint64 untilMs = 0;
+        qint64 lengthMs = 0;
+    };
+
     [[nodiscard]] bool isBefore(const MemberRecord &member) const;
     [[nodiscard]] bool needsLayout() const;
     [[nodiscard]] bool knowsAllOf(const Groups &groups) const;
     [[nodiscard]] Offers offers() const;
     void limitPlaces(Offers &offers, qint64 nowMs);
 
-    std::map<NodeId, qint64> m_fullLearners; ///< Until when each gets no places.
-    quint64 m_planned = 0;                   ///< Hash of the input of the last plan.
+    std::map<NodeId, Rest> m_fullLearners;
+    quint64 m_planned = 0; ///< Hash of the input of the last plan.
 };
 
 } // namespace dynakv::core

@@ -188,8 +188,9 @@ OperatorOutcome Mover::setCopies(int copies, const Turn &turn)
     if (m_node.readiness != Readiness::Ready)
         return {Status::Conflict, "this node is not ready: " + m_node.detail};
     if (copies > m_node.placement.copies() && !Room(m_node).fits(copies)) {
-        return {Status::Conflict, "the members have too little memory for so many copies; add "
-                                  "machines, or raise --max-memory"};
+        return {Status::Conflict,
+                "the members have too little memory or disk for so many copies; add "
+                "machines, or raise --max-memory"};
     }
     const quint64 clock = m_node.clock.next(turn.now, m_node.placement.layout().copiesClock);
     adopt({.copies = copies, .copiesClock = clock}, turn);

@@ -16,9 +16,10 @@ inline constexpr int kAmplePlaces = 2 * kPartitionCount;
 /// What a member offers.
 struct Offer
 {
-    qint64 share = 1;             ///< Its places are in proportion to this. 0: it takes none.
-    QByteArray zone = {};         ///< Empty: a zone of its own.
-    int placesMax = kAmplePlaces; ///< The number of partitions that fit into its memory.
+    qint64 share = 1;     ///< Its places are in proportion to this. 0: it takes none.
+    QByteArray zone = {}; ///< Empty: a zone of its own.
+    int placesMax =
+        kAmplePlaces; ///< The number of partitions that fit into its memory and on its disk.
 };
 using Offers = std::map<NodeId, Offer>;
 

@@ -15,16 +15,22 @@ Room::Room(const NodeContext &node)
         const Link *const link = node.links.to(id);
         if (!isReplica(member) || (link == nullptr && id != node.state.node))
             continue;
-        const auto limit =
+        auto limit =
             static_cast<double>(link ? link->theirs->memoryBytesMax : node.config.memoryBytesMax);
         if (limit <= 0) {
             m_members.clear();
             return;
         }
         // The per mille are rounded up, which can be much for a large machine.
-        usedBytes += link ? std::max(limit * (link->last.memoryUsedPermille - 1.0) / 1000,
-                                     static_cast<double>(std::max<qint64>(link->last.bytes, 0)))
-                          : static_cast<double>(node.records.memoryBytes());
+        const double used =
+            link ? std::max(limit * (link->last.memoryUsedPermille - 1.0) / 1000,
+                            static_cast<double>(std::max<qint64>(link->last.bytes, 0)))
+                 : static_cast<double>(node.records.memoryBytes());
+        usedBytes += used;
+        const qint64 diskRoom = link ? link->last.diskRoomBytes : node.disk.roomBytes();
+        if (diskRoom >= 0) // A small disk acts like a smaller limit.
+            limit = std::min(limit, (used + static_cast<double>(diskRoom)) * 1000 /
+                                        OwnMemory::kFullPermille);
         const auto places =
             static_cast<double>(node.placement.partitionsOf(id, Role::Incoming).count());
         allPlaces += places;

@@ -8,8 +8,8 @@
 
 namespace dynakv::core {
 
-/// Says how much data fits into the memory of this node and the linked members, at the time of its
-/// construction. If one of them has no memory limit, everything fits.
+/// Says how much data fits into the memory and on the disks of this node and the linked members, at
+/// the time of its construction. If one of them has no memory limit, everything fits.
 class Room
 {
 public:

@@ -29,6 +29,7 @@ public:
         return m_use.broken.isEmpty() ? m_fault : m_use.broken;
     }
     [[nodiscard]] quint32 usedPermille() const { return m_use.usedPermille; }
+    [[nodiscard]] qint64 roomBytes() const { return m_use.roomBytes; }
     [[nodiscard]] const QByteArray &whyNotCompacted() const { return m_use.whyNotCompacted; }
     /// Whether a write has waited for a second lately. Other members then judge conditional writes.
     [[nodiscard]] bool lags() const { return m_lag.has_value(); }

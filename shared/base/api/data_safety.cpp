@@ -10,7 +10,6 @@
 #include <cmath>
 #include <functional>
 #include <map>
-#include <numeric>
 
 namespace dynakv::base::api {
 namespace {
@@ -134,6 +133,28 @@ DataSafety safetyWithLayout(const ClusterStatus &status, const MemberStatus &sel
     return safety;
 }
 
+/// Says what is not placed as it should be, although nothing moves and all members are up.
+QByteArray unplacedText(const ClusterStatus &status)
+{
+    if (!status.placement.hasLayout())
+        return {};
+    qint64 places = 0;
+    for (const MemberStatus &member : status.members)
+        places += member.partitions;
+    if (places < kPartitions * std::min(status.placement.copies, countNodes(status)))
+        return "Some copies are missing. If that stays so, no node has room for them: add one.";
+    const QByteArray leaving = addressesOf(
+        status, [](const MemberStatus &each) { return each.isGivingAway && each.partitions > 0; });
+    if (!leaving.isEmpty())
+        return "The partitions of " + leaving + " wait until another node has room.";
+    const QByteArray unused = addressesOf(status, [](const MemberStatus &each) {
+        return each.state == "alive" && !each.isGivingAway && each.partitions == 0;
+    });
+    return unused.isEmpty() ? unused
+                            : "No partitions are on " + unused +
+                                  ". If that stays so, check disk and memory there.";
+}
+
 } // namespace
 
 DataSafety dataSafetyOf(const ClusterStatus &status)
@@ -207,17 +228,6 @@ QByteArray roomText(const ClusterStatus &status)
     if (placement.hasLayout() && placement.full > 0)
         return text + " No values fit into " + QByteArray::number(placement.full) +
                " of 256 partitions. Add a node.";
-    const auto isAway = [](const MemberStatus &each) {
-        return each.state != "alive" && each.state != "left";
-    };
-    const auto addPlaces = [](qint64 sum, const MemberStatus &each) {
-        return sum + each.partitions;
-    };
-    if (placement.hasLayout() && placement.moving == 0 && !placement.room->survivesLoss &&
-        std::ranges::none_of(status.members, isAway) &&
-        std::accumulate(status.members.begin(), status.members.end(), qint64{0}, addPlaces) <
-            kPartitions * std::min(placement.copies, countNodes(status)))
-        return text + " The nodes have no room for the missing copies. Add one.";
     if (countNodes(status) <= placement.copies)
         return text; // Every node has all data, so there is nothing to take over.
     if (placement.copiesUp < placement.copies && placement.room->survivesLoss)
@@ -256,19 +266,14 @@ QByteArray movesText(const ClusterStatus &status)
     const QByteArray down =
         addressesOf(status, [](const MemberStatus &each) { return each.state == "down"; });
     const QByteArray busy = addressesOf(status, &MemberStatus::holdsMovesBack);
-    if (placement.moving == 0) {
-        if (down.isEmpty() && !busy.isEmpty())
-            return "Partitions have to move. Waiting for " + busy + '.';
-        const QByteArray unused = addressesOf(status, [](const MemberStatus &each) {
-            return each.state == "alive" && each.partitions == 0;
-        });
-        if (placement.hasLayout() && down.isEmpty() && !unused.isEmpty())
-            return "No partitions are on " + unused +
-                   ". If that stays so, check disk and memory there.";
-        return down.isEmpty() || countNodes(status) <= placement.copies
+    if (placement.moving == 0 && !down.isEmpty()) {
+        return countNodes(status) <= placement.copies
                    ? QByteArray()
                    : "Partitions cannot move until you start or forget " + down + '.';
     }
+    if (placement.moving == 0)
+        return busy.isEmpty() ? unplacedText(status)
+                              : "Partitions have to move. Waiting for " + busy + '.';
     const QByteArray text =
         "Moving " + QByteArray::number(placement.moving) + " of 256 partitions.";
     if (!down.isEmpty())

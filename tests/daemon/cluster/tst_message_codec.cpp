@@ -120,12 +120,12 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
     beat.diskUsedPermille = 900;
     beat.replaceable = 7;
     beat.problems = 4;
-    QCOMPARE(encodeMessage(beat).toHex(), "0000005b0300b7"
+    QCOMPARE(encodeMessage(beat).toHex(), "0000005f0300b818"
                                           "0107021b0123456789abcdef031bfffffffffffffffe"
                                           "041b0000018bcfe56800051913880600072008030919012c0af5"
                                           "0b1903b70cf50d1901f40e1b11223344556677890f0710081109"
                                           "12f413190384"
-                                          "14071504160017f4");
+                                          "14071504160017f4181820");
 }
 
 void TestMessageCodec::copyMessagesMatchGoldenBytes()
@@ -220,9 +220,10 @@ void TestMessageCodec::unknownKeysAreIgnored()
         const core::Message message = random.message(i);
         Frame frame = frameOf(message);
         // 50: [{1: 'x'}, 1.5], 99999: "abc"
-        QVERIFY(static_cast<quint8>(frame.body[0]) < 0xb8); // The head has the number of fields.
-        frame.body.replace(0, 1,
-                           QByteArray(1, '\xb8') + static_cast<char>((frame.body[0] & 31) + 2));
+        const bool isLong = frame.body[0] == '\xb8'; // Then the number of fields follows.
+        const int fields = isLong ? frame.body[1] : frame.body[0] & 31;
+        frame.body.replace(0, isLong ? 2 : 1,
+                           QByteArray(1, '\xb8') + static_cast<char>(fields + 2));
         frame.body += QByteArray::fromHex("183282a1014178f93e001a0001869f63616263");
         const auto back = decodeMessage(frame);
         QVERIFY2(back, back ? "" : back.error().message.constData());

@@ -61,7 +61,8 @@ void TestDiskReserve::valuesLeaveRoomForASecondCopy()
 {
     hold(4 * kMib);
     measure(8 * kMib); // 2 MiB more than the copy and the spare space need.
-    QCOMPARE(m_reserve->usedPermille(), 500U);
+    QCOMPARE(m_reserve->usedPermille(), 875U);
+    QCOMPARE(m_reserve->roomBytes() / 1024, 1023);
     QVERIFY(m_reserve->checkCopy());
     QVERIFY(m_reserve->take(kMib / 2));
     QVERIFY(m_reserve->whyFull().isEmpty());

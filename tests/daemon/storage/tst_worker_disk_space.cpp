@@ -66,7 +66,7 @@ private Q_SLOTS:
         QCOMPARE(bench.worker->commitAndWait(value).error().code, base::ErrorCode::NoSpace);
         QVERIFY(bench.worker->commitAndWait({{makeRecord("peer", 2)}, {}}));
         QTRY_VERIFY(bench.worker->keeper().status().whyFull.startsWith("the disk is full"));
-        QCOMPARE(bench.worker->keeper().status().diskUsedPermille, 999U);
+        QCOMPARE(bench.worker->keeper().status().diskUsedPermille, 1000U);
         bench.disk.setSpace({qint64{1} << 29, qint64{1} << 30});
         QTRY_VERIFY(bench.worker->keeper().status().whyFull.isEmpty()); // Without a commit.
         QVERIFY(bench.worker->commitAndWait(value));

@@ -120,8 +120,6 @@ void DataSafetyTest::roomSaysWhetherLossFits()
     QVERIFY(roomText(status).endsWith("the others can take over its data."));
     status.placement.room->survivesLoss = false;
     QVERIFY(roomText(status).contains("the others have no room"));
-    status.members.back().partitions = 100;
-    QVERIFY(roomText(status).contains("no room for the missing copies"));
     status.placement.full = 128;
     QVERIFY(roomText(status).contains("No values fit into 128 of 256 partitions"));
     status.placement.step = 0;
@@ -134,7 +132,11 @@ void DataSafetyTest::movesNameWhomTheyWaitFor()
     ClusterStatus status = clusterWithLayout();
     QCOMPARE(movesText(status), "");
     status.members.back().partitions = 0;
+    QVERIFY(movesText(status).startsWith("Some copies are missing"));
+    status.members.front().partitions = 256;
     QVERIFY(movesText(status).startsWith("No partitions are on f:1."));
+    status.members.front().isGivingAway = true;
+    QVERIFY(movesText(status).startsWith("The partitions of a:1 wait"));
     status.members.front().holdsMovesBack = true;
     QCOMPARE(movesText(status), "Partitions have to move. Waiting for a:1.");
     status.members.front().holdsMovesBack = false;
