@@ -77,6 +77,21 @@ private Q_SLOTS:
         }
     }
 
+    /// The line to one member loses large packets. Its heartbeats still arrive.
+    void writesAreNotForwardedOverBadLine()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(5));
+        cluster.setDelay([](int, int to, const Message &message) {
+            const bool isLarge = std::holds_alternative<Push>(message) ||
+                                 std::holds_alternative<ForwardedWrite>(message);
+            return to == 1 && isLarge ? std::nullopt : std::optional(0);
+        });
+        cluster.fill(100);
+        cluster.run(2000);
+        QCOMPARE(cluster.fill(100), 100);
+    }
+
     void quorumIsThatOfTheKey()
     {
         Split cluster;
