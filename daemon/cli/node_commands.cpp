@@ -44,14 +44,19 @@ Option nodeOption(Endpoint &node, bool isRequired)
 }
 
 /// Returns the id of the member with the address or id \a name, or nothing. An address can belong
-/// to a lost node and its replacement. Then the one in \a state counts.
+/// to a lost node and its replacement. Then the one in \a state counts, or else one that has not
+/// left.
 std::optional<QByteArray> idOf(const base::api::ClusterStatus &status, const QByteArray &name,
                                const char *state)
 {
     std::optional<QByteArray> id;
+    int bestRank = -1;
     for (const auto &member : status.members) {
-        if ((member.id == name || member.address == name) && (!id || member.state == state))
+        const int rank = member.state == state ? 2 : member.state != "left" ? 1 : 0;
+        if ((member.id == name || member.address == name) && rank > bestRank) {
             id = member.id;
+            bestRank = rank;
+        }
     }
     return id;
 }

@@ -299,10 +299,13 @@ def grow(program, options):
         time.sleep(10)
         is_over.set()
         answers = results.get()
+        p99 = []
         for number, name in enumerate(names):
             times = sorted(answer[3] * 1000 for answer in answers if answer[0] == number)
-            print(f"  {name}: {len(times) / 5000:.1f} s, p50 {times[len(times) // 2]:.1f} ms, "
-                  f"p99 {times[len(times) * 99 // 100]:.1f} ms")
+            p99.append(times[len(times) * 99 // 100])
+            print(f"  {name}: {len(times) / 5000:.1f} s, p50 {times[len(times) // 2]:.1f} ms, p99 {p99[-1]:.1f} ms")
+        for usual in (0, 2):
+            print(f"  p99 of the moves, to {names[usual]}: {p99[1] / p99[usual]:.2f} and {p99[3] / p99[usual]:.2f}")
         print(f"  {sum(not answer[2] for answer in answers)} of {len(answers)} requests failed")
         cluster.check([f"w{answer[1]}" for answer in answers if answer[2]])
 

@@ -15,6 +15,7 @@ class TestGrowingCluster : public QObject
 private Q_SLOTS:
     void copiesAndZonesDecideThePlaces();
     void leaveWaitsWhilePartitionsMove();
+    void forgetMeansTheMemberThatHasNotLeft();
 };
 
 void TestGrowingCluster::copiesAndZonesDecideThePlaces()
@@ -82,6 +83,24 @@ void TestGrowingCluster::leaveWaitsWhilePartitionsMove()
     QVERIFY2(result.code == 0, result.err.constData());
     QCOMPARE(result.err.count("are still moving"), 2);
     QCOMPARE(requests, 3);
+}
+
+void TestGrowingCluster::forgetMeansTheMemberThatHasNotLeft()
+{
+    const QTemporaryDir directory;
+    base::api::ClusterStatus status;
+    status.members = {{.id = "00000000000000a1", .address = "10.0.0.2:6660", .state = "left"},
+                      {.id = "00000000000000a2", .address = "10.0.0.2:6660", .state = "suspect"}};
+    QByteArray asked;
+    const test::FakeNode node([&](const test::FakeRequest &request) {
+        if (request.method == "GET")
+            return test::nodeWith(status)(request);
+        asked = request.target;
+        return test::nodeAnswer(200, "{}");
+    });
+    test::runWithFakes("forget 10.0.0.2:6660 --yes --node " + node.endpoint().toString(),
+                       directory.path());
+    QCOMPARE(asked, "/v1/admin/forget?node=00000000000000a2");
 }
 
 QTEST_GUILESS_MAIN(TestGrowingCluster)
