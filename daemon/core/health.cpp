@@ -194,7 +194,8 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
         addProblem(
             row, row.state == MemberState::Suspect ? ProblemKind::Suspect : ProblemKind::NotReady,
             "has been " + toText(row.state) + " for " + durationText(now.wallMs - row.sinceMs));
-    addTold(ProblemKind::FileBroken, "refuses writes, because its data file is broken");
+    addTold(ProblemKind::FileBroken,
+            "refuses writes, because its disk fails or hangs; ask that node why");
     addTold(ProblemKind::DiskFull, "refuses values, because its disk is full");
     addTold(ProblemKind::DiskSlow, kSlowDisk);
     addTold(ProblemKind::CompactionFailed, kNotCompacted);

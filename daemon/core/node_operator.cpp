@@ -181,8 +181,8 @@ QByteArray Node::Impl::whyNotLeave() const
             return "without this node, the members that are up would be no majority: start the "
                    "members that are down, or forget them";
     } else if (reached < replicas) {
-        return "partitions move only while all members are up: start the members that are down, "
-               "or forget them";
+        return "partitions move only while all members are up and reach each other: `dynakv "
+               "status` names the member to start, connect or forget";
     } else if (std::ranges::none_of(m_node.links.byPeer(), stays)) {
         return "all other members are leaving: nobody could take its data over";
     } else if (std::ranges::any_of(m_node.links.byPeer(), hasFullDisk)) {
