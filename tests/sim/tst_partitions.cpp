@@ -217,24 +217,20 @@ private Q_SLOTS:
         QVERIFY(count > kKeys / 2 && count < kKeys);
     }
 
-    void restartedMemberWritesToAllVoters()
+    /// Otherwise its first writes would skip a voter that answers reads alone.
+    void restartedMemberHearsAllBeforeItServes()
     {
         Split cluster;
         QVERIFY(cluster.begin(6));
         cluster.crash(0);
         cluster.run(100);
         cluster.setDelay(
-            [](int from, int to, const Message &) { return from == 5 && to == 0 ? 200 : 0; });
+            [](int from, int to, const Message &) { return from == 5 && to == 0 ? 700 : 0; });
         cluster.start(0);
         for (int ms = 0; ms < 5000 && !isReady(cluster, 0); ++ms)
             cluster.run(1);
-        WriteGroup group;
-        for (int i = 0; i < 100; ++i) {
-            if (cluster.groupOf(keyOf(i)).isVoter(cluster.idOf(0)))
-                group.writes.push_back({.key = keyOf(i), .concern = kDefaultWriteConcern});
-        }
-        for (const WriteOutcome &outcome : cluster.outcomesOf(0, group))
-            QCOMPARE(outcome.acked, 3);
+        QVERIFY(isReady(cluster, 0));
+        QVERIFY(memberSeenBy(cluster, 0, cluster.idOf(5)).keys); // From a heartbeat.
     }
 
     /// Most members of a large cluster send their next heartbeat only after 15 s.
