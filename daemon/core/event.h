@@ -24,7 +24,7 @@ struct DiskUse
     QByteArray whyFull = {};         ///< Why clients' values are refused. Empty: they are not.
     QByteArray broken = {};          ///< Why nothing can be written. Empty: it can.
     QByteArray whyNotCompacted = {}; ///< Why the last compaction failed. Empty: it did not.
-    qint64 roomBytes = -1;           ///< So many more bytes of values fit. -1: not known.
+    qint64 roomBytes = -1;           ///< Free space for values, in bytes. -1: not known.
 };
 
 /// Comes every kTickMs, or later if the driver was busy.
