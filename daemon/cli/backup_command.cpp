@@ -81,6 +81,8 @@ Exchange downloadShare(Session &session, const base::Endpoint &node, const Sink 
         exchange.failure.message +=
             hasBegun ? "; a node also ends a backup that is not read for 30 seconds"
                      : "; if the node could not write the backup, its log says why";
+    } else if (exchange.status == 500) {
+        exchange.failure.message.prepend(node.toString() + ": ");
     }
     return exchange;
 }

@@ -217,7 +217,8 @@ Command healthCommand()
             .summary = "check whether one node is ready, or wait for it",
             .details =
                 "For scripts. The exit code is 0 if the node is ready, 1 if it is not, and 7 if it "
-                "does\nnot answer.",
+                "does\nnot answer. With --wait, a ready node that still lacks writes at the end "
+                "counts as ready.",
             .options = {{.name = "address",
                          .form = Option::Word,
                          .store = into(options->node, console::parseTarget),

@@ -7,6 +7,20 @@
 
 #include <openssl/crypto.h>
 
+#include <cstdio>
+#include <cstdlib>
+
+namespace {
+
+/// Qt warns if a name look-up ends after its request was aborted. That means nothing to a user.
+void printMessage(QtMsgType, const QMessageLogContext &, const QString &text)
+{
+    if (!text.contains(u"_q_hostLookupFinished"))
+        std::fprintf(stderr, "%s\n", qUtf8Printable(text));
+}
+
+} // namespace
+
 int main(int argc, char **argv)
 {
     using namespace dynakv;
@@ -16,9 +30,15 @@ int main(int argc, char **argv)
     OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
     // Qt's own event loop starts faster than that of GLib.
     qputenv("QT_NO_GLIB", "1");
+    qInstallMessageHandler(printMessage);
     const QCoreApplication application(argc, argv);
     const int code =
         cli::runProgram(console::realArguments(argc, argv), console::realSurroundings());
     console::StopSignals::passOnInterrupt();
+#ifndef Q_OS_WIN // There, _Exit() would end the threads and then run the destructors of Qt's DLLs.
+    // A normal exit waits for name look-ups that hang.
+    std::fflush(nullptr);
+    std::_Exit(code);
+#endif
     return code;
 }

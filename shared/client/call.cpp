@@ -8,6 +8,7 @@
 #include <QSslError>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace dynakv::client {
@@ -119,6 +120,16 @@ Failure failureFromResponse(const Exchange &exchange)
     failure.outcomeUnknown =
         reported.extra.value(QLatin1String("outcome")).toString() == QLatin1String("unknown");
     return failure;
+}
+
+/// Returns whether the answer comes from a web server, or from a cluster that needs TLS. The usual
+/// errors of a proxy do not count, because the cluster may be behind it.
+bool isFromStranger(const Exchange &exchange)
+{
+    constexpr std::array kStatuses{301, 302, 303, 307, 308, 400, 404, 405, 501};
+    const QByteArray &code = exchange.failure.problem.code;
+    return code == "https_needed" || (code.isEmpty() && exchange.requestId.isEmpty() &&
+                                      std::ranges::count(kStatuses, exchange.status) > 0);
 }
 
 } // namespace
@@ -298,6 +309,12 @@ void Call::finishAttempt()
         const int seconds = reply->rawHeader("Retry-After").toInt();
         exchange.failure.retryAfterSeconds = std::clamp(seconds, 0, kRetryAfterSecondsMax);
     }
+    // The address of a node that is gone can be given to any other server.
+    if (!m_request.cluster.isEmpty() && isFromStranger(exchange)) {
+        return failAttempt(FailureKind::Unreachable, exchange.failure.problem.code.isEmpty()
+                                                         ? "it is not a DynaKV node"
+                                                         : "it needs a secret or an access file");
+    }
     tryNextOrReport(std::move(exchange));
 }
 
@@ -331,7 +348,16 @@ void Call::addOtherAddresses(const base::Endpoint &node)
     const QString name = QString::fromUtf8(node.host);
     if (!QHostAddress(name).isNull())
         return tryNextOrReport({});
-    QHostInfo::lookupHost(name, this, [this, port = node.port](const QHostInfo &found) {
+    // The look-up itself may be what hangs.
+    constexpr int kLookUpMs = 1000;
+    auto *const limit = new QTimer(this);
+    limit->setSingleShot(true);
+    limit->callOnTimeout(this, [this] { tryNextOrReport({}); });
+    limit->start(kLookUpMs);
+    QHostInfo::lookupHost(name, this, [this, limit, port = node.port](const QHostInfo &found) {
+        if (!limit->isActive())
+            return;
+        limit->stop();
         std::vector<base::Endpoint> others;
         for (const QHostAddress &address : found.addresses().mid(1))
             others.push_back({address.toString().toUtf8(), port});

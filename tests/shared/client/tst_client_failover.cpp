@@ -32,6 +32,7 @@ private Q_SLOTS:
     void ownPauseCausesNoTimeout();
     void nodeThatIsNotReadyCausesFailover();
     void nodeOfOtherClusterCausesFailover();
+    void otherServerCausesFailover();
     void nodeThatHasLeftCausesFailover();
     void closedConnectionCausesFailover();
     void clientStaysWithNewNodeAfterFailover();
@@ -121,6 +122,28 @@ void ClientFailoverTest::nodeThatIsNotReadyCausesFailover()
     m_client->get("k", &read, read.callback());
     QVERIFY(read.wait().hasStatus(503));
     QCOMPARE(read.wait().failure.message, QByteArray("still starting"));
+}
+
+void ClientFailoverTest::otherServerCausesFailover()
+{
+    FakeNode web([](const FakeRequest &) { return FakeNode::response(501, "<html>"); });
+    FakeNode secured([](const FakeRequest &) {
+        return FakeNode::response(400, R"({"status":400,"code":"https_needed"})");
+    });
+    FakeNode proxy([](const FakeRequest &) { return FakeNode::response(504, "<html>"); });
+    for (const FakeNode *first : {&web, &secured, &proxy}) {
+        m_client = clientOf({first->endpoint(), m_cluster->endpoint(1)});
+        m_client->setCluster("c1");
+        Waiter<Receipt> written;
+        m_client->put("k", {"1", false, {}, {}}, &written, written.callback());
+        QCOMPARE(written.wait().ok(), first != &proxy);
+    }
+    FakeNode empty([](const FakeRequest &) { return FakeNode::response(404, "<html>"); });
+    m_client = clientOf({empty.endpoint()});
+    m_client->setCluster("c1");
+    Waiter<Value> read;
+    m_client->get("k", &read, read.callback());
+    QCOMPARE(read.wait().failure.kind, FailureKind::Unreachable); // The key may exist.
 }
 
 /// The address of a node that has left can belong to another cluster.
