@@ -178,8 +178,8 @@ base::Result<QByteArrayList> checkCoverage(const States &states, const std::vect
                     " of 256 partitions, so they may lack recent writes, even those with w=quorum";
     constexpr qint64 kApartMsMax = 3'600'000;
     if (std::ranges::max(timesMs) - std::ranges::min(timesMs) > kApartMsMax)
-        warnings += "the files were written more than an hour apart, so the export may have old "
-                    "values and deleted keys";
+        warnings += "the files were written more than an hour apart; unless a clock was wrong, the "
+                    "export may have old values and deleted keys";
     return warnings;
 }
 

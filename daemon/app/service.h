@@ -31,7 +31,7 @@ void keepFilesPrivate();
 void prepareProcess();
 
 /// Returns how much memory this process can use: that of the machine, or the limit of its container
-/// or job if that is lower. 0 if it is unknown.
+/// or job if that is lower. On Linux, half of `ulimit -d` and `-v` counts too. 0 if it is unknown.
 qint64 machineMemoryBytes();
 
 /// Returns the free memory of the heap to the system, where the heap does not do that by itself.

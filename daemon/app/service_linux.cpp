@@ -86,8 +86,16 @@ qint64 machineMemoryBytes()
     const qint64 pages = sysconf(_SC_PHYS_PAGES);
     const qint64 pageBytes = sysconf(_SC_PAGESIZE);
     const qint64 machine = pages > 0 && pageBytes > 0 ? pages * pageBytes : 0;
-    const qint64 group = cgroupLimitBytes(contentOf);
-    return machine == 0 ? group : group == 0 ? machine : std::min(machine, group);
+    const auto lower = [](qint64 one, qint64 other) {
+        return one == 0 || other == 0 ? one + other : std::min(one, other);
+    };
+    qint64 bytes = lower(machine, cgroupLimitBytes(contentOf));
+    for (const auto resource : {RLIMIT_DATA, RLIMIT_AS}) {
+        // These limits also count memory that is only reserved, such as the stacks of threads.
+        if (rlimit limit = {}; getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY)
+            bytes = lower(bytes, static_cast<qint64>(limit.rlim_cur / 2));
+    }
+    return bytes;
 }
 
 rest::ProcessStats processStats()

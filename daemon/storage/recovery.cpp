@@ -17,7 +17,7 @@ constexpr QByteArrayView kRestoreRemedy =
     "to a new file; or restore a backup, or move the directory away, so that this node starts "
     "empty and fetches everything from the other members";
 
-/// Returns what an operator can do about a file that was opened but cannot be used.
+/// Returns what an operator can do about a file that cannot be used.
 QByteArrayView remedyFor(base::ErrorCode code)
 {
     if (code == base::ErrorCode::Corrupt)
@@ -26,6 +26,8 @@ QByteArrayView remedyFor(base::ErrorCode code)
         return "open it with the version of DynaKV that wrote it";
     if (code == base::ErrorCode::NoSpace)
         return "make room on the disk, then start again";
+    if (code == base::ErrorCode::Denied)
+        return "make it readable and writable for this user";
     return "check the disk, then start again";
 }
 
@@ -68,7 +70,7 @@ private:
 base::Result<OpenFile> Recovery::run()
 {
     if (const auto opened = openFile(); !opened)
-        return explained(opened.error(), m_paths, "make it readable and writable for this user");
+        return explained(opened.error(), m_paths, remedyFor(opened.error().code));
     for (const auto step : {&Recovery::readSuperblock, &Recovery::readBase, &Recovery::readLog,
                             &Recovery::handleLogEnd, &Recovery::syncAll}) {
         if (const auto done = (this->*step)(); !done)
@@ -236,7 +238,10 @@ base::Result<OpenFile> createFile(base::FileSystem &files, const DataPaths &path
     const QByteArray bytes = encodeSuperblock(superblock).repeated(2);
     auto file = files.open(paths.unfinished, base::FileSystem::OpenMode::Replace);
     if (!file)
-        return explained(file.error(), paths, "make the directory writable for this user");
+        return explained(file.error(), paths,
+                         file.error().code == base::ErrorCode::Denied
+                             ? "make the directory writable for this user"
+                             : kRemedy);
     const base::Written written = (*file)->writeAt(0, bytes);
     if (written.error)
         return explained(*written.error, paths, kRemedy);

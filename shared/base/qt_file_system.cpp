@@ -129,8 +129,8 @@ public:
         platform::clearLastError();
         if (!file->open(flagsOf[static_cast<int>(mode)] | QIODevice::Unbuffered, kOwnerFile))
             return fileError(*file, "open");
-        if (file->isSequential())
-            return {ErrorCode::Io, path.toUtf8() + " is not a regular file"};
+        if (file->isSequential()) // Qt also says so if fstat() fails.
+            return {ErrorCode::Io, path.toUtf8() + " is not a regular file, or its disk fails"};
         return std::unique_ptr<File>(std::make_unique<QtFile>(std::move(file)));
     }
 
