@@ -190,6 +190,8 @@ std::optional<StartFailure> DaemonApp::startNode()
     config.state = m_state;
     for (const security::ClusterSecret &secret : m_secrets)
         config.linkKeys += secret.derive("link psk v1", cluster::kLinkKeyBytes);
+    if (m_certificate)
+        config.certificateWarning = [files = m_certificate] { return files->expiryWarning(); };
     config.node.api = m_listen;
     if (m_options.advertise.port != 0)
         config.node.api.port = m_options.advertise.port;
@@ -288,6 +290,13 @@ std::optional<StartFailure> DaemonApp::startApi()
     };
     config.api.valueBytesMax = m_options.valueBytesMax;
     config.door.connectionsMax = m_options.connectionsMax;
+    // Idle connections are closed only at this limit, so keep it below the limit on open files.
+    if (const auto files = processStats().descriptorsMax) {
+        const qint64 usable =
+            std::max(*files - 2 * qint64{config.door.descriptorsSpare}, *files / 4);
+        config.door.connectionsMax =
+            static_cast<int>(std::min<qint64>(m_options.connectionsMax, usable));
+    }
     config.threads = m_options.httpThreads > 0 ? m_options.httpThreads : defaultHttpThreads();
     config.api.durability = m_options.durability;
     config.api.writeConcern = m_options.writeConcern;

@@ -19,6 +19,7 @@ constexpr MessageType kTypes[] = {
     MessageType::ForwardedWrite, MessageType::ForwardedOutcome, MessageType::ListRequest,
     MessageType::ListReply,      MessageType::RevokedTokens,    MessageType::RevokedTokensKept,
     MessageType::Layout,         MessageType::ChangesRequest,   MessageType::ChangesReply,
+    MessageType::FlushRequest,   MessageType::FlushReply,
 };
 static_assert(std::size(kTypes) == core::kMessageKinds);
 

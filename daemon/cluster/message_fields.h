@@ -105,6 +105,8 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(22, m.confirmed);
     visit(23, m.isGivingAway);
     visit(24, m.diskRoomBytes);
+    visit(25, m.hasHints);
+    visit(26, m.isClockConfirmed);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)
@@ -291,7 +293,7 @@ void describe(Of<core::ListRequest> auto &m, auto &&visit)
     visit(7, AtMost{m.query.order, core::Order::Descending});
     visit(8, m.hasValues);
     visit(9, m.query.partitions);
-    visit(10, m.mayLack);
+    visit(10, AtMost{m.demand, core::Demand::None});
 }
 
 void describe(Of<core::ListReply> auto &m, auto &&visit)
@@ -305,6 +307,17 @@ void describe(Of<core::ListReply> auto &m, auto &&visit)
     visit(7, m.page.boot);
     visit(8, m.page.seq);
     visit(9, m.page.values);
+}
+
+void describe(Of<core::FlushRequest> auto &m, auto &&visit)
+{
+    visit(1, m.id);
+}
+
+void describe(Of<core::FlushReply> auto &m, auto &&visit)
+{
+    visit(1, m.id);
+    visit(2, m.hasHints);
 }
 
 void describe(Of<core::RevokedTokens> auto &m, auto &&visit)

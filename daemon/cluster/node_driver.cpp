@@ -58,6 +58,7 @@ NodeDriver::NodeDriver(NodeServiceConfig config, store::Table &table,
     , m_publish(std::move(publish))
     , m_config(std::move(config.node))
     , m_state(std::move(config.state))
+    , m_certificateWarning(std::move(config.certificateWarning))
     , m_transport([this](core::Event event) { enqueue(std::move(event)); },
                   std::move(config.linkKeys))
     , m_background(inbox)
@@ -102,13 +103,14 @@ void NodeDriver::tick()
     if (m_lastTickUs != 0)
         m_counts.tickLateUs.add(nowUs - m_lastTickUs - qint64{core::kTickMs} * 1000);
     m_lastTickUs = nowUs;
-    m_table.tellExpired(currentTime().wallMs + m_clockCorrectionMs, kExpiriesPerTick);
+    m_table.tellExpired(m_clock.at(currentTime()), kExpiriesPerTick);
     if (!m_isTreeRebuilding) {
         withEventsHeld([this] { m_follower.tick(); });
         storage::FileStatus file = m_storage.keeper().status();
         enqueue(core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken),
                             std::move(file.whyNotCompacted), file.diskRoomBytes},
-                           m_transport.busyLinks()});
+                           m_transport.busyLinks(),
+                           m_certificateWarning()});
     }
     continueStop();
 }
@@ -313,7 +315,7 @@ void NodeDriver::apply(core::Log &log)
 void NodeDriver::publishView()
 {
     core::ClusterView view = m_node->view();
-    m_clockCorrectionMs = view.clockCorrectionMs;
+    m_clock = view.clock;
     m_source.setReadiness(view.readiness);
     m_follower.setView(view);
     m_counts.traffic = m_transport.counts();

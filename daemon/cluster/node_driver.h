@@ -93,13 +93,14 @@ private:
     Publish m_publish;
     core::NodeConfig m_config;    ///< Moved into the node by start().
     core::PersistedState m_state; ///< Moved into the node by start().
+    std::function<QByteArray()> m_certificateWarning;
     Transport m_transport;
     std::unique_ptr<core::Node> m_node = {};
     QTimer m_tick;
     qint64 m_lastTickUs = 0; ///< Time of the last tick.
     BackgroundPacer m_background;
     core::DriverCounts m_counts;
-    qint64 m_clockCorrectionMs = 0; ///< See core::ClusterView.
+    core::CommonClock m_clock = {}; ///< Of the last view.
 
     std::vector<core::Event> m_events = {};
     bool m_isHandlingEvents = false;

@@ -32,10 +32,10 @@ qsizetype bytesIn(const Request &request)
             [](auto &key) { return key.size() + qsizetype{sizeof(core::ReadOutcome)}; });
     else if constexpr (std::is_same_v<Request, core::ListingRequest>)
         return request.query.prefix.size() + request.query.from.size();
-    else if constexpr (std::is_same_v<Request, core::OperatorRequest>)
-        return 0;
-    else
+    else if constexpr (requires { request.key; })
         return request.key.size();
+    else
+        return 0;
 }
 
 } // namespace

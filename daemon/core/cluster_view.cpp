@@ -13,11 +13,24 @@ QByteArray toText(MemberState state)
 
 QByteArray toText(ProblemKind kind)
 {
-    static constexpr std::array names{
-        "disk_full",    "file_broken", "clock_wrong",        "connection_broken",
-        "memory_full",  "no_majority", "not_ready",          "suspect",
-        "down",         "repairing",   "memory_nearly_full", "disk_nearly_full",
-        "clock_offset", "behind",      "disk_slow",          "compaction_failed"};
+    static constexpr std::array names{"disk_full",
+                                      "file_broken",
+                                      "clock_wrong",
+                                      "connection_broken",
+                                      "memory_full",
+                                      "no_majority",
+                                      "not_ready",
+                                      "suspect",
+                                      "down",
+                                      "repairing",
+                                      "memory_nearly_full",
+                                      "disk_nearly_full",
+                                      "clock_offset",
+                                      "behind",
+                                      "disk_slow",
+                                      "compaction_failed",
+                                      "copies_missing",
+                                      "certificate_expiring"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

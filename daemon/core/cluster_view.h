@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/time.h"
 #include "daemon/core/cluster_counts.h"
 #include "daemon/core/placement/layout.h"
 #include "daemon/core/version.h"
@@ -23,8 +24,8 @@ enum class MemberState : quint8 {
 };
 QByteArray toText(MemberState state);
 
-/// Kinds of problems that an operator should look at. A member finds the first four and the last
-/// three itself, and tells its peers: their numbers are bits of Heartbeat::problems.
+/// Kinds of problems that an operator should look at. A member reports those that only it can
+/// detect in Heartbeat::problems, where their numbers are bits.
 enum class ProblemKind : quint8 {
     DiskFull,         ///< It refuses values.
     FileBroken,       ///< It refuses writes until its data file is repaired.
@@ -42,8 +43,10 @@ enum class ProblemKind : quint8 {
     Behind, ///< It does not keep up with writes.
     DiskSlow,
     CompactionFailed,
+    CopiesMissing, ///< Its layout has partitions with too few members.
+    CertificateExpiring,
 };
-inline constexpr std::size_t kProblemKinds = 16;
+inline constexpr std::size_t kProblemKinds = 18;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {
@@ -152,8 +155,7 @@ struct ClusterView
     /// from its own table then.
     bool isBehind = false;
     bool hasStandIn = false; ///< Whether this node forwards all writes, see Forwarder.
-    /// To be added to the wall clock of this node: the median of the differences to all members.
-    qint64 clockCorrectionMs = 0;
+    CommonClock clock = {};
     quint64 heldUpTo = 0;    ///< This node has every change of all members up to this clock.
     qint64 purgedUpToMs = 0; ///< Keys deleted before this are purged. Unix ms, 0: none yet.
     std::vector<RevokedToken> revokedTokens = {}; ///< Sorted by id.

@@ -34,6 +34,7 @@ struct Tick
     /// Links on which data waits to be sent, or a large message is arriving. On a slow line that
     /// takes minutes, so this tick does not count towards the time-outs of repairs there.
     std::vector<LinkId> busyLinks = {};
+    QByteArray certificateWarning = {}; ///< About the expiry of --tls-cert. Empty: none.
 };
 
 /// A connection is open. If this node opened it, \a dial is the id of the Dial effect.

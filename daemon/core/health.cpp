@@ -50,6 +50,7 @@ quint32 Health::ownProblems(Time now) const
            bitIf(!m_requests.clockFault().isEmpty(), ProblemKind::ClockWrong) |
            bitIf(m_requests.failsReads(now.monoMs), ProblemKind::Behind) |
            bitIf(!m_node.disk.whyNotCompacted().isEmpty(), ProblemKind::CompactionFailed) |
+           bitIf(!m_certificateWarning.isEmpty(), ProblemKind::CertificateExpiring) |
            bitIf(isCutOff, ProblemKind::ConnectionBroken) |
            bitIf(m_node.disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
            (m_node.disk.lags() ? kDiskLags : 0);
@@ -126,6 +127,9 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::CompactionFailed, kNotCompacted + (": " + why));
     if (const QByteArray fault = m_requests.clockFault(); !fault.isEmpty())
         addProblem(row, ProblemKind::ClockWrong, "refuses writes: " + fault);
+    if (!m_certificateWarning.isEmpty())
+        addProblem(row, ProblemKind::CertificateExpiring,
+                   "has a --tls-cert that " + m_certificateWarning);
     if (!isReady)
         return;
     if (m_requests.failsReads(now.monoMs)) {
@@ -134,8 +138,10 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
                    "member; check the network and its MTU");
         row.problems.back().stopsReads = true;
     }
-    if (m_node.placement.hasLayout())
+    if (m_node.placement.hasLayout()) {
+        addMissingCopies(row);
         return addProblemsOfGroups(row, now);
+    }
     const int replicas = m_node.members.replicaCount();
     const int reached = m_requests.reachableMembers(now.monoMs);
     const bool stopsWrites = reached < requiredOf(m_node.config.writeConcern, replicas);
@@ -150,6 +156,23 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
                                 QByteArray::number(replicas) + " members, itself included, " +
                                 effect,
                             stopsWrites, stopsReads});
+}
+
+void Health::addMissingCopies(MemberView &row) const
+{
+    const auto isLeaving = [](const auto &each) { return each.second->last.isGivingAway; };
+    const auto leaving =
+        std::ranges::count_if(m_node.links.byPeer(), isLeaving) + (m_node.isGivingAway ? 1 : 0);
+    const int wanted = std::min(m_node.placement.copies(),
+                                m_node.members.replicaCount() - static_cast<int>(leaving));
+    const auto isMember = [this](NodeId id) { return !m_node.members.hasLeft(id); };
+    const auto isThin = [&](const Group &group) {
+        return std::ranges::count_if(group.voters, isMember) < wanted;
+    };
+    if (const auto thin = std::ranges::count_if(m_node.placement.layout().groups, isThin); thin > 0)
+        addProblem(row, ProblemKind::CopiesMissing,
+                   "sees " + QByteArray::number(thin) + " of 256 partitions with fewer than " +
+                       QByteArray::number(wanted) + " copies");
 }
 
 /// The node stays ready while it can serve most partitions: the other nodes may be no better.
@@ -199,6 +222,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::DiskFull, "refuses values, because its disk is full");
     addTold(ProblemKind::DiskSlow, kSlowDisk);
     addTold(ProblemKind::CompactionFailed, kNotCompacted);
+    addTold(ProblemKind::CertificateExpiring, "has a --tls-cert that has expired or soon will");
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,
@@ -208,7 +232,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     // If this node's clock is wrong, those of all others seem to be.
     const qint64 offsetMs = row.clockOffsetMs.value_or(0);
     const qint64 errorMs = link != nullptr && link->rttMs ? link->clockErrorMs : 0;
-    if (std::abs(offsetMs) - errorMs >= kClockOffsetMs && !m_node.links.isClockOff())
+    if (std::abs(offsetMs) - errorMs >= kClockOffsetMs && !m_node.clockVote.isOff())
         addProblem(row, ProblemKind::ClockOffset,
                    "has a clock that is " + durationText(std::abs(offsetMs)) +
                        (offsetMs > 0 ? " ahead" : " behind"));

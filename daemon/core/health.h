@@ -16,6 +16,9 @@ public:
     {
     }
 
+    /// See Tick.
+    void setCertificateWarning(const QByteArray &warning) { m_certificateWarning = warning; }
+
     /// Returns what the other members have to know of this node: the bits of Heartbeat::problems.
     [[nodiscard]] quint32 ownProblems(Time now) const;
     /// Lists in \a row what is wrong with \a member. The other fields of \a row, and the readiness
@@ -27,10 +30,12 @@ private:
     [[nodiscard]] bool isCutOffFrom(const MemberRecord &member, Time now) const;
     [[nodiscard]] QByteArray diskFault(Time now) const;
     void addOwnProblems(bool isReady, MemberView &row, Time now) const;
+    void addMissingCopies(MemberView &row) const;
     void addProblemsOfGroups(MemberView &row, Time now) const;
     void addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const;
 
     const ClientRequests &m_requests;
+    QByteArray m_certificateWarning = {};
 };
 
 } // namespace dynakv::core

@@ -45,7 +45,9 @@ const char *kindName(std::size_t index)
                                       "revoked_tokens_kept",
                                       "layout",
                                       "changes_request",
-                                      "changes_reply"};
+                                      "changes_reply",
+                                      "flush_request",
+                                      "flush_reply"};
     static_assert(names.size() == kMessageKinds);
     return names.at(index);
 }

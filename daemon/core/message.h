@@ -96,8 +96,10 @@ struct Heartbeat
     NodeId replaceable = 0;
     quint32 problems = 0;  ///< What is wrong with the sender, see ProblemKind.
     quint64 confirmed = 0; ///< Hash of the layout and members that it confirms, see Mover. 0: none.
-    bool isGivingAway = false; ///< It wants to leave, and takes no places.
-    qint64 diskRoomBytes = -1; ///< See DiskUse::roomBytes.
+    bool isGivingAway = false;     ///< It wants to leave, and takes no places.
+    qint64 diskRoomBytes = -1;     ///< See DiskUse::roomBytes.
+    bool hasHints = false;         ///< See FlushReply.
+    bool isClockConfirmed = false; ///< See ClockVote.
     bool operator==(const Heartbeat &) const = default;
 };
 
@@ -257,13 +259,34 @@ struct ForwardedOutcome
     bool operator==(const ForwardedOutcome &) const = default;
 };
 
+/// Asks for a reply that travels behind all pushes of the receiver, see Flusher.
+struct FlushRequest
+{
+    quint64 id = 0;
+    bool operator==(const FlushRequest &) const = default;
+};
+struct FlushReply
+{
+    quint64 id = 0;
+    bool hasHints = false; ///< The receiver lacks writes of the sender that are not on their way.
+    bool operator==(const FlushReply &) const = default;
+};
+
+/// Which writes a member must have before it lists. Sorted, the strictest first.
+enum class Demand : quint8 {
+    Current, ///< All: the member is not behind.
+    All,     ///< All, but the member may wait for them, see Flusher.
+    Heard,   ///< Like All, but it may skip a minority that does not reply in time.
+    None,
+};
+
 /// Asks for a page of keys, since the sender is not caught up or lacks these partitions.
 struct ListRequest
 {
     quint64 id = 0;
     ListQuery query = {}; ///< Its wall time is not sent. The receiver uses its own.
     bool hasValues = false;
-    bool mayLack = false; ///< The receiver answers even if it is behind.
+    Demand demand = Demand::Current;
     bool operator==(const ListRequest &) const = default;
 };
 struct ListReply
@@ -330,7 +353,7 @@ using AnyMessage =
                  RootsRequest, RootsReply, LeavesRequest, LeavesReply, StampsRequest, StampsReply,
                  FetchRequest, FetchReply, CopyRequest, CopyReply, ForwardedWrite, ForwardedOutcome,
                  ListRequest, ListReply, RevokedTokens, RevokedTokensKept, Layout, ChangesRequest,
-                 ChangesReply>;
+                 ChangesReply, FlushRequest, FlushReply>;
 
 inline constexpr std::size_t kMessageKinds = std::variant_size_v<AnyMessage>;
 

@@ -233,7 +233,7 @@ ClusterView Node::Impl::view() const
     }
     m_mover.show(view, m_now.monoMs);
     view.isBehind = m_requests.isBehind(m_now.monoMs);
-    view.clockCorrectionMs = m_clockCorrectionMs;
+    view.clock = {m_now, m_node.clockVote.correctionMs()};
     view.heldUpTo = m_purger.watermark().holdsUpTo();
     view.purgedUpToMs = m_purger.purgedUpToMs(m_now);
     view.revokedTokens = m_node.state.revokedTokens;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/membership/clock_vote.h"
 #include "daemon/core/membership/failure_detector.h"
 #include "daemon/core/membership/links.h"
 #include "daemon/core/membership/member_table.h"
@@ -46,6 +47,7 @@ struct NodeContext
     std::map<NodeId, MemberHistory> history = {};
     FailureDetector detector = {};
     Links links = {};
+    ClockVote clockVote{links};
     Dialer dialer = {};
     Placement placement{state.node, config.copies, state.layout};
 

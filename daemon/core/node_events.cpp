@@ -123,8 +123,8 @@ void Node::Impl::adoptLayout(const Layout &layout)
 void Node::Impl::on(const Tick &tick)
 {
     constexpr qint64 kViewPeriodMs = 1000;
-    const bool isAlone = m_node.members.memberCount() <= 1; // Then only its own clock counts.
-    m_clockCorrectionMs = m_node.links.clockCorrectionMs(isAlone ? 0 : m_clockCorrectionMs);
+    m_node.clockVote.update(m_node.members.memberCount());
+    m_health.setCertificateWarning(tick.certificateWarning);
     for (const LinkId link : tick.busyLinks) {
         m_handoff.linkWasBusy(link);
         if (SyncSession *const session = m_sync.running(link))
@@ -135,9 +135,9 @@ void Node::Impl::on(const Tick &tick)
     proceedFounding();
     dialDue();
     m_mover.tick(turn());
+    m_requests.expire(turn()); // It can find a slow member, which the heartbeats have to tell.
     sendHeartbeats();
     m_dissemination.tick(turn());
-    m_requests.expire(turn());
     for (const NodeId peer : m_handoff.tick(turn()))
         scheduleSync(peer, 0);
     m_revocations.tick(turn());

@@ -16,7 +16,6 @@ constexpr qint64 kHeartbeatMs = 500;
 constexpr qint64 kSeldomMsMin = 15'000;
 constexpr qint64 kSeldomMsPerLink = 50;
 constexpr qint64 kSeldomMsMax = 60'000;
-constexpr qint64 kClockStepMs = 1000; ///< Smaller changes of a wall clock are noise.
 
 /// Returns the round trip that a heartbeat shows, or nothing if its numbers cannot be true.
 std::optional<qint64> roundTripOf(const Heartbeat &heartbeat, qint64 nowMs)
@@ -50,8 +49,9 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
     link.noteClock(wallMs + rttMs.value_or(0) / 2 - m_now.wallMs,
                    rttMs ? *rttMs / 2 : Link::kClockErrorUnknownMs, m_now.monoMs);
     // Until the next tick, values would expire by a time that is known to be wrong.
-    if (std::abs(link.clockOffsetMs - offsetMs.value_or(m_clockCorrectionMs)) >= kClockStepMs)
-        m_clockCorrectionMs = m_node.links.clockCorrectionMs(m_clockCorrectionMs);
+    if (std::abs(link.clockOffsetMs - offsetMs.value_or(m_node.clockVote.correctionMs())) >=
+        Time::kStepMsMin)
+        m_node.clockVote.update(m_node.members.memberCount());
     m_node.clock.observe(heartbeat.clock, m_now);
     compareTrees(link, heartbeat);
     m_clusterMemory.heard(heartbeat.memoryUsedPermille);
@@ -119,6 +119,7 @@ void Node::Impl::sendHeartbeats()
     beat.problems = m_node.problems;
     beat.confirmed = m_mover.confirmed();
     beat.isGivingAway = m_node.isGivingAway;
+    beat.isClockConfirmed = m_node.clockVote.isConfirmed();
     const TreeRoots roots = m_node.records.treeRoots();
     while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
         link->isSeldom = !m_node.links.isMonitor(link->theirs->node);
@@ -130,6 +131,7 @@ void Node::Impl::sendHeartbeats()
         beat.intervalMs = static_cast<quint32>(intervalMs);
         beat.treeHash = treeHashOf(roots, sharedWith(*link));
         beat.isReceiverBehind = link->isToldBehind = m_handoff.mayLackWrites(link->theirs->node);
+        beat.hasHints = m_handoff.hasHints(link->theirs->node);
         beat.replaceable = m_replacement.replaceableBy(link->theirs->node, m_now);
         send(link->id, beat);
     }
@@ -150,12 +152,12 @@ void Node::Impl::tellProblems()
 /// If this node's wall clock was set, every measured offset has changed by as much.
 void Node::Impl::followWallClock(Time now)
 {
-    const qint64 stepMs = (now.wallMs - m_now.wallMs) - (now.monoMs - m_now.monoMs);
-    if (std::abs(stepMs) < kClockStepMs)
+    const qint64 stepMs = now.stepSince(m_now);
+    if (stepMs == 0)
         return;
     for (auto &[id, link] : m_node.links.all())
         link.clockOffsetMs -= stepMs;
-    m_clockCorrectionMs = m_node.links.clockCorrectionMs(0); // In doubt, the new time is right.
+    m_node.clockVote.clockWasSet(m_node.members.memberCount(), now.monoMs);
     m_isViewDirty = true;
     if (stepMs > 0)
         m_purger.clockJumpedAhead(now.monoMs);

@@ -47,7 +47,7 @@ private:
     {
         const int members = m_node.members.replicaCount();
         const int copies = m_node.placement.hasLayout() ? m_node.placement.copies() : members;
-        return {m_now, m_out, std::min(members, copies), m_clockCorrectionMs};
+        return {m_now, m_out, std::min(members, copies), m_node.clockVote.correctionMs()};
     }
 
     // node_events.cpp
@@ -153,7 +153,6 @@ private:
     NodeContext m_node;
     Time m_now;
     Time m_started;
-    qint64 m_clockCorrectionMs = 0; ///< See Links.
     Effects m_out;
 
     Founding m_founding{m_node};           ///< Decides who founds the cluster.

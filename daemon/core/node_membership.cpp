@@ -35,9 +35,10 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
         return;
     }
     const bool isSameState = known != nullptr && known->state == update.state;
-    // Who belongs to the cluster is stored at once; the members' states can wait.
-    const bool isRosterChange =
-        known == nullptr || update.state == MemberState::Left || known->standing != update.standing;
+    // Who belongs to the cluster, and where, is stored at once. The members' states can wait.
+    const bool isRosterChange = known == nullptr || update.state == MemberState::Left ||
+                                known->standing != update.standing ||
+                                known->cluster != update.cluster;
     if (!m_node.members.merge(update))
         return;
     m_dissemination.add(update.id);

@@ -102,8 +102,12 @@ void Node::Impl::updateJoining()
         m_catchUp.startOver();
         updateSelf(); // Gossips Standing::Entering. The second round of comparisons begins.
     }
-    setReadiness(Readiness::Joining,
-                 "joining: taking over the cluster's data" + m_catchUp.missingMembers());
+    const bool isFull = m_node.ownMemory.usedPermille() > OwnMemory::kFullPermille;
+    setReadiness(
+        Readiness::Joining,
+        "joining: taking over the cluster's data" +
+            (isFull ? QByteArray("; its memory is full, so restart it with a larger --max-memory")
+                    : m_catchUp.missingMembers()));
 }
 
 /// Returns the name of a lost member that may soon lead to this node, which then replaces it. The

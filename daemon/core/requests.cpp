@@ -105,6 +105,11 @@ ListingOutcome refusalOf(const ListingRequest &, const QByteArray &why)
     return {{}, why};
 }
 
+bool refusalOf(const WaitForWrites &, const QByteArray &)
+{
+    return false;
+}
+
 std::vector<ReplicaView> refusalOf(const ReplicaQuestion &, const QByteArray &)
 {
     return {};

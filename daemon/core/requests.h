@@ -217,6 +217,13 @@ struct ListingOutcome
     bool operator==(const ListingOutcome &) const = default;
 };
 
+/// Waits for the writes because of which this node is behind now, see Flusher.
+struct WaitForWrites
+{
+    using Outcome = bool; ///< Whether it has them.
+    int timeoutMs = 2000;
+};
+
 /// An operator's command to one node. Answered at once, except for Leave and Revoke.
 struct OperatorRequest
 {
@@ -257,9 +264,10 @@ struct OperatorOutcome
 /// Every kind of request, each in the form `Form<Request>`. A new operation needs a request with
 /// its Outcome above, a line here, and a handler in core::Node.
 template <template <typename> typename Form, typename... Others>
-using ForEachRequest = std::variant<Others..., Form<WriteRequest>, Form<WriteGroup>,
-                                    Form<ReadRequest>, Form<ReadGroup>, Form<ListingRequest>,
-                                    Form<ReplicaQuestion>, Form<OperatorRequest>>;
+using ForEachRequest =
+    std::variant<Others..., Form<WriteRequest>, Form<WriteGroup>, Form<ReadRequest>,
+                 Form<ReadGroup>, Form<ListingRequest>, Form<WaitForWrites>, Form<ReplicaQuestion>,
+                 Form<OperatorRequest>>;
 
 /// Each returns the outcome of a request that this node does not accept now. \a why is for people.
 WriteOutcome refusalOf(const WriteRequest &request, const QByteArray &why);
@@ -267,6 +275,7 @@ std::vector<WriteOutcome> refusalOf(const WriteGroup &group, const QByteArray &w
 ReadOutcome refusalOf(const ReadRequest &request, const QByteArray &why);
 std::vector<ReadOutcome> refusalOf(const ReadGroup &group, const QByteArray &why);
 ListingOutcome refusalOf(const ListingRequest &request, const QByteArray &why);
+bool refusalOf(const WaitForWrites &request, const QByteArray &why);
 std::vector<ReplicaView> refusalOf(const ReplicaQuestion &question, const QByteArray &why);
 OperatorOutcome refusalOf(const OperatorRequest &request, const QByteArray &why);
 

@@ -82,7 +82,7 @@ void FrontDoor::incomingConnection(qintptr descriptor)
         if (m_limitLines.admit(nowMs()))
             qCWarning(lcDoor,
                       "all %d connections are in use, so new clients have to wait; raise "
-                      "--max-connections if this persists",
+                      "--max-connections and the limit on open files if this persists",
                       m_config.connectionsMax);
         setMaxPendingConnections(0);
     } else if (native::isShortOfDescriptors(descriptor, m_config.descriptorsSpare)) {

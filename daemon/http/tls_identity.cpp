@@ -190,13 +190,13 @@ struct CertificateFiles::Shared
     const QString key;
     Times lastRead = {};    ///< Change times of the files when they were last read.
     Times lastRefused = {}; ///< The same when they could not be used, for the log.
-    QByteArray lastWarning = {};
 
     std::mutex mutex = {}; ///< Guards the members below.
     std::condition_variable news = {};
     bool isReading = false; ///< The thread uses the disk.
     bool isEnding = false;
     TlsContext context = {};
+    QByteArray lastWarning = {};
 };
 
 base::Result<TlsContext> CertificateFiles::Shared::read() const
@@ -310,6 +310,12 @@ base::Result<void> CertificateFiles::open()
         return thread.error();
     m_thread = *std::move(thread);
     return {};
+}
+
+QByteArray CertificateFiles::expiryWarning() const
+{
+    const std::scoped_lock lock(m_shared->mutex);
+    return m_shared->lastWarning;
 }
 
 TlsContext CertificateFiles::context() const

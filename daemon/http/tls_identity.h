@@ -24,7 +24,7 @@ using TlsContext = std::shared_ptr<ssl_ctx_st>;
 /// changed, because their disk may hang. Until both are valid and belong together, the previous
 /// certificate stays in use.
 ///
-/// Thread: the owner's for open() and the destructor, any for context().
+/// Thread: the owner's for open() and the destructor, any for the other functions.
 class CertificateFiles
 {
 public:
@@ -38,6 +38,9 @@ public:
     base::Result<void> open();
     /// Returns the context for a new connection. Never waits for the disk.
     [[nodiscard]] TlsContext context() const;
+    /// Returns the end of a sentence if the certificate has expired or soon will. Otherwise
+    /// nothing.
+    [[nodiscard]] QByteArray expiryWarning() const;
 
 private:
     struct Shared;

@@ -107,28 +107,27 @@ Answer postBackup(const HttpRequest &, const Query &query, const ApiContext &con
 {
     if (auto refused = refusedWithoutFile(context))
         return *std::move(refused);
-    if (auto refused = refusedWhileBehind(context))
-        return *std::move(refused);
     const QByteArray name = query.value("name").value_or(nameOfNow(context));
     if (name.startsWith(storage::kTemporaryBackupMark)) {
         return problemReply(400, "bad_parameter",
                             "The name of a backup must not begin with a dot.");
     }
-    return begunReply(context.file.backup(name), context);
+    return whenCurrent(context,
+                       [&context, name] { return begunReply(context.file.backup(name), context); });
 }
 
 Answer postNewBackup(const HttpRequest &, const Query &, const ApiContext &context)
 {
     if (auto refused = refusedWithoutFile(context))
         return *std::move(refused);
-    if (auto refused = refusedWhileBehind(context))
-        return *std::move(refused);
-    const QByteArray name = storage::kTemporaryBackupMark +
-                            QByteArray::number(QRandomGenerator::global()->generate64(), 16);
-    const auto job = context.file.backup(name);
-    if (!job)
-        return errorReply(job.error());
-    return PendingBackup{name, backupHead(nameOfNow(context)), *job, true};
+    return whenCurrent(context, [&context]() -> Answer {
+        const QByteArray name = storage::kTemporaryBackupMark +
+                                QByteArray::number(QRandomGenerator::global()->generate64(), 16);
+        const auto job = context.file.backup(name);
+        if (!job)
+            return errorReply(job.error());
+        return PendingBackup{name, backupHead(nameOfNow(context)), *job, true};
+    });
 }
 
 Answer getBackups(const HttpRequest &, const Query &, const ApiContext &context)

@@ -9,6 +9,7 @@
 
 #include <concepts>
 #include <functional>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <variant>
@@ -35,6 +36,8 @@ struct ApiSettings
     core::WriteConcern writeConcern = core::kDefaultWriteConcern; ///< Default of `w`.
     core::ReadConcern readConcern = {};                           ///< Default of `r`.
     int watchBeatMs = 15'000; ///< Interval of keep-alive comments on an event stream.
+    qint64 watchesMax =
+        std::numeric_limits<qint64>::max(); ///< RestServer derives it from the connection limit.
     ProcessHooks process = {};
 };
 
@@ -60,15 +63,16 @@ struct Pending
     std::function<HttpReply(const typename Request::Outcome &)> toReply = {};
 };
 
-using ReplyOrWrites = std::variant<HttpReply, Pending<core::WriteGroup>>;
+struct Answer;
 
-/// Writes may follow the gets of a batch, and the listing of a deletion by prefix.
+/// A further step may follow these requests: for example, the writes of a batch after its gets.
 template <typename Request>
-requires std::same_as<Request, core::ReadGroup> || std::same_as<Request, core::ListingRequest>
+requires std::same_as<Request, core::ReadGroup> || std::same_as<Request, core::ListingRequest> ||
+    std::same_as<Request, core::WaitForWrites>
 struct Pending<Request>
 {
     Request request = {};
-    std::function<ReplyOrWrites(const typename Request::Outcome &)> toReply = {};
+    std::function<Answer(const typename Request::Outcome &)> toReply = {};
 };
 
 /// An endless stream of changes.
@@ -88,7 +92,11 @@ struct PendingBackup
     bool isTemporary = false; ///< The backup is removed after it was sent.
 };
 
+using AnyAnswer = core::ForEachRequest<Pending, HttpReply, PendingWatch, PendingBackup>;
 /// The result of a handler: the answer itself, or what is needed to answer.
-using Answer = core::ForEachRequest<Pending, HttpReply, PendingWatch, PendingBackup>;
+struct Answer : AnyAnswer
+{
+    using AnyAnswer::AnyAnswer;
+};
 
 } // namespace dynakv::rest

@@ -53,8 +53,16 @@ void ApiService::serve(const Route *route)
     if (route && (route->need == Need::Everything || route->need == Need::WritePrefix))
         trace.audit = http::AuditLog::lineFor(route->loggedPath(request->path), *request,
                                               client->peerAddress());
+    carryOut(std::move(made), client, trace);
+}
+
+void ApiService::carryOut(Answer &&made, http::Connection *client, const RequestTrace &trace)
+{
     if (auto *reply = std::get_if<HttpReply>(&made))
         return answer(client, trace, std::move(*reply));
+    // Late writes could replace those that the client has sent to another node since.
+    if (client == nullptr)
+        return answer(client, trace, unavailableReply("overload", "The client has left."));
     if (auto *watch = std::get_if<PendingWatch>(&made)) {
         m_watches.watch(*watch, *client);
         // nginx would otherwise hold back events until they fill a buffer.
@@ -74,9 +82,9 @@ void ApiService::serve(const Route *route)
     }
     const auto submitPending = [&](auto &pending) {
         if constexpr (requires { pending.toReply; })
-            submit(std::move(pending), *client, std::move(trace));
+            submit(std::move(pending), *client, trace);
     };
-    std::visit(submitPending, made);
+    std::visit(submitPending, static_cast<AnyAnswer &>(made));
 }
 
 template <typename Request>
@@ -94,7 +102,11 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
             if (!trace.audit.isEmpty())
                 self->m_openOperations.removeOne(trace.audit);
             const base::RequestScope scope(trace.requestId);
-            self->answer(client, trace, toReply(outcome));
+            // A client that has left must not start a backup.
+            if constexpr (std::same_as<Request, core::WaitForWrites>)
+                self->carryOut(toReply(outcome && !client.isNull()), client, trace);
+            else
+                self->carryOut(toReply(outcome), client, trace);
         }
     };
     // The node thread calls this, and only carries `reply` back to this thread.
@@ -112,16 +124,6 @@ void ApiService::answer(http::Connection *client, const RequestTrace &trace, Htt
     if (!trace.audit.isEmpty() && status != 403) // The connection logs refusals.
         http::AuditLog::operated(trace.audit, status);
     m_log.answered(trace, status, m_door.nowUs());
-}
-
-void ApiService::answer(http::Connection *client, const RequestTrace &trace, ReplyOrWrites next)
-{
-    if (auto *const reply = std::get_if<HttpReply>(&next))
-        answer(client, trace, std::move(*reply));
-    else if (client)
-        submit(std::get<Pending<core::WriteGroup>>(std::move(next)), *client, trace);
-    else // Late writes could replace those that the client has sent to another node since.
-        answer(client, trace, unavailableReply("overload", "The client has left."));
 }
 
 } // namespace dynakv::rest

@@ -30,11 +30,11 @@ public:
 private:
     /// Answers the request that the door is delivering. \a route is null if there is no match.
     void serve(const Route *route);
+    void carryOut(Answer &&made, http::Connection *client, const RequestTrace &trace);
     template <typename Request>
     void submit(Pending<Request> pending, http::Connection &client, RequestTrace trace);
     /// \a client is null if it has left.
     void answer(http::Connection *client, const RequestTrace &trace, HttpReply reply);
-    void answer(http::Connection *client, const RequestTrace &trace, ReplyOrWrites next);
 
     const ApiContext m_context;
     http::FrontDoor &m_door;

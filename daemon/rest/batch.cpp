@@ -101,8 +101,8 @@ HttpReply linesReply(const QByteArray &lines)
 }
 
 /// Returns the step after the gets: the writes of \a batch, or its answer if it has no writes.
-ReplyOrWrites writesOf(const std::shared_ptr<Batch> &batch, const core::WriteRequest &options,
-                       const ApiContext &context)
+Answer writesOf(const std::shared_ptr<Batch> &batch, const core::WriteRequest &options,
+                const ApiContext &context)
 {
     if (!batch->hasWrites())
         return linesReply(batch->answer({}, core::Readiness::Ready));
@@ -306,7 +306,7 @@ Answer postBatch(const HttpRequest &request, const Query &query, const ApiContex
         return core::ReadOutcome{.record = context.table.find(key)};
     };
     batch->readAll(readHere, context.wallMs());
-    return std::visit([](auto next) -> Answer { return next; }, writesOf(batch, options, context));
+    return writesOf(batch, options, context);
 }
 
 } // namespace dynakv::rest

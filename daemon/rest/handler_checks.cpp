@@ -114,10 +114,26 @@ std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context)
     return isOutside(view->readiness) ? std::optional(notReadyReply(*view)) : std::nullopt;
 }
 
-std::optional<HttpReply> refusedWhileBehind(const ApiContext &context)
+Answer afterMissingWrites(const ApiContext &context, core::WaitForWrites wait,
+                          std::function<Answer(bool)> then)
 {
     if (!context.coordinator.clusterView()->isBehind)
-        return refusedUntilCaughtUp(context);
+        return then(true);
+    return Pending<core::WaitForWrites>{wait, std::move(then)};
+}
+
+Answer whenCurrent(const ApiContext &context, std::function<Answer()> then)
+{
+    return afterMissingWrites(context, {},
+                              [&context, then = std::move(then)](bool hasAll) -> Answer {
+                                  if (auto refused = refusedUntilCaughtUp(context))
+                                      return *std::move(refused);
+                                  return hasAll ? then() : behindReply();
+                              });
+}
+
+HttpReply behindReply()
+{
     return unavailableReply("catching_up", "This node lacks recent writes; ask another node.");
 }
 

@@ -30,8 +30,14 @@ qsizetype copiesOf(const core::ClusterView &view);
 bool isCutOff(const core::ClusterView &view);
 /// Returns 503 while this node has not caught up with the others.
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context);
-/// Returns 503 if this node has not caught up, or may lack recent writes.
-std::optional<HttpReply> refusedWhileBehind(const ApiContext &context);
+/// Calls \a then with true if this node is not behind. Otherwise the node first waits for its
+/// missing writes, and \a then is told whether they came.
+Answer afterMissingWrites(const ApiContext &context, core::WaitForWrites wait,
+                          std::function<Answer(bool)> then);
+/// Like afterMissingWrites(), but answers 503 if this node has not caught up or still lacks writes.
+Answer whenCurrent(const ApiContext &context, std::function<Answer()> then);
+/// Returns 503 for a node that lacks recent writes.
+HttpReply behindReply();
 /// Returns 503 with the readiness of this node.
 HttpReply notReadyReply(const core::ClusterView &view, const QJsonObject &extra = {});
 /// Returns code and text for a readiness other than Ready.

@@ -210,8 +210,8 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
 }
 
 /// Deletes the keys of \a listing, which is the first page of the prefix.
-ReplyOrWrites firstStep(const store::Listing &listing, PrefixDeletions::Order order,
-                        const ApiContext &context)
+Answer firstStep(const store::Listing &listing, PrefixDeletions::Order order,
+                 const ApiContext &context)
 {
     if (listing.keys.empty())
         return deletedReply(0, order.wasBehind);
@@ -294,6 +294,12 @@ Answer getWatch(const HttpRequest &request, const Query &query, const ApiContext
     const auto view = context.coordinator.clusterView();
     if (missesChanges(*view))
         return unavailableReply("catching_up", "This node cannot store changes; ask another node.");
+    if (context.allMetrics.of(&HttpMetrics::watchers) >= context.settings.watchesMax) {
+        return unavailableReply("overload", "This node serves " +
+                                                QByteArray::number(context.settings.watchesMax) +
+                                                " watches already. Ask another node, or raise "
+                                                "--max-connections and the limit on open files.");
+    }
     // After a reconnect Last-Event-ID is newer than the `after` of the address.
     std::optional<QByteArray> after =
         request.lastEventId ? request.lastEventId : query.value("after");
@@ -325,23 +331,29 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
         return *std::move(refused);
 
     const auto view = context.coordinator.clusterView();
-    const bool listsHere = view->placement.readable.all();
     const PrefixDeletions::Order order{.prefix = *prefix,
                                        .options = options,
                                        .token = request.rights->id,
-                                       .wasBehind =
-                                           (listsHere && view->isBehind) || isCutOff(*view)};
+                                       .wasBehind = isCutOff(*view)};
     const auto then = [&context, order, isDryRun = *isDryRun](const store::Listing &listing,
-                                                              bool mayHaveGaps) {
+                                                              bool mayHaveGaps) -> Answer {
         PrefixDeletions::Order found = order;
         found.wasBehind |= mayHaveGaps;
-        return isDryRun ? countReply(listing, mayHaveGaps) : firstStep(listing, found, context);
+        if (isDryRun)
+            return countReply(listing, mayHaveGaps);
+        return firstStep(listing, found, context);
     };
     const store::ListQuery list{
         .prefix = *prefix, .limit = base::limits::kPageKeysMax, .wallMs = context.wallMs()};
-    if (listsHere)
-        return std::visit([](auto next) -> Answer { return next; },
-                          then(context.table.list(list), false));
+    if (view->placement.readable.all()) {
+        core::WaitForWrites wait;
+        wait.timeoutMs = std::min(wait.timeoutMs, options.timeoutMs);
+        return afterMissingWrites(context, wait, [&context, then, list](bool hasAll) {
+            // A partition may have moved away during the wait.
+            const bool isWhole = context.coordinator.clusterView()->placement.readable.all();
+            return then(context.table.list(list), !hasAll || !isWhole);
+        });
+    }
     return Pending<core::ListingRequest>{
         {list, false, options.timeoutMs, true},
         [&context, then](const core::ListingOutcome &outcome) {

@@ -140,6 +140,31 @@ HttpReply startPage(const HttpRequest &request, const ApiContext &context)
              {"Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'"}}};
 }
 
+HttpReply readinessReply(const core::ClusterView &view, bool isVerbose, bool isForReads,
+                         bool isStranger)
+{
+    const core::Problem *const noReads = view.readRefusal();
+    const core::Problem *const refusal = noReads || isForReads ? noReads : view.writeRefusal();
+    const QJsonArray checks = checksOf(view);
+    if (isStranger) { // The details name other nodes.
+        return view.readiness == core::Readiness::Ready && refusal == nullptr
+                   ? okReply()
+                   : unavailableReply("not_ready", "This node is not ready.");
+    }
+    if (view.readiness != core::Readiness::Ready) {
+        return notReadyReply(view, {{QLatin1String("checks"), checks}});
+    }
+    if (refusal != nullptr)
+        return unavailableReply(noReads ? "not_ready" : "read_only", refusal->text,
+                                {{QLatin1String("checks"), checks}});
+    if (!isVerbose)
+        return okReply();
+    HttpReply reply = jsonReply(
+        {{QLatin1String("status"), QLatin1String("ready")}, {QLatin1String("checks"), checks}});
+    reply.headers = {{"Cache-Control", "no-store"}};
+    return reply;
+}
+
 } // namespace
 
 Answer getLiveness(const HttpRequest &, const Query &, const ApiContext &)
@@ -158,29 +183,17 @@ Answer getReadiness(const HttpRequest &request, const Query &query, const ApiCon
     const auto isCurrent = query.flag("current");
     if (!isCurrent)
         return problemReply(400, "bad_parameter", isCurrent.error().message);
-    if (auto refused = *isCurrent ? refusedWhileBehind(context) : std::nullopt)
-        return *std::move(refused);
-    const auto view = context.coordinator.clusterView();
-    const core::Problem *const noReads = view->readRefusal();
-    const core::Problem *const refusal = noReads || *isForReads ? noReads : view->writeRefusal();
-    const QJsonArray checks = checksOf(*view);
-    if (!request.rights) { // The details name other nodes.
-        return view->readiness == core::Readiness::Ready && refusal == nullptr
-                   ? okReply()
-                   : unavailableReply("not_ready", "This node is not ready.");
-    }
-    if (view->readiness != core::Readiness::Ready) {
-        return notReadyReply(*view, {{QLatin1String("checks"), checks}});
-    }
-    if (refusal != nullptr)
-        return unavailableReply(noReads ? "not_ready" : "read_only", refusal->text,
-                                {{QLatin1String("checks"), checks}});
-    if (!*isVerbose)
-        return okReply();
-    HttpReply reply = jsonReply(
-        {{QLatin1String("status"), QLatin1String("ready")}, {QLatin1String("checks"), checks}});
-    reply.headers = {{"Cache-Control", "no-store"}};
-    return reply;
+    const auto reply = [&context, isVerbose = *isVerbose, isForReads = *isForReads,
+                        isStranger = !request.rights] {
+        return readinessReply(*context.coordinator.clusterView(), isVerbose, isForReads,
+                              isStranger);
+    };
+    if (!*isCurrent)
+        return reply();
+    // A client without a token must not cause messages between the nodes.
+    if (!request.rights && context.coordinator.clusterView()->isBehind)
+        return behindReply();
+    return whenCurrent(context, reply);
 }
 
 Answer getVersion(const HttpRequest &, const Query &, const ApiContext &context)

@@ -9,6 +9,7 @@
 #include <QSysInfo>
 
 #include <algorithm>
+#include <chrono>
 
 namespace dynakv::rest {
 namespace {
@@ -25,8 +26,12 @@ qint64 currentWallMs()
 /// of this node is wrong.
 std::function<qint64()> clockOf(const core::Coordinator &coordinator)
 {
-    return
-        [&coordinator] { return currentWallMs() + coordinator.clusterView()->clockCorrectionMs; };
+    return [&coordinator] {
+        // The same clock as cluster::monotonicMs().
+        const auto monotonic = std::chrono::steady_clock::now().time_since_epoch();
+        return coordinator.clusterView()->clock.at(
+            {monotonic / std::chrono::milliseconds(1), currentWallMs()});
+    };
 }
 
 http::FrontDoorConfig doorConfigOf(const RestServerConfig &config,
@@ -63,6 +68,14 @@ http::FrontDoorConfig doorConfigOf(const RestServerConfig &config,
     return door;
 }
 
+/// Watches never end, so they must leave connections for other requests and for health checks.
+ApiSettings settingsOf(const RestServerConfig &config)
+{
+    ApiSettings settings = config.api;
+    settings.watchesMax = std::max<qint64>(qint64{config.door.connectionsMax} * 7 / 8, 1);
+    return settings;
+}
+
 } // namespace
 
 RestServer::RestServer(const RestServerConfig &config, const store::Table &table,
@@ -75,8 +88,8 @@ RestServer::RestServer(const RestServerConfig &config, const store::Table &table
         m_metrics.threads.push_back(std::make_shared<HttpMetrics>());
     for (const auto &metrics : m_metrics.threads) {
         const ApiContext context{
-            table,      coordinator, file,     m_deletions, clockOf(coordinator),
-            config.api, metrics,     m_metrics};
+            table,   coordinator, file, m_deletions, clockOf(coordinator), settingsOf(config),
+            metrics, m_metrics};
         m_server.addThread(metrics->door, [context](http::FrontDoor &door, auto path) {
             return std::make_shared<ApiService>(context, door, std::move(path));
         });

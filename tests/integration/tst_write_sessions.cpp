@@ -242,6 +242,7 @@ void TestWriteSessions::lastAcknowledgedWriteStays()
     QVERIFY(m_cluster->waitForEqual(all, 60'000));
     std::map<QByteArray, int> values;
     const QJsonArray content = QJsonDocument::fromJson(m_cluster->contentOf(0)).array();
+    QVERIFY(!content.isEmpty());
     for (const QJsonValue each : content)
         values.emplace(each[0].toString().toLatin1(), each[2].toInt());
     std::map<Outcome, int> counts;

@@ -63,11 +63,30 @@ private Q_SLOTS:
     void allMachinesMove();
     void twoOfThreeMachinesMove();
     void machinesSwapAddresses();
+    void machinesMoveInQuickSuccession();
     void movedFounderWithoutJoinIsFoundByName();
     void addressOfMovedMachineIsReused();
     void restartedNodesWithOneNameFindEachOther();
     void restartedNodeWithoutLinkKeepsItsAddress();
 };
+
+/// No name helps, so the last node needs the new addresses of the others from its own disk.
+void TestNewAddresses::machinesMoveInQuickSuccession()
+{
+    SimCluster cluster(1);
+    for (int node = 0; node < 3; ++node)
+        cluster.addNode(firstNodes(3), true);
+    cluster.startAll();
+    QVERIFY(converges(cluster));
+    cluster.run(3000);
+    for (const int node : {1, 0, 2}) {
+        cluster.crash(node);
+        cluster.moveTo({node}, {newHosts(3).at(static_cast<size_t>(node))});
+        cluster.start(node);
+        cluster.run(200);
+    }
+    QVERIFY(cluster.runUntil(30'000, [&] { return isFoundAgain(cluster); }));
+}
 
 /// Each node goes on alone, with the default number of replicas, and all their writes survive.
 void TestNewAddresses::allMachinesMove()

@@ -175,6 +175,56 @@ private Q_SLOTS:
         }
     }
 
+    void writeThatOneVoterRefusesGoesToAnother()
+    {
+        for (int paused = 0; paused < 3; ++paused) {
+            Split cluster;
+            QVERIFY(cluster.begin(5));
+            const int voter = cluster.having(Role::Reader, "k").at(static_cast<size_t>(paused));
+            const int outsider = cluster.having(Role::None, "k").front();
+            WriteRequest create{.key = "k", .value = "v"};
+            create.condition.ifNoneMatch = VersionSet{true, {}};
+            cluster.setPaused(voter, true);
+            const size_t write = cluster.write(outsider, create);
+            cluster.run(1500);
+            cluster.setPaused(voter, false);
+            QCOMPARE(statusOf(cluster, write), WriteStatus::Done);
+        }
+    }
+
+    void writeThatWaitedForAPausedVoterReplacesNoLaterOne()
+    {
+        for (size_t paused = 0; paused < 3; ++paused) {
+            Split cluster;
+            QVERIFY(cluster.begin(5));
+            const auto voters = cluster.having(Role::Reader, "k");
+            cluster.setPaused(voters.at(paused), true);
+            cluster.put(cluster.having(Role::None, "k").front(), "k", "first");
+            cluster.run(1000);
+            cluster.put(voters.at((paused + 1) % 3), "k", "second");
+            cluster.run(500);
+            cluster.setPaused(voters.at(paused), false);
+            cluster.run(1000);
+            QCOMPARE(valueOn(cluster, voters.front(), "k"), "second");
+        }
+    }
+
+    void listsHaveWhatTheOwnTableHas()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(5));
+        for (int node = 0; node < 5; ++node) {
+            const QByteArray prefix = QByteArray::number(node);
+            for (int i = 0; i < 200; ++i) {
+                if (cluster.groupOf(prefix + keyOf(i)).isVoter(cluster.idOf(node)))
+                    cluster.storeLocally(node, {.key = prefix + keyOf(i), .version = {1, 1}});
+            }
+            const ListQuery query{.prefix = prefix, .limit = 1000};
+            const auto own = cluster.records(node).list(query, false).listing.keys;
+            QCOMPARE(cluster.pageAt(node, query).page.value().listing.keys, own);
+        }
+    }
+
     void listsExpireByTheClockOfTheMajority()
     {
         Split cluster;

@@ -80,6 +80,17 @@ private Q_SLOTS:
         QCOMPARE(cluster.placesOf(small), 59);
     }
 
+    void thirdMemberSaysThatItsMemoryIsTooSmall()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(2, 2'000'000));
+        QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
+        cluster.setMemoryMax(cluster.addNode({0}), 500'000);
+        cluster.start(2);
+        cluster.run(10'000);
+        QVERIFY(cluster.view(2).detail.contains("--max-memory"));
+    }
+
     void lostCopiesWaitForRoom()
     {
         Split cluster;
@@ -91,8 +102,14 @@ private Q_SLOTS:
         cluster.run(30'000);
         QVERIFY(cluster.isConverged());
         QCOMPARE(cluster.view(0).placement.copiesUp, 2);
+        const auto saysSo = [&cluster] {
+            return std::ranges::count(memberSeenBy(cluster, 0, cluster.idOf(0)).problems,
+                                      ProblemKind::CopiesMissing, &Problem::kind) > 0;
+        };
+        QVERIFY(saysSo());
         cluster.join(1'000'000);
         cluster.run(30'000);
+        QVERIFY(!saysSo());
         QVERIFY(cluster.isConverged());
         QCOMPARE(cluster.recordsInAll(), 3000);
     }
@@ -182,6 +199,40 @@ private Q_SLOTS:
         QVERIFY(!room.survivesLoss);
         QVERIFY(cluster.operate(0, {OperatorRequest::Kind::Leave}).detail.contains("memory"));
         QVERIFY(cluster.operate(0, settingCopies(4)).detail.contains("memory"));
+    }
+
+    void allMembersStayIfAllAreAskedToLeave_data()
+    {
+        QTest::addColumn<int>("nodes");
+        QTest::newRow("every key on every member") << 3;
+        QTest::newRow("with a layout") << 5;
+    }
+
+    void allMembersStayIfAllAreAskedToLeave()
+    {
+        QFETCH(const int, nodes);
+        Split cluster;
+        QVERIFY(cluster.begin(nodes));
+        QCOMPARE(cluster.fill(), kKeys);
+        for (int node = 0; node < nodes; ++node)
+            cluster.beginOperation(node, {OperatorRequest::Kind::Leave});
+        QVERIFY(!cluster.runUntil(10'000, [&] { return cluster.recordsInAll() < 3 * kKeys; }));
+        for (std::size_t node = 0; node < static_cast<std::size_t>(nodes); ++node)
+            QCOMPARE(cluster.operationOutcome(node).value().status, OperatorStatus::Conflict);
+        QVERIFY(becomesBalanced(cluster));
+    }
+
+    /// Each leave finds enough room, because it does not know of the others yet.
+    void copiesStayWhileTheLastMemberHasNoRoom()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4, 10'000'000));
+        QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
+        cluster.join(500'000);
+        cluster.run(30'000);
+        for (int node = 0; node < 4; ++node)
+            cluster.beginOperation(node, {OperatorRequest::Kind::Leave});
+        QVERIFY(!cluster.runUntil(30'000, [&] { return cluster.recordsInAll() < 3000; }));
     }
 
     void leaveIsRefusedWhileAnotherDiskIsFull()

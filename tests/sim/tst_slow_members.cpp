@@ -48,9 +48,11 @@ class TestSlowMembers : public QObject
 private Q_SLOTS:
     void pausedMemberDelaysOneWrite();
     void resumedMemberReadsThroughOthersUntilItKeepsUp();
+    void slowMemberIsToldWhenTheClientIsAnswered();
     void slowMemberServesWhenItsOnlyPeerStops();
     void memberWithSlowDiskJudgesNoConditions();
     void memberBehindBadLineJudgesNoConditions();
+    void memberWhoseLineStallsNowAndThenJudgesNoConditions();
     void nodeThatCannotStoreDoesNotWaitForItsCopy();
     void conditionalWriteWaitsForReachableMembers();
 };
@@ -90,6 +92,17 @@ void TestSlowMembers::resumedMemberReadsThroughOthersUntilItKeepsUp()
     QVERIFY(cluster.runUntil(5000, [&] { return !cluster.view(2).isBehind; }));
     QVERIFY(timeOfWrite(cluster, 0) < 30);
     QCOMPARE(cluster.records(2).find("k")->version, cluster.records(0).find("k")->version);
+}
+
+void TestSlowMembers::slowMemberIsToldWhenTheClientIsAnswered()
+{
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(3));
+    cluster.run(1000);
+    cluster.setSyncMs(2, 900);
+    timeOfWrite(cluster, 0);
+    cluster.run(10);
+    QVERIFY(cluster.view(2).isBehind);
 }
 
 void TestSlowMembers::slowMemberServesWhenItsOnlyPeerStops()
@@ -148,6 +161,21 @@ void TestSlowMembers::memberBehindBadLineJudgesNoConditions()
     });
     cluster.put(0, "large", "v");
     cluster.run(1200);
+    QCOMPARE(promptCreates(cluster, 60), 60);
+}
+
+/// As with packet loss: a connection waits for a retransmission, and then catches up.
+void TestSlowMembers::memberWhoseLineStallsNowAndThenJudgesNoConditions()
+{
+    SimCluster cluster(8);
+    QVERIFY(cluster.form(3));
+    cluster.run(1000);
+    cluster.setDelay([&cluster, beganMs = cluster.nowMs()](int, int to, const Message &) {
+        const auto inPeriodMs = static_cast<int>((cluster.nowMs() - beganMs) % 4000);
+        return to == 2 ? std::max(1800 - inPeriodMs, 0) : 0;
+    });
+    cluster.put(0, "k", "v");
+    cluster.run(2000);
     QCOMPARE(promptCreates(cluster, 60), 60);
 }
 

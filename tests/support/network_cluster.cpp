@@ -105,8 +105,10 @@ QByteArray NetworkCluster::contentOf(int machine)
     QJsonArray content;
     QByteArray after;
     do {
-        const QJsonObject page =
-            ask(machine, "GET", "/v1/keys?values=true&limit=1000" + after).object();
+        const HttpAnswer answer = ask(machine, "GET", "/v1/keys?values=true&limit=1000" + after);
+        if (answer.status != 200) // It must not be equal to any other content.
+            return addressOf(machine) + " gives no list: " + answer.body;
+        const QJsonObject page = answer.object();
         for (const QJsonValue each : page.value(QLatin1String("keys")).toArray()) {
             content.append(QJsonArray{each[QLatin1String("key")], each[QLatin1String("version")],
                                       each[QLatin1String("value")]});

@@ -13,6 +13,8 @@ constexpr qint64 kLeavePatienceMs = 10'000;
 /// After this time a node that could hand over nothing stays in the cluster.
 constexpr qint64 kLeaveMsMax = 60'000;
 constexpr qint64 kRefusalMs = 2000; ///< Longest wait for a member to confirm the leave.
+/// Delay before giving up when all members leave, so that every member notices.
+constexpr qint64 kAllLeaveMs = 2000;
 
 } // namespace
 
@@ -33,6 +35,16 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
     if (m_leave->hasPlaces && isEmpty) {
         m_leave = Leave{m_leave->request, turn.now.monoMs};
         return Step::Emptied;
+    }
+    if (!m_leave->allLeaveMs && areAllLeaving())
+        m_leave->allLeaveMs = turn.now.monoMs;
+    if (!m_leave->announcedMs && m_leave->allLeaveMs &&
+        turn.now.monoMs - *m_leave->allLeaveMs >= kAllLeaveMs) {
+        const QByteArray why =
+            "all members were asked to leave, so no node could take the data over: this node stays";
+        end({OperatorOutcome::Status::Conflict, why}, turn);
+        turn.warn(why);
+        return Step::GaveUp;
     }
     if (m_leave->hasPlaces) {
         if (m_leave->request && tookMs >= kLeaveMsMax - kLeavePatienceMs) {
@@ -73,6 +85,15 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
             m_sync.plan(peer, turn.now.monoMs);
     }
     return Step::None;
+}
+
+bool Departure::areAllLeaving() const
+{
+    return std::ranges::all_of(m_node.members.all(), [this](const auto &each) {
+        const Link *const link = m_node.links.to(each.first);
+        return each.first == m_node.state.node || each.second.state == MemberState::Leaving ||
+               (link != nullptr ? link->last.isGivingAway : !isReplica(each.second));
+    });
 }
 
 /// Members that are down get the data from the others later.

@@ -52,8 +52,10 @@ private:
         bool isDrained = false;         ///< No client's write is under way any more.
         std::set<NodeId> handedTo = {}; ///< Members that hold everything this node held then.
         std::optional<qint64> announcedMs = {}; ///< When it told the others to forget it.
+        std::optional<qint64> allLeaveMs = {};  ///< When it saw that all members are leaving.
     };
 
+    [[nodiscard]] bool areAllLeaving() const;
     [[nodiscard]] bool isHandedToAll() const;
 
     const ClientRequests &m_requests;

@@ -68,29 +68,6 @@ std::vector<LinkId> Links::established() const
     return links;
 }
 
-bool Links::isClockOff() const
-{
-    int surplus = 0;
-    for (const auto &[peer, link] : m_byPeer) {
-        if (link->last.sequence != 0)
-            surplus += link->isClockOff() ? 1 : -1;
-    }
-    return surplus > 0;
-}
-
-qint64 Links::clockCorrectionMs(qint64 lastMs) const
-{
-    std::vector<qint64> offsets{0}; // This node's own clock.
-    for (const auto &[peer, link] : m_byPeer) {
-        if (link->last.sequence != 0)
-            offsets.push_back(link->clockOffsetMs);
-    }
-    if (offsets.size() == 1)
-        return lastMs;
-    std::sort(offsets.begin(), offsets.end());
-    return std::clamp(lastMs, offsets[(offsets.size() - 1) / 2], offsets[offsets.size() / 2]);
-}
-
 void Links::markAllStrangers(qint64 nowMs)
 {
     for (const auto &[peer, link] : m_byPeer)

@@ -94,12 +94,6 @@ public:
     /// Returns null if there is no established link with \a peer.
     [[nodiscard]] Link *to(NodeId peer) const;
     [[nodiscard]] std::vector<LinkId> established() const;
-    /// Whether this node's wall clock differs too much from those of more than half its peers. Here
-    /// and in the next function, a peer counts from its first heartbeat on.
-    [[nodiscard]] bool isClockOff() const;
-    /// Returns the median of the differences to the clocks of all nodes, this one included. Without
-    /// peers, or between two medians, it stays at \a lastMs. So a lost link makes no value expire.
-    [[nodiscard]] qint64 clockCorrectionMs(qint64 lastMs) const;
 
     /// @name Strangers: linked peers that are not in the member table
     /// @{

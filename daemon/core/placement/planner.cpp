@@ -54,6 +54,9 @@ private:
 
     std::map<NodeId, Member> m_members;
     int m_copies;
+    /// True if a member stays, and every staying member has all partitions. Before that, the
+    /// leaving members cannot go, so they keep their copies.
+    bool m_isHandedOver = false;
     quint64 m_moves = 0;
 };
 
@@ -70,6 +73,11 @@ Planner::Planner(const Groups &groups, const Offers &offers, int copies)
         for (const Group &group : groups)
             member.places += group.roleOf(id) != Role::None && id != group.outgoing ? 1 : 0;
     }
+    m_isHandedOver =
+        shares > 0 && std::ranges::all_of(offers, [&groups](const auto &each) {
+            const auto isVoter = [&each](const Group &group) { return group.isVoter(each.first); };
+            return each.second.share == 0 || std::ranges::all_of(groups, isVoter);
+        });
 }
 
 std::vector<Planner::Member *> Planner::votersOf(const Group &group)
@@ -131,7 +139,7 @@ bool Planner::grow(Group &group)
     return newcomer != nullptr && begin(group, newcomer, nullptr);
 }
 
-/// Removes a voter if the group is too large, or if a leaving voter has no replacement.
+/// Removes a voter if the group is too large, or a leaving one if those that stay have everything.
 bool Planner::shrink(Group &group)
 {
     const std::vector<Member *> voters = votersOf(group);
@@ -141,11 +149,7 @@ bool Planner::shrink(Group &group)
         return std::tuple(each->share == 0, !addsZone(*each, voters), each->fullness(0),
                           lotOf(*each));
     });
-    const auto couldReplace = [&group](const auto &each) {
-        return each.second.share != 0 && !group.isVoter(each.first);
-    };
-    const bool isSpare = std::ssize(voters) > m_copies ||
-                         (worst->share == 0 && std::ranges::none_of(m_members, couldReplace));
+    const bool isSpare = std::ssize(voters) > m_copies || (worst->share == 0 && m_isHandedOver);
     return isSpare && begin(group, nullptr, worst);
 }
 

@@ -38,6 +38,8 @@ public:
     static constexpr qint64 kReplayFirstMsMax = 5000; ///< Longest wait of a comparison.
     /// A slow member has to keep up this long until writes wait for it again.
     static constexpr qint64 kKeptUpMs = 3000;
+    static constexpr qint64 kBadLagMs = 1000;   ///< From this lag on, a line counts as bad.
+    static constexpr qint64 kLatelyMs = 10'000; ///< For how long it counts as bad then.
 
     /// The writes of this node that a member has not confirmed.
     struct Backlog
@@ -73,10 +75,18 @@ public:
     bool resumed(const Resumed &event, const Turn &turn);
 
     [[nodiscard]] bool isSlow(NodeId peer) const { return at(peer).link.lateMs.has_value(); }
+    /// Whether \a peer lacks writes of this node that are not on their way.
+    [[nodiscard]] bool hasHints(NodeId peer) const { return at(peer).lacks(); }
     /// Whether \a peer may lack writes of this node.
-    [[nodiscard]] bool mayLackWrites(NodeId peer) const { return isSlow(peer) || at(peer).lacks(); }
+    [[nodiscard]] bool mayLackWrites(NodeId peer) const { return isSlow(peer) || hasHints(peer); }
     /// Whether a comparison with \a peer should wait, since it would soon find less to repair.
     [[nodiscard]] bool isReplaying(NodeId peer, qint64 nowMs) const;
+    /// Whether \a peer lags by kBadLagMs, or has acknowledged a push that late within the last
+    /// kLatelyMs. On a line that loses packets, the lag comes and goes.
+    [[nodiscard]] bool lagsLately(NodeId peer, qint64 nowMs) const
+    {
+        return lagMs(peer, nowMs) >= kBadLagMs || nowMs < at(peer).link.laggingUntilMs;
+    }
     /// Returns the age of the oldest push, or for how long there have been hints.
     [[nodiscard]] qint64 lagMs(NodeId peer, qint64 nowMs) const;
     [[nodiscard]] Backlog backlogOf(NodeId peer, qint64 nowMs) const;
@@ -99,6 +109,7 @@ private:
         std::size_t pushedKeys = 0;
         std::optional<qint64> lateMs = {}; ///< When a slow member was last late.
         bool isLossy = false;              ///< The send queue may drop pushes.
+        qint64 laggingUntilMs = 0;         ///< See lagsLately().
         qint64 replaySinceMs = 0;
         qint64 pausedUntilMs = 0;
         qint64 compareMs = 0; ///< When the next comparison may be asked for.

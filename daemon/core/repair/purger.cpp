@@ -14,7 +14,7 @@ void Purger::start(const Turn &turn)
 void Purger::raiseFloor(Time now)
 {
     constexpr qint64 kStepMsMin = 1000;
-    if (m_node.links.isClockOff())
+    if (m_node.clockVote.isOff())
         return;
     const qint64 delayMs = m_node.config.purgeDelayMs;
     m_node.clock.note(now, delayMs);
@@ -169,7 +169,7 @@ void Purger::purge(quint64 watermark, const Turn &turn)
 /// from those of the other members, or this node reaches too few of them to know.
 bool Purger::isClockRight(Time now) const
 {
-    return now.monoMs - m_clockSetMs >= m_node.config.purgeDelayMs && !m_node.links.isClockOff() &&
+    return now.monoMs - m_clockSetMs >= m_node.config.purgeDelayMs && !m_node.clockVote.isOff() &&
            m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
 }
 

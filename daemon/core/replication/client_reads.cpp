@@ -129,8 +129,8 @@ void ClientRequests::settleAt(NodeId home, Job<ReadRequest>::Answer answer, Foun
 void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &turn)
 {
     std::deque<LinkId> links;
-    if (m_node.placement.hasLayout() && m_node.readiness == Readiness::Ready &&
-        !isBehind(turn.now.monoMs))
+    if (m_node.readiness == Readiness::Ready &&
+        (m_node.placement.hasLayout() || isBehind(turn.now.monoMs)))
         links.push_back(kOwnLink);
     for (const Link *const link : servingLinks())
         links.push_back(link->id);
@@ -162,21 +162,16 @@ bool ClientRequests::isCaughtUp(const Link &link) const
     return link.last.caughtUp || (link.last.sequence != 0 && isAlive);
 }
 
-bool ClientRequests::isBehind(qint64 nowMs) const
-{
-    const auto saysSo = [](const auto &each) { return each.second->last.isReceiverBehind; };
-    return m_acceptor.lacksPushed(nowMs) || nowMs < m_behindUntilMs ||
-           std::ranges::any_of(m_node.links.byPeer(), saysSo);
-}
-
 /// On a line that loses large packets, each link opens, stalls at the first record, and is closed.
 bool ClientRequests::failsReads(qint64 nowMs) const
 {
     constexpr qint64 kSteadyMs = 10'000;
     const auto answers = [this, nowMs](const auto &each) {
         const Link &link = *each.second;
-        const bool hasDelivered = each.first == m_behindPeer && !link.last.isReceiverBehind;
-        const bool isSteady = nowMs >= m_behindUntilMs || link.heardMs - link.openedMs >= kSteadyMs;
+        const bool hasDelivered =
+            m_flusher.wasLost(each.first, nowMs) && !link.last.isReceiverBehind;
+        const bool isSteady =
+            !m_flusher.wasAnyLost(nowMs) || link.heardMs - link.openedMs >= kSteadyMs;
         const bool isInTime = link.rttMs.value_or(0) < base::limits::kRequestTimeoutMsDefault;
         return isCaughtUp(link) && isInTime && (isSteady || hasDelivered);
     };

@@ -28,13 +28,13 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
         [&](const ForwardedWrite &sent) {
             auto group = m_forwarder.accept(link.id, sent, turn);
             if (group && sent.home == kNoHome)
-                route(*std::move(group), true, turn);
+                route(*std::move(group), Origin::Peer, turn);
             else if (group)
                 judgeAt(sent.home, m_node.links.to(sent.home), *std::move(group), false, turn);
         },
         [&](const ForwardedOutcome &outcome) {
             if (auto refused = m_forwarder.receive(link.id, outcome, turn))
-                judgeAt(m_node.state.node, nullptr, *std::move(refused), false, turn);
+                tryElsewhere(*std::move(refused), link.id, turn);
         },
         [&](const CopyRequest &request) {
             if (auto reply = m_acceptor.ask(link.id, request, turn)) {
@@ -53,15 +53,11 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
                 m_node.clock.observe(record.version.clock, turn.now);
             m_reader.answered(link.id, reply, turn);
         },
-        [&](ListRequest request) {
-            request.query.wallMs = turn.wallMs();
-            // A page from a node that lacks writes would leave out keys without a warning.
-            if (m_node.readiness == Readiness::Ready &&
-                (request.mayLack || !isBehind(turn.now.monoMs)))
-                turn.out.push_back(AnswerListing{link.id, std::move(request)});
-            else
-                turn.send(link.id, ListReply{request.id});
+        [&](const FlushRequest &request) {
+            turn.send(link.id, FlushReply{request.id, m_handoff.hasHints(link.theirs->node)});
         },
+        [&](const FlushReply &reply) { m_flusher.answered(link.id, reply); },
+        [&](const ListRequest &request) { m_listings.serve(link.id, request, turn); },
         [&](const ListReply &reply) { m_listings.answered(link.id, reply, turn); },
         [](const auto &) {},
     };
@@ -94,6 +90,7 @@ void ClientRequests::proceed(const Turn &turn)
         }
         hasMore = m_reader.deliver(turn) || !replies.empty();
     }
+    m_flusher.proceed(turn);
 }
 
 void ClientRequests::layoutChanged(const Turn &turn)
@@ -105,7 +102,7 @@ void ClientRequests::layoutChanged(const Turn &turn)
     }
     for (const auto &[partition, round] : std::exchange(m_clockRounds, {})) {
         for (Job<WriteGroup> &group : round->takeAll(nowMs))
-            route(std::move(group), true, turn);
+            route(std::move(group), Origin::Peer, turn);
     }
     for (const Asked<ListingRequest> &listing : m_listings.takeAll(nowMs))
         handle(listing, turn);
@@ -139,11 +136,7 @@ void ClientRequests::expire(const Turn &turn)
 
 void ClientRequests::linkLost(const Link &lost, const Turn &turn)
 {
-    constexpr qint64 kBehindMs = 10'000; // The next link tells more.
-    if (lost.last.isReceiverBehind) {
-        m_behindUntilMs = turn.now.monoMs + kBehindMs;
-        m_behindPeer = lost.theirs->node;
-    }
+    m_flusher.linkLost(lost, turn.now.monoMs);
     const LinkId link = lost.id;
     m_acceptor.linkLost(link);
     m_replicator.linkLost(link, turn);
@@ -151,12 +144,6 @@ void ClientRequests::linkLost(const Link &lost, const Turn &turn)
     m_inquiry.linkLost(link, turn);
     m_reader.linkLost(link, turn);
     m_listings.linkLost(link, turn);
-}
-
-void ClientRequests::memberStopped(NodeId member)
-{
-    if (member == m_behindPeer && m_node.links.byPeer().empty())
-        m_behindUntilMs = 0;
 }
 
 void ClientRequests::wokeUp(qint64 nowMs)

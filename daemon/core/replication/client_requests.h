@@ -5,6 +5,7 @@
 #include "daemon/core/replication/clock_round.h"
 #include "daemon/core/replication/cluster_memory.h"
 #include "daemon/core/replication/condition_judge.h"
+#include "daemon/core/replication/flusher.h"
 #include "daemon/core/replication/forwarder.h"
 #include "daemon/core/replication/listing_reader.h"
 #include "daemon/core/replication/replica_inquiry.h"
@@ -34,6 +35,11 @@ public:
     void handle(const Asked<ReadRequest> &asked, const Turn &turn);
     void handle(Asked<ReadGroup> &group, const Turn &turn);
     void handle(const Asked<ListingRequest> &listing, const Turn &turn);
+    void handle(const Asked<WaitForWrites> &asked, const Turn &turn)
+    {
+        m_flusher.wait(Demand::All, asked.what.timeoutMs, answerTo<WaitForWrites>(asked.request),
+                       turn);
+    }
     void handle(const Asked<ReplicaQuestion> &asked, const Turn &turn)
     {
         m_inquiry.ask(asked, turn);
@@ -63,8 +69,7 @@ public:
     /// Answers what has waited long enough. To be called at each tick.
     void expire(const Turn &turn);
     void linkLost(const Link &lost, const Turn &turn);
-    /// The process of \a member has ended, so waiting for its writes does not help.
-    void memberStopped(NodeId member);
+    void memberStopped(NodeId member) { m_flusher.memberStopped(member); }
 
     /// This node was paused. Writes that came meanwhile may be old: their clients may have given up
     /// and written something else. So writes are refused for half a second.
@@ -84,14 +89,12 @@ public:
     /// See Replicator::diskWaitMs().
     [[nodiscard]] qint64 diskWaitMs(qint64 nowMs) const { return m_replicator.diskWaitMs(nowMs); }
     [[nodiscard]] qint64 refusedRecords() const { return m_acceptor.refusedCount(); }
-    /// Whether the latest writes of another member may be missing here: this node is slow, or could
-    /// not store them.
-    [[nodiscard]] bool isBehind(qint64 nowMs) const;
+    [[nodiscard]] bool isBehind(qint64 nowMs) const { return m_flusher.isBehind(nowMs); }
     /// Whether this node is behind and has no steady link to a member that could answer for it.
     [[nodiscard]] bool failsReads(qint64 nowMs) const;
     /// Returns the link to the member that takes the writes of this node's clients while this node
     /// joins or catches up. Null: there is none, or none is needed.
-    [[nodiscard]] const Link *standIn(qint64 nowMs) const;
+    [[nodiscard]] const Link *standIn(qint64 nowMs, LinkId except = kOwnLink) const;
     /// Returns why this node's clock is too wrong for writes. Empty: it is not.
     [[nodiscard]] QByteArray clockFault() const;
     /// Returns how many members that count can store a write now, this node included.
@@ -106,10 +109,12 @@ public:
 
 private:
     struct Reads;
+    enum class Origin : quint8 { Client, Batch, Peer };
 
-    void route(Job<WriteGroup> group, bool isForwarded, const Turn &turn);
-    [[nodiscard]] const Link *standInFor(const WriteRequest &write, bool isForwarded,
-                                         qint64 nowMs) const;
+    void route(Job<WriteGroup> group, Origin origin, const Turn &turn);
+    void tryElsewhere(Forwarder::Forwarded refused, LinkId refuser, const Turn &turn);
+    [[nodiscard]] const Link *standInFor(const WriteRequest &write, bool isForwarded, qint64 nowMs,
+                                         LinkId except = kOwnLink) const;
     [[nodiscard]] bool mayJudge(quint8 partition, NodeId member) const;
     void distribute(Job<WriteGroup> group, const Turn &turn);
     void write(Job<WriteGroup> group, const Turn &turn);
@@ -150,11 +155,9 @@ private:
     ConditionJudge m_judge;
     ReplicaInquiry m_inquiry{m_node};
     QuorumReader m_reader{m_node, m_acceptor};
-    ListingReader m_listings{m_node};
+    Flusher m_flusher{m_node, m_acceptor};
+    ListingReader m_listings{m_node, m_flusher};
     qint64 m_awakeMs = 0; ///< When writes are accepted again after a pause.
-    /// Until when this node counts as behind because of a lost link.
-    qint64 m_behindUntilMs = 0;
-    NodeId m_behindPeer = 0; ///< The peer of that link.
 };
 
 } // namespace dynakv::core

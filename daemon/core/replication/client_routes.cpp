@@ -51,35 +51,55 @@ void scatter(Job<WriteGroup> group, auto partOf, auto handle)
 
 void ClientRequests::handle(Asked<WriteRequest> &asked, const Turn &turn)
 {
-    route(groupOf(std::move(asked.what), answerTo<WriteRequest>(asked.request)), false, turn);
+    route(groupOf(std::move(asked.what), answerTo<WriteRequest>(asked.request)), Origin::Client,
+          turn);
 }
 
 void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
 {
-    route({std::move(group.what), answerTo<WriteGroup>(group.request)}, false, turn);
+    route({std::move(group.what), answerTo<WriteGroup>(group.request)}, Origin::Batch, turn);
 }
 
 /// A write passes four functions. route() chooses between this node and a stand-in. distribute()
 /// sends conditional writes to their homes. write() lets strong writes wait for the clocks of a
 /// majority. coordinate() refuses the write, or passes it to the Replicator.
-void ClientRequests::route(Job<WriteGroup> group, bool isForwarded, const Turn &turn)
+void ClientRequests::route(Job<WriteGroup> group, Origin origin, const Turn &turn)
 {
     const auto linkOf = [&](const WriteRequest &write, std::size_t) {
-        const Link *const link = standInFor(write, isForwarded, turn.now.monoMs);
+        const Link *const link = standInFor(write, origin == Origin::Peer, turn.now.monoMs);
         return link != nullptr ? link->id : kOwnLink;
     };
     scatter(std::move(group), linkOf, [&](LinkId link, Job<WriteGroup> &part) {
         if (link == kOwnLink)
             distribute(std::move(part), turn);
         else
-            m_forwarder.forward(std::move(part), kNoHome, link, false, turn);
+            m_forwarder.forward(std::move(part), kNoHome, link, origin == Origin::Client, turn);
     });
+}
+
+/// If the home has refused a single write, this node judges it. If a stand-in has, one other member
+/// is tried.
+void ClientRequests::tryElsewhere(Forwarder::Forwarded refused, LinkId refuser, const Turn &turn)
+{
+    Job<WriteGroup> &write = refused;
+    if (refused.home != kNoHome)
+        return judgeAt(m_node.state.node, nullptr, std::move(write), false, turn);
+    // After a long wait, the client may have given up and written a newer value through another
+    // node.
+    constexpr qint64 kWaitMsMax = 500;
+    const WriteRequest &asked = write.what.writes.front();
+    const bool mayRepeat = isJudged(asked) || turn.now.monoMs - refused.sentMs < kWaitMsMax;
+    if (const Link *const other =
+            mayRepeat ? standInFor(asked, false, turn.now.monoMs, refuser) : nullptr)
+        m_forwarder.forward(std::move(write), kNoHome, other->id, false, turn);
+    else
+        write.answer(std::move(refused.outcomes), turn);
 }
 
 /// Returns the link to the member that takes \a write. Null: this node takes or refuses it. A
 /// forwarded write goes on only if its sender had an older layout. So it never goes in circles.
-const Link *ClientRequests::standInFor(const WriteRequest &write, bool isForwarded,
-                                       qint64 nowMs) const
+const Link *ClientRequests::standInFor(const WriteRequest &write, bool isForwarded, qint64 nowMs,
+                                       LinkId except) const
 {
     const Placement &placement = m_node.placement;
     const quint8 group = slotOf(write.key).partition;
@@ -88,7 +108,7 @@ const Link *ClientRequests::standInFor(const WriteRequest &write, bool isForward
     if ((isReady && role == Role::Reader) || (isForwarded && role >= Role::Incoming))
         return nullptr;
     if (!placement.hasLayout())
-        return standIn(nowMs);
+        return standIn(nowMs, except);
     if (isReady ? nowMs < m_awakeMs || (m_node.problems & bitOf(ProblemKind::ClockWrong)) != 0
                 : standIn(nowMs) == nullptr)
         return nullptr;
@@ -96,14 +116,14 @@ const Link *ClientRequests::standInFor(const WriteRequest &write, bool isForward
     const Link *best = nullptr;
     for (const Link *const link : linksOf(group, nowMs)) {
         const NodeId peer = link->theirs->node;
-        if (link->last.caughtUp && m_node.detector.isOnTime(peer, nowMs) &&
+        if (link->id != except && link->last.caughtUp && m_node.detector.isOnTime(peer, nowMs) &&
             (best == nullptr || peer == home))
             best = link;
     }
     return best;
 }
 
-const Link *ClientRequests::standIn(qint64 nowMs) const
+const Link *ClientRequests::standIn(qint64 nowMs, LinkId except) const
 {
     const bool isComing =
         m_node.readiness == Readiness::Joining || m_node.readiness == Readiness::CatchingUp;
@@ -112,7 +132,7 @@ const Link *ClientRequests::standIn(qint64 nowMs) const
         (m_node.problems & kRefusesWrites) != 0)
         return nullptr;
     for (const Link *const link : servingLinks()) {
-        if (m_node.detector.isOnTime(link->theirs->node, nowMs))
+        if (link->id != except && m_node.detector.isOnTime(link->theirs->node, nowMs))
             return link;
     }
     return nullptr;
@@ -223,12 +243,11 @@ NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
 /// it.
 bool ClientRequests::hasBadLine(NodeId member, qint64 nowMs) const
 {
-    constexpr qint64 kLagMs = 1000;
-    constexpr qint64 kLatelyMs = 10'000;
-    if (m_handoff.lagMs(member, nowMs) < kLagMs)
+    if (!m_handoff.lagsLately(member, nowMs))
         return false;
     const auto &contactMs = m_node.history[member].contactMs;
-    return m_node.links.isLinked(member) || (contactMs && nowMs - *contactMs < kLatelyMs);
+    return m_node.links.isLinked(member) ||
+           (contactMs && nowMs - *contactMs < HintedHandoff::kLatelyMs);
 }
 
 /// Returns the links to the voters of \a partition. With a layout, the best one for a request

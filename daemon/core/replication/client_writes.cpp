@@ -168,21 +168,22 @@ std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
 
 QByteArray ClientRequests::clockFault() const
 {
-    const Links &links = m_node.links;
-    if (!links.isClockOff())
+    const ClockVote &vote = m_node.clockVote;
+    if (!vote.isOff())
         return {};
-    if (const qint64 correctionMs = links.clockCorrectionMs(0);
-        std::abs(correctionMs) > Link::kClockOffMsMax) {
+    const auto &links = m_node.links.byPeer();
+    const auto other =
+        std::ranges::find_if(links, [](const auto &each) { return each.second->isClockOff(); });
+    if (other == links.end() || std::abs(vote.medianMs(0)) > Link::kClockOffMsMax) {
+        const qint64 correctionMs = vote.medianMs(vote.correctionMs());
         return "this node's clock is " + base::api::durationText(std::abs(correctionMs)) +
                (correctionMs < 0 ? " ahead of" : " behind") +
                " those of most other members; set it";
     }
     // Neither clock has a majority, so either can be the wrong one.
-    const auto &[id, link] = *std::ranges::find_if(
-        links.byPeer(), [](const auto &each) { return each.second->isClockOff(); });
-    const MemberRecord *const peer = m_node.members.find(id);
+    const MemberRecord *const peer = m_node.members.find(other->first);
     return "the clocks of this node and of " + (peer ? peer->api.toString() : "a peer") +
-           " differ by " + base::api::durationText(std::abs(link->clockOffsetMs)) +
+           " differ by " + base::api::durationText(std::abs(other->second->clockOffsetMs)) +
            "; set the one that is wrong";
 }
 

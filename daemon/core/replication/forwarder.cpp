@@ -32,12 +32,14 @@ void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool ma
         kind = Kind::Reachable;
     turn.send(link,
               ForwardedWrite{++m_node.ids, group.what.writes, home, m_node.clock.at(turn.now)});
-    m_outgoing.emplace(m_node.ids,
-                       Outgoing{std::move(group), link, deadlineMs, mayReturn, needsCopy});
+    m_outgoing.emplace(
+        m_node.ids,
+        Outgoing{
+            {std::move(group), home, turn.now.monoMs}, link, deadlineMs, mayReturn, needsCopy});
 }
 
-std::optional<Job<WriteGroup>> Forwarder::receive(LinkId link, const ForwardedOutcome &told,
-                                                  const Turn &turn)
+std::optional<Forwarder::Forwarded> Forwarder::receive(LinkId link, const ForwardedOutcome &told,
+                                                       const Turn &turn)
 {
     const auto it = m_outgoing.find(told.id);
     if (it == m_outgoing.end() || it->second.link != link ||

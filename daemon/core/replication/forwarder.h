@@ -23,15 +23,22 @@ namespace dynakv::core {
 class Forwarder : Part
 {
 public:
+    /// Writes that were sent to another node, and its outcomes.
+    struct Forwarded : Job<WriteGroup>
+    {
+        NodeId home = kNoHome;
+        qint64 sentMs = 0;
+        WriteGroup::Outcome outcomes = {};
+    };
+
     using Part::Part;
 
     /// Sends a conditional write to \a home over \a link, which leads there or to a member that
     /// passes it on. If \a home is kNoHome, sends any writes to the stand-in on \a link.
     void forward(Job<WriteGroup> group, NodeId home, LinkId link, bool mayReturn, const Turn &turn);
-    /// Takes the outcomes of such writes. If the home has refused its write and \a mayReturn was
-    /// set, returns the write with the time it has left: then this node judges it.
-    std::optional<Job<WriteGroup>> receive(LinkId link, const ForwardedOutcome &told,
-                                           const Turn &turn);
+    /// Takes the outcomes of such writes. If the write was refused and \a mayReturn was set,
+    /// returns it with the time it has left, so that it can be tried at another node.
+    std::optional<Forwarded> receive(LinkId link, const ForwardedOutcome &told, const Turn &turn);
     /// A record was stored here. An answer may have waited for it.
     void stored(const Record &record, const Turn &turn);
 
@@ -45,13 +52,12 @@ public:
     void expire(const Turn &turn);
 
 private:
-    struct Outgoing : Job<WriteGroup>
+    struct Outgoing : Forwarded
     {
         LinkId link = 0;
         qint64 deadlineMs = 0;
         bool mayReturn = false;
         bool needsCopy = true;
-        WriteGroup::Outcome outcomes = {};
     };
 
     [[nodiscard]] const QByteArray *missingKey(const Outgoing &group) const;

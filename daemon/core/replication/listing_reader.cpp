@@ -21,6 +21,27 @@ void ListingReader::list(const Asked<ListingRequest> &listing, std::deque<LinkId
         turn);
 }
 
+/// A page from a node that lacks writes would leave out keys without a warning.
+void ListingReader::serve(LinkId link, ListRequest request, const Turn &turn)
+{
+    const Demand demand = request.demand;
+    auto then = [this, link, request = std::move(request)](bool hasWrites,
+                                                           const Turn &later) mutable {
+        request.query.wallMs = later.wallMs();
+        if (link != kOwnLink && !m_node.links.all().contains(link))
+            return;
+        // The partitions may have moved away during the wait.
+        if (hasWrites && (request.demand == Demand::Current ||
+                          (request.query.partitions & ~partitionsAt(kOwnLink)).none()))
+            later.out.push_back(AnswerListing{link, std::move(request)});
+        else if (link == kOwnLink)
+            answered(link, {request.id}, later);
+        else
+            later.send(link, ListReply{request.id});
+    };
+    m_flusher.wait(demand, base::limits::kRequestTimeoutMsDefault, std::move(then), turn);
+}
+
 std::vector<Asked<ListingRequest>> ListingReader::takeAll(qint64 nowMs)
 {
     std::vector<Asked<ListingRequest>> listings;
@@ -43,42 +64,51 @@ void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *
                         const Turn &turn)
 {
     const qint64 leftMs = at->deadlineMs - turn.now.monoMs;
-    const qint64 dueMs = turn.now.monoMs + (at->links.size() == 1 ? leftMs : (leftMs + 1) / 2);
+    const bool isLastChance =
+        at->links.size() == 1 &&
+        (at->refused.empty() || (at->demand != Demand::Current && !at->what.acceptsGaps));
+    const qint64 dueMs = turn.now.monoMs + (isLastChance ? leftMs : (leftMs + 1) / 2);
     do {
-        const auto best = std::ranges::max_element(
-            at->links, {}, [&](LinkId link) { return (partitionsAt(link) & wanted).count(); });
-        ListRequest request{++m_node.ids, at->what.query, at->what.hasValues, at->mayHaveGaps};
-        request.query.wallMs = turn.wallMs();
+        const auto best = std::ranges::max_element(at->links, {}, [&](LinkId link) {
+            const std::size_t count = (partitionsAt(link) & wanted).count();
+            return std::pair(link == kOwnLink && count > 0, count);
+        });
+        ListRequest request{++m_node.ids, at->what.query, at->what.hasValues, at->demand};
         PartitionSet &part = request.query.partitions;
         part = best == at->links.end() ? PartitionSet() : partitionsAt(*best) & wanted;
-        if (part.none() || leftMs <= 0) {
-            if (at->what.acceptsGaps)
-                return askAllowingGaps(at, wanted, fault, turn);
-            at->pages.clear();
-            return finish(at, fault, turn);
-        }
+        if (part.none() || leftMs <= 0)
+            return askForLess(at, wanted, fault, turn);
         wanted &= ~part;
-        at->questions[request.id] = {*best, part, dueMs};
+        at->questions[request.id] = {*best, part, dueMs, at->demand};
         if (*best == kOwnLink)
-            turn.out.push_back(AnswerListing{kOwnLink, std::move(request)});
+            serve(kOwnLink, std::move(request), turn);
         else
             turn.send(*best, std::move(request));
     } while (wanted.any());
 }
 
-/// Asks once more, now also members that are behind. Leaves out the partitions that still remain.
-void ListingReader::askAllowingGaps(Listings::iterator at, PartitionSet wanted, const char *fault,
-                                    const Turn &turn)
+/// Asks again with the next weaker demand. After the weakest one, a listing that accepts gaps
+/// leaves out the partitions that still remain. Other listings fail.
+void ListingReader::askForLess(Listings::iterator at, PartitionSet wanted, const char *fault,
+                               const Turn &turn)
 {
-    if (std::exchange(at->mayHaveGaps, true)) {
-        if (at->questions.empty())
+    if (at->demand == Demand::Current) {
+        at->demand = at->what.acceptsGaps ? Demand::All : Demand::Heard;
+        const std::deque<LinkId> refused = std::exchange(at->refused, {});
+        at->links.insert(at->links.end(), refused.begin(), refused.end());
+    } else if (at->demand == Demand::All) {
+        at->demand = Demand::None;
+        at->links = {kOwnLink};
+        for (const auto &[peer, link] : m_node.links.byPeer()) {
+            if (m_node.detector.isOnTime(peer, turn.now.monoMs))
+                at->links.push_back(link->id);
+        }
+    } else {
+        if (!at->what.acceptsGaps)
+            at->pages.clear();
+        if (!at->what.acceptsGaps || at->questions.empty())
             finish(at, fault, turn);
         return;
-    }
-    at->links = {kOwnLink};
-    for (const auto &[peer, link] : m_node.links.byPeer()) {
-        if (m_node.detector.isOnTime(peer, turn.now.monoMs))
-            at->links.push_back(link->id);
     }
     ask(at, wanted, fault, turn);
 }
@@ -86,7 +116,7 @@ void ListingReader::askAllowingGaps(Listings::iterator at, PartitionSet wanted, 
 /// Answers the client with the pages, or with \a fault if there are none.
 void ListingReader::finish(Listings::iterator at, const char *fault, const Turn &turn)
 {
-    ListingOutcome outcome{.mayHaveGaps = at->mayHaveGaps};
+    ListingOutcome outcome{.mayHaveGaps = at->demand == Demand::None};
     if (at->pages.empty())
         outcome.detail = fault;
     else if (at->pages.size() == 1)
@@ -105,8 +135,11 @@ void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &tu
     if (at == m_listings.end())
         return;
     const auto isIt = [&reply](quint64 id, const Question &) { return id == reply.id; };
-    if (!reply.isAnswered)
+    if (!reply.isAnswered) {
+        if (std::ranges::count(at->refused, link) == 0)
+            at->refused.push_back(link);
         return passOn(isIt, "each member that was asked lacks writes or is busy", turn);
+    }
     if (!isAnswerTo(at->what.query, reply.page) ||
         (!at->what.hasValues && !reply.page.values.empty())) {
         turn.warn("a member answered a listing with something else");
@@ -120,8 +153,10 @@ void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &tu
 
 void ListingReader::linkLost(LinkId link, const Turn &turn)
 {
-    for (Open &open : m_listings)
+    for (Open &open : m_listings) {
         std::erase(open.links, link);
+        std::erase(open.refused, link);
+    }
     passOn([link](quint64, const Question &question) { return question.link == link; },
            "the connection with the member that was asked was lost", turn);
 }
@@ -142,7 +177,8 @@ void ListingReader::passOn(const std::function<bool(quint64, const Question &)> 
         std::erase_if(at->questions, [&](const auto &each) {
             if (!isOver(each.first, each.second))
                 return false;
-            std::erase(at->links, each.second.link);
+            if (each.second.demand == at->demand) // Otherwise the member gets the weaker demand.
+                std::erase(at->links, each.second.link);
             wanted |= each.second.partitions;
             return true;
         });

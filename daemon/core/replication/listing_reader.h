@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/replication/flusher.h"
 
 #include <deque>
 #include <list>
@@ -10,19 +10,29 @@
 
 namespace dynakv::core {
 
-/// Listings of a node that must not answer from its own table alone. It asks as few members as have
-/// all partitions together, and joins their pages. If a member fails or sends a page that cannot be
-/// an answer (isAnswerTo()), others are asked for its partitions. Nothing of a page is stored.
+/// Listings of a node that must not answer from its own table alone. It lists its own partitions,
+/// asks as few members as have the rest, and joins the pages. If a member fails or sends a page
+/// that cannot be an answer (isAnswerTo()), others are asked for its partitions. Nothing of a page
+/// is stored.
+///
+/// Members that are behind refuse at first. If no others remain, they are asked again with a weaker
+/// Demand.
 class ListingReader : Part
 {
 public:
     /// Limit of listings at a time, since a page can have several megabytes. More are refused.
     static constexpr std::size_t kListingsMax = 64;
 
-    using Part::Part;
+    ListingReader(NodeContext &node, Flusher &flusher)
+        : Part(node)
+        , m_flusher(flusher)
+    {
+    }
 
     /// \a links: to the members that can answer, the nearest first. kOwnLink can be one of them.
     void list(const Asked<ListingRequest> &listing, std::deque<LinkId> links, const Turn &turn);
+    /// Lists from this node's table for the member at \a link, or refuses.
+    void serve(LinkId link, ListRequest request, const Turn &turn);
     /// Takes out the listings that are under way, each with the time it has left.
     std::vector<Asked<ListingRequest>> takeAll(qint64 nowMs);
     void answered(LinkId link, const ListReply &reply, const Turn &turn);
@@ -36,6 +46,7 @@ private:
         LinkId link = 0;
         PartitionSet partitions = {};
         qint64 dueMs = 0; ///< When other members are asked.
+        Demand demand = Demand::Current;
     };
     struct Open : Asked<ListingRequest>
     {
@@ -43,18 +54,20 @@ private:
         qint64 deadlineMs = 0;                      ///< When the client gets an error.
         std::map<quint64, Question> questions = {}; ///< By the id of their messages.
         std::vector<ListedPage> pages = {};
-        bool mayHaveGaps = false;
+        std::deque<LinkId> refused = {}; ///< To the members that could not meet the demand.
+        Demand demand = Demand::Current;
     };
     using Listings = std::list<Open>;
 
     [[nodiscard]] PartitionSet partitionsAt(LinkId link) const;
     void ask(Listings::iterator at, PartitionSet wanted, const char *fault, const Turn &turn);
-    void askAllowingGaps(Listings::iterator at, PartitionSet wanted, const char *fault,
-                         const Turn &turn);
+    void askForLess(Listings::iterator at, PartitionSet wanted, const char *fault,
+                    const Turn &turn);
     void finish(Listings::iterator at, const char *fault, const Turn &turn);
     void passOn(const std::function<bool(quint64, const Question &)> &isOver, const char *fault,
                 const Turn &turn);
 
+    Flusher &m_flusher;
     Listings m_listings = {};
 };
 

@@ -320,7 +320,7 @@ core::Message RandomMessages::message(std::size_t index)
         request.query.limit = m_random.bounded(1001);
         request.query.order = coin() ? core::Order::Ascending : core::Order::Descending;
         request.hasValues = coin();
-        request.mayLack = coin();
+        request.demand = static_cast<core::Demand>(m_random.bounded(4));
         request.query.partitions = leafSet();
         return request;
     }
@@ -335,6 +335,10 @@ core::Message RandomMessages::message(std::size_t index)
     case 25:
         return core::ChangesRequest{number(),  number(), number(), static_cast<qint64>(number()),
                                     leafSet(), coin()};
+    case 27:
+        return core::FlushRequest{number()};
+    case 28:
+        return core::FlushReply{number(), coin()};
     default: {
         core::ChangesReply reply{
             number(), static_cast<qint64>(number() >> 1), number() | 1, number(), {}, coin(),

@@ -120,12 +120,12 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
     beat.diskUsedPermille = 900;
     beat.replaceable = 7;
     beat.problems = 4;
-    QCOMPARE(encodeMessage(beat).toHex(), "0000005f0300b818"
+    QCOMPARE(encodeMessage(beat).toHex(), "000000650300b81a"
                                           "0107021b0123456789abcdef031bfffffffffffffffe"
                                           "041b0000018bcfe56800051913880600072008030919012c0af5"
                                           "0b1903b70cf50d1901f40e1b11223344556677890f0710081109"
                                           "12f413190384"
-                                          "14071504160017f4181820");
+                                          "14071504160017f41818201819f4181af4");
 }
 
 void TestMessageCodec::copyMessagesMatchGoldenBytes()
@@ -151,7 +151,7 @@ void TestMessageCodec::listMessagesMatchGoldenBytes()
     QCOMPARE(encodeMessage(request).toHex(), "0000003f1e00aa0107"
                                              "0242702f03412f0440"
                                              "0543702f61061864070108f4095820" +
-                                                 QByteArray(64, 'f') + "0af4");
+                                                 QByteArray(64, 'f') + "0a00");
     core::ListReply reply{7, true};
     reply.page.listing.keys = {{"p/b", {0x11, 0xa1}, 5, 0, 6}};
     reply.page.listing.prefixes = {{"p/c/", 3, true}};

@@ -55,7 +55,9 @@ struct Bench : testing::ContextBench
     }
     [[nodiscard]] auto outcome() const { return testing::outcomeIn<ListingRequest>(out, 7); }
 
-    ListingReader reader{node};
+    Acceptor acceptor{node};
+    Flusher flusher{node, acceptor};
+    ListingReader reader{node, flusher};
     Effects out;
 };
 

@@ -52,6 +52,8 @@ private Q_SLOTS:
     void changedWallClockIsNoticedAtOnce();
     void wrongClockIsDescribed();
     void wrongClockIsCorrectedByThoseOfThePeers();
+    void otherThreadsIgnoreAStepUntilTheNodeHasSeenIt();
+    void nodeThatWakesWithoutPeersTakesWrites();
     void correctionSurvivesLossOfPeers();
     void lastMemberFollowsItsOwnClock();
     void peerWithoutHeartbeatDoesNotConfirmWrongClock();
@@ -100,16 +102,38 @@ void TestNodeClock::wrongClockIsDescribed()
 void TestNodeClock::wrongClockIsCorrectedByThoseOfThePeers()
 {
     TwoPeers both;
-    QCOMPARE(both.bench.node->view().clockCorrectionMs, 0);
+    QCOMPARE(both.bench.node->view().clock.correctionMs, 0);
     both.beat(-kDayMs);
     both.bench.tick();
-    QCOMPARE(both.bench.node->view().clockCorrectionMs, -kDayMs);
+    QCOMPARE(both.bench.node->view().clock.correctionMs, -kDayMs);
     both.bench.beat(both.peers[0], 0, 5); // Only the other one is wrong.
     both.bench.tick();
-    QCOMPARE(both.bench.node->view().clockCorrectionMs, 0);
+    QCOMPARE(both.bench.node->view().clock.correctionMs, 0);
     both.beat(30'000);
     both.bench.tick();
-    QCOMPARE(both.bench.node->view().clockCorrectionMs, 30'000);
+    QCOMPARE(both.bench.node->view().clock.correctionMs, 30'000);
+}
+
+/// Otherwise reads would miss live values, and watchers would hear that they have expired.
+void TestNodeClock::otherThreadsIgnoreAStepUntilTheNodeHasSeenIt()
+{
+    TwoPeers both;
+    const Time before = both.bench.now;
+    const CommonClock clock = both.bench.node->view().clock;
+    QCOMPARE(clock.at({before.monoMs + 20, before.wallMs + 21}), before.wallMs + 21);
+    QCOMPARE(clock.at({before.monoMs + 20, before.wallMs + kHourMs}), before.wallMs + 20);
+}
+
+/// A suspend looks like a clock that was set, because the monotonic clock stands still.
+void TestNodeClock::nodeThatWakesWithoutPeersTakesWrites()
+{
+    TwoPeers both;
+    both.bench.now.wallMs += kDayMs;
+    both.bench.tick();
+    for (const Bench::Peer &peer : both.peers)
+        both.bench.feed(LinkClosed{peer.link});
+    both.bench.tick();
+    QCOMPARE(both.bench.write("k").status, Status::Done);
 }
 
 /// Otherwise the time would jump, and a lock that is held would expire.
@@ -121,11 +145,11 @@ void TestNodeClock::correctionSurvivesLossOfPeers()
         for (const Bench::Peer &peer : both.peers) {
             both.bench.feed(LinkClosed{peer.link});
             both.bench.tick();
-            QCOMPARE(both.bench.node->view().clockCorrectionMs, offsetMs);
+            QCOMPARE(both.bench.node->view().clock.correctionMs, offsetMs);
         }
         both.bench.now.wallMs += offsetMs; // The operator sets the clock.
         both.bench.tick();
-        QCOMPARE(both.bench.node->view().clockCorrectionMs, 0);
+        QCOMPARE(both.bench.node->view().clock.correctionMs, 0);
     }
 }
 
@@ -136,12 +160,12 @@ void TestNodeClock::lastMemberFollowsItsOwnClock()
     for (const Bench::Peer &peer : both.peers)
         both.bench.feed(LinkClosed{peer.link});
     both.bench.tick(100);
-    QCOMPARE(both.bench.node->view().clockCorrectionMs, kDayMs);
+    QCOMPARE(both.bench.node->view().clock.correctionMs, kDayMs);
     for (const NodeId member : {NodeId{20}, NodeId{21}})
         both.bench.feed(
             Asked<OperatorRequest>{1, {OperatorRequest::Kind::Forget, member, {}, true}});
     both.bench.tick();
-    QCOMPARE(both.bench.node->view().clockCorrectionMs, 0);
+    QCOMPARE(both.bench.node->view().clock.correctionMs, 0);
 }
 
 /// In that moment, a quorum read would replace live values with tombstones.
@@ -152,7 +176,7 @@ void TestNodeClock::peerWithoutHeartbeatDoesNotConfirmWrongClock()
     both.bench.feed(LinkClosed{both.peers[1].link});
     both.bench.join(21);
     both.bench.tick();
-    QCOMPARE(both.bench.node->view().clockCorrectionMs, -kDayMs);
+    QCOMPARE(both.bench.node->view().clock.correctionMs, -kDayMs);
     QCOMPARE(both.bench.write("k").status, WriteOutcome::Status::ClockOff);
 }
 
@@ -163,7 +187,7 @@ void TestNodeClock::oneOfTwoClocksCorrectsNothing()
     Bench::Peer peer = bench.join(20);
     bench.beat(peer, 0, 86'400'000);
     bench.tick();
-    QCOMPARE(bench.node->view().clockCorrectionMs, 0);
+    QCOMPARE(bench.node->view().clock.correctionMs, 0);
 }
 
 /// Promises do not use the wrong time either.

@@ -78,6 +78,7 @@ private Q_SLOTS:
     void problemsOfMembersAreShown_data();
     void problemsOfMembersAreShown();
     void peersAreToldAtOnce();
+    void ownCertificateNeedsAttention();
     void nodeWithoutSteadyLinkSaysThatReadsFail();
     void ownProblemIsNotShownForMemberWithoutLink();
     void hangingDiskIsShownWithoutOwnClients();
@@ -207,6 +208,7 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
     row("disk full", Kind::DiskFull, "refuses values, because its disk is full",
         told(Kind::DiskFull));
     row("file broken", Kind::FileBroken, "refuses writes", told(Kind::FileBroken));
+    row("certificate", Kind::CertificateExpiring, "--tls-cert", told(Kind::CertificateExpiring));
     row("no reads", Kind::Behind, "cannot answer reads", told(Kind::Behind));
     row("clock wrong", Kind::ClockWrong, "refuses writes", told(Kind::ClockWrong));
     row("cut off from another member", Kind::ConnectionBroken, "does not reach all members",
@@ -267,6 +269,16 @@ void TestNodeProblems::peersAreToldAtOnce()
     cluster.pass(1200);
     for (const Bench::Peer &peer : cluster.peers)
         QCOMPARE(cluster.bench.sentOn<Heartbeat>(peer.link).back().problems, 1U);
+}
+
+void TestNodeProblems::ownCertificateNeedsAttention()
+{
+    Cluster cluster;
+    cluster.bench.feed(Tick{.certificateWarning = "has expired"});
+    QCOMPARE(cluster.bench.row(kSelf).problems.at(0).text,
+             "10.0.0.10:6660 has a --tls-cert that has expired");
+    cluster.bench.tick();
+    QVERIFY(cluster.problemsOf(kSelf).empty());
 }
 
 /// That happens on a line that loses large packets.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/daemon/rest/api_fixture.h"
 
+#include "daemon/rest/router.h"
+
 #include <QJsonDocument>
 
 namespace dynakv::test {
@@ -11,6 +13,17 @@ ApiFixture::ApiFixture(qint64 nowMs, qsizetype valueBytesMax)
     , context{
           table, coordinator, file, *deletions, [nowMs] { return nowMs; }, {valueBytesMax, "1.2.3"}}
 {
+}
+
+rest::Answer ApiFixture::route(const http::HttpRequest &request)
+{
+    rest::Answer answer = rest::route(request, context);
+    const auto *const wait = std::get_if<rest::Pending<core::WaitForWrites>>(&answer);
+    if (wait == nullptr)
+        return answer;
+    bool hasWrites = false;
+    coordinator.submit(wait->request, [&hasWrites](bool outcome) { hasWrites = outcome; });
+    return wait->toReply(hasWrites);
 }
 
 http::HttpRequest requestFor(http::Method method, const QByteArray &target)

@@ -18,6 +18,8 @@ namespace dynakv::test {
 struct ApiFixture
 {
     explicit ApiFixture(qint64 nowMs, qsizetype valueBytesMax = qsizetype{1} << 20);
+    /// Calls the handler of \a request, and ends its wait for missing writes.
+    rest::Answer route(const http::HttpRequest &request);
 
     store::Table table = {};
     FakeCoordinator coordinator{table};

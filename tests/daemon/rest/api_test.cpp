@@ -30,7 +30,7 @@ HttpRequest ApiTest::put(const QByteArray &target, const QByteArray &body,
 
 HttpReply ApiTest::reply(const HttpRequest &request)
 {
-    auto answer = rest::route(request, m_api->context);
+    auto answer = m_api->route(request);
     HttpReply made{-1, {}, "a write", {}};
     if (const auto *reply = std::get_if<HttpReply>(&answer))
         made = *reply;

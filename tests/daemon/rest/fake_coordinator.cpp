@@ -95,6 +95,12 @@ core::ListingOutcome FakeCoordinator::answerTo(const core::ListingRequest &reque
     return {{}, "no other member is reachable"};
 }
 
+bool FakeCoordinator::answerTo(const core::WaitForWrites &)
+{
+    const std::lock_guard lock(m_mutex);
+    return m_getsWrites;
+}
+
 void FakeCoordinator::answerListingsWith(core::ListingOutcome outcome)
 {
     const std::lock_guard lock(m_mutex);
@@ -131,9 +137,10 @@ void FakeCoordinator::setRevoked(std::vector<core::RevokedToken> tokens)
     m_view.revokedTokens = std::move(tokens);
 }
 
-void FakeCoordinator::setBehind()
+void FakeCoordinator::setBehind(bool getsWrites)
 {
     const std::lock_guard lock(m_mutex);
+    m_getsWrites = getsWrites;
     m_view.isBehind = true;
 }
 

@@ -27,7 +27,8 @@ public:
     void setReadiness(core::Readiness readiness);
     void setMembers(std::vector<core::MemberView> members);
     void setLayout(core::PlacementView placement);
-    void setBehind();
+    /// \a getsWrites: whether waiting for the missing writes helps.
+    void setBehind(bool getsWrites = false);
     void setStandIn();
     /// Gives the cluster a layout in which this node has no partition. From now on, requests use
     /// the table of the \a others.
@@ -67,6 +68,7 @@ private:
     core::ReadGroup::Outcome answerTo(const core::ReadGroup &group);
     core::ListingOutcome answerTo(const core::ListingRequest &request);
     std::vector<core::ReplicaView> answerTo(const core::ReplicaQuestion &question);
+    bool answerTo(const core::WaitForWrites &wait);
     core::OperatorOutcome answerTo(const core::OperatorRequest &request);
 
     void run();
@@ -84,6 +86,7 @@ private:
     std::optional<core::ListingOutcome> m_fixedListing = {};
     core::WriteRequest m_last = {};
     int m_submitted = 0;
+    bool m_getsWrites = false;
     bool m_isHeld = false;
     bool m_isEnding = false;
     quint64 m_clock = quint64{1'700'000'000'000} << 16;

@@ -240,6 +240,12 @@ void TestApi::nodeThatIsBehindMakesNoBackup()
     for (const char *path : {"/v1/backup", "/v1/admin/backup"})
         QCOMPARE(reply(request(http::Method::Post, path)).status, 503);
     QVERIFY(m_api->file.jobs().empty());
+    m_api->coordinator.setBehind(true); // It is only slow.
+    QCOMPARE(get("/readyz?reads&current").status, 200);
+    QCOMPARE(reply(request(http::Method::Post, "/v1/admin/backup")).status, 202);
+    HttpRequest ofStranger = request(Method::Get, "/readyz?current");
+    ofStranger.rights.reset();
+    QCOMPARE(reply(ofStranger).status, 503);
 }
 
 QTEST_GUILESS_MAIN(TestApi)

@@ -68,10 +68,10 @@ private:
         m_asked.reset();
         if (const auto *reads = std::get_if<Pending<core::ReadGroup>>(&answer)) {
             m_asked = reads->request.concern;
-            ReplyOrWrites next;
+            Answer next;
             m_api->coordinator.submit(
                 reads->request, [&](const auto &outcomes) { next = reads->toReply(outcomes); });
-            answer = std::visit([](auto each) -> Answer { return each; }, next);
+            answer = next;
         }
         const auto *group = std::get_if<Pending<core::WriteGroup>>(&answer);
         if (!group)

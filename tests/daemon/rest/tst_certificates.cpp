@@ -302,6 +302,7 @@ void TestCertificates::logWarnsBeforeCertificateExpires()
     save(pathIn(m_directory, "key.pem"), old.key);
     save(pathIn(m_directory, "cert.pem"), old.certificate);
     QTRY_VERIFY(isLogged("cert.pem expires within 5 days"));
+    QCOMPARE(own->expiryWarning(), "expires within 5 days; renew it");
 }
 
 QTEST_GUILESS_MAIN(TestCertificates)

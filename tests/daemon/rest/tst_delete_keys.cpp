@@ -31,7 +31,7 @@ private:
     Answer begin(Method method, const QByteArray &target)
     {
         HttpRequest request = test::requestFor(method, target);
-        return route(request, m_api->context);
+        return m_api->route(request);
     }
     /// Executes the first group of writes and returns its outcomes.
     std::vector<core::WriteOutcome> write(const Pending<core::WriteGroup> &group)
@@ -96,6 +96,18 @@ private Q_SLOTS:
         QCOMPARE(remove("?prefix=b").status, 202);
         QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));
         QCOMPARE(liveKeys(), 0);
+    }
+
+    void slowNodeWaitsForItsMissingWrites()
+    {
+        fill("a", 2);
+        m_api->coordinator.setBehind();
+        const Answer waiting =
+            route(test::requestFor(Method::Delete, "/v1/keys?prefix=a"), m_api->context);
+        store("a late");
+        const Answer next = std::get<Pending<core::WaitForWrites>>(waiting).toReply(true);
+        const auto &group = std::get<Pending<core::WriteGroup>>(next);
+        QCOMPARE(group.toReply(write(group)).body, "{\"deleted\":3}");
     }
 
     void nodeWithBrokenConnectionSaysThatKeysMayRemain()

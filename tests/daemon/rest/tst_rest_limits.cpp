@@ -394,8 +394,9 @@ void TestRestLimits::keepsConnectionLimit()
         door.crowdedIdleMs = door.idleTimeoutMs;
     });
     config.threads = threads;
-    QTest::ignoreMessage(QtWarningMsg, "all 3 connections are in use, so new clients have to wait; "
-                                       "raise --max-connections if this persists");
+    QTest::ignoreMessage(QtWarningMsg,
+                         "all 3 connections are in use, so new clients have to wait; "
+                         "raise --max-connections and the limit on open files if this persists");
     ServerFixture fixture(config);
     std::vector<std::unique_ptr<RawClient>> inside;
     for (int i = 0; i < 3; ++i) {

@@ -101,6 +101,7 @@ private Q_SLOTS:
     void manyWatchersGetSameChanges();
     void nodeThatHasLeftEndsStream();
     void nodeThatCannotStoreChangesEndsStream();
+    void watchesLeaveConnectionsForOtherRequests();
 };
 
 void TestWatch::sendsChanges()
@@ -547,6 +548,20 @@ void TestWatch::nodeThatCannotStoreChangesEndsStream()
     QTRY_COMPARE_WITH_TIMEOUT(node.metric("watchers"), 0, 30'000);
     QVERIFY(stream.isEndedCleanly());
     QVERIFY(node.watch().head().startsWith("HTTP/1.1 503 "));
+}
+
+void TestWatch::watchesLeaveConnectionsForOtherRequests()
+{
+    Watched node(test::withDoor([](auto &door) { door.connectionsMax = 16; }));
+    std::vector<EventStream> streams;
+    streams.reserve(14);
+    while (streams.size() < 14)
+        streams.push_back(node.watchFromNow());
+    QVERIFY(node.watch().head().startsWith("HTTP/1.1 503 "));
+    QCOMPARE(node.metric("watchers"), 14);
+    streams.pop_back();
+    QTRY_COMPARE_WITH_TIMEOUT(node.metric("watchers"), 13, 30'000);
+    QVERIFY(node.watch().head().startsWith("HTTP/1.1 200 "));
 }
 
 QTEST_GUILESS_MAIN(TestWatch)

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/sim/split_cluster.h"
+
+#include <QTest>
+
+#include <set>
+
+using namespace dynakv::core;
+using namespace dynakv::sim;
+using split::Split;
+
+namespace {
+
+/// A cluster whose members get a write each 100 ms, in turn.
+struct Busy : Split
+{
+    using Split::Split;
+
+    void work(qint64 ms)
+    {
+        for (const qint64 endMs = nowMs() + ms; nowMs() < endMs; ++writes) {
+            put(writes % count(), keyOf(writes), "v", kDefaultWriteConcern);
+            run(100);
+        }
+    }
+    [[nodiscard]] bool areAllBehind(int first = 0) const
+    {
+        for (int node = first; node < count(); ++node) {
+            if (!view(node).isBehind)
+                return false;
+        }
+        return true;
+    }
+    /// Lists at \a node while the writes go on. Returns what is wrong with the page, if it has to
+    /// contain all writes that the nodes from \a firstWriter on have acknowledged.
+    QByteArray faultOfList(int node, bool acceptsGaps = false, int firstWriter = 0)
+    {
+        std::set<QByteArray> missing;
+        for (const WriteResult &each : allWrites()) {
+            if (each.outcome.status == WriteStatus::Done && each.node >= firstWriter)
+                missing.insert(each.key);
+        }
+        const size_t listing = list(node, {.query = {.limit = 1000}, .acceptsGaps = acceptsGaps});
+        while (!listingResult(listing).isAnswered)
+            work(100);
+        const ListingOutcome &outcome = listingResult(listing).outcome;
+        if (!outcome.page || outcome.mayHaveGaps)
+            return outcome.page ? "gaps" : "no page";
+        for (const ListedKey &row : outcome.page->listing.keys)
+            missing.erase(row.key);
+        return missing.empty() ? QByteArray() : "it lacks " + *missing.begin();
+    }
+    /// Loses all messages for which \a isLost is true, except heartbeats.
+    void lose(const std::function<bool(int from, int to)> &isLost)
+    {
+        setDelay([isLost](int from, int to, const Message &message) {
+            return isLost(from, to) && !std::holds_alternative<Heartbeat>(message)
+                       ? std::nullopt
+                       : std::optional(0);
+        });
+    }
+
+    int writes = 0;
+};
+
+} // namespace
+
+/// Lists while all members are behind.
+class TestSlowClusters : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void listsHaveAllWritesWhenAllDisksAreSlow_data()
+    {
+        QTest::addColumn<int>("nodes");
+        QTest::newRow("every key on every member") << 3;
+        QTest::newRow("with a layout") << 5;
+    }
+
+    void listsHaveAllWritesWhenAllDisksAreSlow()
+    {
+        QFETCH(const int, nodes);
+        Busy cluster;
+        QVERIFY(cluster.begin(nodes));
+        for (int node = 0; node < nodes; ++node)
+            cluster.setSyncMs(node, node == 0 ? 600 : 300);
+        cluster.work(4000);
+        for (int i = 0; i < 30; ++i) {
+            QVERIFY(cluster.areAllBehind());
+            QCOMPARE(cluster.faultOfList(i % nodes, i % 2 == 0), "");
+        }
+        QCOMPARE(cluster.violation(), "");
+    }
+
+    /// Pushes and the replies behind them are late. Heartbeats overtake both.
+    void listWaitsForPushesOnTheLine()
+    {
+        Busy cluster;
+        QVERIFY(cluster.begin(3));
+        cluster.setDelay([](int from, int to, const Message &message) {
+            const bool isBehindPushes = std::holds_alternative<Push>(message) ||
+                                        std::holds_alternative<FlushReply>(message);
+            return std::holds_alternative<PushAck>(message) && from != 0 ? 400
+                   : isBehindPushes && to == 0                           ? 450
+                                                                         : 0;
+        });
+        cluster.work(4000);
+        for (int i = 0; i < 20; ++i) {
+            QVERIFY(cluster.areAllBehind());
+            QCOMPARE(cluster.faultOfList(0), "");
+        }
+    }
+
+    /// Node 0 misses the acknowledgements, so it calls the healthy members behind.
+    void memberWithBadLineStopsNoLists()
+    {
+        Busy cluster;
+        QVERIFY(cluster.begin(3));
+        cluster.lose([](int, int to) { return to == 0; });
+        cluster.work(2000);
+        QVERIFY(cluster.areAllBehind());
+        QCOMPARE(cluster.faultOfList(1, false, 1), "");
+        QCOMPARE(cluster.faultOfList(2, false, 1), "");
+        QCOMPARE(cluster.faultOfList(1, true), "gaps"); // A deletion has to say so.
+        QCOMPARE(cluster.faultOfList(0), "no page");
+    }
+
+    /// The new process has no hints, so its reply says nothing about the missing writes.
+    void restartedPeerDoesNotVouchForOldWrites()
+    {
+        Busy cluster;
+        QVERIFY(cluster.begin(2));
+        cluster.setDelay([](int from, int, const Message &message) {
+            const bool isLost = std::holds_alternative<Push>(message) ||
+                                (from == 1 && std::holds_alternative<RootsRequest>(message)) ||
+                                std::holds_alternative<LeavesReply>(message);
+            return isLost ? std::nullopt : std::optional(0);
+        });
+        QVERIFY(succeeds(cluster, cluster.put(0, "k", "v", kDefaultWriteConcern)));
+        QVERIFY(cluster.view(1).isBehind);
+        cluster.powerOff(0);
+        cluster.start(0);
+        cluster.run(3000);
+        QVERIFY(cluster.isLinkedWithAll(1) && !cluster.records(1).find("k"));
+        QCOMPARE(cluster.faultOfList(1, true), "gaps");
+    }
+
+    void listsFailWhileWritesAreNotOnTheirWay()
+    {
+        Busy cluster;
+        QVERIFY(cluster.begin(3));
+        cluster.setDelay([](int, int, const Message &message) {
+            const bool bringsRecords = std::holds_alternative<Push>(message) ||
+                                       std::holds_alternative<RootsRequest>(message);
+            return bringsRecords ? std::nullopt : std::optional(0);
+        });
+        cluster.work(1000);
+        for (int node = 0; node < 3; ++node) // Now there are hints for the pushes.
+            cluster.resetLinks(node, (node + 1) % 3);
+        cluster.run(12'000);
+        QVERIFY(cluster.areAllBehind());
+        QCOMPARE(cluster.faultOfList(1), "no page");
+    }
+};
+
+QTEST_APPLESS_MAIN(TestSlowClusters)
+#include "tst_slow_clusters.moc"
