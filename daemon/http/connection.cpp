@@ -286,7 +286,7 @@ void Connection::sendReply(const HttpReply &reply)
         !m_door.hasRoomFor(reply.body.size(), m_client.bytesToWrite()))
         return sendReply(replyFor(kTooMuchUnsent));
     const bool isStream = m_stream && !exchange.isHead;
-    const bool closes = !exchange.keepsAlive || m_door.isDraining() || isStream;
+    const bool closes = !exchange.keepsAlive || !m_door.keepsConnections() || isStream;
     if (isStream && m_stream->hasEnd())
         m_reply = reply; // beginBody() sends it.
     else
@@ -314,7 +314,7 @@ void Connection::refuse(const Refusal &refusal)
     qCDebug(lcConnection, "refused %s: %d %s", qPrintable(peerAddress().toString()), refusal.status,
             refusal.code);
     const bool closes =
-        refusal.endsConnection || !m_reader.exchange().keepsAlive || m_door.isDraining();
+        refusal.endsConnection || !m_reader.exchange().keepsAlive || !m_door.keepsConnections();
     if (refusal.status == 401 && std::exchange(m_isKnown, false))
         m_strangerSinceMs = m_door.nowMs(); // Its token was valid before.
     m_client.setOthersFirst(!m_isKnown);

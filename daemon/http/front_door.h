@@ -64,6 +64,12 @@ public:
     [[nodiscard]] const FrontDoorConfig &config() const { return m_config; }
     [[nodiscard]] DoorMetrics &metrics() { return m_metrics; }
     [[nodiscard]] int connectionCount() const { return static_cast<int>(m_connections.size()); }
+    /// Whether a connection may stay open after its answer. While all are in use, each answer makes
+    /// room for a client that waits.
+    [[nodiscard]] bool keepsConnections() const
+    {
+        return !m_isDraining && m_commons.connections < m_config.connectionsMax;
+    }
 
     /// Serves a client that the listening door has accepted.
     void adopt(qintptr descriptor);

@@ -130,6 +130,11 @@ bool prepare(qintptr descriptor)
         return false;
 #endif
     setNumber(descriptor, IPPROTO_TCP, TCP_NODELAY, 1);
+#ifdef TCP_USER_TIMEOUT
+    // Otherwise the watch of a machine that has vanished keeps its connection for 15 minutes.
+    constexpr int kUnacknowledgedMsMax = 60'000;
+    setNumber(descriptor, IPPROTO_TCP, TCP_USER_TIMEOUT, kUnacknowledgedMsMax);
+#endif
     return true;
 }
 

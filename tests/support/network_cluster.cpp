@@ -145,7 +145,8 @@ bool NetworkCluster::waitForEqual(const std::vector<int> &machines, int timeoutM
     // A node that is behind shows the keys of another member, so it only seems to be equal.
     const auto areCurrent = [&] {
         return std::ranges::all_of(machines, [this](int machine) {
-            return ask(machine, "GET", "/readyz?reads&current").status == 200;
+            return ask(machine, "GET", "/readyz?reads").status == 200 &&
+                   ask(machine, "GET", "/metrics").body.contains("\ndynakv_behind 0\n");
         });
     };
     return waitUntil(

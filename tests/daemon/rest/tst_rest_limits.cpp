@@ -399,14 +399,18 @@ void TestRestLimits::keepsConnectionLimit()
                          "raise --max-connections and the limit on open files if this persists");
     ServerFixture fixture(config);
     std::vector<std::unique_ptr<RawClient>> inside;
-    for (int i = 0; i < 3; ++i) {
+    for (int i = 0; i < 2; ++i) {
         inside.push_back(std::make_unique<RawClient>(fixture.server.port()));
-        QCOMPARE(inside.back()->ask(getRequest("/livez")).status, 200);
+        QCOMPARE(inside.back()->ask(getRequest("/livez")).header("connection"), "");
     }
+    const RawClient silent(fixture.server.port());
     RawClient outside(fixture.server.port());
     outside.send(getRequest("/livez"));
     QVERIFY(!outside.receive(true, 200));
-    QCOMPARE(inside[0]->ask(getRequest("/livez")).status, 200);
+    // Once the third connection is accepted, the next answer makes room.
+    const QDeadlineTimer deadline(30'000);
+    while (inside.back()->ask(getRequest("/livez")).header("connection") != "close")
+        QVERIFY(!deadline.hasExpired());
     inside.pop_back();
     QVERIFY(outside.receive());
 }
@@ -419,10 +423,13 @@ void TestRestLimits::idleConnectionsMakeRoomForOthers()
         door.crowdedIdleMs = 50;
     }));
     std::vector<std::unique_ptr<RawClient>> clients;
-    for (int i = 0; i < 9; ++i) {
+    for (int i = 0; i < 2; ++i) {
         clients.push_back(std::make_unique<RawClient>(fixture.server.port()));
         QCOMPARE(clients.back()->ask(getRequest("/livez")).status, 200);
     }
+    RawClient watcher(fixture.server.port());
+    watcher.send(getRequest("/v1/watch"));
+    QCOMPARE(RawClient(fixture.server.port()).ask(getRequest("/livez")).status, 200);
 }
 
 /// nginx and Python's urllib close the connection after each answer.
