@@ -143,7 +143,10 @@ ExitCode fail(const Exchange &exchange)
         return fail(ExitCode::OutcomeUnknown,
                     "it is not known whether the change was stored: " + failure.message);
     if (exchange.status != 0 && exchange.requestId.isEmpty())
-        return fail(ExitCode::Refused, exchange.node.toString() + " is not a DynaKV node");
+        return fail(ExitCode::Refused,
+                    exchange.node.toString() +
+                        " is not a DynaKV node, or is a proxy that answered with status " +
+                        QByteArray::number(exchange.status));
     if (exchange.status == client::kOtherCluster)
         printNote(failure.message + " To go on with its cluster, run: dynakv use " +
                   exchange.node.toString());

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/name_lookup.h"
 
+#include "daemon/cluster/node_clock.h"
+#include "shared/base/limits.h"
+
 #ifdef Q_OS_WIN
 #include <winsock2.h>
 #include <ws2tcpip.h>
@@ -13,10 +16,8 @@
 #include <thread>
 
 namespace dynakv::cluster {
-namespace {
 
-/// Blocks until the system answers.
-QList<QHostAddress> addressesOf(const QByteArray &name)
+QList<QHostAddress> NameLookup::askSystem(const QByteArray &name)
 {
     addrinfo hints = {};
     hints.ai_socktype = SOCK_STREAM;
@@ -32,10 +33,10 @@ QList<QHostAddress> addressesOf(const QByteArray &name)
     return addresses;
 }
 
-} // namespace
-
-NameLookup::NameLookup()
-    : m_returnPath(std::make_shared<base::ReturnPath>(m_mailbox))
+NameLookup::NameLookup(Resolve resolve, int slowMs)
+    : m_resolve(std::move(resolve))
+    , m_slowMs(slowMs)
+    , m_returnPath(std::make_shared<base::ReturnPath>(m_mailbox))
 {
 }
 
@@ -46,15 +47,22 @@ NameLookup::~NameLookup()
 
 void NameLookup::start(const QByteArray &name)
 {
+    if (const auto known = m_slowAnswers.find(name); known != m_slowAnswers.end())
+        m_mailbox.post([this, name, addresses = known->second] { Q_EMIT found(name, addresses); });
     if (m_running.size() >= kRunningMax || !m_running.insert(name).second)
         return;
-    const auto answer = [this, name](const QList<QHostAddress> &addresses) {
+    const auto answer = [this, name,
+                         beganMs = monotonicMs()](const QList<QHostAddress> &addresses) {
         m_running.erase(name);
+        m_slowAnswers.erase(name);
+        if (monotonicMs() - beganMs >= m_slowMs && !addresses.isEmpty() &&
+            m_slowAnswers.size() < base::limits::kMembersMax)
+            m_slowAnswers[name] = addresses;
         Q_EMIT found(name, addresses);
     };
     try {
-        std::thread([name, answer, path = m_returnPath] {
-            path->post([answer, addresses = addressesOf(name)] { answer(addresses); });
+        std::thread([name, answer, resolve = m_resolve, path = m_returnPath] {
+            path->post([answer, addresses = resolve(name)] { answer(addresses); });
         }).detach();
     } catch (const std::system_error &) { // The system has no thread left.
         m_running.erase(name);

@@ -6,6 +6,8 @@
 #include <QHostAddress>
 #include <QObject>
 
+#include <functional>
+#include <map>
 #include <memory>
 #include <set>
 
@@ -15,7 +17,8 @@ namespace dynakv::cluster {
 ///
 /// Each lookup asks the system, so a changed address is found at once. QHostInfo repeats its old
 /// answer for a minute. A name server that does not answer delays only its own names, and not the
-/// end of the program, because each lookup has a thread that nobody waits for.
+/// end of the program, because each lookup has a thread that nobody waits for. If a name
+/// server is too slow for a dial, its last answer is used while the next lookup runs.
 ///
 /// Thread: the owner's.
 class NameLookup final : public QObject
@@ -25,12 +28,17 @@ public:
     /// Lookups at the same time. More of them are not started.
     static constexpr std::size_t kRunningMax = 32;
 
-    NameLookup();
+    using Resolve = std::function<QList<QHostAddress>(const QByteArray &name)>;
+    /// Blocks until the system answers.
+    static QList<QHostAddress> askSystem(const QByteArray &name);
+
+    /// A lookup that takes \a slowMs or more counts as slow.
+    explicit NameLookup(Resolve resolve = askSystem, int slowMs = 1000);
     ~NameLookup() override;
     Q_DISABLE_COPY_MOVE(NameLookup)
 
     /// Looks \a name up, unless that is already under way. Ends with found(), or with no answer if
-    /// there are too many lookups.
+    /// there are too many lookups. After a slow lookup, found() also comes at once.
     void start(const QByteArray &name);
 
 Q_SIGNALS:
@@ -38,9 +46,12 @@ Q_SIGNALS:
     void found(const QByteArray &name, const QList<QHostAddress> &addresses);
 
 private:
+    const Resolve m_resolve;
+    const int m_slowMs;
     base::Mailbox m_mailbox;
     std::shared_ptr<base::ReturnPath> m_returnPath;
     std::set<QByteArray> m_running = {};
+    std::map<QByteArray, QList<QHostAddress>> m_slowAnswers = {};
 };
 
 } // namespace dynakv::cluster

@@ -204,9 +204,9 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
     if (const auto job = context.deletions.begin(rest))
         return acceptedReply(toJson(*job), context);
     return http::unknownOutcomeReply(
-        "overload",
-        "The node cannot start another deletion job now: " + QByteArray::number(rest.deleted) +
-            " keys were deleted, the others were not. Repeat the request.");
+        "overload", "The node runs too many deletion jobs, or cannot start a thread: " +
+                        QByteArray::number(rest.deleted) +
+                        " keys were deleted, the others were not. Repeat the request.");
 }
 
 /// Deletes the keys of \a listing, which is the first page of the prefix.

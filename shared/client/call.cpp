@@ -348,18 +348,22 @@ void Call::addOtherAddresses(const base::Endpoint &node)
     const QString name = QString::fromUtf8(node.host);
     if (!QHostAddress(name).isNull())
         return tryNextOrReport({});
-    // The look-up itself may be what hangs.
-    constexpr int kLookUpMs = 1000;
+    // The look-up itself may be what is slow. It is worth a long wait only if no other node
+    // remains.
+    const int limitMs = m_next + 1 < m_nodes.size() ? 1000 : 10'000;
     auto *const limit = new QTimer(this);
     limit->setSingleShot(true);
+    limit->setTimerType(Qt::PreciseTimer);
     limit->callOnTimeout(this, [this] { tryNextOrReport({}); });
-    limit->start(kLookUpMs);
+    limit->start(limitMs);
     QHostInfo::lookupHost(name, this, [this, limit, port = node.port](const QHostInfo &found) {
         if (!limit->isActive())
             return;
+        constexpr int kKnownMsMax = 100; // Qt repeats an answer that it has at once.
+        const bool wasFirstTried = limit->interval() - limit->remainingTime() < kKnownMsMax;
         limit->stop();
         std::vector<base::Endpoint> others;
-        for (const QHostAddress &address : found.addresses().mid(1))
+        for (const QHostAddress &address : found.addresses().mid(wasFirstTried ? 1 : 0))
             others.push_back({address.toString().toUtf8(), port});
         m_nodes.insert(m_nodes.begin() + static_cast<std::ptrdiff_t>(m_next) + 1, others.begin(),
                        others.end());

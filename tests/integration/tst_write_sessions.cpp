@@ -239,6 +239,8 @@ void TestWriteSessions::lastAcknowledgedWriteStays()
     for (const int machine : all)
         repair(machine);
     QVERIFY(m_cluster->waitForMembers(all, all, 60'000));
+    // Each link that opens can make a node behind for a moment. It then lists another node's keys.
+    QVERIFY(m_cluster->waitForLinks(all, 60'000));
     QVERIFY(m_cluster->waitForEqual(all, 60'000));
     std::map<QByteArray, int> values;
     const QJsonArray content = QJsonDocument::fromJson(m_cluster->contentOf(0)).array();

@@ -4,6 +4,7 @@
 #include "tests/daemon/cluster/raw_peer.h"
 
 #include <QElapsedTimer>
+#include <QSemaphore>
 #include <QTcpSocket>
 #include <QTest>
 
@@ -49,6 +50,7 @@ private Q_SLOTS:
     void unknownListenHostIsRefused();
     void dialToClosedPortIsRefused();
     void dialToUnknownNameFails();
+    void slowAnswerOfNameServerIsKeptForTheNextDial();
     void unansweredDialTimesOut();
     void thousandsOfFailingDialsAllReport();
     void linkClosedLocallyIsNotReported();
@@ -137,6 +139,24 @@ void TestTransport::dialToUnknownNameFails()
     // Without a DNS server, the dial times out instead.
     QVERIFY(reason == core::DialFailed::Reason::UnknownName ||
             reason == core::DialFailed::Reason::TimedOut);
+}
+
+void TestTransport::slowAnswerOfNameServerIsKeptForTheNextDial()
+{
+    const auto answers = std::make_shared<QSemaphore>(1);
+    const auto resolve = [answers](const QByteArray &) {
+        answers->acquire();
+        return QList{QHostAddress(QHostAddress::LocalHost)};
+    };
+    cluster::NameLookup names(resolve, 0);
+    int found = 0;
+    connect(&names, &cluster::NameLookup::found, this, [&found] { ++found; });
+    names.start("n1");
+    QTRY_COMPARE(found, 1);
+    names.start("n1"); // The name server does not answer now.
+    QTRY_COMPARE(found, 2);
+    answers->release();
+    QTRY_COMPARE(found, 3);
 }
 
 // A server with a full backlog does not answer new connections, like a dead host.
