@@ -35,13 +35,13 @@ dynakv_library(dynakv_core
         write_condition.h
 
         membership/admission.h membership/admission.cpp
+        membership/clock_vote.h membership/clock_vote.cpp
         membership/departure.h membership/departure.cpp
         membership/dialer.h membership/dialer.cpp
         membership/dissemination.h membership/dissemination.cpp
         membership/failure_detector.h membership/failure_detector.cpp
         membership/founding.h membership/founding.cpp
         membership/identity_guard.h membership/identity_guard.cpp
-        membership/clock_vote.h membership/clock_vote.cpp
         membership/links.h membership/links.cpp
         membership/liveness.h membership/liveness.cpp
         membership/member.h
@@ -65,9 +65,9 @@ dynakv_library(dynakv_core
         replication/cluster_memory.h replication/cluster_memory.cpp
         replication/condition_judge.h replication/condition_judge.cpp
         replication/disk_space.h replication/disk_space.cpp
+        replication/flusher.h replication/flusher.cpp
         replication/forwarder.h replication/forwarder.cpp
         replication/hybrid_clock.h replication/hybrid_clock.cpp
-        replication/flusher.h replication/flusher.cpp
         replication/listing_reader.h replication/listing_reader.cpp
         replication/own_memory.h replication/own_memory.cpp
         replication/promises.h replication/promises.cpp

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/time.h"
 #include "daemon/core/cluster_counts.h"
 #include "daemon/core/placement/layout.h"
+#include "daemon/core/time.h"
 #include "daemon/core/version.h"
 
 #include <QByteArray>

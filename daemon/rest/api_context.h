@@ -36,8 +36,8 @@ struct ApiSettings
     core::WriteConcern writeConcern = core::kDefaultWriteConcern; ///< Default of `w`.
     core::ReadConcern readConcern = {};                           ///< Default of `r`.
     int watchBeatMs = 15'000; ///< Interval of keep-alive comments on an event stream.
-    qint64 watchesMax =
-        std::numeric_limits<qint64>::max(); ///< RestServer derives it from the connection limit.
+    /// RestServer derives it from the connection limit.
+    qint64 watchesMax = std::numeric_limits<qint64>::max();
     ProcessHooks process = {};
 };
 

@@ -45,7 +45,8 @@ private Q_SLOTS:
         isolate(cluster, 1);
         cluster.run(60'000);
         QCOMPARE(cluster.writeAt(1), WriteStatus::ClockOff);
-        QVERIFY(cluster.view(1).writeRefusal()->text.contains("ahead of those of most other"));
+        QVERIFY(cluster.view(1).writeRefusal()->text.contains(
+            "ahead of those of the members that it heard last"));
         cluster.setWallOffset(1, 0);
         QCOMPARE(cluster.writeAt(1), WriteStatus::Done);
     }

@@ -178,7 +178,9 @@ QByteArray ClientRequests::clockFault() const
         const qint64 correctionMs = vote.medianMs(vote.correctionMs());
         return "this node's clock is " + base::api::durationText(std::abs(correctionMs)) +
                (correctionMs < 0 ? " ahead of" : " behind") +
-               " those of most other members; set it";
+               (other == links.end() ? " those of the members that it heard last; set it, or "
+                                       "restart this node if its clock is right"
+                                     : " those of most other members; set it");
     }
     // Neither clock has a majority, so either can be the wrong one.
     const MemberRecord *const peer = m_node.members.find(other->first);
