@@ -4,8 +4,7 @@
 
 #include <QCoreApplication>
 #include <QElapsedTimer>
-#include <QJsonArray>
-#include <QJsonDocument>
+#include <QJsonObject>
 #include <QRandomGenerator>
 #include <QTest>
 
@@ -77,11 +76,14 @@ public:
 
     /// Returns the first key with a wrong value: one whose write was refused, or that is older than
     /// an acknowledged write.
-    [[nodiscard]] QByteArray firstLost(const std::map<QByteArray, int> &values) const
+    [[nodiscard]] QByteArray firstLost() const
     {
         for (const auto &[key, outcomes] : m_keys) {
-            const auto at = values.find(nameOf(key));
-            const int value = at == values.end() ? -1 : at->second;
+            // A list could come from a member that has not got the write yet.
+            const HttpAnswer answer = m_cluster.ask(0, "GET", "/key/" + nameOf(key) + "?r=quorum");
+            if (answer.status != 200 && answer.status != 404)
+                return nameOf(key) + " cannot be read: " + answer.body;
+            const int value = answer.object().value(QLatin1String("value")).toInt(-1);
             const auto last = std::find(outcomes.rbegin(), outcomes.rend(), Outcome::Acknowledged);
             const int lastAcknowledged = static_cast<int>(outcomes.rend() - last) - 1;
             const bool isAllowed =
@@ -239,17 +241,11 @@ void TestWriteSessions::lastAcknowledgedWriteStays()
     for (const int machine : all)
         repair(machine);
     QVERIFY(m_cluster->waitForMembers(all, all, 60'000));
-    // Each link that opens can make a node behind for a moment. It then lists another node's keys.
     QVERIFY(m_cluster->waitForLinks(all, 60'000));
     QVERIFY(m_cluster->waitForEqual(all, 60'000));
-    std::map<QByteArray, int> values;
-    const QJsonArray content = QJsonDocument::fromJson(m_cluster->contentOf(0)).array();
-    QVERIFY(!content.isEmpty());
-    for (const QJsonValue each : content)
-        values.emplace(each[0].toString().toLatin1(), each[2].toInt());
     std::map<Outcome, int> counts;
     for (const Client &client : clients) {
-        const QByteArray lost = client.firstLost(values);
+        const QByteArray lost = client.firstLost();
         QVERIFY2(lost.isEmpty(), lost.constData());
         for (const Outcome each : {Outcome::Acknowledged, Outcome::Refused, Outcome::Unknown})
             counts[each] += client.count(each);
