@@ -8,6 +8,7 @@
 #include "daemon/app/service.h"
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/persisted_state_codec.h"
+#include "shared/base/monotonic_clock.h"
 #include "shared/base/api/amount_text.h"
 
 #include <QCoreApplication>
@@ -190,8 +191,10 @@ std::optional<StartFailure> DaemonApp::startNode()
     config.state = m_state;
     for (const security::ClusterSecret &secret : m_secrets)
         config.linkKeys += secret.derive("link psk v1", cluster::kLinkKeyBytes);
-    if (m_certificate)
-        config.certificateWarning = [files = m_certificate] { return files->expiryWarning(); };
+    config.apiState = [this] {
+        return core::ApiState{m_certificate ? m_certificate->expiryWarning() : QByteArray(),
+                              base::monotonicMs() < m_apiFullUntilMs};
+    };
     config.node.api = m_listen;
     if (m_options.advertise.port != 0)
         config.node.api.port = m_options.advertise.port;
@@ -290,6 +293,10 @@ std::optional<StartFailure> DaemonApp::startApi()
     };
     config.api.valueBytesMax = m_options.valueBytesMax;
     config.door.connectionsMax = m_options.connectionsMax;
+    config.door.whenFull = [this] {
+        constexpr qint64 kShownMs = 10'000;
+        m_apiFullUntilMs = base::monotonicMs() + kShownMs;
+    };
     // Idle connections are closed only at this limit, so keep it below the limit on open files.
     if (const auto files = processStats().descriptorsMax) {
         const qint64 usable =

@@ -12,6 +12,7 @@
 
 #include <QTimer>
 
+#include <atomic>
 #include <memory>
 #include <optional>
 
@@ -58,6 +59,7 @@ private:
     Options m_options;
     security::ClusterSecrets m_secrets;
     std::shared_ptr<http::CertificateFiles> m_certificate; ///< See --tls-cert.
+    std::atomic<qint64> m_apiFullUntilMs = 0;              ///< See core::ApiState::wasFull.
     base::Endpoint m_listen;                               ///< The host is an IP address.
     console::StopSignals m_signals;
     store::Table m_table;

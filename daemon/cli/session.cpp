@@ -241,7 +241,7 @@ ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb)
         for (int i = 0; i == 0 || (i < kTriesMax && job.failure.problem.code == "other_node"); ++i)
             job = session.askOnly(node, request(Method::Get, target));
         if (!isDone(job)) {
-            (void)fail(job);
+            printNote(job.failure.message);
             printNote("it is not known how much was done; run the command again");
             return ExitCode::OutcomeUnknown;
         }

@@ -176,7 +176,9 @@ void ChangePrinter::check(std::size_t step)
 void ChangePrinter::warn(const QByteArray &why)
 {
     if (!std::exchange(m_hasWarned, true))
-        printNote("warning: changes may come late: " + why);
+        printNote((m_isStreaming ? "warning: changes may come late: "
+                                 : "warning: not watching, trying again: ") +
+                  why);
 }
 
 ExitCode runWatch(Session &session, const WatchOptions &options)

@@ -47,16 +47,23 @@ bool isConnectedToItself(const QTcpSocket &socket)
     return socket.localPort() == socket.peerPort() && socket.localAddress() == socket.peerAddress();
 }
 
-/// Returns how many machines a name with these addresses may stand for. Most machines have one IPv4
-/// and one IPv6 address. Debian lists a machine's own name with a loopback address too.
-int machinesOf(const QList<QHostAddress> &addresses)
+/// Returns the number of IPv4 or of IPv6 addresses, whichever is greater. Most machines have one of
+/// each. Debian lists a machine's own name with a loopback address too.
+int largerFamilyOf(const QList<QHostAddress> &addresses)
 {
     const auto count = [&](QAbstractSocket::NetworkLayerProtocol protocol) {
         return std::ranges::count_if(addresses, [protocol](const QHostAddress &address) {
             return address.protocol() == protocol && !address.isLoopback();
         });
     };
-    if (count(QAbstractSocket::IPv4Protocol) <= 1 && count(QAbstractSocket::IPv6Protocol) <= 1)
+    return static_cast<int>(
+        std::max(count(QAbstractSocket::IPv4Protocol), count(QAbstractSocket::IPv6Protocol)));
+}
+
+/// Returns how many machines a name with these addresses may stand for.
+int machinesOf(const QList<QHostAddress> &addresses)
+{
+    if (largerFamilyOf(addresses) <= 1)
         return 1;
     const QList<QHostAddress> own = QNetworkInterface::allAddresses();
     const auto isOwn = [&](const QHostAddress &each) {
@@ -75,6 +82,7 @@ public:
         QTcpSocket *socket = nullptr; ///< Null if the dial has failed.
         Reason reason = Reason::Other;
         int addresses = 1;
+        int addressesOfFamily = 1;
     };
     using Done = std::function<void(const Result &)>;
 
@@ -90,7 +98,7 @@ public:
     {
         m_deadline.setSingleShot(true);
         connect(&m_deadline, &QTimer::timeout, this, [this] {
-            m_result.reason = Reason::TimedOut;
+            m_result.reason = m_tries == 0 ? Reason::NoNameServer : Reason::TimedOut;
             finish();
         });
         m_patience.setSingleShot(true);
@@ -119,6 +127,7 @@ private:
         m_result.reason = Reason::UnknownName;
         m_result.addresses = machinesOf(addresses);
         if (m_result.addresses > 1) {
+            m_result.addressesOfFamily = largerFamilyOf(addresses);
             // The system may return them in another order each time.
             std::sort(m_untried.begin(), m_untried.end(), [](const auto &left, const auto &right) {
                 return left.toString() < right.toString();
@@ -220,7 +229,7 @@ void DialPool::start(const core::Dial &next)
         [this, id = next.dial](const Dial::Result &result) {
             --m_activeDials;
             if (result.socket)
-                Q_EMIT connected(id, result.socket, result.addresses);
+                Q_EMIT connected(id, result.socket, result.addresses, result.addressesOfFamily);
             else
                 Q_EMIT failed(id, result.reason);
             startNext();

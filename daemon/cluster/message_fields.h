@@ -107,6 +107,7 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(24, m.diskRoomBytes);
     visit(25, m.hasHints);
     visit(26, m.isClockConfirmed);
+    visit(27, m.isClockSteady);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

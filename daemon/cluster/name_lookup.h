@@ -15,10 +15,9 @@ namespace dynakv::cluster {
 
 /// Finds the IP addresses of host names without blocking.
 ///
-/// Each lookup asks the system, so a changed address is found at once. QHostInfo repeats its old
-/// answer for a minute. A name server that does not answer delays only its own names, and not the
-/// end of the program, because each lookup has a thread that nobody waits for. If a name
-/// server is too slow for a dial, its last answer is used while the next lookup runs.
+/// Each lookup asks the system, whereas QHostInfo repeats its old answer for a minute. Each has a
+/// detached thread, so a silent name server delays neither other names nor the end of the program.
+/// If a name server is too slow for a dial, its last answer is used while the next lookup runs.
 ///
 /// Thread: the owner's.
 class NameLookup final : public QObject

@@ -2,23 +2,14 @@
 #pragma once
 
 #include "daemon/core/time.h"
+#include "shared/base/monotonic_clock.h"
 
 #include <chrono>
 
-/// The only place in daemon/cluster that reads a clock.
 namespace dynakv::cluster {
 
-inline qint64 monotonicMs()
-{
-    using namespace std::chrono;
-    return duration_cast<milliseconds>(steady_clock::now().time_since_epoch()).count();
-}
-
-inline qint64 monotonicUs()
-{
-    using namespace std::chrono;
-    return duration_cast<microseconds>(steady_clock::now().time_since_epoch()).count();
-}
+using base::monotonicMs;
+using base::monotonicUs;
 
 inline core::Time currentTime()
 {

@@ -58,7 +58,7 @@ NodeDriver::NodeDriver(NodeServiceConfig config, store::Table &table,
     , m_publish(std::move(publish))
     , m_config(std::move(config.node))
     , m_state(std::move(config.state))
-    , m_certificateWarning(std::move(config.certificateWarning))
+    , m_apiState(std::move(config.apiState))
     , m_transport([this](core::Event event) { enqueue(std::move(event)); },
                   std::move(config.linkKeys))
     , m_background(inbox)
@@ -110,7 +110,7 @@ void NodeDriver::tick()
         enqueue(core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken),
                             std::move(file.whyNotCompacted), file.diskRoomBytes},
                            m_transport.busyLinks(),
-                           m_certificateWarning()});
+                           m_apiState()});
     }
     continueStop();
 }

@@ -93,7 +93,7 @@ private:
     Publish m_publish;
     core::NodeConfig m_config;    ///< Moved into the node by start().
     core::PersistedState m_state; ///< Moved into the node by start().
-    std::function<QByteArray()> m_certificateWarning;
+    std::function<core::ApiState()> m_apiState;
     Transport m_transport;
     std::unique_ptr<core::Node> m_node = {};
     QTimer m_tick;

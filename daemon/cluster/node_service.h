@@ -32,8 +32,8 @@ struct NodeServiceConfig
     core::NodeConfig node = {};      ///< Tests may set the cluster port to 0 to get a free one.
     core::PersistedState state = {}; ///< As loaded. The service raises and saves the generation.
     QByteArrayList linkKeys = {};    ///< Encrypt the links to peers; empty for none.
-    /// See core::Tick. The node thread calls it.
-    std::function<QByteArray()> certificateWarning = [] { return QByteArray(); };
+    /// The node thread calls this for each core::Tick.
+    std::function<core::ApiState()> apiState = [] { return core::ApiState(); };
 };
 
 /// Runs core::Node on its own thread ("node"), with TCP links, a timer and the storage worker. The

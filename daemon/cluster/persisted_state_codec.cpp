@@ -26,6 +26,7 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(14, List{state.revokedTokens, core::kRevokedTokensMax});
     visit(15, state.ballotLimit);
     describeLayout(state.layout, visit, 15);
+    visit(22, state.expiredMs);
 }
 
 } // namespace dynakv::cluster::cbor

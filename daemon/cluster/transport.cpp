@@ -3,6 +3,7 @@
 
 #include "daemon/cluster/link.h"
 #include "daemon/cluster/node_clock.h"
+#include "shared/base/accept_errors.h"
 #include "shared/base/limits.h"
 
 #include <QHostAddress>
@@ -82,15 +83,12 @@ Transport::Transport(Report report, QByteArrayList keys)
     // Queued, because QTcpServer would never stop accepting if clients connected faster than this
     // node refuses them.
     connect(&m_server, &QTcpServer::newConnection, this, &Transport::accept, Qt::QueuedConnection);
-    connect(&m_server, &QTcpServer::acceptError, this, [this] {
-        // Qt stops accepting after an error. Continue later, when there may be free descriptors.
-        logWarning("cannot accept a connection (retrying in 1 s): " +
-                   m_server.errorString().toUtf8());
-        QTimer::singleShot(kAcceptPauseMs, this, [this] { m_server.resumeAccepting(); });
-    });
     connect(&m_dials, &DialPool::connected, this,
-            [this](core::DialId dial, QTcpSocket *socket, int addresses) {
-                open(socket, {.isOutgoing = true, .dial = dial, .addresses = addresses});
+            [this](core::DialId dial, QTcpSocket *socket, int addresses, int ofFamily) {
+                open(socket, {.isOutgoing = true,
+                              .dial = dial,
+                              .addresses = addresses,
+                              .addressesOfFamily = ofFamily});
             });
     connect(&m_dials, &DialPool::failed, this,
             [this](core::DialId dial, core::DialFailed::Reason reason) {
@@ -107,6 +105,10 @@ base::Result<void> Transport::listen(const base::Endpoint &address)
                                               "'; use one of this machine's addresses"};
     if (!m_server.listen(host, address.port))
         return listenError(m_server, address);
+    base::AcceptErrors::watch(m_server, [this] {
+        logWarning(QByteArray("the cluster port ") + base::AcceptErrors::kText);
+        QTimer::singleShot(kAcceptPauseMs, &m_server, &QTcpServer::resumeAccepting);
+    });
     if (!address.isWildcard() && !address.isLoopback())
         m_dials.setOwnAddress(host);
     return {};

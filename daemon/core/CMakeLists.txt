@@ -65,7 +65,7 @@ dynakv_library(dynakv_core
         replication/cluster_memory.h replication/cluster_memory.cpp
         replication/condition_judge.h replication/condition_judge.cpp
         replication/disk_space.h replication/disk_space.cpp
-        replication/flusher.h replication/flusher.cpp
+        replication/missing_writes.h replication/missing_writes.cpp
         replication/forwarder.h replication/forwarder.cpp
         replication/hybrid_clock.h replication/hybrid_clock.cpp
         replication/listing_reader.h replication/listing_reader.cpp

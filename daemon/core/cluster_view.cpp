@@ -30,7 +30,9 @@ QByteArray toText(ProblemKind kind)
                                       "disk_slow",
                                       "compaction_failed",
                                       "copies_missing",
-                                      "certificate_expiring"};
+                                      "certificate_expiring",
+                                      "connections_full",
+                                      "pausing"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

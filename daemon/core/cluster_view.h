@@ -45,8 +45,10 @@ enum class ProblemKind : quint8 {
     CompactionFailed,
     CopiesMissing, ///< Its layout has partitions with too few members.
     CertificateExpiring,
+    ConnectionsFull, ///< New clients have to wait.
+    Pausing,         ///< Its process stops running again and again.
 };
-inline constexpr std::size_t kProblemKinds = 18;
+inline constexpr std::size_t kProblemKinds = 20;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {

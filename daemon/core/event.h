@@ -27,6 +27,13 @@ struct DiskUse
     qint64 roomBytes = -1;           ///< Free space for values, in bytes. -1: not known.
 };
 
+/// What needs attention at the REST API.
+struct ApiState
+{
+    QByteArray certificateWarning = {}; ///< About the expiry of --tls-cert. Empty: none.
+    bool wasFull = false;               ///< It could not accept new clients lately.
+};
+
 /// Comes every kTickMs, or later if the driver was busy.
 struct Tick
 {
@@ -34,7 +41,7 @@ struct Tick
     /// Links on which data waits to be sent, or a large message is arriving. On a slow line that
     /// takes minutes, so this tick does not count towards the time-outs of repairs there.
     std::vector<LinkId> busyLinks = {};
-    QByteArray certificateWarning = {}; ///< About the expiry of --tls-cert. Empty: none.
+    ApiState api = {};
 };
 
 /// A connection is open. If this node opened it, \a dial is the id of the Dial effect.
@@ -47,6 +54,8 @@ struct LinkOpened
     QByteArray peerHost = {};  ///< IP address of the other end of the socket.
     /// How many machines the name that was dialled may stand for: the number of its IP addresses.
     int addresses = 1;
+    int addressesOfFamily =
+        1; ///< The number of its IPv4 or of its IPv6 addresses, whichever is greater.
 };
 
 /// The connection was closed by the peer or has failed. Not sent for a link that core has closed.
@@ -63,6 +72,7 @@ struct DialFailed
         TimedOut,
         Unreachable,
         UnknownName,
+        NoNameServer, ///< The look-up of the name has not ended in time.
         Other,
     };
     DialId dial = 0;

@@ -17,6 +17,12 @@ constexpr qint64 kClockOffsetMs = 1000;
 constexpr qint64 kPushLagMs = 10'000;
 constexpr const char *kSlowDisk = "has a slow disk: writes wait for more than a second";
 constexpr const char *kNotCompacted = "cannot compact its data file";
+constexpr const char *kConnectionsFull =
+    "has no free connection for new clients; raise --max-connections and the limit on open files";
+constexpr std::size_t kPausesMin = 3;
+constexpr qint64 kPausesWithinMs = 60'000;
+constexpr const char *kPausing = "stopped running several times in the last minute; check whether "
+                                 "its machine swaps or is overloaded";
 
 /// Rounded up, so that a full member never shows less than 100 %.
 QByteArray percentText(qint64 permille)
@@ -38,6 +44,18 @@ bool Health::isCutOffFrom(const MemberRecord &member, Time now) const
            m_node.detector.isSilent(member.id, now.monoMs);
 }
 
+void Health::wokeUp(qint64 nowMs)
+{
+    m_wakeUpsMs.push_back(nowMs);
+    if (m_wakeUpsMs.size() > kPausesMin)
+        m_wakeUpsMs.pop_front();
+}
+
+bool Health::isPausing(Time now) const
+{
+    return m_wakeUpsMs.size() == kPausesMin && now.monoMs - m_wakeUpsMs.front() < kPausesWithinMs;
+}
+
 quint32 Health::ownProblems(Time now) const
 {
     const auto bitIf = [](bool isSo, ProblemKind kind) { return isSo ? bitOf(kind) : 0; };
@@ -50,7 +68,9 @@ quint32 Health::ownProblems(Time now) const
            bitIf(!m_requests.clockFault().isEmpty(), ProblemKind::ClockWrong) |
            bitIf(m_requests.failsReads(now.monoMs), ProblemKind::Behind) |
            bitIf(!m_node.disk.whyNotCompacted().isEmpty(), ProblemKind::CompactionFailed) |
-           bitIf(!m_certificateWarning.isEmpty(), ProblemKind::CertificateExpiring) |
+           bitIf(!m_api.certificateWarning.isEmpty(), ProblemKind::CertificateExpiring) |
+           bitIf(m_api.wasFull, ProblemKind::ConnectionsFull) |
+           bitIf(isPausing(now), ProblemKind::Pausing) |
            bitIf(isCutOff, ProblemKind::ConnectionBroken) |
            bitIf(m_node.disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
            (m_node.disk.lags() ? kDiskLags : 0);
@@ -127,9 +147,13 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::CompactionFailed, kNotCompacted + (": " + why));
     if (const QByteArray fault = m_requests.clockFault(); !fault.isEmpty())
         addProblem(row, ProblemKind::ClockWrong, "refuses writes: " + fault);
-    if (!m_certificateWarning.isEmpty())
+    if (!m_api.certificateWarning.isEmpty())
         addProblem(row, ProblemKind::CertificateExpiring,
-                   "has a --tls-cert that " + m_certificateWarning);
+                   "has a --tls-cert that " + m_api.certificateWarning);
+    if (m_api.wasFull)
+        addProblem(row, ProblemKind::ConnectionsFull, kConnectionsFull);
+    if (isPausing(now))
+        addProblem(row, ProblemKind::Pausing, kPausing);
     if (!isReady)
         return;
     if (m_requests.failsReads(now.monoMs)) {
@@ -223,6 +247,8 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::DiskSlow, kSlowDisk);
     addTold(ProblemKind::CompactionFailed, kNotCompacted);
     addTold(ProblemKind::CertificateExpiring, "has a --tls-cert that has expired or soon will");
+    addTold(ProblemKind::ConnectionsFull, kConnectionsFull);
+    addTold(ProblemKind::Pausing, kPausing);
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,

@@ -3,6 +3,8 @@
 
 #include "daemon/core/replication/client_requests.h"
 
+#include <deque>
+
 namespace dynakv::core {
 
 /// Decides what needs an operator's attention. `/readyz`, the metrics, `dynakv status` and DynaKV
@@ -16,8 +18,9 @@ public:
     {
     }
 
-    /// See Tick.
-    void setCertificateWarning(const QByteArray &warning) { m_certificateWarning = warning; }
+    void setApiState(const ApiState &api) { m_api = api; }
+    /// This node has not run for more than a second.
+    void wokeUp(qint64 nowMs);
 
     /// Returns what the other members have to know of this node: the bits of Heartbeat::problems.
     [[nodiscard]] quint32 ownProblems(Time now) const;
@@ -28,6 +31,7 @@ public:
 
 private:
     [[nodiscard]] bool isCutOffFrom(const MemberRecord &member, Time now) const;
+    [[nodiscard]] bool isPausing(Time now) const;
     [[nodiscard]] QByteArray diskFault(Time now) const;
     void addOwnProblems(bool isReady, MemberView &row, Time now) const;
     void addMissingCopies(MemberView &row) const;
@@ -35,7 +39,8 @@ private:
     void addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const;
 
     const ClientRequests &m_requests;
-    QByteArray m_certificateWarning = {};
+    ApiState m_api = {};
+    std::deque<qint64> m_wakeUpsMs = {}; ///< The ends of the last pauses.
 };
 
 } // namespace dynakv::core

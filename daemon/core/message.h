@@ -100,6 +100,7 @@ struct Heartbeat
     qint64 diskRoomBytes = -1;     ///< See DiskUse::roomBytes.
     bool hasHints = false;         ///< See FlushReply.
     bool isClockConfirmed = false; ///< See ClockVote.
+    bool isClockSteady = false;    ///< See Purger::isClockSteady().
     bool operator==(const Heartbeat &) const = default;
 };
 
@@ -259,7 +260,7 @@ struct ForwardedOutcome
     bool operator==(const ForwardedOutcome &) const = default;
 };
 
-/// Asks for a reply that travels behind all pushes of the receiver, see Flusher.
+/// Asks for a reply that travels behind all pushes of the receiver, see MissingWrites.
 struct FlushRequest
 {
     quint64 id = 0;
@@ -275,7 +276,7 @@ struct FlushReply
 /// Which writes a member must have before it lists. Sorted, the strictest first.
 enum class Demand : quint8 {
     Current, ///< All: the member is not behind.
-    All,     ///< All, but the member may wait for them, see Flusher.
+    All,     ///< All, but the member may wait for them, see MissingWrites.
     Heard,   ///< Like All, but it may skip a minority that does not reply in time.
     None,
 };

@@ -165,6 +165,7 @@ void Node::Impl::adoptCluster(quint64 clusterId)
     m_purger.reset();
     m_isAnnounced = false;
     m_catchUp.startOver();
+    m_node.clockVote.startOver();
     for (auto &[id, history] : m_node.history)
         history.partitionsEqual.reset();
     m_node.members.clearOthers();
@@ -194,6 +195,7 @@ ClusterView Node::Impl::view() const
     ClusterView view{
         m_node.state.clusterId, m_node.state.node, m_node.readiness, m_node.detail, {}};
     view.hasStandIn = m_requests.standIn(m_now.monoMs) != nullptr;
+    const Time now = commonTime();
     const qint64 runsMs = m_now.monoMs - m_started.monoMs - m_node.config.purgeDelayMs;
     const std::set<NodeId> purgeHolders = m_purger.watermark().holders(
         m_node.members, m_node.state.watermark,
@@ -223,12 +225,12 @@ ClusterView Node::Impl::view() const
             row.pushLagMs = backlog.ageMs; // Its link may break again and again.
         }
         if (const auto known = m_node.history.find(id); known != m_node.history.end()) {
-            row.sinceMs = m_now.wallOf(known->second.sinceMs);
+            row.sinceMs = now.wallOf(known->second.sinceMs);
             row.partitionsEqual = known->second.partitionsEqual;
             if (row.partitionsEqual)
-                row.comparedMs = m_now.wallOf(known->second.compareEndedMs);
+                row.comparedMs = now.wallOf(known->second.compareEndedMs);
         }
-        m_health.addProblems(member, view, row, m_now);
+        m_health.addProblems(member, view, row, now);
         view.members.push_back(std::move(row));
     }
     m_mover.show(view, m_now.monoMs);

@@ -22,6 +22,7 @@ struct MemberHistory
     std::optional<int> partitionsEqual = {}; ///< At the last complete comparison, if there was one.
     qint64 compareBeganMs = 0;
     qint64 compareEndedMs = 0;
+    QByteArray zone = {}; ///< As told on a link that is closed.
 };
 
 /// What a node knows of itself and of the other nodes. Never copy it: its fields refer to each

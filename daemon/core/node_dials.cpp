@@ -7,8 +7,12 @@ namespace dynakv::core {
 
 void Node::Impl::on(const DialFailed &failed)
 {
-    static constexpr const char *reasons[] = {"connection refused", "timed out", "unreachable",
-                                              "unknown host name", "failed"};
+    static constexpr const char *reasons[] = {"connection refused",
+                                              "timed out",
+                                              "unreachable",
+                                              "unknown host name",
+                                              "the name server does not answer",
+                                              "failed"};
     const QByteArray fault = reasons[static_cast<size_t>(failed.reason)];
     const auto key = m_node.dialer.closed(failed.dial, m_now.monoMs, false, m_node.random, fault);
     if (!key)

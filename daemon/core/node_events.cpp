@@ -11,8 +11,10 @@ Effects Node::Impl::handle(Event event, Time now)
 {
     constexpr qint64 kPauseMs = 1000;
     followWallClock(now);
-    if (now.monoMs - m_now.monoMs > kPauseMs)
+    if (now.monoMs - m_now.monoMs > kPauseMs) {
         m_requests.wokeUp(now.monoMs);
+        m_health.wokeUp(now.monoMs);
+    }
     m_now = now;
     m_dissemination.setSource({});
     std::visit([this](auto &each) { on(each); }, event);
@@ -123,8 +125,8 @@ void Node::Impl::adoptLayout(const Layout &layout)
 void Node::Impl::on(const Tick &tick)
 {
     constexpr qint64 kViewPeriodMs = 1000;
-    m_node.clockVote.update(m_node.members.memberCount());
-    m_health.setCertificateWarning(tick.certificateWarning);
+    m_node.clockVote.update(clockVoters());
+    m_health.setApiState(tick.api);
     for (const LinkId link : tick.busyLinks) {
         m_handoff.linkWasBusy(link);
         if (SyncSession *const session = m_sync.running(link))

@@ -51,7 +51,7 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
     // Until the next tick, values would expire by a time that is known to be wrong.
     if (std::abs(link.clockOffsetMs - offsetMs.value_or(m_node.clockVote.correctionMs())) >=
         Time::kStepMsMin)
-        m_node.clockVote.update(m_node.members.memberCount());
+        m_node.clockVote.update(clockVoters());
     m_node.clock.observe(heartbeat.clock, m_now);
     compareTrees(link, heartbeat);
     m_clusterMemory.heard(heartbeat.memoryUsedPermille);
@@ -120,6 +120,7 @@ void Node::Impl::sendHeartbeats()
     beat.confirmed = m_mover.confirmed();
     beat.isGivingAway = m_node.isGivingAway;
     beat.isClockConfirmed = m_node.clockVote.isConfirmed();
+    beat.isClockSteady = m_purger.isClockSteady(m_now);
     const TreeRoots roots = m_node.records.treeRoots();
     while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
         link->isSeldom = !m_node.links.isMonitor(link->theirs->node);
@@ -157,9 +158,9 @@ void Node::Impl::followWallClock(Time now)
         return;
     for (auto &[id, link] : m_node.links.all())
         link.clockOffsetMs -= stepMs;
-    m_node.clockVote.clockWasSet(m_node.members.memberCount(), now.monoMs);
+    m_node.clockVote.clockWasSet(stepMs, clockVoters(), now.monoMs);
     m_isViewDirty = true;
-    if (stepMs > 0)
+    if (stepMs > m_node.config.purgeDelayMs / 4) // The delay covers smaller steps.
         m_purger.clockJumpedAhead(now.monoMs);
 }
 

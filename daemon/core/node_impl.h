@@ -49,6 +49,18 @@ private:
         const int copies = m_node.placement.hasLayout() ? m_node.placement.copies() : members;
         return {m_now, m_out, std::min(members, copies), m_node.clockVote.correctionMs()};
     }
+    /// Returns the number of members for ClockVote. A node that has not met the members of its
+    /// cluster yet is no majority.
+    [[nodiscard]] int clockVoters() const
+    {
+        const int members = m_node.members.memberCount();
+        return members > 1 || m_node.state.caughtUpOnce ? members : 0;
+    }
+    /// Returns the time by the clocks of the majority. Dates for operators use it.
+    [[nodiscard]] Time commonTime() const
+    {
+        return {m_now.monoMs, m_now.wallMs + m_node.clockVote.correctionMs()};
+    }
 
     // node_events.cpp
     void on(const Tick &tick);

@@ -41,7 +41,7 @@ void Node::Impl::on(const LinkOpened &opened)
     if (opened.isOutgoing)
         link.dialled = m_node.dialer.opened(opened.dial);
     if (const auto join = joinOf(link))
-        m_founding.setAddresses(*join, opened.addresses);
+        m_founding.setAddresses(*join, opened.addresses, opened.addressesOfFamily);
     link.sent = makeHello(link);
     send(link.id, link.sent);
 }
@@ -274,8 +274,10 @@ void Node::Impl::forgetLink(LinkId id, Redial redial, const QByteArray &fault)
     if (!link->isEstablished)
         return;
     const NodeId peer = link->theirs->node;
-    if (link->heardMs != 0 && m_node.members.find(peer) != nullptr)
+    if (link->heardMs != 0 && m_node.members.find(peer) != nullptr) {
         m_node.history[peer].contactMs = link->heardMs;
+        m_node.history[peer].zone = link->theirs->zone;
+    }
     if (!m_node.links.isLinked(peer))
         m_sync.cancel(peer); // The next link with that peer plans a new one.
     m_waitingRoots.erase(id);

@@ -114,9 +114,9 @@ OperatorOutcome Node::Impl::forget(NodeId id)
     OperatorOutcome outcome;
     const MemberHistory &history = m_node.history[id];
     if (history.contactMs)
-        outcome.contactMs = m_now.wallOf(*history.contactMs);
+        outcome.contactMs = commonTime().wallOf(*history.contactMs);
     if (history.partitionsEqual) {
-        outcome.comparedMs = m_now.wallOf(history.compareBeganMs);
+        outcome.comparedMs = commonTime().wallOf(history.compareBeganMs);
         outcome.partitionsEqual = *history.partitionsEqual;
     }
     outcome.detail =

@@ -13,12 +13,14 @@ struct PurgeBound
     bool operator==(const PurgeBound &) const = default;
 };
 
+/// A tombstone that has replaced an expired value keeps its expiry, and stays as long as the value
+/// would have.
 template <typename R>
 bool isPurgeable(const R &record, const PurgeBound &bound)
 {
     return record.version.clock <= bound.clock &&
-           (record.kind == RecordKind::Tombstone ||
-            (record.expiresAtMs != 0 && record.expiresAtMs <= bound.expiredMs));
+           (record.expiresAtMs != 0 ? record.expiresAtMs <= bound.expiredMs
+                                    : record.kind == RecordKind::Tombstone);
 }
 
 } // namespace dynakv::core

@@ -217,7 +217,7 @@ struct ListingOutcome
     bool operator==(const ListingOutcome &) const = default;
 };
 
-/// Waits for the writes because of which this node is behind now, see Flusher.
+/// Waits for the writes because of which this node is behind now, see MissingWrites.
 struct WaitForWrites
 {
     using Outcome = bool; ///< Whether it has them.

@@ -4,6 +4,7 @@
 #include "daemon/http/connection.h"
 #include "daemon/http/http_message.h"
 #include "daemon/http/native_socket.h"
+#include "shared/base/accept_errors.h"
 
 #include <QLoggingCategory>
 #include <QRandomGenerator>
@@ -59,7 +60,6 @@ FrontDoor::FrontDoor(FrontDoorConfig config, DoorMetrics &metrics, DoorCommons &
         QByteArray::number(QRandomGenerator::system()->generate(), 16).rightJustified(8, '0') + '-';
     setMaxPendingConnections(kPendingMax);
     setListenBacklogSize(1024);
-    connect(this, &QTcpServer::acceptError, this, &FrontDoor::onAcceptFailed);
     connect(&m_sweepTimer, &QTimer::timeout, this, &FrontDoor::sweep);
     m_sweepTimer.start(sweepIntervalMs(m_config));
     m_acceptTimer.setSingleShot(true);
@@ -141,18 +141,27 @@ void FrontDoor::resume()
     resumeAccepting();
 }
 
-void FrontDoor::onAcceptFailed()
+bool FrontDoor::open(const QHostAddress &address, quint16 port)
 {
-    m_metrics.acceptFailures.add();
-    // After an error such as too few descriptors QTcpServer never resumes by itself.
-    qCWarning(lcDoor).noquote() << "cannot accept a connection:" << errorString()
-                                << "- trying again; raise the limit on open files if this persists";
-    m_acceptTimer.start(kAcceptRetryMs);
+    if (!listen(address, port))
+        return false;
+    base::AcceptErrors::watch(*this, [this] {
+        m_metrics.acceptFailures.add();
+        if (m_limitLines.admit(nowMs()))
+            qCWarning(lcDoor, "the API port %s", base::AcceptErrors::kText);
+        m_acceptTimer.start(kAcceptRetryMs);
+    });
+    return true;
 }
 
 void FrontDoor::sweep()
 {
     const qint64 now = nowMs();
+    if (m_commons.connections >= m_config.connectionsMax || m_acceptTimer.isActive())
+        m_config.whenFull();
+    const auto isStranger = [now](const Connection *each) { return each->strangerMs(now) > 0; };
+    m_hasManyStrangers =
+        std::ranges::count_if(m_connections, isStranger) > std::ssize(m_connections) / 8;
     makeRoom(now);
     for (Connection *connection : connections())
         connection->sweep(now);

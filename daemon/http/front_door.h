@@ -65,12 +65,15 @@ public:
     [[nodiscard]] DoorMetrics &metrics() { return m_metrics; }
     [[nodiscard]] int connectionCount() const { return static_cast<int>(m_connections.size()); }
     /// Whether a connection may stay open after its answer. While all are in use, each answer makes
-    /// room for a client that waits.
+    /// room for a client that waits. Clients with a token do not make room for strangers.
     [[nodiscard]] bool keepsConnections() const
     {
-        return !m_isDraining && m_commons.connections < m_config.connectionsMax;
+        return !m_isDraining &&
+               (m_commons.connections < m_config.connectionsMax || m_hasManyStrangers);
     }
 
+    /// Makes this the listening door. If that fails, serverError() says why.
+    [[nodiscard]] bool open(const QHostAddress &address, quint16 port);
     /// Serves a client that the listening door has accepted.
     void adopt(qintptr descriptor);
     /// Accepts again after the connection limit was reached. Only for the listening door.
@@ -140,7 +143,6 @@ private:
     using Age = std::function<qint64(const Connection &)>;
     [[nodiscard]] std::vector<Connection *> oldest(int count, qint64 ageMin, const Age &age) const;
     void makeRoom(qint64 nowMs);
-    void onAcceptFailed();
     void releaseSlot();
 
     FrontDoorConfig m_config;
@@ -158,6 +160,7 @@ private:
     qint64 m_deliveredUs = 0;
     Connection *m_delivering = nullptr;
     bool m_isDraining = false;
+    bool m_hasManyStrangers = false; ///< At the last sweep.
     qint64 m_dateSeconds = -1;
     QByteArray m_date = {};
     QByteArray m_requestIdPrefix = {};

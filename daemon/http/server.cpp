@@ -84,7 +84,7 @@ base::Result<quint16> Server::Worker::open(Server &server, const QHostAddress &a
 {
     parts = std::make_unique<Parts>();
     auto door = std::make_unique<FrontDoor>(server.m_config, *metrics, server.m_commons);
-    if (!address.isNull() && !door->listen(address, port))
+    if (!address.isNull() && !door->open(address, port))
         return listenError(*door, address, port);
     parts->door = door.get();
     parts->service = makeService(*door, path);

@@ -4,6 +4,7 @@
 #include "daemon/rest/api_service.h"
 #include "daemon/rest/request_options.h"
 #include "daemon/store/table.h"
+#include "shared/base/monotonic_clock.h"
 
 #include <QDateTime>
 #include <QSysInfo>
@@ -27,10 +28,7 @@ qint64 currentWallMs()
 std::function<qint64()> clockOf(const core::Coordinator &coordinator)
 {
     return [&coordinator] {
-        // The same clock as cluster::monotonicMs().
-        const auto monotonic = std::chrono::steady_clock::now().time_since_epoch();
-        return coordinator.clusterView()->clock.at(
-            {monotonic / std::chrono::milliseconds(1), currentWallMs()});
+        return coordinator.clusterView()->clock.at({base::monotonicMs(), currentWallMs()});
     };
 }
 

@@ -161,11 +161,12 @@ std::vector<CommitResult> StorageEngine::commit(std::vector<CommitRequest> reque
 
 void StorageEngine::commit(std::vector<CommitRequest> requests, const Done &done)
 {
-    // A drop ends its frame. Later requests must not find their records in the table, which is
-    // about to lose them, and must not be applied before the drop.
+    // A run of drops ends its frame. Later requests must not find their records in the table, which
+    // is about to lose them, and must not be applied before the drop.
     std::size_t first = 0;
     for (std::size_t end = 1; end <= requests.size(); ++end) {
-        if (end < requests.size() && !requests[end - 1].dropped)
+        if (end < requests.size() && (!requests[end - 1].dropped ||
+                                      (requests[end].dropped && requests[end].records.empty())))
             continue;
         commitFrame(
             std::span(requests).subspan(first, end - first),

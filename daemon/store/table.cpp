@@ -70,14 +70,14 @@ qint64 Table::Impl::memoryBytes()
 
 void Table::Impl::addToStats(const core::RecordView &record, const Change &change)
 {
-    const bool isTombstone = record.kind == core::RecordKind::Tombstone;
     records += 1;
-    tombstones += isTombstone ? 1 : 0;
     bytes += record.key.size() + record.value.size();
-    if (isTombstone)
-        dead.add(change.record);
-    else if (record.expiresAtMs != 0)
+    if (record.expiresAtMs != 0) {
         expiries.add(Expiry::of(record.expiresAtMs, change.record));
+    } else if (record.kind == core::RecordKind::Tombstone) {
+        tombstones += 1;
+        dead.add(change.record);
+    }
     if (change.replaced)
         removeFromStats(*change.replaced);
 }
@@ -87,10 +87,11 @@ void Table::Impl::removeFromStats(const PackedRecord &record)
 {
     const bool isTombstone = record.kind() == core::RecordKind::Tombstone;
     records -= 1;
-    tombstones -= isTombstone ? 1 : 0;
     bytes -= record.key().size() + record.valueBytes();
-    if (!isTombstone && record.expiresAtMs() != 0)
+    if (record.expiresAtMs() != 0)
         expiries.remove(Expiry::of(record.expiresAtMs(), &record));
+    else if (isTombstone)
+        tombstones -= 1;
     if (isTombstone || record.expiresAtMs() != 0)
         dead.remove(&record);
 }
@@ -348,7 +349,8 @@ void Table::tellExpired(qint64 wallMs, int max)
     const auto tell = [this](ChangeKind kind, const std::vector<Expiry> &expiries) {
         for (const Expiry &each : expiries) {
             const PackedRecord &record = each.held();
-            if (m_impl->isUnreported[core::slotOf(record.key()).partition])
+            if (record.kind() == core::RecordKind::Tombstone ||
+                m_impl->isUnreported[core::slotOf(record.key()).partition])
                 continue;
             const auto expiresS = static_cast<quint32>((each.atMs + 999) / 1000);
             m_impl->changes.append({kind, record.tag(), static_cast<quint32>(record.valueBytes()),

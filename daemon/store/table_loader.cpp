@@ -29,10 +29,10 @@ bool TableLoader::append(const core::RecordView &record)
     ++m_stats.records;
     m_stats.bytes += record.key.size() + record.value.size();
     m_newestClock = qMax(m_newestClock, record.version.clock);
-    if (record.kind == core::RecordKind::Tombstone)
-        m_deleted.push_back(held);
-    else if (record.expiresAtMs != 0)
+    if (record.expiresAtMs != 0)
         m_expiries.push_back(Expiry::of(record.expiresAtMs, held));
+    else if (record.kind == core::RecordKind::Tombstone)
+        m_deleted.push_back(held);
     return true;
 }
 

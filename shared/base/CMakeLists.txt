@@ -17,6 +17,8 @@ dynakv_library(dynakv_base
         file_system.h qt_file_system.cpp platform.h ${platform_sources}
         job.h
         log_throttle.h
+        monotonic_clock.h
+        accept_errors.h
         request_scope.h
         api/amount_text.h api/amount_text.cpp
         api/json_reader.h api/json_reader.cpp

@@ -23,6 +23,8 @@ constexpr qint64 kBytesPerMsMin = 8;
 /// Time limits pass in steps. If this process is blocked or suspended, for example by a full pipe,
 /// that counts as one step only, and the node is not blamed for it.
 constexpr int kLimitSteps = 4;
+/// The usual resolver waits 5 s for each dead name server, and there may be two.
+constexpr int kLookupMsMax = 12'000;
 constexpr int kExtraForWritesMs = 1000;
 constexpr int kRetryAfterSecondsMax = 3600;
 /// How long a stream may be silent. A node sends something every 15 s.
@@ -144,10 +146,7 @@ Call::Call(QNetworkAccessManager &network, std::shared_ptr<const Credentials> cr
     , m_nodes(std::move(nodes))
     , m_silenceTimeoutMs(silenceTimeoutMs)
 {
-    connect(&m_silence, &QTimer::timeout, this, [this] {
-        if (++m_silentSteps >= kLimitSteps)
-            abortAttempt(FailureKind::TimedOut, "it did not answer in time");
-    });
+    connect(&m_silence, &QTimer::timeout, this, &Call::noteSilence);
     connect(&m_total, &QTimer::timeout, this, [this] {
         if (++m_totalSteps >= kLimitSteps &&
             m_elapsed.elapsed() >= (m_request.body.size() + m_body.size()) / kBytesPerMsMin)
@@ -172,6 +171,7 @@ void Call::attempt()
 {
     const QNetworkRequest request = networkRequest(m_nodes[m_next], m_request, m_credentials.get());
     m_wasSent = false;
+    m_lookup.reset();
     m_body.clear();
     m_abortReason.clear();
     m_elapsed.start();
@@ -198,6 +198,31 @@ void Call::attempt()
         });
     });
     connect(m_reply, &QNetworkReply::finished, this, &Call::finishAttempt);
+}
+
+void Call::noteSilence()
+{
+    if (!m_wasSent && !m_lookup && QHostAddress(QString::fromUtf8(m_nodes[m_next].host)).isNull())
+        lookUpName();
+    if (++m_silentSteps < kLimitSteps)
+        return;
+    if (m_wasSent || !m_lookup || m_lookup->addresses)
+        return abortAttempt(FailureKind::TimedOut, "it did not answer in time");
+    // A slow name server is worth a long wait only if no other node remains.
+    const bool isLast = !m_request.mayFailOver || m_next + 1 == m_nodes.size();
+    if (!isLast || m_elapsed.hasExpired(kLookupMsMax))
+        abortAttempt(FailureKind::TimedOut, "the name server did not answer in time");
+}
+
+/// Finds out whether the name server or the node is silent. Qt shares the look-up with the request.
+void Call::lookUpName()
+{
+    m_lookup = std::make_unique<Lookup>();
+    const auto found = [this](const QHostInfo &info) {
+        m_lookup->addresses = info.addresses();
+        m_silentSteps = std::min(m_silentSteps, 1); // The node has had no time yet.
+    };
+    QHostInfo::lookupHost(QString::fromUtf8(m_nodes[m_next].host), &m_lookup->receiver, found);
 }
 
 void Call::noteProgress()
@@ -336,39 +361,14 @@ void Call::failAttempt(FailureKind kind, const QByteArray &why)
     m_failed.emplace_back(node, why);
     if (m_failure.status == 0)
         m_failure = std::move(exchange);
-    if (kind == FailureKind::TimedOut && !m_wasSent && m_request.mayFailOver)
-        return addOtherAddresses(node);
+    if (kind == FailureKind::TimedOut && !m_wasSent && m_lookup && m_lookup->addresses) {
+        // Qt has tried only the first address of the name. The others may belong to other nodes.
+        auto at = m_nodes.begin() + static_cast<std::ptrdiff_t>(m_next);
+        const quint16 port = at->port;
+        for (const QHostAddress &address : m_lookup->addresses->mid(1))
+            at = m_nodes.insert(at + 1, {address.toString().toUtf8(), port});
+    }
     tryNextOrReport({});
-}
-
-/// Nothing answered at the first address of \a node. If that is a name with several addresses, the
-/// others are asked next: they may belong to other nodes.
-void Call::addOtherAddresses(const base::Endpoint &node)
-{
-    const QString name = QString::fromUtf8(node.host);
-    if (!QHostAddress(name).isNull())
-        return tryNextOrReport({});
-    // The look-up itself may be what is slow. It is worth a long wait only if no other node
-    // remains.
-    const int limitMs = m_next + 1 < m_nodes.size() ? 1000 : 10'000;
-    auto *const limit = new QTimer(this);
-    limit->setSingleShot(true);
-    limit->setTimerType(Qt::PreciseTimer);
-    limit->callOnTimeout(this, [this] { tryNextOrReport({}); });
-    limit->start(limitMs);
-    QHostInfo::lookupHost(name, this, [this, limit, port = node.port](const QHostInfo &found) {
-        if (!limit->isActive())
-            return;
-        constexpr int kKnownMsMax = 100; // Qt repeats an answer that it has at once.
-        const bool wasFirstTried = limit->interval() - limit->remainingTime() < kKnownMsMax;
-        limit->stop();
-        std::vector<base::Endpoint> others;
-        for (const QHostAddress &address : found.addresses().mid(wasFirstTried ? 1 : 0))
-            others.push_back({address.toString().toUtf8(), port});
-        m_nodes.insert(m_nodes.begin() + static_cast<std::ptrdiff_t>(m_next) + 1, others.begin(),
-                       others.end());
-        tryNextOrReport({});
-    });
 }
 
 /// Reports \a exchange, or asks the next node if this one did not answer or is not ready.

@@ -5,6 +5,7 @@
 #include "shared/client/request.h"
 
 #include <QElapsedTimer>
+#include <QHostAddress>
 #include <QObject>
 #include <QPointer>
 #include <QTimer>
@@ -38,12 +39,19 @@ public:
     void endStream();
 
 private:
+    struct Lookup
+    {
+        QObject receiver; ///< A late answer is dropped with it.
+        std::optional<QList<QHostAddress>> addresses;
+    };
+
     void attempt();
+    void noteSilence();
+    void lookUpName();
     void noteProgress();
     void takeBody();
     void passOn();
     void abortAttempt(FailureKind kind, const QByteArray &why);
-    void addOtherAddresses(const base::Endpoint &node);
     void finishAttempt();
     [[nodiscard]] bool maySendAgain() const;
     void failAttempt(FailureKind kind, const QByteArray &why);
@@ -63,14 +71,15 @@ private:
     int m_silentSteps = 0;
     int m_totalSteps = 0;
     QElapsedTimer m_elapsed;
-    QByteArray m_body = {};        ///< Of the answer to this attempt, so far.
-    qint64 m_deliveredBytes = 0;   ///< Bytes of the answer that the sink has got.
-    bool m_isSinkDone = false;     ///< The sink has returned false.
-    bool m_wasSent = false;        ///< The request of this attempt was sent completely.
-    bool m_isClockWrong = false;   ///< The node's certificate is not valid at this time.
-    bool m_retriedClosed = false;  ///< This node got a second attempt after a closed connection.
-    bool m_outcomeUnknown = false; ///< An earlier attempt of a write may have reached a node.
-    QByteArray m_abortReason = {}; ///< Why the client aborted this attempt; empty if it did not.
+    std::unique_ptr<Lookup> m_lookup; ///< Of the node's name, if this attempt is slow to connect.
+    QByteArray m_body = {};           ///< Of the answer to this attempt, so far.
+    qint64 m_deliveredBytes = 0;      ///< Bytes of the answer that the sink has got.
+    bool m_isSinkDone = false;        ///< The sink has returned false.
+    bool m_wasSent = false;           ///< The request of this attempt was sent completely.
+    bool m_isClockWrong = false;      ///< The node's certificate is not valid at this time.
+    bool m_retriedClosed = false;     ///< This node got a second attempt after a closed connection.
+    bool m_outcomeUnknown = false;    ///< An earlier attempt of a write may have reached a node.
+    QByteArray m_abortReason = {};    ///< Why the client aborted this attempt; empty if it did not.
     FailureKind m_abortKind = FailureKind::TimedOut;
     Exchange m_failure = {}; ///< The result to report if all nodes fail.
     std::vector<std::pair<base::Endpoint, QByteArray>> m_failed; ///< Nodes that failed, and why.

@@ -84,7 +84,10 @@ void JsonObjects::take(char c)
     } else if (c == '}' || c == ']') {
         close();
     } else if (m_begin < 0 && m_depth == m_objectDepth && !QByteArrayView(" \t\r\n,").contains(c)) {
-        refuse("there is text that is not part of a JSON object");
+        refuse(c > ' ' && c < 0x7f
+                   ? "there is text that is not part of a JSON object"
+                   : "this is not JSON in UTF-8; unpack a compressed file first, and "
+                     "convert a backup with `dynakvd export`");
     } else {
         m_isInString = c == '"';
     }

@@ -9,7 +9,7 @@ set(tests
     tst_standard_streams tst_start_errors tst_transfer tst_watch_and_edit tst_watch_cluster)
 if(NOT DYNAKV_SANITIZE) # These take minutes, and the other tests cover the same code.
     list(APPEND tests tst_memory tst_namespaces tst_write_sessions)
-    list(APPEND tests tst_thread_limit) # Sanitizers need more address space than it allows.
+    list(APPEND tests tst_system_limits) # Sanitizers need more address space than it allows.
 endif()
 qt_wrap_cpp(mocs naive_backend.h)
 dynakv_tests(integration_tests

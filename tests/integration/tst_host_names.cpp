@@ -7,6 +7,7 @@
 #include <QProcess>
 #include <QTcpSocket>
 #include <QTest>
+#include <QUdpSocket>
 
 #include <algorithm>
 #include <utility>
@@ -36,13 +37,15 @@ public:
 private Q_SLOTS:
     void initTestCase();
     void init();
-    void cleanup() { m_cluster.reset(); }
+    void cleanup();
     void machinesWithNewAddressesFindEachOther();
     void ownNameMayBeLoopback();
     void accessFileAndCertificateHaveHostName();
     void nodeOnLoopbackSaysSo();
     void listedAddressesAreReachable();
     void nameWithDeadAddressIsReached();
+    void deadNameServerIsNamed();
+    void clientWaitsForSlowNameServer();
     void namesMayHaveSeveralAddresses_data();
     void namesMayHaveSeveralAddresses();
 
@@ -50,6 +53,10 @@ private:
     LocalNetwork &network() { return m_cluster->network(); }
     /// Writes the file that \a machine uses as /etc/hosts.
     void writeHosts(int machine, const QByteArray &lines);
+    /// Mounts a file with \a text over /etc/\a name, for the programs that start afterwards.
+    bool replaceFile(const QString &name, const QByteArray &text);
+    /// Makes each look-up wait 6 s for \a server, which never answers. Then /etc/hosts is read.
+    bool useDeadNameServer(QUdpSocket &server);
     /// Starts the node of \a machine, which listens on \a listen, with the names of all machines.
     bool launch(int machine, const QByteArray &listen);
     /// Returns the sorted members that the node at \a host lists.
@@ -58,6 +65,7 @@ private:
     QString m_setupError;
     QTemporaryDir m_directory;
     bool m_hasHosts = false; ///< One of its files is mounted as /etc/hosts.
+    QStringList m_replaced;
     std::unique_ptr<NetworkCluster> m_cluster;
 };
 
@@ -81,6 +89,31 @@ void TestHostNames::writeHosts(int machine, const QByteArray &lines)
     QFile file(m_directory.filePath(QString::number(machine)));
     QVERIFY(file.open(QIODevice::WriteOnly));
     QVERIFY(file.write("127.0.0.1 localhost\n" + lines) > 0);
+}
+
+void TestHostNames::cleanup()
+{
+    m_cluster.reset();
+    if (!m_replaced.isEmpty())
+        QProcess::execute(QStringLiteral("umount"), std::exchange(m_replaced, {}));
+}
+
+bool TestHostNames::replaceFile(const QString &name, const QByteArray &text)
+{
+    QFile file(m_directory.filePath(name));
+    m_replaced.append(QStringLiteral("/etc/") + name);
+    return file.open(QIODevice::WriteOnly) && file.write(text) > 0 && file.flush() &&
+           QProcess::execute(QStringLiteral("mount"),
+                             {QStringLiteral("--bind"), file.fileName(), m_replaced.last()}) == 0;
+}
+
+bool TestHostNames::useDeadNameServer(QUdpSocket &server)
+{
+    const LocalNetwork::OnMachine at(network(), 0);
+    return server.bind(QHostAddress::LocalHost, 53) && test::isolateMounts().isEmpty() &&
+           replaceFile(QStringLiteral("resolv.conf"),
+                       "nameserver 127.0.0.1\nsearch .\noptions timeout:6 attempts:1\n") &&
+           replaceFile(QStringLiteral("nsswitch.conf"), "hosts: dns files\n");
 }
 
 bool TestHostNames::launch(int machine, const QByteArray &listen)
@@ -240,6 +273,32 @@ void TestHostNames::nameWithDeadAddressIsReached()
     for (int machine = 0; machine < kMachines; ++machine)
         QVERIFY(launch(machine, "0.0.0.0"));
     QTRY_COMPARE_WITH_TIMEOUT(membersAt(0, "127.0.0.1").size(), kMachines, 30'000);
+}
+
+void TestHostNames::deadNameServerIsNamed()
+{
+    QUdpSocket server;
+    if (!useDeadNameServer(server))
+        QSKIP("this system has no resolv.conf or no nsswitch.conf");
+    writeHosts(0, {});
+    QVERIFY(launch(0, "0.0.0.0"));
+    QTRY_VERIFY_WITH_TIMEOUT(m_cluster->node(0).log().contains("the name server does not answer"),
+                             30'000);
+}
+
+void TestHostNames::clientWaitsForSlowNameServer()
+{
+    QVERIFY(m_cluster->startNode(0));
+    QTRY_COMPARE_WITH_TIMEOUT(m_cluster->ask(0, "GET", "/readyz").status, 200, 30'000);
+    QUdpSocket server;
+    if (!useDeadNameServer(server))
+        QSKIP("this system has no resolv.conf or no nsswitch.conf");
+    QVERIFY(replaceFile(QStringLiteral("hosts"), "10.89.0.1 a\n"));
+    const LocalNetwork::OnMachine at(network(), 0);
+    const test::ExitResult health =
+        test::runClient({QStringLiteral("health"), QStringLiteral("a:6660")}, m_directory.path());
+    QCOMPARE(health.out + health.err, "a:6660 is ready\n");
+    QVERIFY(server.hasPendingDatagrams());
 }
 
 void TestHostNames::namesMayHaveSeveralAddresses_data()

@@ -17,6 +17,26 @@ bool formWithMemory(SimCluster &cluster, qint64 bytes)
     return converges(cluster);
 }
 
+/// Writes 30 values that expire after \a ttlMs. They take 60 % of 100 kB. Returns how many were
+/// stored.
+int writeSessions(SimCluster &cluster, const QByteArray &prefix, qint64 ttlMs)
+{
+    int stored = 0;
+    for (int i = 0; i < 30; ++i) {
+        const WriteRequest session{
+            .key = prefix + keyOf(i), .value = QByteArray(2000, 'v'), .ttlMs = ttlMs};
+        stored +=
+            statusAfter(cluster, 1000, cluster.write(0, session)) == WriteStatus::Done ? 1 : 0;
+    }
+    return stored;
+}
+
+/// Adds a dead record, because the table of the simulator counts expired values as keys.
+void addTombstone(SimCluster &cluster)
+{
+    cluster.remove(0, "gone");
+}
+
 } // namespace
 
 /// When a member reaches its memory limit, all nodes refuse new values.
@@ -28,6 +48,10 @@ private Q_SLOTS:
     void fullMemberStopsWritesOnAllNodes();
     void returningMemberStoresWhatFits();
     void expiredValuesMakeRoomWhileMemberIsAway();
+    void valuesFromBeforeTheOutageMakeRoomToo();
+    void returningMemberDropsExpiredValuesAtOnce();
+    void purgedValuesStayAwayAfterRestart();
+    void smallClockStepsDoNotStopPurging();
     void overfullMembersServeAfterRestart();
     void memberWithFullDiskLetsOthersAnswer();
     void membersWithFullDisksAskTheOneThatHasSpace();
@@ -115,8 +139,7 @@ void TestFullMembers::expiredValuesMakeRoomWhileMemberIsAway()
     cluster.setPurgeDelay(20'000);
     QVERIFY(formWithMemory(cluster, 100'000));
     isolate(cluster, 2);
-    // The table of the simulator counts expired values as keys, so it needs another dead record.
-    cluster.remove(0, "gone");
+    addTombstone(cluster);
     WriteRequest session{.value = QByteArray(2000, 'v'), .ttlMs = 3'600'000};
     for (int i = 0; i < 60; ++i, session.ttlMs = 10'000) {
         session.key = keyOf(i);
@@ -134,6 +157,71 @@ void TestFullMembers::expiredValuesMakeRoomWhileMemberIsAway()
     for (int i = 1; i < 30; ++i)
         QCOMPARE(valueOn(cluster, 0, keyOf(i)), "renewed");
     QCOMPARE(cluster.violation(), "");
+}
+
+void TestFullMembers::valuesFromBeforeTheOutageMakeRoomToo()
+{
+    SimCluster cluster(47);
+    cluster.setPurgeDelay(20'000);
+    QVERIFY(formWithMemory(cluster, 100'000));
+    QCOMPARE(writeSessions(cluster, "old", 200'000), 30);
+    cluster.run(150'000);
+    cluster.crash(2);
+    addTombstone(cluster);
+    cluster.run(60'000);
+    QCOMPARE(writeSessions(cluster, "new", 3'600'000), 30);
+    cluster.run(60'000);
+    // The member that is away may hold an unfinished renewal, so no key is forgotten yet.
+    QCOMPARE(cluster.records(0).recordCount(), 61);
+    cluster.start(2);
+    cluster.run(180'000);
+    QVERIFY(cluster.isConverged());
+    QCOMPARE(cluster.records(2).recordCount(), 30);
+    QCOMPARE(cluster.violation(), "");
+}
+
+/// The steady clocks of the others show that its own one is right.
+void TestFullMembers::returningMemberDropsExpiredValuesAtOnce()
+{
+    SimCluster cluster(48);
+    cluster.setPurgeDelay(300'000);
+    QVERIFY(formWithMemory(cluster, 100'000));
+    QCOMPARE(writeSessions(cluster, "old", 100'000), 30);
+    cluster.run(60'000);
+    cluster.crash(2);
+    cluster.run(300'000);
+    cluster.setMemoryMax(2, 70'000);
+    addTombstone(cluster);
+    cluster.start(2);
+    cluster.run(60'000);
+    QVERIFY(cluster.records(2).byteCount() < 56'000);
+}
+
+void TestFullMembers::purgedValuesStayAwayAfterRestart()
+{
+    SimCluster cluster(49);
+    cluster.setPurgeDelay(20'000);
+    QVERIFY(cluster.form(1));
+    QCOMPARE(writeSessions(cluster, "old", 1000), 30);
+    cluster.run(60'000);
+    QCOMPARE(cluster.records(0).recordCount(), 0);
+    cluster.crash(0);
+    cluster.start(0);
+    cluster.run(1000);
+    QCOMPARE(cluster.records(0).recordCount(), 0);
+}
+
+void TestFullMembers::smallClockStepsDoNotStopPurging()
+{
+    SimCluster cluster(50);
+    cluster.setPurgeDelay(20'000);
+    QVERIFY(cluster.form(1));
+    QCOMPARE(writeSessions(cluster, "old", 1000), 30);
+    for (qint64 step = 1; step <= 10; ++step) {
+        cluster.setWallOffset(0, step * 2000);
+        cluster.run(10'000);
+    }
+    QCOMPARE(cluster.records(0).recordCount(), 0);
 }
 
 /// The two sides of a cut have written more together than a member can hold.

@@ -185,6 +185,8 @@ private Q_SLOTS:
         // Members must not refuse the old records of their new partitions as purged.
         QCOMPARE(operatorOutcomeOf(move, 0, {OperatorRequest::Kind::Leave}, 30'000).status,
                  OperatorStatus::Done);
+        QCOMPARE(move.records(0).recordCount(), 0);
+        move.run(2000); // Other members drop partitions too.
         QCOMPARE(move.recordsInAll(), 3 * (kKeys - 1));
     }
 

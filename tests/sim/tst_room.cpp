@@ -41,6 +41,9 @@ private Q_SLOTS:
             for (int zone = 0; zone < 3; ++zone)
                 QVERIFY(group.isVoter(cluster.idOf(zone)) != group.isVoter(cluster.idOf(zone + 3)));
         }
+        cluster.crash(5);
+        cluster.run(10'000);
+        QCOMPARE(std::ranges::count(cluster.view(0).members, "zone2", &MemberView::zone), 2);
     }
 
     void fullMemberStopsOnlyItsPartitions()
@@ -156,6 +159,17 @@ private Q_SLOTS:
         cluster.run(120'000);
         QVERIFY(cluster.isConverged());
         QCOMPARE(cluster.view(0).placement.full, 0);
+    }
+
+    /// One sync for each of its partitions would take more than a minute.
+    void nodeWithSlowDiskLeavesSoon()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4));
+        QCOMPARE(cluster.fill(1000), 1000);
+        cluster.setSyncMs(3, 400);
+        QCOMPARE(operatorOutcomeOf(cluster, 3, {OperatorRequest::Kind::Leave}, 30'000).status,
+                 OperatorOutcome::Status::Done);
     }
 
     void roomComesBeforeZones()

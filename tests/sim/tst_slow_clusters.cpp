@@ -70,6 +70,27 @@ class TestSlowClusters : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
+    void memberThatKeepsPausingNeedsAttention()
+    {
+        Split cluster(1);
+        QVERIFY(cluster.form(3));
+        const auto isShown = [&cluster] {
+            const auto members = cluster.view(0).members;
+            const MemberView &row = *std::ranges::find(members, cluster.idOf(1), &MemberView::id);
+            return std::ranges::count(row.problems, ProblemKind::Pausing, &Problem::kind) > 0;
+        };
+        for (int pauses = 0; pauses < 3; ++pauses) {
+            QVERIFY(!isShown());
+            cluster.setPaused(1, true);
+            cluster.run(1500);
+            cluster.setPaused(1, false);
+            cluster.run(5000);
+        }
+        QVERIFY(isShown());
+        cluster.run(60'000);
+        QVERIFY(!isShown());
+    }
+
     void listsHaveAllWritesWhenAllDisksAreSlow_data()
     {
         QTest::addColumn<int>("nodes");

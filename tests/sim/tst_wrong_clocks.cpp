@@ -104,6 +104,70 @@ private Q_SLOTS:
             QCOMPARE(cluster.writeAt(node), WriteStatus::ClockOff);
     }
 
+    void smallStepsChangeNoVerdict()
+    {
+        Three cluster;
+        QVERIFY(cluster.begin());
+        cluster.setWallOffset(1, kAheadMs);
+        cluster.run(1000);
+        cluster.crash(2);
+        cluster.setWallOffset(0, 3000);
+        cluster.run(10'000);
+        QVERIFY(cluster.view(0).writeRefusal() == nullptr);
+        isolate(cluster, 1);
+        cluster.run(60'000);
+        cluster.setWallOffset(1, kAheadMs + 3000);
+        cluster.run(1000);
+        QCOMPARE(cluster.writeAt(1), WriteStatus::ClockOff);
+        QCOMPARE(cluster.minutesAhead(1), 0);
+    }
+
+    void twoWrongClocksOfFourDoNotTakeOver()
+    {
+        Three cluster;
+        QVERIFY(cluster.form(4));
+        cluster.run(1000);
+        for (const int node : {2, 3}) {
+            cluster.setWallOffset(node, kAheadMs);
+            cluster.run(2000);
+        }
+        cluster.crash(1);
+        cluster.run(10'000);
+        QVERIFY(cluster.view(0).writeRefusal() == nullptr);
+        for (const int node : {0, 2, 3})
+            QCOMPARE(cluster.minutesAhead(node), 0);
+        for (const int node : {2, 3})
+            QCOMPARE(cluster.writeAt(node), WriteStatus::ClockOff);
+    }
+
+    void singleNodeGoesOnWhenWrongClockJoins()
+    {
+        Three cluster;
+        QVERIFY(cluster.form(1));
+        cluster.run(1000);
+        cluster.addNode({0});
+        cluster.setWallOffset(1, kAheadMs);
+        cluster.start(1);
+        QVERIFY(becomesReady(cluster, 1));
+        cluster.run(1000);
+        QCOMPARE(cluster.writeAt(0), WriteStatus::Done);
+        QCOMPARE(cluster.writeAt(1), WriteStatus::ClockOff);
+        QCOMPARE(cluster.minutesAhead(1), 0);
+    }
+
+    /// Clients compute ages from these dates and the time of the majority.
+    void datesOfMembersFollowTheMajority()
+    {
+        Three cluster;
+        QVERIFY(cluster.begin());
+        cluster.setWallOffset(1, -kAheadMs);
+        cluster.run(40'000);
+        for (const MemberView &member : cluster.view(1).members) {
+            QCOMPARE((cluster.wallMs(0) - member.sinceMs) / 600'000, 0);
+            QVERIFY(member.isSelf || cluster.wallMs(0) - member.comparedMs < 600'000);
+        }
+    }
+
     void majorityBeatsAConfirmedClock()
     {
         Three cluster;

@@ -9,27 +9,34 @@ void ClockVote::update(int members)
         return each.second->last.sequence != 0 && !each.second->isClockOff();
     };
     const auto agreeing = std::ranges::count_if(m_links.byPeer(), agrees);
-    m_isConfirmed |= agreeing > 0 && agreeing + 1 >= majorityOf(members);
+    m_isConfirmed |= members > 0 && agreeing + 1 >= majorityOf(members);
     const auto isHeard = [this](const auto &each) { return each.second->peerSentAtMs > m_setAtMs; };
     if (m_setAtMs && std::ranges::any_of(m_links.byPeer(), isHeard))
         m_setAtMs.reset();
     if (members <= 1)
         m_correctionMs = 0;
-    if (const Link *const link = m_isConfirmed ? nullptr : rival())
-        m_correctionMs = link->clockOffsetMs;
-    m_correctionMs = medianMs(m_correctionMs);
+    const Link *const confirmed = rival();
+    if (confirmed != nullptr && !m_isConfirmed)
+        m_correctionMs = confirmed->clockOffsetMs;
+    const bool isOneConfirmed = m_isConfirmed != (confirmed != nullptr);
+    m_correctionMs = medianMs(m_correctionMs, isOneConfirmed ? members : 0);
     m_isConfirmed &= std::abs(m_correctionMs) <= Link::kClockOffMsMax;
 }
 
-void ClockVote::clockWasSet(int members, qint64 nowMs)
+void ClockVote::clockWasSet(qint64 stepMs, int members, qint64 nowMs)
 {
-    m_setAtMs = nowMs;
-    m_correctionMs = 0;
-    m_isConfirmed = false;
+    if (std::abs(stepMs) > Link::kClockOffMsMax / 2) {
+        m_setAtMs = nowMs;
+        m_correctionMs = 0;
+        m_isConfirmed = false;
+    } else {
+        const bool isWrong = std::abs(m_correctionMs) > Link::kClockOffMsMax;
+        m_correctionMs = isWrong ? m_correctionMs - stepMs : 0;
+    }
     update(members);
 }
 
-qint64 ClockVote::medianMs(qint64 inDoubtMs) const
+qint64 ClockVote::medianMs(qint64 inDoubtMs, int votesMin) const
 {
     std::vector<qint64> offsets{0}; // This node's own clock.
     for (const auto &[peer, link] : m_links.byPeer()) {
@@ -38,6 +45,7 @@ qint64 ClockVote::medianMs(qint64 inDoubtMs) const
     }
     if (offsets.size() == 1)
         return inDoubtMs;
+    offsets.resize(std::max(offsets.size(), static_cast<std::size_t>(votesMin)), inDoubtMs);
     std::ranges::sort(offsets);
     return std::clamp(inDoubtMs, offsets[(offsets.size() - 1) / 2], offsets[offsets.size() / 2]);
 }

@@ -8,9 +8,9 @@ namespace dynakv::core {
 /// Compares this node's wall clock with those of its peers. A peer counts from its first heartbeat.
 ///
 /// The median of all clocks is the right time. The result outlasts the links that gave it, so a
-/// lost link makes no value expire, and does not make a wrong clock right. If the clocks are split
-/// in half, a *confirmed* one wins: a majority of the members has agreed with that clock, and it
-/// was not set since.
+/// lost link makes no value expire, and does not make a wrong clock right. A clock is *confirmed*
+/// if a majority of the members has agreed with it, and it was not set since. Members that are not
+/// heard count as votes for a confirmed clock, so only a majority of the members overrules it.
 class ClockVote
 {
 public:
@@ -19,16 +19,21 @@ public:
     {
     }
 
-    /// Computes the correction again. \a members includes this node.
+    /// Computes the correction again. \a members includes this node. 0: the members are not known
+    /// yet.
     void update(int members);
-    /// This node's clock was set, or the machine was suspended. Earlier results no longer count.
-    void clockWasSet(int members, qint64 nowMs);
+    /// This node joins another cluster, whose members have not confirmed its clock.
+    void startOver() { m_isConfirmed = false; }
+    /// This node's clock was set, or the machine was suspended. After a large step, earlier results
+    /// no longer count.
+    void clockWasSet(qint64 stepMs, int members, qint64 nowMs);
 
     /// Returns what has to be added to this node's clock, in ms.
     [[nodiscard]] qint64 correctionMs() const { return m_correctionMs; }
     /// Returns the median offset of this node and its linked peers. If the votes are split, the
-    /// result is the value between the two medians that is nearest to \a inDoubtMs.
-    [[nodiscard]] qint64 medianMs(qint64 inDoubtMs) const;
+    /// result is the value between the two medians that is nearest to \a inDoubtMs. If there are
+    /// fewer than \a votesMin votes, the missing ones count for \a inDoubtMs.
+    [[nodiscard]] qint64 medianMs(qint64 inDoubtMs, int votesMin = 0) const;
     [[nodiscard]] bool isConfirmed() const { return m_isConfirmed; }
     /// Whether this node's clock is wrong by more than Link::kClockOffMsMax, or may be.
     [[nodiscard]] bool isOff() const;

@@ -40,6 +40,12 @@ bool Founding::Answer::isCertain() const
     return isSettled() && distinct.size() == static_cast<std::size_t>(addresses);
 }
 
+void Founding::setAddresses(std::size_t join, int count, int ofFamily)
+{
+    m_answers[join].addresses = count;
+    m_answers[join].addressesOfFamily = ofFamily;
+}
+
 void Founding::answered(std::size_t join, NodeId node, const QByteArray &host)
 {
     Answer &answer = m_answers[join];
@@ -51,6 +57,8 @@ void Founding::answered(std::size_t join, NodeId node, const QByteArray &host)
     answer.hosts.append(host);
     while (answer.hosts.size() > answer.addresses)
         answer.hosts.removeFirst();
+    if (std::ssize(answer.reached) < answer.addresses)
+        answer.reached.insert(host);
 }
 
 const Founding::Answer *Founding::answerAt(std::size_t join) const
@@ -133,7 +141,7 @@ std::set<NodeId> Founding::ids() const
     if (m_size != 0) {
         for (const auto &[id, other] : m_others)
             ids.insert(id);
-        return ids.size() == static_cast<std::size_t>(m_size) ? ids : std::set<NodeId>{};
+        return std::ssize(ids) == m_size && !mayHideCluster() ? ids : std::set<NodeId>{};
     }
     if (!hasCertainAddress() || isAloneUnderAName())
         return {};
@@ -145,6 +153,15 @@ std::set<NodeId> Founding::ids() const
         ids.insert(m_answers.at(join).node);
     }
     return ids;
+}
+
+/// Returns whether so many addresses of a name are silent that a whole cluster may be there. That
+/// happens if a cluster gets more nodes while its members are down.
+bool Founding::mayHideCluster() const
+{
+    return m_size > 1 && std::ranges::any_of(m_answers, [this](const auto &each) {
+               return each.second.addressesOfFamily - std::ssize(each.second.reached) >= m_size;
+           });
 }
 
 /// Returns whether names are all that this node was given, and all lead to itself. The name of
@@ -223,9 +240,15 @@ QByteArray Founding::detail() const
     if (m_node.config.api.isLoopback() && !std::ranges::all_of(m_join, isHere))
         hint = "; this node listens on " + m_node.config.api.host +
                ", which other machines cannot reach";
+    if (m_size != 0 && std::ssize(m_others) >= m_size)
+        hint = "; start all of them with the right --cluster-size";
     if (m_size != 0 && m_others.size() + 1 != static_cast<std::size_t>(m_size)) {
         return "waiting to found a new cluster of " + QByteArray::number(m_size) +
                " nodes (--cluster-size): found " + QByteArray::number(m_others.size() + 1) + hint;
+    }
+    if (mayHideCluster()) {
+        return "the join name has so many addresses that do not answer that a cluster may be there "
+               "already; start those nodes, or remove their addresses from the name";
     }
     const auto missing = namesOf([this](std::size_t join) { return otherAt(join) == nullptr; });
     QByteArrayList unclear;

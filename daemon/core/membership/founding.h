@@ -40,8 +40,8 @@ public:
     using Observer::Observer;
 
     /// The join address with this index leads to so many IP addresses, which may belong to as many
-    /// machines.
-    void setAddresses(std::size_t join, int count) { m_answers[join].addresses = count; }
+    /// machines. See LinkOpened.
+    void setAddresses(std::size_t join, int count, int ofFamily);
     /// \a node, which may be this one, has answered there. \a host: the IP address.
     void answered(std::size_t join, NodeId node, const QByteArray &host);
     /// Whether this join address leads to this node itself.
@@ -96,10 +96,12 @@ private:
     struct Answer
     {
         int addresses = 1;
+        int addressesOfFamily = 1;
         NodeId node = 0;
         /// Where the last dials have reached this node, at most `addresses` of them.
         QByteArrayList hosts = {};
-        bool hasChanged = false; ///< Another node has answered before.
+        std::set<QByteArray> reached = {}; ///< Where any node has answered.
+        bool hasChanged = false;           ///< Another node has answered before.
 
         /// Whether this node alone has answered since each IP address was tried.
         [[nodiscard]] bool isSettled() const { return hosts.size() == addresses; }
@@ -114,6 +116,7 @@ private:
     };
     /// Returns the ids of all founders, this node's too. Empty if it does not know all of them yet.
     [[nodiscard]] std::set<NodeId> ids() const;
+    [[nodiscard]] bool mayHideCluster() const;
     [[nodiscard]] bool isAloneUnderAName() const;
     [[nodiscard]] bool hasCertainAddress() const;
     [[nodiscard]] const Answer *answerAt(std::size_t join) const;

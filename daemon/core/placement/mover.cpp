@@ -144,25 +144,27 @@ void Mover::compared(const AntiEntropy::Comparison &ended, const Turn &turn)
 
 void Mover::dropNext(const Turn &turn)
 {
-    if (!m_isConfirmed || m_drop != 0)
+    if (!m_isConfirmed || !m_drops.empty())
         return;
     const PartitionSet leftovers = m_node.placement.leftovers(m_node.records);
     const Groups &groups = m_node.placement.layout().groups;
     const auto hasLeft = [this](NodeId id) { return m_node.members.hasLeft(id); };
-    for (std::size_t i = 0; i < leftovers.size() && m_drop == 0; ++i) {
+    // Each drop holds up the writes behind it. A node without partitions gets no writes, and saves
+    // syncs instead.
+    const bool isIdle = m_node.placement.partitionsOf(m_node.state.node, Role::Learner).none();
+    for (std::size_t i = 0; i < leftovers.size() && (isIdle || m_drops.empty()); ++i) {
         // If all voters are lost, these records are the last ones. The next voter gets them.
         if (!leftovers[i] || std::ranges::all_of(groups[static_cast<qsizetype>(i)].voters, hasLeft))
             continue;
-        m_drop = ++m_node.ids;
-        turn.out.push_back(Append{m_drop, {}, true, {}, static_cast<quint8>(i)});
+        m_drops.insert(++m_node.ids);
+        turn.out.push_back(Append{m_node.ids, {}, true, {}, static_cast<quint8>(i)});
     }
 }
 
 bool Mover::committed(const Committed &event, const Turn &turn)
 {
-    if (m_drop == 0 || event.ticket != m_drop)
+    if (m_drops.erase(event.ticket) == 0)
         return false;
-    m_drop = 0;
     if (event.result == Committed::Result::Done)
         dropNext(turn);
     return true;
@@ -225,7 +227,9 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
         const PartitionSet places =
             isReplica(member) ? placement.partitionsOf(row.id, Role::Incoming) : PartitionSet();
         row.places = static_cast<int>(places.count());
-        row.zone = row.isSelf ? m_node.config.zone : link ? link->theirs->zone : QByteArray();
+        row.zone = row.isSelf ? m_node.config.zone
+                   : link     ? link->theirs->zone
+                              : m_node.history[row.id].zone;
         row.isGivingAway = row.isSelf ? m_node.isGivingAway : link && link->last.isGivingAway;
         row.holdsMovesBack = placement.hasLayout() && !hasConfirmed(member);
         if (row.memoryUsedPermille > qint64{OwnMemory::kFullPermille})

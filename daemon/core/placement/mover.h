@@ -69,7 +69,7 @@ private:
     std::set<NodeId> m_decliners;       ///< Those of them that had no room for some records.
     PartitionSet m_given = {};          ///< The partitions that this node had then.
     bool m_isConfirmed = false;
-    Ticket m_drop = 0; ///< Of the drop under way. 0: none.
+    std::set<Ticket> m_drops = {}; ///< Under way.
 };
 
 } // namespace dynakv::core

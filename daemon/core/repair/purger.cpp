@@ -8,6 +8,8 @@ namespace dynakv::core {
 void Purger::start(const Turn &turn)
 {
     m_clockSetMs = turn.now.monoMs;
+    // The file still has the values that were purged since its last compaction.
+    m_purged.expiredMs = m_node.state.expiredMs;
     purge(m_node.state.watermark, turn);
 }
 
@@ -125,15 +127,14 @@ void Purger::deleteExpired(const Turn &turn)
     m_walk.after = slice.reached;
     if (slice.reached.isEmpty())
         ++m_walk.partition;
-    // An older tombstone would be purged too early, see purge().
-    const quint64 oldest = m_node.state.watermark + clockAt(m_node.config.purgeDelayMs / 2);
     std::vector<Record> tombstones;
     for (const auto &[key, stamp] : slice.stamps) {
-        const KeyState state = records.stateOf(key, 0);
-        if (state.isLive && state.version.clock > oldest &&
-            records.stateOf(key, turn.wallMs()) == KeyState{state.version, false})
-            tombstones.push_back(
-                {key, RecordKind::Tombstone, {state.version.clock, state.version.writer + 1}});
+        if (!records.stateOf(key, 0).isLive || records.stateOf(key, turn.wallMs()).isLive)
+            continue;
+        if (const auto value = records.find(key); value && value->isExpired(turn.wallMs())) {
+            const Version next{value->version.clock, value->version.writer + 1};
+            tombstones.push_back({key, RecordKind::Tombstone, next, value->expiresAtMs});
+        }
     }
     if (!tombstones.empty())
         m_requests.storeHere(std::move(tombstones), turn);
@@ -161,15 +162,22 @@ void Purger::purge(quint64 watermark, const Turn &turn)
     if (upTo == m_purged)
         return;
     m_purged = upTo;
+    m_node.saver.editLazily().expiredMs = upTo.expiredMs;
     m_hasNews = true;
     turn.out.push_back(Purge{upTo});
 }
 
-/// Returns false while the wall clock may be wrong: it has only just been set ahead, it differs
-/// from those of the other members, or this node reaches too few of them to know.
+/// Returns false while the wall clock may be wrong: it has only just been set ahead and no steady
+/// clock agrees, it differs from those of the other members, or this node reaches too few of them
+/// to know.
 bool Purger::isClockRight(Time now) const
 {
-    return now.monoMs - m_clockSetMs >= m_node.config.purgeDelayMs && !m_node.clockVote.isOff() &&
+    const auto vouches = [](const auto &each) {
+        return each.second->last.isClockSteady &&
+               std::abs(each.second->clockOffsetMs) < Time::kStepMsMin;
+    };
+    return (isClockSteady(now) || std::ranges::any_of(m_node.links.byPeer(), vouches)) &&
+           !m_node.clockVote.isOff() &&
            m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
 }
 

@@ -31,6 +31,11 @@ public:
     void reset();
     /// Keeps expired values for a while, because the new time may be wrong.
     void clockJumpedAhead(qint64 nowMs) { m_clockSetMs = nowMs; }
+    /// Whether the wall clock has not jumped ahead, and this node has run, for the purge delay.
+    [[nodiscard]] bool isClockSteady(Time now) const
+    {
+        return now.monoMs - m_clockSetMs >= m_node.config.purgeDelayMs;
+    }
     void beginSave();
     void saved(const Turn &turn);
 

@@ -169,9 +169,9 @@ bool ClientRequests::failsReads(qint64 nowMs) const
     const auto answers = [this, nowMs](const auto &each) {
         const Link &link = *each.second;
         const bool hasDelivered =
-            m_flusher.wasLost(each.first, nowMs) && !link.last.isReceiverBehind;
+            m_missingWrites.wasLost(each.first, nowMs) && !link.last.isReceiverBehind;
         const bool isSteady =
-            !m_flusher.wasAnyLost(nowMs) || link.heardMs - link.openedMs >= kSteadyMs;
+            !m_missingWrites.wasAnyLost(nowMs) || link.heardMs - link.openedMs >= kSteadyMs;
         const bool isInTime = link.rttMs.value_or(0) < base::limits::kRequestTimeoutMsDefault;
         return isCaughtUp(link) && isInTime && (isSteady || hasDelivered);
     };

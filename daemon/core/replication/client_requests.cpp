@@ -56,7 +56,7 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
         [&](const FlushRequest &request) {
             turn.send(link.id, FlushReply{request.id, m_handoff.hasHints(link.theirs->node)});
         },
-        [&](const FlushReply &reply) { m_flusher.answered(link.id, reply); },
+        [&](const FlushReply &reply) { m_missingWrites.answered(link.id, reply); },
         [&](const ListRequest &request) { m_listings.serve(link.id, request, turn); },
         [&](const ListReply &reply) { m_listings.answered(link.id, reply, turn); },
         [](const auto &) {},
@@ -90,7 +90,7 @@ void ClientRequests::proceed(const Turn &turn)
         }
         hasMore = m_reader.deliver(turn) || !replies.empty();
     }
-    m_flusher.proceed(turn);
+    m_missingWrites.proceed(turn);
 }
 
 void ClientRequests::layoutChanged(const Turn &turn)
@@ -136,7 +136,7 @@ void ClientRequests::expire(const Turn &turn)
 
 void ClientRequests::linkLost(const Link &lost, const Turn &turn)
 {
-    m_flusher.linkLost(lost, turn.now.monoMs);
+    m_missingWrites.linkLost(lost, turn.now.monoMs);
     const LinkId link = lost.id;
     m_acceptor.linkLost(link);
     m_replicator.linkLost(link, turn);

@@ -5,7 +5,7 @@
 #include "daemon/core/replication/clock_round.h"
 #include "daemon/core/replication/cluster_memory.h"
 #include "daemon/core/replication/condition_judge.h"
-#include "daemon/core/replication/flusher.h"
+#include "daemon/core/replication/missing_writes.h"
 #include "daemon/core/replication/forwarder.h"
 #include "daemon/core/replication/listing_reader.h"
 #include "daemon/core/replication/replica_inquiry.h"
@@ -37,8 +37,8 @@ public:
     void handle(const Asked<ListingRequest> &listing, const Turn &turn);
     void handle(const Asked<WaitForWrites> &asked, const Turn &turn)
     {
-        m_flusher.wait(Demand::All, asked.what.timeoutMs, answerTo<WaitForWrites>(asked.request),
-                       turn);
+        m_missingWrites.wait(Demand::All, asked.what.timeoutMs,
+                             answerTo<WaitForWrites>(asked.request), turn);
     }
     void handle(const Asked<ReplicaQuestion> &asked, const Turn &turn)
     {
@@ -69,7 +69,7 @@ public:
     /// Answers what has waited long enough. To be called at each tick.
     void expire(const Turn &turn);
     void linkLost(const Link &lost, const Turn &turn);
-    void memberStopped(NodeId member) { m_flusher.memberStopped(member); }
+    void memberStopped(NodeId member) { m_missingWrites.memberStopped(member); }
 
     /// This node was paused. Writes that came meanwhile may be old: their clients may have given up
     /// and written something else. So writes are refused for half a second.
@@ -89,7 +89,7 @@ public:
     /// See Replicator::diskWaitMs().
     [[nodiscard]] qint64 diskWaitMs(qint64 nowMs) const { return m_replicator.diskWaitMs(nowMs); }
     [[nodiscard]] qint64 refusedRecords() const { return m_acceptor.refusedCount(); }
-    [[nodiscard]] bool isBehind(qint64 nowMs) const { return m_flusher.isBehind(nowMs); }
+    [[nodiscard]] bool isBehind(qint64 nowMs) const { return m_missingWrites.isBehind(nowMs); }
     /// Whether this node is behind and has no steady link to a member that could answer for it.
     [[nodiscard]] bool failsReads(qint64 nowMs) const;
     /// Returns the link to the member that takes the writes of this node's clients while this node
@@ -155,8 +155,8 @@ private:
     ConditionJudge m_judge;
     ReplicaInquiry m_inquiry{m_node};
     QuorumReader m_reader{m_node, m_acceptor};
-    Flusher m_flusher{m_node, m_acceptor};
-    ListingReader m_listings{m_node, m_flusher};
+    MissingWrites m_missingWrites{m_node, m_acceptor};
+    ListingReader m_listings{m_node, m_missingWrites};
     qint64 m_awakeMs = 0; ///< When writes are accepted again after a pause.
 };
 

@@ -12,7 +12,7 @@ namespace dynakv::core {
 namespace {
 
 /// The problems that make a member slow.
-constexpr quint32 kSlow = kDiskLags | bitOf(ProblemKind::Behind);
+constexpr quint32 kSlow = kDiskLags | bitOf(ProblemKind::Behind) | bitOf(ProblemKind::Pausing);
 
 /// Splits \a group by the result of \a partOf for each write. Passes each part and that result to
 /// \a handle. The group is answered when all parts are.

@@ -39,7 +39,7 @@ void ListingReader::serve(LinkId link, ListRequest request, const Turn &turn)
         else
             later.send(link, ListReply{request.id});
     };
-    m_flusher.wait(demand, base::limits::kRequestTimeoutMsDefault, std::move(then), turn);
+    m_missingWrites.wait(demand, base::limits::kRequestTimeoutMsDefault, std::move(then), turn);
 }
 
 std::vector<Asked<ListingRequest>> ListingReader::takeAll(qint64 nowMs)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/replication/flusher.h"
+#include "daemon/core/replication/missing_writes.h"
 
 #include <deque>
 #include <list>
@@ -23,9 +23,9 @@ public:
     /// Limit of listings at a time, since a page can have several megabytes. More are refused.
     static constexpr std::size_t kListingsMax = 64;
 
-    ListingReader(NodeContext &node, Flusher &flusher)
+    ListingReader(NodeContext &node, MissingWrites &missingWrites)
         : Part(node)
-        , m_flusher(flusher)
+        , m_missingWrites(missingWrites)
     {
     }
 
@@ -67,7 +67,7 @@ private:
     void passOn(const std::function<bool(quint64, const Question &)> &isOver, const char *fault,
                 const Turn &turn);
 
-    Flusher &m_flusher;
+    MissingWrites &m_missingWrites;
     Listings m_listings = {};
 };
 

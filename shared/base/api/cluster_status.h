@@ -88,7 +88,7 @@ struct ClusterStatus
 {
     QByteArray clusterId = {}; ///< 16 hex digits; empty until the node has joined a cluster.
     QByteArray nodeId = {};    ///< The answering node.
-    qint64 timeMs = 0;         ///< When it answered, by its own clock. Unix ms.
+    qint64 timeMs = 0;         ///< When it answered, by the majority's clock. Unix ms.
     /// `joining`, `catching_up`, `ready`, `leaving`, `stopping` or `left`.
     QByteArray state = {};
     QByteArray detail = {}; ///< Why the node is not ready, for people; empty if it is ready.

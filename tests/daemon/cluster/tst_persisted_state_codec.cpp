@@ -80,7 +80,7 @@ void TestPersistedStateCodec::unknownKeyIsIgnored()
     const core::PersistedState state = sampleState(4);
     QByteArray bytes = encodeState(state);
     // 50: [{1: 'x'}], 99999: "abc"
-    bytes[0] = static_cast<char>(bytes[0] + 2);
+    bytes.replace(0, 1, QByteArray("\xb8") + static_cast<char>((bytes[0] & 0x1f) + 2));
     bytes += QByteArray::fromHex("183281a10141781a0001869f63616263");
     const auto back = decodeState(bytes);
     QVERIFY(back);
@@ -98,8 +98,8 @@ void TestPersistedStateCodec::stateMatchesGoldenBytes()
     state.mayLack = true;
     state.claim = 9;
     QCOMPARE(encodeState(state).toHex(),
-             QByteArray("b50118a102030305040705f5068007f508f409000af40b090c000d000e800f00"
-                        "100011001200134014001500"));
+             QByteArray("b60118a102030305040705f5068007f508f409000af40b090c000d000e800f00"
+                        "1000110012001340140015001600"));
 }
 
 void TestPersistedStateCodec::unsortedMembersAreRefused()

@@ -136,9 +136,8 @@ void TestTransport::dialToUnknownNameFails()
     a.transport.dial(1, {"no-such-host.invalid", 5});
     QTRY_COMPARE(a.of<core::DialFailed>().size(), 1);
     const auto reason = a.of<core::DialFailed>()[0].reason;
-    // Without a DNS server, the dial times out instead.
     QVERIFY(reason == core::DialFailed::Reason::UnknownName ||
-            reason == core::DialFailed::Reason::TimedOut);
+            reason == core::DialFailed::Reason::NoNameServer);
 }
 
 void TestTransport::slowAnswerOfNameServerIsKeptForTheNextDial()

@@ -56,8 +56,8 @@ struct Bench : testing::ContextBench
     [[nodiscard]] auto outcome() const { return testing::outcomeIn<ListingRequest>(out, 7); }
 
     Acceptor acceptor{node};
-    Flusher flusher{node, acceptor};
-    ListingReader reader{node, flusher};
+    MissingWrites missingWrites{node, acceptor};
+    ListingReader reader{node, missingWrites};
     Effects out;
 };
 

@@ -209,6 +209,8 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
         told(Kind::DiskFull));
     row("file broken", Kind::FileBroken, "refuses writes", told(Kind::FileBroken));
     row("certificate", Kind::CertificateExpiring, "--tls-cert", told(Kind::CertificateExpiring));
+    row("connections", Kind::ConnectionsFull, "--max-connections", told(Kind::ConnectionsFull));
+    row("pausing", Kind::Pausing, "swaps", told(Kind::Pausing));
     row("no reads", Kind::Behind, "cannot answer reads", told(Kind::Behind));
     row("clock wrong", Kind::ClockWrong, "refuses writes", told(Kind::ClockWrong));
     row("cut off from another member", Kind::ConnectionBroken, "does not reach all members",
@@ -274,7 +276,7 @@ void TestNodeProblems::peersAreToldAtOnce()
 void TestNodeProblems::ownCertificateNeedsAttention()
 {
     Cluster cluster;
-    cluster.bench.feed(Tick{.certificateWarning = "has expired"});
+    cluster.bench.feed(Tick{.api = {"has expired"}});
     QCOMPARE(cluster.bench.row(kSelf).problems.at(0).text,
              "10.0.0.10:6660 has a --tls-cert that has expired");
     cluster.bench.tick();

@@ -169,6 +169,8 @@ void TestPurgeWatermark::onlyOldTombstonesAndExpiredValuesArePurgeable_data()
     constexpr quint64 at = quint64{1000} << 16; // The watermark.
     QTest::newRow("tombstone") << true << at << qint64{0} << true;
     QTest::newRow("later tombstone") << true << at + 1 << qint64{0} << false;
+    QTest::newRow("tombstone of an expired value") << true << at << qint64{1000} << true;
+    QTest::newRow("tombstone of a value that expired later") << true << at << qint64{1001} << false;
     QTest::newRow("value") << false << quint64{1} << qint64{0} << false;
     QTest::newRow("expired") << false << at << qint64{1000} << true;
     QTest::newRow("expires just after the watermark")

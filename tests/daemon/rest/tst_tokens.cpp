@@ -86,6 +86,7 @@ private Q_SLOTS:
     void strangersTakeTurns();
     void slowStrangersAreDisconnected();
     void strangersWithUnreadAnswersAreDisconnected();
+    void clientKeepsItsConnectionAmongStrangers();
     void tokenGetsHalfOfAllConnections();
 };
 
@@ -243,6 +244,26 @@ void TestTokens::strangersWithUnreadAnswersAreDisconnected()
         strangers.back()->closeWriting();
     }
     QCOMPARE(fixture.ask(putRequest("/key/a", R"({"value":1})", kAuthorization)).status, 200);
+}
+
+void TestTokens::clientKeepsItsConnectionAmongStrangers()
+{
+    std::atomic<int> fullSweeps = 0;
+    ServerFixture fixture(withDoor([&fullSweeps](auto &door) {
+        door.whenFull = [&fullSweeps] { ++fullSweeps; };
+        door.connectionsMax = 8;
+        door.strangerMsMax = door.headTimeoutMs = 600'000;
+        acceptOneToken(door);
+    }));
+    const QByteArray put = putRequest("/key/a", R"({"value":1})", kAuthorization);
+    RawClient client(fixture.server.port());
+    QCOMPARE(client.ask(put).status, 200);
+    std::vector<std::unique_ptr<RawClient>> strangers;
+    for (int i = 0; i < 7; ++i)
+        strangers.push_back(std::make_unique<RawClient>(fixture.server.port()));
+    QTRY_VERIFY_WITH_TIMEOUT(fullSweeps >= 3, 30'000);
+    for (int i = 0; i < 3; ++i)
+        QCOMPARE(client.ask(put).status, 200);
 }
 
 void TestTokens::tokenGetsHalfOfAllConnections()

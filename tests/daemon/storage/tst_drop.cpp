@@ -113,6 +113,23 @@ private Q_SLOTS:
                  "0307a0bb4c110000");
     }
 
+    void dropsInARowShareOneSync()
+    {
+        std::vector<int> calls;
+        for (const auto &drops :
+             {std::vector{drop()}, {drop(), {.dropped = quint8{kDropped + 1}}}}) {
+            SimDisk disk(filledDisk());
+            {
+                Node node(disk);
+                const int before = disk.callCount();
+                QVERIFY(node.commit(drops));
+                calls.push_back(disk.callCount() - before);
+            }
+            QCOMPARE(Node(disk).values(), drops.size() == 1 ? "other" : "");
+        }
+        QCOMPARE(calls[1], calls[0]);
+    }
+
     void requestsOfOneBatchKeepTheirOrder()
     {
         SimDisk disk(filledDisk());

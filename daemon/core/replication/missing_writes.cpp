@@ -1,30 +1,30 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/replication/flusher.h"
+#include "daemon/core/replication/missing_writes.h"
 
 #include <algorithm>
 
 namespace dynakv::core {
 
-bool Flusher::isBehind(qint64 nowMs) const
+bool MissingWrites::isBehind(qint64 nowMs) const
 {
     const auto saysSo = [](const auto &each) { return each.second->last.isReceiverBehind; };
     return m_acceptor.lacksPushed(nowMs) || wasAnyLost(nowMs) ||
            std::ranges::any_of(m_node.links.byPeer(), saysSo);
 }
 
-bool Flusher::wasLost(NodeId peer, qint64 nowMs) const
+bool MissingWrites::wasLost(NodeId peer, qint64 nowMs) const
 {
     const auto at = m_losses.find(peer);
     return at != m_losses.end() && nowMs < at->second.untilMs;
 }
 
-bool Flusher::wasAnyLost(qint64 nowMs) const
+bool MissingWrites::wasAnyLost(qint64 nowMs) const
 {
     return std::ranges::any_of(m_losses,
                                [nowMs](const auto &each) { return nowMs < each.second.untilMs; });
 }
 
-void Flusher::wait(Demand demand, int timeoutMs, Done done, const Turn &turn)
+void MissingWrites::wait(Demand demand, int timeoutMs, Done done, const Turn &turn)
 {
     const qint64 nowMs = turn.now.monoMs;
     const quint64 id = ++m_node.ids;
@@ -52,7 +52,7 @@ void Flusher::wait(Demand demand, int timeoutMs, Done done, const Turn &turn)
     }
 }
 
-void Flusher::answered(LinkId link, const FlushReply &reply)
+void MissingWrites::answered(LinkId link, const FlushReply &reply)
 {
     const auto at = m_waits.find(reply.id);
     if (at == m_waits.end() || at->second.awaited.erase(link) == 0)
@@ -62,7 +62,7 @@ void Flusher::answered(LinkId link, const FlushReply &reply)
         at->second.result = false;
 }
 
-void Flusher::proceed(const Turn &turn)
+void MissingWrites::proceed(const Turn &turn)
 {
     for (auto at = m_waits.begin(); at != m_waits.end();) {
         if (const auto result = resultOf(at->second, turn.now.monoMs)) {
@@ -76,7 +76,7 @@ void Flusher::proceed(const Turn &turn)
 }
 
 /// Returns nothing while \a wait goes on.
-std::optional<bool> Flusher::resultOf(Wait &wait, qint64 nowMs) const
+std::optional<bool> MissingWrites::resultOf(Wait &wait, qint64 nowMs) const
 {
     if (wait.result)
         return wait.result;
@@ -98,7 +98,7 @@ std::optional<bool> Flusher::resultOf(Wait &wait, qint64 nowMs) const
     return m_acceptor.hasPushesUpTo(wait.lastPush) ? std::nullopt : std::optional(true);
 }
 
-bool Flusher::hearsMajority(const Wait &wait, qint64 nowMs) const
+bool MissingWrites::hearsMajority(const Wait &wait, qint64 nowMs) const
 {
     const auto isHeard = [&](const auto &each) {
         const auto &[peer, link] = each;
@@ -109,7 +109,7 @@ bool Flusher::hearsMajority(const Wait &wait, qint64 nowMs) const
            majorityOf(m_node.members.replicaCount());
 }
 
-void Flusher::linkLost(const Link &lost, qint64 nowMs)
+void MissingWrites::linkLost(const Link &lost, qint64 nowMs)
 {
     constexpr qint64 kBehindMs = 10'000; // Time for a new link or a comparison to bring the writes.
     if (!lost.last.isReceiverBehind)
@@ -122,7 +122,7 @@ void Flusher::linkLost(const Link &lost, qint64 nowMs)
     at->second.hasStopped = false;
 }
 
-void Flusher::memberStopped(NodeId member)
+void MissingWrites::memberStopped(NodeId member)
 {
     if (const auto at = m_losses.find(member); at != m_losses.end())
         at->second.hasStopped = true;

@@ -14,14 +14,14 @@ namespace dynakv::core {
 /// way. So this node sends a FlushRequest to each peer that calls it behind. The reply travels
 /// behind the pushes of that peer. When those pushes are stored, this node has every write that
 /// those peers acknowledged before it asked.
-class Flusher : Part
+class MissingWrites : Part
 {
 public:
     static constexpr qint64 kSilentMs = 500;      ///< How long a peer has for its reply.
     static constexpr std::size_t kWaitsMax = 256; ///< Further waits fail at once.
     using Done = std::function<void(bool hasWrites, const Turn &)>;
 
-    Flusher(NodeContext &node, const Acceptor &acceptor)
+    MissingWrites(NodeContext &node, const Acceptor &acceptor)
         : Part(node)
         , m_acceptor(acceptor)
     {
