@@ -158,10 +158,10 @@ void Node::Impl::followWallClock(Time now)
         return;
     for (auto &[id, link] : m_node.links.all())
         link.clockOffsetMs -= stepMs;
-    m_node.clockVote.clockWasSet(stepMs, clockVoters(), now.monoMs);
     m_isViewDirty = true;
-    if (stepMs > m_node.config.purgeDelayMs / 4) // The delay covers smaller steps.
-        m_purger.clockJumpedAhead(now.monoMs);
+    if (stepMs > 0)
+        m_purger.clockJumpedAhead(stepMs, now.monoMs);
+    m_node.clockVote.clockWasSet(stepMs, clockVoters(), now.monoMs);
 }
 
 } // namespace dynakv::core

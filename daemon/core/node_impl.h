@@ -49,12 +49,13 @@ private:
         const int copies = m_node.placement.hasLayout() ? m_node.placement.copies() : members;
         return {m_now, m_out, std::min(members, copies), m_node.clockVote.correctionMs()};
     }
-    /// Returns the number of members for ClockVote. A node that has not met the members of its
-    /// cluster yet is no majority.
+    /// Returns the number of members for ClockVote. The only member confirms its own clock once
+    /// that is steady.
     [[nodiscard]] int clockVoters() const
     {
         const int members = m_node.members.memberCount();
-        return members > 1 || m_node.state.caughtUpOnce ? members : 0;
+        return members > 1 || (m_node.state.caughtUpOnce && m_purger.isClockSteady(m_now)) ? members
+                                                                                           : 0;
     }
     /// Returns the time by the clocks of the majority. Dates for operators use it.
     [[nodiscard]] Time commonTime() const

@@ -286,7 +286,7 @@ void Connection::sendReply(const HttpReply &reply)
         !m_door.hasRoomFor(reply.body.size(), m_client.bytesToWrite()))
         return sendReply(replyFor(kTooMuchUnsent));
     const bool isStream = m_stream && !exchange.isHead;
-    const bool closes = !exchange.keepsAlive || !m_door.keepsConnections() || isStream;
+    const bool closes = !exchange.keepsAlive || !m_door.keepsConnection(m_isKnown) || isStream;
     if (isStream && m_stream->hasEnd())
         m_reply = reply; // beginBody() sends it.
     else
@@ -313,8 +313,8 @@ void Connection::refuse(const Refusal &refusal)
     const base::RequestScope scope(id);
     qCDebug(lcConnection, "refused %s: %d %s", qPrintable(peerAddress().toString()), refusal.status,
             refusal.code);
-    const bool closes =
-        refusal.endsConnection || !m_reader.exchange().keepsAlive || !m_door.keepsConnections();
+    const bool closes = refusal.endsConnection || !m_reader.exchange().keepsAlive ||
+                        !m_door.keepsConnection(m_isKnown);
     if (refusal.status == 401 && std::exchange(m_isKnown, false))
         m_strangerSinceMs = m_door.nowMs(); // Its token was valid before.
     m_client.setOthersFirst(!m_isKnown);

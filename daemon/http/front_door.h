@@ -66,10 +66,10 @@ public:
     [[nodiscard]] int connectionCount() const { return static_cast<int>(m_connections.size()); }
     /// Whether a connection may stay open after its answer. While all are in use, each answer makes
     /// room for a client that waits. Clients with a token do not make room for strangers.
-    [[nodiscard]] bool keepsConnections() const
+    [[nodiscard]] bool keepsConnection(bool hasToken) const
     {
-        return !m_isDraining &&
-               (m_commons.connections < m_config.connectionsMax || m_hasManyStrangers);
+        return !m_isDraining && (m_commons.connections < m_config.connectionsMax ||
+                                 (hasToken && m_hasManyStrangers));
     }
 
     /// Makes this the listening door. If that fails, serverError() says why.

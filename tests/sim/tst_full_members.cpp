@@ -52,6 +52,7 @@ private Q_SLOTS:
     void returningMemberDropsExpiredValuesAtOnce();
     void purgedValuesStayAwayAfterRestart();
     void smallClockStepsDoNotStopPurging();
+    void clockThatIsAheadForAMinuteCostsNoValue();
     void overfullMembersServeAfterRestart();
     void memberWithFullDiskLetsOthersAnswer();
     void membersWithFullDisksAskTheOneThatHasSpace();
@@ -193,7 +194,7 @@ void TestFullMembers::returningMemberDropsExpiredValuesAtOnce()
     cluster.setMemoryMax(2, 70'000);
     addTombstone(cluster);
     cluster.start(2);
-    cluster.run(60'000);
+    cluster.run(10'000);
     QVERIFY(cluster.records(2).byteCount() < 56'000);
 }
 
@@ -222,6 +223,22 @@ void TestFullMembers::smallClockStepsDoNotStopPurging()
         cluster.run(10'000);
     }
     QCOMPARE(cluster.records(0).recordCount(), 0);
+}
+
+void TestFullMembers::clockThatIsAheadForAMinuteCostsNoValue()
+{
+    SimCluster cluster(51);
+    cluster.setPurgeDelay(300'000);
+    cluster.setMemoryMax(cluster.addNode({}), 70'000);
+    cluster.startAll();
+    cluster.run(310'000);
+    QCOMPARE(writeSessions(cluster, "old", 120'000), 30);
+    addTombstone(cluster);
+    for (qint64 step = 1; step <= 10; ++step) {
+        cluster.setWallOffset(0, step * 70'000);
+        cluster.run(6000);
+    }
+    QVERIFY(cluster.records(0).byteCount() > 60'000);
 }
 
 /// The two sides of a cut have written more together than a member can hold.

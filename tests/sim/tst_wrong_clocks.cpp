@@ -140,11 +140,29 @@ private Q_SLOTS:
             QCOMPARE(cluster.writeAt(node), WriteStatus::ClockOff);
     }
 
+    void restartedNodeSidesWithTheConfirmedClock()
+    {
+        Three cluster;
+        QVERIFY(cluster.form(6));
+        cluster.run(1000);
+        for (const int node : {3, 4, 5}) {
+            cluster.setWallOffset(node, kAheadMs);
+            cluster.run(2000);
+        }
+        cluster.crash(1);
+        cluster.crash(2);
+        cluster.start(1);
+        cluster.run(10'000);
+        QCOMPARE(cluster.minutesAhead(1), 0);
+        QVERIFY(cluster.view(1).writeRefusal() == nullptr);
+    }
+
     void singleNodeGoesOnWhenWrongClockJoins()
     {
         Three cluster;
+        cluster.setPurgeDelay(20'000);
         QVERIFY(cluster.form(1));
-        cluster.run(1000);
+        cluster.run(21'000);
         cluster.addNode({0});
         cluster.setWallOffset(1, kAheadMs);
         cluster.start(1);

@@ -15,10 +15,11 @@ void ClockVote::update(int members)
         m_setAtMs.reset();
     if (members <= 1)
         m_correctionMs = 0;
-    const Link *const confirmed = rival();
-    if (confirmed != nullptr && !m_isConfirmed)
-        m_correctionMs = confirmed->clockOffsetMs;
-    const bool isOneConfirmed = m_isConfirmed != (confirmed != nullptr);
+    const Link *const rival = confirmedPeer(true);
+    const Link *const ally = confirmedPeer(false);
+    if (const Link *const leader = rival != nullptr ? rival : ally; leader && !m_isConfirmed)
+        m_correctionMs = leader->clockOffsetMs;
+    const bool isOneConfirmed = (m_isConfirmed || ally != nullptr) != (rival != nullptr);
     m_correctionMs = medianMs(m_correctionMs, isOneConfirmed ? members : 0);
     m_isConfirmed &= std::abs(m_correctionMs) <= Link::kClockOffMsMax;
 }
@@ -57,14 +58,15 @@ bool ClockVote::isOff() const
         if (link->last.sequence != 0)
             surplus += link->isClockOff() ? 1 : -1;
     }
+    const bool isBacked = m_isConfirmed || confirmedPeer(false) != nullptr;
     return (!m_setAtMs && std::abs(m_correctionMs) > Link::kClockOffMsMax) ||
-           (surplus > 0 && (!m_isConfirmed || rival() != nullptr));
+           (surplus > 0 && (!isBacked || confirmedPeer(true) != nullptr));
 }
 
-const Link *ClockVote::rival() const
+const Link *ClockVote::confirmedPeer(bool isOff) const
 {
     for (const auto &[peer, link] : m_links.byPeer()) {
-        if (link->last.isClockConfirmed && link->isClockOff())
+        if (link->last.isClockConfirmed && link->isClockOff() == isOff)
             return link;
     }
     return nullptr;

@@ -19,8 +19,8 @@ public:
     {
     }
 
-    /// Computes the correction again. \a members includes this node. 0: the members are not known
-    /// yet.
+    /// Computes the correction again. \a members includes this node. 0: it is alone, and must not
+    /// confirm its own clock.
     void update(int members);
     /// This node joins another cluster, whose members have not confirmed its clock.
     void startOver() { m_isConfirmed = false; }
@@ -39,8 +39,9 @@ public:
     [[nodiscard]] bool isOff() const;
 
 private:
-    /// Returns the link to a peer whose clock is confirmed and far from this node's, or null.
-    [[nodiscard]] const Link *rival() const;
+    /// Returns the link to a peer whose clock is confirmed, or null. \a isOff: whether that clock
+    /// is far from this node's.
+    [[nodiscard]] const Link *confirmedPeer(bool isOff) const;
 
     const Links &m_links;
     qint64 m_correctionMs = 0;

@@ -57,8 +57,9 @@ void Founding::answered(std::size_t join, NodeId node, const QByteArray &host)
     answer.hosts.append(host);
     while (answer.hosts.size() > answer.addresses)
         answer.hosts.removeFirst();
-    if (std::ssize(answer.reached) < answer.addresses)
-        answer.reached.insert(host);
+    answer.reached.append(host);
+    answer.reached =
+        answer.reached.mid(std::max<qsizetype>(answer.reached.size() - answer.addresses, 0));
 }
 
 const Founding::Answer *Founding::answerAt(std::size_t join) const
@@ -160,7 +161,12 @@ std::set<NodeId> Founding::ids() const
 bool Founding::mayHideCluster() const
 {
     return m_size > 1 && std::ranges::any_of(m_answers, [this](const auto &each) {
-               return each.second.addressesOfFamily - std::ssize(each.second.reached) >= m_size;
+               const std::set<QByteArray> hosts(each.second.reached.begin(),
+                                                each.second.reached.end());
+               const auto v6 = std::ranges::count_if(
+                   hosts, [](const auto &host) { return host.contains(':'); });
+               return each.second.addressesOfFamily - std::max(v6, std::ssize(hosts) - v6) >=
+                      m_size;
            });
 }
 
@@ -248,7 +254,8 @@ QByteArray Founding::detail() const
     }
     if (mayHideCluster()) {
         return "the join name has so many addresses that do not answer that a cluster may be there "
-               "already; start those nodes, or remove their addresses from the name";
+               "already; start its members, or remove the addresses from the name. If all nodes "
+               "are new, give their number as --cluster-size";
     }
     const auto missing = namesOf([this](std::size_t join) { return otherAt(join) == nullptr; });
     QByteArrayList unclear;

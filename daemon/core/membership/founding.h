@@ -100,8 +100,8 @@ private:
         NodeId node = 0;
         /// Where the last dials have reached this node, at most `addresses` of them.
         QByteArrayList hosts = {};
-        std::set<QByteArray> reached = {}; ///< Where any node has answered.
-        bool hasChanged = false;           ///< Another node has answered before.
+        QByteArrayList reached = {}; ///< The same as `hosts`, for any node.
+        bool hasChanged = false;     ///< Another node has answered before.
 
         /// Whether this node alone has answered since each IP address was tried.
         [[nodiscard]] bool isSettled() const { return hosts.size() == addresses; }

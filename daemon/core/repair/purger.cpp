@@ -7,7 +7,7 @@ namespace dynakv::core {
 
 void Purger::start(const Turn &turn)
 {
-    m_clockSetMs = turn.now.monoMs;
+    m_startMs = turn.now.monoMs;
     // The file still has the values that were purged since its last compaction.
     m_purged.expiredMs = m_node.state.expiredMs;
     purge(m_node.state.watermark, turn);
@@ -98,6 +98,9 @@ SyncSession::Terms Purger::syncTerms(Time now)
 
 void Purger::tick(bool isReady, const Turn &turn)
 {
+    while (!m_steps.empty() &&
+           turn.now.monoMs - m_steps.front().first >= m_node.config.purgeDelayMs)
+        m_steps.pop_front();
     m_purging.follow(m_node.members, m_node.placement.hash());
     if (!isReady)
         return;
@@ -120,21 +123,31 @@ void Purger::deleteExpired(const Turn &turn)
     constexpr quint32 kShortPermille = 800;
     const RecordSource &records = m_node.records;
     if (m_node.ownMemory.usedPermille() < kShortPermille ||
-        records.recordCount() == records.liveCount() || !isClockRight(turn.now) ||
+        records.recordCount() == records.liveCount() ||
         m_requests.diskWaitMs(turn.now.monoMs) >= kTickMs)
         return;
-    const StampSlice slice = records.stamps(m_walk.partition, ~LeafSet(), m_walk.after, kVisitsMax);
-    m_walk.after = slice.reached;
-    if (slice.reached.isEmpty())
-        ++m_walk.partition;
+    const auto doubtMs = clockDoubtMs(turn.now);
+    if (!doubtMs)
+        return;
+    const qint64 wallMs = turn.wallMs() - *doubtMs;
     std::vector<Record> tombstones;
-    for (const auto &[key, stamp] : slice.stamps) {
-        if (!records.stateOf(key, 0).isLive || records.stateOf(key, turn.wallMs()).isLive)
-            continue;
-        if (const auto value = records.find(key); value && value->isExpired(turn.wallMs())) {
-            const Version next{value->version.clock, value->version.writer + 1};
-            tombstones.push_back({key, RecordKind::Tombstone, next, value->expiresAtMs});
+    qsizetype work = 0; // In visits. Copying a kilobyte counts as one.
+    for (int steps = 0; steps < kPartitionCount && work < kVisitsMax; ++steps) {
+        const StampSlice slice =
+            records.stamps(m_walk.partition, ~LeafSet(), m_walk.after, kVisitsMax);
+        auto at = slice.stamps.begin();
+        for (; at != slice.stamps.end() && work < kVisitsMax; ++at, ++work) {
+            m_walk.after = at->key;
+            if (!records.stateOf(at->key, 0).isLive || records.stateOf(at->key, wallMs).isLive)
+                continue;
+            if (const auto value = records.find(at->key); value && value->isExpired(wallMs)) {
+                const Version next{value->version.clock, value->version.writer + 1};
+                tombstones.push_back({at->key, RecordKind::Tombstone, next, value->expiresAtMs});
+                work += value->value.size() / 1024;
+            }
         }
+        if (at == slice.stamps.end() && slice.reached.isEmpty())
+            m_walk = {static_cast<quint8>(m_walk.partition + 1)};
     }
     if (!tombstones.empty())
         m_requests.storeHere(std::move(tombstones), turn);
@@ -167,29 +180,45 @@ void Purger::purge(quint64 watermark, const Turn &turn)
     turn.out.push_back(Purge{upTo});
 }
 
-/// Returns false while the wall clock may be wrong: it has only just been set ahead and no steady
-/// clock agrees, it differs from those of the other members, or this node reaches too few of them
-/// to know.
-bool Purger::isClockRight(Time now) const
+bool Purger::isClockSteady(Time now) const
 {
+    return now.monoMs - m_startMs >= m_node.config.purgeDelayMs && m_steps.empty();
+}
+
+/// Returns by how much the wall clock may be ahead: by its latest steps, unless a steady clock
+/// agrees with it. Nothing: that is not known, because this node has just started, its clock
+/// differs from those of the other members, or it reaches too few of them.
+std::optional<qint64> Purger::clockDoubtMs(Time now) const
+{
+    if (m_node.clockVote.isOff() ||
+        m_requests.reachableMembers(now.monoMs) < majorityOf(m_node.members.replicaCount()))
+        return std::nullopt;
     const auto vouches = [](const auto &each) {
         return each.second->last.isClockSteady &&
                std::abs(each.second->clockOffsetMs) < Time::kStepMsMin;
     };
-    return (isClockSteady(now) || std::ranges::any_of(m_node.links.byPeer(), vouches)) &&
-           !m_node.clockVote.isOff() &&
-           m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
+    if (std::ranges::any_of(m_node.links.byPeer(), vouches))
+        return 0;
+    if (now.monoMs - m_startMs < m_node.config.purgeDelayMs)
+        return std::nullopt;
+    qint64 sumMs = 0;
+    for (const auto &[atMs, stepMs] : m_steps)
+        sumMs += stepMs;
+    return sumMs;
 }
 
-/// Returns up to which Unix time values have expired for good. That time moves on only while the
-/// wall clock is right. It goes back with the wall clock.
+/// Returns up to which Unix time values have expired for good. That time moves on only as far as
+/// the wall clock is sure. It goes back with the wall clock.
 qint64 Purger::expiredUpToMs(Time now) const
 {
     // Members purge the same values at about the same time, so that their hash trees stay equal.
     const auto stepMs = static_cast<qint64>(std::max<quint64>(purgeStep() >> 16, 1));
-    const qint64 agoMs =
-        std::max<qint64>(0, now.wallMs - m_node.config.purgeDelayMs) / stepMs * stepMs;
-    return isClockRight(now) ? agoMs : std::min(agoMs, m_purged.expiredMs);
+    const auto delayBefore = [&](qint64 wallMs) {
+        return std::max<qint64>(0, wallMs - m_node.config.purgeDelayMs) / stepMs * stepMs;
+    };
+    const auto doubtMs = clockDoubtMs(now);
+    return std::max(std::min(delayBefore(now.wallMs), m_purged.expiredMs),
+                    doubtMs ? delayBefore(now.wallMs - *doubtMs) : 0);
 }
 
 /// Returns the Unix time up to which deletions are purged, 0 if none are.

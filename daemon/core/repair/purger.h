@@ -5,6 +5,7 @@
 #include "daemon/core/repair/purge_watermark.h"
 #include "daemon/core/replication/client_requests.h"
 
+#include <deque>
 #include <utility>
 
 namespace dynakv::core {
@@ -29,13 +30,11 @@ public:
     void tick(bool isReady, const Turn &turn);
     /// Forgets every comparison, since this node is new in its cluster or may lack records.
     void reset();
-    /// Keeps expired values for a while, because the new time may be wrong.
-    void clockJumpedAhead(qint64 nowMs) { m_clockSetMs = nowMs; }
-    /// Whether the wall clock has not jumped ahead, and this node has run, for the purge delay.
-    [[nodiscard]] bool isClockSteady(Time now) const
-    {
-        return now.monoMs - m_clockSetMs >= m_node.config.purgeDelayMs;
-    }
+    /// The step does not count for purging until the purge delay is over, because it may be wrong.
+    void clockJumpedAhead(qint64 stepMs, qint64 nowMs) { m_steps.emplace_back(nowMs, stepMs); }
+    /// Whether this node has run for the purge delay, and its wall clock has not jumped ahead in
+    /// that time.
+    [[nodiscard]] bool isClockSteady(Time now) const;
     void beginSave();
     void saved(const Turn &turn);
 
@@ -56,14 +55,16 @@ private:
     [[nodiscard]] quint64 purgeStep() const;
     void purge(quint64 watermark, const Turn &turn);
     void deleteExpired(const Turn &turn);
-    [[nodiscard]] bool isClockRight(Time now) const;
+    [[nodiscard]] std::optional<qint64> clockDoubtMs(Time now) const;
     [[nodiscard]] qint64 expiredUpToMs(Time now) const;
 
     ClientRequests &m_requests;
     const AntiEntropy &m_sync;
     PurgeWatermark m_purging{m_node.state.node};
     PurgeBound m_purged = {};
-    qint64 m_clockSetMs = 0; ///< When the wall clock last jumped ahead, or else the start.
+    qint64 m_startMs = 0;
+    /// When and how far the wall clock jumped ahead within the purge delay, in ms.
+    std::deque<std::pair<qint64, qint64>> m_steps = {};
     bool m_hasNews = false;
     /// The walk of deleteExpired().
     struct
