@@ -169,8 +169,9 @@ QByteArray Node::Impl::whyNotLeave() const
     if (m_node.readiness != Readiness::Ready)
         return "a node that is not ready has nothing to hand over: " + m_node.detail;
     const auto stays = [](const auto &each) { return !each.second->last.isGivingAway; };
-    const auto hasFullDisk = [](const auto &each) {
-        return (each.second->last.problems & bitOf(ProblemKind::DiskFull)) != 0;
+    const auto cannotStore = [](const auto &each) {
+        return (each.second->last.problems &
+                (bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken))) != 0;
     };
     if (m_node.members.memberCount() <= 1)
         return "this node is the only member: nobody could take its data over; stop it";
@@ -185,8 +186,8 @@ QByteArray Node::Impl::whyNotLeave() const
                "status` names the member to start, connect or forget";
     } else if (std::ranges::none_of(m_node.links.byPeer(), stays)) {
         return "all other members are leaving: nobody could take its data over";
-    } else if (std::ranges::any_of(m_node.links.byPeer(), hasFullDisk)) {
-        return "another member has a full disk, and could not take its data over";
+    } else if (std::ranges::any_of(m_node.links.byPeer(), cannotStore)) {
+        return "another member has a full or failing disk, and could not take its data over";
     } else if (!Room(m_node).fits(m_node.placement.copies(), m_node.state.node)) {
         return "the other members have too little memory or disk for its data: add a machine first";
     }

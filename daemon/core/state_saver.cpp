@@ -32,14 +32,15 @@ bool StateSaver::answered(const StateSaved &event, const Turn &turn)
         return false;
     PersistedState saved = *std::exchange(m_saving, {});
     if (event.isSaved) {
-        m_isFailing = false;
+        m_hasWarned = false;
+        m_retryMs = 0;
         m_stored = std::move(saved);
         m_storedRevision = m_revision;
         return true;
     }
     m_isChanged = true;
     m_retryMs = turn.now.monoMs + kRetryMs;
-    if (!event.isDiskFull && !std::exchange(m_isFailing, true))
+    if (!event.isDiskFull && !std::exchange(m_hasWarned, true))
         turn.warn("the node's state could not be stored; it keeps trying");
     return false;
 }

@@ -37,6 +37,8 @@ public:
     /// is not lower.
     [[nodiscard]] quint64 revision() const { return m_revision + (m_isChanged ? 1 : 0); }
 
+    /// Whether the last save has failed.
+    [[nodiscard]] bool isFailing() const { return m_retryMs != 0; }
     /// Whether save() has to be called now.
     [[nodiscard]] bool isDue(qint64 nowMs) const;
     void save(std::vector<MemberRecord> members, const Turn &turn);
@@ -56,8 +58,8 @@ private:
     std::optional<PersistedState> m_saving = {};
     PersistedState m_stored = {};
     quint64 m_storedRevision = 0;
-    qint64 m_retryMs = 0;
-    bool m_isFailing = false; ///< The log says so already.
+    qint64 m_retryMs = 0; ///< 0: the last save has not failed.
+    bool m_hasWarned = false;
 };
 
 } // namespace dynakv::core

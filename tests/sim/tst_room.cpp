@@ -172,6 +172,23 @@ private Q_SLOTS:
                  OperatorOutcome::Status::Done);
     }
 
+    void nodeThatCannotStoreStaysAndSaysWhy()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4));
+        QCOMPARE(cluster.fill(), kKeys);
+        cluster.setDiskFull(3, true);
+        const OperatorOutcome outcome =
+            operatorOutcomeOf(cluster, 3, {OperatorRequest::Kind::Leave}, 30'000);
+        QCOMPARE(outcome.status, OperatorOutcome::Status::Conflict);
+        QVERIFY(outcome.detail.contains("dynakv forget"));
+        cluster.crash(3);
+        cluster.run(10'000);
+        QCOMPARE(cluster.operate(0, {OperatorRequest::Kind::Forget, cluster.idOf(3)}).status,
+                 OperatorOutcome::Status::Done);
+        QVERIFY(cluster.runUntil(60'000, [&] { return cluster.placesOf(0) == 256; }));
+    }
+
     void roomComesBeforeZones()
     {
         Split cluster;
@@ -256,7 +273,8 @@ private Q_SLOTS:
         cluster.setDiskFull(1, true);
         cluster.fill(20);
         cluster.run(1000);
-        QVERIFY(cluster.operate(4, {OperatorRequest::Kind::Leave}).detail.contains("full disk"));
+        QVERIFY(cluster.operate(4, {OperatorRequest::Kind::Leave})
+                    .detail.contains("full or failing disk"));
     }
 
     /// A majority of a group could consist of the two members that lack a write.

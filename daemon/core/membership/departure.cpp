@@ -15,6 +15,8 @@ constexpr qint64 kLeaveMsMax = 60'000;
 constexpr qint64 kRefusalMs = 2000; ///< Longest wait for a member to confirm the leave.
 /// Delay before giving up when all members leave, so that every member notices.
 constexpr qint64 kAllLeaveMs = 2000;
+/// After this time a node stays if its disk takes no writes.
+constexpr qint64 kDiskPatienceMs = 10'000;
 
 } // namespace
 
@@ -40,13 +42,17 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
         m_leave->allLeaveMs = turn.now.monoMs;
     if (!m_leave->announcedMs && m_leave->allLeaveMs &&
         turn.now.monoMs - *m_leave->allLeaveMs >= kAllLeaveMs) {
-        const QByteArray why =
-            "all members were asked to leave, so no node could take the data over: this node stays";
-        end({OperatorOutcome::Status::Conflict, why}, turn);
-        turn.warn(why);
-        return Step::GaveUp;
+        return giveUp(
+            "all members were asked to leave, so no node could take the data over: this node stays",
+            turn);
     }
     if (m_leave->hasPlaces) {
+        if (!m_node.saver.isFailing() && (m_node.problems & bitOf(ProblemKind::FileBroken)) == 0)
+            m_leave->diskWorkedMs = turn.now.monoMs;
+        if (turn.now.monoMs - m_leave->diskWorkedMs.value_or(m_leave->startMs) >= kDiskPatienceMs)
+            return giveUp("this node stays, because no partition moves while it cannot write to "
+                          "its disk. Repair the disk, or stop the node and run `dynakv forget`",
+                          turn);
         if (m_leave->request && tookMs >= kLeaveMsMax - kLeavePatienceMs) {
             turn.answer<OperatorRequest>(
                 *std::exchange(m_leave->request, {}),
@@ -85,6 +91,13 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
             m_sync.plan(peer, turn.now.monoMs);
     }
     return Step::None;
+}
+
+Departure::Step Departure::giveUp(const QByteArray &why, const Turn &turn)
+{
+    end({OperatorOutcome::Status::Conflict, why}, turn);
+    turn.warn(why);
+    return Step::GaveUp;
 }
 
 bool Departure::areAllLeaving() const

@@ -41,6 +41,7 @@ public:
     /// This node is out of its cluster. Answers the operator, if it has asked for that.
     void forgotten(const Turn &turn);
     /// Answers the operator and stops leaving.
+    Step giveUp(const QByteArray &why, const Turn &turn);
     void end(OperatorOutcome outcome, const Turn &turn);
 
 private:
@@ -51,8 +52,9 @@ private:
         bool hasPlaces = false;
         bool isDrained = false;         ///< No client's write is under way any more.
         std::set<NodeId> handedTo = {}; ///< Members that hold everything this node held then.
-        std::optional<qint64> announcedMs = {}; ///< When it told the others to forget it.
-        std::optional<qint64> allLeaveMs = {};  ///< When it saw that all members are leaving.
+        std::optional<qint64> announcedMs = {};  ///< When it told the others to forget it.
+        std::optional<qint64> allLeaveMs = {};   ///< When it saw that all members are leaving.
+        std::optional<qint64> diskWorkedMs = {}; ///< When the disk last took writes.
     };
 
     [[nodiscard]] bool areAllLeaving() const;
