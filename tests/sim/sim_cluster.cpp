@@ -346,7 +346,9 @@ void SimCluster::tick(int node, quint64 boot)
     schedule(core::kTickMs, [this, node, boot] {
         if (m_nodes[at(node)].boot != boot)
             return;
-        deliver(node, boot, core::Tick{{.roomBytes = m_nodes[at(node)].diskRoomBytes}});
+        deliver(node, boot,
+                core::Tick{{.usedPermille = m_nodes[at(node)].diskUsedPermille,
+                            .roomBytes = m_nodes[at(node)].diskRoomBytes}});
         tick(node, boot);
     });
 }

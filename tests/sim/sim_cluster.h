@@ -101,6 +101,7 @@ public:
     void setDrift(int node, qint64 ppm) { m_nodes[at(node)].driftPpm = ppm; }
     /// While the disk is full, every write to it fails.
     void setDiskRoom(int node, qint64 bytes) { m_nodes[at(node)].diskRoomBytes = bytes; }
+    void setDiskUsed(int node, quint32 permille) { m_nodes[at(node)].diskUsedPermille = permille; }
     void setDiskFull(int node, bool isFull) { m_nodes[at(node)].isDiskFull = isFull; }
     /// Each write to the disk takes \a ms from now on. 0: 1 to 5 ms.
     void setSyncMs(int node, qint64 ms) { m_nodes[at(node)].syncMs = ms; }
@@ -315,7 +316,8 @@ private:
         bool isPaused = false;
         bool isHostUp = true;
         bool isDiskFull = false;
-        qint64 diskRoomBytes = -1; ///< What the node is told. Writes do not change it.
+        qint64 diskRoomBytes = -1;    ///< What the node is told. Writes do not change it.
+        quint32 diskUsedPermille = 0; ///< The same.
         qint64 wallOffsetMs = 0;
         qint64 driftPpm = 0;
         qint64 appended = 0;

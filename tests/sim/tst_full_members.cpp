@@ -50,6 +50,7 @@ private Q_SLOTS:
     void expiredValuesMakeRoomWhileMemberIsAway();
     void valuesFromBeforeTheOutageMakeRoomToo();
     void returningMemberDropsExpiredValuesAtOnce();
+    void expiredValuesMakeRoomOnTheDisk();
     void purgedValuesStayAwayAfterRestart();
     void smallClockStepsDoNotStopPurging();
     void clockThatIsAheadForAMinuteCostsNoValue();
@@ -171,6 +172,8 @@ void TestFullMembers::valuesFromBeforeTheOutageMakeRoomToo()
     addTombstone(cluster);
     cluster.run(60'000);
     QCOMPARE(writeSessions(cluster, "new", 3'600'000), 30);
+    cluster.crash(0); // It purges at its start.
+    cluster.start(0);
     cluster.run(60'000);
     // The member that is away may hold an unfinished renewal, so no key is forgotten yet.
     QCOMPARE(cluster.records(0).recordCount(), 61);
@@ -196,6 +199,21 @@ void TestFullMembers::returningMemberDropsExpiredValuesAtOnce()
     cluster.start(2);
     cluster.run(10'000);
     QVERIFY(cluster.records(2).byteCount() < 56'000);
+}
+
+void TestFullMembers::expiredValuesMakeRoomOnTheDisk()
+{
+    SimCluster cluster(52);
+    cluster.setPurgeDelay(20'000);
+    QVERIFY(cluster.form(3));
+    cluster.crash(2);
+    addTombstone(cluster);
+    QCOMPARE(writeSessions(cluster, "old", 1000), 30);
+    cluster.run(60'000);
+    QVERIFY(cluster.records(0).byteCount() > 60'000);
+    cluster.setDiskUsed(0, 850);
+    cluster.run(5000);
+    QVERIFY(cluster.records(0).byteCount() < 2000);
 }
 
 void TestFullMembers::purgedValuesStayAwayAfterRestart()

@@ -133,6 +133,13 @@ void TestSlowMembers::memberWithSlowDiskJudgesNoConditions()
     cluster.put(2, "k", "v");
     cluster.run(1500);
     QCOMPARE(countProblems(0), 0U); // One slow write is no reason for an alert.
+    // Node 0 has not sent a write yet. It knows of the slow disk only from the heartbeats.
+    std::vector<size_t> writes;
+    for (int i = 100; i < 120; ++i)
+        writes.push_back(cluster.write(0, creating(i)));
+    cluster.run(500);
+    for (const size_t write : writes)
+        QVERIFY(cluster.result(write).isAnswered);
     QCOMPARE(promptCreates(cluster, 30), 30);
     for (const int node : {0, 2}) {
         const auto members = cluster.view(node).members;

@@ -116,20 +116,23 @@ void Purger::tick(bool isReady, const Turn &turn)
 }
 
 /// An expired value keeps its memory until it is purged, and nothing is purged while a member is
-/// down. So if memory is short, a tombstone replaces the value. Its version is the next one after
-/// that of the value, so every later write still wins. Each member makes the same tombstone.
+/// down. So if memory or disk is short, a tombstone replaces the value. Its version is the next one
+/// after that of the value, so every later write still wins. Each member makes the same tombstone.
 void Purger::deleteExpired(const Turn &turn)
 {
     constexpr quint32 kShortPermille = 800;
     const RecordSource &records = m_node.records;
-    if (m_node.ownMemory.usedPermille() < kShortPermille ||
+    const bool isMemoryShort = m_node.ownMemory.usedPermille() >= kShortPermille;
+    if ((!isMemoryShort && m_node.disk.usedPermille() < kShortPermille) ||
         records.recordCount() == records.liveCount() ||
         m_requests.diskWaitMs(turn.now.monoMs) >= kTickMs)
         return;
     const auto doubtMs = clockDoubtMs(turn.now);
     if (!doubtMs)
         return;
-    const qint64 wallMs = turn.wallMs() - *doubtMs;
+    // Other files can fill the disk. So for the disk, only values go whose purge is overdue.
+    const qint64 wallMs =
+        turn.wallMs() - *doubtMs - (isMemoryShort ? 0 : 2 * m_node.config.purgeDelayMs);
     std::vector<Record> tombstones;
     qsizetype work = 0; // In visits. Copying a kilobyte counts as one.
     for (int steps = 0; steps < kPartitionCount && work < kVisitsMax; ++steps) {
