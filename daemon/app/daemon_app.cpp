@@ -45,17 +45,6 @@ StartFailure storageFailure(const base::Error &error)
     }
 }
 
-/// Returns the cluster id, which is the key of the hash tree. If the state cannot be read, returns
-/// 0, and openStorage() reports the error.
-quint64 treeKeyOf(const storage::Metas &metas)
-{
-    const auto stored = metas.find(cluster::kStateMetaName.toByteArray());
-    if (stored == metas.end())
-        return 0;
-    const auto state = cluster::decodeState(stored->second);
-    return state ? state->clusterId : 0;
-}
-
 /// Half of the cores. The other half is for the node, the storage and other programs.
 int defaultHttpThreads()
 {
@@ -125,8 +114,8 @@ std::optional<StartFailure> DaemonApp::openStorage()
 {
     // Recovering a large file takes longer than service managers usually wait.
     notifyServiceManager("STATUS=Recovering the data file\nEXTEND_TIMEOUT_USEC=900000000");
-    m_storage = std::make_unique<storage::StorageWorker>(base::realFileSystem(), m_table,
-                                                         m_options.durability, treeKeyOf);
+    m_storage = std::make_unique<storage::StorageWorker>(
+        base::realFileSystem(), m_table, m_options.durability, cluster::followStoredState);
     auto report = m_storage->open(m_options.dataDir);
     if (!report)
         return storageFailure(report.error());

@@ -47,23 +47,21 @@ bool isConnectedToItself(const QTcpSocket &socket)
     return socket.localPort() == socket.peerPort() && socket.localAddress() == socket.peerAddress();
 }
 
-/// Returns the number of IPv4 or of IPv6 addresses, whichever is greater. Most machines have one of
-/// each. Debian lists a machine's own name with a loopback address too.
-int largerFamilyOf(const QList<QHostAddress> &addresses)
+/// Counts the addresses of \a family. Debian lists a machine's own name with a loopback address
+/// too, so those do not count.
+int countOf(const QList<QHostAddress> &addresses, QAbstractSocket::NetworkLayerProtocol family)
 {
-    const auto count = [&](QAbstractSocket::NetworkLayerProtocol protocol) {
-        return std::ranges::count_if(addresses, [protocol](const QHostAddress &address) {
-            return address.protocol() == protocol && !address.isLoopback();
-        });
-    };
-    return static_cast<int>(
-        std::max(count(QAbstractSocket::IPv4Protocol), count(QAbstractSocket::IPv6Protocol)));
+    return static_cast<int>(std::ranges::count_if(addresses, [family](const QHostAddress &each) {
+        return each.protocol() == family && !each.isLoopback();
+    }));
 }
 
-/// Returns how many machines a name with these addresses may stand for.
+/// Returns how many machines a name with these addresses may stand for. Most machines have one IPv4
+/// and one IPv6 address.
 int machinesOf(const QList<QHostAddress> &addresses)
 {
-    if (largerFamilyOf(addresses) <= 1)
+    if (countOf(addresses, QAbstractSocket::IPv4Protocol) <= 1 &&
+        countOf(addresses, QAbstractSocket::IPv6Protocol) <= 1)
         return 1;
     const QList<QHostAddress> own = QNetworkInterface::allAddresses();
     const auto isOwn = [&](const QHostAddress &each) {
@@ -127,7 +125,7 @@ private:
         m_result.reason = Reason::UnknownName;
         m_result.addresses = machinesOf(addresses);
         if (m_result.addresses > 1) {
-            m_result.addressesOfFamily = largerFamilyOf(addresses);
+            m_addresses = addresses;
             // The system may return them in another order each time.
             std::sort(m_untried.begin(), m_untried.end(), [](const auto &left, const auto &right) {
                 return left.toString() < right.toString();
@@ -167,6 +165,8 @@ private:
             socket->disconnect(this);
             socket->setParent(nullptr);
             m_result.socket = socket;
+            m_result.addressesOfFamily =
+                std::max(countOf(m_addresses, socket->peerAddress().protocol()), 1);
             finish();
         });
         socket->connectToHost(m_untried.takeFirst(), m_target.port);
@@ -191,6 +191,7 @@ private:
     Result m_result = {};
     QTimer m_deadline;
     QTimer m_patience;
+    QList<QHostAddress> m_addresses = {}; ///< Of a name that may stand for several machines.
     QList<QHostAddress> m_untried = {};
     int m_tries = 0;
     int m_failures = 0;

@@ -104,6 +104,8 @@ void NodeDriver::tick()
         m_counts.tickLateUs.add(nowUs - m_lastTickUs - qint64{core::kTickMs} * 1000);
     m_lastTickUs = nowUs;
     m_table.tellExpired(m_clock.at(currentTime()), kExpiriesPerTick);
+    if (m_phase == Phase::Running && m_defragmentAtMs && monotonicMs() >= *m_defragmentAtMs)
+        defragmentSlice();
     if (!m_isTreeRebuilding) {
         withEventsHeld([this] { m_follower.tick(); });
         storage::FileStatus file = m_storage.keeper().status();
@@ -291,6 +293,24 @@ void NodeDriver::purgeSlice(const core::PurgeBound &upTo)
             if (!isStopping && (hasMore || *m_purge != upTo))
                 return purgeSlice(*m_purge);
             m_purge.reset();
+            handleEvents();
+        });
+    });
+}
+
+/// Works in slices too. The first slice only checks whether there is anything to do.
+void NodeDriver::defragmentSlice()
+{
+    constexpr int kSliceRecords = 1000;
+    constexpr qint64 kPauseMs = 1000;
+    m_defragmentAtMs.reset();
+    ++m_pendingCompletions;
+    m_storage.runBetweenCommits([this] {
+        m_inbox.post([this, hasMore = m_table.defragment(kSliceRecords)] {
+            --m_pendingCompletions;
+            if (hasMore && m_phase == Phase::Running)
+                return defragmentSlice();
+            m_defragmentAtMs = monotonicMs() + kPauseMs;
             handleEvents();
         });
     });

@@ -81,6 +81,7 @@ private:
     void apply(core::Log &log);
 
     void purgeSlice(const core::PurgeBound &upTo);
+    void defragmentSlice();
     void publishView();
     void throttlePeers();
     void closeLinks();
@@ -110,6 +111,7 @@ private:
     std::unordered_map<core::RequestId, core::ForEachRequest<Waiting>> m_requests = {};
     core::RequestId m_lastRequest = 0;
     std::optional<core::PurgeBound> m_purge = {}; ///< While a purge is running.
+    std::optional<qint64> m_defragmentAtMs = 0;   ///< Empty while it is running.
     qsizetype m_peerBytes = 0; ///< Bytes of peers' records that are not stored yet.
     bool m_arePeersPaused = false;
     int m_pendingCompletions = 0; ///< Calls to other threads that have not called back yet.

@@ -57,4 +57,19 @@ base::Result<core::PersistedState> decodeState(QByteArrayView bytes)
     return state;
 }
 
+void followStoredState(const storage::Metas &metas, store::Table &table)
+{
+    constexpr int kSliceRecords = 10'000;
+    const auto stored = metas.find(kStateMetaName.toByteArray());
+    if (stored == metas.end())
+        return;
+    const auto state = decodeState(stored->second);
+    if (!state)
+        return;
+    table.setTreeKey(state->clusterId);
+    while (table.recordCount() > 0 &&
+           table.purge({state->watermark, state->expiredMs}, kSliceRecords)) {
+    }
+}
+
 } // namespace dynakv::cluster

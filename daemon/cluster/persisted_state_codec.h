@@ -2,6 +2,8 @@
 #pragma once
 
 #include "daemon/core/membership/member.h"
+#include "daemon/storage/commit.h"
+#include "daemon/store/table.h"
 #include "shared/base/result.h"
 
 #include <QByteArray>
@@ -16,5 +18,10 @@ inline constexpr QByteArrayView kStateMetaName("state");
 QByteArray encodeState(const core::PersistedState &state);
 /// Decodes what encodeState() returned. Fails with Corrupt if that is not exactly one valid map.
 base::Result<core::PersistedState> decodeState(QByteArrayView bytes);
+
+/// A storage::FollowMetas. Sets the key of the hash tree early, so that the tree is built only
+/// once. Repeats each purge, so that a start needs no more memory than the node had. Ignores a
+/// damaged state.
+void followStoredState(const storage::Metas &metas, store::Table &table);
 
 } // namespace dynakv::cluster

@@ -54,8 +54,7 @@ struct LinkOpened
     QByteArray peerHost = {};  ///< IP address of the other end of the socket.
     /// How many machines the name that was dialled may stand for: the number of its IP addresses.
     int addresses = 1;
-    int addressesOfFamily =
-        1; ///< The number of its IPv4 or of its IPv6 addresses, whichever is greater.
+    int addressesOfFamily = 1; ///< How many of them are of the family of peerHost, IPv4 or IPv6.
 };
 
 /// The connection was closed by the peer or has failed. Not sent for a link that core has closed.

@@ -41,7 +41,7 @@ void Node::Impl::on(const LinkOpened &opened)
     if (opened.isOutgoing)
         link.dialled = m_node.dialer.opened(opened.dial);
     if (const auto join = joinOf(link))
-        m_founding.setAddresses(*join, opened.addresses, opened.addressesOfFamily);
+        m_founding.setAddresses(*join, opened);
     link.sent = makeHello(link);
     send(link.id, link.sent);
 }

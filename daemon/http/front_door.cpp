@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <climits>
 #include <ctime>
 #include <functional>
 #include <memory>
@@ -162,6 +163,11 @@ void FrontDoor::sweep()
     const auto isStranger = [now](const Connection *each) { return each->strangerMs(now) > 0; };
     m_hasManyStrangers =
         std::ranges::count_if(m_connections, isStranger) > std::ssize(m_connections) / 8;
+    // In a flood, strangers have to lose their connections as fast as they come.
+    constexpr int kFloodSweepMs = 50;
+    const bool isFlood = m_hasManyStrangers && m_commons.connections >= m_config.connectionsMax / 2;
+    m_sweepTimer.setInterval(
+        std::min(sweepIntervalMs(m_config), isFlood ? kFloodSweepMs : INT_MAX));
     makeRoom(now);
     for (Connection *connection : connections())
         connection->sweep(now);
@@ -196,8 +202,9 @@ void FrontDoor::makeRoom(qint64 nowMs)
         return;
     const auto strangerAge = [nowMs](const Connection &each) { return each.strangerMs(nowMs); };
     const bool areThereStrangers = !oldest(1, 1, strangerAge).empty();
-    for (Connection *connection :
-         oldest(all - most * 3 / 4 + 1, m_config.strangerMsMax, strangerAge))
+    const int ageMin =
+        all >= most && m_hasManyStrangers ? m_config.strangerMsMax / 4 : m_config.strangerMsMax;
+    for (Connection *connection : oldest(all - most * 3 / 4 + 1, ageMin, strangerAge))
         connection->cutStranger();
     // Clients with a pool of kept connections open a new one when they need it. They do not lose
     // theirs to strangers.

@@ -49,8 +49,9 @@ struct FrontDoorConfig
     /// Unsent answers of all connections. Above it, those with more than their share are cut.
     qsizetype unsentBytesMax = qsizetype{256} << 20;
     int connectionsMax = 1024;
-    /// A client without a valid token keeps its connection for at least this time. The time in
-    /// which a new client waits for this node does not count.
+    /// A client without a valid token keeps its connection for at least this time, or a quarter of
+    /// it while strangers fill all connections. The time in which a new client waits for this node
+    /// does not count.
     int strangerMsMax = 1000;
     int descriptorsSpare = 64; ///< Reserved for the rest of the process.
     int headTimeoutMs = 10'000;

@@ -52,7 +52,7 @@ private:
     base::Result<void> readBase();
     base::Result<void> readLog();
     base::Result<void> applyFrame(const Frame &frame);
-    void setTreeKey();
+    void followMetas();
     base::Result<void> handleLogEnd();
     [[nodiscard]] base::Error damage() const;
     base::Result<void> syncAll();
@@ -134,16 +134,16 @@ base::Result<void> Recovery::readBase()
     m_open.chain = *chain;
     if (const auto read = loader.readMetas(m_open.metas); !read)
         return read;
-    setTreeKey();
+    followMetas();
     m_open.report.records = static_cast<qint64>(loader.index().records());
     m_open.report.baseRecords = m_open.report.records;
     return loader.load(m_table, m_options.threads);
 }
 
-void Recovery::setTreeKey()
+void Recovery::followMetas()
 {
-    if (m_options.treeKeyOf)
-        m_table.setTreeKey(m_options.treeKeyOf(m_open.metas));
+    if (m_options.followMetas)
+        m_options.followMetas(m_open.metas, m_table);
 }
 
 base::Result<void> Recovery::readLog()
@@ -183,7 +183,7 @@ base::Result<void> Recovery::applyFrame(const Frame &frame)
     if (const auto read = readEntries(frame.header, frame.payload, sink); !read)
         return read;
     if (hasMeta)
-        setTreeKey();
+        followMetas();
     return {};
 }
 

@@ -13,9 +13,9 @@
 
 namespace dynakv::storage {
 
-/// Computes the key of the table's hash tree from the metas of the file. Recovery sets the key
-/// before it loads the records, so that the tree is built only once.
-using TreeKeyOf = std::function<quint64(const Metas &)>;
+/// Called with the metas of the base section before its records are loaded, and after each frame
+/// that changes a meta. It may change the table.
+using FollowMetas = std::function<void(const Metas &, store::Table &)>;
 
 /// A storage.db that was opened and is ready for appending.
 struct OpenFile
@@ -39,7 +39,7 @@ base::Result<OpenFile> createFile(base::FileSystem &files, const DataPaths &path
 struct RecoveryOptions
 {
     int threads = 1; ///< Number of threads that load the base section.
-    TreeKeyOf treeKeyOf = {};
+    FollowMetas followMetas = {};
 };
 
 /// Reads storage.db into \a table and prepares the file for appending.

@@ -57,12 +57,12 @@ public:
 };
 
 StorageWorker::StorageWorker(base::FileSystem &files, store::Table &table,
-                             core::Durability durability, TreeKeyOf treeKeyOf)
+                             core::Durability durability, FollowMetas followMetas)
     : m_engine(std::make_unique<StorageEngine>(
           files, table,
           StorageEngine::Options{
               durability,
-              {qBound(1, QThread::idealThreadCount(), kLoadThreadsMax), std::move(treeKeyOf)}}))
+              {qBound(1, QThread::idealThreadCount(), kLoadThreadsMax), std::move(followMetas)}}))
     , m_durability(durability)
     , m_reserve(files, table)
     , m_rewrites(std::make_unique<StorageJobs>(

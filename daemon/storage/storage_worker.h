@@ -39,7 +39,7 @@ public:
 
     /// \a table must outlive the worker. After open() only the worker may change it.
     StorageWorker(base::FileSystem &files, store::Table &table, core::Durability durability,
-                  TreeKeyOf treeKeyOf = {});
+                  FollowMetas followMetas = {});
     /// Completes all pending commits, then closes the file.
     ~StorageWorker();
 

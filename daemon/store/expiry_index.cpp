@@ -39,6 +39,20 @@ void ExpiryIndex::remove(Expiry expiry)
     }
 }
 
+bool ExpiryIndex::move(Expiry from, Expiry to)
+{
+    const std::scoped_lock lock(m_mutex);
+    for (const Place &place : m_places) {
+        if (place.upTo.atMs == from.atMs && place.upTo != endOf(from.atMs))
+            return false;
+    }
+    for (Set *const set : {&m_expiries, &m_places[Watches].late, &m_places[Purge].late}) {
+        if (set->erase(from) > 0)
+            set->insert(to);
+    }
+    return true;
+}
+
 qint64 ExpiryIndex::expiredAt(qint64 wallMs)
 {
     const std::scoped_lock lock(m_mutex);
@@ -81,6 +95,8 @@ std::vector<Expiry> ExpiryIndex::takeExpired(Reader reader, qint64 wallMs, int m
     take(m_expiries.upper_bound(upTo), m_expiries.end());
     if (due.size() > lateCount)
         upTo = due.back();
+    if (std::ssize(due) < max && upTo.atMs <= wallMs)
+        upTo = endOf(upTo.atMs); // See move().
     return due;
 }
 

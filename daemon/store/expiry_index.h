@@ -44,6 +44,9 @@ public:
 
     void add(Expiry expiry);
     void remove(Expiry expiry);
+    /// A value has moved in memory. Returns false, and changes nothing, while a reader is in the
+    /// middle of the values of that millisecond: their addresses are their order.
+    [[nodiscard]] bool move(Expiry from, Expiry to);
     /// Returns how many values have expired at \a wallMs.
     qint64 expiredAt(qint64 wallMs);
     /// Returns what expiredAt() returned last, corrected by the changes since.

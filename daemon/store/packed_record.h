@@ -32,6 +32,12 @@ public:
     /// \a pool must be the one that was passed to pack().
     void free(RecordPool &pool);
 
+    /// Whether the record has to move, see RecordPool::beginEvacuation().
+    [[nodiscard]] bool isEvacuated() const
+    {
+        return packedBytes() <= RecordPool::kPooledBytesMax && RecordPool::isEvacuated(this);
+    }
+
     /// The view is valid as long as this record.
     [[nodiscard]] core::RecordView view() const;
 

@@ -92,6 +92,39 @@ void Partition::clear(const std::function<void(const PackedRecord &)> &removed)
         removed(*PackedRecord::Owner(slot.record, {&m_pool}));
 }
 
+bool Partition::evacuate(QByteArray &after, int visits, const Moves &moves)
+{
+    auto at = seek(after, true);
+    for (; at != m_slots.end() && visits > 0; ++at, --visits) {
+        const PackedRecord &old = *at->record;
+        if (!old.isEvacuated())
+            continue;
+        PackedRecord::Owner unused(PackedRecord::pack(m_pool, old.view(), old.contentHash()),
+                                   {&m_pool});
+        if (moves(old, *unused)) {
+            const std::unique_lock lock(m_mutex);
+            unused.reset(std::exchange(at->record, unused.release()));
+        }
+    }
+    if (at != m_slots.end()) {
+        after = std::prev(at)->record->key().toByteArray();
+        return false;
+    }
+    after.clear();
+    const auto isEvacuated = [](const auto &part) { return RecordPool::isEvacuated(&part); };
+    if (std::any_of(m_slots.begin(), m_slots.end(), isEvacuated)) {
+        Slots copy(m_slots);
+        const std::unique_lock lock(m_mutex);
+        m_slots.swap(copy);
+    }
+    if (!m_leaves.empty() && isEvacuated(m_leaves.front())) {
+        Leaves copy(m_leaves);
+        const std::unique_lock lock(m_mutex);
+        m_leaves.swap(copy);
+    }
+    return true;
+}
+
 qint64 Partition::size() const
 {
     const std::shared_lock lock(m_mutex);

@@ -71,6 +71,12 @@ public:
     PackedRecord::Owner remove(const PackedRecord &held, quint8 leaf, quint64 treeKey);
     /// Removes all records. Passes each to \a removed before its memory is freed.
     void clear(const std::function<void(const PackedRecord &)> &removed);
+    /// Is told of a record and its copy. Returns false if the record has to stay where it is.
+    using Moves = std::function<bool(const PackedRecord &from, const PackedRecord &to)>;
+    /// Moves records out of the pages that the pool evacuates. Visits up to \a visits records after
+    /// the key \a after, and advances that. After the last one it moves the btree too, and returns
+    /// true.
+    bool evacuate(QByteArray &after, int visits, const Moves &moves);
 
     [[nodiscard]] qint64 size() const;
     [[nodiscard]] std::optional<core::Record> find(QByteArrayView key) const;

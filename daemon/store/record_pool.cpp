@@ -112,6 +112,7 @@ void *RecordPool::allocateSlow(std::size_t bytes)
         unlink(m_open[sizeClass], page);
     if (page->firstFree == 0)
         return takeUnusedBlock(page);
+    --m_holes[sizeClass];
     char *block = reinterpret_cast<char *>(page) + page->firstFree;
     ASAN_UNPOISON_MEMORY_REGION(block, page->blockBytes);
     std::memcpy(&page->firstFree, block, sizeof page->firstFree);
@@ -132,8 +133,54 @@ void RecordPool::free(void *block, std::size_t bytes)
     std::memcpy(block, &page->firstFree, sizeof page->firstFree);
     ASAN_POISON_MEMORY_REGION(block, page->blockBytes);
     page->firstFree = offset;
+    ++m_holes[page->sizeClass];
     if (--page->used == 0)
         closePage(page);
+}
+
+qint64 RecordPool::wastedBytes() const
+{
+    qint64 pages = 0;
+    for (std::size_t i = 0; i < kClassCount; ++i)
+        pages += m_holes[i] / static_cast<qint64>(kBlocksBytes / sizeOfClass(i));
+    return pages * static_cast<qint64>(kPageBytes);
+}
+
+void RecordPool::beginEvacuation()
+{
+    for (Page *&open : m_open) {
+        std::vector<Page *> pages;
+        qint64 room = 0;
+        for (Page *page = open; page != nullptr; page = page->next) {
+            pages.push_back(page);
+            room += page->capacity - page->used;
+        }
+        std::ranges::sort(pages, {}, &Page::used);
+        for (Page *const page : pages) {
+            room -= page->capacity; // Its own room goes, and its blocks need some.
+            if (room < 0)
+                break;
+            unlink(open, page);
+            push(m_evacuated, page);
+            page->isEvacuated = true;
+        }
+    }
+}
+
+bool RecordPool::isEvacuated(const void *address)
+{
+    const auto offset = reinterpret_cast<std::uintptr_t>(address) & (kPageBytes - 1);
+    const void *const page = static_cast<const char *>(address) - offset;
+    return static_cast<const Page *>(page)->isEvacuated;
+}
+
+void RecordPool::endEvacuation()
+{
+    while (Page *const page = m_evacuated) {
+        unlink(m_evacuated, page);
+        push(m_open[page->sizeClass], page);
+        page->isEvacuated = false;
+    }
 }
 
 RecordPool::Page *RecordPool::openPage(std::size_t sizeClass)
@@ -162,7 +209,8 @@ void RecordPool::closePage(Page *page)
 {
     const qint64 unused = qint64{page->capacity - page->everUsed} * page->blockBytes;
     addUsed(unused - static_cast<qint64>(kPageBytes));
-    unlink(m_open[page->sizeClass], page);
+    m_holes[page->sizeClass] -= page->everUsed;
+    unlink(page->isEvacuated ? m_evacuated : m_open[page->sizeClass], page);
     ASAN_UNPOISON_MEMORY_REGION(page, kPageBytes);
     if (m_emptyCount < kEmptyPagesKept) {
         page->next = std::exchange(m_empty, page);

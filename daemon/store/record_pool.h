@@ -48,6 +48,15 @@ public:
     }
     void free(void *block, std::size_t bytes);
 
+    /// Returns how much memory becomes free if the blocks are moved together.
+    [[nodiscard]] qint64 wastedBytes() const;
+    /// Chooses the pages to empty: the emptiest ones whose blocks fit into the other pages. They
+    /// get no new blocks until endEvacuation(). The owners of the blocks have to move them.
+    void beginEvacuation();
+    /// Whether \a address is in such a page. It must be part of a block of at most kPooledBytesMax.
+    [[nodiscard]] static bool isEvacuated(const void *address);
+    void endEvacuation();
+
     /// Returns the memory of large blocks and of pages, without the parts that were never used.
     [[nodiscard]] qint64 usedBytes() const { return m_usedBytes.load(std::memory_order_relaxed); }
     /// Returns the memory that the pool has allocated for pages, used or not.
@@ -74,6 +83,7 @@ private:
         quint32 everUsed = 0;  ///< Number of blocks that were used at least once.
         quint32 used = 0;      ///< Number of blocks in use.
         quint32 firstFree = 0; ///< Offset of the first freed block; 0 if there is none.
+        bool isEvacuated = false;
     };
     /// The header of a block that is too large for a page.
     struct alignas(std::max_align_t) Large
@@ -108,10 +118,12 @@ private:
         m_usedBytes.store(usedBytes() + bytes, std::memory_order_relaxed);
     }
 
-    std::array<Page *, kClassCount> m_open = {}; ///< Pages with free blocks, by size class.
-    Page *m_empty = nullptr;                     ///< Empty pages, usable for any size class.
-    std::vector<void *> m_released = {};         ///< Empty pages whose memory the system has.
-    int m_emptyCount = 0;                        ///< Length of m_empty.
+    std::array<Page *, kClassCount> m_open = {};  ///< Pages with free blocks, by size class.
+    std::array<qint64, kClassCount> m_holes = {}; ///< Freed blocks in pages, by size class.
+    Page *m_evacuated = nullptr;                  ///< These pages are not in m_open.
+    Page *m_empty = nullptr;                      ///< Empty pages, usable for any size class.
+    std::vector<void *> m_released = {};          ///< Empty pages whose memory the system has.
+    int m_emptyCount = 0;                         ///< Length of m_empty.
     Large *m_large = nullptr;
     qint64 m_largeFreedBytes = 0; ///< Memory that freed large blocks still have.
     std::vector<Region> m_regions = {};

@@ -87,6 +87,7 @@ void Table::Impl::removeFromStats(const PackedRecord &record)
 {
     const bool isTombstone = record.kind() == core::RecordKind::Tombstone;
     records -= 1;
+    defragmenting.removedBytes += qint64{sizeof record} + record.key().size() + record.valueBytes();
     bytes -= record.key().size() + record.valueBytes();
     if (record.expiresAtMs() != 0)
         expiries.remove(Expiry::of(record.expiresAtMs(), &record));
@@ -384,6 +385,37 @@ bool Table::purge(const core::PurgeBound &bound, int max)
         ++m_impl->purged;
     }
     return handled == max || static_cast<int>(expired.size()) == max;
+}
+
+bool Table::defragment(int visits)
+{
+    const std::scoped_lock lock(m_impl->writer);
+    auto &[removedBytes, partition, after] = m_impl->defragmenting;
+    if (partition == core::kPartitionCount) {
+        qint64 wastedBytes = 0;
+        for (const RecordPool &pool : m_impl->pools)
+            wastedBytes += pool.wastedBytes();
+        // A round visits all records. The second condition limits that work for each write.
+        const qint64 usedBytes = m_impl->memoryBytes();
+        if (wastedBytes < usedBytes / 32 || removedBytes < usedBytes / 128)
+            return false;
+        removedBytes = 0;
+        partition = 0;
+        std::ranges::for_each(m_impl->pools, &RecordPool::beginEvacuation);
+    }
+    const auto moves = [this](const PackedRecord &from, const PackedRecord &to) {
+        const qint64 atMs = from.expiresAtMs();
+        if (atMs != 0 && !m_impl->expiries.move(Expiry::of(atMs, &from), Expiry::of(atMs, &to)))
+            return false;
+        if (m_impl->dead.remove(&from))
+            m_impl->dead.add(&to);
+        return true;
+    };
+    if (!m_impl->partitions[partition].evacuate(after, visits, moves) ||
+        ++partition < core::kPartitionCount)
+        return true;
+    std::ranges::for_each(m_impl->pools, &RecordPool::endEvacuation);
+    return false;
 }
 
 void Table::drop(quint8 partition)

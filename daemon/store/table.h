@@ -103,6 +103,9 @@ public:
     /// Removes up to \a max records that are purgeable at \a bound, see core::isPurgeable().
     /// Returns false if none are left.
     bool purge(const core::PurgeBound &bound, int max);
+    /// Moves records together if removed ones have left more than 3 % of the memory in holes.
+    /// Visits up to \a visits records, at least 1. Returns whether to call it again at once.
+    bool defragment(int visits);
 
     /// Removes all records of \a partition at once. changes() shows nothing of it.
     void drop(quint8 partition);

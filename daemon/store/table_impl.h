@@ -28,10 +28,13 @@ public:
         if (m_entries.insert(entryOf(record)).second)
             ++m_count;
     }
-    void remove(const PackedRecord *record)
+    /// Returns whether the index had \a record.
+    bool remove(const PackedRecord *record)
     {
-        if (m_entries.erase(entryOf(record)) > 0)
+        const bool hadIt = m_entries.erase(entryOf(record)) > 0;
+        if (hadIt)
             --m_count;
+        return hadIt;
     }
     /// Returns a record with a clock up to \a clock, or null if there is none.
     [[nodiscard]] const PackedRecord *firstUpTo(quint64 clock) const
@@ -90,6 +93,13 @@ struct Table::Impl
     /// Held while writing. It also protects the tree key.
     std::mutex writer;
     quint64 treeKey = 0;
+    /// The state of defragment(). Only the writer uses it.
+    struct
+    {
+        qint64 removedBytes = 0;                       ///< Of records, since the last round began.
+        std::size_t partition = core::kPartitionCount; ///< The greatest number: no round runs.
+        QByteArray after = {};
+    } defragmenting;
 };
 
 } // namespace dynakv::store

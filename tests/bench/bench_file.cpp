@@ -116,7 +116,9 @@ storage::StorageEngine::Options withThreads(int threads)
     storage::StorageEngine::Options options;
     options.durability = core::Durability::Os;
     options.recovery.threads = threads;
-    options.recovery.treeKeyOf = [](const storage::Metas &) { return quint64{0x1234}; };
+    options.recovery.followMetas = [](const storage::Metas &, store::Table &table) {
+        table.setTreeKey(0x1234);
+    };
     return options;
 }
 

@@ -44,6 +44,8 @@ private Q_SLOTS:
     void nodeOnLoopbackSaysSo();
     void listedAddressesAreReachable();
     void nameWithDeadAddressIsReached();
+    void sharedNameMayHideACluster_data();
+    void sharedNameMayHideACluster();
     void deadNameServerIsNamed();
     void clientWaitsForSlowNameServer();
     void namesMayHaveSeveralAddresses_data();
@@ -57,8 +59,8 @@ private:
     bool replaceFile(const QString &name, const QByteArray &text);
     /// Makes each look-up wait 6 s for \a server, which never answers. Then /etc/hosts is read.
     bool useDeadNameServer(QUdpSocket &server);
-    /// Starts the node of \a machine, which listens on \a listen, with the names of all machines.
-    bool launch(int machine, const QByteArray &listen);
+    /// Starts the node of \a machine, which listens on \a listen.
+    bool launch(int machine, const QByteArray &listen, const QList<QByteArray> &join = kNames);
     /// Returns the sorted members that the node at \a host lists.
     QList<QByteArray> membersAt(int machine, const QByteArray &host);
 
@@ -116,7 +118,7 @@ bool TestHostNames::useDeadNameServer(QUdpSocket &server)
            replaceFile(QStringLiteral("nsswitch.conf"), "hosts: dns files\n");
 }
 
-bool TestHostNames::launch(int machine, const QByteArray &listen)
+bool TestHostNames::launch(int machine, const QByteArray &listen, const QList<QByteArray> &join)
 {
     const LocalNetwork::OnMachine at(network(), machine);
     // The nodes that run already keep their own mounts.
@@ -129,7 +131,7 @@ bool TestHostNames::launch(int machine, const QByteArray &listen)
                           {QStringLiteral("--bind"), hosts, QStringLiteral("/etc/hosts")}) != 0)
         return false;
     m_cluster->node(machine).setListenHost(listen);
-    return m_cluster->node(machine).launch(kNames);
+    return m_cluster->node(machine).launch(join);
 }
 
 QList<QByteArray> TestHostNames::membersAt(int machine, const QByteArray &host)
@@ -273,6 +275,43 @@ void TestHostNames::nameWithDeadAddressIsReached()
     for (int machine = 0; machine < kMachines; ++machine)
         QVERIFY(launch(machine, "0.0.0.0"));
     QTRY_COMPARE_WITH_TIMEOUT(membersAt(0, "127.0.0.1").size(), kMachines, 30'000);
+}
+
+void TestHostNames::sharedNameMayHideACluster_data()
+{
+    QTest::addColumn<QByteArray>("listen");
+    QTest::addColumn<QByteArray>("silent");
+    QTest::addColumn<bool>("isFounded");
+    const QByteArray v6 = "fd89::7 all\nfd89::8 all\nfd89::9 all\n";
+    const QByteArray v4 = "10.89.0.7 all\n10.89.0.8 all\n10.89.0.9 all\n";
+    QTest::newRow("three machines are down") << QByteArray("::") << v4 + v6 << false;
+    QTest::newRow("IPv6 is not used") << QByteArray("0.0.0.0") << v6 << true;
+}
+
+void TestHostNames::sharedNameMayHideACluster()
+{
+    QFETCH(const QByteArray, listen);
+    QFETCH(const QByteArray, silent);
+    QFETCH(const bool, isFounded);
+    for (int machine = 0; machine < kMachines; ++machine) {
+        const QString number = QString::number(machine + 1);
+        network().setAddresses(machine, {QStringLiteral("10.89.0.%1/24").arg(number),
+                                         QStringLiteral("fd89::%1/64").arg(number)});
+        writeHosts(machine, silent + "fd89::1 all\nfd89::2 all\nfd89::3 all\n"
+                                     "10.89.0.1 all\n10.89.0.2 all\n10.89.0.3 all\n");
+        m_cluster->node(machine).setOptions(
+            {QStringLiteral("--cluster-size=3"), QStringLiteral("--insecure-allow-remote")});
+    }
+    if (!network().failure().isEmpty())
+        QSKIP("this system has no IPv6");
+    for (int machine = 0; machine < kMachines; ++machine)
+        QVERIFY(launch(machine, listen, {"all:6660"}));
+    const auto isReady = [this] { return m_cluster->ask(0, "GET", "/readyz").status == 200; };
+    // 20 s are enough to try all addresses.
+    QCOMPARE(test::waitUntil(isReady, isFounded ? 90'000 : 20'000), isFounded);
+    if (!isFounded)
+        QTRY_VERIFY_WITH_TIMEOUT(m_cluster->node(0).log().contains("a cluster may be there"),
+                                 60'000);
 }
 
 void TestHostNames::deadNameServerIsNamed()

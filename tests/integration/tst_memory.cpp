@@ -29,6 +29,8 @@ private Q_SLOTS:
     void init();
     void cleanup() { m_cluster.reset(); }
     void deletedValuesFreeTheirMemory();
+    void deletingMixedKeysFreesTheirMemory();
+    void startDoesNotLoadPurgedValues();
 
 private:
     [[nodiscard]] test::RestProbe rest() const { return m_cluster->rest(0); }
@@ -89,6 +91,44 @@ void TestMemory::deletedValuesFreeTheirMemory()
     const qint64 peak = resident();
     deleteAll();
     QVERIFY(isHalfReturned(before, peak));
+}
+
+/// The keys that stay were written between those that go.
+void TestMemory::deletingMixedKeysFreesTheirMemory()
+{
+    const qint64 before = resident();
+    for (int batch = 0; batch < 10; ++batch) {
+        QByteArray lines;
+        for (int key = batch * 5000; key < (batch + 1) * 5000; ++key) {
+            lines += R"({"op":"put","key":")" + QByteArray(key % 8 == 0 ? "keep/" : "logs/") +
+                     QByteArray::number(key) + R"(","value":")" + QByteArray(2000, 'v') + "\"}\n";
+        }
+        QCOMPARE(rest().batch(lines, "?durability=os", 60'000).status, 200);
+    }
+    QCOMPARE(stat("keys"), 50'000);
+    const qint64 peak = resident();
+    QVERIFY(rest().del("/v1/keys?prefix=logs/&durability=os").status < 300);
+    QVERIFY(isHalfReturned(before, peak));
+}
+
+void TestMemory::startDoesNotLoadPurgedValues()
+{
+    const QByteArray value = R"({"value":")" + QByteArray(10'000, 'v') + "\"}";
+    for (int key = 0; key < 100; ++key)
+        QCOMPARE(
+            m_cluster->rest(0).begin("PUT", "/key/" + keyOf(key) + "?ttl=1", value).finish().status,
+            200);
+    const auto isPurged = [this] {
+        return rest().get("/metrics").body.contains("\ndynakv_store_bytes 0\n");
+    };
+    QVERIFY(QTest::qWaitFor(isPurged, 60'000));
+    // The bound of a purge is stored with the next one.
+    QVERIFY(rest().putValue("later", "1") && rest().del("/key/later").status == 200);
+    QVERIFY(QTest::qWaitFor(isPurged, 60'000));
+    m_cluster->node(0).killHard();
+    m_cluster->node(0).setOptions({}); // The node purges nothing for five minutes.
+    QVERIFY(m_cluster->node(0).restart());
+    QVERIFY(isPurged());
 }
 
 QTEST_GUILESS_MAIN(TestMemory)

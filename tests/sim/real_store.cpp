@@ -53,10 +53,7 @@ bool RealStore::open()
 {
     m_process = std::make_unique<Process>();
     storage::StorageEngine::Options options;
-    options.recovery.treeKeyOf = [](const storage::Metas &metas) {
-        const auto state = stateIn(metas);
-        return state ? state->clusterId : 0;
-    };
+    options.recovery.followMetas = cluster::followStoredState;
     m_process->engine =
         std::make_unique<storage::StorageEngine>(*m_disk, m_process->table, std::move(options));
     const auto report = m_process->engine->open(directory(), {QByteArray(16, 'f'), 1});

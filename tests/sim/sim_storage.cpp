@@ -36,6 +36,10 @@ void SimCluster::restoreDisk(int node, const DiskSnapshot &kept)
 void SimCluster::writeDisk(Machine &machine, DiskWrite write) const
 {
     if (auto *state = std::get_if<core::PersistedState>(&write)) {
+        // A start repeats each purge, see cluster::followStoredState().
+        if (const core::PurgeBound bound{state->watermark, state->expiredMs}; bound.clock != 0)
+            std::erase_if(machine.diskRecords,
+                          [&bound](const auto &each) { return isPurgeable(each.second, bound); });
         m_keepsJournals ? machine.disk = *state : machine.disk = std::move(*state);
     } else if (const auto *dropped = std::get_if<quint8>(&write)) {
         std::erase_if(machine.diskRecords, [dropped](const auto &each) {

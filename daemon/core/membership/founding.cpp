@@ -40,10 +40,12 @@ bool Founding::Answer::isCertain() const
     return isSettled() && distinct.size() == static_cast<std::size_t>(addresses);
 }
 
-void Founding::setAddresses(std::size_t join, int count, int ofFamily)
+void Founding::setAddresses(std::size_t join, const LinkOpened &opened)
 {
-    m_answers[join].addresses = count;
-    m_answers[join].addressesOfFamily = ofFamily;
+    Answer &answer = m_answers[join];
+    answer.addresses = opened.addresses;
+    answer.addressesOfFamily = opened.addressesOfFamily;
+    answer.isIpv6 = opened.peerHost.contains(':');
 }
 
 void Founding::answered(std::size_t join, NodeId node, const QByteArray &host)
@@ -160,14 +162,13 @@ std::set<NodeId> Founding::ids() const
 /// happens if a cluster gets more nodes while its members are down.
 bool Founding::mayHideCluster() const
 {
-    return m_size > 1 && std::ranges::any_of(m_answers, [this](const auto &each) {
-               const std::set<QByteArray> hosts(each.second.reached.begin(),
-                                                each.second.reached.end());
-               const auto v6 = std::ranges::count_if(
-                   hosts, [](const auto &host) { return host.contains(':'); });
-               return each.second.addressesOfFamily - std::max(v6, std::ssize(hosts) - v6) >=
-                      m_size;
-           });
+    const auto hasManySilent = [this](const auto &each) {
+        const Answer &answer = each.second;
+        std::set<QByteArray> hosts(answer.reached.begin(), answer.reached.end());
+        std::erase_if(hosts, [&](const auto &host) { return host.contains(':') != answer.isIpv6; });
+        return answer.addressesOfFamily - std::ssize(hosts) >= m_size;
+    };
+    return m_size > 1 && std::ranges::any_of(m_answers, hasManySilent);
 }
 
 /// Returns whether names are all that this node was given, and all lead to itself. The name of

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/event.h"
 #include "daemon/core/node_context.h"
 
 #include <QByteArrayList>
@@ -39,9 +40,9 @@ public:
 
     using Observer::Observer;
 
-    /// The join address with this index leads to so many IP addresses, which may belong to as many
-    /// machines. See LinkOpened.
-    void setAddresses(std::size_t join, int count, int ofFamily);
+    /// Notes how many IP addresses the join address with this index has. They may belong to as many
+    /// machines.
+    void setAddresses(std::size_t join, const LinkOpened &opened);
     /// \a node, which may be this one, has answered there. \a host: the IP address.
     void answered(std::size_t join, NodeId node, const QByteArray &host);
     /// Whether this join address leads to this node itself.
@@ -96,7 +97,8 @@ private:
     struct Answer
     {
         int addresses = 1;
-        int addressesOfFamily = 1;
+        int addressesOfFamily = 1; ///< Of the family that the last dial has used.
+        bool isIpv6 = false;       ///< That family.
         NodeId node = 0;
         /// Where the last dials have reached this node, at most `addresses` of them.
         QByteArrayList hosts = {};

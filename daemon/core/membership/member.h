@@ -127,7 +127,7 @@ struct PersistedState
     std::vector<RevokedToken> revokedTokens = {}; ///< Sorted by id, see Revocations.
     quint64 ballotLimit = 0; ///< Every ballot that the node has promised is below this clock.
     Layout layout = {};
-    qint64 expiredMs = 0; ///< Of the last purge, see PurgeBound.
+    qint64 expiredMs = 0; ///< Of the last purge, see PurgeBound. A start repeats that purge.
 
     /// Whether this node has Standing::Sound.
     [[nodiscard]] bool isSound() const { return caughtUpOnce && !mayLack; }

@@ -8,8 +8,6 @@ namespace dynakv::core {
 void Purger::start(const Turn &turn)
 {
     m_startMs = turn.now.monoMs;
-    // The file still has the values that were purged since its last compaction.
-    m_purged.expiredMs = m_node.state.expiredMs;
     purge(m_node.state.watermark, turn);
 }
 

@@ -71,9 +71,111 @@ private Q_SLOTS:
     void eachCallPurgesALimitedNumber();
     void loadedRecordsArePurged();
     void purgingReleasesAllMemory();
+    void holesAreClosed_data();
+    void holesAreClosed();
+    void movingRecordsChangesNothingElse();
+    void movedValuesExpireOnce();
     void droppedPartitionsLeaveNoTrace();
     void listingOfSomePartitionsIgnoresTheOthers();
 };
+
+void TestTablePurge::holesAreClosed_data()
+{
+    QTest::addColumn<int>("keys");
+    QTest::addColumn<int>("valueBytes");
+    QTest::newRow("small values, so the btrees matter") << 200'000 << 4;
+    QTest::newRow("larger values") << 20'000 << 900;
+}
+
+/// Each page keeps some records, so none becomes free by itself.
+void TestTablePurge::holesAreClosed()
+{
+    QFETCH(const int, keys);
+    QFETCH(const int, valueBytes);
+    Table table;
+    Table expected;
+    for (int i = 0; i < keys; ++i) {
+        core::Record record{.key = QByteArray::number(i), .version = {1, 1}};
+        record.value = QByteArray(valueBytes, 'v');
+        record.expiresAtMs = i % 8 == 0 ? 0 : 1;
+        table.apply(record);
+        if (record.expiresAtMs == 0)
+            expected.apply(record);
+    }
+    QVERIFY(!table.defragment(kSlice));
+    purgeAll(table, {1, 1});
+    QVERIFY(table.memoryBytes() > 2 * expected.memoryBytes());
+    while (table.defragment(kSlice))
+        continue;
+    QCOMPARE_LT(table.memoryBytes(), expected.memoryBytes() * 5 / 4);
+    QVERIFY(table.treeRoots() == expected.treeRoots());
+    QVERIFY(!table.defragment(kSlice));
+}
+
+/// Two tables get the same writes, purges and expiries. One is defragmented in between.
+void TestTablePurge::movingRecordsChangesNothingElse()
+{
+    std::mt19937_64 random(2);
+    std::array<Table, 2> tables;
+    for (Table &table : tables)
+        table.startChanges(1, 0);
+    int slices = 0;
+    for (int round = 0; round < 3000; ++round) {
+        std::vector<core::Record> records(20);
+        for (core::Record &record : records) {
+            record = randomRecord(random);
+            record.version.clock += quint64(round) << 20;
+            record.expiresAtMs = (record.expiresAtMs + 99) / 100 * 100; // Many are equal.
+            // The size changes now and then, which leaves holes in the pages of the old one.
+            if (record.kind == core::RecordKind::Value)
+                record.value = QByteArray(1000 + round / 100 % 3 * 1000, char('a' + round % 26));
+        }
+        const core::PurgeBound bound{quint64(round) << 20, static_cast<qint64>(random() % 1000)};
+        const auto wallMs = static_cast<qint64>(random() % 1500);
+        for (Table &table : tables) {
+            for (const core::Record &record : records)
+                table.apply(record);
+            table.tellExpired(wallMs, 7); // It stops among equal expiries.
+        }
+        for (int i = 0; i < 20 && tables[0].defragment(kSlice); ++i)
+            ++slices;
+        if (round % 50 != 0)
+            continue;
+        for (Table &table : tables) {
+            purgeAll(table, bound);
+            table.tellExpired(wallMs, 1'000'000);
+        }
+        QVERIFY(tables[0].treeRoots() == tables[1].treeRoots());
+        QCOMPARE(tables[0].liveCount(), tables[1].liveCount());
+    }
+    QVERIFY(slices > 1000);
+    for (int i = 0; i < 3000; ++i) {
+        const QByteArray key = "key" + QByteArray::number(i);
+        QVERIFY(tables[0].find(key) == tables[1].find(key));
+    }
+}
+
+/// Values with the same expiry are ordered by their addresses.
+void TestTablePurge::movedValuesExpireOnce()
+{
+    constexpr int kKeys = 8000;
+    Table table;
+    for (int i = 0; i < kKeys; ++i) {
+        core::Record record{.key = QByteArray::number(i), .version = {i % 4 == 0 ? 2U : 1U, 1}};
+        record.value = QByteArray(900, 'v');
+        record.expiresAtMs = i % 4 == 0 ? 10 : 1;
+        table.apply(record);
+    }
+    purgeAll(table, {1, 1});
+    table.startChanges(1, 5);
+    const quint64 first = table.changes().lastSeq();
+    table.tellExpired(10, kKeys / 5);
+    QVERIFY(table.defragment(kSlice));
+    while (table.defragment(kSlice))
+        continue;
+    table.tellExpired(10, kKeys);
+    QCOMPARE(table.changes().lastSeq() - first, quint64{kKeys / 4});
+}
 
 void TestTablePurge::droppedPartitionsLeaveNoTrace()
 {

@@ -55,7 +55,12 @@ private:
                 record.kind = core::RecordKind::Tombstone;
                 record.value.clear();
             }
+            if (!record.value.isEmpty() && record.key.endsWith("temporary") &&
+                clock / 10'000 % 2 == 0)
+                record.value += QByteArray(1000, 'v'); // These leave holes later.
             table.apply(record);
+            if (clock % 20 == 0)
+                table.defragment(100);
             if (clock % 5000 == 0)
                 table.setTreeKey(clock);
         }
