@@ -137,7 +137,10 @@ base::Result<void> Recovery::readBase()
     followMetas();
     m_open.report.records = static_cast<qint64>(loader.index().records());
     m_open.report.baseRecords = m_open.report.records;
-    return loader.load(m_table, m_options.threads);
+    if (const auto loaded = loader.load(m_table, m_options.threads); !loaded)
+        return loaded;
+    followMetas();
+    return {};
 }
 
 void Recovery::followMetas()

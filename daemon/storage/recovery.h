@@ -13,8 +13,8 @@
 
 namespace dynakv::storage {
 
-/// Called with the metas of the base section before its records are loaded, and after each frame
-/// that changes a meta. It may change the table.
+/// Called with the metas of the base section before and after its records are loaded, and after
+/// each frame that changes a meta. It may change the table.
 using FollowMetas = std::function<void(const Metas &, store::Table &)>;
 
 /// A storage.db that was opened and is ready for appending.

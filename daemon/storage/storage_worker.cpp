@@ -155,6 +155,7 @@ void StorageWorker::runAndWait(const std::function<void()> &task)
     std::promise<void> done;
     runBetweenCommits([&] {
         task();
+        m_nextStatus = m_nextMeasurement = {}; // The task may have replaced the file.
         done.set_value();
     });
     done.get_future().wait();
@@ -170,7 +171,6 @@ void StorageWorker::run()
             return;
         if (batch.front().task) {
             batch.front().task();
-            m_nextStatus = m_nextMeasurement = {}; // The task may have replaced the file.
             doPeriodicWork();
             continue;
         }

@@ -315,6 +315,9 @@ void Call::finishAttempt()
         }
         if (!m_abortReason.isEmpty())
             return failAttempt(m_abortKind, m_abortReason);
+        if (error == QNetworkReply::HostNotFoundError && m_lookup) // The look-up was slow.
+            return failAttempt(FailureKind::Unreachable,
+                               "the host name is not known, or the name server does not answer");
         if (std::exchange(m_isClockWrong, false))
             return failAttempt(FailureKind::Unreachable,
                                "its certificate is not valid today: the clock of that node or of "

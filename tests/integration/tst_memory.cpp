@@ -30,7 +30,7 @@ private Q_SLOTS:
     void cleanup() { m_cluster.reset(); }
     void deletedValuesFreeTheirMemory();
     void deletingMixedKeysFreesTheirMemory();
-    void startDoesNotLoadPurgedValues();
+    void purgedValuesAreGoneAfterAStart();
 
 private:
     [[nodiscard]] test::RestProbe rest() const { return m_cluster->rest(0); }
@@ -111,7 +111,7 @@ void TestMemory::deletingMixedKeysFreesTheirMemory()
     QVERIFY(isHalfReturned(before, peak));
 }
 
-void TestMemory::startDoesNotLoadPurgedValues()
+void TestMemory::purgedValuesAreGoneAfterAStart()
 {
     const QByteArray value = R"({"value":")" + QByteArray(10'000, 'v') + "\"}";
     for (int key = 0; key < 100; ++key)

@@ -209,7 +209,7 @@ void TestFullMembers::expiredValuesMakeRoomOnTheDisk()
     cluster.crash(2);
     addTombstone(cluster);
     QCOMPARE(writeSessions(cluster, "old", 1000), 30);
-    cluster.run(60'000);
+    cluster.run(120'000);
     QVERIFY(cluster.records(0).byteCount() > 60'000);
     cluster.setDiskUsed(0, 850);
     cluster.run(5000);

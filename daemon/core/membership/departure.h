@@ -41,7 +41,6 @@ public:
     /// This node is out of its cluster. Answers the operator, if it has asked for that.
     void forgotten(const Turn &turn);
     /// Answers the operator and stops leaving.
-    Step giveUp(const QByteArray &why, const Turn &turn);
     void end(OperatorOutcome outcome, const Turn &turn);
 
 private:
@@ -57,6 +56,7 @@ private:
         std::optional<qint64> diskWorkedMs = {}; ///< When the disk last took writes.
     };
 
+    Step giveUp(const QByteArray &why, const Turn &turn);
     [[nodiscard]] bool areAllLeaving() const;
     [[nodiscard]] bool isHandedToAll() const;
 

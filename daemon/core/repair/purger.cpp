@@ -129,8 +129,9 @@ void Purger::deleteExpired(const Turn &turn)
     if (!doubtMs)
         return;
     // Other files can fill the disk. So for the disk, only values go whose purge is overdue.
-    const qint64 wallMs =
-        turn.wallMs() - *doubtMs - (isMemoryShort ? 0 : 2 * m_node.config.purgeDelayMs);
+    const qint64 overdueMs =
+        2 * (m_node.config.purgeDelayMs + AntiEntropy::kPeriodMs * m_node.members.memberCount());
+    const qint64 wallMs = turn.wallMs() - *doubtMs - (isMemoryShort ? 0 : overdueMs);
     std::vector<Record> tombstones;
     qsizetype work = 0; // In visits. Copying a kilobyte counts as one.
     for (int steps = 0; steps < kPartitionCount && work < kVisitsMax; ++steps) {
@@ -173,10 +174,13 @@ void Purger::purge(quint64 watermark, const Turn &turn)
         const qint64 comparedMs = purgedUpToMs(turn.now) + m_node.config.purgeDelayMs / 2;
         upTo.expiredMs = std::min(upTo.expiredMs, comparedMs / 1000 * 1000);
     }
+    // A bound that is too high would make the next start purge live values.
+    StateSaver &saver = m_node.saver;
+    (upTo.expiredMs < m_node.state.expiredMs ? saver.edit() : saver.editLazily()).expiredMs =
+        upTo.expiredMs;
     if (upTo == m_purged)
         return;
     m_purged = upTo;
-    m_node.saver.editLazily().expiredMs = upTo.expiredMs;
     m_hasNews = true;
     turn.out.push_back(Purge{upTo});
 }

@@ -73,8 +73,8 @@ private Q_SLOTS:
     void purgingReleasesAllMemory();
     void holesAreClosed_data();
     void holesAreClosed();
-    void movingRecordsChangesNothingElse();
-    void movedValuesExpireOnce();
+    void movingRecordsKeepsThem();
+    void valuesExpireOnceWhileHolesAreClosed();
     void droppedPartitionsLeaveNoTrace();
     void listingOfSomePartitionsIgnoresTheOthers();
 };
@@ -83,8 +83,10 @@ void TestTablePurge::holesAreClosed_data()
 {
     QTest::addColumn<int>("keys");
     QTest::addColumn<int>("valueBytes");
-    QTest::newRow("small values, so the btrees matter") << 200'000 << 4;
-    QTest::newRow("larger values") << 20'000 << 900;
+    QTest::addColumn<int>("keptExpiryMs");
+    QTest::newRow("small values, so the btrees matter") << 200'000 << 4 << 0;
+    QTest::newRow("larger values") << 20'000 << 900 << 0;
+    QTest::newRow("the others have just expired") << 20'000 << 900 << 5;
 }
 
 /// Each page keeps some records, so none becomes free by itself.
@@ -92,18 +94,21 @@ void TestTablePurge::holesAreClosed()
 {
     QFETCH(const int, keys);
     QFETCH(const int, valueBytes);
+    QFETCH(const int, keptExpiryMs);
     Table table;
     Table expected;
     for (int i = 0; i < keys; ++i) {
         core::Record record{.key = QByteArray::number(i), .version = {1, 1}};
         record.value = QByteArray(valueBytes, 'v');
-        record.expiresAtMs = i % 8 == 0 ? 0 : 1;
+        record.expiresAtMs = i % 8 == 0 ? keptExpiryMs : 1;
         table.apply(record);
-        if (record.expiresAtMs == 0)
+        if (i % 8 == 0)
             expected.apply(record);
     }
     QVERIFY(!table.defragment(kSlice));
     purgeAll(table, {1, 1});
+    table.startChanges(1, 0);
+    table.tellExpired(5, keys);
     QVERIFY(table.memoryBytes() > 2 * expected.memoryBytes());
     while (table.defragment(kSlice))
         continue;
@@ -112,8 +117,9 @@ void TestTablePurge::holesAreClosed()
     QVERIFY(!table.defragment(kSlice));
 }
 
-/// Two tables get the same writes, purges and expiries. One is defragmented in between.
-void TestTablePurge::movingRecordsChangesNothingElse()
+/// Two tables get the same writes and purges, and keep the same records. One is defragmented in
+/// between.
+void TestTablePurge::movingRecordsKeepsThem()
 {
     std::mt19937_64 random(2);
     std::array<Table, 2> tables;
@@ -155,8 +161,8 @@ void TestTablePurge::movingRecordsChangesNothingElse()
     }
 }
 
-/// Values with the same expiry are ordered by their addresses.
-void TestTablePurge::movedValuesExpireOnce()
+/// Values with the same expiry are ordered by their addresses, so these must not move.
+void TestTablePurge::valuesExpireOnceWhileHolesAreClosed()
 {
     constexpr int kKeys = 8000;
     Table table;
