@@ -44,6 +44,7 @@ private:
     transfer::ExportFile m_file;
     client::ListQuery m_query = {};
     RetryPause m_pause;
+    QTimer m_patience;  ///< Runs while the export waits for a page.
     qint64 m_total = 0; ///< Estimated number of keys.
 };
 
@@ -55,6 +56,10 @@ Exporter::Exporter(const Session &session, const TransferOptions &options)
 {
     m_query.prefix = session.prefixToRead(options.prefix);
     m_query.limit = base::limits::kPageKeysMax;
+    m_patience.setSingleShot(true);
+    m_patience.setInterval(5000);
+    connect(&m_patience, &QTimer::timeout, this,
+            [this] { print("the node has sent no keys for 5 s; still trying"); });
 }
 
 void Exporter::start()
@@ -74,6 +79,7 @@ void Exporter::begin(const base::api::ClusterStatus &status)
     m_query.from = m_file.lastKey();
     node().setSilenceTimeoutMs(kTransferSilenceMs); // Only now, to pass over a stopped node soon.
     requestPage();
+    m_patience.start();
 }
 
 void Exporter::requestPage()
@@ -97,6 +103,7 @@ void Exporter::onPage(const client::Answer<client::ValuePage> &answer)
     if (!write(page))
         return;
     showProgress(m_file.records(), m_total);
+    m_patience.start();
     if (page.next.isEmpty())
         finish();
 }

@@ -70,6 +70,8 @@ void followStoredState(const storage::Metas &metas, store::Table &table)
     while (table.recordCount() > 0 &&
            table.purge({state->watermark, state->expiredMs}, kSliceRecords)) {
     }
+    while (table.defragment(kSliceRecords)) {
+    }
 }
 
 } // namespace dynakv::cluster

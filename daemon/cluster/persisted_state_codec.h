@@ -20,8 +20,7 @@ QByteArray encodeState(const core::PersistedState &state);
 base::Result<core::PersistedState> decodeState(QByteArrayView bytes);
 
 /// A storage::FollowMetas. Sets the key of the hash tree early, so that the tree is built only
-/// once. Repeats each purge, so that a start needs no more memory than the node had. Ignores a
-/// damaged state.
+/// once. Repeats the stored purges, and closes the holes in memory. Ignores a damaged state.
 void followStoredState(const storage::Metas &metas, store::Table &table);
 
 } // namespace dynakv::cluster

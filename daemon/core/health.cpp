@@ -59,10 +59,12 @@ bool Health::isPausing(Time now) const
 quint32 Health::ownProblems(Time now) const
 {
     const auto bitIf = [](bool isSo, ProblemKind kind) { return isSo ? bitOf(kind) : 0; };
-    const bool isCutOff = !m_node.state.isForgotten &&
-                          std::ranges::any_of(m_node.members.all(), [&](const auto &each) {
-                              return isCutOffFrom(each.second, now);
-                          });
+    const bool isCutOff =
+        !m_node.state.isForgotten &&
+        std::ranges::any_of(m_node.members.all(), [&](const auto &each) {
+            return isCutOffFrom(each.second, now) ||
+                   (isUp(each.second) && m_requests.keepsLosing(each.first, now.monoMs));
+        });
     return bitIf(!m_node.disk.whyFull().isEmpty(), ProblemKind::DiskFull) |
            bitIf(!diskFault(now).isEmpty(), ProblemKind::FileBroken) |
            bitIf(!m_requests.clockFault().isEmpty(), ProblemKind::ClockWrong) |
@@ -114,15 +116,8 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
     const qint64 memory = row.memoryUsedPermille.value_or(0);
     const qint64 disk = row.diskUsedPermille.value_or(0);
     if (memory > OwnMemory::kFullPermille && isReplica(member))
-        addProblem(
-            row, ProblemKind::MemoryFull,
-            "uses " + percentText(memory) +
-                (m_node.placement.hasLayout()
-                     ? QByteArray(" of its memory limit, so values of its partitions are "
-                                  "refused; add a machine, delete keys, or raise --max-memory")
-                     : " of its memory limit, so all nodes refuse values; delete keys, raise "
-                       "--max-memory, or grow to more than " +
-                           QByteArray::number(m_node.placement.copies()) + " machines"));
+        addProblem(row, ProblemKind::MemoryFull,
+                   "uses " + percentText(memory) + " of its memory limit, so " + fullMemoryText());
     else if (memory >= kNearlyFullPermille)
         addProblem(row, ProblemKind::MemoryNearlyFull,
                    "uses " + percentText(memory) + " of its memory limit");
@@ -133,6 +128,21 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
                        " of its disk, counting the space that a compaction needs");
     if (row.mayLack)
         addProblem(row, ProblemKind::Repairing, "had a damaged data file and is being repaired");
+}
+
+/// Says what a member with full memory means for writes, and what helps.
+QByteArray Health::fullMemoryText() const
+{
+    QByteArray text = "values of its partitions are refused; add a machine, delete keys, or raise "
+                      "--max-memory";
+    if (!m_node.placement.hasLayout()) {
+        text = "all nodes refuse values; delete keys, raise --max-memory, or grow to more than " +
+               QByteArray::number(m_node.placement.copies()) + " machines";
+    }
+    if (m_node.records.liveCount() < m_node.records.recordCount() * 9 / 10)
+        text += ". Many deleted keys still take memory. They are purged within minutes if all "
+                "members are up";
+    return text;
 }
 
 void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
@@ -253,6 +263,10 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,
                    "is up, but cannot be reached from " + m_node.members.self().api.toString());
+    else if (m_requests.keepsLosing(member.id, now.monoMs))
+        addProblem(row, ProblemKind::ConnectionBroken,
+                   "keeps losing its connection to " + m_node.members.self().api.toString() +
+                       "; check the network and its MTU");
     else
         addTold(ProblemKind::ConnectionBroken, "does not reach all members that are up");
     // If this node's clock is wrong, those of all others seem to be.

@@ -30,6 +30,7 @@ public:
                      Time now) const;
 
 private:
+    [[nodiscard]] QByteArray fullMemoryText() const;
     [[nodiscard]] bool isCutOffFrom(const MemberRecord &member, Time now) const;
     [[nodiscard]] bool isPausing(Time now) const;
     [[nodiscard]] QByteArray diskFault(Time now) const;

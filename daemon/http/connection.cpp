@@ -35,7 +35,6 @@ constexpr Refusal kTokenBusy{503, "overload",
                              "Half of all connections use this token already. Give each program a "
                              "token of its own, or raise --max-connections."};
 constexpr Refusal kNotDispatched{500, "internal", "The server lost this request."};
-constexpr Refusal kNoBody{500, "internal", "The node could not make the answer; its log says why."};
 
 } // namespace
 
@@ -444,10 +443,10 @@ void Connection::beginBody(qint64 bytes)
     flush();
 }
 
-void Connection::refuseBody()
+void Connection::refuseBody(const QByteArray &why)
 {
     m_stream.reset();
-    refuse(kNoBody);
+    refuse({500, "internal", why.constData()});
 }
 
 bool Connection::isChunked() const

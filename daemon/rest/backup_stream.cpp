@@ -45,18 +45,17 @@ BackupStream::~BackupStream()
 
 void BackupStream::awaitBackup()
 {
-    if (m_request.job != 0) {
-        const auto job = m_files.job(m_request.job);
-        if (job && job->state == storage::StorageJob::State::Running)
-            return;
-    }
+    const auto job = m_request.job != 0 ? m_files.job(m_request.job) : std::nullopt;
+    if (job && job->state == base::Job::State::Running)
+        return;
     m_poll.stop();
     const auto started = m_reader.start();
     auto file = started ? m_files.openBackup(m_request.name) : started.error();
     const auto bytes = file ? (*file)->size() : file.error();
     if (!bytes) {
-        qCWarning(lcBackup, "a client got no backup: %s", bytes.error().message.constData());
-        return m_client.refuseBody(); // Destroys this.
+        const QByteArray why = job && !job->detail.isEmpty() ? job->detail : bytes.error().message;
+        qCWarning(lcBackup, "a client got no backup: %s", why.constData());
+        return m_client.refuseBody("The backup failed: " + why); // Destroys this.
     }
     m_file = std::move(*file);
     const auto self = m_self;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/storage/storage_jobs.h"
 
+#include "shared/base/monotonic_clock.h"
+
 #include <QCryptographicHash>
 #include <QDateTime>
 #include <QLoggingCategory>
@@ -30,12 +32,6 @@ constexpr qint64 kRetryUsMax = 60'000'000;
 constexpr qint64 kHashStepBytes = qint64{1} << 20;
 constexpr QLatin1String kBackupEnding(".db");
 constexpr QLatin1String kHashEnding(".sha256");
-
-qint64 nowUs()
-{
-    using namespace std::chrono;
-    return duration_cast<microseconds>(steady_clock::now().time_since_epoch()).count();
-}
 
 bool isValidBackupName(const QByteArray &name)
 {
@@ -94,7 +90,7 @@ base::Result<quint64> StorageJobs::begin(StorageJob job)
     m_jobs.add(job);
     m_isRunning = true;
     m_isCancelled = false;
-    m_pacer.begin(nowUs());
+    m_pacer.begin(base::monotonicUs());
     m_thread->post([this, job] { run(job); });
     return job.id;
 }
@@ -255,7 +251,7 @@ FileStatus StorageJobs::status() const
 
 void StorageJobs::startIfNeeded(std::optional<qint64> syncUs)
 {
-    const qint64 now = nowUs();
+    const qint64 now = base::monotonicUs();
     StorageJob job;
     bool mustRewrite = false;
     {
@@ -349,7 +345,7 @@ base::Result<void> StorageJobs::writeBase(SnapshotWriter &writer, StorageJob &jo
         isDone = *step;
         if (const auto throttled = throttle(writer.writtenBytes() - before); !throttled)
             return throttled;
-        const qint64 now = nowUs();
+        const qint64 now = base::monotonicUs();
         if (now < publishUs)
             continue;
         publishUs = now + kPublishUs;
@@ -367,7 +363,7 @@ base::Result<void> StorageJobs::writeBase(SnapshotWriter &writer, StorageJob &jo
 /// previous one. The rounds get shorter because copying is at least twice as fast as committing.
 base::Result<void> StorageJobs::catchUp(SnapshotWriter &writer)
 {
-    const qint64 start = nowUs();
+    const qint64 start = base::monotonicUs();
     const qint64 startEnd = m_engine.logEnd();
     for (int round = 0; round < kCatchUpRoundsMax; ++round) {
         const qint64 end = m_engine.logEnd();
@@ -376,7 +372,7 @@ base::Result<void> StorageJobs::catchUp(SnapshotWriter &writer)
             if (const auto copied = writer.copyLog(end, kCopyStepBytes); !copied)
                 return copied;
             const auto grown = static_cast<double>(m_engine.logEnd() - startEnd);
-            const auto us = static_cast<double>(qMax(qint64{1}, nowUs() - start));
+            const auto us = static_cast<double>(qMax(qint64{1}, base::monotonicUs() - start));
             const double growth = 1e6 * grown / us;
             if (const auto throttled = throttle(writer.logOffset() - before, 2 * growth);
                 !throttled)
@@ -396,7 +392,7 @@ base::Result<void> StorageJobs::throttle(qint64 bytes, double bytesPerSecondMin)
     qint64 us = 0;
     {
         const std::scoped_lock lock(m_mutex);
-        us = m_pacer.pauseUs(bytes, nowUs(), bytesPerSecondMin);
+        us = m_pacer.pauseUs(bytes, base::monotonicUs(), bytesPerSecondMin);
     }
     return wait(us);
 }
@@ -410,12 +406,12 @@ base::Result<void> StorageJobs::rewrite(StorageJob &job)
     m_reserve.setCopied(0);
     auto done = writeBase(**writer, job);
     m_onStorageThread([&] {
-        const qint64 start = nowUs();
+        const qint64 start = base::monotonicUs();
         if (done)
             done = m_engine.finishRewrite(**writer);
         if (!done)
             m_engine.abandonRewrite();
-        job.pausedUs = nowUs() - start;
+        job.pausedUs = base::monotonicUs() - start;
     });
     job.bytes = (*writer)->writtenBytes();
     return done;

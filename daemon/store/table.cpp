@@ -62,7 +62,7 @@ Table::Impl::Impl()
 
 qint64 Table::Impl::memoryBytes()
 {
-    qint64 sum = static_cast<qint64>(sizeof(Impl)) + expiries.memoryBytes() + dead.memoryBytes();
+    qint64 sum = static_cast<qint64>(sizeof(Impl)) + expiries.memoryBytes() + deadBytes;
     for (const RecordPool &pool : pools)
         sum += pool.usedBytes();
     return sum;
@@ -72,6 +72,7 @@ void Table::Impl::addToStats(const core::RecordView &record, const Change &chang
 {
     records += 1;
     bytes += record.key.size() + record.value.size();
+    deadBytes += DeadIndex::chargeFor(record);
     if (record.expiresAtMs != 0) {
         expiries.add(Expiry::of(record.expiresAtMs, change.record));
     } else if (record.kind == core::RecordKind::Tombstone) {
@@ -89,6 +90,7 @@ void Table::Impl::removeFromStats(const PackedRecord &record)
     records -= 1;
     defragmenting.removedBytes += qint64{sizeof record} + record.key().size() + record.valueBytes();
     bytes -= record.key().size() + record.valueBytes();
+    deadBytes -= DeadIndex::chargeFor(record.view());
     if (record.expiresAtMs() != 0)
         expiries.remove(Expiry::of(record.expiresAtMs(), &record));
     else if (isTombstone)

@@ -12,6 +12,7 @@
 
 #include <array>
 #include <atomic>
+#include <functional>
 #include <mutex>
 
 namespace dynakv::store {
@@ -19,51 +20,43 @@ namespace dynakv::store {
 /// Tombstones, and values that expired long enough ago, ordered by their clocks. A record can be
 /// purged when all members hold everything up to its clock.
 ///
-/// Thread: the table's writer; any for memoryBytes().
+/// Thread: the table's writer.
 class DeadIndex
 {
 public:
-    void add(const PackedRecord *record)
-    {
-        if (m_entries.insert(entryOf(record)).second)
-            ++m_count;
-    }
+    void add(const PackedRecord *record) { m_records.insert(record); }
     /// Returns whether the index had \a record.
-    bool remove(const PackedRecord *record)
-    {
-        const bool hadIt = m_entries.erase(entryOf(record)) > 0;
-        if (hadIt)
-            --m_count;
-        return hadIt;
-    }
+    bool remove(const PackedRecord *record) { return m_records.erase(record) > 0; }
     /// Returns a record with a clock up to \a clock, or null if there is none.
     [[nodiscard]] const PackedRecord *firstUpTo(quint64 clock) const
     {
-        if (m_entries.empty() || m_entries.begin()->clock > clock)
+        if (m_records.empty() || (*m_records.begin())->version().clock > clock)
             return nullptr;
-        return reinterpret_cast<const PackedRecord *>(m_entries.begin()->record);
+        return *m_records.begin();
     }
-    /// Returns an estimate of the memory used. Nodes of the set are two thirds full on average.
-    [[nodiscard]] qint64 memoryBytes() const
+
+    /// Returns the memory that counts for the entry of \a record. A tiny value pays for it in
+    /// advance, so that a delete never needs more memory than it frees.
+    static qint64 chargeFor(const core::RecordView &record)
     {
-        return static_cast<qint64>(m_count * sizeof(Entry) * 3 / 2);
+        // Nodes of the set are two thirds full on average. Records are rounded to 4 bytes.
+        constexpr qint64 kEntryBytes = sizeof(void *) * 3 / 2;
+        const qint64 freedBytes = (record.value.size() + record.contentType.size()) / 4 * 4;
+        return record.expiresAtMs != 0 ? 0 : qMax<qint64>(0, kEntryBytes - freedBytes);
     }
 
 private:
-    struct Entry
+    struct IsOlder
     {
-        quint64 clock = 0;
-        quintptr record = 0; ///< Address of its PackedRecord; numbers can be compared.
-        auto operator<=>(const Entry &) const = default;
+        bool operator()(const PackedRecord *left, const PackedRecord *right) const
+        {
+            const quint64 leftClock = left->version().clock;
+            const quint64 rightClock = right->version().clock;
+            return leftClock != rightClock ? leftClock < rightClock : std::less()(left, right);
+        }
     };
 
-    static Entry entryOf(const PackedRecord *record)
-    {
-        return {record->version().clock, reinterpret_cast<quintptr>(record)};
-    }
-
-    absl::btree_set<Entry> m_entries;
-    std::atomic<std::size_t> m_count = 0;
+    absl::btree_set<const PackedRecord *, IsOlder> m_records;
 };
 
 /// The data of a table. Table and TableLoader share it.
@@ -81,6 +74,7 @@ struct Table::Impl
     std::array<Partition, core::kPartitionCount> partitions;
     ExpiryIndex expiries;
     DeadIndex dead;
+    std::atomic<qint64> deadBytes = 0; ///< The sum of DeadIndex::chargeFor().
     ChangeRing changes;
     WatchDemand watchDemand;
     std::array<std::atomic<bool>, core::kPartitionCount> isUnreported = {};

@@ -28,6 +28,7 @@ bool TableLoader::append(const core::RecordView &record)
 
     ++m_stats.records;
     m_stats.bytes += record.key.size() + record.value.size();
+    m_deadBytes += DeadIndex::chargeFor(record);
     m_newestClock = qMax(m_newestClock, record.version.clock);
     if (record.expiresAtMs != 0)
         m_expiries.push_back(Expiry::of(record.expiresAtMs, held));
@@ -55,6 +56,7 @@ void TableLoader::finish()
     m_table.records += stats.records;
     m_table.tombstones += static_cast<qint64>(m_deleted.size());
     m_table.bytes += stats.bytes;
+    m_table.deadBytes += std::exchange(m_deadBytes, 0);
     if (m_newestClock > m_table.newestClock)
         m_table.newestClock = m_newestClock;
     // Sorted, because adding to the set is fastest in order.

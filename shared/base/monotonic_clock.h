@@ -5,7 +5,7 @@
 
 #include <chrono>
 
-/// The clock that nobody can set. All threads of a process can compare its times.
+/// A monotonic clock, the same for all threads.
 namespace dynakv::base {
 
 inline qint64 monotonicUs()

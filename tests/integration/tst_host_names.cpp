@@ -21,6 +21,12 @@ namespace {
 constexpr int kMachines = 3;
 const QList<QByteArray> kNames{"a:6660", "b:6660", "c:6660"};
 
+bool hasResolverFiles()
+{
+    return QFile::exists(QStringLiteral("/etc/resolv.conf")) &&
+           QFile::exists(QStringLiteral("/etc/nsswitch.conf"));
+}
+
 } // namespace
 
 /// Tests three machines that know each other by name. Each has its own /etc/hosts.
@@ -59,6 +65,8 @@ private:
     bool replaceFile(const QString &name, const QByteArray &text);
     /// Makes each look-up wait 6 s for \a server, which never answers. Then /etc/hosts is read.
     bool useDeadNameServer(QUdpSocket &server);
+    /// Gives the machines the addresses fd89::1 to fd89::3 too. Returns false without IPv6.
+    bool addIpv6();
     /// Starts the node of \a machine, which listens on \a listen.
     bool launch(int machine, const QByteArray &listen, const QList<QByteArray> &join = kNames);
     /// Returns the sorted members that the node at \a host lists.
@@ -116,6 +124,15 @@ bool TestHostNames::useDeadNameServer(QUdpSocket &server)
            replaceFile(QStringLiteral("resolv.conf"),
                        "nameserver 127.0.0.1\nsearch .\noptions timeout:6 attempts:1\n") &&
            replaceFile(QStringLiteral("nsswitch.conf"), "hosts: dns files\n");
+}
+
+bool TestHostNames::addIpv6()
+{
+    for (int machine = 0; machine < kMachines; ++machine) {
+        network().setAddresses(machine, {QStringLiteral("10.89.0.%1/24").arg(machine + 1),
+                                         QStringLiteral("fd89::%1/64").arg(machine + 1)});
+    }
+    return network().failure().isEmpty();
 }
 
 bool TestHostNames::launch(int machine, const QByteArray &listen, const QList<QByteArray> &join)
@@ -234,13 +251,10 @@ void TestHostNames::nodeOnLoopbackSaysSo()
 void TestHostNames::listedAddressesAreReachable()
 {
     for (int machine = 0; machine < kMachines; ++machine) {
-        const QString number = QString::number(machine + 1);
-        network().setAddresses(machine, {QStringLiteral("10.89.0.%1/24").arg(number),
-                                         QStringLiteral("fd89::%1/64").arg(number)});
         writeHosts(machine, "fd89::1 a\nfd89::2 b\nfd89::3 c\n"
                             "10.89.0.1 a\n10.89.0.2 b\n10.89.0.3 c\n");
     }
-    if (!network().failure().isEmpty())
+    if (!addIpv6())
         QSKIP("this system has no IPv6");
     QVERIFY(launch(0, "0.0.0.0"));
     QVERIFY(launch(1, "::"));
@@ -264,13 +278,10 @@ void TestHostNames::listedAddressesAreReachable()
 void TestHostNames::nameWithDeadAddressIsReached()
 {
     for (int machine = 0; machine < kMachines; ++machine) {
-        const QString number = QString::number(machine + 1);
-        network().setAddresses(machine, {QStringLiteral("10.89.0.%1/24").arg(number),
-                                         QStringLiteral("fd89::%1/64").arg(number)});
         writeHosts(machine, "fd89::91 a\nfd89::92 b\nfd89::93 c\n"
                             "10.89.0.1 a\n10.89.0.2 b\n10.89.0.3 c\n");
     }
-    if (!network().failure().isEmpty())
+    if (!addIpv6())
         QSKIP("this system has no IPv6");
     for (int machine = 0; machine < kMachines; ++machine)
         QVERIFY(launch(machine, "0.0.0.0"));
@@ -285,6 +296,7 @@ void TestHostNames::sharedNameMayHideACluster_data()
     const QByteArray v6 = "fd89::7 all\nfd89::8 all\nfd89::9 all\n";
     const QByteArray v4 = "10.89.0.7 all\n10.89.0.8 all\n10.89.0.9 all\n";
     QTest::newRow("three machines are down") << QByteArray("::") << v4 + v6 << false;
+    QTest::newRow("they have only IPv4") << QByteArray("::") << v4 << false;
     QTest::newRow("IPv6 is not used") << QByteArray("0.0.0.0") << v6 << true;
 }
 
@@ -294,15 +306,12 @@ void TestHostNames::sharedNameMayHideACluster()
     QFETCH(const QByteArray, silent);
     QFETCH(const bool, isFounded);
     for (int machine = 0; machine < kMachines; ++machine) {
-        const QString number = QString::number(machine + 1);
-        network().setAddresses(machine, {QStringLiteral("10.89.0.%1/24").arg(number),
-                                         QStringLiteral("fd89::%1/64").arg(number)});
         writeHosts(machine, silent + "fd89::1 all\nfd89::2 all\nfd89::3 all\n"
                                      "10.89.0.1 all\n10.89.0.2 all\n10.89.0.3 all\n");
         m_cluster->node(machine).setOptions(
             {QStringLiteral("--cluster-size=3"), QStringLiteral("--insecure-allow-remote")});
     }
-    if (!network().failure().isEmpty())
+    if (!addIpv6())
         QSKIP("this system has no IPv6");
     for (int machine = 0; machine < kMachines; ++machine)
         QVERIFY(launch(machine, listen, {"all:6660"}));
@@ -317,8 +326,9 @@ void TestHostNames::sharedNameMayHideACluster()
 void TestHostNames::deadNameServerIsNamed()
 {
     QUdpSocket server;
-    if (!useDeadNameServer(server))
+    if (!hasResolverFiles())
         QSKIP("this system has no resolv.conf or no nsswitch.conf");
+    QVERIFY(useDeadNameServer(server));
     writeHosts(0, {});
     QVERIFY(launch(0, "0.0.0.0"));
     QTRY_VERIFY_WITH_TIMEOUT(m_cluster->node(0).log().contains("the name server does not answer"),
@@ -330,8 +340,9 @@ void TestHostNames::clientWaitsForSlowNameServer()
     QVERIFY(m_cluster->startNode(0));
     QTRY_COMPARE_WITH_TIMEOUT(m_cluster->ask(0, "GET", "/readyz").status, 200, 30'000);
     QUdpSocket server;
-    if (!useDeadNameServer(server))
+    if (!hasResolverFiles())
         QSKIP("this system has no resolv.conf or no nsswitch.conf");
+    QVERIFY(useDeadNameServer(server));
     QVERIFY(replaceFile(QStringLiteral("hosts"), "10.89.0.1 a\n"));
     const LocalNetwork::OnMachine at(network(), 0);
     const test::ExitResult health =

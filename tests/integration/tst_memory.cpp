@@ -31,6 +31,7 @@ private Q_SLOTS:
     void deletedValuesFreeTheirMemory();
     void deletingMixedKeysFreesTheirMemory();
     void purgedValuesAreGoneAfterAStart();
+    void deletingTinyValuesDoesNotFillTheMemory();
 
 private:
     [[nodiscard]] test::RestProbe rest() const { return m_cluster->rest(0); }
@@ -129,6 +130,24 @@ void TestMemory::purgedValuesAreGoneAfterAStart()
     m_cluster->node(0).setOptions({}); // The node purges nothing for five minutes.
     QVERIFY(m_cluster->node(0).restart());
     QVERIFY(isPurged());
+}
+
+void TestMemory::deletingTinyValuesDoesNotFillTheMemory()
+{
+    fill(kKeys, "v");
+    const auto usedBytes = [this] {
+        const QByteArray name = "\ndynakv_store_memory_bytes ";
+        const QByteArray metrics = rest().get("/metrics").body;
+        return metrics.mid(metrics.indexOf(name) + name.size()).split('\n').first().toLongLong();
+    };
+    QVERIFY(usedBytes() > 0);
+    // The node purges nothing for five minutes, and starts with 85 % of its memory in use.
+    m_cluster->node(0).setOptions({QStringLiteral("--max-memory=%1").arg(usedBytes() * 100 / 85)});
+    m_cluster->node(0).killHard();
+    QVERIFY(m_cluster->node(0).restart());
+    QVERIFY(rest().del("/v1/keys?all=true&durability=os").status < 300);
+    QVERIFY(QTest::qWaitFor([this] { return stat("tombstones") == kKeys; }, 120'000));
+    QVERIFY(QTest::qWaitFor([this] { return rest().putValue("new", "1"); }, 30'000));
 }
 
 QTEST_GUILESS_MAIN(TestMemory)

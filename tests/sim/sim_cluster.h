@@ -103,6 +103,8 @@ public:
     void setDiskRoom(int node, qint64 bytes) { m_nodes[at(node)].diskRoomBytes = bytes; }
     void setDiskUsed(int node, quint32 permille) { m_nodes[at(node)].diskUsedPermille = permille; }
     void setDiskFull(int node, bool isFull) { m_nodes[at(node)].isDiskFull = isFull; }
+    /// Even while its disk is full, \a node can store its state and drop partitions.
+    void keepRoomForState(int node) { m_nodes[at(node)].hasRoomForState = true; }
     /// Each write to the disk takes \a ms from now on. 0: 1 to 5 ms.
     void setSyncMs(int node, qint64 ms) { m_nodes[at(node)].syncMs = ms; }
     /// Encodes and decodes a message. Nothing means an error, which becomes a violation().
@@ -316,6 +318,7 @@ private:
         bool isPaused = false;
         bool isHostUp = true;
         bool isDiskFull = false;
+        bool hasRoomForState = false;
         qint64 diskRoomBytes = -1;    ///< What the node is told. Writes do not change it.
         quint32 diskUsedPermille = 0; ///< The same.
         qint64 wallOffsetMs = 0;

@@ -180,7 +180,8 @@ void SimCluster::append(Machine &machine, core::Append append)
             return; // It crashed before the sync.
         if (on.store)
             on.unfinished.pop_front();
-        if (on.isDiskFull || (on.store && !on.store->commit(append.records, append.dropped))) {
+        const bool isFull = on.isDiskFull && !(on.hasRoomForState && append.records.empty());
+        if (isFull || (on.store && !on.store->commit(append.records, append.dropped))) {
             deliver(node, boot, core::Committed{append.ticket, core::Committed::Result::NoSpace});
             return;
         }
@@ -217,17 +218,18 @@ void SimCluster::apply(Machine &machine, const core::Record &record)
 
 void SimCluster::save(Machine &machine, core::SaveState save)
 {
-    schedule(queueWrite(machine), [this, node = machine.index, boot = machine.boot,
-                                   save = std::move(save)]() mutable {
-        Machine &on = m_nodes[at(node)];
-        if (on.boot != boot)
-            return;
-        if (!on.isDiskFull && on.store)
-            on.store->save(save.state);
-        if (!on.isDiskFull)
-            writeDisk(on, std::move(save.state));
-        deliver(node, boot, core::StateSaved{save.revision, !on.isDiskFull, on.isDiskFull});
-    });
+    schedule(queueWrite(machine),
+             [this, node = machine.index, boot = machine.boot, save = std::move(save)]() mutable {
+                 Machine &on = m_nodes[at(node)];
+                 if (on.boot != boot)
+                     return;
+                 const bool isFull = on.isDiskFull && !on.hasRoomForState;
+                 if (!isFull && on.store)
+                     on.store->save(save.state);
+                 if (!isFull)
+                     writeDisk(on, std::move(save.state));
+                 deliver(node, boot, core::StateSaved{save.revision, !isFull, isFull});
+             });
 }
 
 } // namespace dynakv::sim

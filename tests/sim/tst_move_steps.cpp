@@ -133,6 +133,23 @@ private Q_SLOTS:
         QVERIFY(becomesBalanced(move));
     }
 
+    void memberWithFullDiskLeaves()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4));
+        QByteArray key = keyOf(kKeys);
+        while (!cluster.groupOf(key).isVoter(cluster.idOf(3)))
+            key += 'x';
+        cluster.keepRoomForState(3);
+        cluster.setDiskFull(3, true);
+        QCOMPARE(cluster.fill(), kKeys);
+        const Version version{static_cast<quint64>(cluster.wallMs(3)) << 16, 1};
+        cluster.storeLocally(3, {.key = key, .version = version, .value = "only there"});
+        QCOMPARE(operatorOutcomeOf(cluster, 3, {OperatorRequest::Kind::Leave}, 60'000).status,
+                 OperatorStatus::Done);
+        QCOMPARE(cluster.valueAt(0, key), "only there");
+    }
+
     void lastCopyIsGivenBeforeTheDrop()
     {
         Move move;

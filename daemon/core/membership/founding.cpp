@@ -32,6 +32,12 @@ bool isName(const QByteArray &host)
            std::ranges::any_of(host, [](char c) { return c != '.' && (c < '0' || c > '9'); });
 }
 
+/// Returns 0 for an IPv4 address and 1 for an IPv6 address.
+std::size_t familyOf(const QByteArray &host)
+{
+    return host.contains(':') ? 1 : 0;
+}
+
 } // namespace
 
 bool Founding::Answer::isCertain() const
@@ -44,8 +50,7 @@ void Founding::setAddresses(std::size_t join, const LinkOpened &opened)
 {
     Answer &answer = m_answers[join];
     answer.addresses = opened.addresses;
-    answer.addressesOfFamily = opened.addressesOfFamily;
-    answer.isIpv6 = opened.peerHost.contains(':');
+    answer.addressesByFamily[familyOf(opened.peerHost)] = opened.addressesOfFamily;
 }
 
 void Founding::answered(std::size_t join, NodeId node, const QByteArray &host)
@@ -164,9 +169,15 @@ bool Founding::mayHideCluster() const
 {
     const auto hasManySilent = [this](const auto &each) {
         const Answer &answer = each.second;
-        std::set<QByteArray> hosts(answer.reached.begin(), answer.reached.end());
-        std::erase_if(hosts, [&](const auto &host) { return host.contains(':') != answer.isIpv6; });
-        return answer.addressesOfFamily - std::ssize(hosts) >= m_size;
+        if (answer.addresses > m_size && answer.reached.size() < answer.addresses)
+            return true; // Not all were tried yet.
+        // A family in which nothing answers is not in use.
+        std::map<std::size_t, std::set<QByteArray>> answering;
+        for (const QByteArray &host : answer.reached)
+            answering[familyOf(host)].insert(host);
+        return std::ranges::any_of(answering, [&](const auto &family) {
+            return answer.addressesByFamily[family.first] - std::ssize(family.second) >= m_size;
+        });
     };
     return m_size > 1 && std::ranges::any_of(m_answers, hasManySilent);
 }

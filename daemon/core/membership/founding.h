@@ -6,6 +6,7 @@
 
 #include <QByteArrayList>
 
+#include <array>
 #include <map>
 #include <optional>
 #include <set>
@@ -97,8 +98,7 @@ private:
     struct Answer
     {
         int addresses = 1;
-        int addressesOfFamily = 1; ///< Of the family that the last dial has used.
-        bool isIpv6 = false;       ///< That family.
+        std::array<int, 2> addressesByFamily = {}; ///< IPv4 and IPv6. 0 until a dial has used it.
         NodeId node = 0;
         /// Where the last dials have reached this node, at most `addresses` of them.
         QByteArrayList hosts = {};

@@ -227,6 +227,7 @@ void SyncSession::renew(Partition &partition, const Turn &turn)
         }
         partition.renewed.pop_front();
     }
+    partition.isFetched = false;
     append(partition, std::move(renewed), turn);
 }
 
@@ -299,6 +300,7 @@ void SyncSession::store(Partitions::iterator at, std::vector<Record> records, co
         record.isCopy = true; // These do not pass the Acceptor.
     m_totals.refused += static_cast<qint64>(m_node.ownMemory.dropUnfit(records));
     m_totals.fetched += std::ssize(records);
+    at->second.isFetched = true;
     append(at->second, std::move(records), turn);
     proceed(at, turn);
 }
@@ -316,8 +318,11 @@ bool SyncSession::committed(const Committed &event, const Turn &turn)
     const auto at = take(event.ticket, Step::Append, turn);
     if (at == m_open.end())
         return false;
-    if (event.result != Committed::Result::Done)
-        m_state = event.result == Committed::Result::NoSpace ? State::Full : State::Failed;
+    const bool isFull = event.result == Committed::Result::NoSpace;
+    if (isFull && at->second.isFetched && m_node.isGivingAway)
+        ++m_totals.refused; // Go on: the node has to give its own records before it can leave.
+    else if (event.result != Committed::Result::Done)
+        m_state = isFull ? State::Full : State::Failed;
     proceed(at, turn);
     return true;
 }

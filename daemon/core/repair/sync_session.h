@@ -110,6 +110,7 @@ private:
         std::deque<QByteArray> given = {};
         std::deque<QByteArray> renewed = {};
         qint64 givenOut = 0;      ///< Records in the Push under way.
+        bool isFetched = false;   ///< The Append under way has records of the peer.
         quint64 awaited = 0;      ///< Id of the message or Append under way.
         Step step = Step::Leaves; ///< What that one is for.
     };

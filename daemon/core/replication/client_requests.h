@@ -90,6 +90,11 @@ public:
     [[nodiscard]] qint64 diskWaitMs(qint64 nowMs) const { return m_replicator.diskWaitMs(nowMs); }
     [[nodiscard]] qint64 refusedRecords() const { return m_acceptor.refusedCount(); }
     [[nodiscard]] bool isBehind(qint64 nowMs) const { return m_missingWrites.isBehind(nowMs); }
+    /// Whether each new link to \a peer breaks before it has brought the writes of that peer.
+    [[nodiscard]] bool keepsLosing(NodeId peer, qint64 nowMs) const
+    {
+        return m_missingWrites.keepsLosing(peer, nowMs);
+    }
     /// Whether this node is behind and has no steady link to a member that could answer for it.
     [[nodiscard]] bool failsReads(qint64 nowMs) const;
     /// Returns the link to the member that takes the writes of this node's clients while this node

@@ -47,7 +47,7 @@ void MissingWrites::wait(Demand demand, int timeoutMs, Done done, const Turn &tu
         if (!link->last.isReceiverBehind && !isLost)
             continue;
         // A peer whose links keep breaking counts as cut off.
-        wait.awaited[link->id] = isLost ? m_losses.at(peer).isRepeated : !link->last.hasHints;
+        wait.awaited[link->id] = isLost ? keepsLosing(peer, nowMs) : !link->last.hasHints;
         turn.send(link->id, FlushRequest{id});
     }
 }

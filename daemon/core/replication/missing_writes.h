@@ -33,6 +33,11 @@ public:
     /// Whether a link to \a peer was lost lately, while that peer called this node behind.
     [[nodiscard]] bool wasLost(NodeId peer, qint64 nowMs) const;
     [[nodiscard]] bool wasAnyLost(qint64 nowMs) const;
+    /// Whether that has happened several times in a row.
+    [[nodiscard]] bool keepsLosing(NodeId peer, qint64 nowMs) const
+    {
+        return wasLost(peer, nowMs) && m_losses.at(peer).isRepeated;
+    }
 
     /// Calls \a done once, at the end of this turn or a later one, with whether \a demand is met.
     void wait(Demand demand, int timeoutMs, Done done, const Turn &turn);

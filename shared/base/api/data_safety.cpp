@@ -146,7 +146,8 @@ QByteArray unplacedText(const ClusterStatus &status)
     const QByteArray leaving = addressesOf(
         status, [](const MemberStatus &each) { return each.isGivingAway && each.partitions > 0; });
     if (!leaving.isEmpty())
-        return "The partitions of " + leaving + " wait until another node has room.";
+        return "The partitions of " + leaving +
+               " have not moved yet. If that stays so, check disk and memory of all nodes.";
     const QByteArray unused = addressesOf(status, [](const MemberStatus &each) {
         return each.state == "alive" && !each.isGivingAway && each.partitions == 0;
     });

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/store/table.h"
 #include "tests/daemon/cluster/random_messages.h"
 
 #include <QTest>
@@ -47,6 +48,7 @@ private Q_SLOTS:
     void stateMatchesGoldenBytes();
     void unsortedMembersAreRefused();
     void damagedStateDoesNotCrash();
+    void startPurgesAndClosesHoles();
 };
 
 void TestPersistedStateCodec::stateRoundTripsExactly()
@@ -123,6 +125,24 @@ void TestPersistedStateCodec::damagedStateDoesNotCrash()
                 QVERIFY(decodeState(encodeState(*state)));
         }
     }
+}
+
+void TestPersistedStateCodec::startPurgesAndClosesHoles()
+{
+    store::Table table;
+    for (int i = 0; i < 20'000; ++i) {
+        table.apply(core::Record{.key = QByteArray::number(i),
+                                 .version = {1, 1},
+                                 .expiresAtMs = i % 8 == 0 ? 6 : 5,
+                                 .value = QByteArray(900, 'v')});
+    }
+    const qint64 before = table.memoryBytes();
+    core::PersistedState state;
+    state.watermark = 1;
+    state.expiredMs = 5;
+    followStoredState({{kStateMetaName.toByteArray(), encodeState(state)}}, table);
+    QCOMPARE(table.recordCount(), 2500);
+    QCOMPARE_LT(table.memoryBytes(), before / 3);
 }
 
 QTEST_GUILESS_MAIN(TestPersistedStateCodec)

@@ -217,6 +217,15 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
         told(Kind::ConnectionBroken));
     row("cut off from this node", Kind::ConnectionBroken, "cannot be reached from 10.0.0.10:6660",
         [](Cluster &cluster) { cluster.isCutOff = true; });
+    row("its links keep breaking", Kind::ConnectionBroken, "keeps losing its connection",
+        [](Cluster &cluster) {
+            cluster.beats[1].isReceiverBehind = true;
+            for (int link = 0; link < 2; ++link) {
+                cluster.pass(500);
+                cluster.bench.feed(LinkClosed{cluster.peers[1].link});
+                cluster.peers[1] = cluster.bench.join(21);
+            }
+        });
     row("memory nearly full", Kind::MemoryNearlyFull, "uses 91 % of its memory",
         [](Cluster &cluster) { cluster.beats[1].memoryUsedPermille = 905; });
     row("disk nearly full", Kind::DiskNearlyFull, "uses 91 % of its disk",

@@ -73,6 +73,7 @@ private Q_SLOTS:
     void purgingReleasesAllMemory();
     void holesAreClosed_data();
     void holesAreClosed();
+    void deletingNeedsNoMemory();
     void movingRecordsKeepsThem();
     void valuesExpireOnceWhileHolesAreClosed();
     void droppedPartitionsLeaveNoTrace();
@@ -115,6 +116,28 @@ void TestTablePurge::holesAreClosed()
     QCOMPARE_LT(table.memoryBytes(), expected.memoryBytes() * 5 / 4);
     QVERIFY(table.treeRoots() == expected.treeRoots());
     QVERIFY(!table.defragment(kSlice));
+}
+
+/// A node whose memory grew by deletes could pass its reserve, and then never purge them.
+void TestTablePurge::deletingNeedsNoMemory()
+{
+    for (const int valueBytes : {0, 3, 7, 12, 20}) {
+        Table table;
+        const auto writeAll = [&table](core::Record record) {
+            for (int i = 0; i < 200'000; ++i) {
+                record.key = QByteArray::number(i);
+                table.apply(record);
+                ++record.version.clock;
+            }
+            while (table.defragment(1000))
+                continue;
+        };
+        writeAll({.version = {1, 1}, .value = QByteArray(valueBytes, 'v')});
+        const qint64 before = table.memoryBytes();
+        writeAll({.kind = core::RecordKind::Tombstone, .version = {2, 1}});
+        QCOMPARE(table.stats().tombstones, 200'000);
+        QCOMPARE_LT(table.memoryBytes(), before * 105 / 100); // Some holes stay.
+    }
 }
 
 /// Two tables get the same writes and purges, and keep the same records. One is defragmented in
