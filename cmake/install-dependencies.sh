@@ -48,7 +48,7 @@ packages_of() {
         echo "libabsl-dev libssl-dev libxxhash-dev rapidjson-dev zlib1g-dev"
         ;;
     run) echo "curl" ;;
-    test) echo "curl iproute2 fonts-dejavu-core nginx haproxy python3" ;;
+    test) echo "curl iproute2 fonts-dejavu-core nginx haproxy python3 libfaketime" ;;
     display) echo "xvfb openbox" ;;
     lint) echo "clang clang-tidy clang-format lld shellcheck git patch" ;;
     package) echo "dpkg-dev file git" ;;

@@ -154,6 +154,8 @@ ExitCode runRevoke(Session &session, const QByteArray &name)
     const QJsonObject answer = objectIn(exchange);
     print("revoked " + safe(name) + " on " +
           countText(answer[QLatin1String("members")].toInteger(), "node") + '\n');
+    if (!QFileInfo::exists(path))
+        printNote("nodes keep no list of tokens, so they cannot tell whether this id is right");
     QByteArray others;
     for (const QJsonValue &each : answer[QLatin1String("not_reached")].toArray())
         others += ' ' + each.toString().toUtf8();

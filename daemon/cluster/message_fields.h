@@ -70,6 +70,7 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(17, m.isYoung);
     visit(18, m.memoryBytesMax);
     visit(19, Bytes{m.zone, base::limits::kZoneBytesMax, textFault});
+    visit(20, m.leadsSingles);
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)

@@ -32,7 +32,8 @@ QByteArray toText(ProblemKind kind)
                                       "copies_missing",
                                       "certificate_expiring",
                                       "connections_full",
-                                      "pausing"};
+                                      "pausing",
+                                      "not_joined"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

@@ -47,8 +47,9 @@ enum class ProblemKind : quint8 {
     CertificateExpiring,
     ConnectionsFull, ///< New clients have to wait.
     Pausing,         ///< Its process stops running again and again.
+    NotJoined,       ///< It serves, but is not in one cluster with the nodes at its join addresses.
 };
-inline constexpr std::size_t kProblemKinds = 20;
+inline constexpr std::size_t kProblemKinds = 21;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {

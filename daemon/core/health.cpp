@@ -73,6 +73,8 @@ quint32 Health::ownProblems(Time now) const
            bitIf(!m_api.certificateWarning.isEmpty(), ProblemKind::CertificateExpiring) |
            bitIf(m_api.wasFull, ProblemKind::ConnectionsFull) |
            bitIf(isPausing(now), ProblemKind::Pausing) |
+           bitIf(m_node.readiness == Readiness::Ready && !m_founding.whyApart().isEmpty(),
+                 ProblemKind::NotJoined) |
            bitIf(isCutOff, ProblemKind::ConnectionBroken) |
            bitIf(m_node.disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
            (m_node.disk.lags() ? kDiskLags : 0);
@@ -166,6 +168,8 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::Pausing, kPausing);
     if (!isReady)
         return;
+    if (const QByteArray why = m_founding.whyApart(); !why.isEmpty())
+        addProblem(row, ProblemKind::NotJoined, why);
     if (m_requests.failsReads(now.monoMs)) {
         addProblem(row, ProblemKind::Behind,
                    "cannot answer reads: it lacks writes and has no steady connection to another "
@@ -259,6 +263,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::CertificateExpiring, "has a --tls-cert that has expired or soon will");
     addTold(ProblemKind::ConnectionsFull, kConnectionsFull);
     addTold(ProblemKind::Pausing, kPausing);
+    addTold(ProblemKind::NotJoined, "has a join address where another cluster runs");
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/membership/founding.h"
 #include "daemon/core/replication/client_requests.h"
 
 #include <deque>
@@ -12,9 +13,10 @@ namespace dynakv::core {
 class Health : Observer
 {
 public:
-    Health(const NodeContext &node, const ClientRequests &requests)
+    Health(const NodeContext &node, const ClientRequests &requests, const Founding &founding)
         : Observer(node)
         , m_requests(requests)
+        , m_founding(founding)
     {
     }
 
@@ -40,6 +42,7 @@ private:
     void addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const;
 
     const ClientRequests &m_requests;
+    const Founding &m_founding;
     ApiState m_api = {};
     std::deque<qint64> m_wakeUpsMs = {}; ///< The ends of the last pauses.
 };

@@ -45,6 +45,7 @@ struct Hello
     bool isYoung = false;      ///< It founded its cluster alone and empty, less than 30 s ago.
     qint64 memoryBytesMax = 0; ///< See NodeConfig.
     QByteArray zone = {};      ///< See NodeConfig.
+    bool leadsSingles = false; ///< See Founding::leadsSingles().
     bool operator==(const Hello &) const = default;
 };
 

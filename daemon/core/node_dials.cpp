@@ -26,6 +26,10 @@ void Node::Impl::on(const DialFailed &failed)
         }
         return;
     }
+    if (m_founding.isForeign(key->id)) {
+        m_founding.setForeign(key->id, false);
+        m_node.dialer.outdate();
+    }
     if (!m_node.links.byPeer().empty())
         return; // It has joined.
     // Logged at the first failure and then at every twelfth.
@@ -62,6 +66,8 @@ void Node::Impl::markSelfDial(const Link &link)
 /// \a node, which may be this one, has answered at a join address. So this node may learn its name.
 void Node::Impl::answered(size_t join, NodeId node, const QByteArray &host)
 {
+    if (m_founding.isForeign(join))
+        m_node.dialer.outdate();
     m_founding.answered(join, node, host);
     const base::Endpoint &name = m_node.members.self().name;
     if (m_founding.ownName(name) != name)
@@ -79,10 +85,14 @@ std::optional<size_t> Node::Impl::joinOf(const Link &link)
 /// Another cluster has answered where this node has opened \a link.
 void Node::Impl::markForeign(const Link &link)
 {
-    if (const auto join = joinOf(link))
+    if (const auto join = joinOf(link)) {
         m_founding.markForeign(m_node.config.join[*join].cluster);
-    else if (const auto *member = link.dialled ? m_node.members.find(link.dialled->id) : nullptr)
+        m_founding.setForeign(*join, true);
+        m_node.dialer.outdate();
+    } else if (const auto *member =
+                   link.dialled ? m_node.members.find(link.dialled->id) : nullptr) {
         m_founding.markForeign(member->cluster);
+    }
 }
 
 /// Returns whether this node reaches no member of its cluster, and another cluster runs at all its
@@ -94,14 +104,18 @@ bool Node::Impl::isLostToOtherCluster() const
            m_founding.isForeignEverywhere();
 }
 
-/// Takes the next step towards a new cluster, at each tick, while this node has none.
+/// Takes the next step towards a new cluster, at each tick.
 void Node::Impl::proceedFounding()
 {
     constexpr qint64 kPatienceMs = 2000;
-    if (m_node.state.clusterId != 0)
-        return;
+    m_founding.forgetOldHellos(m_now.monoMs);
     const quint64 agreed = m_node.saver.stored().founders;
-    const Founding::Step step = m_founding.next(agreed, m_now.monoMs);
+    if (m_node.state.clusterId != 0) {
+        if (m_node.members.all().size() == 1 && m_founding.hasNews(agreed))
+            m_node.dialer.hurry(m_now.monoMs); // It may lead the other single nodes now.
+        return;
+    }
+    const Founding::Step step = m_founding.next(agreed);
     if (step == Founding::Step::Found)
         return foundCluster(Founding::clusterIdOf(agreed));
     if (step == Founding::Step::Agree)
@@ -126,7 +140,8 @@ void Node::Impl::dialDue()
 
 /// Returns the members without a link. While there are any, or this node is not ready, the join
 /// addresses are dialled too: a missing member may have another address now. So may the node at any
-/// of these names, also if the name has led to this node or to a linked one.
+/// of these names, also if the name has led to this node or to a linked one. An address
+/// of another cluster is dialled until that cluster is gone.
 std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
 {
     std::map<Dialer::Key, Dialer::Wanted> wanted;
@@ -149,7 +164,9 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
     }
     const bool needsSeeds = members == 0 || m_node.readiness != Readiness::Ready ||
                             static_cast<int>(m_node.links.byPeer().size()) < members;
-    for (size_t i = 0; needsSeeds && i < m_node.config.join.size(); ++i) {
+    for (size_t i = 0; i < m_node.config.join.size(); ++i) {
+        if (!needsSeeds && !m_founding.isForeign(i))
+            continue;
         const base::Endpoint &target = m_node.config.join[i].cluster;
         const bool isKnown = std::ranges::any_of(m_node.members.all(), [&](const auto &each) {
             return each.first != m_node.state.node && each.second.state != MemberState::Left &&

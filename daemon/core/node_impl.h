@@ -38,6 +38,7 @@ public:
 private:
     // node.cpp
     void saveState();
+    void giveUpUnusedCluster();
     void foundCluster(quint64 clusterId);
     void adoptCluster(quint64 clusterId);
     void info(QByteArray text) { turn().info(std::move(text)); }
@@ -183,7 +184,7 @@ private:
     Purger m_purger{m_node, m_requests, m_sync};
     Mover m_mover{m_node, m_requests, m_sync};
     Departure m_departure{m_node, m_requests, m_sync};
-    Health m_health{m_node, m_requests};
+    Health m_health{m_node, m_requests, m_founding};
 
     QByteArray m_selfHost;
     /// Requests for a comparison that wait until the peer has got its missed writes.

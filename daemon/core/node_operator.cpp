@@ -63,6 +63,9 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
         outcome.detail.prepend(loss);
         warn(outcome.detail);
     }
+    // A joining node has nobody left to copy from, so it serves what it has.
+    if (outcome.status == Status::Done && m_node.members.memberCount() <= 1)
+        m_node.saver.edit().caughtUpOnce = true;
     return outcome;
 }
 

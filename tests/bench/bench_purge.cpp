@@ -6,10 +6,12 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <functional>
 #include <vector>
 
 /// Measures how long a cluster without faults keeps a tombstone, in virtual time (real core::Nodes
-/// on the simulated network of tests/sim). Also measures purging a million tombstones from a table.
+/// on the simulated network of tests/sim). Also measures purging a million tombstones from a table,
+/// and closing the holes that removed records leave.
 ///
 ///   bench_purge [NODES [TRIALS]]      3 10
 namespace {
@@ -58,10 +60,27 @@ bool measureDelay(int nodes, int trials)
     return true;
 }
 
+constexpr int kSlice = 1000;
+
+/// Calls \a slice until it returns false.
+void measureSlices(const char *what, const std::function<bool()> &slice)
+{
+    std::vector<double> sliceUs;
+    QElapsedTimer whole;
+    whole.start();
+    for (bool hasMore = true; hasMore;) {
+        QElapsedTimer timer;
+        timer.start();
+        hasMore = slice();
+        sliceUs.push_back(static_cast<double>(timer.nsecsElapsed()) / 1000);
+    }
+    std::printf("  %s in %.2f s\n", what, static_cast<double>(whole.elapsed()) / 1000);
+    print("slice of 1000 (commits wait for it)", sliceUs, "us");
+}
+
 void measureTable()
 {
     constexpr int keys = 1'000'000;
-    constexpr int slice = 1000;
     store::Table table;
     const qint64 emptyBytes = table.memoryBytes();
     core::Record record;
@@ -73,17 +92,28 @@ void measureTable()
     }
     std::printf("a table of %d tombstones with keys of 16 bytes: %.1f bytes each\n", keys,
                 static_cast<double>(table.memoryBytes() - emptyBytes) / keys);
-    std::vector<double> sliceUs;
-    QElapsedTimer whole;
-    whole.start();
-    for (bool hasMore = true; hasMore;) {
-        QElapsedTimer timer;
-        timer.start();
-        hasMore = table.purge({keys}, slice);
-        sliceUs.push_back(static_cast<double>(timer.nsecsElapsed()) / 1000);
+    measureSlices("purged", [&table] { return table.purge({keys}, kSlice); });
+}
+
+void measureHoles()
+{
+    constexpr int keys = 5'000'000;
+    store::Table table;
+    core::Record record{.version = {1, 1}, .value = QByteArray(100, 'v')};
+    QElapsedTimer filling;
+    filling.start();
+    for (int i = 0; i < keys; ++i) {
+        record.key = "key" + QByteArray::number(i).rightJustified(13, '0');
+        record.expiresAtMs = 1 + i % 2;
+        table.apply(record);
     }
-    std::printf("  purged in %.2f s\n", static_cast<double>(whole.elapsed()) / 1000);
-    print("slice of 1000 (commits wait for it)", sliceUs, "us");
+    std::printf("a table of %d values of 100 bytes, filled in %.2f s; every second one is purged\n",
+                keys, static_cast<double>(filling.elapsed()) / 1000);
+    measureSlices("purged", [&table] { return table.purge({1, 1}, kSlice); });
+    const qint64 before = table.memoryBytes();
+    measureSlices("holes closed", [&table] { return table.defragment(kSlice); });
+    std::printf("  memory: %lld MiB before, %lld MiB after\n", before >> 20,
+                table.memoryBytes() >> 20);
 }
 
 } // namespace
@@ -97,5 +127,6 @@ int main(int argc, char **argv)
         return 1;
     }
     measureTable();
+    measureHoles();
     return 0;
 }

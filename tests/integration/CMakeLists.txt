@@ -10,6 +10,7 @@ set(tests
 if(NOT DYNAKV_SANITIZE) # These take minutes, and the other tests cover the same code.
     list(APPEND tests tst_memory tst_namespaces tst_write_sessions)
     list(APPEND tests tst_system_limits) # Sanitizers need more address space than it allows.
+    list(APPEND tests tst_corrected_clock) # Sanitizers do not work with a preloaded library.
 endif()
 qt_wrap_cpp(mocs naive_backend.h)
 dynakv_tests(integration_tests

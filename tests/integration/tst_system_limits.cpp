@@ -20,7 +20,6 @@ class TestSystemLimits : public QObject
 private Q_SLOTS:
     void missingThreadIsReported();
     void missingDescriptorIsReported();
-    void failedBackupNamesItsCause();
     void otherNodeShowsThatConnectionsAreFull();
 };
 
@@ -95,23 +94,6 @@ void TestSystemLimits::missingDescriptorIsReported()
     QTRY_VERIFY_WITH_TIMEOUT(node.log().contains("the cluster port cannot accept"), 30'000);
     QCOMPARE(::prlimit(pid, RLIMIT_NOFILE, &before, nullptr), 0);
     QVERIFY(std::ranges::all_of(ports, isAccepted));
-#else
-    QSKIP("needs prlimit() of Linux");
-#endif
-}
-
-void TestSystemLimits::failedBackupNamesItsCause()
-{
-#ifdef Q_OS_LINUX
-    const QTemporaryDir directory;
-    test::DaemonProcess node(test::freeAddress(), directory.path());
-    QVERIFY(node.start());
-    QVERIFY(node.rest().putValue("k", '"' + QByteArray(500'000, 'v') + '"'));
-    const rlimit small{100'000, 100'000};
-    QCOMPARE(::prlimit(static_cast<pid_t>(node.processId()), RLIMIT_FSIZE, &small, nullptr), 0);
-    const test::HttpAnswer answer = node.rest().begin("POST", "/v1/backup").finish();
-    QCOMPARE(answer.status, 500);
-    QVERIFY2(answer.body.contains("too large"), answer.body.constData());
 #else
     QSKIP("needs prlimit() of Linux");
 #endif

@@ -367,6 +367,7 @@ void TestCopies::copyOfSingleNodeStandsDown()
 {
     SimCluster cluster(9);
     QVERIFY(cluster.form(1));
+    cluster.put(0, "k", "v");
     cluster.run(1000);
     const int copy = copyOf(cluster, 0, {0});
     cluster.start(copy);

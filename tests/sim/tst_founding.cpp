@@ -6,6 +6,31 @@
 using namespace dynakv::core;
 using namespace dynakv::sim;
 
+namespace {
+
+bool isApart(const SimCluster &cluster, int node)
+{
+    const auto problems = memberSeenBy(cluster, node, cluster.idOf(node)).problems;
+    return std::ranges::count(problems, ProblemKind::NotJoined, &Problem::kind) > 0;
+}
+
+/// Adds nodes that have run alone and are stopped now, as after the installation of a package. The
+/// first \a withData of them have a key.
+void addSingles(SimCluster &cluster, int count, int withData = 0)
+{
+    for (int i = 0; i < count; ++i) {
+        const int node = cluster.addNode({});
+        cluster.start(node);
+        cluster.run(200);
+        if (i < withData)
+            cluster.put(node, keyOf(i), "v");
+        cluster.run(200);
+        cluster.crash(node);
+    }
+}
+
+} // namespace
+
 /// Founding and joining clusters.
 class TestFounding : public QObject
 {
@@ -18,6 +43,10 @@ private Q_SLOTS:
     void joiningNodeIsReadyOnlyWithAllRecords();
     void joiningNodeFetchesEachRecordOnce();
     void singleNodeMergesItsDataWhenItJoins();
+    void singleNodesWithOneListFormOneCluster();
+    void singleNodesWaitForTheListedCluster();
+    void lastMemberKeepsItsCluster();
+    void joiningNodeServesWhenAllOthersAreForgotten();
     void emptyFounderJoinsClusterThatDialsIt();
     void clustersWithSeveralMembersDoNotMerge();
     void nodeThatJoinsItselfFoundsCluster();
@@ -132,6 +161,93 @@ void TestFounding::singleNodeMergesItsDataWhenItJoins()
     QCOMPARE(valueOn(cluster, 2, "ours"), "1");
 }
 
+void TestFounding::singleNodesWithOneListFormOneCluster()
+{
+    for (quint64 seed = 0; seed < 100; ++seed) {
+        SimCluster cluster(seed);
+        const auto withData = static_cast<int>(seed / 4 % 6);
+        addSingles(cluster, 5, withData);
+        const quint64 firstCluster = cluster.diskState(0).clusterId;
+        for (const int node : {0, 1, 2, 3, 4})
+            cluster.setJoin(node, {0, 1, 2, 3, 4});
+        for (const int one : {0, 2}) {
+            for (const int other : {1, 3, 4})
+                cluster.setCutBothWays(one, other, seed % 4 < 2);
+        }
+        for (const int node : {0, 1, 2, 3, 4}) {
+            cluster.start(node);
+            cluster.run(cluster.randomBelow(seed % 3 == 0 ? 3000 : 3));
+        }
+        cluster.run(3000);
+        cluster.healAll();
+        QVERIFY(converges(cluster, 60'000));
+        QVERIFY(withData != 1 || cluster.view(0).clusterId == firstCluster);
+        for (int key = 0; key < withData; ++key)
+            QVERIFY(readOutcomeOf(cluster, cluster.read(4, {keyOf(key)})).record);
+    }
+}
+
+void TestFounding::singleNodesWaitForTheListedCluster()
+{
+    SimCluster cluster(22);
+    QVERIFY(cluster.form(2));
+    addSingles(cluster, 2, 1);
+    for (const int node : {2, 3}) {
+        cluster.setJoin(node, {0, 1, 2, 3});
+        cluster.setCutBothWays(0, node, true);
+        cluster.setCutBothWays(1, node, true);
+        cluster.start(node);
+    }
+    cluster.run(20'000);
+    QVERIFY(isApart(cluster, 2));
+    QVERIFY(!isReady(cluster, 3));
+    cluster.healAll();
+    QVERIFY(converges(cluster, 60'000));
+    QVERIFY(!isApart(cluster, 2) && !isApart(cluster, 3));
+}
+
+/// The list names a machine that is lost for ever.
+void TestFounding::lastMemberKeepsItsCluster()
+{
+    for (quint64 seed = 0; seed < 10; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(cluster.form(2));
+        const quint64 clusterId = cluster.view(1).clusterId;
+        QCOMPARE(operatorOutcomeOf(cluster, 0, {OperatorRequest::Kind::Leave}, 30'000).status,
+                 OperatorStatus::Done);
+        cluster.crash(0);
+        cluster.run(2000);
+        QVERIFY(!isApart(cluster, 1));
+        cluster.crash(1);
+        cluster.start(1);
+        addSingles(cluster, 1, static_cast<int>(seed % 2));
+        cluster.setJoin(2, {0, 1, 2});
+        cluster.start(2);
+        QVERIFY(cluster.runUntil(20'000, [&] { return cluster.view(2).clusterId == clusterId; }));
+    }
+}
+
+void TestFounding::joiningNodeServesWhenAllOthersAreForgotten()
+{
+    SimCluster cluster(23);
+    QVERIFY(cluster.form(1));
+    cluster.put(0, "k", "v");
+    addSingles(cluster, 1, 1);
+    cluster.setDelay([](int, int, const Message &message) {
+        return std::holds_alternative<RootsReply>(message) ? std::nullopt : std::optional(0);
+    });
+    cluster.setJoin(1, {0});
+    cluster.start(1);
+    cluster.run(2000);
+    cluster.crash(0);
+    cluster.run(70'000);
+    QCOMPARE(cluster.readiness(1), Readiness::Joining);
+    const OperatorRequest forget{.kind = OperatorRequest::Kind::Forget, .isForced = true};
+    QCOMPARE(operatorOutcomeOf(cluster, 1, forget, 5000).status, OperatorStatus::Done);
+    QVERIFY(cluster.runUntil(5000, [&] { return isReady(cluster, 1); }));
+    QCOMPARE(valueOn(cluster, 1, keyOf(0)), "v");
+}
+
 void TestFounding::emptyFounderJoinsClusterThatDialsIt()
 {
     SimCluster cluster(16);
@@ -168,6 +284,11 @@ void TestFounding::clustersWithSeveralMembersDoNotMerge()
     QVERIFY(cluster.view(3).clusterId != cluster.view(0).clusterId);
     QCOMPARE(cluster.view(0).members.size(), 2U);
     QVERIFY(isLogged(cluster, "grown clusters never merge"));
+    cluster.healAll();
+    cluster.run(60'000);
+    QVERIFY(isApart(cluster, 3));
+    cluster.crash(0);
+    QVERIFY(cluster.runUntil(60'000, [&] { return !isApart(cluster, 3); }));
 }
 
 void TestFounding::nodeThatJoinsItselfFoundsCluster()

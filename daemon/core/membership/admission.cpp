@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/membership/admission.h"
 
+#include <tuple>
+
 namespace dynakv::core {
 namespace {
 
@@ -16,20 +18,32 @@ bool yieldsTo(const Hello &one, const Hello &other)
            (!one.hasData && (other.memberCount > 1 || other.hasData));
 }
 
+bool waitsForLeader(const Hello &hello)
+{
+    return hello.clusterId == 0 ||
+           (hello.memberCount <= 1 && hello.wantsToJoin && !hello.leadsSingles);
+}
+
 } // namespace
 
 Admission admit(const Hello &mine, const Hello &theirs)
 {
     if (mine.clusterId == theirs.clusterId)
         return mine.clusterId == 0 ? Admission::NotYet : Admission::Accept;
+    if (waitsForLeader(mine) && waitsForLeader(theirs))
+        return Admission::NotYet;
     if (mine.clusterId == 0)
         return Admission::AdoptTheirs;
     if (theirs.clusterId == 0)
         return Admission::Accept;
     const bool mineYields = yieldsTo(mine, theirs);
     const bool theirsYields = yieldsTo(theirs, mine);
-    if (mineYields && theirsYields)
-        return mine.clusterId < theirs.clusterId ? Admission::AdoptTheirs : Admission::Accept;
+    if (mineYields && theirsYields) {
+        const auto rankOf = [](const Hello &hello) {
+            return std::tuple(hello.leadsSingles, hello.hasData, hello.clusterId);
+        };
+        return rankOf(mine) < rankOf(theirs) ? Admission::AdoptTheirs : Admission::Accept;
+    }
     if (mineYields)
         return Admission::AdoptTheirs;
     return theirsYields ? Admission::Accept : Admission::Refuse;

@@ -9,7 +9,7 @@ namespace dynakv::core {
 enum class Admission : quint8 {
     Accept,      ///< Both are in one cluster, or the peer joins this node's cluster.
     AdoptTheirs, ///< This node joins the peer's cluster and brings its data along.
-    NotYet,      ///< Neither has a cluster yet. Try again later.
+    NotYet,      ///< It is not decided yet whose cluster both will be in. Try again later.
     Refuse,      ///< They belong to two clusters with other members. Those never merge.
 };
 

@@ -56,6 +56,7 @@ void Founding::setAddresses(std::size_t join, const LinkOpened &opened)
 void Founding::answered(std::size_t join, NodeId node, const QByteArray &host)
 {
     Answer &answer = m_answers[join];
+    answer.isForeign = false;
     if (answer.node != node) {
         answer.hasChanged = answer.node != 0;
         answer.node = node;
@@ -129,9 +130,47 @@ bool Founding::isForeignEverywhere() const
     return hasOthers();
 }
 
+bool Founding::isForeign(std::size_t join) const
+{
+    const Answer *const answer = answerAt(join);
+    return answer != nullptr && answer->isForeign;
+}
+
 void Founding::met(const Hello &hello, qint64 nowMs)
 {
-    m_others[hello.node] = {hello.founders, hello.hasAgreed, nowMs};
+    m_others[hello.node] = {hello.founders, hello.hasAgreed, hello.clusterId != 0, nowMs};
+}
+
+void Founding::forgetOldHellos(qint64 nowMs)
+{
+    const qint64 freshMs = m_size != 0 ? kFreshByNameMs : kFreshMs;
+    std::erase_if(m_others,
+                  [&](const auto &each) { return nowMs - each.second.heardMs > freshMs; });
+}
+
+bool Founding::leadsSingles() const
+{
+    if (!m_node.state.caughtUpOnce)
+        return false;
+    if (m_node.members.all().size() > 1)
+        return true;
+    const NodeId self = m_node.state.node;
+    const auto isBefore = [&](NodeId id) { return id < self && m_others.at(id).hasCluster; };
+    const std::set<NodeId> ids = this->ids();
+    return !ids.empty() && std::ranges::none_of(ids, isBefore);
+}
+
+QByteArray Founding::whyApart() const
+{
+    for (std::size_t join = 0; join < m_join.size(); ++join) {
+        if (isForeign(join))
+            return "has the join address " + m_join[join].api.toString() +
+                   ", where another cluster runs; remove that address, or export the keys of one "
+                   "cluster and empty its data directories";
+    }
+    if (m_node.members.all().size() > 1 || m_size == 1 || !hasOthers())
+        return {};
+    return "is still alone, although it has join addresses: " + detail();
 }
 
 const Founding::Other *Founding::otherAt(std::size_t join) const
@@ -208,11 +247,8 @@ quint64 Founding::founders() const
     return m_node.state.founders != 0 ? m_node.state.founders : hashOf(ids());
 }
 
-Founding::Step Founding::next(quint64 agreed, qint64 nowMs)
+Founding::Step Founding::next(quint64 agreed) const
 {
-    const qint64 freshMs = m_size != 0 ? kFreshByNameMs : kFreshMs;
-    std::erase_if(m_others,
-                  [&](const auto &each) { return nowMs - each.second.heardMs > freshMs; });
     const std::set<NodeId> ids = this->ids();
     const quint64 founders = hashOf(ids);
     if (ids.empty() || founders != this->founders())
@@ -289,7 +325,7 @@ QByteArray Founding::detail() const
     if (m_size == 0 && !missing.isEmpty())
         return "waiting for " + missing + " to found a new cluster" + hint;
     const quint64 founders = this->founders();
-    if (hashOf(ids()) != founders) {
+    if (m_node.state.clusterId == 0 && hashOf(ids()) != founders) {
         return "this node has agreed to found a cluster with other nodes than those that it "
                "reaches now; if a data directory or an address has changed since, stop this node, "
                "delete its data directory, which holds nothing yet, and start it again";

@@ -63,13 +63,26 @@ public:
     void forgetForeign() { m_foreign.clear(); }
     /// Whether another cluster runs at all join addresses of other nodes.
     [[nodiscard]] bool isForeignEverywhere() const;
+    /// The same for one join address, until something else happens there.
+    void setForeign(std::size_t join, bool isForeign) { m_answers[join].isForeign = isForeign; }
+    [[nodiscard]] bool isForeign(std::size_t join) const;
 
-    /// A node without a cluster has sent \a hello.
+    /// A node has sent \a hello, and waits like this one for the decision who leads.
     void met(const Hello &hello, qint64 nowMs);
+    void forgetOldHellos(qint64 nowMs);
+
+    /// Whether new nodes, and single nodes that want to join, may join this one, which wants to
+    /// join too. If any two could merge, the same list would give several clusters. So of the nodes
+    /// with a cluster of their own, the one with the smallest id leads, once it has met all nodes
+    /// of the list. The last member of a larger cluster always leads.
+    [[nodiscard]] bool leadsSingles() const;
+    /// Says why this node, which has a cluster, is not in one with the nodes at its join addresses.
+    /// Empty: it is, as far as it knows.
+    [[nodiscard]] QByteArray whyApart() const;
 
     enum class Step : quint8 { Wait, Agree, Found };
     /// Returns what to do now. \a agreed: the founders in the last stored state.
-    [[nodiscard]] Step next(quint64 agreed, qint64 nowMs);
+    [[nodiscard]] Step next(quint64 agreed) const;
     /// Returns the founders that this node has agreed to, else those that it proposes: the hash of
     /// their ids. 0: it does not know all of them yet.
     [[nodiscard]] quint64 founders() const;
@@ -104,6 +117,7 @@ private:
         QByteArrayList hosts = {};
         QByteArrayList reached = {}; ///< The same as `hosts`, for any node.
         bool hasChanged = false;     ///< Another node has answered before.
+        bool isForeign = false;
 
         /// Whether this node alone has answered since each IP address was tried.
         [[nodiscard]] bool isSettled() const { return hosts.size() == addresses; }
@@ -114,6 +128,7 @@ private:
     {
         quint64 founders = 0;
         bool hasAgreed = false;
+        bool hasCluster = false;
         qint64 heardMs = 0;
     };
     /// Returns the ids of all founders, this node's too. Empty if it does not know all of them yet.

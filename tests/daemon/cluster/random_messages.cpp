@@ -228,7 +228,8 @@ core::Message RandomMessages::message(std::size_t index)
                            number(),
                            coin(),
                            signedNumber(),
-                           host()};
+                           host(),
+                           coin()};
     case 1:
         return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(4)), "no",
                              number()};

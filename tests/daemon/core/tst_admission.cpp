@@ -33,6 +33,7 @@ Hello randomHello(Random &random)
     hello.memberCount = hello.clusterId == 0 ? 0 : static_cast<quint32>(1 + random.below(3));
     hello.hasData = random.below(2) == 0;
     hello.wantsToJoin = random.below(2) == 0;
+    hello.leadsSingles = hello.wantsToJoin && random.below(2) == 0;
     return hello;
 }
 
@@ -80,8 +81,13 @@ void TestAdmission::nodesJoinOrRefuse_data()
         Accept);
     row("single node merges with a founder", memberOf(9, 1, true, true), memberOf(5, 1),
         AdoptTheirs, Accept);
-    row("both want to join: the smaller id joins", memberOf(4, 1, true, true),
-        memberOf(5, 1, true, true), AdoptTheirs, Accept);
+    const Hello single = memberOf(5, 1, true, true);
+    Hello leader = memberOf(4, 1, false, true);
+    leader.leadsSingles = true;
+    row("both want to join, and neither leads", memberOf(4, 1, true, true), single, NotYet, NotYet);
+    row("a new node waits for the leader", fresh, single, NotYet, NotYet);
+    row("a new node joins the leader", fresh, leader, AdoptTheirs, Accept);
+    row("both want to join, and one leads", single, leader, AdoptTheirs, Accept);
     row("wants to join an empty founder: the empty one joins", memberOf(9, 1, true, true),
         memberOf(5, 1, false), Accept, AdoptTheirs);
     row("two grown clusters", memberOf(4, 2), memberOf(5, 2), Refuse, Refuse);
@@ -159,12 +165,12 @@ void TestAdmission::founderWaitsUntilAllHaveAgreed()
     founding.met({.node = 2}, 0);
     const quint64 founders = founding.founders();
     founding.met({.node = 2, .founders = founders}, 0);
-    QCOMPARE(founding.next(0, 0), Founding::Step::Agree);
+    QCOMPARE(founding.next(0), Founding::Step::Agree);
     bench.node.saver.edit().founders = founders;
-    QCOMPARE(founding.next(founders, 0), Founding::Step::Wait);
+    QCOMPARE(founding.next(founders), Founding::Step::Wait);
     founding.met({.node = 2, .founders = founders, .hasAgreed = true}, 0);
-    QCOMPARE(founding.next(0, 0), Founding::Step::Wait); // Its own agreement is not stored yet.
-    QCOMPARE(founding.next(founders, 0), Founding::Step::Found);
+    QCOMPARE(founding.next(0), Founding::Step::Wait); // Its own agreement is not stored yet.
+    QCOMPARE(founding.next(founders), Founding::Step::Found);
 }
 
 QTEST_GUILESS_MAIN(TestAdmission)

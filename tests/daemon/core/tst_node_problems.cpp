@@ -211,6 +211,7 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
     row("certificate", Kind::CertificateExpiring, "--tls-cert", told(Kind::CertificateExpiring));
     row("connections", Kind::ConnectionsFull, "--max-connections", told(Kind::ConnectionsFull));
     row("pausing", Kind::Pausing, "swaps", told(Kind::Pausing));
+    row("not joined", Kind::NotJoined, "another cluster", told(Kind::NotJoined));
     row("no reads", Kind::Behind, "cannot answer reads", told(Kind::Behind));
     row("clock wrong", Kind::ClockWrong, "refuses writes", told(Kind::ClockWrong));
     row("cut off from another member", Kind::ConnectionBroken, "does not reach all members",

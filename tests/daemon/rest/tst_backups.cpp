@@ -89,10 +89,11 @@ void TestBackups::failedBackupIsAnError()
     QTRY_VERIFY_WITH_TIMEOUT(m_server->file.job(1), kWaitMs);
     storage::StorageJob job = *m_server->file.job(1);
     job.state = storage::StorageJob::State::Failed;
+    job.detail = "no inode is free";
     m_server->file.setJob(job);
     QTRY_COMPARE_WITH_TIMEOUT(client.state(), QAbstractSocket::UnconnectedState, kWaitMs);
     const QByteArray answer = client.readAll();
-    QVERIFY2(answer.startsWith("HTTP/1.1 500 ") && answer.contains("its log says why"),
+    QVERIFY2(answer.startsWith("HTTP/1.1 500 ") && answer.contains("no inode is free"),
              answer.constData());
 }
 

@@ -136,7 +136,7 @@ void DataSafetyTest::movesNameWhomTheyWaitFor()
     status.members.front().partitions = 256;
     QVERIFY(movesText(status).startsWith("No partitions are on f:1."));
     status.members.front().isGivingAway = true;
-    QVERIFY(movesText(status).startsWith("The partitions of a:1 wait"));
+    QVERIFY(movesText(status).startsWith("The partitions of a:1 have not moved"));
     status.members.front().holdsMovesBack = true;
     QCOMPARE(movesText(status), "Partitions have to move. Waiting for a:1.");
     status.members.front().holdsMovesBack = false;
