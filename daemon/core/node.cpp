@@ -143,9 +143,9 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
 /// addresses. If it has neither keys nor other members, it starts like a new node.
 void Node::Impl::giveUpUnusedCluster()
 {
-    if (m_node.config.join.empty() || !m_node.state.isSound() || m_node.state.isForgotten ||
-        m_node.state.members.size() > 1 || m_node.records.recordCount() > 0 ||
-        m_node.state.founders != 0)
+    if (m_node.config.join.empty() || m_node.state.clusterId == 0 || m_node.state.mayLack ||
+        m_node.state.isForgotten || m_node.state.members.size() > 1 ||
+        m_node.records.recordCount() > 0 || m_node.state.founders != 0)
         return;
     info("giving up the empty cluster " + toHex16(m_node.state.clusterId));
     PersistedState &state = m_node.saver.edit();

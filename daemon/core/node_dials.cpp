@@ -172,7 +172,7 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
             return each.first != m_node.state.node && each.second.state != MemberState::Left &&
                    each.second.cluster == target;
         });
-        if (!isKnown)
+        if (!isKnown || m_founding.isForeign(i))
             wanted[{Dialer::Key::Kind::Join, i}] = {target, 0};
     }
     return wanted;

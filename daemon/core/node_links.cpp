@@ -202,6 +202,8 @@ void Node::Impl::establish(Link &link)
     m_mover.introduce(link.id, turn());
     m_catchUp.markBack(peer);
     m_founding.forgetForeign();
+    if (m_founding.foreignJoin())
+        m_node.dialer.hurry(m_now.monoMs); // The peer may have come over from the other cluster.
     learnHost();
     m_node.dialer.outdate();
     m_identity.acceptedBy(peer);

@@ -63,8 +63,13 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
         outcome.detail.prepend(loss);
         warn(outcome.detail);
     }
-    // A joining node has nobody left to copy from, so it serves what it has.
-    if (outcome.status == Status::Done && m_node.members.memberCount() <= 1)
+    // If only joining nodes are left, nobody could be copied from. So this one serves what it has.
+    const auto hasJoined = [](const auto &each) {
+        const MemberRecord &member = each.second;
+        return member.state != MemberState::Left &&
+               (member.standing == Standing::Sound || member.standing == Standing::Lacking);
+    };
+    if (outcome.status == Status::Done && std::ranges::none_of(m_node.members.all(), hasJoined))
         m_node.saver.edit().caughtUpOnce = true;
     return outcome;
 }

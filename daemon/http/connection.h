@@ -75,8 +75,8 @@ public:
     void setBodyStream(std::unique_ptr<BodyStream> stream);
     /// Sends the head, which waits for this if the stream has an end.
     void beginBody(qint64 bytes);
-    /// Answers with an error instead of beginBody(). Destroys the stream, which must not own \a
-    /// why.
+    /// Answers with an error instead of beginBody(). Destroys the stream, so \a why must outlive
+    /// it.
     void refuseBody(const QByteArray &why);
     /// Whether the last part has been sent. A stream that waits for this never has more than one
     /// part in memory.

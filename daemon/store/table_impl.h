@@ -18,7 +18,7 @@
 namespace dynakv::store {
 
 /// Tombstones, and values that expired long enough ago, ordered by their clocks. A record can be
-/// purged when all members hold everything up to its clock.
+/// purged when all members hold everything up to its clock. Remove a record before it is freed.
 ///
 /// Thread: the table's writer.
 class DeadIndex

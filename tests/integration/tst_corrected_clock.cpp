@@ -90,7 +90,8 @@ void TestCorrectedClock::newNodeTakesWrites()
 {
     QVERIFY(m_cluster->add().start({m_cluster->node(0).address().toString()}));
     QVERIFY(m_cluster->waitForAll());
-    QTRY_VERIFY_WITH_TIMEOUT(m_cluster->rest(1).putValue("dated", "2"), 30'000);
+    QVERIFY(m_cluster->waitForLinks() && m_cluster->waitForValue("dated", "1"));
+    QVERIFY(m_cluster->rest(1).putValue("dated", "2"));
     QVERIFY(m_cluster->waitForValue("dated", "2"));
 }
 

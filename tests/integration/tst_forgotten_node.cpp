@@ -42,6 +42,7 @@ public:
 
 private Q_SLOTS:
     void forgetReportsLastComparison();
+    void leaveForAnotherNodeIsRefused();
     void directoryReturnsAsNewNode();
     void newNodeSurvivesKillsDuringStart();
     void setAsideWorksOnFullDisk();
@@ -149,6 +150,16 @@ void TestForgottenNode::forgetReportsLastComparison()
     QVERIFY2(comparedMs > beforeMs - 120'000 && comparedMs <= contactMs, answer.body.constData());
     const int equal = answer.object().value(QLatin1String("partitions_equal")).toInt(-1);
     QVERIFY2(equal > 0 && equal <= 256, answer.body.constData());
+}
+
+/// Somebody on the network path could send the request to another node.
+void TestForgottenNode::leaveForAnotherNodeIsRefused()
+{
+    Cluster cluster(2);
+    QVERIFY(cluster.start());
+    const QByteArray target = "/v1/admin/leave?node=" + cluster.rest(0).nodeId();
+    QCOMPARE(cluster.rest(1).begin("POST", target).finish().status, 409);
+    QVERIFY(cluster.waitForAll());
 }
 
 void TestForgottenNode::directoryReturnsAsNewNode()

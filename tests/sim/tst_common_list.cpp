@@ -200,7 +200,7 @@ void TestCommonList::nodeThatFindsOnlyItselfWaits()
     cluster.start(0);
     cluster.run(60'000);
     QVERIFY(clustersOf(cluster).empty());
-    QVERIFY(cluster.view(0).detail.contains("start it without one to found a new cluster"));
+    QVERIFY(cluster.view(0).detail.contains("remove it to found a new cluster"));
     cluster.crash(0);
     cluster.setJoinByName(0, 1);
     cluster.start(0);

@@ -47,6 +47,7 @@ private Q_SLOTS:
     void singleNodesWaitForTheListedCluster();
     void lastMemberKeepsItsCluster();
     void joiningNodeServesWhenAllOthersAreForgotten();
+    void emptiedNodeOfOtherClusterEndsTheProblem();
     void emptyFounderJoinsClusterThatDialsIt();
     void clustersWithSeveralMembersDoNotMerge();
     void nodeThatJoinsItselfFoundsCluster();
@@ -229,23 +230,47 @@ void TestFounding::lastMemberKeepsItsCluster()
 
 void TestFounding::joiningNodeServesWhenAllOthersAreForgotten()
 {
-    SimCluster cluster(23);
-    QVERIFY(cluster.form(1));
-    cluster.put(0, "k", "v");
+    for (const int joiners : {1, 2}) {
+        SimCluster cluster(23);
+        QVERIFY(cluster.form(1));
+        cluster.put(0, "k", "v");
+        addSingles(cluster, joiners, joiners);
+        cluster.setDelay([](int from, int, const Message &message) {
+            const bool isLost = from == 0 && std::holds_alternative<RootsReply>(message);
+            return isLost ? std::nullopt : std::optional(0);
+        });
+        for (int node = 1; node <= joiners; ++node) {
+            cluster.setJoin(node, {0});
+            cluster.start(node);
+        }
+        cluster.run(2000);
+        cluster.crash(0);
+        cluster.run(70'000);
+        QCOMPARE(cluster.readiness(1), Readiness::Joining);
+        const OperatorRequest forget{.kind = OperatorRequest::Kind::Forget, .isForced = true};
+        QCOMPARE(operatorOutcomeOf(cluster, 1, forget, 5000).status, OperatorStatus::Done);
+        QVERIFY(cluster.runUntil(60'000, [&] { return cluster.allReady(); }));
+        for (int key = 0; key < joiners; ++key)
+            QCOMPARE(valueOn(cluster, 1, keyOf(key)), "v");
+    }
+}
+
+void TestFounding::emptiedNodeOfOtherClusterEndsTheProblem()
+{
+    SimCluster cluster(24);
+    QVERIFY(cluster.form(2));
     addSingles(cluster, 1, 1);
-    cluster.setDelay([](int, int, const Message &message) {
-        return std::holds_alternative<RootsReply>(message) ? std::nullopt : std::optional(0);
-    });
-    cluster.setJoin(1, {0});
+    cluster.start(2);
+    cluster.crash(1);
+    cluster.setJoin(1, {0, 2});
     cluster.start(1);
-    cluster.run(2000);
-    cluster.crash(0);
-    cluster.run(70'000);
-    QCOMPARE(cluster.readiness(1), Readiness::Joining);
-    const OperatorRequest forget{.kind = OperatorRequest::Kind::Forget, .isForced = true};
-    QCOMPARE(operatorOutcomeOf(cluster, 1, forget, 5000).status, OperatorStatus::Done);
-    QVERIFY(cluster.runUntil(5000, [&] { return isReady(cluster, 1); }));
-    QCOMPARE(valueOn(cluster, 1, keyOf(0)), "v");
+    cluster.run(5000);
+    QVERIFY(isApart(cluster, 1));
+    cluster.crash(2);
+    cluster.setJoin(2, {0});
+    cluster.start(2);
+    QVERIFY(converges(cluster));
+    QVERIFY(cluster.runUntil(2000, [&] { return !isApart(cluster, 1); }));
 }
 
 void TestFounding::emptyFounderJoinsClusterThatDialsIt()

@@ -18,6 +18,7 @@ bool yieldsTo(const Hello &one, const Hello &other)
            (!one.hasData && (other.memberCount > 1 || other.hasData));
 }
 
+/// Two such nodes do not join each other, see Founding::leadsSingles().
 bool waitsForLeader(const Hello &hello)
 {
     return hello.clusterId == 0 ||

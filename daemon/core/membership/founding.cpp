@@ -160,13 +160,19 @@ bool Founding::leadsSingles() const
     return !ids.empty() && std::ranges::none_of(ids, isBefore);
 }
 
+std::optional<std::size_t> Founding::foreignJoin() const
+{
+    const auto at =
+        std::ranges::find_if(m_answers, [](const auto &each) { return each.second.isForeign; });
+    return at != m_answers.end() ? std::optional(at->first) : std::nullopt;
+}
+
 QByteArray Founding::whyApart() const
 {
-    for (std::size_t join = 0; join < m_join.size(); ++join) {
-        if (isForeign(join))
-            return "has the join address " + m_join[join].api.toString() +
-                   ", where another cluster runs; remove that address, or export the keys of one "
-                   "cluster and empty its data directories";
+    if (const auto join = foreignJoin()) {
+        return "has the join address " + m_join[*join].api.toString() +
+               ", where another cluster runs; remove that address, or export the keys of one "
+               "cluster and empty its data directories";
     }
     if (m_node.members.all().size() > 1 || m_size == 1 || !hasOthers())
         return {};
@@ -319,11 +325,18 @@ QByteArray Founding::detail() const
                "--cluster-size N";
     }
     if (m_size == 0 && isAloneUnderAName()) {
-        return "its join address leads to this node itself: start it without one to found a new "
-               "cluster, or with --cluster-size N if the name stands for several nodes";
+        return "its join address leads to this node itself: remove it to found a new "
+               "cluster, or give --cluster-size N if the name stands for several nodes";
     }
     if (m_size == 0 && !missing.isEmpty())
-        return "waiting for " + missing + " to found a new cluster" + hint;
+        return "waiting for " + missing +
+               (m_node.state.clusterId == 0 ? " to found a new cluster" : "") + hint;
+    const auto singles = namesOf(
+        [this](std::size_t join) { return otherAt(join) != nullptr && otherAt(join)->hasCluster; });
+    if (!singles.isEmpty())
+        return "waiting for " + singles +
+               ", where a node has run alone and waits for its own join addresses; see `dynakv "
+               "status` there, or start that node without them";
     const quint64 founders = this->founders();
     if (m_node.state.clusterId == 0 && hashOf(ids()) != founders) {
         return "this node has agreed to found a cluster with other nodes than those that it "

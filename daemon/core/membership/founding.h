@@ -17,7 +17,7 @@ namespace dynakv::core {
 /// Makes one new cluster of empty nodes that were all started with the same list of addresses.
 ///
 /// 1. A node without a cluster dials all its join addresses. If a node there belongs to a cluster,
-///    it joins that one, and the rest does not happen.
+///    it joins that one, and the rest does not happen. For a single node, see leadsSingles().
 /// 2. Once each address has answered, it proposes to found a cluster of exactly these nodes.
 /// 3. Once each of them proposes the same, it agrees: it stores this, and never agrees to other
 ///    founders.
@@ -63,9 +63,11 @@ public:
     void forgetForeign() { m_foreign.clear(); }
     /// Whether another cluster runs at all join addresses of other nodes.
     [[nodiscard]] bool isForeignEverywhere() const;
-    /// The same for one join address, until something else happens there.
+    /// Notes whether the last dial of this join address has reached another cluster.
     void setForeign(std::size_t join, bool isForeign) { m_answers[join].isForeign = isForeign; }
     [[nodiscard]] bool isForeign(std::size_t join) const;
+    /// Returns the first such address, if there is one.
+    [[nodiscard]] std::optional<std::size_t> foreignJoin() const;
 
     /// A node has sent \a hello, and waits like this one for the decision who leads.
     void met(const Hello &hello, qint64 nowMs);

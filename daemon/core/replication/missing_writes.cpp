@@ -47,7 +47,7 @@ void MissingWrites::wait(Demand demand, int timeoutMs, Done done, const Turn &tu
         if (!link->last.isReceiverBehind && !isLost)
             continue;
         // A peer whose links keep breaking counts as cut off.
-        wait.awaited[link->id] = isLost ? keepsLosing(peer, nowMs) : !link->last.hasHints;
+        wait.awaited[link->id] = isLost ? m_losses.at(peer).isRepeated : !link->last.hasHints;
         turn.send(link->id, FlushRequest{id});
     }
 }
@@ -119,6 +119,7 @@ void MissingWrites::linkLost(const Link &lost, qint64 nowMs)
         m_losses.try_emplace(lost.theirs->node, Loss{.bootId = lost.theirs->bootId});
     at->second.untilMs = nowMs + kBehindMs;
     at->second.isRepeated = !isFirst;
+    at->second.isRepeatedInOneRun = !isFirst && at->second.bootId == lost.theirs->bootId;
     at->second.hasStopped = false;
 }
 

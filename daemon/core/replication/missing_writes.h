@@ -33,10 +33,10 @@ public:
     /// Whether a link to \a peer was lost lately, while that peer called this node behind.
     [[nodiscard]] bool wasLost(NodeId peer, qint64 nowMs) const;
     [[nodiscard]] bool wasAnyLost(qint64 nowMs) const;
-    /// Whether that has happened several times in a row.
+    /// Whether that has happened several times in a row, without a restart of the peer.
     [[nodiscard]] bool keepsLosing(NodeId peer, qint64 nowMs) const
     {
-        return wasLost(peer, nowMs) && m_losses.at(peer).isRepeated;
+        return wasLost(peer, nowMs) && m_losses.at(peer).isRepeatedInOneRun;
     }
 
     /// Calls \a done once, at the end of this turn or a later one, with whether \a demand is met.
@@ -68,6 +68,7 @@ private:
         qint64 untilMs = 0; ///< Until then, this node counts as behind.
         quint64 bootId = 0; ///< Of the peer. A new process has forgotten its hints.
         bool isRepeated = false;
+        bool isRepeatedInOneRun = false;
         bool hasStopped = false;
     };
 
