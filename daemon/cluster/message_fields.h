@@ -71,6 +71,7 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(18, m.memoryBytesMax);
     visit(19, Bytes{m.zone, base::limits::kZoneBytesMax, textFault});
     visit(20, m.leadsSingles);
+    visit(21, m.keysAtStart);
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)

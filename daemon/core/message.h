@@ -46,6 +46,7 @@ struct Hello
     qint64 memoryBytesMax = 0; ///< See NodeConfig.
     QByteArray zone = {};      ///< See NodeConfig.
     bool leadsSingles = false; ///< See Founding::leadsSingles().
+    qint64 keysAtStart = 0;    ///< How many keys it had when its process started.
     bool operator==(const Hello &) const = default;
 };
 

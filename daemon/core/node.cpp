@@ -145,7 +145,7 @@ void Node::Impl::giveUpUnusedCluster()
 {
     if (m_node.config.join.empty() || m_node.state.clusterId == 0 || m_node.state.mayLack ||
         m_node.state.isForgotten || m_node.state.members.size() > 1 ||
-        m_node.records.recordCount() > 0 || m_node.state.founders != 0)
+        m_node.records.liveCount() > 0 || m_node.state.founders != 0)
         return;
     info("giving up the empty cluster " + toHex16(m_node.state.clusterId));
     PersistedState &state = m_node.saver.edit();

@@ -82,6 +82,7 @@ Hello Node::Impl::makeHello(const Link &link) const
     hello.hasData = m_node.records.recordCount() > 0;
     hello.wantsToJoin = m_founding.hasOthers() && members <= 1;
     hello.leadsSingles = hello.wantsToJoin && m_founding.leadsSingles();
+    hello.keysAtStart = m_founding.keysAtStart();
     hello.programVersion = m_node.config.programVersion;
     hello.claim = m_identity.claim();
     hello.memoryBytesMax = m_node.config.memoryBytesMax;

@@ -48,6 +48,7 @@ private Q_SLOTS:
     void lastMemberKeepsItsCluster();
     void joiningNodeServesWhenAllOthersAreForgotten();
     void emptiedNodeOfOtherClusterEndsTheProblem();
+    void nodeWithMostKeysLeads();
     void emptyFounderJoinsClusterThatDialsIt();
     void clustersWithSeveralMembersDoNotMerge();
     void nodeThatJoinsItselfFoundsCluster();
@@ -271,6 +272,32 @@ void TestFounding::emptiedNodeOfOtherClusterEndsTheProblem()
     cluster.start(2);
     QVERIFY(converges(cluster));
     QVERIFY(cluster.runUntil(2000, [&] { return !isApart(cluster, 1); }));
+}
+
+/// The other machines were only tried out. The last one starts late.
+void TestFounding::nodeWithMostKeysLeads()
+{
+    for (quint64 seed = 0; seed < 10; ++seed) {
+        SimCluster cluster(seed);
+        addSingles(cluster, 3, 3);
+        cluster.start(0);
+        cluster.run(200);
+        cluster.put(0, "lock", "held");
+        cluster.run(200);
+        cluster.crash(0);
+        const quint64 clusterId = cluster.diskState(0).clusterId;
+        for (const int node : {0, 1, 2})
+            cluster.setJoin(node, {0, 1, 2});
+        cluster.start(0);
+        cluster.start(1);
+        QVERIFY(!cluster.runUntil(60'000, [&] { return isReady(cluster, 1); }));
+        QVERIFY(isReady(cluster, 0));
+        cluster.start(2);
+        QVERIFY(cluster.runUntil(30'000, [&] { return isReady(cluster, 2); }));
+        QCOMPARE(valueOn(cluster, 2, "lock"), "held");
+        QVERIFY(converges(cluster));
+        QCOMPARE(cluster.view(0).clusterId, clusterId);
+    }
 }
 
 void TestFounding::emptyFounderJoinsClusterThatDialsIt()

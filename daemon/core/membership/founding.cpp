@@ -138,7 +138,8 @@ bool Founding::isForeign(std::size_t join) const
 
 void Founding::met(const Hello &hello, qint64 nowMs)
 {
-    m_others[hello.node] = {hello.founders, hello.hasAgreed, hello.clusterId != 0, nowMs};
+    m_others[hello.node] = {hello.founders, hello.hasAgreed, hello.clusterId != 0,
+                            hello.keysAtStart, nowMs};
 }
 
 void Founding::forgetOldHellos(qint64 nowMs)
@@ -150,14 +151,17 @@ void Founding::forgetOldHellos(qint64 nowMs)
 
 bool Founding::leadsSingles() const
 {
-    if (!m_node.state.caughtUpOnce)
-        return false;
-    if (m_node.members.all().size() > 1)
-        return true;
-    const NodeId self = m_node.state.node;
-    const auto isBefore = [&](NodeId id) { return id < self && m_others.at(id).hasCluster; };
-    const std::set<NodeId> ids = this->ids();
-    return !ids.empty() && std::ranges::none_of(ids, isBefore);
+    return m_node.state.caughtUpOnce &&
+           (m_node.members.all().size() > 1 || (!ids().empty() && !isOutranked()));
+}
+
+bool Founding::isOutranked() const
+{
+    return std::ranges::any_of(m_others, [this](const auto &each) {
+        const auto &[id, other] = each;
+        return other.hasCluster &&
+               std::pair(other.keysAtStart, id) > std::pair(m_keysAtStart, m_node.state.node);
+    });
 }
 
 std::optional<std::size_t> Founding::foreignJoin() const

@@ -74,10 +74,13 @@ public:
     void forgetOldHellos(qint64 nowMs);
 
     /// Whether new nodes, and single nodes that want to join, may join this one, which wants to
-    /// join too. If any two could merge, the same list would give several clusters. So of the nodes
-    /// with a cluster of their own, the one with the smallest id leads, once it has met all nodes
-    /// of the list. The last member of a larger cluster always leads.
+    /// join too. If any two could merge, the same list would give several clusters. So only one
+    /// leads, once it has met all nodes of the list: the one that started with the most keys. The
+    /// last member of a larger cluster always leads.
     [[nodiscard]] bool leadsSingles() const;
+    /// Whether this node has met a single node that would lead it.
+    [[nodiscard]] bool isOutranked() const;
+    [[nodiscard]] qint64 keysAtStart() const { return m_keysAtStart; }
     /// Says why this node, which has a cluster, is not in one with the nodes at its join addresses.
     /// Empty: it is, as far as it knows.
     [[nodiscard]] QByteArray whyApart() const;
@@ -131,6 +134,7 @@ private:
         quint64 founders = 0;
         bool hasAgreed = false;
         bool hasCluster = false;
+        qint64 keysAtStart = 0;
         qint64 heardMs = 0;
     };
     /// Returns the ids of all founders, this node's too. Empty if it does not know all of them yet.
@@ -143,6 +147,7 @@ private:
 
     const std::vector<base::JoinTarget> &m_join = m_node.config.join;
     const int m_size = m_node.config.clusterSize;
+    const qint64 m_keysAtStart = m_node.records.liveCount(); ///< Constant, so that all nodes agree.
     std::set<QByteArray> m_foreign = {};
     std::map<std::size_t, Answer> m_answers = {}; ///< By the index of the join address.
     std::map<NodeId, Other> m_others = {};        ///< What each node has said last.

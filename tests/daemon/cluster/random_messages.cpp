@@ -229,7 +229,8 @@ core::Message RandomMessages::message(std::size_t index)
                            coin(),
                            signedNumber(),
                            host(),
-                           coin()};
+                           coin(),
+                           signedNumber()};
     case 1:
         return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(4)), "no",
                              number()};
