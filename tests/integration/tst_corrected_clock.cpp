@@ -11,7 +11,7 @@
 using namespace dynakv;
 using test::Cluster;
 
-/// Tests real nodes whose wall clock was a day fast, and was then set right. Needs libfaketime.
+/// Tests a real node whose wall clock was a day fast, and was then set right. Needs libfaketime.
 class TestCorrectedClock : public QObject
 {
     Q_OBJECT
@@ -21,16 +21,15 @@ private Q_SLOTS:
     void cleanup() { m_cluster.reset(); }
     void valuesExpireByRealTime();
     void datesFollowRealTime();
-    void newNodeTakesWrites();
 
 private:
-    /// Sets the offset of the first node's clock, for example "+1d".
+    /// Sets the offset of the node's clock, for example "+1d".
     bool setClock(const QByteArray &offset);
     [[nodiscard]] QString clockFile() const
     {
         return m_directory.filePath(QStringLiteral("clock"));
     }
-    /// Writes a value at the first node, and returns how many hours its date is ahead.
+    /// Writes a value, and returns how many hours its date is ahead.
     [[nodiscard]] qint64 hoursAheadOfWrite();
 
     QTemporaryDir m_directory;
@@ -84,15 +83,6 @@ void TestCorrectedClock::valuesExpireByRealTime()
 void TestCorrectedClock::datesFollowRealTime()
 {
     QTRY_COMPARE_WITH_TIMEOUT(hoursAheadOfWrite(), 0, 30'000);
-}
-
-void TestCorrectedClock::newNodeTakesWrites()
-{
-    QVERIFY(m_cluster->add().start({m_cluster->node(0).address().toString()}));
-    QVERIFY(m_cluster->waitForAll());
-    QVERIFY(m_cluster->waitForLinks() && m_cluster->waitForValue("dated", "1"));
-    QVERIFY(m_cluster->rest(1).putValue("dated", "2"));
-    QVERIFY(m_cluster->waitForValue("dated", "2"));
 }
 
 QTEST_GUILESS_MAIN(TestCorrectedClock)

@@ -157,6 +157,7 @@ void TestForgottenNode::leaveForAnotherNodeIsRefused()
 {
     Cluster cluster(2);
     QVERIFY(cluster.start());
+    QCOMPARE(cluster.rest(1).begin("POST", "/v1/admin/leave").finish().status, 400);
     const QByteArray target = "/v1/admin/leave?node=" + cluster.rest(0).nodeId();
     QCOMPARE(cluster.rest(1).begin("POST", target).finish().status, 409);
     QVERIFY(cluster.waitForAll());
