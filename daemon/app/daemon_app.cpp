@@ -177,6 +177,10 @@ std::optional<StartFailure> DaemonApp::startNode()
         m_options.remarks.push_back(*warning);
 
     cluster::NodeServiceConfig config;
+    if (!plan.targets.empty() && core::hasUnusedCluster(m_state, m_table.liveCount())) {
+        qCInfo(lcApp, "this node has run alone and has no keys, so it starts as a new node");
+        core::makeNew(m_state, cluster::randomId());
+    }
     config.state = m_state;
     for (const security::ClusterSecret &secret : m_secrets)
         config.linkKeys += secret.derive("link psk v1", cluster::kLinkKeyBytes);

@@ -94,7 +94,6 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
         m_node.clock.observe(given, now);
     if (m_node.state.mayLack)
         logDamage();
-    giveUpUnusedCluster();
     for (const MemberRecord &member : m_node.state.members) {
         if (member.id == m_node.state.node)
             continue;
@@ -137,20 +136,6 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     dialDue();
     finish();
     return std::exchange(m_out, {});
-}
-
-/// A package starts its node at once, so the node has a cluster of its own before it gets join
-/// addresses. If it has neither keys nor other members, it starts like a new node.
-void Node::Impl::giveUpUnusedCluster()
-{
-    if (m_node.config.join.empty() || m_node.state.clusterId == 0 || m_node.state.mayLack ||
-        m_node.state.isForgotten || m_node.state.members.size() > 1 ||
-        m_node.records.liveCount() > 0 || m_node.state.founders != 0)
-        return;
-    info("giving up the empty cluster " + toHex16(m_node.state.clusterId));
-    PersistedState &state = m_node.saver.edit();
-    state.clusterId = state.watermark = state.heldUpTo = 0;
-    state.caughtUpOnce = false;
 }
 
 void Node::Impl::foundCluster(quint64 clusterId)

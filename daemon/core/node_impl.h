@@ -38,7 +38,6 @@ public:
 private:
     // node.cpp
     void saveState();
-    void giveUpUnusedCluster();
     void foundCluster(quint64 clusterId);
     void adoptCluster(quint64 clusterId);
     void info(QByteArray text) { turn().info(std::move(text)); }

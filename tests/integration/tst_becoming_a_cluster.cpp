@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/support/cluster_fixture.h"
 
+#include <QDir>
 #include <QNetworkInterface>
 #include <QTest>
 
@@ -30,6 +31,7 @@ class TestBecomingACluster : public QObject
 
 private Q_SLOTS:
     void nodesWithSameListFoundOneCluster();
+    void machinesFromOneImageFoundOneCluster();
     void firstNodeKeepsClusterIdAfterRestart();
     void joinIsRetriedUntilMemberAnswers();
     void emptyNodeAdoptsClusterThatContactsIt();
@@ -60,6 +62,27 @@ void TestBecomingACluster::nodesWithSameListFoundOneCluster()
     QVERIFY(cluster.waitForAll());
     QVERIFY(cluster.rest(1).putValue("a", "1"));
     QVERIFY(cluster.waitForValue("a", "1"));
+}
+
+/// The image has the data directory of a node that was tried out.
+void TestBecomingACluster::machinesFromOneImageFoundOneCluster()
+{
+    Cluster cluster(3);
+    QVERIFY(cluster.node(0).start() && cluster.waitForMembers({0}));
+    QVERIFY(cluster.rest(0).putValue("a", "1") && cluster.rest(0).del("/key/a").status == 200);
+    QCOMPARE(cluster.node(0).terminate(), 0);
+    const QString file = QStringLiteral("/storage.db");
+    QList<QByteArray> all{cluster.node(0).address().toString()};
+    for (const int node : {1, 2}) {
+        const QString directory = cluster.node(node).dataDirectory();
+        QVERIFY(QDir().mkpath(directory));
+        QVERIFY(QFile::copy(cluster.node(0).dataDirectory() + file, directory + file));
+        all.push_back(cluster.node(node).address().toString());
+    }
+    for (const int node : {0, 1, 2})
+        QVERIFY(cluster.node(node).start(all));
+    QVERIFY(cluster.waitForAll());
+    QVERIFY(cluster.rest(1).putValue("a", "2") && cluster.waitForValue("a", "2"));
 }
 
 void TestBecomingACluster::firstNodeKeepsClusterIdAfterRestart()

@@ -82,6 +82,12 @@ void SimCluster::start(int node)
     if (machine.store && !openStore(machine))
         m_violation = "a node cannot start from its file, or its file lacks something";
     core::PersistedState state = machine.disk;
+    const auto isValue = [](const auto &each) {
+        return each.second.kind == core::RecordKind::Value;
+    };
+    if (!machine.config.join.empty() &&
+        core::hasUnusedCluster(state, std::ranges::count_if(machine.diskRecords, isValue)))
+        core::makeNew(state, m_random.next() | 1);
     state.generation = core::nextGeneration(state);
     writeDisk(machine, state); // Before the first message, like the daemon.
     if (machine.store)
