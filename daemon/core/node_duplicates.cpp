@@ -101,6 +101,12 @@ void Node::Impl::updateAboutSelf(const MemberRecord &update)
     if (update.generation > m_node.members.self().generation && isEarlier)
         distrustDirectory("its generation is " + QByteArray::number(m_node.state.generation) +
                           ", and a later one is known");
+    // This directory is from before the node joined, for example from the image of its machine.
+    if (!m_node.state.caughtUpOnce && update.claim != m_identity.claim() &&
+        (update.standing == Standing::Sound || update.standing == Standing::Lacking)) {
+        m_node.saver.edit().caughtUpOnce = true;
+        distrustDirectory("the cluster knows this node as a member");
+    }
     if (m_node.members.refute(update)) {
         m_dissemination.setSource({}); // The sender must hear the refutation too.
         updateSelf();

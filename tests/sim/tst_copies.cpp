@@ -118,6 +118,7 @@ private Q_SLOTS:
     void restartIsNotTakenForCopy();
     void copyThatTakesOverRestoresNoDeletedKeys();
     void copyOfSingleNodeStandsDown();
+    void copyFromBeforeJoiningDoesNotVote();
     void copyCannotMakeOriginalLeave();
     void writesWithEqualClocksConverge();
     void oneProcessServesAfterRandomFaults();
@@ -375,6 +376,38 @@ void TestCopies::copyOfSingleNodeStandsDown()
     QVERIFY(isReady(cluster, 0));
     cluster.crash(0);
     QVERIFY(becomesReady(cluster, copy, 60'000));
+}
+
+/// A lost machine is replaced from its image. Node 1 lacks a write, and node 0, which has it, is
+/// off.
+void TestCopies::copyFromBeforeJoiningDoesNotVote()
+{
+    SimCluster cluster(19);
+    QVERIFY(cluster.form(2));
+    const int lost = cluster.addNode({});
+    cluster.start(lost);
+    cluster.run(200);
+    cluster.put(lost, "tried out", "v");
+    cluster.run(200);
+    cluster.crash(lost);
+    const int image = copyOf(cluster, lost, {0, 1});
+    cluster.setJoin(lost, {0, 1});
+    cluster.start(lost);
+    QVERIFY(becomesReady(cluster, lost, 30'000));
+    cluster.run(2000);
+    cluster.crash(1);
+    QVERIFY(succeeds(cluster, cluster.put(0, "k", "new", kQuorum)));
+    cluster.crash(0);
+    cluster.crash(lost);
+    cluster.start(1);
+    cluster.start(image);
+    cluster.run(30'000);
+    QVERIFY(!isReady(cluster, image));
+    QVERIFY(readOutcomeOf(cluster, cluster.read(1, {"k", kQuorum})).status !=
+            ReadOutcome::Status::Done);
+    cluster.start(0);
+    QVERIFY(becomesReady(cluster, image, 30'000));
+    QCOMPARE(valueOn(cluster, image, "k"), "new");
 }
 
 /// If the copy left, the cluster would forget the id of the original too.

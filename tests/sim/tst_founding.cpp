@@ -49,6 +49,7 @@ private Q_SLOTS:
     void joiningNodeServesWhenAllOthersAreForgotten();
     void emptiedNodeOfOtherClusterEndsTheProblem();
     void nodeWithMostKeysLeads();
+    void emptySingleNodeWaitsLikeANewOne();
     void emptyFounderJoinsClusterThatDialsIt();
     void clustersWithSeveralMembersDoNotMerge();
     void nodeThatJoinsItselfFoundsCluster();
@@ -298,6 +299,15 @@ void TestFounding::nodeWithMostKeysLeads()
         QVERIFY(converges(cluster));
         QCOMPARE(cluster.view(0).clusterId, clusterId);
     }
+}
+
+void TestFounding::emptySingleNodeWaitsLikeANewOne()
+{
+    SimCluster cluster(25);
+    addSingles(cluster, 2);
+    cluster.setJoin(1, {0});
+    cluster.start(1);
+    QVERIFY(!cluster.runUntil(60'000, [&] { return isReady(cluster, 1); }));
 }
 
 void TestFounding::emptyFounderJoinsClusterThatDialsIt()
