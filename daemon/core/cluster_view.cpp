@@ -33,7 +33,8 @@ QByteArray toText(ProblemKind kind)
                                       "certificate_expiring",
                                       "connections_full",
                                       "pausing",
-                                      "not_joined"};
+                                      "not_joined",
+                                      "same_address"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

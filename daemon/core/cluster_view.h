@@ -48,8 +48,9 @@ enum class ProblemKind : quint8 {
     ConnectionsFull, ///< New clients have to wait.
     Pausing,         ///< Its process stops running again and again.
     NotJoined,       ///< It serves, but is not in one cluster with the nodes at its join addresses.
+    SameAddress,     ///< Another member that runs advertises the same address.
 };
-inline constexpr std::size_t kProblemKinds = 21;
+inline constexpr std::size_t kProblemKinds = 22;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {

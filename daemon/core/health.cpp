@@ -19,6 +19,8 @@ constexpr const char *kSlowDisk = "has a slow disk: writes wait for more than a 
 constexpr const char *kNotCompacted = "cannot compact its data file";
 constexpr const char *kConnectionsFull =
     "has no free connection for new clients; raise --max-connections and the limit on open files";
+constexpr const char *kSameAddress =
+    "is the address of several members; give each its own --advertise";
 constexpr std::size_t kPausesMin = 3;
 constexpr qint64 kPausesWithinMs = 60'000;
 constexpr const char *kPausing = "stopped running several times in the last minute; check whether "
@@ -42,6 +44,14 @@ bool Health::isCutOffFrom(const MemberRecord &member, Time now) const
 {
     return isUp(member) && member.id != m_node.state.node && !m_node.links.isLinked(member.id) &&
            m_node.detector.isSilent(member.id, now.monoMs);
+}
+
+bool Health::sharesAddress() const
+{
+    return std::ranges::any_of(m_node.members.all(), [this](const auto &each) {
+        return each.second.cluster == m_node.members.self().cluster && isUp(each.second) &&
+               m_node.links.isLinked(each.first);
+    });
 }
 
 void Health::wokeUp(qint64 nowMs)
@@ -75,6 +85,7 @@ quint32 Health::ownProblems(Time now) const
            bitIf(isPausing(now), ProblemKind::Pausing) |
            bitIf(m_node.readiness == Readiness::Ready && !m_founding.whyApart().isEmpty(),
                  ProblemKind::NotJoined) |
+           bitIf(sharesAddress(), ProblemKind::SameAddress) |
            bitIf(isCutOff, ProblemKind::ConnectionBroken) |
            bitIf(m_node.disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
            (m_node.disk.lags() ? kDiskLags : 0);
@@ -166,6 +177,8 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::ConnectionsFull, kConnectionsFull);
     if (isPausing(now))
         addProblem(row, ProblemKind::Pausing, kPausing);
+    if (sharesAddress())
+        addProblem(row, ProblemKind::SameAddress, kSameAddress);
     if (!isReady)
         return;
     if (const QByteArray why = m_founding.whyApart(); !why.isEmpty())
@@ -263,6 +276,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::CertificateExpiring, "has a --tls-cert that has expired or soon will");
     addTold(ProblemKind::ConnectionsFull, kConnectionsFull);
     addTold(ProblemKind::Pausing, kPausing);
+    addTold(ProblemKind::SameAddress, kSameAddress);
     addTold(ProblemKind::NotJoined, "has a join address where another cluster runs");
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))

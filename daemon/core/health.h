@@ -34,6 +34,7 @@ public:
 private:
     [[nodiscard]] QByteArray fullMemoryText() const;
     [[nodiscard]] bool isCutOffFrom(const MemberRecord &member, Time now) const;
+    [[nodiscard]] bool sharesAddress() const;
     [[nodiscard]] bool isPausing(Time now) const;
     [[nodiscard]] QByteArray diskFault(Time now) const;
     void addOwnProblems(bool isReady, MemberView &row, Time now) const;

@@ -87,6 +87,8 @@ Node::Impl::Impl(NodeConfig config, PersistedState state, const RecordSource &re
 Effects Node::Impl::start(Time now, quint64 newestClock)
 {
     m_now = m_started = now;
+    if (m_node.state.members.size() == 1)
+        m_loneClaim = m_node.state.claim;
     claimId();
     m_node.clock.restart(m_node.state.clockFloor, now, m_node.config.purgeDelayMs);
     for (const quint64 given :

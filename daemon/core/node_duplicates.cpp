@@ -85,6 +85,14 @@ void Node::Impl::refusedAsDuplicate(Link &link, const Refusal &refusal)
         standDown(from.toString() + " says: " + refusal.text.left(256));
 }
 
+/// Returns whether \a known, the cluster's record of this node, shows that the data directory is
+/// from before the node had other members. That happens if a machine is made again from its image.
+bool Node::Impl::isFromBeforeJoining(const MemberRecord &known) const
+{
+    return hasJoined(known) && known.claim != m_identity.claim() &&
+           (!m_node.state.caughtUpOnce || (m_loneClaim && known.claim > *m_loneClaim));
+}
+
 /// Another member's record of this node has arrived.
 void Node::Impl::updateAboutSelf(const MemberRecord &update)
 {
@@ -101,10 +109,11 @@ void Node::Impl::updateAboutSelf(const MemberRecord &update)
     if (update.generation > m_node.members.self().generation && isEarlier)
         distrustDirectory("its generation is " + QByteArray::number(m_node.state.generation) +
                           ", and a later one is known");
-    // This directory is from before the node joined, for example from the image of its machine.
-    if (!m_node.state.caughtUpOnce && update.claim != m_identity.claim() &&
-        (update.standing == Standing::Sound || update.standing == Standing::Lacking)) {
-        m_node.saver.edit().caughtUpOnce = true;
+    if (isFromBeforeJoining(update)) {
+        m_loneClaim.reset();
+        PersistedState &state = m_node.saver.edit();
+        state.caughtUpOnce = true;
+        state.isMerging = state.mayLack = false; // The next call sets mayLack.
         distrustDirectory("the cluster knows this node as a member");
     }
     if (m_node.members.refute(update)) {

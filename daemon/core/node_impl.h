@@ -89,6 +89,7 @@ private:
     // node_operator.cpp
     void on(Asked<OperatorRequest> &client);
     [[nodiscard]] OperatorOutcome forget(const OperatorRequest &request);
+    [[nodiscard]] bool wouldForget(NodeId id, const MemberRecord &member) const;
     [[nodiscard]] QByteArray lossByForgetting(NodeId id) const;
     [[nodiscard]] OperatorOutcome forget(NodeId id);
     [[nodiscard]] OperatorOutcome forgetAllDown();
@@ -120,6 +121,7 @@ private:
     void meetDuplicate(Link &link, const Hello &hello);
     [[nodiscard]] bool settleRival(Link &link, Link &linked);
     void refusedAsDuplicate(Link &link, const Refusal &refusal);
+    [[nodiscard]] bool isFromBeforeJoining(const MemberRecord &known) const;
     void updateAboutSelf(const MemberRecord &update);
     void heardWatermark(const Link &link, quint64 watermark);
     void distrustDirectory(const QByteArray &why);
@@ -195,6 +197,8 @@ private:
     bool m_isViewDirty = false;
     qint64 m_viewMs = 0;
     qint64 m_youngUntilMs = 0; ///< See Hello::isYoung.
+    /// The claim in the data directory, if that had no other member at the start.
+    std::optional<quint64> m_loneClaim;
 };
 
 } // namespace dynakv::core

@@ -37,6 +37,14 @@ void Node::Impl::on(const LinkOpened &opened)
     }
     if (m_node.state.isForgotten)
         return m_out.push_back(CloseLink{opened.link});
+    // The members could never dial this node, and all such nodes would have the same address.
+    if (m_node.config.api.isLoopback() && m_node.config.advertisedHost.isEmpty() &&
+        m_node.members.all().size() == 1 && opened.isOutgoing &&
+        opened.localHost != opened.peerHost && !base::Endpoint{opened.peerHost, 0}.isLoopback()) {
+        m_node.dialer.closed(opened.dial, m_now.monoMs, true, m_node.random,
+                             "it is on another machine");
+        return m_out.push_back(CloseLink{opened.link});
+    }
     Link &link = m_node.links.open(opened, m_now.monoMs);
     if (opened.isOutgoing)
         link.dialled = m_node.dialer.opened(opened.dial);
@@ -80,7 +88,7 @@ Hello Node::Impl::makeHello(const Link &link) const
         m_node.state.clusterId == Founding::clusterIdOf(m_node.state.founders))
         hello.memberCount = 2;
     hello.hasData = m_node.records.recordCount() > 0;
-    hello.wantsToJoin = m_founding.hasOthers() && members <= 1;
+    hello.wantsToJoin = m_founding.wantsToJoin() && members <= 1;
     hello.leadsSingles = hello.wantsToJoin && m_founding.leadsSingles();
     hello.keysAtStart = m_founding.keysAtStart();
     hello.programVersion = m_node.config.programVersion;

@@ -39,7 +39,17 @@ void Node::Impl::on(Asked<OperatorRequest> &client)
 OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
 {
     using Status = OperatorOutcome::Status;
-    const QByteArray loss = lossByForgetting(request.member);
+    int joined = 0;
+    int staying = 0;
+    for (const auto &[id, member] : m_node.members.all()) {
+        joined += hasJoined(member) ? 1 : 0;
+        staying += hasJoined(member) && !wouldForget(request.member, member) ? 1 : 0;
+    }
+    const bool isOrphaned = joined > 0 && staying == 0;
+    const QByteArray loss =
+        isOrphaned
+            ? "no member that stays has finished joining, so any number of keys may be missing; "
+            : lossByForgetting(request.member);
     const auto isHeard = [this](const auto &each) {
         return isReplica(each.second) && (each.first == m_node.state.node ||
                                           (m_node.links.isLinked(each.first) &&
@@ -63,15 +73,16 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
         outcome.detail.prepend(loss);
         warn(outcome.detail);
     }
-    // If only joining nodes are left, nobody could be copied from. So this one serves what it has.
-    const auto hasJoined = [](const auto &each) {
-        const MemberRecord &member = each.second;
-        return member.state != MemberState::Left &&
-               (member.standing == Standing::Sound || member.standing == Standing::Lacking);
-    };
-    if (outcome.status == Status::Done && std::ranges::none_of(m_node.members.all(), hasJoined))
-        m_node.saver.edit().caughtUpOnce = true;
+    if (outcome.status == Status::Done && isOrphaned)
+        m_node.saver.edit().caughtUpOnce = true; // Nobody is left to copy from.
     return outcome;
+}
+
+/// Returns whether forgetting \a id removes \a member. An \a id of 0 means all that are down.
+bool Node::Impl::wouldForget(NodeId id, const MemberRecord &member) const
+{
+    return member.id != m_node.state.node && (id == 0 || member.id == id) &&
+           member.state != MemberState::Left && isGone(m_node, member, m_now.monoMs);
 }
 
 /// Says which partitions lose the majority of their voters if \a id is forgotten, or all members
@@ -80,8 +91,7 @@ QByteArray Node::Impl::lossByForgetting(NodeId id) const
 {
     const auto goes = [&](NodeId each) {
         const MemberRecord *const member = m_node.members.find(each);
-        return member != nullptr && each != m_node.state.node && (id == 0 || each == id) &&
-               member->state != MemberState::Left && isGone(m_node, *member, m_now.monoMs);
+        return member != nullptr && wouldForget(id, *member);
     };
     int withoutCopy = 0;
     int withoutMajority = 0;

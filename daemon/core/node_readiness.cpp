@@ -14,9 +14,9 @@ constexpr const char *kLostToOtherCluster =
 
 } // namespace
 
-/// A node is ready once it holds what its cluster holds: it founded the cluster, is alone in it, or
-/// has compared its table with members that did. Only nodes that all return at once have to believe
-/// each other, since otherwise none of them would ever answer.
+/// A node is ready once it holds what its cluster holds: it founded the cluster, stays alone in it,
+/// or has compared its table with members that did. Only nodes that all return at once have to
+/// believe each other, since otherwise none of them would ever answer.
 void Node::Impl::updateReadiness()
 {
     if (m_node.state.isForgotten) {
@@ -58,8 +58,8 @@ void Node::Impl::updateReadiness()
     const bool isAlone = m_node.members.memberCount() <= 1;
     const qint64 sinceStartMs = m_now.monoMs - m_started.monoMs;
     // The few keys of a machine that was only tried out must not pass for those of the cluster.
-    if (isAlone && m_founding.hasOthers() && !m_founding.leadsSingles() &&
-        (sinceStartMs < CatchUp::kReturnGraceMs || m_founding.isOutranked()))
+    if (m_founding.wantsToJoin() && !m_founding.leadsSingles() &&
+        (sinceStartMs < CatchUp::kReturnGraceMs || m_founding.wasOutranked()))
         return setReadiness(Readiness::CatchingUp, m_founding.detail());
     if (isAlone || (m_catchUp.hasAskedAny() && m_catchUp.hasHeardAll(sinceStartMs)) ||
         m_catchUp.mayReturnAlone(sinceStartMs))

@@ -48,6 +48,8 @@ private Q_SLOTS:
     void ownNameMayBeLoopback();
     void accessFileAndCertificateHaveHostName();
     void nodeOnLoopbackSaysSo();
+    void nodeOnLoopbackJoinsNoOtherMachine();
+    void sameAddressIsReported();
     void listedAddressesAreReachable();
     void nameWithDeadAddressIsReached();
     void sharedNameMayHideACluster_data();
@@ -245,6 +247,27 @@ void TestHostNames::nodeOnLoopbackSaysSo()
     QTRY_VERIFY_WITH_TIMEOUT(
         test::RestProbe({"127.0.1.1", 6660}).get("/readyz").body.contains(reason), 30'000);
     QTRY_VERIFY_WITH_TIMEOUT(m_cluster->node(0).log().contains(reason), 30'000);
+}
+
+void TestHostNames::nodeOnLoopbackJoinsNoOtherMachine()
+{
+    QVERIFY(m_cluster->startNode(0));
+    writeHosts(1, {});
+    QVERIFY(launch(1, "127.0.0.1", {"10.89.0.1:6660"}));
+    QTRY_VERIFY_WITH_TIMEOUT(m_cluster->node(1).log().contains("on another machine)"), 30'000);
+    QCOMPARE(membersAt(0, "10.89.0.1").size(), 1);
+}
+
+/// The configuration was copied from the first machine.
+void TestHostNames::sameAddressIsReported()
+{
+    QVERIFY(m_cluster->startNode(0));
+    writeHosts(1, {});
+    m_cluster->node(1).setOptions(
+        {QStringLiteral("--advertise=10.89.0.1"), QStringLiteral("--insecure-allow-remote")});
+    QVERIFY(launch(1, "0.0.0.0", {"10.89.0.1:6660"}));
+    QTRY_VERIFY_WITH_TIMEOUT(m_cluster->ask(0, "GET", "/v1/cluster").body.contains("same_address"),
+                             30'000);
 }
 
 /// The names lead to IPv4 and IPv6 addresses, but two nodes listen on IPv4 only.

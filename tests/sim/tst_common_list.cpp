@@ -163,7 +163,7 @@ void TestCommonList::nodesWithOneNameFoundClusterOfGivenSize()
         cluster.run(20'000);
         QVERIFY(clustersOf(cluster).empty());
         QCOMPARE(cluster.view(1).detail,
-                 "waiting to found a new cluster of 4 nodes (--cluster-size): found 2");
+                 "waiting to form a cluster of 4 nodes (--cluster-size): found 2");
         cluster.setHostsOfName(4);
         QVERIFY(cluster.runUntil(30'000, [&] { return isOneCluster(cluster); }));
     }

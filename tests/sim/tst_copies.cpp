@@ -118,6 +118,7 @@ private Q_SLOTS:
     void restartIsNotTakenForCopy();
     void copyThatTakesOverRestoresNoDeletedKeys();
     void copyOfSingleNodeStandsDown();
+    void copyFromBeforeJoiningDoesNotVote_data();
     void copyFromBeforeJoiningDoesNotVote();
     void copyCannotMakeOriginalLeave();
     void writesWithEqualClocksConverge();
@@ -378,12 +379,21 @@ void TestCopies::copyOfSingleNodeStandsDown()
     QVERIFY(becomesReady(cluster, copy, 60'000));
 }
 
+void TestCopies::copyFromBeforeJoiningDoesNotVote_data()
+{
+    QTest::addColumn<bool>("hasLed");
+    QTest::newRow("it has joined the others") << false;
+    QTest::newRow("the others have joined it") << true;
+}
+
 /// A lost machine is replaced from its image. Node 1 lacks a write, and node 0, which has it, is
 /// off.
 void TestCopies::copyFromBeforeJoiningDoesNotVote()
 {
+    QFETCH(const bool, hasLed);
     SimCluster cluster(19);
-    QVERIFY(cluster.form(2));
+    cluster.addNode(hasLed ? std::vector{2} : std::vector<int>());
+    cluster.addNode({0});
     const int lost = cluster.addNode({});
     cluster.start(lost);
     cluster.run(200);
@@ -392,9 +402,17 @@ void TestCopies::copyFromBeforeJoiningDoesNotVote()
     cluster.crash(lost);
     const int image = copyOf(cluster, lost, {0, 1});
     cluster.setJoin(lost, {0, 1});
-    cluster.start(lost);
-    QVERIFY(becomesReady(cluster, lost, 30'000));
-    cluster.run(2000);
+    for (const int node : {0, 1, lost}) {
+        cluster.start(node);
+        cluster.run(1000);
+    }
+    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.allReady(); }));
+    if (!hasLed) {
+        QVERIFY(succeeds(cluster, cluster.remove(0, "tried out")));
+        QVERIFY(
+            cluster.runUntil(900'000, [&] { return !cluster.records(0).stampOf("tried out"); }));
+    }
+    cluster.run(30'000);
     cluster.crash(1);
     QVERIFY(succeeds(cluster, cluster.put(0, "k", "new", kQuorum)));
     cluster.crash(0);
@@ -408,6 +426,7 @@ void TestCopies::copyFromBeforeJoiningDoesNotVote()
     cluster.start(0);
     QVERIFY(becomesReady(cluster, image, 30'000));
     QCOMPARE(valueOn(cluster, image, "k"), "new");
+    QCOMPARE(cluster.records(image).liveCount(), hasLed ? 2 : 1);
 }
 
 /// If the copy left, the cluster would forget the id of the original too.

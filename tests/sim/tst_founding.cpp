@@ -50,6 +50,7 @@ private Q_SLOTS:
     void emptiedNodeOfOtherClusterEndsTheProblem();
     void nodeWithMostKeysLeads();
     void emptySingleNodeWaitsLikeANewOne();
+    void lastMemberJoinsNoOtherCluster();
     void emptyFounderJoinsClusterThatDialsIt();
     void clustersWithSeveralMembersDoNotMerge();
     void nodeThatJoinsItselfFoundsCluster();
@@ -219,6 +220,7 @@ void TestFounding::lastMemberKeepsItsCluster()
         QCOMPARE(operatorOutcomeOf(cluster, 0, {OperatorRequest::Kind::Leave}, 30'000).status,
                  OperatorStatus::Done);
         cluster.crash(0);
+        cluster.put(1, "k", "v");
         cluster.run(2000);
         QVERIFY(!isApart(cluster, 1));
         cluster.crash(1);
@@ -249,6 +251,8 @@ void TestFounding::joiningNodeServesWhenAllOthersAreForgotten()
         cluster.crash(0);
         cluster.run(70'000);
         QCOMPARE(cluster.readiness(1), Readiness::Joining);
+        QCOMPARE(operatorOutcomeOf(cluster, 1, {OperatorRequest::Kind::Forget}, 5000).status,
+                 OperatorStatus::Conflict);
         const OperatorRequest forget{.kind = OperatorRequest::Kind::Forget, .isForced = true};
         QCOMPARE(operatorOutcomeOf(cluster, 1, forget, 5000).status, OperatorStatus::Done);
         QVERIFY(cluster.runUntil(60'000, [&] { return cluster.allReady(); }));
@@ -293,6 +297,9 @@ void TestFounding::nodeWithMostKeysLeads()
         cluster.start(1);
         QVERIFY(!cluster.runUntil(60'000, [&] { return isReady(cluster, 1); }));
         QVERIFY(isReady(cluster, 0));
+        cluster.crash(0);
+        QVERIFY(!cluster.runUntil(60'000, [&] { return isReady(cluster, 1); }));
+        cluster.start(0);
         cluster.start(2);
         QVERIFY(cluster.runUntil(30'000, [&] { return isReady(cluster, 2); }));
         QCOMPARE(valueOn(cluster, 2, "lock"), "held");
@@ -308,6 +315,25 @@ void TestFounding::emptySingleNodeWaitsLikeANewOne()
     cluster.setJoin(1, {0});
     cluster.start(1);
     QVERIFY(!cluster.runUntil(60'000, [&] { return isReady(cluster, 1); }));
+}
+
+/// Somebody tries out a node at an old join address.
+void TestFounding::lastMemberJoinsNoOtherCluster()
+{
+    SimCluster cluster(26);
+    QVERIFY(cluster.form(2));
+    QVERIFY(succeeds(cluster, cluster.put(1, "k", "v")));
+    const quint64 clusterId = cluster.view(1).clusterId;
+    QCOMPARE(operatorOutcomeOf(cluster, 0, {OperatorRequest::Kind::Leave}, 30'000).status,
+             OperatorStatus::Done);
+    cluster.crashAll();
+    addSingles(cluster, 1, 1);
+    cluster.setJoin(1, {2});
+    cluster.start(2);
+    cluster.start(1);
+    cluster.run(60'000);
+    QCOMPARE(cluster.view(1).clusterId, clusterId);
+    QVERIFY(isReady(cluster, 1) && isApart(cluster, 1));
 }
 
 void TestFounding::emptyFounderJoinsClusterThatDialsIt()

@@ -140,6 +140,7 @@ void Founding::met(const Hello &hello, qint64 nowMs)
 {
     m_others[hello.node] = {hello.founders, hello.hasAgreed, hello.clusterId != 0,
                             hello.keysAtStart, nowMs};
+    m_wasOutranked |= outranks(hello.node, m_others[hello.node]);
 }
 
 void Founding::forgetOldHellos(qint64 nowMs)
@@ -151,17 +152,14 @@ void Founding::forgetOldHellos(qint64 nowMs)
 
 bool Founding::leadsSingles() const
 {
-    return m_node.state.caughtUpOnce &&
-           (m_node.members.all().size() > 1 || (!ids().empty() && !isOutranked()));
+    const auto leads = [this](const auto &each) { return outranks(each.first, each.second); };
+    return m_node.state.caughtUpOnce && !ids().empty() && std::ranges::none_of(m_others, leads);
 }
 
-bool Founding::isOutranked() const
+bool Founding::outranks(NodeId id, const Other &other) const
 {
-    return std::ranges::any_of(m_others, [this](const auto &each) {
-        const auto &[id, other] = each;
-        return other.hasCluster &&
-               std::pair(other.keysAtStart, id) > std::pair(m_keysAtStart, m_node.state.node);
-    });
+    return other.hasCluster &&
+           std::pair(other.keysAtStart, id) > std::pair(m_keysAtStart, m_node.state.node);
 }
 
 std::optional<std::size_t> Founding::foreignJoin() const
@@ -178,7 +176,7 @@ QByteArray Founding::whyApart() const
                ", where another cluster runs; remove that address, or export the keys of one "
                "cluster and empty its data directories";
     }
-    if (m_node.members.all().size() > 1 || m_size == 1 || !hasOthers())
+    if (!wantsToJoin() || m_size == 1)
         return {};
     return "is still alone, although it has join addresses: " + detail();
 }
@@ -307,7 +305,7 @@ QByteArray Founding::detail() const
     if (m_size != 0 && std::ssize(m_others) >= m_size)
         hint = "; start all of them with the right --cluster-size";
     if (m_size != 0 && m_others.size() + 1 != static_cast<std::size_t>(m_size)) {
-        return "waiting to found a new cluster of " + QByteArray::number(m_size) +
+        return "waiting to form a cluster of " + QByteArray::number(m_size) +
                " nodes (--cluster-size): found " + QByteArray::number(m_others.size() + 1) + hint;
     }
     if (mayHideCluster()) {

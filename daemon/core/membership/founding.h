@@ -73,13 +73,18 @@ public:
     void met(const Hello &hello, qint64 nowMs);
     void forgetOldHellos(qint64 nowMs);
 
+    /// Whether this node has join addresses of others, and has never had another member. The last
+    /// member of a larger cluster keeps its cluster: its join addresses may be outdated.
+    [[nodiscard]] bool wantsToJoin() const
+    {
+        return m_node.members.all().size() == 1 && hasOthers();
+    }
     /// Whether new nodes, and single nodes that want to join, may join this one, which wants to
     /// join too. If any two could merge, the same list would give several clusters. So only one
-    /// leads, once it has met all nodes of the list: the one that started with the most keys. The
-    /// last member of a larger cluster always leads.
+    /// leads, once it has met all nodes of the list: the one that started with the most keys.
     [[nodiscard]] bool leadsSingles() const;
-    /// Whether this node has met a single node that would lead it.
-    [[nodiscard]] bool isOutranked() const;
+    /// Whether this node has met a single node that would lead it, even long ago.
+    [[nodiscard]] bool wasOutranked() const { return m_wasOutranked; }
     [[nodiscard]] qint64 keysAtStart() const { return m_keysAtStart; }
     /// Says why this node, which has a cluster, is not in one with the nodes at its join addresses.
     /// Empty: it is, as far as it knows.
@@ -139,6 +144,7 @@ private:
     };
     /// Returns the ids of all founders, this node's too. Empty if it does not know all of them yet.
     [[nodiscard]] std::set<NodeId> ids() const;
+    [[nodiscard]] bool outranks(NodeId id, const Other &other) const;
     [[nodiscard]] bool mayHideCluster() const;
     [[nodiscard]] bool isAloneUnderAName() const;
     [[nodiscard]] bool hasCertainAddress() const;
@@ -148,6 +154,7 @@ private:
     const std::vector<base::JoinTarget> &m_join = m_node.config.join;
     const int m_size = m_node.config.clusterSize;
     const qint64 m_keysAtStart = m_node.records.liveCount(); ///< Constant, so that all nodes agree.
+    bool m_wasOutranked = false;
     std::set<QByteArray> m_foreign = {};
     std::map<std::size_t, Answer> m_answers = {}; ///< By the index of the join address.
     std::map<NodeId, Other> m_others = {};        ///< What each node has said last.

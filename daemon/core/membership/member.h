@@ -69,6 +69,11 @@ inline bool isReplica(const MemberRecord &member)
 {
     return member.state != MemberState::Left && member.standing != Standing::New;
 }
+/// Returns whether \a member has finished joining, and has not left.
+inline bool hasJoined(const MemberRecord &member)
+{
+    return isReplica(member) && member.standing != Standing::Entering;
+}
 /// Returns whether a write that \a member has acknowledged counts.
 inline bool isCounted(const MemberRecord &member)
 {
@@ -106,7 +111,7 @@ struct PersistedState
     /// After a restart every new version is above this clock. Promises for purging are never above
     /// it, see PurgeWatermark.
     quint64 clockFloor = 0;
-    bool caughtUpOnce = false; ///< Whether the node has held everything that its cluster held.
+    bool caughtUpOnce = false;              ///< Whether the node has finished joining.
     std::vector<MemberRecord> members = {}; ///< Sorted by id, this node included.
     /// Whether records that the node has acknowledged may be missing, for example because its file
     /// was damaged. Until it has been compared with the others, the node does not answer from it.
