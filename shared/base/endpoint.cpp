@@ -93,6 +93,8 @@ Result<Endpoint> parseEndpoint(QByteArrayView text, quint16 defaultPort, bool al
             portText = text.sliced(colon + 1);
             hasPort = true;
         }
+        if (host.contains(',') || host.contains(' '))
+            return invalid(text, "give each address separately");
         if (host.contains(':'))
             return invalid(text, "an IPv6 address needs brackets");
         if (!isHostText(host))

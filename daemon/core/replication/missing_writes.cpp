@@ -119,7 +119,8 @@ void MissingWrites::linkLost(const Link &lost, qint64 nowMs)
         m_losses.try_emplace(lost.theirs->node, Loss{.bootId = lost.theirs->bootId});
     at->second.untilMs = nowMs + kBehindMs;
     at->second.isRepeated = !isFirst;
-    at->second.isRepeatedInOneRun = !isFirst && at->second.bootId == lost.theirs->bootId;
+    at->second.isRepeatedInOneRun = at->second.lastBootId == lost.theirs->bootId;
+    at->second.lastBootId = lost.theirs->bootId;
     at->second.hasStopped = false;
 }
 

@@ -68,6 +68,7 @@ private:
         qint64 untilMs = 0; ///< Until then, this node counts as behind.
         quint64 bootId = 0; ///< Of the peer. A new process has forgotten its hints.
         bool isRepeated = false;
+        quint64 lastBootId = 0; ///< Of the peer, at the last loss.
         bool isRepeatedInOneRun = false;
         bool hasStopped = false;
     };

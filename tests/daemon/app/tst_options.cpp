@@ -141,6 +141,7 @@ void TestOptions::wrongValuesAreReportedWithOriginAndRemedy_data()
     row("port too large", {"127.0.0.1:65536"}, "LISTEN: ", "1 to 65535");
     row("URL", {"http://127.0.0.1:6660"}, "LISTEN: ", "is a URL");
     row("IPv6 without brackets", {"::1:6660"}, "LISTEN: ", "needs brackets");
+    row("a list with commas", {"a:1,b:1"}, "LISTEN: ", "separately");
     row("IPv6 nonsense", {"[1:2]:6660"}, "LISTEN: ", "no IPv6 address");
     row("empty", {""}, "LISTEN: ", "empty");
     row("bad join", {"127.0.0.1:1", "6661"}, "JOIN: '6661'", "write 127.0.0.1:6661");
