@@ -32,6 +32,7 @@ class TestBecomingACluster : public QObject
 private Q_SLOTS:
     void nodesWithSameListFoundOneCluster();
     void machinesFromOneImageFoundOneCluster();
+    void emptiedNodeDeletesNoKeysWhenItJoins();
     void firstNodeKeepsClusterIdAfterRestart();
     void joinIsRetriedUntilMemberAnswers();
     void emptyNodeAdoptsClusterThatContactsIt();
@@ -83,6 +84,26 @@ void TestBecomingACluster::machinesFromOneImageFoundOneCluster()
         QVERIFY(cluster.node(node).start(all));
     QVERIFY(cluster.waitForAll());
     QVERIFY(cluster.rest(1).putValue("a", "2") && cluster.waitForValue("a", "2"));
+}
+
+void TestBecomingACluster::emptiedNodeDeletesNoKeysWhenItJoins()
+{
+    Cluster cluster(2);
+    for (const int node : {0, 1}) {
+        QVERIFY(cluster.node(node).start() && cluster.waitForMembers({node}));
+        QVERIFY(cluster.rest(node).putValue("deleted", "1"));
+    }
+    QVERIFY(cluster.rest(0).putValue("expired", "2"));
+    QCOMPARE(cluster.rest(1).del("/key/deleted").status, 200);
+    QCOMPARE(cluster.rest(1).put("/key/expired?ttl=1", R"({"value":3})").status, 200);
+    QTRY_COMPARE_WITH_TIMEOUT(cluster.rest(1).get("/key/expired").status, 404, 30'000);
+    // The second start shows that the records are gone from the file too.
+    for (int start = 0; start < 2; ++start) {
+        cluster.node(1).killHard();
+        QVERIFY(cluster.node(1).start({cluster.node(0).address().toString()}));
+        QVERIFY(cluster.waitForAll());
+        QVERIFY(cluster.waitForValue("deleted", "1") && cluster.waitForValue("expired", "2"));
+    }
 }
 
 void TestBecomingACluster::firstNodeKeepsClusterIdAfterRestart()

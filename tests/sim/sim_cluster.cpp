@@ -86,8 +86,11 @@ void SimCluster::start(int node)
         return each.second.kind == core::RecordKind::Value;
     };
     if (!machine.config.join.empty() &&
-        core::hasUnusedCluster(state, std::ranges::count_if(machine.diskRecords, isValue)))
+        core::hasUnusedCluster(state, std::ranges::count_if(machine.diskRecords, isValue))) {
         core::makeNew(state, m_random.next() | 1);
+        machine.diskRecords.clear();
+        machine.newestStamps.clear();
+    }
     state.generation = core::nextGeneration(state);
     writeDisk(machine, state); // Before the first message, like the daemon.
     if (machine.store)
