@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/app/daemon_app.h"
 
+#include "daemon/core/membership/single_node.h"
 #include "daemon/app/addresses.h"
 #include "daemon/app/file_commands.h"
 #include "daemon/app/logging.h"
@@ -30,20 +31,6 @@ using base::api::sizeText;
 
 constexpr int kStatusMs = 1000;
 constexpr int kMemoryMs = 10'000; ///< Interval of returnFreeMemory().
-
-/// Removes tombstones and expired values too. They would delete keys of a cluster that the node
-/// joins.
-base::Result<void> dropAllRecords(storage::StorageWorker &storage, const store::Table &table)
-{
-    const core::TreeRoots roots = table.treeRoots();
-    for (std::size_t i = 0; i < roots.size(); ++i) {
-        if (roots[i] == 0)
-            continue;
-        if (const auto done = storage.commitAndWait({.dropped = static_cast<quint8>(i)}); !done)
-            return done;
-    }
-    return {};
-}
 
 StartFailure storageFailure(const base::Error &error)
 {
@@ -191,11 +178,8 @@ std::optional<StartFailure> DaemonApp::startNode()
         m_options.remarks.push_back(*warning);
 
     cluster::NodeServiceConfig config;
-    m_table.tellExpired(QDateTime::currentMSecsSinceEpoch(), 0); // For liveCount().
     if (!plan.targets.empty() && core::hasUnusedCluster(m_state, m_table.liveCount())) {
         qCInfo(lcApp, "this node has run alone and has no keys, so it starts as a new node");
-        if (const auto dropped = dropAllRecords(*m_storage, m_table); !dropped)
-            return storageFailure(dropped.error());
         core::makeNew(m_state, cluster::randomId());
     }
     config.state = m_state;

@@ -72,6 +72,8 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(19, Bytes{m.zone, base::limits::kZoneBytesMax, textFault});
     visit(20, m.leadsSingles);
     visit(21, m.keysAtStart);
+    visit(22, m.awaitsOthers);
+    visit(23, m.wallMs);
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)

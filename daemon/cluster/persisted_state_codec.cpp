@@ -67,9 +67,7 @@ void followStoredState(const storage::Metas &metas, store::Table &table)
     if (!state)
         return;
     table.setTreeKey(state->clusterId);
-    while (table.recordCount() > 0 &&
-           table.purge({state->watermark, state->expiredMs}, kSliceRecords)) {
-    }
+    table.purgeAll({state->watermark, state->expiredMs});
     while (table.defragment(kSliceRecords)) {
     }
 }

@@ -34,7 +34,7 @@ QByteArray toText(ProblemKind kind)
                                       "connections_full",
                                       "pausing",
                                       "not_joined",
-                                      "same_address"};
+                                      "wrong_address"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

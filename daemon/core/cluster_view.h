@@ -48,7 +48,7 @@ enum class ProblemKind : quint8 {
     ConnectionsFull, ///< New clients have to wait.
     Pausing,         ///< Its process stops running again and again.
     NotJoined,       ///< It serves, but is not in one cluster with the nodes at its join addresses.
-    SameAddress,     ///< Another member that runs advertises the same address.
+    WrongAddress,    ///< Its address leads to another member, or nowhere.
 };
 inline constexpr std::size_t kProblemKinds = 22;
 /// Returns the bit in Heartbeat::problems.

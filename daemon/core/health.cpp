@@ -19,8 +19,9 @@ constexpr const char *kSlowDisk = "has a slow disk: writes wait for more than a 
 constexpr const char *kNotCompacted = "cannot compact its data file";
 constexpr const char *kConnectionsFull =
     "has no free connection for new clients; raise --max-connections and the limit on open files";
-constexpr const char *kSameAddress =
-    "is the address of several members; give each its own --advertise";
+constexpr const char *kWrongAddress =
+    "does not lead to this member alone; give it an address of its own that other machines reach, "
+    "to listen on or as --advertise";
 constexpr std::size_t kPausesMin = 3;
 constexpr qint64 kPausesWithinMs = 60'000;
 constexpr const char *kPausing = "stopped running several times in the last minute; check whether "
@@ -46,11 +47,17 @@ bool Health::isCutOffFrom(const MemberRecord &member, Time now) const
            m_node.detector.isSilent(member.id, now.monoMs);
 }
 
-bool Health::sharesAddress() const
+/// Returns whether another member has the address of this node, or would reach itself there.
+bool Health::hasWrongAddress() const
 {
-    return std::ranges::any_of(m_node.members.all(), [this](const auto &each) {
-        return each.second.cluster == m_node.members.self().cluster && isUp(each.second) &&
-               m_node.links.isLinked(each.first);
+    const base::Endpoint &own = m_node.members.self().cluster;
+    return std::ranges::any_of(m_node.links.byPeer(), [&](const auto &each) {
+        const MemberRecord *const member = m_node.members.find(each.first);
+        const Link &link = *each.second;
+        const bool isElsewhere =
+            link.peerHost != link.localHost && !base::Endpoint{link.peerHost, 0}.isLoopback();
+        return member != nullptr && isUp(*member) &&
+               (member->cluster == own || (own.isLoopback() && isElsewhere));
     });
 }
 
@@ -83,9 +90,9 @@ quint32 Health::ownProblems(Time now) const
            bitIf(!m_api.certificateWarning.isEmpty(), ProblemKind::CertificateExpiring) |
            bitIf(m_api.wasFull, ProblemKind::ConnectionsFull) |
            bitIf(isPausing(now), ProblemKind::Pausing) |
-           bitIf(m_node.readiness == Readiness::Ready && !m_founding.whyApart().isEmpty(),
+           bitIf(m_node.readiness == Readiness::Ready && !m_single.whyApart().isEmpty(),
                  ProblemKind::NotJoined) |
-           bitIf(sharesAddress(), ProblemKind::SameAddress) |
+           bitIf(hasWrongAddress(), ProblemKind::WrongAddress) |
            bitIf(isCutOff, ProblemKind::ConnectionBroken) |
            bitIf(m_node.disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
            (m_node.disk.lags() ? kDiskLags : 0);
@@ -140,7 +147,8 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
                    "uses " + percentText(disk) +
                        " of its disk, counting the space that a compaction needs");
     if (row.mayLack)
-        addProblem(row, ProblemKind::Repairing, "had a damaged data file and is being repaired");
+        addProblem(row, ProblemKind::Repairing,
+                   "is being repaired: its data file was damaged, is old, or is a copy");
 }
 
 /// Says what a member with full memory means for writes, and what helps.
@@ -177,11 +185,11 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::ConnectionsFull, kConnectionsFull);
     if (isPausing(now))
         addProblem(row, ProblemKind::Pausing, kPausing);
-    if (sharesAddress())
-        addProblem(row, ProblemKind::SameAddress, kSameAddress);
+    if (hasWrongAddress())
+        addProblem(row, ProblemKind::WrongAddress, kWrongAddress);
     if (!isReady)
         return;
-    if (const QByteArray why = m_founding.whyApart(); !why.isEmpty())
+    if (const QByteArray why = m_single.whyApart(); !why.isEmpty())
         addProblem(row, ProblemKind::NotJoined, why);
     if (m_requests.failsReads(now.monoMs)) {
         addProblem(row, ProblemKind::Behind,
@@ -276,7 +284,14 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::CertificateExpiring, "has a --tls-cert that has expired or soon will");
     addTold(ProblemKind::ConnectionsFull, kConnectionsFull);
     addTold(ProblemKind::Pausing, kPausing);
-    addTold(ProblemKind::SameAddress, kSameAddress);
+    const Dialer::Key check{Dialer::Key::Kind::Check, member.id};
+    if (link != nullptr && m_node.dialer.failureCount(check) > 1 &&
+        !m_node.dialer.faultOf(check).isEmpty())
+        addProblem(row, ProblemKind::WrongAddress,
+                   "runs at " + link->peerHost + ", but does not answer at its own address" +
+                       m_node.dialer.faultOf(check) + "; check its --advertise and its firewall");
+    else
+        addTold(ProblemKind::WrongAddress, kWrongAddress);
     addTold(ProblemKind::NotJoined, "has a join address where another cluster runs");
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/founding.h"
+#include "daemon/core/membership/single_node.h"
 #include "daemon/core/replication/client_requests.h"
 
 #include <deque>
@@ -13,10 +13,10 @@ namespace dynakv::core {
 class Health : Observer
 {
 public:
-    Health(const NodeContext &node, const ClientRequests &requests, const Founding &founding)
+    Health(const NodeContext &node, const ClientRequests &requests, const SingleNode &single)
         : Observer(node)
         , m_requests(requests)
-        , m_founding(founding)
+        , m_single(single)
     {
     }
 
@@ -34,7 +34,7 @@ public:
 private:
     [[nodiscard]] QByteArray fullMemoryText() const;
     [[nodiscard]] bool isCutOffFrom(const MemberRecord &member, Time now) const;
-    [[nodiscard]] bool sharesAddress() const;
+    [[nodiscard]] bool hasWrongAddress() const;
     [[nodiscard]] bool isPausing(Time now) const;
     [[nodiscard]] QByteArray diskFault(Time now) const;
     void addOwnProblems(bool isReady, MemberView &row, Time now) const;
@@ -43,7 +43,7 @@ private:
     void addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const;
 
     const ClientRequests &m_requests;
-    const Founding &m_founding;
+    const SingleNode &m_single;
     ApiState m_api = {};
     std::deque<qint64> m_wakeUpsMs = {}; ///< The ends of the last pauses.
 };

@@ -31,7 +31,7 @@ struct Hello
     quint16 clusterPort = 0;
     quint32 memberCount =
         0;                ///< Members that have not left, the sender included. 0: no cluster yet.
-    bool hasData = false; ///< It holds records.
+    bool hasData = false; ///< It has keys. Deleted and expired ones do not count.
     bool wantsToJoin = false; ///< It was started with a join address and is still alone.
     QByteArray programVersion = {};
     /// When this process has claimed its node id: a clock whose last 16 bits are random. See
@@ -45,8 +45,11 @@ struct Hello
     bool isYoung = false;      ///< It founded its cluster alone and empty, less than 30 s ago.
     qint64 memoryBytesMax = 0; ///< See NodeConfig.
     QByteArray zone = {};      ///< See NodeConfig.
-    bool leadsSingles = false; ///< See Founding::leadsSingles().
+    bool leadsSingles = false; ///< It wants to join, but others may join it. See SingleNode.
     qint64 keysAtStart = 0;    ///< How many keys it had when its process started.
+    /// It wants to join, was dialled, and has not met all nodes of its own list.
+    bool awaitsOthers = false;
+    qint64 wallMs = 0; ///< Its wall clock, Unix ms.
     bool operator==(const Hello &) const = default;
 };
 

@@ -23,6 +23,8 @@ struct MemberHistory
     qint64 compareBeganMs = 0;
     qint64 compareEndedMs = 0;
     QByteArray zone = {}; ///< As told on a link that is closed.
+    base::Endpoint answeredAt =
+        {}; ///< The last address of the member that was dialled with success.
 };
 
 /// What a node knows of itself and of the other nodes. Never copy it: its fields refer to each

@@ -15,7 +15,7 @@ void Node::Impl::on(const DialFailed &failed)
                                               "failed"};
     const QByteArray fault = reasons[static_cast<size_t>(failed.reason)];
     const auto key = m_node.dialer.closed(failed.dial, m_now.monoMs, false, m_node.random, fault);
-    if (!key)
+    if (!key || key->kind == Dialer::Key::Kind::Check)
         return;
     if (key->kind == Dialer::Key::Kind::Member) {
         // A member that has reached this node in the meantime is alive.
@@ -39,6 +39,25 @@ void Node::Impl::on(const DialFailed &failed)
         warn("cannot reach " + target.api.toString() + " to join (its cluster port " +
              QByteArray::number(target.cluster.port) + "): " + fault + "; it keeps trying");
     }
+}
+
+/// Something has answered at the address of \a member, see needsCheck().
+void Node::Impl::endCheck(NodeId member, const LinkOpened &opened)
+{
+    if (const MemberRecord *const known = m_node.members.find(member))
+        m_node.history[member].answeredAt = known->cluster;
+    m_node.dialer.closed(opened.dial, m_now.monoMs, false, m_node.random);
+    m_node.dialer.outdate();
+    m_out.push_back(CloseLink{opened.link});
+}
+
+/// Returns whether nothing shows yet that the address of \a member is right. A member with a wrong
+/// one works, because it dials the others. But backups and the clients' failover do not reach it.
+bool Node::Impl::needsCheck(const MemberRecord &member, const Link &link) const
+{
+    const auto known = m_node.history.find(member.id);
+    return link.sent.wanted != member.id && link.peerHost != member.cluster.host &&
+           (known == m_node.history.end() || known->second.answeredAt != member.cluster);
 }
 
 /// This node has dialled itself on \a link.
@@ -160,6 +179,8 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
             // The smaller id dials first, so that two nodes seldom open two links at once.
             wanted[{Dialer::Key::Kind::Member, id}] = {member.cluster,
                                                        m_node.state.node < id ? 0 : 300};
+        } else if (needsCheck(member, *linked->second)) {
+            wanted[{Dialer::Key::Kind::Check, id}] = {member.cluster, Dialer::kRetryMsMax};
         }
     }
     const bool needsSeeds = members == 0 || m_node.readiness != Readiness::Ready ||

@@ -13,7 +13,7 @@ namespace {
 QByteArray duplicateText(NodeId id)
 {
     return "two running nodes have the id " + toHex16(id) +
-           ": one data directory is a copy of the other; empty the copy";
+           ": one data directory is a copy of the other; empty the one with the older data";
 }
 
 } // namespace

@@ -131,6 +131,8 @@ private:
 
     // node_dials.cpp
     void on(const DialFailed &failed);
+    void endCheck(NodeId member, const LinkOpened &opened);
+    [[nodiscard]] bool needsCheck(const MemberRecord &member, const Link &link) const;
     void markSelfDial(const Link &link);
     void answered(size_t join, NodeId node, const QByteArray &host);
     [[nodiscard]] static std::optional<size_t> joinOf(const Link &link);
@@ -170,22 +172,23 @@ private:
     Time m_started;
     Effects m_out;
 
-    Founding m_founding{m_node};           ///< Decides who founds the cluster.
-    Dissemination m_dissemination{m_node}; ///< Spreads the member table.
-    Liveness m_liveness{m_node};           ///< Finds members that are down.
-    Replacement m_replacement{m_node};     ///< Lets a new node replace a lost machine.
-    Revocations m_revocations{m_node};     ///< Spreads the revoked tokens.
-    IdentityGuard m_identity;              ///< Finds another process with this node's id.
-    CatchUp m_catchUp{m_node};             ///< Decides when this node may answer reads.
-    ClusterMemory m_clusterMemory{m_node}; ///< Refuses values when a member is full.
-    HintedHandoff m_handoff{m_node};       ///< Sends members the writes that they missed.
-    AntiEntropy m_sync{m_node};            ///< Repairs the rest by comparing hash trees.
+    Founding m_founding{m_node};             ///< Decides who founds the cluster.
+    SingleNode m_single{m_node, m_founding}; ///< Decides who leads nodes that have run alone.
+    Dissemination m_dissemination{m_node};   ///< Spreads the member table.
+    Liveness m_liveness{m_node};             ///< Finds members that are down.
+    Replacement m_replacement{m_node};       ///< Lets a new node replace a lost machine.
+    Revocations m_revocations{m_node};       ///< Spreads the revoked tokens.
+    IdentityGuard m_identity;                ///< Finds another process with this node's id.
+    CatchUp m_catchUp{m_node};               ///< Decides when this node may answer reads.
+    ClusterMemory m_clusterMemory{m_node};   ///< Refuses values when a member is full.
+    HintedHandoff m_handoff{m_node};         ///< Sends members the writes that they missed.
+    AntiEntropy m_sync{m_node};              ///< Repairs the rest by comparing hash trees.
     SyncResponder m_responder{m_node};
     ClientRequests m_requests{m_node, m_clusterMemory, m_handoff};
     Purger m_purger{m_node, m_requests, m_sync};
     Mover m_mover{m_node, m_requests, m_sync};
     Departure m_departure{m_node, m_requests, m_sync};
-    Health m_health{m_node, m_requests, m_founding};
+    Health m_health{m_node, m_requests, m_single};
 
     QByteArray m_selfHost;
     /// Requests for a comparison that wait until the peer has got its missed writes.

@@ -45,9 +45,11 @@ void Node::Impl::on(const LinkOpened &opened)
                              "it is on another machine");
         return m_out.push_back(CloseLink{opened.link});
     }
+    const auto dialled = opened.isOutgoing ? m_node.dialer.opened(opened.dial) : std::nullopt;
+    if (dialled && dialled->kind == Dialer::Key::Kind::Check)
+        return endCheck(dialled->id, opened);
     Link &link = m_node.links.open(opened, m_now.monoMs);
-    if (opened.isOutgoing)
-        link.dialled = m_node.dialer.opened(opened.dial);
+    link.dialled = dialled;
     if (const auto join = joinOf(link))
         m_founding.setAddresses(*join, opened);
     link.sent = makeHello(link);
@@ -87,10 +89,8 @@ Hello Node::Impl::makeHello(const Link &link) const
     if (hello.memberCount == 1 && m_founding.isBound() && m_node.members.all().size() == 1 &&
         m_node.state.clusterId == Founding::clusterIdOf(m_node.state.founders))
         hello.memberCount = 2;
-    hello.hasData = m_node.records.recordCount() > 0;
-    hello.wantsToJoin = m_founding.wantsToJoin() && members <= 1;
-    hello.leadsSingles = hello.wantsToJoin && m_founding.leadsSingles();
-    hello.keysAtStart = m_founding.keysAtStart();
+    m_single.describe(hello, link);
+    hello.wallMs = m_now.wallMs;
     hello.programVersion = m_node.config.programVersion;
     hello.claim = m_identity.claim();
     hello.memoryBytesMax = m_node.config.memoryBytesMax;
@@ -133,6 +133,7 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     const Admission admission = admit(link.sent, hello);
     if (link.sent.clusterId != m_node.state.clusterId || admit(makeHello(link), hello) != admission)
         return dropLink(link.id);
+    m_single.greetedBy(link, admission);
     switch (admission) {
     case Admission::NotYet:
         m_founding.met(hello, m_now.monoMs);
@@ -152,9 +153,11 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
                     "it, delete its data directory, which holds nothing yet, and start it "
                     "again");
         }
+        m_single.forgetDeletes(link, admission, m_now);
         adoptCluster(hello.clusterId);
         break;
     case Admission::Accept:
+        m_single.forgetDeletes(link, admission, m_now);
         break;
     }
     if (settleDuplicate(link, hello))
@@ -262,6 +265,8 @@ void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &te
     send(link.id, Refusal{reason, text, claim});
     if (reason == Refusal::Reason::ForeignCluster)
         return dropLink(link.id, Redial::Later, "another cluster answers");
+    if (reason == Refusal::Reason::DuplicateId)
+        return dropLink(link.id, Redial::Soon, "two nodes have one id, see the log");
     dropLink(link.id);
 }
 

@@ -57,10 +57,8 @@ void Node::Impl::updateReadiness()
         return updateRepair();
     const bool isAlone = m_node.members.memberCount() <= 1;
     const qint64 sinceStartMs = m_now.monoMs - m_started.monoMs;
-    // The few keys of a machine that was only tried out must not pass for those of the cluster.
-    if (m_founding.wantsToJoin() && !m_founding.leadsSingles() &&
-        (sinceStartMs < CatchUp::kReturnGraceMs || m_founding.wasOutranked()))
-        return setReadiness(Readiness::CatchingUp, m_founding.detail());
+    if (const QByteArray why = m_single.whyNotServing(sinceStartMs); !why.isEmpty())
+        return setReadiness(Readiness::CatchingUp, why);
     if (isAlone || (m_catchUp.hasAskedAny() && m_catchUp.hasHeardAll(sinceStartMs)) ||
         m_catchUp.mayReturnAlone(sinceStartMs))
         return setReadiness(Readiness::Ready, {});

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/event.h"
+#include "daemon/core/purge_bound.h"
 
 #include <QByteArray>
 
@@ -52,6 +53,10 @@ struct CommitRequest
     /// A partition whose records are all removed, from the table and for every later start. Such a
     /// request has no records.
     std::optional<quint8> dropped = {};
+    /// The same for the records that are purgeable at this bound.
+    std::optional<core::PurgeBound> purged = {};
+
+    [[nodiscard]] bool removesRecords() const { return dropped || purged; }
 };
 
 struct CommitResult

@@ -3,6 +3,7 @@
 
 #include "daemon/storage/byte_io.h"
 #include "daemon/storage/crc32c.h"
+#include "daemon/store/table.h"
 
 #include <array>
 
@@ -12,7 +13,9 @@ namespace {
 constexpr quint32 kFrameMagic = 0x464B5944; // "DYKF" in the file.
 constexpr quint8 kOpMeta = 2;
 constexpr quint8 kOpDrop = 3;
+constexpr quint8 kOpPurge = 4;
 constexpr qsizetype kDropBytes = 6;
+constexpr qsizetype kPurgeBytes = 21;
 constexpr qsizetype kHeaderCrcOffset = 44;
 constexpr qsizetype kMetaOverheadMax = 16;
 constexpr qsizetype kKeptBytesMax = qsizetype{8} << 20;
@@ -76,6 +79,28 @@ base::Result<void> takeDrop(QByteArrayView &in, const EntrySink &sink)
     return {};
 }
 
+QByteArray encodePurge(const core::PurgeBound &bound)
+{
+    QByteArray bytes;
+    putLittleEndian(kOpPurge, bytes);
+    putLittleEndian(bound.clock, bytes);
+    putLittleEndian(bound.expiredMs, bytes);
+    putLittleEndian(crc32c(bytes), bytes);
+    return bytes;
+}
+
+base::Result<void> takePurge(QByteArrayView &in, const EntrySink &sink)
+{
+    QByteArrayView rest = in.sliced(1);
+    const core::PurgeBound bound{takeLittleEndian<quint64>(rest).value_or(0),
+                                 takeLittleEndian<qint64>(rest).value_or(0)};
+    if (!in.startsWith(encodePurge(bound)))
+        return {base::ErrorCode::Corrupt, "purge: damaged"};
+    sink.purge(bound);
+    in = in.sliced(kPurgeBytes);
+    return {};
+}
+
 base::Result<void> takeEntry(QByteArrayView &in, const EntrySink &sink, RecordCheck check)
 {
     if (in.isEmpty())
@@ -85,7 +110,9 @@ base::Result<void> takeEntry(QByteArrayView &in, const EntrySink &sink, RecordCh
         return takeMeta(in, sink);
     if (op == kOpDrop)
         return takeDrop(in, sink);
-    if (op > kOpDrop)
+    if (op == kOpPurge)
+        return takePurge(in, sink);
+    if (op > kOpPurge)
         return {base::ErrorCode::Unsupported,
                 "an entry of an unknown kind, written by a newer version"};
     const auto record = decodeRecordView(in, check);
@@ -121,7 +148,7 @@ FrameChain chainAtStart(const FileIdentity &identity, quint64 generation)
 
 qsizetype encodedSize(const CommitRequest &request)
 {
-    qsizetype bytes = request.dropped ? kDropBytes : 0;
+    qsizetype bytes = (request.dropped ? kDropBytes : 0) + (request.purged ? kPurgeBytes : 0);
     for (const core::Record &record : request.records)
         bytes += encodedSize(core::viewOf(record));
     for (const auto &[name, value] : request.metas)
@@ -152,6 +179,8 @@ base::Result<void> FrameBuilder::add(const CommitRequest &request)
         addMeta(name, value);
     if (request.dropped)
         addEncoded(encodeDrop(*request.dropped), 1);
+    if (request.purged)
+        addEncoded(encodePurge(*request.purged), 1);
     return {};
 }
 
@@ -258,6 +287,13 @@ base::Result<void> readEntries(const FrameHeader &header, QByteArrayView payload
     if (rest.size() >= kFrameAlignment)
         return {base::ErrorCode::Corrupt, "more bytes than its entries need"};
     return {};
+}
+
+EntrySink sinkInto(store::Table &table)
+{
+    return {.record = [&table](const core::RecordView &record) { table.apply(record); },
+            .drop = [&table](quint8 partition) { table.drop(partition); },
+            .purge = [&table](const core::PurgeBound &bound) { table.purgeAll(bound); }};
 }
 
 quint32 salvageEntries(QByteArrayView payload, const EntrySink &sink)

@@ -15,6 +15,10 @@
 /// Encodes and decodes the frames of storage.db. Each frame is written in one piece and contains
 /// the checksum of the frame before it. Its own checksums only match in its file, generation and
 /// offset. See docs/formats/storage_db.md.
+namespace dynakv::store {
+class Table;
+}
+
 namespace dynakv::storage {
 
 inline constexpr qsizetype kFrameHeaderBytes = 48;
@@ -118,6 +122,8 @@ struct EntrySink
     std::function<void(QByteArrayView name, QByteArrayView value)> meta = [](auto, auto) {};
     /// A reader that keeps records must forget all that it has received of this partition.
     std::function<void(quint8 partition)> drop = [](quint8) {};
+    /// Such a reader must forget the newest record of each key, if that is purgeable.
+    std::function<void(const core::PurgeBound &)> purge = [](const auto &) {};
 };
 /// Returns a function for EntrySink::meta that puts the metas into \a metas.
 inline auto storeIn(Metas &metas)
@@ -126,6 +132,8 @@ inline auto storeIn(Metas &metas)
         metas.insert_or_assign(name.toByteArray(), value.toByteArray());
     };
 }
+/// Returns a sink that keeps the records in \a table, and ignores the metas.
+EntrySink sinkInto(store::Table &table);
 /// Decodes the entries of an intact frame. The checksums of the records are not compared by
 /// default, because the frame's checksum covers them. Errors: Corrupt, or Unsupported for types of
 /// entries or frames that only newer versions know.

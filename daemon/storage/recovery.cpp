@@ -173,16 +173,15 @@ base::Result<void> Recovery::applyFrame(const Frame &frame)
     if (frame.header.is(FrameType::Base) || frame.header.is(FrameType::Index))
         return {base::ErrorCode::Corrupt, "a part of the base section"};
     bool hasMeta = false;
-    const EntrySink sink = {[this](const core::RecordView &record) {
-                                ++m_open.report.records;
-                                m_table.apply(record);
-                            },
-                            [this, &hasMeta](QByteArrayView name, QByteArrayView value) {
-                                hasMeta = true;
-                                m_open.metas.insert_or_assign(name.toByteArray(),
-                                                              value.toByteArray());
-                            },
-                            [this](quint8 partition) { m_table.drop(partition); }};
+    EntrySink sink = sinkInto(m_table);
+    sink.record = [this](const core::RecordView &record) {
+        ++m_open.report.records;
+        m_table.apply(record);
+    };
+    sink.meta = [this, &hasMeta](QByteArrayView name, QByteArrayView value) {
+        hasMeta = true;
+        m_open.metas.insert_or_assign(name.toByteArray(), value.toByteArray());
+    };
     if (const auto read = readEntries(frame.header, frame.payload, sink); !read)
         return read;
     if (hasMeta)

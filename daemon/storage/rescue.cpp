@@ -18,8 +18,9 @@ struct Content
 
     [[nodiscard]] EntrySink sink()
     {
-        return {[this](const core::RecordView &record) { table.apply(record); }, storeIn(metas),
-                [this](quint8 partition) { table.drop(partition); }};
+        EntrySink sink = sinkInto(table);
+        sink.meta = storeIn(metas);
+        return sink;
     }
 };
 

@@ -55,7 +55,7 @@ public:
 
     /// Writes all requests as one group commit, in one frame. Calls \a done once for each request:
     /// before the sync for those that need none, after it for the others, each group in order.
-    /// A request that drops a partition is always synced, and those after it get a new frame.
+    /// A request that removes records is always synced, and those after it get a new frame.
     void commit(std::vector<CommitRequest> requests, const Done &done);
     /// Writes all requests as above. Returns the results in the order of the requests.
     std::vector<CommitResult> commit(std::vector<CommitRequest> requests);

@@ -308,6 +308,7 @@ void Table::startChanges(quint64 boot, qint64 wallMs)
     const std::scoped_lock lock(m_impl->writer);
     m_impl->expiries.skipExpired(ExpiryIndex::Watches, wallMs);
     // Values may have expired while the node was off.
+    m_impl->expiries.expiredAt(wallMs);
     m_impl->changes.startAfter(std::max(m_impl->newestClock.load(), core::clockAt(wallMs)));
     m_impl->boot = boot;
 }
@@ -387,6 +388,13 @@ bool Table::purge(const core::PurgeBound &bound, int max)
         ++m_impl->purged;
     }
     return handled == max || static_cast<int>(expired.size()) == max;
+}
+
+void Table::purgeAll(const core::PurgeBound &bound)
+{
+    constexpr int kSliceRecords = 10'000;
+    while (recordCount() > 0 && purge(bound, kSliceRecords)) {
+    }
 }
 
 bool Table::defragment(int visits)

@@ -86,7 +86,7 @@ public:
 
     /// Starts recording changes in changes(), in the order in which they are applied. A change is
     /// recorded after it is visible in the table. \a boot identifies this run of the node and must
-    /// not be 0. Values that expired before \a wallMs are not reported.
+    /// not be 0. Values that expired before \a wallMs are not reported, and leave liveCount().
     void startChanges(quint64 boot, qint64 wallMs);
     [[nodiscard]] const ChangeRing &changes() const;
     [[nodiscard]] quint64 boot() const;
@@ -103,6 +103,8 @@ public:
     /// Removes up to \a max records that are purgeable at \a bound, see core::isPurgeable().
     /// Returns false if none are left.
     bool purge(const core::PurgeBound &bound, int max);
+    /// Removes all of them.
+    void purgeAll(const core::PurgeBound &bound);
     /// Moves records together if removed ones have left more than 3 % of the memory in holes.
     /// Visits up to \a visits records, at least 1. Returns whether to call it again at once.
     bool defragment(int visits);

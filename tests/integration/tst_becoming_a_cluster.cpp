@@ -32,7 +32,8 @@ class TestBecomingACluster : public QObject
 private Q_SLOTS:
     void nodesWithSameListFoundOneCluster();
     void machinesFromOneImageFoundOneCluster();
-    void emptiedNodeDeletesNoKeysWhenItJoins();
+    void deletesOfTestMachineKeepKeysOfProduction_data();
+    void deletesOfTestMachineKeepKeysOfProduction();
     void firstNodeKeepsClusterIdAfterRestart();
     void joinIsRetriedUntilMemberAnswers();
     void emptyNodeAdoptsClusterThatContactsIt();
@@ -86,8 +87,20 @@ void TestBecomingACluster::machinesFromOneImageFoundOneCluster()
     QVERIFY(cluster.rest(1).putValue("a", "2") && cluster.waitForValue("a", "2"));
 }
 
-void TestBecomingACluster::emptiedNodeDeletesNoKeysWhenItJoins()
+void TestBecomingACluster::deletesOfTestMachineKeepKeysOfProduction_data()
 {
+    QTest::addColumn<int>("joining");
+    QTest::addColumn<bool>("hasKeyLeft");
+    QTest::newRow("the emptied test machine joins") << 1 << false;
+    QTest::newRow("the test machine joins with a key") << 1 << true;
+    QTest::newRow("production joins the emptied test machine") << 0 << false;
+    QTest::newRow("production joins the test machine with a key") << 0 << true;
+}
+
+void TestBecomingACluster::deletesOfTestMachineKeepKeysOfProduction()
+{
+    QFETCH(const int, joining);
+    QFETCH(const bool, hasKeyLeft);
     Cluster cluster(2);
     for (const int node : {0, 1}) {
         QVERIFY(cluster.node(node).start() && cluster.waitForMembers({node}));
@@ -97,10 +110,11 @@ void TestBecomingACluster::emptiedNodeDeletesNoKeysWhenItJoins()
     QCOMPARE(cluster.rest(1).del("/key/deleted").status, 200);
     QCOMPARE(cluster.rest(1).put("/key/expired?ttl=1", R"({"value":3})").status, 200);
     QTRY_COMPARE_WITH_TIMEOUT(cluster.rest(1).get("/key/expired").status, 404, 30'000);
-    // The second start shows that the records are gone from the file too.
-    for (int start = 0; start < 2; ++start) {
-        cluster.node(1).killHard();
-        QVERIFY(cluster.node(1).start({cluster.node(0).address().toString()}));
+    QVERIFY(!hasKeyLeft || cluster.rest(1).putValue("left", "4"));
+    // The second start of the test machine shows that the records are gone from its file too.
+    for (const int node : {joining, 1}) {
+        cluster.node(node).killHard();
+        QVERIFY(cluster.node(node).start({cluster.node(1 - node).address().toString()}));
         QVERIFY(cluster.waitForAll());
         QVERIFY(cluster.waitForValue("deleted", "1") && cluster.waitForValue("expired", "2"));
     }

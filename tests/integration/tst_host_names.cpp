@@ -49,7 +49,8 @@ private Q_SLOTS:
     void accessFileAndCertificateHaveHostName();
     void nodeOnLoopbackSaysSo();
     void nodeOnLoopbackJoinsNoOtherMachine();
-    void sameAddressIsReported();
+    void wrongAddressIsReported_data();
+    void wrongAddressIsReported();
     void listedAddressesAreReachable();
     void nameWithDeadAddressIsReached();
     void sharedNameMayHideACluster_data();
@@ -258,15 +259,23 @@ void TestHostNames::nodeOnLoopbackJoinsNoOtherMachine()
     QCOMPARE(membersAt(0, "10.89.0.1").size(), 1);
 }
 
-/// The configuration was copied from the first machine.
-void TestHostNames::sameAddressIsReported()
+void TestHostNames::wrongAddressIsReported_data()
 {
+    QTest::addColumn<QString>("advertised");
+    QTest::newRow("copied from the first machine") << QStringLiteral("10.89.0.1");
+    QTest::newRow("the loopback") << QStringLiteral("localhost");
+    QTest::newRow("a typing error") << QStringLiteral("10.89.0.22");
+}
+
+void TestHostNames::wrongAddressIsReported()
+{
+    QFETCH(const QString, advertised);
     QVERIFY(m_cluster->startNode(0));
     writeHosts(1, {});
     m_cluster->node(1).setOptions(
-        {QStringLiteral("--advertise=10.89.0.1"), QStringLiteral("--insecure-allow-remote")});
+        {QStringLiteral("--advertise=") + advertised, QStringLiteral("--insecure-allow-remote")});
     QVERIFY(launch(1, "0.0.0.0", {"10.89.0.1:6660"}));
-    QTRY_VERIFY_WITH_TIMEOUT(m_cluster->ask(0, "GET", "/v1/cluster").body.contains("same_address"),
+    QTRY_VERIFY_WITH_TIMEOUT(m_cluster->ask(0, "GET", "/v1/cluster").body.contains("wrong_address"),
                              30'000);
 }
 

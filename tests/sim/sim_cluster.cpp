@@ -2,6 +2,7 @@
 #include "tests/sim/sim_cluster.h"
 
 #include "daemon/core/key_hash.h"
+#include "daemon/core/membership/single_node.h"
 #include "daemon/core/placement/planner.h"
 
 #include <algorithm>
@@ -81,26 +82,20 @@ void SimCluster::start(int node)
     machine.unfinished.clear();
     if (machine.store && !openStore(machine))
         m_violation = "a node cannot start from its file, or its file lacks something";
+    machine.records = std::make_unique<testing::MapRecords>();
+    for (const auto &[key, record] : machine.diskRecords)
+        machine.records->apply(record);
+    machine.records->setTime(timeAt(machine).wallMs);
     core::PersistedState state = machine.disk;
-    const auto isValue = [](const auto &each) {
-        return each.second.kind == core::RecordKind::Value;
-    };
-    if (!machine.config.join.empty() &&
-        core::hasUnusedCluster(state, std::ranges::count_if(machine.diskRecords, isValue))) {
+    if (!machine.config.join.empty() && core::hasUnusedCluster(state, machine.records->liveCount()))
         core::makeNew(state, m_random.next() | 1);
-        machine.diskRecords.clear();
-        machine.newestStamps.clear();
-    }
     state.generation = core::nextGeneration(state);
     writeDisk(machine, state); // Before the first message, like the daemon.
     if (machine.store)
         machine.store->save(state);
     machine.config.bootId = m_random.next();
     machine.config.seed = m_random.next();
-    machine.records = std::make_unique<testing::MapRecords>();
     machine.records->setTreeKey(machine.disk.clusterId);
-    for (const auto &[key, record] : machine.diskRecords)
-        machine.records->apply(record);
     const core::RecordSource &source = machine.store ? machine.store->source() : *machine.records;
     machine.node = std::make_unique<core::Node>(machine.config, machine.disk, source);
     machine.diskFreeMs = m_nowMs;
@@ -355,6 +350,7 @@ void SimCluster::tick(int node, quint64 boot)
     schedule(core::kTickMs, [this, node, boot] {
         if (m_nodes[at(node)].boot != boot)
             return;
+        m_nodes[at(node)].records->setTime(timeAt(m_nodes[at(node)]).wallMs);
         deliver(node, boot,
                 core::Tick{{.usedPermille = m_nodes[at(node)].diskUsedPermille,
                             .roomBytes = m_nodes[at(node)].diskRoomBytes}});

@@ -66,7 +66,8 @@ class SimCluster
 {
 public:
     /// A state, records, or the number of a partition that is dropped.
-    using DiskWrite = std::variant<core::PersistedState, std::vector<core::Record>, quint8>;
+    using DiskWrite =
+        std::variant<core::PersistedState, std::vector<core::Record>, quint8, core::PurgeBound>;
     /// The content of a disk at one moment.
     struct DiskSnapshot
     {

@@ -218,4 +218,10 @@ inline bool isLogged(const SimCluster &cluster, const QByteArray &part)
                        [&](const QByteArray &line) { return line.contains(part); });
 }
 
+inline bool isApart(const SimCluster &cluster, int node)
+{
+    const auto problems = memberSeenBy(cluster, node, cluster.idOf(node)).problems;
+    return std::ranges::count(problems, core::ProblemKind::NotJoined, &core::Problem::kind) > 0;
+}
+
 } // namespace dynakv::sim

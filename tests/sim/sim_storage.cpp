@@ -35,12 +35,17 @@ void SimCluster::restoreDisk(int node, const DiskSnapshot &kept)
 
 void SimCluster::writeDisk(Machine &machine, DiskWrite write) const
 {
+    const auto purge = [&machine](const core::PurgeBound &bound) {
+        std::erase_if(machine.diskRecords,
+                      [&bound](const auto &each) { return isPurgeable(each.second, bound); });
+    };
     if (auto *state = std::get_if<core::PersistedState>(&write)) {
         // A start repeats each purge, see cluster::followStoredState().
         if (const core::PurgeBound bound{state->watermark, state->expiredMs}; bound.clock != 0)
-            std::erase_if(machine.diskRecords,
-                          [&bound](const auto &each) { return isPurgeable(each.second, bound); });
+            purge(bound);
         m_keepsJournals ? machine.disk = *state : machine.disk = std::move(*state);
+    } else if (const auto *bound = std::get_if<core::PurgeBound>(&write)) {
+        purge(*bound);
     } else if (const auto *dropped = std::get_if<quint8>(&write)) {
         std::erase_if(machine.diskRecords, [dropped](const auto &each) {
             return core::slotOf(each.first).partition == *dropped;
@@ -225,7 +230,12 @@ void SimCluster::save(Machine &machine, core::SaveState save)
                      return;
                  const bool isFull = on.isDiskFull && !on.hasRoomForState;
                  if (!isFull && on.store)
-                     on.store->save(save.state);
+                     on.store->save(save.state, save.purged);
+                 if (!isFull && save.purged) {
+                     on.records->purge(*save.purged);
+                     writeDisk(on, *save.purged);
+                     on.newestStamps.clear();
+                 }
                  if (!isFull)
                      writeDisk(on, std::move(save.state));
                  deliver(node, boot, core::StateSaved{save.revision, !isFull, isFull});

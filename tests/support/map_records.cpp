@@ -14,7 +14,12 @@ void MapRecords::count(const core::Record &record, int sign)
         m_clocks.insert(record.version.clock);
     else
         m_clocks.erase(m_clocks.find(record.version.clock));
-    m_liveCount += record.kind == core::RecordKind::Value ? sign : 0;
+    const bool isValue = record.kind == core::RecordKind::Value;
+    if (isValue && record.expiresAtMs != 0 && sign > 0)
+        m_expiries.insert(record.expiresAtMs);
+    else if (isValue && record.expiresAtMs != 0)
+        m_expiries.erase(m_expiries.find(record.expiresAtMs));
+    m_valueCount += isValue ? sign : 0;
     m_byteCount += sign * (record.key.size() + record.value.size());
 }
 
@@ -54,6 +59,11 @@ void MapRecords::drop(quint8 partition)
 {
     for (const QByteArray &key : std::exchange(m_keys[partition], {}))
         count(m_records.extract(key).mapped(), -1);
+}
+
+qint64 MapRecords::liveCount() const
+{
+    return m_valueCount - std::distance(m_expiries.begin(), m_expiries.upper_bound(m_wallMs));
 }
 
 quint64 MapRecords::newestClock() const

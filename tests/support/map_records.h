@@ -25,6 +25,8 @@ public:
     bool apply(const core::Record &record);
     /// Does the same as store::Table::purge(), but in one step.
     void purge(const core::PurgeBound &bound);
+    /// Values that have expired at \a wallMs leave liveCount().
+    void setTime(qint64 wallMs) { m_wallMs = wallMs; }
     void drop(quint8 partition);
     void setTreeKey(quint64 clusterId)
     {
@@ -48,7 +50,7 @@ public:
     [[nodiscard]] qint64 visited() const { return m_visited; }
     [[nodiscard]] quint64 newestClock() const override;
     [[nodiscard]] qint64 recordCount() const override;
-    [[nodiscard]] qint64 liveCount() const override { return m_liveCount; }
+    [[nodiscard]] qint64 liveCount() const override;
     [[nodiscard]] qint64 byteCount() const override { return m_byteCount; }
     [[nodiscard]] qint64 memoryBytes() const override { return byteCount() + recordCount() * 48; }
 
@@ -60,7 +62,9 @@ private:
     std::map<QByteArray, core::Record> m_records;
     std::array<std::set<QByteArray>, core::kPartitionCount> m_keys; ///< By partition.
     std::multiset<quint64> m_clocks;
-    qint64 m_liveCount = 0;
+    std::multiset<qint64> m_expiries; ///< Of values.
+    qint64 m_wallMs = 0;
+    qint64 m_valueCount = 0;
     qint64 m_byteCount = 0;
     mutable std::optional<core::TreeRoots> m_roots; ///< Computed on first use.
     quint64 m_clusterId = 0;

@@ -18,11 +18,17 @@ bool yieldsTo(const Hello &one, const Hello &other)
            (!one.hasData && (other.memberCount > 1 || other.hasData));
 }
 
-/// Two such nodes do not join each other, see Founding::leadsSingles().
+/// Two such nodes do not join each other, see SingleNode.
 bool waitsForLeader(const Hello &hello)
 {
     return hello.clusterId == 0 ||
            (hello.memberCount <= 1 && hello.wantsToJoin && !hello.leadsSingles);
+}
+
+/// A single node must not take \a one away from a cluster that answers a little later.
+bool waitsForOthersThan(const Hello &one, const Hello &other)
+{
+    return one.awaitsOthers && other.leadsSingles;
 }
 
 } // namespace
@@ -31,7 +37,8 @@ Admission admit(const Hello &mine, const Hello &theirs)
 {
     if (mine.clusterId == theirs.clusterId)
         return mine.clusterId == 0 ? Admission::NotYet : Admission::Accept;
-    if (waitsForLeader(mine) && waitsForLeader(theirs))
+    if ((waitsForLeader(mine) && waitsForLeader(theirs)) || waitsForOthersThan(mine, theirs) ||
+        waitsForOthersThan(theirs, mine))
         return Admission::NotYet;
     if (mine.clusterId == 0)
         return Admission::AdoptTheirs;

@@ -20,10 +20,11 @@ public:
     static constexpr qint64 kForeignRetryMs = 30'000; ///< For a target that leads to a wrong node.
     static constexpr int kDialsMax = 8;               ///< Dials in flight at once.
 
-    /// Names a target: a member by its id, or a join address by its index in the list.
+    /// Names a target: a member by its id, or a join address by its index in the list. Check: the
+    /// address of a linked member, only to see whether it answers.
     struct Key
     {
-        enum class Kind : quint8 { Join, Member };
+        enum class Kind : quint8 { Join, Member, Check };
         Kind kind = Kind::Join;
         quint64 id = 0;
         auto operator<=>(const Key &) const = default;

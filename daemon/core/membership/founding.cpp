@@ -138,9 +138,7 @@ bool Founding::isForeign(std::size_t join) const
 
 void Founding::met(const Hello &hello, qint64 nowMs)
 {
-    m_others[hello.node] = {hello.founders, hello.hasAgreed, hello.clusterId != 0,
-                            hello.keysAtStart, nowMs};
-    m_wasOutranked |= outranks(hello.node, m_others[hello.node]);
+    m_others[hello.node] = {hello.founders, hello.hasAgreed, hello.clusterId != 0, nowMs};
 }
 
 void Founding::forgetOldHellos(qint64 nowMs)
@@ -150,35 +148,11 @@ void Founding::forgetOldHellos(qint64 nowMs)
                   [&](const auto &each) { return nowMs - each.second.heardMs > freshMs; });
 }
 
-bool Founding::leadsSingles() const
-{
-    const auto leads = [this](const auto &each) { return outranks(each.first, each.second); };
-    return m_node.state.caughtUpOnce && !ids().empty() && std::ranges::none_of(m_others, leads);
-}
-
-bool Founding::outranks(NodeId id, const Other &other) const
-{
-    return other.hasCluster &&
-           std::pair(other.keysAtStart, id) > std::pair(m_keysAtStart, m_node.state.node);
-}
-
 std::optional<std::size_t> Founding::foreignJoin() const
 {
     const auto at =
         std::ranges::find_if(m_answers, [](const auto &each) { return each.second.isForeign; });
     return at != m_answers.end() ? std::optional(at->first) : std::nullopt;
-}
-
-QByteArray Founding::whyApart() const
-{
-    if (const auto join = foreignJoin()) {
-        return "has the join address " + m_join[*join].api.toString() +
-               ", where another cluster runs; remove that address, or export the keys of one "
-               "cluster and empty its data directories";
-    }
-    if (!wantsToJoin() || m_size == 1)
-        return {};
-    return "is still alone, although it has join addresses: " + detail();
 }
 
 const Founding::Other *Founding::otherAt(std::size_t join) const
@@ -339,8 +313,11 @@ QByteArray Founding::detail() const
         return "waiting for " + singles +
                ", where a node has run alone and waits for its own join addresses; see `dynakv "
                "status` there, or start that node without them";
+    if (m_node.state.clusterId != 0)
+        return "waiting for nodes that wait for their own join addresses; see `dynakv health` "
+               "there";
     const quint64 founders = this->founders();
-    if (m_node.state.clusterId == 0 && hashOf(ids()) != founders) {
+    if (hashOf(ids()) != founders) {
         return "this node has agreed to found a cluster with other nodes than those that it "
                "reaches now; if a data directory or an address has changed since, stop this node, "
                "delete its data directory, which holds nothing yet, and start it again";

@@ -17,7 +17,7 @@ namespace dynakv::core {
 /// Makes one new cluster of empty nodes that were all started with the same list of addresses.
 ///
 /// 1. A node without a cluster dials all its join addresses. If a node there belongs to a cluster,
-///    it joins that one, and the rest does not happen. For a single node, see leadsSingles().
+///    it joins that one, and the rest does not happen. For a single node, see SingleNode.
 /// 2. Once each address has answered, it proposes to found a cluster of exactly these nodes.
 /// 3. Once each of them proposes the same, it agrees: it stores this, and never agrees to other
 ///    founders.
@@ -72,23 +72,10 @@ public:
     /// A node has sent \a hello, and waits like this one for the decision who leads.
     void met(const Hello &hello, qint64 nowMs);
     void forgetOldHellos(qint64 nowMs);
-
-    /// Whether this node has join addresses of others, and has never had another member. The last
-    /// member of a larger cluster keeps its cluster: its join addresses may be outdated.
-    [[nodiscard]] bool wantsToJoin() const
-    {
-        return m_node.members.all().size() == 1 && hasOthers();
-    }
-    /// Whether new nodes, and single nodes that want to join, may join this one, which wants to
-    /// join too. If any two could merge, the same list would give several clusters. So only one
-    /// leads, once it has met all nodes of the list: the one that started with the most keys.
-    [[nodiscard]] bool leadsSingles() const;
-    /// Whether this node has met a single node that would lead it, even long ago.
-    [[nodiscard]] bool wasOutranked() const { return m_wasOutranked; }
-    [[nodiscard]] qint64 keysAtStart() const { return m_keysAtStart; }
-    /// Says why this node, which has a cluster, is not in one with the nodes at its join addresses.
-    /// Empty: it is, as far as it knows.
-    [[nodiscard]] QByteArray whyApart() const;
+    /// Whether such a node has sent a Hello lately.
+    [[nodiscard]] bool hasMet(NodeId id) const { return m_others.contains(id); }
+    /// Whether all nodes of the list have done so.
+    [[nodiscard]] bool hasMetAll() const { return !ids().empty(); }
 
     enum class Step : quint8 { Wait, Agree, Found };
     /// Returns what to do now. \a agreed: the founders in the last stored state.
@@ -139,12 +126,10 @@ private:
         quint64 founders = 0;
         bool hasAgreed = false;
         bool hasCluster = false;
-        qint64 keysAtStart = 0;
         qint64 heardMs = 0;
     };
     /// Returns the ids of all founders, this node's too. Empty if it does not know all of them yet.
     [[nodiscard]] std::set<NodeId> ids() const;
-    [[nodiscard]] bool outranks(NodeId id, const Other &other) const;
     [[nodiscard]] bool mayHideCluster() const;
     [[nodiscard]] bool isAloneUnderAName() const;
     [[nodiscard]] bool hasCertainAddress() const;
@@ -153,8 +138,6 @@ private:
 
     const std::vector<base::JoinTarget> &m_join = m_node.config.join;
     const int m_size = m_node.config.clusterSize;
-    const qint64 m_keysAtStart = m_node.records.liveCount(); ///< Constant, so that all nodes agree.
-    bool m_wasOutranked = false;
     std::set<QByteArray> m_foreign = {};
     std::map<std::size_t, Answer> m_answers = {}; ///< By the index of the join address.
     std::map<NodeId, Other> m_others = {};        ///< What each node has said last.

@@ -56,11 +56,12 @@ bool IdentityGuard::isRefused(const MemberTable &members, qint64 nowMs) const
 QByteArray IdentityGuard::detail(NodeId self) const
 {
     QByteArray text = "another running node has the id " + toHex16(self) +
-                      " of this one: one data directory is a copy of the other; empty the copy";
+                      " of this one: one data directory is a copy of the other; empty the one with "
+                      "the older data";
     if (m_original) {
-        text += ". The other one began earlier and goes on (" + *m_original +
-                "), this one serves nothing. Stop it; if it has served, `dynakvd export` of "
-                "its storage.db shows what it took and perhaps told nobody";
+        text +=
+            ". The other one began earlier and goes on (" + *m_original +
+            "), this one serves nothing. Before you empty one, save its keys with `dynakvd export`";
     }
     return text;
 }

@@ -142,20 +142,6 @@ struct PersistedState
     bool operator==(const PersistedState &) const = default;
 };
 
-/// Whether the node has a cluster of its own without keys. A package starts its node at once, so
-/// each new machine has one. If such a node gets join addresses, call makeNew() before its start.
-inline bool hasUnusedCluster(const PersistedState &state, qint64 keys)
-{
-    return state.clusterId != 0 && state.isSound() && !state.isForgotten && state.founders == 0 &&
-           state.members.size() <= 1 && keys == 0;
-}
-
-/// Makes \a state that of a new node. It gets a new \a id, since machines from one image share one.
-inline void makeNew(PersistedState &state, NodeId id)
-{
-    state = {.node = id, .clockFloor = state.clockFloor, .revokedTokens = state.revokedTokens};
-}
-
 /// Returns the generation of a start with the stored \a state. None may repeat, since the peers
 /// would ignore the new records as old ones. If the end of the file was lost, the last generations
 /// may be missing in it, so a million of them are skipped.

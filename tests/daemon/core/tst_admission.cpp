@@ -34,6 +34,7 @@ Hello randomHello(Random &random)
     hello.hasData = random.below(2) == 0;
     hello.wantsToJoin = random.below(2) == 0;
     hello.leadsSingles = hello.wantsToJoin && random.below(2) == 0;
+    hello.awaitsOthers = hello.wantsToJoin && !hello.leadsSingles && random.below(4) == 0;
     return hello;
 }
 
@@ -87,6 +88,8 @@ void TestAdmission::nodesJoinOrRefuse_data()
     row("both want to join, and neither leads", memberOf(4, 1, true, true), single, NotYet, NotYet);
     row("a new node waits for the leader", fresh, single, NotYet, NotYet);
     row("a new node joins the leader", fresh, leader, AdoptTheirs, Accept);
+    row("the leader dials a node that waits for others",
+        {.wantsToJoin = true, .awaitsOthers = true}, leader, NotYet, NotYet);
     row("both want to join, and one leads", single, leader, AdoptTheirs, Accept);
     row("wants to join an empty founder: the empty one joins", memberOf(9, 1, true, true),
         memberOf(5, 1, false), Accept, AdoptTheirs);
