@@ -60,6 +60,10 @@ void Lease::acquire()
 {
     m_members.start(kLockMembersMs);
     m_client->cluster(this, [this](const client::Answer<base::api::ClusterStatus> &answer) {
+        if (answer.ok() && answer.value->state == "left") {
+            Q_EMIT failed(failAsLeft(answer.node));
+            return;
+        }
         m_hasReachedNode = answer.ok();
         setTimeoutMs(0);
         sendNext();

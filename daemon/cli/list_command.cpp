@@ -61,7 +61,8 @@ Result<Page> jsonPage(const Exchange &exchange)
     for (const auto &[array, name] : {std::pair("keys", "key"), std::pair("prefixes", "prefix")})
         if (const text::JsonMember *const rows = text::findMember(*members, array))
             for (const text::JsonMember &row : rows->parts)
-                page.lines.push_back({bytesMember(row.parts, name), row.text.toByteArray()});
+                page.lines.push_back(
+                    {bytesMember(row.parts, name), text::toJsonLine(row.text.toByteArray())});
     return page;
 }
 

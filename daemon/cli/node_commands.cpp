@@ -115,10 +115,15 @@ ExitCode runLeave(Session &session, const NodeOptions &options)
         const Exchange exchange =
             askToOperate(session, options.node, "/v1/admin/leave", kLeavePatienceMs, note);
         const QByteArray &code = exchange.failure.problem.code;
-        if (isDone(exchange))
-            return print(node + " left: " + safe(textIn(objectIn(exchange), "detail")) + '\n');
-        if (isRepeated && code == "left") // It has finished between two requests.
-            return print(node + " left. Stop it now\n");
+        // A repeated request finds a node that has finished in between.
+        if (isDone(exchange) || (isRepeated && code == "left")) {
+            printNote(
+                "remove its address from join lists; repeat `dynakv use` and renew access files "
+                "where they name it");
+            return print(node + (isDone(exchange)
+                                     ? " left: " + safe(textIn(objectIn(exchange), "detail")) + '\n'
+                                     : QByteArray(" left. Stop it now\n")));
+        }
         if (code != "still_moving")
             return fail(exchange);
         printNote("the partitions of " + node +

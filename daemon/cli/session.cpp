@@ -218,6 +218,12 @@ bool isCutOff(const base::api::ClusterStatus &status)
     return std::ranges::any_of(status.members, showsCut);
 }
 
+ExitCode failAsLeft(const base::Endpoint &node)
+{
+    return fail(ExitCode::Refused,
+                node.toString() + " has left its cluster; name a member with `dynakv use ADDRESS`");
+}
+
 void warnIfCutOff(const base::api::ClusterStatus &status)
 {
     if (isCutOff(status))

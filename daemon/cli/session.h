@@ -75,6 +75,8 @@ void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStat
 
 /// Returns whether the node of \a status reaches no majority, or not a member that is up.
 bool isCutOff(const base::api::ClusterStatus &status);
+/// Says that \a node has left its cluster, and returns the exit code.
+ExitCode failAsLeft(const base::Endpoint &node);
 /// Warns that a copy of the data may be old, if its node is cut off.
 void warnIfCutOff(const base::api::ClusterStatus &status);
 

@@ -59,6 +59,8 @@ ExitCode runUse(const Session &present, const UseOptions &options)
                               ? "nothing was saved"
                               : "nothing was saved; commands still ask " + toText(present.nodes()));
     }
+    if (status->state == "left")
+        return failAsLeft(exchange.node);
     std::vector<Endpoint> nodes = named;
     addMembers(nodes, *status, exchange.node);
     if (const auto saved = saveTarget(path, {nodes, status->clusterId, access.file}); !saved)

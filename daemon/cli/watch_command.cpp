@@ -38,7 +38,7 @@ QByteArray lineOf(const Event &event, const WatchOptions &options)
 {
     if (options.isJson) {
         return R"({"event":")" + event.name + R"(","data":)" +
-               (event.data.isEmpty() ? "null" : QByteArray(event.data).replace('\n', ' ')) + "}\n";
+               (event.data.isEmpty() ? "null" : text::toJsonLine(event.data)) + "}\n";
     }
     if (event.name == "reset")
         return "reset: some changes may be missing; list the keys again\n";
@@ -61,9 +61,10 @@ class ChangePrinter
 public:
     ChangePrinter(const Session &session, WatchOptions options);
 
-    ExitCode run(const base::Endpoint &first);
+    ExitCode run(const base::Endpoint &first, const base::api::ClusterStatus &status);
 
 private:
+    void learnMembers(const base::api::ClusterStatus &status, const base::Endpoint &asked);
     void follow(std::size_t index);
     bool printEvents(const base::Result<std::vector<Event>> &events);
     void onEnd(const Exchange &exchange);
@@ -72,7 +73,8 @@ private:
     void end(ExitCode code) { m_loop.exit(static_cast<int>(code)); }
 
     WatchOptions m_options; ///< Its count goes down.
-    const std::vector<base::Endpoint> m_nodes;
+    Access m_access;
+    std::vector<base::Endpoint> m_nodes; ///< The named nodes, then all members that were seen.
     std::vector<std::unique_ptr<client::RestClient>> m_clients; ///< One for each node.
     QEventLoop m_loop;
     std::size_t m_index = 0;         ///< The watched node.
@@ -85,18 +87,29 @@ private:
 
 ChangePrinter::ChangePrinter(const Session &session, WatchOptions options)
     : m_options(std::move(options))
+    , m_access(session.access())
     , m_nodes(session.nodes())
 {
     m_options.prefix = session.prefixToRead(m_options.prefix);
-    Access access = session.access();
-    for (const base::Endpoint &node : m_nodes) {
-        access.nodes = {node};
+}
+
+void ChangePrinter::learnMembers(const base::api::ClusterStatus &status,
+                                 const base::Endpoint &asked)
+{
+    addMembers(m_nodes, status, asked);
+    while (m_clients.size() < m_nodes.size()) {
+        Access access = m_access;
+        access.nodes = {m_nodes[m_clients.size()]};
+        // Another cluster can run at a member's address later, or at the same one on this machine.
+        if (m_clients.size() >= m_access.nodes.size())
+            access.cluster = status.clusterId;
         m_clients.push_back(makeClient(access));
     }
 }
 
-ExitCode ChangePrinter::run(const base::Endpoint &first)
+ExitCode ChangePrinter::run(const base::Endpoint &first, const base::api::ClusterStatus &status)
 {
+    learnMembers(status, first);
     follow(static_cast<std::size_t>(std::ranges::find(m_nodes, first) - m_nodes.begin()));
     return static_cast<ExitCode>(m_loop.exec());
 }
@@ -159,6 +172,8 @@ void ChangePrinter::check(std::size_t step)
         [this, step](const Exchange &exchange) {
             const auto status = client::readCluster(exchange);
             const bool isHealthy = status && status->state == "ready" && !isCutOff(*status);
+            if (isHealthy)
+                learnMembers(*status, exchange.node);
             if (isHealthy && step > 0)
                 return follow(m_index + step);
             if (step == 0 && m_isStreaming && isHealthy && std::exchange(m_hasWarned, false))
@@ -184,7 +199,12 @@ void ChangePrinter::warn(const QByteArray &why)
 ExitCode runWatch(Session &session, const WatchOptions &options)
 {
     const Exchange found = session.askCluster();
-    return isDone(found) ? ChangePrinter(session, options).run(found.node) : fail(found);
+    const auto status = client::readCluster(found);
+    if (!isDone(found) || !status)
+        return isDone(found) ? failToRead(found, status.error()) : fail(found);
+    if (status->state == "left")
+        return failAsLeft(found.node);
+    return ChangePrinter(session, options).run(found.node, *status);
 }
 
 } // namespace

@@ -74,6 +74,7 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(21, m.keysAtStart);
     visit(22, m.awaitsOthers);
     visit(23, m.wallMs);
+    visit(24, m.mayHaveDeletes);
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)

@@ -50,6 +50,8 @@ struct Hello
     /// It wants to join, was dialled, and has not met all nodes of its own list.
     bool awaitsOthers = false;
     qint64 wallMs = 0; ///< Its wall clock, Unix ms.
+    /// It is alone, and has not just purged its deletes. See SingleNode::purge().
+    bool mayHaveDeletes = false;
     bool operator==(const Hello &) const = default;
 };
 

@@ -89,8 +89,7 @@ Hello Node::Impl::makeHello(const Link &link) const
     if (hello.memberCount == 1 && m_founding.isBound() && m_node.members.all().size() == 1 &&
         m_node.state.clusterId == Founding::clusterIdOf(m_node.state.founders))
         hello.memberCount = 2;
-    m_single.describe(hello, link);
-    hello.wallMs = m_now.wallMs;
+    m_single.describe(hello, link, m_now);
     hello.programVersion = m_node.config.programVersion;
     hello.claim = m_identity.claim();
     hello.memoryBytesMax = m_node.config.memoryBytesMax;
@@ -133,11 +132,16 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     const Admission admission = admit(link.sent, hello);
     if (link.sent.clusterId != m_node.state.clusterId || admit(makeHello(link), hello) != admission)
         return dropLink(link.id);
-    m_single.greetedBy(link, admission);
     switch (admission) {
     case Admission::NotYet:
         m_founding.met(hello, m_now.monoMs);
+        m_single.met(link);
         return dropLink(link.id);
+    case Admission::PurgeFirst:
+        m_single.purge(link, m_now);
+        if (const auto join = joinOf(link); join && link.sent.memberCount > 1)
+            m_founding.setForeign(*join, true); // So that the address is dialled again.
+        return dropLink(link.id, Redial::Soon, "a single node has to write to its disk first");
     case Admission::Refuse:
         markForeign(link);
         return refuse(link, Refusal::Reason::ForeignCluster,
@@ -153,11 +157,9 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
                     "it, delete its data directory, which holds nothing yet, and start it "
                     "again");
         }
-        m_single.forgetDeletes(link, admission, m_now);
         adoptCluster(hello.clusterId);
         break;
     case Admission::Accept:
-        m_single.forgetDeletes(link, admission, m_now);
         break;
     }
     if (settleDuplicate(link, hello))

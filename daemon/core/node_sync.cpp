@@ -44,8 +44,6 @@ void Node::Impl::beginSync()
         scheduleSync(m_purger.watermark().longestAgo(peers), 0);
     }
     scheduleCatchUp();
-    if (m_node.saver.isPurging())
-        return;
     const auto due = m_sync.takeDue(m_now.monoMs);
     if (!due)
         return;
@@ -126,7 +124,7 @@ void Node::Impl::askedForRoots(Link &link, const RootsRequest &request)
 void Node::Impl::answerRoots(LinkId link)
 {
     const auto waiting = m_waitingRoots.find(link);
-    if (waiting == m_waitingRoots.end() || m_node.saver.isPurging() ||
+    if (waiting == m_waitingRoots.end() ||
         m_handoff.isReplaying(m_node.links.at(link).theirs->node, m_now.monoMs))
         return;
     send(link, RootsReply{waiting->second.id, m_node.records.treeRoots(),

@@ -272,6 +272,8 @@ void Batch::appendRead(QByteArray &json, const Row &row,
     appendHead(json, row.line.key, 200);
     appendVersion(json, seen.version);
     json.append(',');
+    if (seen.contentType.isEmpty())
+        seen.value = text::toJsonLine(std::move(seen.value));
     appendValue(json, seen);
 }
 

@@ -80,4 +80,9 @@ QByteArray toJsonString(QByteArrayView text)
     return json.append('"');
 }
 
+QByteArray toJsonLine(QByteArray json)
+{
+    return json.replace('\n', ' ').replace('\r', ' ');
+}
+
 } // namespace dynakv::text

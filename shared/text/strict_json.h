@@ -63,5 +63,7 @@ bool isJsonValue(QByteArrayView text);
 
 /// Returns \a text as a JSON string with quotes. It must be valid UTF-8.
 QByteArray toJsonString(QByteArrayView text);
+/// Returns valid \a json in one line. Its line breaks can only be white space, and become spaces.
+QByteArray toJsonLine(QByteArray json);
 
 } // namespace dynakv::text

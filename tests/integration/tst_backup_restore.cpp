@@ -517,7 +517,9 @@ void TestBackupRestore::backupOfSixNodesFillsFourOthers()
     const auto ofFive = client("backup five/", first);
     QVERIFY(ends(ofFive, 0, "from 5 of 6 members") && !ofFive.err.contains("too few copies"));
     m_cluster->node(4).killHard();
-    if (!ends(client("backup four/", first), 0, "too few copies")) {
+    const auto ofFour = client("backup four/", first);
+    QVERIFY(ends(ofFour, 0, "from 4 of 6 members"));
+    if (!ofFour.err.contains("too few copies")) {
         // Two nodes that joined in one step may share no partition. Together they have all then.
         m_cluster->node(3).killHard();
         QVERIFY(ends(client("backup three/", first), 0, "too few copies"));

@@ -260,6 +260,8 @@ void TestEverydayTasks::keysWithLineBreaksStayOneKey()
     QCOMPARE(done("list lines/"), QByteArray("lines/a\\u000ab\n"));
     QCOMPARE(done("list --prefix lines/ --values"), QByteArray("lines/a\\u000ab\t1\n"));
     QVERIFY(done("list lines/ --json").contains(R"("lines/a\nb")"));
+    QCOMPARE(m_cluster.rest(0).put("/key/lines%2Fb", "{\"value\":[\n1]}").status, 200);
+    QCOMPARE(done("list lines/ --values --json").count('\n'), 2);
 }
 
 void TestEverydayTasks::backupGoesToStandardOutput()
@@ -328,6 +330,10 @@ void TestEverydayTasks::statusPassesOverNodeThatHasLeft()
     const QByteArray first = left.endpoint().toString();
     QVERIFY(stateAt(first).contains(R"("left")"));
     QVERIFY(stateAt(first + ',' + member.endpoint().toString()).contains(R"("ready")"));
+    for (const QByteArray &line : QByteArrayList{"use " + first, "watch --node " + first,
+                                                 "lock k --node " + first + " -- true"}) {
+        QVERIFY(runWithFakes(line, m_cluster.directory()).err.contains("has left its cluster"));
+    }
 }
 
 void TestEverydayTasks::completionKnowsKeysAndNodes()

@@ -19,6 +19,7 @@ private Q_SLOTS:
     void editKeepsTextAndExpiry();
     void emptyVisualCountsAsUnset();
     void watchLeavesNodeThatIsCutOff();
+    void watchGoesOnAtAnotherMember();
 
 private:
     /// Edits the key `edited` with the variables \a environment.
@@ -86,6 +87,25 @@ void TestWatchAndEdit::watchLeavesNodeThatIsCutOff()
                          healthy.endpoint().toString(),
                      m_cluster.directory());
     QVERIFY2(result.code == 0 && result.out.endsWith("news\n"), result.err.constData());
+}
+
+void TestWatchAndEdit::watchGoesOnAtAnotherMember()
+{
+    test::Cluster cluster(2);
+    QVERIFY(cluster.start());
+    const auto watch =
+        test::startClient({QStringLiteral("watch"), QStringLiteral("--node"),
+                           QString::fromLatin1(cluster.node(0).address().toString())},
+                          cluster.directory());
+    QByteArray printed;
+    const auto shows = [&](const QByteArray &key) {
+        cluster.rest(1).putValue(key, "1");
+        printed += watch->readAllStandardOutput();
+        return printed.contains(key);
+    };
+    QVERIFY(test::waitUntil([&] { return shows("before"); }, 60'000));
+    cluster.node(0).killHard();
+    QVERIFY(test::waitUntil([&] { return shows("after"); }, 60'000));
 }
 
 QTEST_GUILESS_MAIN(TestWatchAndEdit)

@@ -81,7 +81,8 @@ private Q_SLOTS:
     void lastMemberJoinsNoOtherCluster();
     void deletesOfOneSideKeepKeysOfTheOther_data();
     void deletesOfOneSideKeepKeysOfTheOther();
-    void deletesAreForgottenBeforeAnyComparison();
+    void deletesAreForgottenBeforeTheMerge();
+    void clusterDialsAgainAfterThePurge();
     void oneFastClockCostsNoValues();
     void memberThatLostItsDiskKeepsItsDeletes();
     void nodeServesWhenItsLeaderWasEmptied();
@@ -332,22 +333,46 @@ void TestSingleNodes::deletesOfOneSideKeepKeysOfTheOther()
     }
 }
 
-/// The test machine has a full disk when they meet. Production has just started, so it compares
-/// too.
-void TestSingleNodes::deletesAreForgottenBeforeAnyComparison()
+/// The test machine has a full disk when they meet, and is restarted then. A read at either node
+/// would bring a tombstone to the other one.
+void TestSingleNodes::deletesAreForgottenBeforeTheMerge()
 {
-    for (const int testKeys : {0, 1}) {
+    for (int run = 0; run < 4; ++run) {
         SimCluster cluster(27);
         startBoth(cluster);
-        if (testKeys > 0)
+        if (run % 2 == 0)
             cluster.put(1, "k", "test");
         writeAndEnd(cluster, 1);
         cluster.setDiskFull(1, true);
         restartWith(cluster, 0, {1});
         cluster.run(5000);
+        for (const int node : {0, 1})
+            cluster.read(node, {"deleted"});
+        cluster.run(run < 2 ? 1000 : 30'000);
         cluster.setDiskFull(1, false);
+        if (run < 2) {
+            cluster.crash(1);
+            cluster.start(1);
+        }
         QVERIFY(hasProductionKeys(cluster));
     }
+}
+
+/// A member that serves dials its join addresses no more, unless it has a reason.
+void TestSingleNodes::clusterDialsAgainAfterThePurge()
+{
+    SimCluster cluster(32);
+    QVERIFY(cluster.form(2));
+    addSingles(cluster, 1);
+    cluster.start(2);
+    cluster.run(200);
+    writeAndEnd(cluster, 2);
+    cluster.setDiskFull(2, true);
+    restartWith(cluster, 1, {0, 2});
+    cluster.run(20'000);
+    QVERIFY(isApart(cluster, 1));
+    cluster.setDiskFull(2, false);
+    QVERIFY(converges(cluster, 60'000));
 }
 
 void TestSingleNodes::oneFastClockCostsNoValues()

@@ -31,9 +31,13 @@ bool waitsForOthersThan(const Hello &one, const Hello &other)
     return one.awaitsOthers && other.leadsSingles;
 }
 
-} // namespace
+/// A member that has lost its disk keeps its deletes: clients have meant the keys of the cluster.
+bool mustPurge(const Hello &one, const Hello &other)
+{
+    return one.mayHaveDeletes && !(one.isYoung && other.wanted != 0);
+}
 
-Admission admit(const Hello &mine, const Hello &theirs)
+Admission decide(const Hello &mine, const Hello &theirs)
 {
     if (mine.clusterId == theirs.clusterId)
         return mine.clusterId == 0 ? Admission::NotYet : Admission::Accept;
@@ -55,6 +59,17 @@ Admission admit(const Hello &mine, const Hello &theirs)
     if (mineYields)
         return Admission::AdoptTheirs;
     return theirsYields ? Admission::Accept : Admission::Refuse;
+}
+
+} // namespace
+
+Admission admit(const Hello &mine, const Hello &theirs)
+{
+    const Admission admission = decide(mine, theirs);
+    const bool merges = mine.clusterId != theirs.clusterId &&
+                        (admission == Admission::Accept || admission == Admission::AdoptTheirs);
+    return merges && (mustPurge(mine, theirs) || mustPurge(theirs, mine)) ? Admission::PurgeFirst
+                                                                          : admission;
 }
 
 } // namespace dynakv::core

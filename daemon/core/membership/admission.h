@@ -10,6 +10,7 @@ enum class Admission : quint8 {
     Accept,      ///< Both are in one cluster, or the peer joins this node's cluster.
     AdoptTheirs, ///< This node joins the peer's cluster and brings its data along.
     NotYet,      ///< It is not decided yet whose cluster both will be in. Try again later.
+    PurgeFirst,  ///< They merge later, once neither has Hello::mayHaveDeletes.
     Refuse,      ///< They belong to two clusters with other members. Those never merge.
 };
 

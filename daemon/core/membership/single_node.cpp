@@ -36,16 +36,21 @@ bool SingleNode::leads() const
            std::ranges::none_of(m_leaders, runs);
 }
 
-void SingleNode::describe(Hello &hello, const Link &link) const
+void SingleNode::describe(Hello &hello, const Link &link, Time now) const
 {
     hello.hasData = m_node.records.liveCount() > 0;
     hello.wantsToJoin = wantsToJoin() && m_node.links.strangerCount() == 0;
     hello.leadsSingles = hello.wantsToJoin && leads();
     hello.awaitsOthers = hello.wantsToJoin && !link.isOutgoing && !m_founding.hasMetAll();
     hello.keysAtStart = m_keysAtStart;
+    hello.wallMs = now.wallMs;
+    // The file can have tombstones that the table no longer has.
+    hello.mayHaveDeletes = m_node.members.memberCount() <= 1 && m_node.links.byPeer().empty() &&
+                           m_node.records.newestClock() != 0 &&
+                           (m_node.saver.isPurging() || now.monoMs >= m_purgedUntilMs);
 }
 
-void SingleNode::greetedBy(const Link &link, Admission admission)
+void SingleNode::met(const Link &link)
 {
     const Hello &hello = *link.theirs;
     const QByteArray address = base::Endpoint{link.peerHost, hello.apiPort}.toString();
@@ -53,31 +58,24 @@ void SingleNode::greetedBy(const Link &link, Admission admission)
     std::erase_if(m_leaders, [&](const auto &each) {
         return each.first != hello.node && each.second.contains(address);
     });
-    if (admission == Admission::NotYet && hello.clusterId != 0 &&
+    if (hello.clusterId != 0 &&
         std::pair(hello.keysAtStart, hello.node) > std::pair(m_keysAtStart, m_node.state.node))
         m_leaders[hello.node].insert(address);
     else
         m_leaders.erase(hello.node);
 }
 
-void SingleNode::forgetDeletes(const Link &link, Admission admission, Time now)
+void SingleNode::purge(const Link &link, Time now)
 {
-    const Hello &hello = *link.theirs;
-    const RecordSource &records = m_node.records;
-    if (hello.clusterId == m_node.state.clusterId || m_node.members.memberCount() > 1 ||
-        !m_node.links.byPeer().empty())
+    if (!link.sent.mayHaveDeletes || !m_node.links.byPeer().empty() || m_node.saver.isPurging())
         return;
-    // A member that has lost its disk: clients have meant the keys of the cluster.
-    if (link.sent.isYoung && hello.wanted != 0)
-        return;
-    // The file can have tombstones that the table no longer has. They would hide older values that
-    // this node fetches.
-    if (admission == Admission::AdoptTheirs ? records.newestClock() == 0
-                                            : records.recordCount() == records.liveCount())
-        return;
+    // A busy node always has new deletes. Those after the purge count as made in the merged
+    // cluster.
+    m_purgedUntilMs = now.monoMs + 2 * Dialer::kRetryMsMax;
     // One fast clock must not cost values.
-    const qint64 expiredMs = std::clamp<qint64>(hello.wallMs, 0, std::max<qint64>(now.wallMs, 0));
-    m_node.saver.purge({m_node.clock.next(now, records.newestClock()), expiredMs});
+    const qint64 expiredMs = std::min(link.theirs->wallMs, now.wallMs);
+    m_node.saver.purge({m_node.clock.next(now, m_node.records.newestClock()),
+                        std::max(expiredMs, m_node.state.expiredMs)});
 }
 
 QByteArray SingleNode::whyNotServing(qint64 sinceStartMs) const

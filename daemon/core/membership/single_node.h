@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/admission.h"
 #include "daemon/core/membership/founding.h"
 
 #include <map>
@@ -16,7 +15,7 @@ namespace dynakv::core {
 bool hasUnusedCluster(const PersistedState &state, qint64 keys);
 
 /// Makes \a state that of a new node. It gets a new \a id, since machines from one image share one.
-/// The number of copies is forgotten. The records stay, see SingleNode::forgetDeletes().
+/// The number of copies is forgotten. The records stay, see SingleNode::purge().
 void makeNew(PersistedState &state, NodeId id);
 
 /// Decides which of several single nodes keeps its cluster, and what they bring along.
@@ -30,13 +29,13 @@ public:
     }
 
     /// Sets the fields of \a hello that admit() needs of a single node. \a link: where it is sent.
-    void describe(Hello &hello, const Link &link) const;
-    /// Notes whether the sender of the Hello on \a link would lead this node.
-    void greetedBy(const Link &link, Admission admission);
-    /// Call it when \a link has been admitted, before the cluster id changes. If two clusters
-    /// become one, a single node purges its tombstones and expired values. They would delete the
-    /// keys of the other side. No comparison may begin while StateSaver::isPurging().
-    void forgetDeletes(const Link &link, Admission admission, Time now);
+    void describe(Hello &hello, const Link &link, Time now) const;
+    /// Notes whether the sender of the Hello on \a link would lead this node. Call it for
+    /// Admission::NotYet.
+    void met(const Link &link);
+    /// Purges the tombstones and expired values of this node, also from its file. They would delete
+    /// keys of the cluster that it merges with. Call it for Admission::PurgeFirst on \a link.
+    void purge(const Link &link, Time now);
 
     /// Says why this node, which has a cluster, must not serve yet. Empty: it may.
     [[nodiscard]] QByteArray whyNotServing(qint64 sinceStartMs) const;
@@ -53,6 +52,7 @@ private:
     /// The single nodes that would lead this one, with the addresses that they were met at. One
     /// stays here while it is down.
     std::map<NodeId, std::set<QByteArray>> m_leaders = {};
+    qint64 m_purgedUntilMs = 0; ///< Until then, the last purge is recent enough for a merge.
 };
 
 } // namespace dynakv::core

@@ -91,11 +91,12 @@ void TestMessageCodec::helloMatchesDocumentation()
     hello.hasData = true;
     hello.programVersion = "0.1.0";
     hello.claim = 0x654f0007;
-    QCOMPARE(encodeMessage(hello).toHex(), "000000470100b7"
-                                           "0101021b11223344556677880318a104030507"
-                                           "064007191a0508194115"
-                                           "09020af50bf40c45302e312e30"
-                                           "0d1a654f00070e000ff4100011f41200134014f4150016f41700");
+    QCOMPARE(encodeMessage(hello).toHex(),
+             "0000004b0100b818"
+             "0101021b11223344556677880318a104030507"
+             "064007191a0508194115"
+             "09020af50bf40c45302e312e30"
+             "0d1a654f00070e000ff4100011f41200134014f4150016f417001818f4");
 }
 
 // Golden bytes: every later version must be able to read them.

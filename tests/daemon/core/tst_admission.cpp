@@ -34,6 +34,7 @@ Hello randomHello(Random &random)
     hello.hasData = random.below(2) == 0;
     hello.wantsToJoin = random.below(2) == 0;
     hello.leadsSingles = hello.wantsToJoin && random.below(2) == 0;
+    hello.mayHaveDeletes = hello.memberCount <= 1 && random.below(4) == 0;
     hello.awaitsOthers = hello.wantsToJoin && !hello.leadsSingles && random.below(4) == 0;
     return hello;
 }
@@ -112,7 +113,7 @@ void TestAdmission::nodesJoinOrRefuse()
 void TestAdmission::bothSidesDecideConsistently()
 {
     Random random(21);
-    int counts[4] = {};
+    int counts[5] = {};
     for (int i = 0; i < 100'000; ++i) {
         const Hello one = randomHello(random);
         const Hello other = randomHello(random);
@@ -129,6 +130,7 @@ void TestAdmission::bothSidesDecideConsistently()
             QVERIFY(other.clusterId != 0);
             break;
         case Admission::NotYet:
+        case Admission::PurgeFirst:
         case Admission::Refuse:
             QCOMPARE(mirrored, seen);
             break;

@@ -93,6 +93,7 @@ private Q_SLOTS:
     void init();
     void answersFollowTheOrderOfLines();
     void laterLinesSeeEarlierWrites();
+    void valueWithLineBreaksStaysInItsLine();
     void getsAreNotWeakerThanReadReplicas();
     void nodeThatLacksWritesAsksOthers_data();
     void nodeThatLacksWritesAsksOthers();
@@ -164,6 +165,15 @@ void TestBatch::laterLinesSeeEarlierWrites()
         QCOMPARE(lines[i * 2].value(QLatin1String("value")).toInt(-1), i);
     QCOMPARE(lines[2].value(QLatin1String("version")), lines[1].value(QLatin1String("version")));
     QCOMPARE(m_api->table.find("k")->value, "3");
+}
+
+void TestBatch::valueWithLineBreaksStaysInItsLine()
+{
+    store("k", "[\r\n1,\n\"a\\nb\"]");
+    const HttpReply reply = post(R"({"op":"get","key":"k"})");
+    QVERIFY2(reply.body.endsWith(R"("value":[  1, "a\nb"]})"
+                                 "\n"),
+             reply.body.constData());
 }
 
 void TestBatch::getsAreNotWeakerThanReadReplicas()
