@@ -239,12 +239,15 @@ std::optional<StartFailure> DaemonApp::updateNotes()
 void DaemonApp::chooseMemoryLimit()
 {
     m_memoryBytesMax = m_options.memoryMax.bytes;
+    const qint64 machine = machineMemoryBytes();
+    if (machine != 0 && m_memoryBytesMax > machine)
+        m_options.remarks.push_back("--max-memory is more than the " + sizeText(machine) +
+                                    " of this machine, so the system may end this node; lower it");
     if (m_memoryBytesMax != 0)
         return;
     // The process and the changes that watchers may ask for need memory too. In a small container
     // the share would leave too little for them.
     constexpr qint64 kBesidesDataBytes = qint64{160} << 20;
-    const qint64 machine = machineMemoryBytes();
     m_memoryBytesMax = std::min(machine / 100 * m_options.memoryMax.percent,
                                 std::max(machine / 4, machine - kBesidesDataBytes));
     if (m_memoryBytesMax == 0)

@@ -5,6 +5,9 @@
 #include "daemon/cli/output.h"
 #include "daemon/cli/session.h"
 #include "shared/client/answer_reader.h"
+#include "shared/console/stop_signals.h"
+
+#include <QCoreApplication>
 
 #include <memory>
 
@@ -42,6 +45,22 @@ ExitCode deleteKeys(Session &session, const DeleteOptions &options)
     return ExitCode::Done;
 }
 
+/// Ctrl-C stops the job. Otherwise the node would go on deleting without the command.
+ExitCode followDeletion(Session &session, Exchange &job)
+{
+    const console::StopSignals stop;
+    bool isStopWanted = false;
+    QObject::connect(&stop, &console::StopSignals::stopRequested, [&] { isStopWanted = true; });
+    const ExitCode code = followJob(session, job, "deleted", [&] {
+        QCoreApplication::processEvents();
+        return isStopWanted;
+    });
+    if (code != ExitCode::Refused)
+        return code;
+    const qint64 deleted = objectIn(job)[QLatin1String("records")].toInteger();
+    return fail(ExitCode::OutcomeUnknown, "it has deleted at least " + countText(deleted, "key"));
+}
+
 ExitCode deleteGroup(Session &session, const DeleteOptions &options)
 {
     QByteArray target = "/v1/keys";
@@ -71,7 +90,7 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
         return fail(exchange);
     const char *countName = "deleted";
     if (exchange.status == kAccepted) {
-        if (const ExitCode code = followJob(session, exchange, "deleted"); code != ExitCode::Done)
+        if (const ExitCode code = followDeletion(session, exchange); code != ExitCode::Done)
             return code;
         countName = "records";
     }
@@ -105,7 +124,7 @@ Command deleteCommand()
         .summary = "delete keys, or all keys with a prefix",
         .details =
             "A key that does not exist is not an error. `delete user/` deletes only the key user/ "
-            "itself;\nwith --prefix it deletes all keys that begin so.",
+            "itself;\nwith --prefix it deletes all keys that begin so. Ctrl-C stops that.",
         .options = {{.name = "key",
                      .form = Option::Words,
                      .store = [options](const QByteArray &text) -> base::Result<void> {

@@ -101,6 +101,9 @@ ExitCode runPut(Session &session, const PutOptions &options)
     const Exchange exchange = session.ask(put);
     if (options.isNew && exchange.status == 412 && !exchange.failure.outcomeUnknown)
         return fail(ExitCode::Conflict, options.key + " exists already; nothing was changed");
+    if (exchange.status == 413 && value->bytes.startsWith('"') && value->contentType.isEmpty())
+        printNote("as JSON, this text has " + countText(value->bytes.size(), "byte") +
+                  "; --type text/plain stores it unchanged");
     if (!isDone(exchange))
         return fail(exchange);
     if (options.isJson)

@@ -231,7 +231,8 @@ void warnIfCutOff(const base::api::ClusterStatus &status)
                   "writes; see `dynakv status`");
 }
 
-ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb)
+ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb,
+                   const std::function<bool()> &isStopWanted)
 {
     const base::Endpoint node = job.node;
     QJsonObject state = objectIn(job)[QLatin1String("job")].toObject();
@@ -242,10 +243,11 @@ ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb)
     elapsed.start();
     while (state[QLatin1String("state")].toString() == QLatin1String("running")) {
         QThread::msleep(kJobPauseMs);
+        const Method method = isStopWanted && isStopWanted() ? Method::Delete : Method::Get;
         constexpr int kTriesMax = 100;
         // A load balancer sends some of the requests to other nodes, which refuse them.
         for (int i = 0; i == 0 || (i < kTriesMax && job.failure.problem.code == "other_node"); ++i)
-            job = session.askOnly(node, request(Method::Get, target));
+            job = session.askOnly(node, request(method, target));
         if (!isDone(job)) {
             printNote(job.failure.message);
             printNote("it is not known how much was done; run the command again");

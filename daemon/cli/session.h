@@ -6,6 +6,7 @@
 
 #include <QJsonObject>
 
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -93,6 +94,8 @@ inline constexpr int kAccepted = 202;
 
 /// Waits for the end of the job in the answer \a job, and shows its progress. \a verb says what it
 /// does, for example `deleted`. Afterwards, \a job is the answer with its last state.
-console::ExitCode followJob(Session &session, client::Exchange &job, const QByteArray &verb);
+/// Once \a isStopWanted returns true, the node is asked to stop the job.
+console::ExitCode followJob(Session &session, client::Exchange &job, const QByteArray &verb,
+                            const std::function<bool()> &isStopWanted = {});
 
 } // namespace dynakv::cli

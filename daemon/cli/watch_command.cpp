@@ -212,21 +212,22 @@ ExitCode runWatch(Session &session, const WatchOptions &options)
 Command watchCommand()
 {
     const auto options = std::make_shared<WatchOptions>();
-    return {
-        .name = "watch",
-        .summary = "print changes of keys as they happen",
-        .details = "Runs until Ctrl-C. If its node fails or is cut off, it continues at another "
-                   "one, which may\nrepeat the changes of the last minutes.",
-        .options = {prefixOption(options->prefix),
-                    toggle("values", options->hasValues,
-                           "print the new values too, up to 64 KiB each"),
-                    option("count", "N", into(options->count, parseCount), "end after N changes"),
-                    toggle("json", options->isJson, "print a JSON object per line")},
-        .examples = {{"watch", "all changes"},
-                     {"watch user/ --values", "changes of some keys, with the new values"},
-                     {"watch jobs/ --count 1", "wait for the next change"}},
-        .synonyms = {"subscribe", "follow", "tail", "monitor", "events"},
-        .run = [options](Session &session) { return runWatch(session, *options); }};
+    return {.name = "watch",
+            .summary = "print changes of keys as they happen",
+            .details =
+                "Runs until Ctrl-C. If its node fails or is cut off, it continues at another "
+                "one, which may\nrepeat the changes of the last minutes.",
+            .options = {prefixOption(options->prefix),
+                        toggle("values", options->hasValues,
+                               "print the new values too, up to 64 KiB each"),
+                        option("count", "N", into(options->count, parseCount),
+                               "end after N changes or resets"),
+                        toggle("json", options->isJson, "print a JSON object per line")},
+            .examples = {{"watch", "all changes"},
+                         {"watch user/ --values", "changes of some keys, with the new values"},
+                         {"watch jobs/ --count 1", "wait for the next change"}},
+            .synonyms = {"subscribe", "follow", "tail", "monitor", "events"},
+            .run = [options](Session &session) { return runWatch(session, *options); }};
 }
 
 } // namespace dynakv::cli

@@ -88,10 +88,25 @@ HttpReply backupHead(const QByteArray &name)
 
 /// Returns whether the client may see \a job. A client that may delete keys may also see the job
 /// that deletes them.
-bool maySee(const security::Rights &rights, const QJsonObject &job)
+bool hasWriteRight(const security::Rights &rights, const QJsonObject &job)
 {
     const auto prefix = base::api::takeBytes(job, QLatin1String("prefix"));
-    return rights.isUnlimited || rights.canMonitor || (prefix && rights.mayWrite(*prefix));
+    return rights.isUnlimited || (prefix && rights.mayWrite(*prefix));
+}
+
+/// Returns the job that \a request names, if its client may see it.
+std::optional<QJsonObject> jobFor(const HttpRequest &request, const ApiContext &context)
+{
+    auto job = findJob(context, QByteArrayView(request.path).sliced(kJobsPath.size()));
+    return job && (request.rights->canMonitor || hasWriteRight(*request.rights, *job))
+               ? job
+               : std::nullopt;
+}
+
+HttpReply noSuchJobReply()
+{
+    return problemReply(404, "no_such_job",
+                        "There is no job of this number; a node forgets them when it stops.");
 }
 
 } // namespace
@@ -168,11 +183,19 @@ Answer getJobs(const HttpRequest &, const Query &, const ApiContext &context)
 
 Answer getJob(const HttpRequest &request, const Query &, const ApiContext &context)
 {
-    const auto job = findJob(context, QByteArrayView(request.path).sliced(kJobsPath.size()));
-    if (!job || !maySee(*request.rights, *job)) {
-        return problemReply(404, "no_such_job",
-                            "There is no job of this number; a node forgets them when it stops.");
-    }
+    const auto job = jobFor(request, context);
+    return job ? jsonReply(*job) : noSuchJobReply();
+}
+
+Answer deleteJob(const HttpRequest &request, const Query &, const ApiContext &context)
+{
+    const auto job = jobFor(request, context);
+    if (!job)
+        return noSuchJobReply();
+    if (!hasWriteRight(*request.rights, *job))
+        return problemReply(403, "forbidden", "The token does not allow this.");
+    if (!cancelJob(context, QByteArrayView(request.path).sliced(kJobsPath.size())))
+        return problemReply(400, "bad_parameter", "Only a deletion by prefix can be stopped.");
     return jsonReply(*job);
 }
 

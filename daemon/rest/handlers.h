@@ -50,6 +50,7 @@ Handler getKeptBackup;
 Handler deleteBackup;
 Handler getJobs;
 Handler getJob;
+Handler deleteJob;
 Handler postLogLevel; ///< Until the next start. Without `level` it only returns the current one.
 
 } // namespace dynakv::rest

@@ -95,4 +95,13 @@ std::optional<QJsonObject> findJob(const ApiContext &context, QByteArrayView id)
                       : toObject(context.file.job(static_cast<quint64>(*number)));
 }
 
+bool cancelJob(const ApiContext &context, QByteArrayView id)
+{
+    const auto number =
+        id.startsWith(kDeletionMark) ? text::decimalFrom(id.sliced(1)) : std::nullopt;
+    if (number)
+        context.deletions.cancel(static_cast<quint64>(*number));
+    return number.has_value();
+}
+
 } // namespace dynakv::rest

@@ -29,5 +29,7 @@ HttpReply acceptedReply(const QJsonObject &job, const ApiContext &context);
 /// Returns the jobs that this process remembers, newest first.
 QJsonArray allJobs(const ApiContext &context);
 std::optional<QJsonObject> findJob(const ApiContext &context, QByteArrayView id);
+/// Asks the job \a id to stop. Returns false if it is no deletion: other jobs cannot be stopped.
+bool cancelJob(const ApiContext &context, QByteArrayView id);
 
 } // namespace dynakv::rest

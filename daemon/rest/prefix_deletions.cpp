@@ -66,6 +66,19 @@ std::vector<PrefixDeletion> PrefixDeletions::all() const
     return m_shared->jobs.all();
 }
 
+void PrefixDeletions::cancel(quint64 id)
+{
+    const std::scoped_lock lock(m_shared->mutex);
+    if (const auto job = m_shared->jobs.find(id); job && job->state == base::Job::State::Running)
+        m_shared->cancelled.insert(id);
+}
+
+bool PrefixDeletions::isCancelled(quint64 id) const
+{
+    const std::scoped_lock lock(m_shared->mutex);
+    return m_shared->cancelled.contains(id);
+}
+
 void PrefixDeletions::stop()
 {
     {
@@ -89,6 +102,8 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
     for (bool hasMore = true; hasMore;) {
         if (core::isRevoked(m_coordinator.clusterView()->revokedTokens, order.token))
             return "the token was revoked";
+        if (isCancelled(job.id))
+            return "it was stopped on request";
         query.wallMs = m_wallMs();
         const core::ListingOutcome found = list(query, order.options.timeoutMs);
         if (!found.page)
@@ -146,6 +161,8 @@ void PrefixDeletions::publish(const PrefixDeletion &job)
 {
     const std::scoped_lock lock(m_shared->mutex);
     m_shared->jobs.update(job);
+    if (job.state != base::Job::State::Running)
+        m_shared->cancelled.erase(job.id);
 }
 
 } // namespace dynakv::rest

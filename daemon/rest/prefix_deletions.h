@@ -10,6 +10,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace dynakv::store {
@@ -57,6 +58,8 @@ public:
     [[nodiscard]] std::optional<PrefixDeletion> find(quint64 id) const;
     /// Returns the latest jobs, newest first.
     [[nodiscard]] std::vector<PrefixDeletion> all() const;
+    /// Has the job \a id fail before its next thousand keys. Does nothing if it has ended.
+    void cancel(quint64 id);
     /// Stops the running job without waiting for the coordinator. Idempotent.
     void stop();
 
@@ -67,6 +70,7 @@ private:
         std::mutex mutex;
         std::condition_variable changed;
         base::JobList<PrefixDeletion> jobs;
+        std::set<quint64> cancelled; ///< Only jobs that have not ended.
         bool isStopping = false;
     };
 
@@ -74,6 +78,7 @@ private:
     core::ListingOutcome list(const core::ListQuery &query, int timeoutMs);
     template <typename Request>
     std::optional<typename Request::Outcome> submitAndWait(Request request);
+    [[nodiscard]] bool isCancelled(quint64 id) const;
     void publish(const PrefixDeletion &job);
 
     const store::Table &m_table;

@@ -59,6 +59,7 @@ constexpr std::array kRoutes{
     Route{Method::Delete, "/v1/backups/{name}", deleteBackup, Need::Everything, {"node"}},
     Route{Method::Get, "/v1/jobs", getJobs, Need::Monitoring},
     Route{Method::Get, "/v1/jobs/{id}", getJob, Need::AnyToken, {"node"}},
+    Route{Method::Delete, "/v1/jobs/{id}", deleteJob, Need::AnyToken, {"node"}},
     Route{Method::Get, "/metrics", getMetrics, Need::Monitoring},
     Route{Method::Get, "/openapi.json", getDocument, Need::AnyToken},
 };

@@ -451,6 +451,8 @@ void TestContract::prefixDeletionsPass()
     QVERIFY(test::waitUntil(
         [&] { return m_cluster->rest(0).get(location).body.contains("\"done\""); }, 20'000));
     expect(200, "GET", location);
+    expect(200, "DELETE", location);
+    expect(404, "DELETE", "/v1/jobs/d999");
     expect(200, "GET", "/v1/jobs");
     expect(200, "DELETE", "/v1/keys?prefix=many:&durability=os&timeout=5000");
     for (const char *wrong : {"prefix=", "prefix=a&all=true", "dry_run=true", "prefix=a&w=9"})

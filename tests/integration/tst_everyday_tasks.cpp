@@ -57,6 +57,7 @@ private Q_SLOTS:
     void interruptedBackupLeavesNoFile();
     void ctrlCEndsTransferByItsSignal_data();
     void ctrlCEndsTransferByItsSignal();
+    void ctrlCStopsDeletion();
     void failedRenameLeavesNoFile();
     void failedBackupPointsToLog();
     void cutAnswerIsNotSaved();
@@ -495,6 +496,30 @@ void TestEverydayTasks::ctrlCEndsTransferByItsSignal()
     QVERIFY2(command->exitStatus() == QProcess::CrashExit,
              command->readAllStandardError().constData());
     QCOMPARE(command->exitCode(), SIGINT);
+#endif
+}
+
+void TestEverydayTasks::ctrlCStopsDeletion()
+{
+#ifdef Q_OS_UNIX
+    std::unique_ptr<QProcess> command;
+    bool isSent = false;
+    const test::FakeNode node([&](const test::FakeRequest &request) {
+        if (request.target.startsWith("/v1/keys"))
+            return nodeAnswer(202, R"({"job":{"id":"d1","state":"running"}})");
+        if (request.method == "DELETE")
+            return nodeAnswer(200, R"({"state":"failed","records":2000})");
+        if (!std::exchange(isSent, true))
+            ::kill(static_cast<pid_t>(command->processId()), SIGINT);
+        return nodeAnswer(200, R"({"state":"running"})");
+    });
+    command =
+        test::startClient(QProcess::splitCommand(QStringLiteral("delete --all --yes --node ") +
+                                                 QString::number(node.endpoint().port)),
+                          m_cluster.directory());
+    QVERIFY(test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000));
+    QVERIFY(command->readAllStandardError().contains("deleted at least 2000 keys"));
+    QCOMPARE(command->exitStatus(), QProcess::CrashExit);
 #endif
 }
 

@@ -240,6 +240,37 @@ private Q_SLOTS:
         QCOMPARE(liveKeys(), 2000);
     }
 
+    void stoppedJobLeavesTheRest()
+    {
+        fill("a", 4000);
+        Answer answer = begin(Method::Delete, "/v1/keys?prefix=a");
+        const auto &group = std::get<Pending<core::WriteGroup>>(answer);
+        const auto outcomes = write(group);
+        m_api->coordinator.hold();
+        QCOMPARE(group.toReply(outcomes).status, 202);
+        QCOMPARE(ask(Method::Delete, "/v1/jobs/d1").status, 200);
+        m_api->coordinator.release();
+        QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));
+        QCOMPARE_GE(liveKeys(), 2000);
+        QCOMPARE(job("d1").value(QLatin1String("records")).toInt(), 4000 - liveKeys());
+    }
+
+    void onlyWriterMayStopJob()
+    {
+        fill("a", 1500);
+        QCOMPARE(remove("?prefix=a").status, 202);
+        const auto stopWith = [this](const security::Rights &rights) {
+            HttpRequest request = test::requestFor(Method::Delete, "/v1/jobs/d1");
+            request.rights = std::make_shared<const security::Rights>(rights);
+            return std::get<HttpReply>(route(request, m_api->context)).status;
+        };
+        QCOMPARE(stopWith({.writePrefixes = {"b"}}), 404);
+        QCOMPARE(stopWith({.canMonitor = true}), 403);
+        QCOMPARE(stopWith({.writePrefixes = {"a"}}), 200);
+        QCOMPARE(ask(Method::Post, "/v1/admin/compact").status, 202);
+        QCOMPARE(ask(Method::Delete, "/v1/jobs/1").status, 400);
+    }
+
     void failureIsReportedInAnswerOrJob()
     {
         fill("a", 3000);

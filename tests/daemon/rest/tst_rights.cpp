@@ -45,6 +45,7 @@ const std::map<QByteArray, Row> kTable{
     {"GET /", {"rwm", "/"}},
     {"GET /openapi.json", {"rwm", "/openapi.json"}},
     {"GET /v1/jobs/{id}", {"rwm", "/v1/jobs/1"}}, // The handler hides the jobs of others.
+    {"DELETE /v1/jobs/{id}", {"rwm", "/v1/jobs/1"}},
     {"GET /v1/jobs", {"m", "/v1/jobs"}},
     {"GET /v1/stats", {"m", "/v1/stats"}},
     {"GET /metrics", {"m", "/metrics"}},
