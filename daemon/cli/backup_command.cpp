@@ -255,9 +255,11 @@ base::Result<std::vector<Share>> downloadMembers(const Access &members, const QD
         access.nodes = {node};
         Session session(access);
         Share share = shareOf(session, node);
-        // A lost member and its replacement have the same address.
-        if (std::ranges::count(shares, share.node, &Share::node) > 0)
+        if (std::ranges::count(shares, share.node, &Share::node) > 0) {
+            printNote("warning: no file from one member: its address " + node.toString() +
+                      " leads to another one");
             continue;
+        }
         const qint64 step = shares.empty() ? share.step : shares.front().step;
         if (isDone(share.answer) && share.step == step) {
             // The name comes from the network, so it must not be able to be a path.

@@ -7,8 +7,6 @@
 #include "shared/client/answer_reader.h"
 #include "shared/console/stop_signals.h"
 
-#include <QCoreApplication>
-
 #include <memory>
 
 namespace dynakv::cli {
@@ -45,22 +43,6 @@ ExitCode deleteKeys(Session &session, const DeleteOptions &options)
     return ExitCode::Done;
 }
 
-/// Ctrl-C stops the job. Otherwise the node would go on deleting without the command.
-ExitCode followDeletion(Session &session, Exchange &job)
-{
-    const console::StopSignals stop;
-    bool isStopWanted = false;
-    QObject::connect(&stop, &console::StopSignals::stopRequested, [&] { isStopWanted = true; });
-    const ExitCode code = followJob(session, job, "deleted", [&] {
-        QCoreApplication::processEvents();
-        return isStopWanted;
-    });
-    if (code != ExitCode::Refused)
-        return code;
-    const qint64 deleted = objectIn(job)[QLatin1String("records")].toInteger();
-    return fail(ExitCode::OutcomeUnknown, "it has deleted at least " + countText(deleted, "key"));
-}
-
 ExitCode deleteGroup(Session &session, const DeleteOptions &options)
 {
     QByteArray target = "/v1/keys";
@@ -85,16 +67,21 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
         return ExitCode::Usage;
     client::Request wanted = request(Method::Delete, target);
     applyTo(wanted, options.write);
+    // Ctrl-C has to stop the job. Otherwise the node would go on deleting without the command.
+    const console::StopSignals stop;
+    QObject::connect(&stop, &console::StopSignals::stopRequested, [&] { session.stop(); });
     Exchange exchange = session.ask(wanted);
     if (!isDone(exchange))
         return fail(exchange);
-    const char *countName = "deleted";
-    if (exchange.status == kAccepted) {
-        if (const ExitCode code = followDeletion(session, exchange); code != ExitCode::Done)
-            return code;
-        countName = "records";
-    }
-    const qint64 deleted = objectIn(exchange)[QLatin1String(countName)].toInteger();
+    const bool isJob = exchange.status == kAccepted;
+    const ExitCode code = isJob ? followJob(session, exchange, "deleted") : ExitCode::Done;
+    const qint64 deleted =
+        objectIn(exchange)[QLatin1String(isJob ? "records" : "deleted")].toInteger();
+    if (code == ExitCode::Refused)
+        return fail(ExitCode::OutcomeUnknown,
+                    "it has deleted at least " + countText(deleted, "key"));
+    if (code != ExitCode::Done)
+        return code;
     return print(options.isJson ? "{\"deleted\":" + QByteArray::number(deleted) + "}\n"
                                 : "deleted " + countText(deleted, "key") + '\n');
 }

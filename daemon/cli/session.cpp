@@ -5,6 +5,7 @@
 #include "daemon/cli/transfer_pace.h"
 #include "shared/client/answer_reader.h"
 
+#include <QCoreApplication>
 #include <QElapsedTimer>
 #include <QEventLoop>
 #include <QJsonDocument>
@@ -84,7 +85,15 @@ Exchange Session::ask(const client::Request &request)
         if (console::isTerminal(stderr))
             printNote(exchange.failure.message + "; trying again");
         QThread::msleep(static_cast<unsigned long>(pauseMs));
+        if (isStopped())
+            return exchange;
     }
+}
+
+bool Session::isStopped() const
+{
+    QCoreApplication::processEvents();
+    return m_isStopped;
 }
 
 Exchange Session::askCluster()
@@ -231,8 +240,7 @@ void warnIfCutOff(const base::api::ClusterStatus &status)
                   "writes; see `dynakv status`");
 }
 
-ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb,
-                   const std::function<bool()> &isStopWanted)
+ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb)
 {
     const base::Endpoint node = job.node;
     QJsonObject state = objectIn(job)[QLatin1String("job")].toObject();
@@ -243,14 +251,16 @@ ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb,
     elapsed.start();
     while (state[QLatin1String("state")].toString() == QLatin1String("running")) {
         QThread::msleep(kJobPauseMs);
-        const Method method = isStopWanted && isStopWanted() ? Method::Delete : Method::Get;
+        const Method method = session.isStopped() ? Method::Delete : Method::Get;
         constexpr int kTriesMax = 100;
         // A load balancer sends some of the requests to other nodes, which refuse them.
         for (int i = 0; i == 0 || (i < kTriesMax && job.failure.problem.code == "other_node"); ++i)
             job = session.askOnly(node, request(method, target));
         if (!isDone(job)) {
             printNote(job.failure.message);
-            printNote("it is not known how much was done; run the command again");
+            printNote(method == Method::Delete
+                          ? "the job may go on; restart the node to end it"
+                          : "it is not known how much was done; run the command again");
             return ExitCode::OutcomeUnknown;
         }
         state = objectIn(job);

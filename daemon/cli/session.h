@@ -6,7 +6,6 @@
 
 #include <QJsonObject>
 
-#include <functional>
 #include <memory>
 #include <vector>
 
@@ -56,8 +55,13 @@ public:
     [[nodiscard]] const Access &access() const { return m_access; }
     /// Returns \a asked, or the only prefix that the token allows to read if the user named none.
     [[nodiscard]] QByteArray prefixToRead(const QByteArray &asked) const;
+    /// The user wants the command to end: ask() no longer tries again.
+    void stop() { m_isStopped = true; }
+    /// Handles pending events first, because a signal arrives as one.
+    [[nodiscard]] bool isStopped() const;
 
 private:
+    bool m_isStopped = false;
     Access m_access;
     const std::unique_ptr<client::RestClient> m_client;
     qint64 m_retryMs = 15'000;
@@ -94,8 +98,7 @@ inline constexpr int kAccepted = 202;
 
 /// Waits for the end of the job in the answer \a job, and shows its progress. \a verb says what it
 /// does, for example `deleted`. Afterwards, \a job is the answer with its last state.
-/// Once \a isStopWanted returns true, the node is asked to stop the job.
-console::ExitCode followJob(Session &session, client::Exchange &job, const QByteArray &verb,
-                            const std::function<bool()> &isStopWanted = {});
+/// After Session::stop(), the node is asked to stop the job.
+console::ExitCode followJob(Session &session, client::Exchange &job, const QByteArray &verb);
 
 } // namespace dynakv::cli

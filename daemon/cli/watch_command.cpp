@@ -66,6 +66,7 @@ public:
 private:
     void learnMembers(const base::api::ClusterStatus &status, const base::Endpoint &asked);
     void follow(std::size_t index);
+    std::size_t nextNode();
     bool printEvents(const base::Result<std::vector<Event>> &events);
     void onEnd(const Exchange &exchange);
     void check(std::size_t step);
@@ -76,9 +77,12 @@ private:
     Access m_access;
     std::vector<base::Endpoint> m_nodes; ///< The named nodes, then all members that were seen.
     std::vector<std::unique_ptr<client::RestClient>> m_clients; ///< One for each node.
+    std::vector<base::Endpoint> m_members; ///< As the last healthy node has named them.
+    std::size_t m_memberTurn = 0;
     QEventLoop m_loop;
-    std::size_t m_index = 0;         ///< The watched node.
-    std::size_t m_otherClusters = 0; ///< Nodes in a row that belong to another cluster.
+    std::size_t m_index = 0; ///< The watched node.
+    std::size_t m_otherClusters =
+        0; ///< Tries in a row at named nodes that belong to another cluster.
     QByteArray m_lastId;
     bool m_isStreaming = false;
     bool m_hasWarned = false;
@@ -96,6 +100,8 @@ ChangePrinter::ChangePrinter(const Session &session, WatchOptions options)
 void ChangePrinter::learnMembers(const base::api::ClusterStatus &status,
                                  const base::Endpoint &asked)
 {
+    m_members.clear();
+    addMembers(m_members, status, asked);
     addMembers(m_nodes, status, asked);
     while (m_clients.size() < m_nodes.size()) {
         Access access = m_access;
@@ -117,7 +123,7 @@ ExitCode ChangePrinter::run(const base::Endpoint &first, const base::api::Cluste
 void ChangePrinter::follow(std::size_t index)
 {
     m_context = std::make_unique<QObject>();
-    m_index = index % m_nodes.size();
+    m_index = index;
     m_isStreaming = false;
     client::Request wanted = request(Method::Get, "/v1/watch");
     addParameter(wanted.target, "prefix", m_options.prefix);
@@ -129,6 +135,17 @@ void ChangePrinter::follow(std::size_t index)
     m_clients[m_index]->ask(std::move(wanted), m_context.get(),
                             [this](const Exchange &exchange) { onEnd(exchange); });
     check(0);
+}
+
+/// Returns the node to try after a failure. The named nodes come again after each other member:
+/// behind a load balancer, the members cannot be reached.
+std::size_t ChangePrinter::nextNode()
+{
+    const std::size_t named = m_access.nodes.size();
+    if (m_index + 1 != named || m_members.empty())
+        return m_index < named ? (m_index + 1) % named : 0;
+    const base::Endpoint &member = m_members[m_memberTurn++ % m_members.size()];
+    return static_cast<std::size_t>(std::ranges::find(m_nodes, member) - m_nodes.begin());
 }
 
 bool ChangePrinter::printEvents(const base::Result<std::vector<Event>> &events)
@@ -153,29 +170,33 @@ void ChangePrinter::onEnd(const Exchange &exchange)
     if (m_options.count == 0)
         return end(ExitCode::Done);
     const bool isOtherCluster = exchange.status == client::kOtherCluster;
-    m_otherClusters = isOtherCluster ? m_otherClusters + 1 : 0;
-    if (isOtherCluster ? m_otherClusters == m_nodes.size() : exchange.status / 100 == 4)
+    const bool isNamed = m_index < m_access.nodes.size();
+    if (isNamed || m_isStreaming)
+        m_otherClusters = isOtherCluster ? m_otherClusters + 1 : 0;
+    const std::size_t triesMax = m_access.nodes.size() * std::max<std::size_t>(m_members.size(), 1);
+    if (isNamed && (isOtherCluster ? m_otherClusters > triesMax : exchange.status / 100 == 4))
         return end(fail(exchange));
     // After a stream, the same node comes first, because another one repeats changes.
     const bool wasStreaming = std::exchange(m_isStreaming, false);
     if (!wasStreaming && !exchange.failure.message.isEmpty())
         warn(exchange.failure.message);
     QTimer::singleShot(kReconnectPauseMs, m_context.get(),
-                       [this, wasStreaming] { follow(wasStreaming ? m_index : m_index + 1); });
+                       [this, wasStreaming] { follow(wasStreaming ? m_index : nextNode()); });
 }
 
 /// Checks the watched node. If it has a problem, looks for a healthy one, \a step places further.
 void ChangePrinter::check(std::size_t step)
 {
-    m_clients[(m_index + step) % m_nodes.size()]->ask(
+    const std::size_t index = (m_index + step) % m_nodes.size();
+    m_clients[index]->ask(
         request(Method::Get, "/v1/cluster"), m_context.get(),
-        [this, step](const Exchange &exchange) {
+        [this, step, index](const Exchange &exchange) {
             const auto status = client::readCluster(exchange);
             const bool isHealthy = status && status->state == "ready" && !isCutOff(*status);
             if (isHealthy)
                 learnMembers(*status, exchange.node);
             if (isHealthy && step > 0)
-                return follow(m_index + step);
+                return follow(index);
             if (step == 0 && m_isStreaming && isHealthy && std::exchange(m_hasWarned, false))
                 printNote("watching at " + m_nodes[m_index].toString());
             if (step == 0 && exchange.status == 0)

@@ -61,6 +61,8 @@ inline constexpr quint32 kRefusesWrites =
     bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken) | bitOf(ProblemKind::ClockWrong);
 /// A bit of Heartbeat::problems that operators do not see. See DiskSpace::lags().
 inline constexpr quint32 kDiskLags = 1U << 31;
+/// Another one: the sender does not reach the receiver at the receiver's own address.
+inline constexpr quint32 kAddressFails = 1U << 30;
 /// Returns the name in snake_case.
 QByteArray toText(ProblemKind kind);
 

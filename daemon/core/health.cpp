@@ -20,8 +20,8 @@ constexpr const char *kNotCompacted = "cannot compact its data file";
 constexpr const char *kConnectionsFull =
     "has no free connection for new clients; raise --max-connections and the limit on open files";
 constexpr const char *kWrongAddress =
-    "does not lead to this member alone; give it an address of its own that other machines reach, "
-    "to listen on or as --advertise";
+    "is not reached at this address by all members; check its firewall, its --advertise, and the "
+    "address that it listens on";
 constexpr std::size_t kPausesMin = 3;
 constexpr qint64 kPausesWithinMs = 60'000;
 constexpr const char *kPausing = "stopped running several times in the last minute; check whether "
@@ -47,7 +47,13 @@ bool Health::isCutOffFrom(const MemberRecord &member, Time now) const
            m_node.detector.isSilent(member.id, now.monoMs);
 }
 
-/// Returns whether another member has the address of this node, or would reach itself there.
+QByteArray Health::addressFault(NodeId member) const
+{
+    const Dialer::Key check{Dialer::Key::Kind::Check, member};
+    return m_node.dialer.failureCount(check) > 1 ? m_node.dialer.faultOf(check) : QByteArray();
+}
+
+/// Returns whether a member has the address of this node too, or does not reach this node there.
 bool Health::hasWrongAddress() const
 {
     const base::Endpoint &own = m_node.members.self().cluster;
@@ -57,7 +63,8 @@ bool Health::hasWrongAddress() const
         const bool isElsewhere =
             link.peerHost != link.localHost && !base::Endpoint{link.peerHost, 0}.isLoopback();
         return member != nullptr && isUp(*member) &&
-               (member->cluster == own || (own.isLoopback() && isElsewhere));
+               (member->cluster == own || (link.last.problems & kAddressFails) != 0 ||
+                (own.isLoopback() && isElsewhere));
     });
 }
 
@@ -284,15 +291,14 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::CertificateExpiring, "has a --tls-cert that has expired or soon will");
     addTold(ProblemKind::ConnectionsFull, kConnectionsFull);
     addTold(ProblemKind::Pausing, kPausing);
-    const Dialer::Key check{Dialer::Key::Kind::Check, member.id};
-    if (link != nullptr && m_node.dialer.failureCount(check) > 1 &&
-        !m_node.dialer.faultOf(check).isEmpty())
+    if (const QByteArray fault = addressFault(member.id); link != nullptr && !fault.isEmpty())
         addProblem(row, ProblemKind::WrongAddress,
                    "runs at " + link->peerHost + ", but does not answer at its own address" +
-                       m_node.dialer.faultOf(check) + "; check its --advertise and its firewall");
+                       fault + "; check its --advertise and its firewall");
     else
         addTold(ProblemKind::WrongAddress, kWrongAddress);
-    addTold(ProblemKind::NotJoined, "has a join address where another cluster runs");
+    addTold(ProblemKind::NotJoined,
+            "has a join address where another cluster runs; ask that node for details");
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,

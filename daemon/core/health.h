@@ -26,6 +26,8 @@ public:
 
     /// Returns what the other members have to know of this node: the bits of Heartbeat::problems.
     [[nodiscard]] quint32 ownProblems(Time now) const;
+    /// Returns why this node does not reach the linked \a member at its address. Empty: it does.
+    [[nodiscard]] QByteArray addressFault(NodeId member) const;
     /// Lists in \a row what is wrong with \a member. The other fields of \a row, and the readiness
     /// in \a view, must be set.
     void addProblems(const MemberRecord &member, const ClusterView &view, MemberView &row,

@@ -50,7 +50,7 @@ struct Hello
     /// It wants to join, was dialled, and has not met all nodes of its own list.
     bool awaitsOthers = false;
     qint64 wallMs = 0; ///< Its wall clock, Unix ms.
-    /// It is alone, and has not just purged its deletes. See SingleNode::purge().
+    /// It is alone, and has to purge its deletes before a merge. See SingleNode::prepareMerge().
     bool mayHaveDeletes = false;
     bool operator==(const Hello &) const = default;
 };

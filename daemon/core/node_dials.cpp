@@ -44,9 +44,16 @@ void Node::Impl::on(const DialFailed &failed)
 /// Something has answered at the address of \a member, see needsCheck().
 void Node::Impl::endCheck(NodeId member, const LinkOpened &opened)
 {
-    if (const MemberRecord *const known = m_node.members.find(member))
+    const MemberRecord *const known = m_node.members.find(member);
+    const auto isThere = [&](const auto &each) {
+        return each.first != member && isUp(each.second) &&
+               each.second.cluster == base::Endpoint{opened.peerHost, known->cluster.port};
+    };
+    const bool isOther = known != nullptr && std::ranges::any_of(m_node.members.all(), isThere);
+    if (known != nullptr && !isOther)
         m_node.history[member].answeredAt = known->cluster;
-    m_node.dialer.closed(opened.dial, m_now.monoMs, false, m_node.random);
+    m_node.dialer.closed(opened.dial, m_now.monoMs, false, m_node.random,
+                         isOther ? "another member answers" : "");
     m_node.dialer.outdate();
     m_out.push_back(CloseLink{opened.link});
 }
@@ -128,6 +135,9 @@ void Node::Impl::proceedFounding()
 {
     constexpr qint64 kPatienceMs = 2000;
     m_founding.forgetOldHellos(m_now.monoMs);
+    m_single.proceed(m_now.monoMs);
+    if (m_single.isAboutToJoin())
+        return;
     const quint64 agreed = m_node.saver.stored().founders;
     if (m_node.state.clusterId != 0) {
         if (m_node.members.all().size() == 1 && m_founding.hasNews(agreed))
@@ -186,7 +196,8 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
     const bool needsSeeds = members == 0 || m_node.readiness != Readiness::Ready ||
                             static_cast<int>(m_node.links.byPeer().size()) < members;
     for (size_t i = 0; i < m_node.config.join.size(); ++i) {
-        if (!needsSeeds && !m_founding.isForeign(i))
+        if (!needsSeeds && !m_founding.isForeign(i) &&
+            !m_single.awaitsMergeAt({Dialer::Key::Kind::Join, i}))
             continue;
         const base::Endpoint &target = m_node.config.join[i].cluster;
         const bool isKnown = std::ranges::any_of(m_node.members.all(), [&](const auto &each) {

@@ -196,6 +196,7 @@ void Node::Impl::on(const StateSaved &saved)
     m_isViewDirty |= (m_node.problems & bitOf(ProblemKind::FileBroken)) != 0;
     if (m_node.saver.stored().clusterId == m_node.state.clusterId)
         adoptLayout(m_node.saver.stored().layout); // This node may have written it.
+    m_single.proceed(m_now.monoMs);
     m_purger.saved(turn());
     m_requests.stateSaved(turn());
     m_isFounding = m_isFounding && m_node.saver.stored().clusterId != m_node.state.clusterId;

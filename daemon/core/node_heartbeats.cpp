@@ -116,7 +116,6 @@ void Node::Impl::sendHeartbeats()
     beat.diskRoomBytes = m_node.disk.roomBytes();
     beat.mayLack = m_node.state.mayLack;
     beat.holdings = m_purger.holdings();
-    beat.problems = m_node.problems;
     beat.confirmed = m_mover.confirmed();
     beat.isGivingAway = m_node.isGivingAway;
     beat.isClockConfirmed = m_node.clockVote.isConfirmed();
@@ -132,6 +131,8 @@ void Node::Impl::sendHeartbeats()
         beat.intervalMs = static_cast<quint32>(intervalMs);
         beat.treeHash = treeHashOf(roots, sharedWith(*link));
         beat.isReceiverBehind = link->isToldBehind = m_handoff.mayLackWrites(link->theirs->node);
+        beat.problems = m_node.problems |
+                        (m_health.addressFault(link->theirs->node).isEmpty() ? 0 : kAddressFails);
         beat.hasHints = m_handoff.hasHints(link->theirs->node);
         beat.replaceable = m_replacement.replaceableBy(link->theirs->node, m_now);
         send(link->id, beat);

@@ -130,18 +130,20 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     // The peer decides by the Hello that this node sent when the link opened. If that is outdated,
     // for example because other members have joined since, both greet again on a new link.
     const Admission admission = admit(link.sent, hello);
-    if (link.sent.clusterId != m_node.state.clusterId || admit(makeHello(link), hello) != admission)
+    const Hello current = makeHello(link);
+    if (link.sent.clusterId != current.clusterId || admit(current, hello) != admission)
         return dropLink(link.id);
+    if (mustPurgeFirst(link.sent, hello) || mustPurgeFirst(current, hello)) {
+        m_single.prepareMerge(link, admission == Admission::AdoptTheirs, m_now);
+        if (link.isOutgoing)
+            m_node.dialer.repeat(link.dial);
+        return dropLink(link.id);
+    }
     switch (admission) {
     case Admission::NotYet:
         m_founding.met(hello, m_now.monoMs);
         m_single.met(link);
         return dropLink(link.id);
-    case Admission::PurgeFirst:
-        m_single.purge(link, m_now);
-        if (const auto join = joinOf(link); join && link.sent.memberCount > 1)
-            m_founding.setForeign(*join, true); // So that the address is dialled again.
-        return dropLink(link.id, Redial::Soon, "a single node has to write to its disk first");
     case Admission::Refuse:
         markForeign(link);
         return refuse(link, Refusal::Reason::ForeignCluster,
@@ -215,6 +217,7 @@ void Node::Impl::establish(Link &link)
     m_node.links.establish(link, m_node.members.find(peer) == nullptr, m_now.monoMs);
     m_mover.introduce(link.id, turn());
     m_catchUp.markBack(peer);
+    m_single.merged(peer);
     m_founding.forgetForeign();
     if (m_founding.foreignJoin())
         m_node.dialer.hurry(m_now.monoMs); // The peer may have come over from the other cluster.

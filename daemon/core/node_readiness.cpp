@@ -26,7 +26,7 @@ void Node::Impl::updateReadiness()
             "new node, run `dynakvd set-aside`, which keeps the old data for an export");
     }
     if (m_node.state.clusterId == 0)
-        return setReadiness(Readiness::Joining, m_founding.detail());
+        return setReadiness(Readiness::Joining, m_single.whyNoCluster());
     const bool isLost = isLostToOtherCluster();
     if (isLost != m_isLost)
         m_catchUp.startOver();

@@ -12,13 +12,13 @@
 #include <functional>
 #include <optional>
 
-/// Encodes and decodes the frames of storage.db. Each frame is written in one piece and contains
-/// the checksum of the frame before it. Its own checksums only match in its file, generation and
-/// offset. See docs/formats/storage_db.md.
 namespace dynakv::store {
 class Table;
 }
 
+/// Encodes and decodes the frames of storage.db. Each frame is written in one piece and contains
+/// the checksum of the frame before it. Its own checksums only match in its file, generation and
+/// offset. See docs/formats/storage_db.md.
 namespace dynakv::storage {
 
 inline constexpr qsizetype kFrameHeaderBytes = 48;

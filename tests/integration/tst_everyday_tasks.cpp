@@ -503,15 +503,13 @@ void TestEverydayTasks::ctrlCStopsDeletion()
 {
 #ifdef Q_OS_UNIX
     std::unique_ptr<QProcess> command;
-    bool isSent = false;
     const test::FakeNode node([&](const test::FakeRequest &request) {
+        if (request.target == "/v1/keys?all=true") // The first keys are being deleted.
+            ::kill(static_cast<pid_t>(command->processId()), SIGINT);
         if (request.target.startsWith("/v1/keys"))
             return nodeAnswer(202, R"({"job":{"id":"d1","state":"running"}})");
-        if (request.method == "DELETE")
-            return nodeAnswer(200, R"({"state":"failed","records":2000})");
-        if (!std::exchange(isSent, true))
-            ::kill(static_cast<pid_t>(command->processId()), SIGINT);
-        return nodeAnswer(200, R"({"state":"running"})");
+        return nodeAnswer(200, request.method == "DELETE" ? R"({"state":"failed","records":2000})"
+                                                          : R"({"state":"running"})");
     });
     command =
         test::startClient(QProcess::splitCommand(QStringLiteral("delete --all --yes --node ") +

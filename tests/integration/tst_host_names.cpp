@@ -263,6 +263,7 @@ void TestHostNames::wrongAddressIsReported_data()
 {
     QTest::addColumn<QString>("advertised");
     QTest::newRow("copied from the first machine") << QStringLiteral("10.89.0.1");
+    QTest::newRow("the name of the first machine") << QStringLiteral("a");
     QTest::newRow("the loopback") << QStringLiteral("localhost");
     QTest::newRow("a typing error") << QStringLiteral("10.89.0.22");
 }
@@ -270,13 +271,15 @@ void TestHostNames::wrongAddressIsReported_data()
 void TestHostNames::wrongAddressIsReported()
 {
     QFETCH(const QString, advertised);
+    writeHosts(0, "10.89.0.1 a\n");
     QVERIFY(m_cluster->startNode(0));
     writeHosts(1, {});
     m_cluster->node(1).setOptions(
         {QStringLiteral("--advertise=") + advertised, QStringLiteral("--insecure-allow-remote")});
     QVERIFY(launch(1, "0.0.0.0", {"10.89.0.1:6660"}));
-    QTRY_VERIFY_WITH_TIMEOUT(m_cluster->ask(0, "GET", "/v1/cluster").body.contains("wrong_address"),
-                             30'000);
+    for (const int node : {0, 1})
+        QTRY_VERIFY_WITH_TIMEOUT(
+            m_cluster->ask(node, "GET", "/v1/cluster").body.contains("wrong_address"), 30'000);
 }
 
 /// The names lead to IPv4 and IPv6 addresses, but two nodes listen on IPv4 only.

@@ -83,6 +83,8 @@ private Q_SLOTS:
     void deletesOfOneSideKeepKeysOfTheOther();
     void deletesAreForgottenBeforeTheMerge();
     void clusterDialsAgainAfterThePurge();
+    void busyNodeUnderSharedNameIsJoined();
+    void newNodesFoundNothingBesidePurgingNode();
     void oneFastClockCostsNoValues();
     void memberThatLostItsDiskKeepsItsDeletes();
     void nodeServesWhenItsLeaderWasEmptied();
@@ -346,6 +348,7 @@ void TestSingleNodes::deletesAreForgottenBeforeTheMerge()
         cluster.setDiskFull(1, true);
         restartWith(cluster, 0, {1});
         cluster.run(5000);
+        QVERIFY(run % 2 != 0 || !isReady(cluster, 0)); // It has found the cluster to join.
         for (const int node : {0, 1})
             cluster.read(node, {"deleted"});
         cluster.run(run < 2 ? 1000 : 30'000);
@@ -372,6 +375,42 @@ void TestSingleNodes::clusterDialsAgainAfterThePurge()
     cluster.run(20'000);
     QVERIFY(isApart(cluster, 1));
     cluster.setDiskFull(2, false);
+    QVERIFY(converges(cluster, 60'000));
+}
+
+/// Production starts late, has a slow disk, and deletes all the time.
+void TestSingleNodes::busyNodeUnderSharedNameIsJoined()
+{
+    SimCluster cluster(33);
+    addSingles(cluster, 4, 4);
+    for (const int node : {1, 2, 3}) {
+        cluster.setJoinByName(node, 0);
+        cluster.start(node);
+    }
+    cluster.run(60'000);
+    cluster.start(0);
+    cluster.setSyncMs(0, 2000);
+    for (int second = 0; second < 120; second += 3) {
+        cluster.remove(0, "k");
+        cluster.run(3000);
+    }
+    for (const int node : {1, 2, 3})
+        QCOMPARE(cluster.view(node).clusterId, cluster.view(0).clusterId);
+}
+
+void TestSingleNodes::newNodesFoundNothingBesidePurgingNode()
+{
+    SimCluster cluster(34);
+    addSingles(cluster, 1, 1);
+    cluster.start(0);
+    cluster.run(200);
+    cluster.setDiskFull(0, true);
+    for (int i = 0; i < 3; ++i)
+        cluster.setJoinByName(cluster.addNode({}), 3);
+    cluster.startAll();
+    cluster.run(90'000);
+    QVERIFY(cluster.view(1).detail.contains("write to its disk first"));
+    cluster.setDiskFull(0, false);
     QVERIFY(converges(cluster, 60'000));
 }
 
@@ -424,7 +463,7 @@ void TestSingleNodes::nodeServesWhenItsLeaderWasEmptied()
     cluster.crash(1);
     cluster.wipe(1);
     cluster.start(1);
-    QVERIFY(cluster.runUntil(10'000, [&] { return isReady(cluster, 0); }));
+    QVERIFY(cluster.runUntil(30'000, [&] { return isReady(cluster, 0); }));
 }
 
 /// Each machine names the one before it. The first one answers late.

@@ -37,7 +37,9 @@ bool mustPurge(const Hello &one, const Hello &other)
     return one.mayHaveDeletes && !(one.isYoung && other.wanted != 0);
 }
 
-Admission decide(const Hello &mine, const Hello &theirs)
+} // namespace
+
+Admission admit(const Hello &mine, const Hello &theirs)
 {
     if (mine.clusterId == theirs.clusterId)
         return mine.clusterId == 0 ? Admission::NotYet : Admission::Accept;
@@ -61,15 +63,12 @@ Admission decide(const Hello &mine, const Hello &theirs)
     return theirsYields ? Admission::Accept : Admission::Refuse;
 }
 
-} // namespace
-
-Admission admit(const Hello &mine, const Hello &theirs)
+bool mustPurgeFirst(const Hello &mine, const Hello &theirs)
 {
-    const Admission admission = decide(mine, theirs);
-    const bool merges = mine.clusterId != theirs.clusterId &&
-                        (admission == Admission::Accept || admission == Admission::AdoptTheirs);
-    return merges && (mustPurge(mine, theirs) || mustPurge(theirs, mine)) ? Admission::PurgeFirst
-                                                                          : admission;
+    const Admission admission = admit(mine, theirs);
+    return mine.clusterId != theirs.clusterId &&
+           (admission == Admission::Accept || admission == Admission::AdoptTheirs) &&
+           (mustPurge(mine, theirs) || mustPurge(theirs, mine));
 }
 
 } // namespace dynakv::core

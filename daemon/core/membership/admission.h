@@ -10,12 +10,14 @@ enum class Admission : quint8 {
     Accept,      ///< Both are in one cluster, or the peer joins this node's cluster.
     AdoptTheirs, ///< This node joins the peer's cluster and brings its data along.
     NotYet,      ///< It is not decided yet whose cluster both will be in. Try again later.
-    PurgeFirst,  ///< They merge later, once neither has Hello::mayHaveDeletes.
     Refuse,      ///< They belong to two clusters with other members. Those never merge.
 };
 
 /// Decides for the sender of \a mine, by the rules of "Starting a cluster" in docs/operations.md.
 /// From the same two messages both nodes come to matching decisions.
 Admission admit(const Hello &mine, const Hello &theirs);
+
+/// Whether two nodes that admit() lets merge have to meet again after SingleNode::prepareMerge().
+bool mustPurgeFirst(const Hello &mine, const Hello &theirs);
 
 } // namespace dynakv::core

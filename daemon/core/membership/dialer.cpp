@@ -99,6 +99,14 @@ std::optional<Dialer::Key> Dialer::closed(DialId dial, qint64 nowMs, bool isFore
     return it->first;
 }
 
+void Dialer::repeat(DialId dial)
+{
+    if (const auto it = byDial(dial); it != m_targets.end()) {
+        it->second.failures = 0;
+        --it->second.turn;
+    }
+}
+
 void Dialer::hurry(qint64 nowMs)
 {
     for (auto &[key, target] : m_targets) {

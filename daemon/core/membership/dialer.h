@@ -54,6 +54,8 @@ public:
     std::optional<Key> closed(DialId dial, qint64 nowMs, bool isForeign, Random &random,
                               const QByteArray &fault = {});
 
+    /// Once \a dial is closed, has the same IP address dialled again without a long pause.
+    void repeat(DialId dial);
     /// Sets the longest pause between two dials of a join address.
     void setJoinRetryMsMax(qint64 ms) { m_joinRetryMsMax = ms; }
     /// Has every target that is not linked dialled again soon.

@@ -7,6 +7,17 @@
 #include <utility>
 
 namespace dynakv::core {
+namespace {
+
+/// A busy node always has new deletes. So a merge may begin for this time after a purge.
+constexpr qint64 kPurgeLastsMs = 5000;
+
+QByteArray addressOf(const Link &link)
+{
+    return base::Endpoint{link.peerHost, link.theirs->apiPort}.toString();
+}
+
+} // namespace
 
 bool hasUnusedCluster(const PersistedState &state, qint64 keys)
 {
@@ -32,7 +43,7 @@ bool SingleNode::wantsToJoin() const
 bool SingleNode::leads() const
 {
     const auto runs = [this](const auto &each) { return m_founding.hasMet(each.first); };
-    return m_node.state.caughtUpOnce && m_founding.hasMetAll() &&
+    return m_node.state.caughtUpOnce && m_founding.hasMetAll() && !isAboutToJoin() &&
            std::ranges::none_of(m_leaders, runs);
 }
 
@@ -44,19 +55,16 @@ void SingleNode::describe(Hello &hello, const Link &link, Time now) const
     hello.awaitsOthers = hello.wantsToJoin && !link.isOutgoing && !m_founding.hasMetAll();
     hello.keysAtStart = m_keysAtStart;
     hello.wallMs = now.wallMs;
-    // The file can have tombstones that the table no longer has.
-    hello.mayHaveDeletes = m_node.members.memberCount() <= 1 && m_node.links.byPeer().empty() &&
-                           m_node.records.newestClock() != 0 &&
-                           (m_node.saver.isPurging() || now.monoMs >= m_purgedUntilMs);
+    hello.mayHaveDeletes = mayHaveDeletes(now.monoMs);
 }
 
 void SingleNode::met(const Link &link)
 {
     const Hello &hello = *link.theirs;
-    const QByteArray address = base::Endpoint{link.peerHost, hello.apiPort}.toString();
-    // A machine that was emptied has another id.
+    const QByteArray address = addressOf(link);
+    // A machine that was emptied has another id. Behind a proxy, nodes that run share an address.
     std::erase_if(m_leaders, [&](const auto &each) {
-        return each.first != hello.node && each.second.contains(address);
+        return !m_founding.hasMet(each.first) && each.second.contains(address);
     });
     if (hello.clusterId != 0 &&
         std::pair(hello.keysAtStart, hello.node) > std::pair(m_keysAtStart, m_node.state.node))
@@ -65,23 +73,82 @@ void SingleNode::met(const Link &link)
         m_leaders.erase(hello.node);
 }
 
-void SingleNode::purge(const Link &link, Time now)
+/// Before the first purge, the file can have tombstones that the table no longer has.
+bool SingleNode::mayHaveDeletes(qint64 nowMs) const
 {
-    if (!link.sent.mayHaveDeletes || !m_node.links.byPeer().empty() || m_node.saver.isPurging())
+    const RecordSource &records = m_node.records;
+    if (m_node.members.memberCount() > 1 || !m_node.links.byPeer().empty())
+        return false;
+    if (m_isPurging)
+        return true;
+    const bool isUnchanged =
+        records.newestClock() <= m_purgedClock && records.recordCount() == records.liveCount();
+    return !isUnchanged && (m_purgedClock == 0 || nowMs - m_purgedMs >= kPurgeLastsMs);
+}
+
+void SingleNode::prepareMerge(const Link &link, bool yields, Time now)
+{
+    Merge &merge = m_merges.try_emplace(link.theirs->node, Merge{now.monoMs}).first->second;
+    merge = {merge.beganMs, now.monoMs, yields, addressOf(link),
+             link.dialled ? link.dialled : merge.dialled};
+    m_node.dialer.outdate();
+    if (!mayHaveDeletes(now.monoMs) || (m_isPurging && !m_node.saver.isFailing()))
         return;
-    // A busy node always has new deletes. Those after the purge count as made in the merged
-    // cluster.
-    m_purgedUntilMs = now.monoMs + 2 * Dialer::kRetryMsMax;
+    m_isPurging = true;
+    m_purgedClock = m_node.clock.next(now, m_node.records.newestClock());
     // One fast clock must not cost values.
     const qint64 expiredMs = std::min(link.theirs->wallMs, now.wallMs);
-    m_node.saver.purge({m_node.clock.next(now, m_node.records.newestClock()),
-                        std::max(expiredMs, m_node.state.expiredMs)});
+    m_node.saver.purge({m_purgedClock, std::max(expiredMs, m_node.state.expiredMs)});
+}
+
+void SingleNode::merged(NodeId peer)
+{
+    // This node is no longer single, so it joins no other cluster.
+    std::erase_if(m_merges,
+                  [peer](const auto &each) { return each.first == peer || each.second.yields; });
+}
+
+void SingleNode::proceed(qint64 nowMs)
+{
+    if (m_isPurging && !m_node.saver.isPurging()) {
+        m_isPurging = false;
+        m_purgedMs = nowMs;
+    }
+    const auto isGone = [nowMs](const auto &each) {
+        return nowMs - each.second.heardMs > Founding::kFreshMs;
+    };
+    if (std::erase_if(m_merges, isGone) > 0)
+        m_node.dialer.outdate();
+}
+
+bool SingleNode::isAboutToJoin() const
+{
+    return std::ranges::any_of(m_merges, [](const auto &each) { return each.second.yields; });
+}
+
+bool SingleNode::awaitsMergeAt(const Dialer::Key &target) const
+{
+    return std::ranges::any_of(m_merges,
+                               [&](const auto &each) { return each.second.dialled == target; });
+}
+
+/// Names a merge that has waited for \a waitedMsMin or longer. Empty: there is none.
+QByteArray SingleNode::mergeDetail(qint64 waitedMsMin) const
+{
+    for (const auto &[peer, merge] : m_merges) {
+        if (merge.heardMs - merge.beganMs >= waitedMsMin)
+            return "waiting to form one cluster with " + merge.address +
+                   ": one of both has to write to its disk first";
+    }
+    return {};
 }
 
 QByteArray SingleNode::whyNotServing(qint64 sinceStartMs) const
 {
     if (!wantsToJoin() || leads())
         return {};
+    if (isAboutToJoin())
+        return mergeDetail(0);
     if (m_leaders.empty())
         return sinceStartMs < CatchUp::kReturnGraceMs ? m_founding.detail() : QByteArray();
     // The few keys of a machine that was only tried out must not pass for those of the cluster.
@@ -97,6 +164,8 @@ QByteArray SingleNode::whyApart() const
                ", where another cluster runs; remove that address, or export the keys of one "
                "cluster and empty its data directories";
     }
+    if (const QByteArray detail = mergeDetail(kPurgeLastsMs); !detail.isEmpty())
+        return "is " + detail;
     if (!wantsToJoin() || m_node.config.clusterSize == 1)
         return {};
     return "is still alone, although it has join addresses: " + m_founding.detail();

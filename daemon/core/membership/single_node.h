@@ -4,6 +4,7 @@
 #include "daemon/core/membership/founding.h"
 
 #include <map>
+#include <optional>
 #include <set>
 
 /// The rules for a node that has run alone. A package starts its node at once, so each new machine
@@ -15,7 +16,7 @@ namespace dynakv::core {
 bool hasUnusedCluster(const PersistedState &state, qint64 keys);
 
 /// Makes \a state that of a new node. It gets a new \a id, since machines from one image share one.
-/// The number of copies is forgotten. The records stay, see SingleNode::purge().
+/// The number of copies is forgotten. The records stay, see SingleNode::prepareMerge().
 void makeNew(PersistedState &state, NodeId id);
 
 /// Decides which of several single nodes keeps its cluster, and what they bring along.
@@ -33,10 +34,25 @@ public:
     /// Notes whether the sender of the Hello on \a link would lead this node. Call it for
     /// Admission::NotYet.
     void met(const Link &link);
-    /// Purges the tombstones and expired values of this node, also from its file. They would delete
-    /// keys of the cluster that it merges with. Call it for Admission::PurgeFirst on \a link.
-    void purge(const Link &link, Time now);
 
+    /// Call it if mustPurgeFirst() on \a link. A single node purges its tombstones and expired
+    /// values then, also from its file. They would delete keys of the other side. \a yields: this
+    /// node is the one that will join.
+    void prepareMerge(const Link &link, bool yields, Time now);
+    /// A link with \a peer is established.
+    void merged(NodeId peer);
+    /// Call it at each tick, and after each save of the state.
+    void proceed(qint64 nowMs);
+    /// Whether this node has found a cluster to join, and waits for a purge.
+    [[nodiscard]] bool isAboutToJoin() const;
+    /// Whether a merge is being prepared with the node that \a target has led to.
+    [[nodiscard]] bool awaitsMergeAt(const Dialer::Key &target) const;
+
+    /// Says what this node waits for while it has no cluster.
+    [[nodiscard]] QByteArray whyNoCluster() const
+    {
+        return isAboutToJoin() ? mergeDetail(0) : m_founding.detail();
+    }
     /// Says why this node, which has a cluster, must not serve yet. Empty: it may.
     [[nodiscard]] QByteArray whyNotServing(qint64 sinceStartMs) const;
     /// Says why this node, which has a cluster, is not in one with the nodes at its join addresses.
@@ -44,6 +60,18 @@ public:
     [[nodiscard]] QByteArray whyApart() const;
 
 private:
+    /// A merge that waits for a purge.
+    struct Merge
+    {
+        qint64 beganMs = 0;
+        qint64 heardMs = 0;
+        bool yields = false;
+        QByteArray address = {};
+        std::optional<Dialer::Key> dialled = {};
+    };
+
+    [[nodiscard]] bool mayHaveDeletes(qint64 nowMs) const;
+    [[nodiscard]] QByteArray mergeDetail(qint64 waitedMsMin) const;
     [[nodiscard]] bool wantsToJoin() const;
     [[nodiscard]] bool leads() const;
 
@@ -52,7 +80,10 @@ private:
     /// The single nodes that would lead this one, with the addresses that they were met at. One
     /// stays here while it is down.
     std::map<NodeId, std::set<QByteArray>> m_leaders = {};
-    qint64 m_purgedUntilMs = 0; ///< Until then, the last purge is recent enough for a merge.
+    std::map<NodeId, Merge> m_merges = {}; ///< By the peer.
+    quint64 m_purgedClock = 0;             ///< The bound of the last purge. 0: there was none.
+    bool m_isPurging = false;
+    qint64 m_purgedMs = 0; ///< When that purge was stored.
 };
 
 } // namespace dynakv::core

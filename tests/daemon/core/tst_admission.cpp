@@ -113,12 +113,13 @@ void TestAdmission::nodesJoinOrRefuse()
 void TestAdmission::bothSidesDecideConsistently()
 {
     Random random(21);
-    int counts[5] = {};
+    int counts[4] = {};
     for (int i = 0; i < 100'000; ++i) {
         const Hello one = randomHello(random);
         const Hello other = randomHello(random);
         const Admission seen = admit(one, other);
         const Admission mirrored = admit(other, one);
+        QCOMPARE(mustPurgeFirst(one, other), mustPurgeFirst(other, one));
         ++counts[static_cast<int>(seen)];
         switch (seen) {
         case Admission::Accept:
@@ -130,7 +131,6 @@ void TestAdmission::bothSidesDecideConsistently()
             QVERIFY(other.clusterId != 0);
             break;
         case Admission::NotYet:
-        case Admission::PurgeFirst:
         case Admission::Refuse:
             QCOMPARE(mirrored, seen);
             break;
