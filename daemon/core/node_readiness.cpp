@@ -26,7 +26,7 @@ void Node::Impl::updateReadiness()
             "new node, run `dynakvd set-aside`, which keeps the old data for an export");
     }
     if (m_node.state.clusterId == 0)
-        return setReadiness(Readiness::Joining, m_single.whyNoCluster());
+        return setReadiness(Readiness::Joining, m_single.whyJoining());
     const bool isLost = isLostToOtherCluster();
     if (isLost != m_isLost)
         m_catchUp.startOver();
@@ -35,6 +35,9 @@ void Node::Impl::updateReadiness()
     m_isLost = isLost;
     if (m_isLost)
         return setReadiness(Readiness::CatchingUp, kLostToOtherCluster);
+    // Deletes that it took now would reach the other cluster.
+    if (m_single.isAboutToJoin())
+        return setReadiness(Readiness::CatchingUp, m_single.whyJoining());
     const bool isDuplicate = m_identity.isDuplicate(m_node.members.memberCount(), m_now.monoMs);
     const bool isBegun = m_departure.isHandingOver() ||
                          (m_node.readiness == Readiness::Ready && m_node.state.isSound());

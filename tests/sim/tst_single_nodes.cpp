@@ -83,6 +83,7 @@ private Q_SLOTS:
     void deletesOfOneSideKeepKeysOfTheOther();
     void deletesAreForgottenBeforeTheMerge();
     void clusterDialsAgainAfterThePurge();
+    void joiningNodeTakesNoDeletesAfterItsPurge();
     void busyNodeUnderSharedNameIsJoined();
     void newNodesFoundNothingBesidePurgingNode();
     void oneFastClockCostsNoValues();
@@ -376,6 +377,25 @@ void TestSingleNodes::clusterDialsAgainAfterThePurge()
     QVERIFY(isApart(cluster, 1));
     cluster.setDiskFull(2, false);
     QVERIFY(converges(cluster, 60'000));
+}
+
+/// The test machine serves alone until the firewall opens, and a client deletes all the time.
+void TestSingleNodes::joiningNodeTakesNoDeletesAfterItsPurge()
+{
+    SimCluster cluster(35);
+    startBoth(cluster);
+    QVERIFY(succeeds(cluster, cluster.put(1, "k", "test")));
+    cluster.setCutBothWays(0, 1, true);
+    restartWith(cluster, 1, {0});
+    QVERIFY(becomesReady(cluster, 1));
+    cluster.healAll();
+    QVERIFY(cluster.runUntil(30'000, [&] {
+        if (cluster.view(1).clusterId == cluster.view(0).clusterId)
+            return true;
+        cluster.remove(1, "deleted");
+        return false;
+    }));
+    QVERIFY(hasProductionKeys(cluster));
 }
 
 /// Production starts late, has a slow disk, and deletes all the time.

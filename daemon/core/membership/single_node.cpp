@@ -147,8 +147,6 @@ QByteArray SingleNode::whyNotServing(qint64 sinceStartMs) const
 {
     if (!wantsToJoin() || leads())
         return {};
-    if (isAboutToJoin())
-        return mergeDetail(0);
     if (m_leaders.empty())
         return sinceStartMs < CatchUp::kReturnGraceMs ? m_founding.detail() : QByteArray();
     // The few keys of a machine that was only tried out must not pass for those of the cluster.

@@ -48,8 +48,8 @@ public:
     /// Whether a merge is being prepared with the node that \a target has led to.
     [[nodiscard]] bool awaitsMergeAt(const Dialer::Key &target) const;
 
-    /// Says what this node waits for while it has no cluster.
-    [[nodiscard]] QByteArray whyNoCluster() const
+    /// Says what this node waits for while it has no cluster, or isAboutToJoin().
+    [[nodiscard]] QByteArray whyJoining() const
     {
         return isAboutToJoin() ? mergeDetail(0) : m_founding.detail();
     }
