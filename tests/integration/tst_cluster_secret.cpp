@@ -352,6 +352,7 @@ void TestClusterSecret::revokedTokenIsRefused()
     const ExitResult half = run({QStringLiteral("revoke"), QString::fromLatin1(id)});
     QVERIFY2(half.code == 0 && half.err.contains(cluster.node(1).address().toString()),
              half.err.constData());
+    QVERIFY(half.err.contains("cannot tell whether this id is right"));
     QVERIFY(cluster.node(1).restart());
     QVERIFY(cluster.waitForAll());
     QCOMPARE(lost.get("/v1/keys").status, 401);
