@@ -121,15 +121,19 @@ void SimCluster::answered(const core::Answered<core::WriteRequest> &reply)
     if (reply.outcome.status != core::WriteOutcome::Status::Done)
         return;
     int holders = 0;
+    int formerHolders = 0; // A member may hand its partition over while the answer is on its way.
     for (const Machine &machine : m_nodes) {
         const auto held = machine.diskRecords.find(result.key);
-        holders +=
-            held != machine.diskRecords.end() && !(held->second.version < reply.outcome.version)
-                ? 1
-                : 0;
+        const auto dropped = machine.handedOver.find(result.key);
+        if (held != machine.diskRecords.end() && !(held->second.version < reply.outcome.version))
+            ++holders;
+        else if (dropped != machine.handedOver.end() && !(dropped->second < reply.outcome.version))
+            ++formerHolders;
     }
+    const bool areTooFew =
+        holders < reply.outcome.required || holders + formerHolders < reply.outcome.acked;
     // A disk that lost data since then may have had it when the member acknowledged.
-    if ((holders < reply.outcome.acked && result.diskLosses == m_diskLosses) ||
+    if ((areTooFew && result.diskLosses == m_diskLosses) ||
         reply.outcome.acked < reply.outcome.required)
         m_violation = "a write was acknowledged, but too few disks have it: " + result.key;
     if (!(result.floor < reply.outcome.version))

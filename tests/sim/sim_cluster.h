@@ -304,6 +304,7 @@ private:
         core::NodeConfig config = {};
         core::PersistedState disk = {};                      ///< State on the disk.
         std::map<QByteArray, core::Record> diskRecords = {}; ///< Records on the disk.
+        std::map<QByteArray, core::Version> handedOver = {}; ///< Dropped with their partition.
         std::vector<DiskWrite> journal = {};                 ///< All writes to the disk, in order.
         /// If this process started with missing data: the records that every other running machine
         /// held then, by its index and boot. This node needs them before it is ready.

@@ -47,8 +47,11 @@ void SimCluster::writeDisk(Machine &machine, DiskWrite write) const
     } else if (const auto *bound = std::get_if<core::PurgeBound>(&write)) {
         purge(*bound);
     } else if (const auto *dropped = std::get_if<quint8>(&write)) {
-        std::erase_if(machine.diskRecords, [dropped](const auto &each) {
-            return core::slotOf(each.first).partition == *dropped;
+        std::erase_if(machine.diskRecords, [&](const auto &each) {
+            const bool isDropped = core::slotOf(each.first).partition == *dropped;
+            if (isDropped)
+                machine.handedOver[each.first] = each.second.version;
+            return isDropped;
         });
     } else {
         for (const core::Record &record : std::get<std::vector<core::Record>>(write)) {

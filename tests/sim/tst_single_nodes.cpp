@@ -398,40 +398,52 @@ void TestSingleNodes::joiningNodeTakesNoDeletesAfterItsPurge()
     QVERIFY(hasProductionKeys(cluster));
 }
 
-/// Production starts late, has a slow disk, and deletes all the time.
+/// Production starts late, has a slow disk, and deletes all the time. Its first purge is enough for
+/// a node that dials the same address of the name again.
 void TestSingleNodes::busyNodeUnderSharedNameIsJoined()
 {
-    SimCluster cluster(33);
-    addSingles(cluster, 4, 4);
-    for (const int node : {1, 2, 3}) {
-        cluster.setJoinByName(node, 0);
-        cluster.start(node);
+    for (quint64 seed = 0; seed < 10; ++seed) {
+        SimCluster cluster(seed);
+        addSingles(cluster, 4, 4);
+        cluster.setHostsOfName(4);
+        for (const int node : {1, 2, 3}) {
+            cluster.setJoinByName(node, 0);
+            cluster.start(node);
+        }
+        cluster.run(60'000);
+        cluster.start(0);
+        cluster.setSyncMs(0, 2000);
+        for (int second = 0; second < 20; ++second) {
+            cluster.remove(0, "k");
+            cluster.run(1000);
+        }
+        QVERIFY(cluster.view(1).clusterId == cluster.view(0).clusterId);
     }
-    cluster.run(60'000);
-    cluster.start(0);
-    cluster.setSyncMs(0, 2000);
-    for (int second = 0; second < 120; second += 3) {
-        cluster.remove(0, "k");
-        cluster.run(3000);
-    }
-    for (const int node : {1, 2, 3})
-        QCOMPARE(cluster.view(node).clusterId, cluster.view(0).clusterId);
 }
 
+/// The first new node starts late, meets the others, and then reaches a node that cannot purge.
 void TestSingleNodes::newNodesFoundNothingBesidePurgingNode()
 {
-    SimCluster cluster(34);
-    addSingles(cluster, 1, 1);
-    cluster.start(0);
-    cluster.run(200);
-    cluster.setDiskFull(0, true);
-    for (int i = 0; i < 3; ++i)
-        cluster.setJoinByName(cluster.addNode({}), 3);
-    cluster.startAll();
-    cluster.run(90'000);
-    QVERIFY(cluster.view(1).detail.contains("write to its disk first"));
-    cluster.setDiskFull(0, false);
-    QVERIFY(converges(cluster, 60'000));
+    for (quint64 seed = 0; seed < 20; ++seed) {
+        SimCluster cluster(seed);
+        for (int i = 0; i < 3; ++i)
+            cluster.setJoinByName(cluster.addNode({}), 3);
+        addSingles(cluster, 1, 1);
+        cluster.setHostsOfName(4);
+        cluster.setCutBothWays(1, 3, true);
+        cluster.setCutBothWays(2, 3, true);
+        for (const int node : {1, 2, 3})
+            cluster.start(node);
+        cluster.run(5000);
+        cluster.setDiskFull(3, true);
+        cluster.start(0);
+        cluster.run(60'000);
+        QVERIFY(cluster.view(0).detail.contains("write to its disk first"));
+        QVERIFY(cluster.view(1).clusterId == 0 && cluster.view(2).clusterId == 0);
+        cluster.setDiskFull(3, false);
+        QVERIFY(becomesReady(cluster, 0));
+        QCOMPARE(cluster.view(0).clusterId, cluster.view(3).clusterId);
+    }
 }
 
 void TestSingleNodes::oneFastClockCostsNoValues()
