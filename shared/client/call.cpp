@@ -5,10 +5,13 @@
 #include <QHostInfo>
 #include <QNetworkAccessManager>
 #include <QNetworkReply>
+#include <QSet>
 #include <QSslError>
+#include <QThreadPool>
 
 #include <algorithm>
 #include <array>
+#include <mutex>
 #include <utility>
 
 namespace dynakv::client {
@@ -134,13 +137,31 @@ bool isFromStranger(const Exchange &exchange)
                                       std::ranges::count(kStatuses, exchange.status) > 0);
 }
 
+/// Qt repeats the addresses of a name for a minute, although its machine may have a new one. Only
+/// the blocking QHostInfo::fromName() asks the system again, and Qt then repeats that answer.
+void renewAddresses(const base::Endpoint &node)
+{
+    const QString name = QString::fromUtf8(node.host);
+    static std::mutex mutex;
+    static QSet<QString> asked; // Each name is in the queue of the pool at most once.
+    const std::scoped_lock lock(mutex);
+    if (!QHostAddress(name).isNull() || asked.contains(name))
+        return;
+    asked.insert(name);
+    QThreadPool::globalInstance()->start([name] {
+        QHostInfo::fromName(name);
+        const std::scoped_lock endLock(mutex);
+        asked.remove(name);
+    });
+}
+
 } // namespace
 
-Call::Call(QNetworkAccessManager &network, std::shared_ptr<const Credentials> credentials,
-           Request request, std::vector<base::Endpoint> nodes, int silenceTimeoutMs,
-           QObject *parent)
+Call::Call(std::shared_ptr<QNetworkAccessManager> network,
+           std::shared_ptr<const Credentials> credentials, Request request,
+           std::vector<base::Endpoint> nodes, int silenceTimeoutMs, QObject *parent)
     : QObject(parent)
-    , m_network(network)
+    , m_network(std::move(network))
     , m_credentials(std::move(credentials))
     , m_request(std::move(request))
     , m_nodes(std::move(nodes))
@@ -180,11 +201,11 @@ void Call::attempt()
                     kLimitSteps);
     m_total.start(std::max(kAttemptTotalMs, m_silenceTimeoutMs) / kLimitSteps);
     const Method method = m_request.method;
-    m_reply = method == Method::Get     ? m_network.get(request)
-              : method == Method::Put   ? m_network.put(request, m_request.body)
-              : method == Method::Post  ? m_network.post(request, m_request.body)
-              : method == Method::Patch ? m_network.sendCustomRequest(request, "PATCH")
-                                        : m_network.deleteResource(request);
+    m_reply = method == Method::Get     ? m_network->get(request)
+              : method == Method::Put   ? m_network->put(request, m_request.body)
+              : method == Method::Post  ? m_network->post(request, m_request.body)
+              : method == Method::Patch ? m_network->sendCustomRequest(request, "PATCH")
+                                        : m_network->deleteResource(request);
     if (m_request.sink)
         m_reply->setReadBufferSize(kStreamBufferBytes);
     connect(m_reply, &QNetworkReply::requestSent, this, [this] { m_wasSent = true; });
@@ -218,6 +239,7 @@ void Call::noteSilence()
 void Call::lookUpName()
 {
     m_lookup = std::make_unique<Lookup>();
+    renewAddresses(m_nodes[m_next]); // In time for the next request.
     const auto found = [this](const QHostInfo &info) {
         m_lookup->addresses = info.addresses();
         m_silentSteps = std::min(m_silentSteps, 1); // The node has had no time yet.
@@ -313,6 +335,9 @@ void Call::finishAttempt()
             m_retriedClosed = true;
             return attempt();
         }
+        // Qt does not remember a look-up that has failed. lookUpName() has renewed a slow one.
+        if (error != QNetworkReply::HostNotFoundError && (!m_lookup || m_lookup->addresses))
+            renewAddresses(m_nodes[m_next]);
         if (!m_abortReason.isEmpty())
             return failAttempt(m_abortKind, m_abortReason);
         if (error == QNetworkReply::HostNotFoundError && m_lookup) // The look-up was slow.
@@ -339,6 +364,7 @@ void Call::finishAttempt()
     }
     // The address of a node that is gone can be given to any other server.
     if (!m_request.cluster.isEmpty() && isFromStranger(exchange)) {
+        renewAddresses(m_nodes[m_next]);
         return failAttempt(FailureKind::Unreachable, exchange.failure.problem.code.isEmpty()
                                                          ? "it is not a DynaKV node"
                                                          : "it needs a secret or an access file");
@@ -364,7 +390,9 @@ void Call::failAttempt(FailureKind kind, const QByteArray &why)
     m_failed.emplace_back(node, why);
     if (m_failure.status == 0)
         m_failure = std::move(exchange);
-    if (kind == FailureKind::TimedOut && !m_wasSent && m_lookup && m_lookup->addresses) {
+    const bool isConnecting = kind == FailureKind::TimedOut && !m_wasSent;
+    m_hasGivenUpConnecting = m_hasGivenUpConnecting || isConnecting;
+    if (isConnecting && m_lookup && m_lookup->addresses) {
         // Qt has tried only the first address of the name. The others may belong to other nodes.
         auto at = m_nodes.begin() + static_cast<std::ptrdiff_t>(m_next);
         const quint16 port = at->port;

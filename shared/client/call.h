@@ -30,13 +30,20 @@ class Call final : public QObject
 public:
     using Done = std::function<void(const Exchange &)>;
 
-    /// \a network must outlive the call; \a nodes are asked in order and must not be empty.
+    /// \a nodes are asked in order and must not be empty.
     /// \a credentials are null for a cluster without a secret.
-    Call(QNetworkAccessManager &network, std::shared_ptr<const Credentials> credentials,
-         Request request, std::vector<base::Endpoint> nodes, int silenceTimeoutMs, QObject *parent);
+    Call(std::shared_ptr<QNetworkAccessManager> network,
+         std::shared_ptr<const Credentials> credentials, Request request,
+         std::vector<base::Endpoint> nodes, int silenceTimeoutMs, QObject *parent);
     void start(Done done);
     /// Ends a request with a sink, as if the sink had returned false.
     void endStream();
+    /// Whether this call has given up a connection that \a network may still try to open. Qt does
+    /// that for up to two minutes, and lets new requests for the same node wait for it.
+    [[nodiscard]] bool hasBlocked(const QNetworkAccessManager &network) const
+    {
+        return m_hasGivenUpConnecting && m_network.get() == &network;
+    }
 
 private:
     struct Lookup
@@ -57,7 +64,7 @@ private:
     void failAttempt(FailureKind kind, const QByteArray &why);
     void tryNextOrReport(Exchange exchange);
 
-    QNetworkAccessManager &m_network;
+    const std::shared_ptr<QNetworkAccessManager> m_network;
     const std::shared_ptr<const Credentials> m_credentials;
     const Request m_request;
     std::vector<base::Endpoint> m_nodes;
@@ -76,10 +83,11 @@ private:
     qint64 m_deliveredBytes = 0;      ///< Bytes of the answer that the sink has got.
     bool m_isSinkDone = false;        ///< The sink has returned false.
     bool m_wasSent = false;           ///< The request of this attempt was sent completely.
-    bool m_isClockWrong = false;      ///< The node's certificate is not valid at this time.
-    bool m_retriedClosed = false;     ///< This node got a second attempt after a closed connection.
-    bool m_outcomeUnknown = false;    ///< An earlier attempt of a write may have reached a node.
-    QByteArray m_abortReason = {};    ///< Why the client aborted this attempt; empty if it did not.
+    bool m_hasGivenUpConnecting = false;
+    bool m_isClockWrong = false;   ///< The node's certificate is not valid at this time.
+    bool m_retriedClosed = false;  ///< This node got a second attempt after a closed connection.
+    bool m_outcomeUnknown = false; ///< An earlier attempt of a write may have reached a node.
+    QByteArray m_abortReason = {}; ///< Why the client aborted this attempt; empty if it did not.
     FailureKind m_abortKind = FailureKind::TimedOut;
     Exchange m_failure = {}; ///< The result to report if all nodes fail.
     std::vector<std::pair<base::Endpoint, QByteArray>> m_failed; ///< Nodes that failed, and why.

@@ -26,6 +26,14 @@ constexpr qsizetype kLinesAnswerMax = 2 * base::limits::kBatchBytesMax;
 /// A page of values is limited to kListAnswerMax, but always has room for its first value.
 constexpr qsizetype kValuesAnswerMax = std::max(kListAnswerMax, kValueAnswerMax);
 
+std::shared_ptr<QNetworkAccessManager> makeNetwork()
+{
+    auto network = std::make_shared<QNetworkAccessManager>();
+    network->setProxy(QNetworkProxy(QNetworkProxy::NoProxy));
+    network->setAutoDeleteReplies(false);
+    return network;
+}
+
 QByteArray tagOf(const QByteArray &version)
 {
     return version.isEmpty() ? version : '"' + version + '"';
@@ -50,10 +58,9 @@ QByteArray listTarget(const ListQuery &query)
 
 RestClient::RestClient(std::vector<base::Endpoint> seeds, QObject *parent)
     : QObject(parent)
+    , m_network(makeNetwork())
     , m_nodes(std::move(seeds))
 {
-    m_network.setProxy(QNetworkProxy(QNetworkProxy::NoProxy));
-    m_network.setAutoDeleteReplies(false);
 }
 
 void RestClient::useOtherNode()
@@ -79,9 +86,11 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
                  m_nodes.candidates(NodeList::Time::clock::now()), m_silenceTimeoutMs, this);
     if (isStream)
         connect(context, &QObject::destroyed, call, &Call::endStream);
-    call->start([this, context = QPointer<QObject>(context),
+    call->start([this, call, context = QPointer<QObject>(context),
                  done = std::move(done)](const Exchange &exchange) {
         const QPointer<RestClient> alive(this);
+        if (call->hasBlocked(*m_network))
+            m_network = makeNetwork();
         updateNodeInUse(exchange);
         if (alive && context)
             done(exchange);

@@ -101,7 +101,7 @@ private:
     void updateNodeInUse(const Exchange &exchange);
     bool leaveNode(const base::Endpoint &node);
 
-    QNetworkAccessManager m_network;
+    std::shared_ptr<QNetworkAccessManager> m_network; ///< Shared with the calls that use it.
     std::shared_ptr<const Credentials> m_credentials;
     QByteArray m_cluster = {};
     NodeList m_nodes;

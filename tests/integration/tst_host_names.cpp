@@ -45,6 +45,7 @@ private Q_SLOTS:
     void init();
     void cleanup();
     void machinesWithNewAddressesFindEachOther();
+    void runningCommandFollowsAName();
     void ownNameMayBeLoopback();
     void accessFileAndCertificateHaveHostName();
     void nodeOnLoopbackSaysSo();
@@ -195,6 +196,33 @@ void TestHostNames::machinesWithNewAddressesFindEachOther()
         QCOMPARE(m_cluster->ask(0, "GET", target).status, 200);
 }
 
+/// Qt alone would keep the old address for 60 s.
+void TestHostNames::runningCommandFollowsAName()
+{
+    writeHosts(0, "10.89.0.1 a\n");
+    QVERIFY(launch(0, "0.0.0.0", {}));
+    QTRY_COMPARE_WITH_TIMEOUT(membersAt(0, "127.0.0.1").size(), 1, 30'000);
+    const LocalNetwork::OnMachine at(network(), 1);
+    const auto watch = test::startClient({QStringLiteral("watch"), QStringLiteral("--node=a:6660")},
+                                         m_directory.path());
+    QByteArray printed;
+    const auto shows = [&](const QByteArray &key) {
+        const LocalNetwork::OnMachine atNode(network(), 0);
+        test::RestProbe({"127.0.0.1", 6660}).putValue(key, "1");
+        printed += watch->readAllStandardOutput();
+        return printed.contains(key);
+    };
+    QTRY_VERIFY_WITH_TIMEOUT(shows("before"), 30'000);
+    m_cluster->node(0).killHard();
+    network().setAddresses(0, {QStringLiteral("10.89.0.7/24")});
+    writeHosts(0, "10.89.0.7 a\n");
+    {
+        const LocalNetwork::OnMachine atNode(network(), 0);
+        QVERIFY(m_cluster->node(0).launch({}));
+    }
+    QVERIFY(test::waitUntil([&] { return shows("after"); }, 45'000));
+}
+
 /// Debian maps the name of a machine to 127.0.1.1 on this machine.
 void TestHostNames::ownNameMayBeLoopback()
 {
@@ -228,7 +256,8 @@ void TestHostNames::accessFileAndCertificateHaveHostName()
     secret.close();
     QVERIFY(secret.setPermissions(QFile::ReadOwner | QFile::WriteOwner));
     const auto words = QProcess::splitCommand(u"token t.access --access-file secret --node a:6660");
-    QCOMPARE(test::runClient(words, m_directory.path()).code, 0);
+    const test::ExitResult made = test::runClient(words, m_directory.path());
+    QVERIFY2(made.code == 0 && made.err.isEmpty(), made.err.constData());
     QFile access(m_directory.filePath(QStringLiteral("t.access")));
     QVERIFY(access.open(QIODevice::ReadOnly));
     QVERIFY(access.readAll().contains("DynaKV-Nodes: a:6660"));
