@@ -230,7 +230,8 @@ void Connection::deliver(HttpRequest &request)
     m_deadlineMs = m_door.beginDelivery(*this) / 1000 + m_door.config().answerTimeoutMs;
     m_untaken = &request;
     m_isRead = request.method == Method::Get;
-    m_isKnown = m_isKnown || request.rights;
+    if (request.rights && !std::exchange(m_isKnown, true))
+        m_door.countKnown(1);
     m_client.setOthersFirst(!m_isKnown);
     m_tokenEndsMs =
         request.rights && request.rights->untilSeconds > 0
@@ -314,8 +315,10 @@ void Connection::refuse(const Refusal &refusal)
             refusal.code);
     const bool closes = refusal.endsConnection || !m_reader.exchange().keepsAlive ||
                         !m_door.keepsConnection(m_isKnown);
-    if (refusal.status == 401 && std::exchange(m_isKnown, false))
+    if (refusal.status == 401 && std::exchange(m_isKnown, false)) {
+        m_door.countKnown(-1);
         m_strangerSinceMs = m_door.nowMs(); // Its token was valid before.
+    }
     m_client.setOthersFirst(!m_isKnown);
     queueReply(replyFor(refusal), id, closes);
     closes ? linger() : expectRequest();

@@ -53,6 +53,7 @@ public:
     /// Returns for how long the client has had no valid token. 0: it has one, is sending a body, or
     /// is new and waits for this node.
     [[nodiscard]] qint64 strangerMs(qint64 nowMs) const;
+    [[nodiscard]] bool isKnown() const { return m_isKnown; }
     void cutStranger();
     /// Returns for how long the client has sent no request and got no answer. 0: it is busy.
     [[nodiscard]] qint64 idleMs(qint64 nowMs) const;

@@ -121,6 +121,8 @@ void FrontDoor::forget(Connection *connection)
     if (m_connections.erase(connection) == 0)
         return;
     m_metrics.open.add(-1);
+    if (connection->isKnown())
+        countKnown(-1);
     releaseSlot();
     if (m_isDraining && m_connections.empty())
         Q_EMIT drained();
@@ -208,7 +210,7 @@ void FrontDoor::makeRoom(qint64 nowMs)
         connection->cutStranger();
     // Clients with a pool of kept connections open a new one when they need it. They do not lose
     // theirs to strangers.
-    if (all < most || areThereStrangers)
+    if (all < most || areThereStrangers || hasManyUnknown())
         return;
     const auto idleAge = [nowMs](const Connection &each) { return each.idleMs(nowMs); };
     for (Connection *connection : oldest(std::max(most / 16, 1), m_config.crowdedIdleMs, idleAge))

@@ -35,6 +35,7 @@ struct DoorCommons
     bool changeToken(quint64 from, quint64 to, int most);
 
     std::atomic<int> connections = 0; ///< Accepted and not closed yet.
+    std::atomic<int> known = 0;       ///< Those whose client has sent a valid token, if needed.
     std::atomic<qsizetype> bodyBytes = 0;
     std::atomic<qsizetype> unsentBytes = 0;
     /// Passes a client to the adopt() of the next door.
@@ -69,8 +70,10 @@ public:
     [[nodiscard]] bool keepsConnection(bool hasToken) const
     {
         return !m_isDraining && (m_commons.connections < m_config.connectionsMax ||
-                                 (hasToken && m_hasManyStrangers));
+                                 (hasToken && (m_hasManyStrangers || hasManyUnknown())));
     }
+    /// Call it with 1 when a connection becomes known, and with -1 when that ends.
+    void countKnown(int change) { m_commons.known += change; }
 
     /// Makes this the listening door. If that fails, serverError() says why.
     [[nodiscard]] bool open(const QHostAddress &address, quint16 port);
@@ -139,6 +142,11 @@ private:
         return {m_connections.begin(), m_connections.end()};
     }
     [[nodiscard]] bool isOverShare(qsizetype all, qsizetype allMax, qsizetype held) const;
+    /// Also counts those that wait for their handshake, which are no strangers yet.
+    [[nodiscard]] bool hasManyUnknown() const
+    {
+        return m_commons.connections - m_commons.known > m_config.connectionsMax / 8 + 1;
+    }
     void sweep();
     using Age = std::function<qint64(const Connection &)>;
     [[nodiscard]] std::vector<Connection *> oldest(int count, qint64 ageMin, const Age &age) const;

@@ -22,7 +22,19 @@ constexpr QByteArrayView kNotEncrypted =
 /// messages that contain no data.
 constexpr qsizetype kBytesPerCall = qsizetype{256} << 10;
 
+/// A KeyUpdate of TLS 1.3 has 27 bytes, and costs as much time as several requests. A client needs
+/// one only after millions of records.
+constexpr int kKeyUpdatesMax = 16;
+
 using Wire = TlsSession::Wire;
+
+void countKeyUpdates(int isSent, int, int type, const void *message, std::size_t size, SSL *,
+                     void *wire)
+{
+    if (isSent == 0 && type == SSL3_RT_HANDSHAKE && size > 0 &&
+        *static_cast<const unsigned char *>(message) == SSL3_MT_KEY_UPDATE)
+        ++static_cast<Wire *>(wire)->keyUpdates;
+}
 
 Wire &wireOf(BIO *socket)
 {
@@ -47,6 +59,8 @@ int writeSocket(BIO *socket, const char *data, std::size_t size, std::size_t *wr
 int readSocket(BIO *socket, char *data, std::size_t size, std::size_t *read)
 {
     Wire &wire = wireOf(socket);
+    if (wire.keyUpdates > kKeyUpdatesMax)
+        return finish(socket, {Outcome::Failed, 0}, BIO_FLAGS_READ, read);
     // The poller calls again as long as there is something to read.
     const Transfer transfer =
         wire.readBytes >= kBytesPerCall
@@ -94,6 +108,8 @@ TlsSession::TlsSession(const TlsContext &context, qintptr descriptor)
         qFatal("OpenSSL cannot serve a connection: out of memory");
     BIO *const socket = newSocket(*m_wire);
     SSL_set_bio(m_tls.get(), socket, socket);
+    SSL_set_msg_callback(m_tls.get(), countKeyUpdates);
+    SSL_set_msg_callback_arg(m_tls.get(), m_wire.get());
     SSL_set_accept_state(m_tls.get());
 }
 

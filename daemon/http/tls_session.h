@@ -19,6 +19,7 @@ public:
     {
         qintptr descriptor = -1;
         qsizetype readBytes = 0; ///< By this call of receive().
+        int keyUpdates = 0;      ///< That the client has sent.
     };
 
     TlsSession(const TlsContext &context, qintptr descriptor);

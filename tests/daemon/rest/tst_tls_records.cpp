@@ -49,6 +49,14 @@ public:
         SSL_write(m_tls.get(), text.constData(), static_cast<int>(text.size()));
         return takeEncrypted();
     }
+    void updateKeys(int times)
+    {
+        for (; times > 0; --times) {
+            SSL_key_update(m_tls.get(), SSL_KEY_UPDATE_NOT_REQUESTED);
+            SSL_do_handshake(m_tls.get());
+        }
+        send(takeEncrypted());
+    }
     void send(const QByteArray &bytes)
     {
         m_socket.write(bytes);
@@ -107,6 +115,8 @@ private Q_SLOTS:
     void changedRequestIsNotServed();
     void cutRequestIsNotServed();
     void halfOpenHandshakeIsCut();
+    void endlessKeyUpdatesAreCut();
+    void waitingHandshakesCostNoKeptConnection();
     void onlyFastKeyExchangesAreAccepted_data();
     void onlyFastKeyExchangesAreAccepted();
 };
@@ -163,6 +173,46 @@ void TestTlsRecords::halfOpenHandshakeIsCut()
     QVERIFY(silent.isClosedByServer());
     QVERIFY(half.isClosedByServer());
     QVERIFY(waiting.isClosedByServer());
+}
+
+void TestTlsRecords::endlessKeyUpdatesAreCut()
+{
+    const ServerFixture fixture(encrypted({}));
+    RecordClient client(fixture.server.port());
+    QVERIFY(client.connect());
+    client.updateKeys(3);
+    client.send(client.encrypt(getRequest("/livez")));
+    QVERIFY(client.receive().startsWith("HTTP/1.1 200"));
+    client.updateKeys(2000);
+    client.send(client.encrypt(getRequest("/livez")));
+    QCOMPARE(client.receive(), "");
+}
+
+/// Strangers send handshakes faster than the node computes them, so all places are in use.
+void TestTlsRecords::waitingHandshakesCostNoKeptConnection()
+{
+    auto config = encrypted(withDoor([](auto &door) {
+        door.connectionsMax = 32;
+        door.lingerMs = 20; // So the door looks at its connections often.
+    }));
+    config.threads = 1;
+    const ServerFixture fixture(config);
+    RecordClient kept(fixture.server.port());
+    QVERIFY(kept.connect());
+    kept.send(kept.encrypt(getRequest("/livez")));
+    QVERIFY(kept.receive().startsWith("HTTP/1.1 200"));
+    const QByteArray hello = RecordClient(fixture.server.port(), "P-384").hello();
+    for (int i = 0; i < 150; ++i) { // The backlog of macOS holds 128.
+        QTcpSocket stranger;
+        stranger.connectToHost(QHostAddress::LocalHost, fixture.server.port());
+        QVERIFY(stranger.waitForConnected(30'000));
+        stranger.write(hello);
+        stranger.flush();
+    }
+    for (int i = 0; i < 100; ++i) {
+        kept.send(kept.encrypt(getRequest("/livez")));
+        QVERIFY(kept.receive().startsWith("HTTP/1.1 200"));
+    }
 }
 
 void TestTlsRecords::onlyFastKeyExchangesAreAccepted_data()
