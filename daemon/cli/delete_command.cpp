@@ -67,6 +67,7 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
         return ExitCode::Usage;
     client::Request wanted = request(Method::Delete, target);
     applyTo(wanted, options.write);
+    wanted.mayFailOver = false; // Another node must not get it after Ctrl-C.
     // Ctrl-C has to stop the job. Otherwise the node would go on deleting without the command.
     const console::StopSignals stop;
     QObject::connect(&stop, &console::StopSignals::stopRequested, [&] { session.stop(); });

@@ -104,7 +104,11 @@ ExitCode runToken(Session &session, TokenOptions options)
     if (token.size() > tokenBytesMax)
         return fail(ExitCode::Usage, "these are too many or too long prefixes for one token");
     const QByteArray file = options.file.toUtf8();
-    return save(options.file, client::accessText(secrets, token, nodesFor(session)),
+    const std::vector<base::Endpoint> nodes = nodesFor(session);
+    if (std::ranges::all_of(nodes, &base::Endpoint::isLoopback))
+        printNote("the file will name only " + nodes.front().toString() +
+                  "; on other machines, use it with --node ADDRESS");
+    return save(options.file, client::accessText(secrets, token, nodes),
                 "The token " + security::tokenIdText(rights.id) + " is valid until " +
                     base::api::toTimestamp(rights.untilSeconds * 1000) +
                     ". Use it with:\n  dynakv --access-file " + file + " status\n  curl --cacert " +

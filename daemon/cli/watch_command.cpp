@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -80,9 +81,9 @@ private:
     std::vector<base::Endpoint> m_members; ///< As the last healthy node has named them.
     std::size_t m_memberTurn = 0;
     QEventLoop m_loop;
-    std::size_t m_index = 0; ///< The watched node.
-    std::size_t m_otherClusters =
-        0; ///< Tries in a row at named nodes that belong to another cluster.
+    std::size_t m_index = 0;                   ///< The watched node.
+    std::optional<std::size_t> m_lastStreamed; ///< The node that has sent the last stream.
+    std::size_t m_otherClusters = 0;           ///< Tries in a row that reached another cluster.
     QByteArray m_lastId;
     bool m_isStreaming = false;
     bool m_hasWarned = false;
@@ -155,6 +156,7 @@ bool ChangePrinter::printEvents(const base::Result<std::vector<Event>> &events)
         return false;
     }
     m_isStreaming = true;
+    m_lastStreamed = m_index;
     for (const Event &event : *events) {
         m_lastId = event.id;
         if (event.name == "bookmark" || m_options.count == 0)
@@ -174,7 +176,9 @@ void ChangePrinter::onEnd(const Exchange &exchange)
     if (isNamed || m_isStreaming)
         m_otherClusters = isOtherCluster ? m_otherClusters + 1 : 0;
     const std::size_t triesMax = m_access.nodes.size() * std::max<std::size_t>(m_members.size(), 1);
-    if (isNamed && (isOtherCluster ? m_otherClusters > triesMax : exchange.status / 100 == 4))
+    // A member that has never streamed may be a node of a cluster with another secret.
+    const bool isRefused = exchange.status / 100 == 4 && (isNamed || m_index == m_lastStreamed);
+    if (isOtherCluster ? m_otherClusters > triesMax : isRefused)
         return end(fail(exchange));
     // After a stream, the same node comes first, because another one repeats changes.
     const bool wasStreaming = std::exchange(m_isStreaming, false);

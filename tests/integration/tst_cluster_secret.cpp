@@ -270,6 +270,7 @@ void TestClusterSecret::tokenIsLimited()
     const QString token = m_directory.filePath(QStringLiteral("limited.access"));
     const ExitResult made = run("token limited.access --read a/ --write a/w/", secret);
     QVERIFY2(made.code == 0, made.err.constData());
+    QVERIFY(made.err.contains("on other machines, use it with --node")); // It has the loopback.
     QCOMPARE(run("get a/1", token).out, QByteArray("1"));
     QCOMPARE(run("list", token).out, QByteArray("a/1\n")); // Only keys that the token allows.
     QCOMPARE(run("put a/w/1 x", token).code, 0);

@@ -58,6 +58,7 @@ private Q_SLOTS:
     void ctrlCEndsTransferByItsSignal_data();
     void ctrlCEndsTransferByItsSignal();
     void ctrlCStopsDeletion();
+    void deletionIsNotSentAgainAfterCtrlC();
     void failedRenameLeavesNoFile();
     void failedBackupPointsToLog();
     void cutAnswerIsNotSaved();
@@ -199,6 +200,10 @@ void TestEverydayTasks::exitCodesTellWhatHappened()
     QFile large(path("large"));
     QVERIFY(large.open(QIODevice::WriteOnly) && large.resize(2 << 20));
     expect("put a --file large", 4, "at most 1048576 bytes here; see --max-value-bytes");
+    QFile quotes(path("quotes")); // Small enough, but twice as large as a JSON string.
+    QVERIFY(quotes.open(QIODevice::WriteOnly) && quotes.write(QByteArray(600'000, '"')) > 0);
+    quotes.close();
+    QVERIFY(run("put a --file quotes").err.contains("--type text/plain stores it unchanged"));
     expect("forget 10.0.0.1:1", 1, "`dynakv members`");
     expect("get a --node " + nobody, 7, "refused");
     expect("backup no/such/directory/f", 73, "no/such/directory");
@@ -518,6 +523,27 @@ void TestEverydayTasks::ctrlCStopsDeletion()
     QVERIFY(test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000));
     QVERIFY(command->readAllStandardError().contains("deleted at least 2000 keys"));
     QCOMPARE(command->exitStatus(), QProcess::CrashExit);
+#endif
+}
+
+void TestEverydayTasks::deletionIsNotSentAgainAfterCtrlC()
+{
+#ifdef Q_OS_UNIX
+    std::unique_ptr<QProcess> command;
+    const test::FakeNode first([&](const test::FakeRequest &request) {
+        if (request.target != "/v1/keys?all=true")
+            return nodeAnswer(200, "{}");
+        ::kill(static_cast<pid_t>(command->processId()), SIGINT);
+        return nodeAnswer(503, "{}");
+    });
+    const test::FakeNode second([](const test::FakeRequest &) { return nodeAnswer(200, "{}"); });
+    const QByteArray nodes = first.endpoint().toString() + ',' + second.endpoint().toString();
+    command = test::startClient(
+        QProcess::splitCommand(QString::fromLatin1("delete --all --yes --node " + nodes)),
+        m_cluster.directory());
+    QVERIFY(test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000));
+    QCOMPARE(first.seen().size(), 2U);
+    QVERIFY(second.seen().empty());
 #endif
 }
 

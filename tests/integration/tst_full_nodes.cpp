@@ -54,6 +54,7 @@ class TestFullNodes : public QObject
 private Q_SLOTS:
     void fullMemberBlocksWritesUntilKeysAreDeleted();
     void startupLoadsMoreThanMemoryLimit();
+    void limitAboveTheMachineGetsAWarning();
     void fullDiskIsLoggedOnceAndWritesResume();
 };
 
@@ -110,6 +111,16 @@ void TestFullNodes::startupLoadsMoreThanMemoryLimit()
     QCOMPARE(cluster.rest(0).del("/key/" + keyOf(0)).status, 200);
     QCOMPARE(cluster.rest(0).del("/key/" + keyOf(1)).status, 200);
     QCOMPARE(cluster.rest(0).put("/key/more", bodyOf(1)).status, 200);
+}
+
+void TestFullNodes::limitAboveTheMachineGetsAWarning()
+{
+    Cluster cluster(2);
+    cluster.node(0).setOptions({QStringLiteral("--max-memory=1M")});
+    cluster.node(1).setOptions({QStringLiteral("--max-memory=100000G")});
+    QVERIFY(cluster.start());
+    QVERIFY(!cluster.node(0).log().contains("--max-memory is more than"));
+    QVERIFY(cluster.node(1).log().contains("--max-memory is more than"));
 }
 
 /// Limits the file size of the node's process, which has the same effect as a full disk.

@@ -20,6 +20,7 @@ private Q_SLOTS:
     void emptyVisualCountsAsUnset();
     void watchLeavesNodeThatIsCutOff();
     void watchGoesOnAtAnotherMember();
+    void watchEndsWhenAnotherMemberRefusesTheToken();
 
 private:
     /// Edits the key `edited` with the variables \a environment.
@@ -106,6 +107,27 @@ void TestWatchAndEdit::watchGoesOnAtAnotherMember()
     QVERIFY(test::waitUntil([&] { return shows("before"); }, 60'000));
     cluster.node(0).killHard();
     QVERIFY(test::waitUntil([&] { return shows("after"); }, 60'000));
+}
+
+void TestWatchAndEdit::watchEndsWhenAnotherMemberRefusesTheToken()
+{
+    int streams = 0;
+    const test::FakeNode member([&streams](const test::FakeRequest &request) {
+        if (request.target == "/v1/cluster")
+            return nodeWith({.state = "ready"})(request);
+        return ++streams == 1 ? nodeAnswer(200, "event: bookmark\nid: 1\ndata: {}\n\n")
+                              : nodeAnswer(401, "{}");
+    });
+    const auto listing =
+        nodeWith({.state = "ready",
+                  .members = {{.address = member.endpoint().toString(), .state = "alive"}}});
+    bool isFirst = true;
+    const test::FakeNode named([&](const test::FakeRequest &request) {
+        return std::exchange(isFirst, false) ? listing(request) : nodeAnswer(503, "{}");
+    });
+    const ExitResult result =
+        runWithFakes("watch --node " + named.endpoint().toString(), m_cluster.directory());
+    QVERIFY2(result.code > 0 && streams == 2, result.err.constData());
 }
 
 QTEST_GUILESS_MAIN(TestWatchAndEdit)
