@@ -105,7 +105,7 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
             m_catchUp.markGone(member.id);
     }
     m_selfHost = !m_node.config.advertisedHost.isEmpty() ? m_node.config.advertisedHost
-                 : m_node.config.api.isWildcard()        ? QByteArray("127.0.0.1")
+                 : m_node.config.api.isWildcard()        ? QByteArray(kUnknownHost)
                                                          : m_node.config.api.host;
     MemberRecord self{.id = m_node.state.node, .generation = m_node.state.generation};
     self.programVersion = m_node.config.programVersion;

@@ -63,7 +63,9 @@ void Node::Impl::endCheck(NodeId member, const LinkOpened &opened)
 bool Node::Impl::needsCheck(const MemberRecord &member, const Link &link) const
 {
     const auto known = m_node.history.find(member.id);
-    return link.sent.wanted != member.id && link.peerHost != member.cluster.host &&
+    const bool wasDialledThere =
+        link.sent.wanted == member.id || (link.isOutgoing && link.peerHost == member.cluster.host);
+    return !wasDialledThere &&
            (known == m_node.history.end() || known->second.answeredAt != member.cluster);
 }
 

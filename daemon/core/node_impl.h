@@ -190,6 +190,7 @@ private:
     Departure m_departure{m_node, m_requests, m_sync};
     Health m_health{m_node, m_requests, m_single};
 
+    static constexpr const char *kUnknownHost = "127.0.0.1"; ///< Until a link shows the address.
     QByteArray m_selfHost;
     /// Requests for a comparison that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;

@@ -137,8 +137,11 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
         m_single.prepareMerge(link, admission == Admission::AdoptTheirs, m_now);
         if (link.isOutgoing)
             m_node.dialer.repeat(link.dial);
-        return dropLink(link.id);
+        dropLink(link.id);
+        return updateReadiness(); // The next delete must be refused already.
     }
+    if (admission != Admission::NotYet)
+        m_single.endWait(hello.node);
     switch (admission) {
     case Admission::NotYet:
         m_founding.met(hello, m_now.monoMs);
@@ -217,7 +220,7 @@ void Node::Impl::establish(Link &link)
     m_node.links.establish(link, m_node.members.find(peer) == nullptr, m_now.monoMs);
     m_mover.introduce(link.id, turn());
     m_catchUp.markBack(peer);
-    m_single.merged(peer);
+    m_single.merged();
     m_founding.forgetForeign();
     if (m_founding.foreignJoin())
         m_node.dialer.hurry(m_now.monoMs); // The peer may have come over from the other cluster.
@@ -243,7 +246,8 @@ void Node::Impl::establish(Link &link)
 }
 
 /// A node that listens on all addresses learns its own from its links. It keeps one as long as a
-/// link uses it, and never goes back to one that only this machine can reach.
+/// link uses it. It goes back to the loopback only when all other members have left: no link would
+/// show a new address then, and clients replace the loopback with the address that they asked.
 void Node::Impl::learnHost()
 {
     if (!m_node.config.advertisedHost.isEmpty() || !m_node.config.api.isWildcard())
@@ -257,11 +261,15 @@ void Node::Impl::learnHost()
             return;
         learned = host;
     }
-    if (learned.isEmpty())
-        return;
-    m_selfHost = learned;
-    updateSelf();
-    info("reachable at " + base::Endpoint{learned, m_node.config.api.port}.toString());
+    const bool isLast = m_node.members.all().size() > 1 && m_node.members.memberCount() == 1 &&
+                        m_node.members.self().state != MemberState::Left;
+    if (!learned.isEmpty()) {
+        m_selfHost = learned;
+        updateSelf();
+        info("reachable at " + base::Endpoint{learned, m_node.config.api.port}.toString());
+    } else if (isLast && std::exchange(m_selfHost, kUnknownHost) != kUnknownHost) {
+        updateSelf();
+    }
 }
 
 void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &text, quint64 claim)

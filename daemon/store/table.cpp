@@ -343,26 +343,29 @@ WatchDemand &Table::watchDemand() const
     return m_impl->watchDemand;
 }
 
+/// The caller holds the writer's lock, which keeps the records in place.
+void Table::Impl::tell(ChangeKind kind, const std::vector<Expiry> &due)
+{
+    for (const Expiry &each : due) {
+        const PackedRecord &record = each.held();
+        if (record.kind() == core::RecordKind::Tombstone ||
+            isUnreported[core::slotOf(record.key()).partition])
+            continue;
+        const auto expiresS = static_cast<quint32>((each.atMs + 999) / 1000);
+        changes.append({kind, record.tag(), static_cast<quint32>(record.valueBytes()), record.key(),
+                        expiresS, record.aheadS()});
+    }
+}
+
 void Table::tellExpired(qint64 wallMs, int max)
 {
-    m_impl->expiries.expiredAt(wallMs); // For liveCount().
-    // Holding the writer's lock keeps the records in place.
+    ExpiryIndex &expiries = m_impl->expiries;
+    expiries.expiredAt(wallMs); // For liveCount().
     const std::unique_lock lock(m_impl->writer, std::try_to_lock);
     if (!lock || m_impl->boot == 0)
         return;
-    const auto tell = [this](ChangeKind kind, const std::vector<Expiry> &expiries) {
-        for (const Expiry &each : expiries) {
-            const PackedRecord &record = each.held();
-            if (record.kind() == core::RecordKind::Tombstone ||
-                m_impl->isUnreported[core::slotOf(record.key()).partition])
-                continue;
-            const auto expiresS = static_cast<quint32>((each.atMs + 999) / 1000);
-            m_impl->changes.append({kind, record.tag(), static_cast<quint32>(record.valueBytes()),
-                                    record.key(), expiresS, record.aheadS()});
-        }
-    };
-    tell(ChangeKind::Put, m_impl->expiries.takeUnexpired(ExpiryIndex::Watches, wallMs, max));
-    tell(ChangeKind::Expire, m_impl->expiries.takeExpired(ExpiryIndex::Watches, wallMs, max));
+    m_impl->tell(ChangeKind::Put, expiries.takeUnexpired(ExpiryIndex::Watches, wallMs, max));
+    m_impl->tell(ChangeKind::Expire, expiries.takeExpired(ExpiryIndex::Watches, wallMs, max));
 }
 
 bool Table::purge(const core::PurgeBound &bound, int max)
@@ -393,6 +396,16 @@ bool Table::purge(const core::PurgeBound &bound, int max)
 void Table::purgeAll(const core::PurgeBound &bound)
 {
     constexpr int kSliceRecords = 10'000;
+    // A value that has expired since the last tellExpired() must not vanish without an event.
+    for (bool hasMore = true; hasMore;) {
+        const std::scoped_lock lock(m_impl->writer);
+        if (m_impl->boot == 0)
+            break;
+        const auto due =
+            m_impl->expiries.takeExpired(ExpiryIndex::Watches, bound.expiredMs, kSliceRecords);
+        m_impl->tell(ChangeKind::Expire, due);
+        hasMore = !due.empty();
+    }
     while (recordCount() > 0 && purge(bound, kSliceRecords)) {
     }
 }

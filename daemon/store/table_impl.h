@@ -65,6 +65,7 @@ struct Table::Impl
     void addToStats(const core::RecordView &record, const Change &change);
     void removeFromStats(const PackedRecord &record);
     qint64 estimate(const ListQuery &query);
+    void tell(ChangeKind kind, const std::vector<Expiry> &due);
 
     Impl();
     [[nodiscard]] qint64 memoryBytes();

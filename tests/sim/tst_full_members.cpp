@@ -280,8 +280,9 @@ void TestFullMembers::overfullMembersServeAfterRestart()
     cluster.crashAll();
     cluster.startAll();
     cluster.run(30'000);
+    // Ask a member that has the key. Another one refuses while a member is above its limit.
     for (int i = 0; i < 80; ++i)
-        QVERIFY(succeeds(cluster, cluster.remove(i % 3, keyOf(i))));
+        QVERIFY(succeeds(cluster, cluster.remove(i % 2 == 1 ? 2 : i / 2 % 2, keyOf(i))));
     QVERIFY(converges(cluster, 60'000));
 }
 

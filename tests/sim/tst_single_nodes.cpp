@@ -74,6 +74,7 @@ private Q_SLOTS:
     void singleNodesWithOneListFormOneCluster();
     void singleNodesWaitForTheListedCluster();
     void lastMemberKeepsItsCluster();
+    void lastMemberForgetsItsAddress();
     void joiningNodeServesWhenAllOthersAreForgotten();
     void emptiedNodeOfOtherClusterEndsTheProblem();
     void nodeWithMostKeysLeads();
@@ -182,6 +183,29 @@ void TestSingleNodes::lastMemberKeepsItsCluster()
         cluster.start(2);
         QVERIFY(cluster.runUntil(20'000, [&] { return cluster.view(2).clusterId == clusterId; }));
     }
+}
+
+/// No link would tell the node of a new address.
+void TestSingleNodes::lastMemberForgetsItsAddress()
+{
+    SimCluster cluster(36);
+    cluster.addNode({}, true);
+    cluster.addNode({0});
+    cluster.startAll();
+    QVERIFY(converges(cluster));
+    const auto ownAddress = [&cluster] {
+        const ClusterView view = cluster.view(0);
+        return std::ranges::find(view.members, cluster.idOf(0), &MemberView::id)->address;
+    };
+    QCOMPARE(ownAddress(), "10.0.0.1:6660");
+    QCOMPARE(operatorOutcomeOf(cluster, 1, {OperatorRequest::Kind::Leave}, 30'000).status,
+             OperatorStatus::Done);
+    cluster.crash(1);
+    cluster.run(2000);
+    QCOMPARE(ownAddress(), "127.0.0.1:6660");
+    cluster.start(cluster.addNode({0}));
+    QVERIFY(becomesReady(cluster, 2));
+    QCOMPARE(ownAddress(), "10.0.0.1:6660");
 }
 
 void TestSingleNodes::joiningNodeServesWhenAllOthersAreForgotten()
@@ -379,23 +403,33 @@ void TestSingleNodes::clusterDialsAgainAfterThePurge()
     QVERIFY(converges(cluster, 60'000));
 }
 
-/// The test machine serves alone until the firewall opens, and a client deletes all the time.
+/// A client deletes one key of production after the other at the test machine, until the merge.
 void TestSingleNodes::joiningNodeTakesNoDeletesAfterItsPurge()
 {
-    SimCluster cluster(35);
-    startBoth(cluster);
-    QVERIFY(succeeds(cluster, cluster.put(1, "k", "test")));
-    cluster.setCutBothWays(0, 1, true);
-    restartWith(cluster, 1, {0});
-    QVERIFY(becomesReady(cluster, 1));
-    cluster.healAll();
-    QVERIFY(cluster.runUntil(30'000, [&] {
-        if (cluster.view(1).clusterId == cluster.view(0).clusterId)
-            return true;
-        cluster.remove(1, "deleted");
-        return false;
-    }));
-    QVERIFY(hasProductionKeys(cluster));
+    constexpr int kKeys = 50;
+    for (quint64 seed = 0; seed < 12; ++seed) {
+        SimCluster cluster(seed);
+        startBoth(cluster);
+        for (int key = 0; key < kKeys; ++key)
+            cluster.put(0, keyOf(key), "real");
+        QVERIFY(succeeds(cluster, cluster.put(1, "test", "test")));
+        cluster.setCutBothWays(0, 1, true);
+        restartWith(cluster, 1, {0});
+        QVERIFY(becomesReady(cluster, 1));
+        cluster.setSyncMs(1, std::array{1, 30, 400}[seed % 3]);
+        cluster.healAll();
+        for (int ms = 0; cluster.view(1).clusterId != cluster.view(0).clusterId; ++ms) {
+            QVERIFY(ms < 30'000);
+            WriteRequest removal{keyOf(ms % kKeys), RecordKind::Tombstone};
+            if (seed % 2 == 0) // Such a write gets its version later.
+                removal.condition.ifNoneMatch = VersionSet{true};
+            cluster.write(1, removal);
+            cluster.run(1);
+        }
+        QVERIFY(hasProductionKeys(cluster));
+        for (int key = 0; key < kKeys; ++key)
+            QCOMPARE(valueOn(cluster, 0, keyOf(key)), "real");
+    }
 }
 
 /// Production starts late, has a slow disk, and deletes all the time. Its first purge is enough for

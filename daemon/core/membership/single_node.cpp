@@ -79,7 +79,8 @@ bool SingleNode::mayHaveDeletes(qint64 nowMs) const
     const RecordSource &records = m_node.records;
     if (m_node.members.memberCount() > 1 || !m_node.links.byPeer().empty())
         return false;
-    if (m_isPurging)
+    // A write that was admitted before the purge can get its version after it.
+    if (m_isPurging || (isAboutToJoin() && records.newestClock() > m_purgedClock))
         return true;
     const bool isUnchanged =
         records.newestClock() <= m_purgedClock && records.recordCount() == records.liveCount();
@@ -101,11 +102,9 @@ void SingleNode::prepareMerge(const Link &link, bool yields, Time now)
     m_node.saver.purge({m_purgedClock, std::max(expiredMs, m_node.state.expiredMs)});
 }
 
-void SingleNode::merged(NodeId peer)
+void SingleNode::merged()
 {
-    // This node is no longer single, so it joins no other cluster.
-    std::erase_if(m_merges,
-                  [peer](const auto &each) { return each.first == peer || each.second.yields; });
+    std::erase_if(m_merges, [](const auto &each) { return each.second.yields; });
 }
 
 void SingleNode::proceed(qint64 nowMs)

@@ -39,8 +39,10 @@ public:
     /// values then, also from its file. They would delete keys of the other side. \a yields: this
     /// node is the one that will join.
     void prepareMerge(const Link &link, bool yields, Time now);
-    /// A link with \a peer is established.
-    void merged(NodeId peer);
+    /// A link with \a peer is admitted or refused for good.
+    void endWait(NodeId peer) { m_merges.erase(peer); }
+    /// A link is established. So this node is no longer single, and joins no other cluster.
+    void merged();
     /// Call it at each tick, and after each save of the state.
     void proceed(qint64 nowMs);
     /// Whether this node has found a cluster to join, and waits for a purge.

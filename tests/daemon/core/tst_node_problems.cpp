@@ -84,7 +84,23 @@ private Q_SLOTS:
     void hangingDiskIsShownWithoutOwnClients();
     void fullLineFailsReadsButIsNoClockOffset();
     void tooFewMembersForTheDefaultsAreShown();
+    void memberBehindFirewallIsShown();
 };
+
+/// The member has dialled this node from its own address, but nothing can dial the member.
+void TestNodeProblems::memberBehindFirewallIsShown()
+{
+    Bench bench;
+    bench.start();
+    Bench::Peer peer = bench.join(1); // Each link of the bench comes from the host of member 1.
+    for (int second = 0; second < 20; ++second) {
+        bench.beat(peer);
+        bench.tick(10);
+        for (const Dial &dial : std::exchange(bench.dials, {}))
+            bench.feed(DialFailed{dial.dial, DialFailed::Reason::TimedOut});
+    }
+    QCOMPARE(std::ranges::count(bench.row(1).problems, Kind::WrongAddress, &Problem::kind), 1);
+}
 
 void TestNodeProblems::hangingDiskIsShown()
 {
@@ -147,9 +163,16 @@ void TestNodeProblems::reasonIsShownWhileNodeDoesNotServe()
     QCOMPARE(problems[0].kind, Kind::NotReady);
     QCOMPARE(problems[1].kind, Kind::DiskFull);
     QCOMPARE(problems[2].kind, Kind::MemoryFull);
+    QVERIFY(!problems[2].text.contains("deleted keys"));
+    for (const char *key : {"a", "b", "c"}) {
+        Record deleted = testing::record(key, {2, 1}, {});
+        deleted.kind = RecordKind::Tombstone;
+        bench.records.apply(deleted);
+    }
     bench.feed(Tick{{.whyFull = "the disk is full: 0 MiB are free"}});
     bench.tick(20); // The view is renewed once a second.
     QVERIFY(bench.row(testing::kSelf).problems.at(1).text.endsWith("0 MiB are free"));
+    QVERIFY(bench.row(testing::kSelf).problems.at(2).text.contains("Many deleted keys"));
 }
 
 void TestNodeProblems::refusedWritesAreShown_data()

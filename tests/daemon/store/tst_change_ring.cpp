@@ -286,6 +286,20 @@ private Q_SLOTS:
         QCOMPARE(expiredBy(1000, 10), "later");
     }
 
+    void expiryIsReportedBeforeItsPurge()
+    {
+        Table table;
+        table.startChanges(5, 100);
+        table.apply(recordOf("a", 1, 200));
+        table.apply(recordOf("b", 2, 300));
+        ChangeCursor cursor{table.changes().lastSeq()};
+        table.purgeAll({10, 250});
+        table.tellExpired(250, 10);
+        const std::vector<Seen> expected{{3, ChangeKind::Expire, {1, 1}, "a"}};
+        QVERIFY(readAll(table.changes(), cursor) == expected);
+        QCOMPARE(table.recordCount(), 1);
+    }
+
     void expiryIsTakenBackAfterClockWasFast()
     {
         Table table;
