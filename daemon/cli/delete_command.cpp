@@ -67,10 +67,11 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
         return ExitCode::Usage;
     client::Request wanted = request(Method::Delete, target);
     applyTo(wanted, options.write);
-    wanted.mayFailOver = false; // Another node must not get it after Ctrl-C.
+    wanted.mayRepeat = false; // Ctrl-C would stop only the second of two jobs.
+    wanted.isAbandoned = [&session] { return session.isStopped(); };
     // Ctrl-C has to stop the job. Otherwise the node would go on deleting without the command.
     const console::StopSignals stop;
-    QObject::connect(&stop, &console::StopSignals::stopRequested, [&] { session.stop(); });
+    QObject::connect(&stop, &console::StopSignals::stopRequested, &stop, [&] { session.stop(); });
     Exchange exchange = session.ask(wanted);
     if (!isDone(exchange))
         return fail(exchange);

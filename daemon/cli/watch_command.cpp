@@ -86,6 +86,7 @@ private:
     std::size_t m_otherClusters = 0;           ///< Tries in a row that reached another cluster.
     QByteArray m_lastId;
     bool m_isStreaming = false;
+    bool m_wasSilent = false; ///< The watched node has missed a check, and sent no event since.
     bool m_hasWarned = false;
     std::unique_ptr<QObject> m_context; ///< Deleting it ends the stream and its checks.
 };
@@ -125,7 +126,7 @@ void ChangePrinter::follow(std::size_t index)
 {
     m_context = std::make_unique<QObject>();
     m_index = index;
-    m_isStreaming = false;
+    m_isStreaming = m_wasSilent = false;
     client::Request wanted = request(Method::Get, "/v1/watch");
     addParameter(wanted.target, "prefix", m_options.prefix);
     addParameter(wanted.target, "values", m_options.hasValues ? "true" : "");
@@ -157,6 +158,7 @@ bool ChangePrinter::printEvents(const base::Result<std::vector<Event>> &events)
     }
     m_isStreaming = true;
     m_lastStreamed = m_index;
+    m_wasSilent = false;
     for (const Event &event : *events) {
         m_lastId = event.id;
         if (event.name == "bookmark" || m_options.count == 0)
@@ -199,7 +201,9 @@ void ChangePrinter::check(std::size_t step)
             const bool isHealthy = status && status->state == "ready" && !isCutOff(*status);
             if (isHealthy)
                 learnMembers(*status, exchange.node);
-            if (isHealthy && step > 0)
+            m_wasSilent = m_wasSilent || (step == 0 && m_isStreaming && exchange.status == 0);
+            // A node that was silent may have a new address, while the stream waits at the old one.
+            if (isHealthy && (step > 0 || m_wasSilent))
                 return follow(index);
             if (step == 0 && m_isStreaming && isHealthy && std::exchange(m_hasWarned, false))
                 printNote("watching at " + m_nodes[m_index].toString());

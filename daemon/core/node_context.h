@@ -22,9 +22,8 @@ struct MemberHistory
     std::optional<int> partitionsEqual = {}; ///< At the last complete comparison, if there was one.
     qint64 compareBeganMs = 0;
     qint64 compareEndedMs = 0;
-    QByteArray zone = {}; ///< As told on a link that is closed.
-    base::Endpoint answeredAt =
-        {}; ///< The last address of the member that was dialled with success.
+    QByteArray zone = {};           ///< As told on a link that is closed.
+    base::Endpoint answeredAt = {}; ///< Where it was dialled with success, during this link.
 };
 
 /// What a node knows of itself and of the other nodes. Never copy it: its fields refer to each

@@ -221,6 +221,8 @@ void Node::Impl::establish(Link &link)
     m_mover.introduce(link.id, turn());
     m_catchUp.markBack(peer);
     m_single.merged();
+    if (const auto known = m_node.history.find(peer); known != m_node.history.end())
+        known->second.answeredAt = {}; // It may be behind a firewall by now.
     m_founding.forgetForeign();
     if (m_founding.foreignJoin())
         m_node.dialer.hurry(m_now.monoMs); // The peer may have come over from the other cluster.

@@ -22,18 +22,19 @@ constexpr QByteArrayView kNotEncrypted =
 /// messages that contain no data.
 constexpr qsizetype kBytesPerCall = qsizetype{256} << 10;
 
-/// A KeyUpdate of TLS 1.3 has 27 bytes, and costs as much time as several requests. A client needs
-/// one only after millions of records.
-constexpr int kKeyUpdatesMax = 16;
+/// A handshake needs up to four messages of the client. Later ones, for new keys or a new
+/// handshake, are tiny but cost as much time as several requests. A client needs new keys only
+/// after millions of records.
+constexpr int kHandshakeMessagesMax = 20;
 
 using Wire = TlsSession::Wire;
 
-void countKeyUpdates(int isSent, int, int type, const void *message, std::size_t size, SSL *,
-                     void *wire)
+void limitHandshakeMessages(int isSent, int, int type, const void *, std::size_t, SSL *tls,
+                            void *wire)
 {
-    if (isSent == 0 && type == SSL3_RT_HANDSHAKE && size > 0 &&
-        *static_cast<const unsigned char *>(message) == SSL3_MT_KEY_UPDATE)
-        ++static_cast<Wire *>(wire)->keyUpdates;
+    if (isSent == 0 && type == SSL3_RT_HANDSHAKE &&
+        ++static_cast<Wire *>(wire)->handshakeMessages > kHandshakeMessagesMax)
+        SSL_set_shutdown(tls, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN); // Nothing more is read.
 }
 
 Wire &wireOf(BIO *socket)
@@ -59,8 +60,6 @@ int writeSocket(BIO *socket, const char *data, std::size_t size, std::size_t *wr
 int readSocket(BIO *socket, char *data, std::size_t size, std::size_t *read)
 {
     Wire &wire = wireOf(socket);
-    if (wire.keyUpdates > kKeyUpdatesMax)
-        return finish(socket, {Outcome::Failed, 0}, BIO_FLAGS_READ, read);
     // The poller calls again as long as there is something to read.
     const Transfer transfer =
         wire.readBytes >= kBytesPerCall
@@ -108,7 +107,7 @@ TlsSession::TlsSession(const TlsContext &context, qintptr descriptor)
         qFatal("OpenSSL cannot serve a connection: out of memory");
     BIO *const socket = newSocket(*m_wire);
     SSL_set_bio(m_tls.get(), socket, socket);
-    SSL_set_msg_callback(m_tls.get(), countKeyUpdates);
+    SSL_set_msg_callback(m_tls.get(), limitHandshakeMessages);
     SSL_set_msg_callback_arg(m_tls.get(), m_wire.get());
     SSL_set_accept_state(m_tls.get());
 }

@@ -18,8 +18,8 @@ public:
     struct Wire
     {
         qintptr descriptor = -1;
-        qsizetype readBytes = 0; ///< By this call of receive().
-        int keyUpdates = 0;      ///< That the client has sent.
+        qsizetype readBytes = 0;   ///< By this call of receive().
+        int handshakeMessages = 0; ///< That the client has sent.
     };
 
     TlsSession(const TlsContext &context, qintptr descriptor);

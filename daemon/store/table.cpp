@@ -379,6 +379,13 @@ bool Table::purge(const core::PurgeBound &bound, int max)
     const auto expired = m_impl->expiries.takeExpired(ExpiryIndex::Purge, bound.expiredMs, max);
     for (const Expiry &each : expired)
         m_impl->dead.add(&each.held());
+    // tellExpired() may be behind. No value must vanish without an event.
+    for (bool hasMore = m_impl->boot != 0 && !expired.empty(); hasMore;) {
+        const qint64 lastMs = std::ranges::max(expired, {}, &Expiry::atMs).atMs;
+        const auto due = m_impl->expiries.takeExpired(ExpiryIndex::Watches, lastMs, max);
+        m_impl->tell(ChangeKind::Expire, due);
+        hasMore = !due.empty();
+    }
     int handled = 0;
     for (; handled < max; ++handled) {
         const PackedRecord *const due = m_impl->dead.firstUpTo(bound.clock);
@@ -396,16 +403,6 @@ bool Table::purge(const core::PurgeBound &bound, int max)
 void Table::purgeAll(const core::PurgeBound &bound)
 {
     constexpr int kSliceRecords = 10'000;
-    // A value that has expired since the last tellExpired() must not vanish without an event.
-    for (bool hasMore = true; hasMore;) {
-        const std::scoped_lock lock(m_impl->writer);
-        if (m_impl->boot == 0)
-            break;
-        const auto due =
-            m_impl->expiries.takeExpired(ExpiryIndex::Watches, bound.expiredMs, kSliceRecords);
-        m_impl->tell(ChangeKind::Expire, due);
-        hasMore = !due.empty();
-    }
     while (recordCount() > 0 && purge(bound, kSliceRecords)) {
     }
 }

@@ -103,7 +103,7 @@ public:
     /// Removes up to \a max records that are purgeable at \a bound, see core::isPurgeable().
     /// Returns false if none are left.
     bool purge(const core::PurgeBound &bound, int max);
-    /// Removes all of them. Watches hear first of the values that have expired by \a bound.
+    /// Removes all of them.
     void purgeAll(const core::PurgeBound &bound);
     /// Moves records together if removed ones have left more than 3 % of the memory in holes.
     /// Visits up to \a visits records, at least 1. Returns whether to call it again at once.

@@ -372,10 +372,11 @@ void Call::finishAttempt()
     tryNextOrReport(std::move(exchange));
 }
 
-/// Returns false if the sink has a part of the answer, or if the write could take effect twice.
+/// Returns false if the sink has a part of the answer, if the write could take effect twice, or if
+/// the request is abandoned.
 bool Call::maySendAgain() const
 {
-    return m_deliveredBytes == 0 && (m_request.mayRepeat || !m_outcomeUnknown);
+    return m_deliveredBytes == 0 && (m_request.mayRepeat || !m_outcomeUnknown) && !isAbandoned();
 }
 
 void Call::failAttempt(FailureKind kind, const QByteArray &why)
@@ -420,7 +421,8 @@ void Call::tryNextOrReport(Exchange exchange)
     if (isNoAnswer || isNotReady) {
         ++m_next;
         m_retriedClosed = false;
-        if (m_request.mayFailOver && m_next < std::min(m_nodes.size(), kAttemptsMax))
+        if (m_request.mayFailOver && m_next < std::min(m_nodes.size(), kAttemptsMax) &&
+            !isAbandoned())
             return attempt();
         exchange = std::move(m_failure);
     }

@@ -60,6 +60,10 @@ private:
     void passOn();
     void abortAttempt(FailureKind kind, const QByteArray &why);
     void finishAttempt();
+    [[nodiscard]] bool isAbandoned() const
+    {
+        return m_request.isAbandoned && m_request.isAbandoned();
+    }
     [[nodiscard]] bool maySendAgain() const;
     void failAttempt(FailureKind kind, const QByteArray &why);
     void tryNextOrReport(Exchange exchange);

@@ -11,12 +11,17 @@ std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
                                         const base::Endpoint &asked)
 {
     std::vector<base::Endpoint> addresses;
+    const auto hasLeft = [](const auto &member) { return member.state == "left"; };
+    const bool isAlone =
+        std::ssize(status.members) - std::ranges::count_if(status.members, hasLeft) == 1;
     for (const auto &member : status.members) {
         const auto address = base::parseEndpoint(member.address);
-        if (!address || address->isWildcard() || member.state == "left")
+        if (!address || address->isWildcard() || hasLeft(member))
             continue;
-        // A node without connections does not know its address, and names the loopback.
-        const bool isUnknown = member.isSelf && address->isLoopback() && !asked.isLoopback();
+        // A node without connections does not know its address, and names the loopback. A
+        // single node can also be behind a forwarded port of this machine.
+        const bool isUnknown =
+            member.isSelf && address->isLoopback() && (isAlone || !asked.isLoopback());
         addresses.push_back(isUnknown ? asked : *address);
     }
     return addresses;

@@ -58,7 +58,8 @@ private Q_SLOTS:
     void ctrlCEndsTransferByItsSignal_data();
     void ctrlCEndsTransferByItsSignal();
     void ctrlCStopsDeletion();
-    void deletionIsNotSentAgainAfterCtrlC();
+    void deletionGoesToTheNextNodeUntilCtrlC_data();
+    void deletionGoesToTheNextNodeUntilCtrlC();
     void failedRenameLeavesNoFile();
     void failedBackupPointsToLog();
     void cutAnswerIsNotSaved();
@@ -526,14 +527,23 @@ void TestEverydayTasks::ctrlCStopsDeletion()
 #endif
 }
 
-void TestEverydayTasks::deletionIsNotSentAgainAfterCtrlC()
+void TestEverydayTasks::deletionGoesToTheNextNodeUntilCtrlC_data()
+{
+    QTest::addColumn<bool>("isInterrupted");
+    QTest::newRow("goes on") << false;
+    QTest::newRow("Ctrl-C") << true;
+}
+
+void TestEverydayTasks::deletionGoesToTheNextNodeUntilCtrlC()
 {
 #ifdef Q_OS_UNIX
+    QFETCH(const bool, isInterrupted);
     std::unique_ptr<QProcess> command;
     const test::FakeNode first([&](const test::FakeRequest &request) {
         if (request.target != "/v1/keys?all=true")
             return nodeAnswer(200, "{}");
-        ::kill(static_cast<pid_t>(command->processId()), SIGINT);
+        if (isInterrupted)
+            ::kill(static_cast<pid_t>(command->processId()), SIGINT);
         return nodeAnswer(503, "{}");
     });
     const test::FakeNode second([](const test::FakeRequest &) { return nodeAnswer(200, "{}"); });
@@ -543,7 +553,7 @@ void TestEverydayTasks::deletionIsNotSentAgainAfterCtrlC()
         m_cluster.directory());
     QVERIFY(test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000));
     QCOMPARE(first.seen().size(), 2U);
-    QVERIFY(second.seen().empty());
+    QCOMPARE(second.seen().empty(), isInterrupted);
 #endif
 }
 

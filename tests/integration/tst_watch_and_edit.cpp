@@ -20,6 +20,7 @@ private Q_SLOTS:
     void emptyVisualCountsAsUnset();
     void watchLeavesNodeThatIsCutOff();
     void watchGoesOnAtAnotherMember();
+    void watchBeginsAgainAfterItsNodeWasSilent();
     void watchEndsWhenAnotherMemberRefusesTheToken();
 
 private:
@@ -107,6 +108,25 @@ void TestWatchAndEdit::watchGoesOnAtAnotherMember()
     QVERIFY(test::waitUntil([&] { return shows("before"); }, 60'000));
     cluster.node(0).killHard();
     QVERIFY(test::waitUntil([&] { return shows("after"); }, 60'000));
+}
+
+/// After a change of address, the old stream stays open and silent.
+void TestWatchAndEdit::watchBeginsAgainAfterItsNodeWasSilent()
+{
+    int streams = 0;
+    int checks = 0; // During the first stream.
+    const test::FakeNode node([&](const test::FakeRequest &request) {
+        if (request.target != "/v1/cluster")
+            ++streams;
+        else if (streams == 1 && ++checks == 1)
+            return QByteArray();
+        const QByteArray name = streams == 1 ? "bookmark" : "put";
+        return nodeWith({.state = "ready"}, "event: " + name + "\nid: 1\ndata: {}\n\n")(request);
+    });
+    const ExitResult result =
+        runWithFakes("watch --count 1 --node " + node.endpoint().toString(), m_cluster.directory());
+    // Usually it takes two checks. Waiting for the time-out of the stream would take twelve.
+    QVERIFY2(result.code == 0 && checks <= 6, result.err.constData());
 }
 
 void TestWatchAndEdit::watchEndsWhenAnotherMemberRefusesTheToken()

@@ -87,19 +87,28 @@ private Q_SLOTS:
     void memberBehindFirewallIsShown();
 };
 
-/// The member has dialled this node from its own address, but nothing can dial the member.
+/// The member dials this node from its own address. After its restart, nothing can dial the member.
 void TestNodeProblems::memberBehindFirewallIsShown()
 {
     Bench bench;
     bench.start();
-    Bench::Peer peer = bench.join(1); // Each link of the bench comes from the host of member 1.
-    for (int second = 0; second < 20; ++second) {
-        bench.beat(peer);
-        bench.tick(10);
-        for (const Dial &dial : std::exchange(bench.dials, {}))
-            bench.feed(DialFailed{dial.dial, DialFailed::Reason::TimedOut});
+    for (const bool hasFirewall : {false, true}) {
+        Bench::Peer peer = bench.join(1); // Each link of the bench comes from the host of member 1.
+        for (int second = 0; second < 20; ++second) {
+            bench.beat(peer);
+            bench.tick(10);
+            for (const Dial &dial : std::exchange(bench.dials, {})) {
+                if (hasFirewall)
+                    bench.feed(DialFailed{dial.dial, DialFailed::Reason::TimedOut});
+                else
+                    bench.feed(
+                        LinkOpened{++bench.lastLink, true, dial.dial, "10.0.0.10", "10.0.0.1"});
+            }
+        }
+        QCOMPARE(std::ranges::count(bench.row(1).problems, Kind::WrongAddress, &Problem::kind),
+                 hasFirewall ? 1 : 0);
+        bench.feed(LinkClosed{peer.link});
     }
-    QCOMPARE(std::ranges::count(bench.row(1).problems, Kind::WrongAddress, &Problem::kind), 1);
 }
 
 void TestNodeProblems::hangingDiskIsShown()

@@ -186,6 +186,7 @@ void TestTlsRecords::endlessKeyUpdatesAreCut()
     client.updateKeys(2000);
     client.send(client.encrypt(getRequest("/livez")));
     QCOMPARE(client.receive(), "");
+    QVERIFY(client.isClosedByServer());
 }
 
 /// Strangers send handshakes faster than the node computes them, so all places are in use.

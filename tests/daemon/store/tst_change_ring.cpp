@@ -293,7 +293,7 @@ private Q_SLOTS:
         table.apply(recordOf("a", 1, 200));
         table.apply(recordOf("b", 2, 300));
         ChangeCursor cursor{table.changes().lastSeq()};
-        table.purgeAll({10, 250});
+        QVERIFY(!table.purge({10, 250}, 10));
         table.tellExpired(250, 10);
         const std::vector<Seen> expected{{3, ChangeKind::Expire, {1, 1}, "a"}};
         QVERIFY(readAll(table.changes(), cursor) == expected);

@@ -25,7 +25,19 @@ private Q_SLOTS:
     void failedNodeComesLastForTenSeconds();
     void seedsAndNodeInUseAreKept();
     void numberOfNodesIsLimited();
+    void singleNodeMayBeBehindForwardedPort();
 };
+
+void NodeListTest::singleNodeMayBeBehindForwardedPort()
+{
+    const Endpoint forwarded{"127.0.0.1", 7000};
+    dynakv::base::api::ClusterStatus status;
+    status.members = {{.address = "127.0.0.1:6660", .state = "alive", .isSelf = true},
+                      {.address = "127.0.0.1:6661", .state = "left"}};
+    QCOMPARE(addressesOf(status, forwarded), Nodes{forwarded});
+    status.members[1].state = "alive"; // Then the port can be that of a load balancer.
+    QCOMPARE(addressesOf(status, forwarded), (Nodes{{"127.0.0.1", 6660}, {"127.0.0.1", 6661}}));
+}
 
 void NodeListTest::nodeInUseComesFirst()
 {
