@@ -23,6 +23,7 @@ using base::Endpoint;
 /// A node moves its partitions for up to 50 s before it answers. Its last hand-over can then take a
 /// minute more.
 constexpr int kLeavePatienceMs = 130'000;
+constexpr const char *kLeavePath = "/v1/admin/leave";
 constexpr int kOperationPatienceMs = 10'000;
 
 struct NodeOptions
@@ -61,6 +62,22 @@ std::optional<QByteArray> idOf(const base::api::ClusterStatus &status, const QBy
     return id;
 }
 
+/// Returns the addresses of the members that \a name leads to. It is a host, with or without a
+/// port.
+std::set<QByteArray> membersAt(const base::api::ClusterStatus &status, const QByteArray &name)
+{
+    const auto target = console::parseTarget(name);
+    if (!target)
+        return {};
+    std::set<QByteArray> addresses{target->toString()};
+    if (const QString host = QString::fromUtf8(target->host); QHostAddress(host).isNull()) {
+        for (const QHostAddress &each : QHostInfo::fromName(host).addresses())
+            addresses.insert(Endpoint{each.toString().toUtf8(), target->port}.toString());
+    }
+    std::erase_if(addresses, [&](const QByteArray &each) { return !idOf(status, each, "down"); });
+    return addresses;
+}
+
 /// Asks \a node for an operation, and names its id: somebody on the network path could send the
 /// request to another node. All members know which id belongs to an address.
 /// Prints \a layoutNote first if the cluster has a layout.
@@ -72,8 +89,14 @@ Exchange askToOperate(Session &session, const Endpoint &node, QByteArray target,
         return cluster;
     // A node can also be reached at an address that the members do not know, such as localhost.
     if (const auto status = client::readCluster(cluster)) {
-        addParameter(target, "node",
-                     idOf(*status, node.toString(), "alive").value_or(status->nodeId));
+        const std::set<QByteArray> found = membersAt(*status, node.toString());
+        if (found.size() > 1 && target == kLeavePath) {
+            return {.failure = {client::FailureKind::Refused,
+                                node.toString() + " leads to several members; name one by its "
+                                                  "address in `dynakv members`"}};
+        }
+        const QByteArray address = found.size() == 1 ? *found.begin() : node.toString();
+        addParameter(target, "node", idOf(*status, address, "alive").value_or(status->nodeId));
         if (status->placement.step > 0 && !layoutNote.isEmpty())
             printNote(layoutNote);
     }
@@ -113,7 +136,7 @@ ExitCode runLeave(Session &session, const NodeOptions &options)
                 : QByteArray("asking " + node +
                              " to move its partitions to the other members; this can take minutes");
         const Exchange exchange =
-            askToOperate(session, options.node, "/v1/admin/leave", kLeavePatienceMs, note);
+            askToOperate(session, options.node, kLeavePath, kLeavePatienceMs, note);
         const QByteArray &code = exchange.failure.problem.code;
         // A repeated request finds a node that has finished in between.
         if (isDone(exchange) || (isRepeated && code == "left")) {
@@ -130,22 +153,6 @@ ExitCode runLeave(Session &session, const NodeOptions &options)
                   " are still moving; `dynakv status` shows the "
                   "progress. The node also leaves if you end this command, unless you restart it");
     }
-}
-
-/// Returns the addresses of the members that \a name leads to. It is a host, with or without a
-/// port.
-std::set<QByteArray> membersAt(const base::api::ClusterStatus &status, const QByteArray &name)
-{
-    const auto target = console::parseTarget(name);
-    if (!target)
-        return {};
-    std::set<QByteArray> addresses{target->toString()};
-    if (const QString host = QString::fromUtf8(target->host); QHostAddress(host).isNull()) {
-        for (const QHostAddress &each : QHostInfo::fromName(host).addresses())
-            addresses.insert(Endpoint{each.toString().toUtf8(), target->port}.toString());
-    }
-    std::erase_if(addresses, [&](const QByteArray &each) { return !idOf(status, each, "down"); });
-    return addresses;
 }
 
 ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForced)

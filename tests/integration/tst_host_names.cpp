@@ -46,6 +46,7 @@ private Q_SLOTS:
     void cleanup();
     void machinesWithNewAddressesFindEachOther();
     void runningCommandFollowsAName();
+    void leaveTakesOnlyTheNamedMember();
     void ownNameMayBeLoopback();
     void accessFileAndCertificateHaveHostName();
     void nodeOnLoopbackSaysSo();
@@ -221,6 +222,23 @@ void TestHostNames::runningCommandFollowsAName()
         QVERIFY(m_cluster->node(0).launch({}));
     }
     QVERIFY(test::waitUntil([&] { return shows("after"); }, 45'000));
+}
+
+void TestHostNames::leaveTakesOnlyTheNamedMember()
+{
+    for (int machine = 0; machine < kMachines; ++machine) {
+        writeHosts(machine, "10.89.0.1 a all\n10.89.0.2 b all\n10.89.0.3 c\n");
+        QVERIFY(launch(machine, "0.0.0.0"));
+    }
+    QTRY_COMPARE_WITH_TIMEOUT(membersAt(0, "127.0.0.1").size(), 3, 30'000);
+    QTRY_COMPARE_WITH_TIMEOUT(membersAt(1, "127.0.0.1").size(), 3, 30'000);
+    const LocalNetwork::OnMachine at(network(), 2);
+    const auto leave = [this](const QString &node) {
+        return test::runClient({QStringLiteral("leave"), node, QStringLiteral("--yes")},
+                               m_directory.path(), {}, 90'000);
+    };
+    QVERIFY(leave(QStringLiteral("all:6660")).err.contains("leads to several members"));
+    QCOMPARE(leave(QStringLiteral("b:6660")).code, 0);
 }
 
 /// Debian maps the name of a machine to 127.0.1.1 on this machine.
