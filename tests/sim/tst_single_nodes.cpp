@@ -421,8 +421,10 @@ void TestSingleNodes::joiningNodeTakesNoDeletesAfterItsPurge()
         for (int ms = 0; cluster.view(1).clusterId != cluster.view(0).clusterId; ++ms) {
             QVERIFY(ms < 30'000);
             WriteRequest removal{keyOf(ms % kKeys), RecordKind::Tombstone};
-            if (seed % 2 == 0) // Such a write gets its version later.
-                removal.condition.ifNoneMatch = VersionSet{true};
+            if (seed % 2 == 0) { // A write with a condition can wait for the disk first.
+                cluster.put(1, removal.key, "real");
+                removal.condition.ifMatch = VersionSet{true};
+            }
             cluster.write(1, removal);
             cluster.run(1);
         }

@@ -79,8 +79,7 @@ bool SingleNode::mayHaveDeletes(qint64 nowMs) const
     const RecordSource &records = m_node.records;
     if (m_node.members.memberCount() > 1 || !m_node.links.byPeer().empty())
         return false;
-    // A write that was admitted before the purge can get its version after it.
-    if (m_isPurging || (isAboutToJoin() && records.newestClock() > m_purgedClock))
+    if (m_isPurging)
         return true;
     const bool isUnchanged =
         records.newestClock() <= m_purgedClock && records.recordCount() == records.liveCount();
