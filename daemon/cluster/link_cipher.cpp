@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/link_cipher.h"
 
+#include "shared/base/limits.h"
+
 #include <QCryptographicHash>
 
 #include <openssl/err.h>
@@ -148,6 +150,9 @@ QByteArray LinkCipher::encrypt(QByteArrayView bytes)
 base::Result<QByteArray> LinkCipher::decrypt(QByteArrayView received)
 {
     constexpr qsizetype recordBytesMax = 16 * 1024;
+    // A member sends only its Hello before this side is ready.
+    if (!m_isReady && (m_handshakeBytes += received.size()) > base::limits::kHandshakeBytesMax)
+        return {ErrorCode::Denied, "its TLS handshake is too large"};
     require(BIO_write(SSL_get_rbio(m_tls.get()), received.data(),
                       static_cast<int>(received.size())) == received.size());
     QByteArray plain;

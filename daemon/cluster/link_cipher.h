@@ -41,6 +41,7 @@ public:
 private:
     const QByteArrayList m_keys;
     std::unique_ptr<ssl_st, void (*)(ssl_st *)> m_tls;
+    qsizetype m_handshakeBytes = 0; ///< Received until the handshake has ended.
     bool m_isReady = false;
     qint64 m_bytesWithKey = 0; ///< Bytes sent since the key was changed.
 };

@@ -4,6 +4,8 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include <algorithm>
+
 namespace dynakv::http {
 namespace {
 
@@ -29,11 +31,15 @@ constexpr int kHandshakeMessagesMax = 20;
 
 using Wire = TlsSession::Wire;
 
-void limitHandshakeMessages(int isSent, int, int type, const void *, std::size_t, SSL *tls,
+void limitHandshakeMessages(int isSent, int, int type, const void *message, std::size_t, SSL *tls,
                             void *wire)
 {
-    if (isSent == 0 && type == SSL3_RT_HANDSHAKE &&
-        ++static_cast<Wire *>(wire)->handshakeMessages > kHandshakeMessagesMax)
+    if (isSent != 0 || type != SSL3_RT_HANDSHAKE)
+        return;
+    Wire &its = *static_cast<Wire *>(wire);
+    if (*static_cast<const unsigned char *>(message) == SSL3_MT_FINISHED)
+        its.handshakeRoom.reset();
+    if (++its.handshakeMessages > kHandshakeMessagesMax)
         SSL_set_shutdown(tls, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN); // Nothing more is read.
 }
 
@@ -60,12 +66,17 @@ int writeSocket(BIO *socket, const char *data, std::size_t size, std::size_t *wr
 int readSocket(BIO *socket, char *data, std::size_t size, std::size_t *read)
 {
     Wire &wire = wireOf(socket);
+    if (wire.handshakeRoom == 0)
+        return finish(socket, {Outcome::Failed, 0}, BIO_FLAGS_READ, read);
+    const auto wanted = static_cast<qsizetype>(size);
+    const qsizetype bytesMax = std::min(wanted, wire.handshakeRoom.value_or(wanted));
     // The poller calls again as long as there is something to read.
-    const Transfer transfer =
-        wire.readBytes >= kBytesPerCall
-            ? Transfer{Outcome::WouldBlock, 0}
-            : native::receive(wire.descriptor, data, static_cast<qsizetype>(size));
+    const Transfer transfer = wire.readBytes >= kBytesPerCall
+                                  ? Transfer{Outcome::WouldBlock, 0}
+                                  : native::receive(wire.descriptor, data, bytesMax);
     wire.readBytes += transfer.bytes;
+    if (wire.handshakeRoom)
+        *wire.handshakeRoom -= transfer.bytes;
     if (transfer.outcome == Outcome::Ended)
         BIO_set_flags(socket, BIO_FLAGS_IN_EOF);
     return finish(socket, transfer, BIO_FLAGS_READ, read);

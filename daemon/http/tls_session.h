@@ -3,6 +3,9 @@
 
 #include "daemon/http/native_socket.h"
 #include "daemon/http/tls_identity.h"
+#include "shared/base/limits.h"
+
+#include <optional>
 
 struct ssl_st; // OpenSSL's SSL.
 
@@ -20,6 +23,9 @@ public:
         qintptr descriptor = -1;
         qsizetype readBytes = 0;   ///< By this call of receive().
         int handshakeMessages = 0; ///< That the client has sent.
+        /// The bytes that the client may still send until its handshake ends. Nothing: it has
+        /// ended.
+        std::optional<qsizetype> handshakeRoom = base::limits::kHandshakeBytesMax;
     };
 
     TlsSession(const TlsContext &context, qintptr descriptor);

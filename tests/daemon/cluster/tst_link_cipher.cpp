@@ -53,6 +53,7 @@ private Q_SLOTS:
     void keysAreReplaced();
     void nothingReadableIsSent();
     void otherKeyIsRefused();
+    void largeHandshakeIsRefused();
     void secondKeyIsAccepted();
     void changedBytesAreNoticed();
     void repeatedAndMissingBytesAreNoticed();
@@ -120,6 +121,15 @@ void TestLinkCipher::otherKeyIsRefused()
     // The other side must report it too.
     const auto told = ends.dialer.decrypt(ends.acceptor.takeHandshake());
     QVERIFY(!told && told.error().message.contains("another cluster secret"));
+}
+
+void TestLinkCipher::largeHandshakeIsRefused()
+{
+    Ends ends;
+    // The head of a record of 16 KiB, and that of a ClientHello of 64 KiB.
+    QVERIFY(ends.acceptor.decrypt(QByteArray::fromHex("1603014000 01010000")));
+    QVERIFY(ends.acceptor.decrypt(QByteArray(6000, 'x')));
+    QVERIFY(!ends.acceptor.decrypt(QByteArray(6000, 'x')));
 }
 
 void TestLinkCipher::secondKeyIsAccepted()

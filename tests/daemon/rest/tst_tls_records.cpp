@@ -49,6 +49,13 @@ public:
         SSL_write(m_tls.get(), text.constData(), static_cast<int>(text.size()));
         return takeEncrypted();
     }
+    /// Makes the first message larger by about \a bytes.
+    void padHello(int bytes)
+    {
+        const QByteArray names = QByteArray("\x03xyz").repeated(bytes / 4);
+        SSL_set_alpn_protos(m_tls.get(), reinterpret_cast<const unsigned char *>(names.constData()),
+                            static_cast<unsigned>(names.size()));
+    }
     void updateKeys(int times)
     {
         for (; times > 0; --times) {
@@ -116,6 +123,7 @@ private Q_SLOTS:
     void cutRequestIsNotServed();
     void halfOpenHandshakeIsCut();
     void endlessKeyUpdatesAreCut();
+    void largeHandshakeIsCut();
     void waitingHandshakesCostNoKeptConnection();
     void onlyFastKeyExchangesAreAccepted_data();
     void onlyFastKeyExchangesAreAccepted();
@@ -187,6 +195,20 @@ void TestTlsRecords::endlessKeyUpdatesAreCut()
     client.send(client.encrypt(getRequest("/livez")));
     QCOMPARE(client.receive(), "");
     QVERIFY(client.isClosedByServer());
+}
+
+void TestTlsRecords::largeHandshakeIsCut()
+{
+    const ServerFixture fixture(encrypted({}));
+    RecordClient usual(fixture.server.port());
+    usual.padHello(6000);
+    QVERIFY(usual.connect());
+    usual.send(
+        usual.encrypt(putRequest("/key/a", "{\"value\":\"" + QByteArray(9000, 'v') + "\"}")));
+    QVERIFY(usual.receive().startsWith("HTTP/1.1 200"));
+    RecordClient large(fixture.server.port());
+    large.padHello(12'000);
+    QVERIFY(!large.connect());
 }
 
 /// Strangers send handshakes faster than the node computes them, so all places are in use.
