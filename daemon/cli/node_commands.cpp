@@ -89,7 +89,12 @@ Exchange askToOperate(Session &session, const Endpoint &node, QByteArray target,
         return cluster;
     // A node can also be reached at an address that the members do not know, such as localhost.
     if (const auto status = client::readCluster(cluster)) {
-        const std::set<QByteArray> found = membersAt(*status, node.toString());
+        std::set<QByteArray> found = membersAt(*status, node.toString());
+        std::erase_if(found, [&status](const QByteArray &address) {
+            return std::ranges::none_of(status->members, [&address](const auto &member) {
+                return member.address == address && member.state != "left";
+            });
+        });
         if (found.size() > 1 && target == kLeavePath) {
             return {.failure = {client::FailureKind::Refused,
                                 node.toString() + " leads to several members; name one by its "

@@ -232,13 +232,17 @@ void TestHostNames::leaveTakesOnlyTheNamedMember()
     }
     QTRY_COMPARE_WITH_TIMEOUT(membersAt(0, "127.0.0.1").size(), 3, 30'000);
     QTRY_COMPARE_WITH_TIMEOUT(membersAt(1, "127.0.0.1").size(), 3, 30'000);
-    const LocalNetwork::OnMachine at(network(), 2);
     const auto leave = [this](const QString &node) {
+        const LocalNetwork::OnMachine at(network(), 2);
         return test::runClient({QStringLiteral("leave"), node, QStringLiteral("--yes")},
                                m_directory.path(), {}, 90'000);
     };
     QVERIFY(leave(QStringLiteral("all:6660")).err.contains("leads to several members"));
     QCOMPARE(leave(QStringLiteral("b:6660")).code, 0);
+    QTRY_VERIFY_WITH_TIMEOUT(
+        m_cluster->ask(0, "GET", "/v1/cluster").body.contains(R"("state":"left")"), 30'000);
+    m_cluster->node(1).killHard();
+    QCOMPARE(leave(QStringLiteral("all:6660")).code, 0); // A member that has left does not count.
 }
 
 /// Debian maps the name of a machine to 127.0.1.1 on this machine.
