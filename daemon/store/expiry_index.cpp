@@ -123,6 +123,12 @@ std::vector<Expiry> ExpiryIndex::takeUnexpired(Reader reader, qint64 wallMs, int
     return early;
 }
 
+bool ExpiryIndex::wasTaken(Reader reader, Expiry expiry) const
+{
+    const std::scoped_lock lock(m_mutex);
+    return expiry <= m_places[reader].upTo && !m_places[reader].late.contains(expiry);
+}
+
 qint64 ExpiryIndex::memoryBytes() const
 {
     // Nodes of the set are two thirds full on average.

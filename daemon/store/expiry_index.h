@@ -60,6 +60,8 @@ public:
     /// Returns up to \a max values that were returned to \a reader before, but have not expired at
     /// \a wallMs: the clock was set back. takeExpired() will return them again.
     [[nodiscard]] std::vector<Expiry> takeUnexpired(Reader reader, qint64 wallMs, int max);
+    /// Whether takeExpired() has returned or skipped \a expiry for \a reader.
+    [[nodiscard]] bool wasTaken(Reader reader, Expiry expiry) const;
 
     [[nodiscard]] qint64 memoryBytes() const;
 

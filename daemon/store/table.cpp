@@ -379,18 +379,16 @@ bool Table::purge(const core::PurgeBound &bound, int max)
     const auto expired = m_impl->expiries.takeExpired(ExpiryIndex::Purge, bound.expiredMs, max);
     for (const Expiry &each : expired)
         m_impl->dead.add(&each.held());
-    // tellExpired() may be behind. No value must vanish without an event.
-    for (bool hasMore = m_impl->boot != 0 && !expired.empty(); hasMore;) {
-        const qint64 lastMs = std::ranges::max(expired, {}, &Expiry::atMs).atMs;
-        const auto due = m_impl->expiries.takeExpired(ExpiryIndex::Watches, lastMs, max);
-        m_impl->tell(ChangeKind::Expire, due);
-        hasMore = !due.empty();
-    }
     int handled = 0;
     for (; handled < max; ++handled) {
         const PackedRecord *const due = m_impl->dead.firstUpTo(bound.clock);
         if (!due)
             break;
+        // tellExpired() may be behind. No value must vanish without an event.
+        if (const auto expiry = Expiry::of(due->expiresAtMs(), due);
+            m_impl->boot != 0 && expiry.atMs != 0 &&
+            !m_impl->expiries.wasTaken(ExpiryIndex::Watches, expiry))
+            m_impl->tell(ChangeKind::Expire, {expiry});
         const core::KeySlot slot = core::slotOf(due->key());
         const auto removed =
             m_impl->partitions[slot.partition].remove(*due, slot.leaf, m_impl->treeKey);

@@ -101,7 +101,7 @@ public:
     void tellExpired(qint64 wallMs, int max);
 
     /// Removes up to \a max records that are purgeable at \a bound, see core::isPurgeable().
-    /// Returns false if none are left.
+    /// Adds those that tellExpired() has not reached to changes(). Returns false if none are left.
     bool purge(const core::PurgeBound &bound, int max);
     /// Removes all of them.
     void purgeAll(const core::PurgeBound &bound);

@@ -300,6 +300,34 @@ private Q_SLOTS:
         QCOMPARE(table.recordCount(), 1);
     }
 
+    void purgeReportsNoMoreThanItRemoves()
+    {
+        Table table;
+        table.startChanges(5, 100);
+        for (int i = 1; i <= 30; ++i)
+            table.apply(recordOf(QByteArray::number(i), static_cast<quint64>(i), 200));
+        const quint64 first = table.changes().lastSeq();
+        QVERIFY(table.purge({100, 250}, 10));
+        QCOMPARE(table.changes().lastSeq() - first, 10U);
+        table.tellExpired(250, 5);
+        table.purgeAll({100, 250});
+        QCOMPARE(table.changes().lastSeq() - first, 30U);
+    }
+
+    void purgeReportsAnExpiryThatWasTakenBack()
+    {
+        Table table;
+        table.startChanges(5, 100);
+        table.apply(recordOf("a", 7, 200));
+        table.tellExpired(250, 10);
+        table.purgeAll({1, 250}); // The version is too new.
+        table.tellExpired(150, 10);
+        ChangeCursor cursor{table.changes().lastSeq()};
+        table.purgeAll({10, 250});
+        const std::vector<Seen> expected{{4, ChangeKind::Expire, {7, 1}, "a"}};
+        QVERIFY(readAll(table.changes(), cursor) == expected);
+    }
+
     void expiryIsTakenBackAfterClockWasFast()
     {
         Table table;
