@@ -50,7 +50,7 @@ void ApiService::serve(const Route *route)
     Answer made = answerBy(route, *request, m_context);
     RequestTrace trace{endpointIndexOf(route), request->method, request->path, request->requestId,
                        m_door.deliveredUs()};
-    if (route && (route->need == Need::Everything || route->need == Need::WritePrefix))
+    if (route && isAudited(*route, made))
         trace.audit = http::AuditLog::lineFor(route->loggedPath(request->path), *request,
                                               client->peerAddress());
     carryOut(std::move(made), client, trace);

@@ -160,6 +160,15 @@ std::span<const Route> routes()
     return kRoutes;
 }
 
+bool isAudited(const Route &route, const Answer &answer)
+{
+    if (route.handler == deleteJob) { // Any token may try, and must not fill the log that way.
+        const auto *const reply = std::get_if<HttpReply>(&answer);
+        return reply != nullptr && reply->status == 200;
+    }
+    return route.need == Need::Everything || route.need == Need::WritePrefix;
+}
+
 Answer answerBy(const Route *route, const HttpRequest &request, const ApiContext &context)
 {
     if (!route)

@@ -43,6 +43,8 @@ std::span<const Route> routes();
 
 /// Calls the handler of \a route. Without a route it answers 404, 405 with Allow, or OPTIONS.
 Answer answerBy(const Route *route, const HttpRequest &request, const ApiContext &context);
+/// Whether a request for \a route that got \a answer belongs into the audit log.
+bool isAudited(const Route &route, const Answer &answer);
 /// Finds the route as QHttpServer does for a client, and answers by it. For tests.
 Answer route(const HttpRequest &request, const ApiContext &context);
 

@@ -161,6 +161,21 @@ private Q_SLOTS:
                  "10.0.0.9 with token 00000000000000ab: POST /v1/admin/forget?node=down: 200");
     }
 
+    void auditHasStoppedJobsButNoFailedTries()
+    {
+        const auto isLogged = [](Method method, int status) {
+            const auto route = std::ranges::find_if(routes(), [method](const Route &each) {
+                return each.method == method && each.fitsPath("/v1/jobs/d1");
+            });
+            HttpReply reply;
+            reply.status = status;
+            return isAudited(*route, reply);
+        };
+        QVERIFY(isLogged(Method::Delete, 200));
+        QVERIFY(!isLogged(Method::Delete, 404));
+        QVERIFY(!isLogged(Method::Get, 200));
+    }
+
     void auditHasNoTokensAndKeys()
     {
         QCOMPARE(auditLine("/v1/admin/revoke", "token=dkt1_abc", 0),
