@@ -96,7 +96,8 @@ QByteArray describeError(QNetworkReply::NetworkError error, const QString &fallb
     if (error == QNetworkReply::RemoteHostClosedError)
         return "the connection was closed before the answer came";
     if (error == QNetworkReply::SslHandshakeFailedError)
-        return "it does not know the secret of this cluster, or has none";
+        return "it does not know the secret of this cluster, has none, or is a proxy with its own "
+               "certificate";
     return fallback.toUtf8();
 }
 
@@ -135,6 +136,13 @@ bool isFromStranger(const Exchange &exchange)
     const QByteArray &code = exchange.failure.problem.code;
     return code == "https_needed" || (code.isEmpty() && exchange.requestId.isEmpty() &&
                                       std::ranges::count(kStatuses, exchange.status) > 0);
+}
+
+/// Returns whether a proxy says that a node has not answered. The node may have got the request.
+bool isFromProxyWithoutAnswer(const Exchange &exchange)
+{
+    return (exchange.status == 502 || exchange.status == 504) && exchange.requestId.isEmpty() &&
+           exchange.failure.problem.code.isEmpty();
 }
 
 /// Qt repeats the addresses of a name for a minute, although its machine may have a new one. Only
@@ -330,9 +338,9 @@ void Call::finishAttempt()
             m_abortReason.isEmpty() && error == QNetworkReply::RemoteHostClosedError;
         // Also after "connection refused": Qt connects again by itself if the node has died.
         m_outcomeUnknown = m_outcomeUnknown || (m_request.isWrite() && m_wasSent);
-        if (wasClosed && !m_retriedClosed && maySendAgain()) {
+        if (wasClosed && !m_hasRetried && maySendAgain()) {
             // The node may have closed an idle connection. That is normal, so try it once more.
-            m_retriedClosed = true;
+            m_hasRetried = true;
             return attempt();
         }
         // Qt does not remember a look-up that has failed. lookUpName() has renewed a slow one.
@@ -361,6 +369,14 @@ void Call::finishAttempt()
         exchange.failure = failureFromResponse(exchange);
         const int seconds = reply->rawHeader("Retry-After").toInt();
         exchange.failure.retryAfterSeconds = std::clamp(seconds, 0, kRetryAfterSecondsMax);
+    }
+    if (isFromProxyWithoutAnswer(exchange)) {
+        m_outcomeUnknown = m_outcomeUnknown || m_request.isWrite();
+        if (maySendAgain() && !std::exchange(m_hasRetried, true))
+            return attempt(); // The proxy may choose another node now.
+        return failAttempt(FailureKind::Unreachable,
+                           "it is a proxy, and no node has answered it (HTTP status " +
+                               QByteArray::number(status) + ')');
     }
     // The address of a node that is gone can be given to any other server.
     if (!m_request.cluster.isEmpty() && isFromStranger(exchange)) {
@@ -420,7 +436,7 @@ void Call::tryNextOrReport(Exchange exchange)
     const bool isNoAnswer = exchange.status == 0 && exchange.node.isEmpty();
     if (isNoAnswer || isNotReady) {
         ++m_next;
-        m_retriedClosed = false;
+        m_hasRetried = false;
         if (m_request.mayFailOver && m_next < std::min(m_nodes.size(), kAttemptsMax) &&
             !isAbandoned())
             return attempt();

@@ -89,7 +89,7 @@ private:
     bool m_wasSent = false;           ///< The request of this attempt was sent completely.
     bool m_hasGivenUpConnecting = false;
     bool m_isClockWrong = false;   ///< The node's certificate is not valid at this time.
-    bool m_retriedClosed = false;  ///< This node got a second attempt after a closed connection.
+    bool m_hasRetried = false;     ///< This node has got its second attempt.
     bool m_outcomeUnknown = false; ///< An earlier attempt of a write may have reached a node.
     QByteArray m_abortReason = {}; ///< Why the client aborted this attempt; empty if it did not.
     FailureKind m_abortKind = FailureKind::TimedOut;

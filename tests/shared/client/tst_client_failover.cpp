@@ -33,6 +33,7 @@ private Q_SLOTS:
     void nodeThatIsNotReadyCausesFailover();
     void nodeOfOtherClusterCausesFailover();
     void otherServerCausesFailover();
+    void writeThroughFailingProxyHasUnknownOutcome();
     void nodeThatHasLeftCausesFailover();
     void closedConnectionCausesFailover();
     void clientStaysWithNewNodeAfterFailover();
@@ -136,7 +137,7 @@ void ClientFailoverTest::otherServerCausesFailover()
         m_client->setCluster("c1");
         Waiter<Receipt> written;
         m_client->put("k", {"1", false, {}, {}}, &written, written.callback());
-        QCOMPARE(written.wait().ok(), first != &proxy);
+        QVERIFY(written.wait().ok());
     }
     FakeNode empty([](const FakeRequest &) { return FakeNode::response(404, "<html>"); });
     m_client = clientOf({empty.endpoint()});
@@ -144,6 +145,23 @@ void ClientFailoverTest::otherServerCausesFailover()
     Waiter<Value> read;
     m_client->get("k", &read, read.callback());
     QCOMPARE(read.wait().failure.kind, FailureKind::Unreachable); // The key may exist.
+}
+
+void ClientFailoverTest::writeThroughFailingProxyHasUnknownOutcome()
+{
+    FakeNode proxy([](const FakeRequest &) { return FakeNode::response(502, "<html>"); });
+    m_client = clientOf({proxy.endpoint()});
+    const auto ask = [this](const Request &request) {
+        std::optional<Exchange> result;
+        m_client->ask(request, this, [&](const Exchange &each) { result = each; });
+        return QTest::qWaitFor([&] { return result.has_value(); }, 30'000) ? *result : Exchange{};
+    };
+    QVERIFY(ask({.method = Method::Put, .target = "/key/k", .mayRepeat = false})
+                .failure.outcomeUnknown);
+    QCOMPARE(proxy.seen().size(), 1U);
+    const Failure read = ask({.target = "/key/k"}).failure;
+    QVERIFY(read.kind == FailureKind::Unreachable && !read.outcomeUnknown);
+    QCOMPARE(proxy.seen().size(), 3U);
 }
 
 /// The address of a node that has left can belong to another cluster.
