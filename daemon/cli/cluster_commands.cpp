@@ -122,7 +122,9 @@ ExitCode runHealth(Session &session, const HealthOptions &options)
         // yet says that it is of another cluster.
         const bool mayChange = exchange.status == 0 || exchange.status == client::kUnavailable ||
                                exchange.status == client::kOtherCluster;
-        if (mayChange && mayWait) {
+        // Another try without an answer would take long, and the time is up.
+        const bool isLate = exchange.status == 0 && elapsed.hasExpired(options.waitSeconds * 1000);
+        if (mayChange && mayWait && !isLate) {
             QThread::msleep(pauseMs);
             continue;
         }

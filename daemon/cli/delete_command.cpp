@@ -71,7 +71,10 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
     wanted.isAbandoned = [&session] { return session.isStopped(); };
     // Ctrl-C has to stop the job. Otherwise the node would go on deleting without the command.
     const console::StopSignals stop;
-    QObject::connect(&stop, &console::StopSignals::stopRequested, &stop, [&] { session.stop(); });
+    QObject::connect(&stop, &console::StopSignals::stopRequested, &stop, [&] {
+        printNote("stopping the deletion; after another Ctrl-C, the node may go on with it");
+        session.stop();
+    });
     Exchange exchange = session.ask(wanted);
     if (!isDone(exchange))
         return fail(exchange);

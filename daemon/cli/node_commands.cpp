@@ -23,12 +23,12 @@ using base::Endpoint;
 /// A node moves its partitions for up to 50 s before it answers. Its last hand-over can then take a
 /// minute more.
 constexpr int kLeavePatienceMs = 130'000;
-constexpr const char *kLeavePath = "/v1/admin/leave";
 constexpr int kOperationPatienceMs = 10'000;
 
-struct NodeOptions
+struct LeaveOptions
 {
     Endpoint node = {};
+    QByteArray id = {};
     bool isConfirmed = false;
 };
 
@@ -63,7 +63,7 @@ std::optional<QByteArray> idOf(const base::api::ClusterStatus &status, const QBy
 }
 
 /// Returns the addresses of the members that \a name leads to. It is a host, with or without a
-/// port.
+/// port. Members that have left count only if there is no other.
 std::set<QByteArray> membersAt(const base::api::ClusterStatus &status, const QByteArray &name)
 {
     const auto target = console::parseTarget(name);
@@ -74,46 +74,43 @@ std::set<QByteArray> membersAt(const base::api::ClusterStatus &status, const QBy
         for (const QHostAddress &each : QHostInfo::fromName(host).addresses())
             addresses.insert(Endpoint{each.toString().toUtf8(), target->port}.toString());
     }
-    std::erase_if(addresses, [&](const QByteArray &each) { return !idOf(status, each, "down"); });
-    return addresses;
+    std::set<QByteArray> present;
+    std::set<QByteArray> left;
+    for (const auto &member : status.members) {
+        if (addresses.contains(member.address))
+            (member.state == "left" ? left : present).insert(member.address);
+    }
+    return present.empty() ? left : present;
+}
+
+ExitCode failAsAmbiguous(const QByteArray &name)
+{
+    return fail(ExitCode::Usage,
+                name + " leads to several members; name one as `dynakv members` lists it");
 }
 
 /// Asks \a node for an operation, and names its id: somebody on the network path could send the
 /// request to another node. All members know which id belongs to an address.
-/// Prints \a layoutNote first if the cluster has a layout.
-Exchange askToOperate(Session &session, const Endpoint &node, QByteArray target, int patienceMs,
-                      const QByteArray &layoutNote = {})
+Exchange askToOperate(Session &session, const Endpoint &node, QByteArray target)
 {
     const Exchange cluster = session.askOnly(node, request(Method::Get, "/v1/cluster"));
     if (!isDone(cluster))
         return cluster;
     // A node can also be reached at an address that the members do not know, such as localhost.
     if (const auto status = client::readCluster(cluster)) {
-        std::set<QByteArray> found = membersAt(*status, node.toString());
-        std::erase_if(found, [&status](const QByteArray &address) {
-            return std::ranges::none_of(status->members, [&address](const auto &member) {
-                return member.address == address && member.state != "left";
-            });
-        });
-        if (found.size() > 1 && target == kLeavePath) {
-            return {.failure = {client::FailureKind::Refused,
-                                node.toString() + " leads to several members; name one by its "
-                                                  "address in `dynakv members`"}};
-        }
-        const QByteArray address = found.size() == 1 ? *found.begin() : node.toString();
-        addParameter(target, "node", idOf(*status, address, "alive").value_or(status->nodeId));
-        if (status->placement.step > 0 && !layoutNote.isEmpty())
-            printNote(layoutNote);
+        const std::set<QByteArray> found = membersAt(*status, node.toString());
+        addParameter(target, "node",
+                     found.size() == 1 ? *idOf(*status, *found.begin(), "alive") : status->nodeId);
     }
-    return session.askOnly(node, request(Method::Post, target), patienceMs);
+    return session.askMember(node, request(Method::Post, target), kOperationPatienceMs);
 }
 
 /// Asks a node for an operation without parameters and prints what \a describe makes of its answer.
 template <typename Describe>
-ExitCode operate(Session &session, const Endpoint &node, const QByteArray &target, int patienceMs,
+ExitCode operate(Session &session, const Endpoint &node, const QByteArray &target,
                  Describe describe)
 {
-    const Exchange exchange = askToOperate(session, node, target, patienceMs);
+    const Exchange exchange = askToOperate(session, node, target);
     if (!isDone(exchange))
         return fail(exchange);
     return print(node.toString() + ' ' + safe(describe(objectIn(exchange))) + '\n');
@@ -124,24 +121,15 @@ QByteArray textIn(const QJsonObject &object, const char *name)
     return object[QLatin1String(name)].toString().toUtf8();
 }
 
-ExitCode runLeave(Session &session, const NodeOptions &options)
+/// Has the member \a id leave, and waits for that. \a route leads to it, and \a node names it.
+ExitCode awaitLeave(Session &session, const Endpoint &route, const QByteArray &id,
+                    const QByteArray &node)
 {
-    if (!options.isConfirmed &&
-        !isConfirmed(
-            "Remove " + options.node.toString() +
-                " from the cluster for ever? The other nodes keep its data. To stop it only "
-                "for a while, stop dynakvd instead.",
-            "--yes"))
-        return ExitCode::Usage;
-    const QByteArray node = options.node.toString();
+    QByteArray target = "/v1/admin/leave";
+    addParameter(target, "node", id);
     for (bool isRepeated = false;; isRepeated = true) {
-        const QByteArray note =
-            isRepeated
-                ? QByteArray()
-                : QByteArray("asking " + node +
-                             " to move its partitions to the other members; this can take minutes");
         const Exchange exchange =
-            askToOperate(session, options.node, kLeavePath, kLeavePatienceMs, note);
+            session.askMember(route, request(Method::Post, target), kLeavePatienceMs);
         const QByteArray &code = exchange.failure.problem.code;
         // A repeated request finds a node that has finished in between.
         if (isDone(exchange) || (isRepeated && code == "left")) {
@@ -160,6 +148,46 @@ ExitCode runLeave(Session &session, const NodeOptions &options)
     }
 }
 
+ExitCode runLeave(Session &session, const LeaveOptions &options)
+{
+    const Exchange cluster = session.askOnly(options.node, request(Method::Get, "/v1/cluster"));
+    if (!isDone(cluster))
+        return fail(cluster);
+    const auto status = client::readCluster(cluster);
+    if (!status)
+        return failToRead(cluster, status.error());
+    const QByteArray named = options.node.toString();
+    QByteArray id = options.id;
+    if (id.isEmpty()) {
+        const std::set<QByteArray> found = membersAt(*status, named);
+        if (found.size() > 1)
+            return failAsAmbiguous(named);
+        // The address can belong to a load balancer, and then any member has answered.
+        if (found.empty())
+            return fail(ExitCode::Usage,
+                        named +
+                            " is not the address of a member. Name one as `dynakv members` "
+                            "lists it, or add --id; the node that answered has the id " +
+                            status->nodeId);
+        id = *idOf(*status, *found.begin(), "alive");
+    }
+    const auto member = std::ranges::find(status->members, id, &base::api::MemberStatus::id);
+    if (member == status->members.end())
+        return fail(ExitCode::NotFound,
+                    "the cluster has no member " + id + "; `dynakv members` lists them");
+    const QByteArray node = safe(member->address);
+    if (!options.isConfirmed &&
+        !isConfirmed("Remove " + node +
+                         " from the cluster for ever? The other nodes keep its data. To stop it "
+                         "only for a while, stop dynakvd instead.",
+                     "--yes"))
+        return ExitCode::Usage;
+    if (status->placement.step > 0)
+        printNote("asking " + node +
+                  " to move its partitions to the other members; this can take minutes");
+    return awaitLeave(session, options.node, id, node);
+}
+
 ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForced)
 {
     const bool isAll = name == "down";
@@ -175,8 +203,7 @@ ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForce
             return fail(ExitCode::NotFound,
                         "the cluster has no member " + name + "; `dynakv members` lists them");
         if (found.size() > 1)
-            return fail(ExitCode::Usage,
-                        name + " leads to several members; `dynakv members` lists their ids");
+            return failAsAmbiguous(name);
         name = *found.begin();
     }
     const QByteArray id = isAll ? name : *idOf(*status, name, "down");
@@ -207,7 +234,7 @@ Command repairCommand()
             .synonyms = {"sync", "heal", "fix"},
             .run = [node](Session &session) {
                 return operate(
-                    session, session.chooseNode(*node), "/v1/admin/repair", kOperationPatienceMs,
+                    session, session.chooseNode(*node), "/v1/admin/repair",
                     [](const QJsonObject &answer) {
                         const qint64 count = answer[QLatin1String("comparing_with")].toInteger();
                         return "compares its data with " + countText(count, "other node");
@@ -226,8 +253,8 @@ Command compactCommand()
             .examples = {{"compact 127.0.0.1:6661", "rewrite the data file of one node"}},
             .synonyms = {"vacuum", "defrag", "gc"},
             .run = [node](Session &session) {
-                Exchange exchange = askToOperate(session, session.chooseNode(*node),
-                                                 "/v1/admin/compact", kOperationPatienceMs);
+                Exchange exchange =
+                    askToOperate(session, session.chooseNode(*node), "/v1/admin/compact");
                 if (!isDone(exchange))
                     return fail(exchange);
                 const ExitCode code = followJob(session, exchange, "copied");
@@ -264,7 +291,7 @@ Command logLevelCommand()
                 QByteArray target = "/v1/admin/log-level";
                 addParameter(target, "level", options->rules);
                 return operate(session, session.chooseNode(options->node), target,
-                               kOperationPatienceMs, [](const QJsonObject &answer) {
+                               [](const QJsonObject &answer) {
                                    const QByteArray now = textIn(answer, "level");
                                    const QByteArray before = textIn(answer, "before");
                                    return "logs " + now +
@@ -275,18 +302,21 @@ Command logLevelCommand()
 
 Command leaveCommand()
 {
-    const auto options = std::make_shared<NodeOptions>();
-    return {.name = "leave",
-            .topic = Topic::Operation,
-            .summary = "take a running node out of the cluster for ever",
-            .details =
-                "Waits until the other nodes have all of its data, which can take long. Stop "
-                "it afterwards;\n"
-                "`dynakvd set-aside` frees its data directory for a new node.",
-            .options = {nodeOption(options->node, true), yesOption(options->isConfirmed)},
-            .examples = {{"leave 127.0.0.1:6662", "remove a node that runs"}},
-            .synonyms = {"decommission", "drain", "remove-node"},
-            .run = [options](Session &session) { return runLeave(session, *options); }};
+    const auto options = std::make_shared<LeaveOptions>();
+    return {
+        .name = "leave",
+        .topic = Topic::Operation,
+        .summary = "take a running node out of the cluster for ever",
+        .details = "Waits until the other nodes have all of its data, which can take long. Stop "
+                   "it afterwards;\n"
+                   "`dynakvd set-aside` frees its data directory for a new node.",
+        .options = {nodeOption(options->node, true),
+                    option("id", "ID", into(options->id, console::asBytes),
+                           "the member, if the address is not its own, such as a forwarded port"),
+                    yesOption(options->isConfirmed)},
+        .examples = {{"leave 127.0.0.1:6662", "remove a node that runs"}},
+        .synonyms = {"decommission", "drain", "remove-node"},
+        .run = [options](Session &session) { return runLeave(session, *options); }};
 }
 
 Command forgetCommand()

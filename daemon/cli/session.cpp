@@ -119,6 +119,19 @@ Exchange Session::askOnly(const base::Endpoint &node, client::Request request, i
     return askAndWait(*client, std::move(request));
 }
 
+Exchange Session::askMember(const base::Endpoint &node, const client::Request &request,
+                            int patienceMs)
+{
+    constexpr int kTriesMax = 100;
+    Exchange exchange = askOnly(node, request, patienceMs);
+    for (int i = 1; i < kTriesMax && exchange.failure.problem.code == "other_node"; ++i)
+        exchange = askOnly(node, request, patienceMs);
+    if (exchange.failure.problem.code == "other_node")
+        exchange.failure.message +=
+            " If " + node.toString() + " is a load balancer, use the member's own address.";
+    return exchange;
+}
+
 base::Endpoint Session::chooseNode(const base::Endpoint &named)
 {
     if (named.isEmpty())
@@ -252,10 +265,7 @@ ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb)
     while (state[QLatin1String("state")].toString() == QLatin1String("running")) {
         QThread::msleep(kJobPauseMs);
         const Method method = session.isStopped() ? Method::Delete : Method::Get;
-        constexpr int kTriesMax = 100;
-        // A load balancer sends some of the requests to other nodes, which refuse them.
-        for (int i = 0; i == 0 || (i < kTriesMax && job.failure.problem.code == "other_node"); ++i)
-            job = session.askOnly(node, request(method, target));
+        job = session.askMember(node, request(method, target));
         if (!isDone(job)) {
             printNote(job.failure.message);
             printNote(method == Method::Delete

@@ -46,6 +46,10 @@ public:
     Exchange askCluster();
     /// Sends \a request to \a node only, which may be silent for \a patienceMs.
     Exchange askOnly(const base::Endpoint &node, client::Request request, int patienceMs = 3000);
+    /// Like askOnly(), for a request that names the id of a member. If \a node is a load balancer,
+    /// other members refuse the request. Then it is sent again.
+    Exchange askMember(const base::Endpoint &node, const client::Request &request,
+                       int patienceMs = 3000);
     /// Returns the node for a command that asks only one: \a named, or else the first. As with
     /// `--node`, a named node need not belong to the saved cluster.
     base::Endpoint chooseNode(const base::Endpoint &named);

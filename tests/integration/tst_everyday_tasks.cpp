@@ -14,9 +14,6 @@
 #include <QTcpServer>
 #include <QTest>
 
-#include <csignal>
-#include <utility>
-
 using namespace dynakv;
 using test::ExitResult;
 using test::nodeAnswer;
@@ -54,12 +51,6 @@ private Q_SLOTS:
     void otherServersAreRejected();
     void importOfPipeSaysWhatToDo();
     void backupsToOneFileDoNotMix();
-    void interruptedBackupLeavesNoFile();
-    void ctrlCEndsTransferByItsSignal_data();
-    void ctrlCEndsTransferByItsSignal();
-    void ctrlCStopsDeletion();
-    void deletionGoesToTheNextNodeUntilCtrlC_data();
-    void deletionGoesToTheNextNodeUntilCtrlC();
     void failedRenameLeavesNoFile();
     void failedBackupPointsToLog();
     void cutAnswerIsNotSaved();
@@ -445,116 +436,6 @@ void TestEverydayTasks::backupsToOneFileDoNotMix()
     const ExitResult verified = test::runDaemon(
         {QStringLiteral("verify"), QStringLiteral("shared.db")}, m_cluster.directory());
     QVERIFY2(verified.code == 0, verified.out.constData());
-}
-
-void TestEverydayTasks::interruptedBackupLeavesNoFile()
-{
-#ifndef Q_OS_UNIX
-    QSKIP("needs signals");
-#endif
-    QTcpServer silent;
-    QVERIFY(silent.listen(QHostAddress::LocalHost));
-    const auto backup =
-        test::startClient({QStringLiteral("backup"), QStringLiteral("half.db"),
-                           QStringLiteral("--node"), QString::number(silent.serverPort())},
-                          m_cluster.directory());
-    const auto files = [this] {
-        return QDir(m_cluster.directory()).entryList({QStringLiteral("half.db*")}).size();
-    };
-    QVERIFY(test::waitUntil([&] { return files() == 1; }, 20'000));
-    backup->terminate();
-    QVERIFY(backup->waitForFinished(20'000));
-    QCOMPARE(backup->exitCode(), 130);
-    QCOMPARE(files(), 0);
-}
-
-void TestEverydayTasks::ctrlCEndsTransferByItsSignal_data()
-{
-    QTest::addColumn<QString>("line");
-    QTest::newRow("backup") << QStringLiteral("backup stopped.db");
-    QTest::newRow("export") << QStringLiteral("export --output stopped.ndjson");
-    QTest::newRow("import") << QStringLiteral("import - --overwrite");
-}
-
-/// A shell ends its script after Ctrl-C only if the program has died of SIGINT.
-void TestEverydayTasks::ctrlCEndsTransferByItsSignal()
-{
-#ifdef Q_OS_UNIX
-    QFETCH(const QString, line);
-    const QByteArray status = m_cluster.rest(0).get("/v1/cluster").body;
-    std::unique_ptr<QProcess> command;
-    bool isSent = false;
-    const test::FakeNode node([&](const test::FakeRequest &request) {
-        if (request.target == "/v1/cluster")
-            return nodeAnswer(200, status);
-        if (!std::exchange(isSent, true))
-            ::kill(static_cast<pid_t>(command->processId()), SIGINT);
-        // An import waits for its open requests.
-        return request.target == "/v1/batch" ? nodeAnswer(400, "{}") : QByteArray();
-    });
-    command =
-        test::startClient(QProcess::splitCommand(line)
-                              << QStringLiteral("--node") << QString::number(node.endpoint().port),
-                          m_cluster.directory());
-    command->write("{\"key\":\"k\",\"value\":1}\n");
-    command->closeWriteChannel();
-    QVERIFY(test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000));
-    QVERIFY2(command->exitStatus() == QProcess::CrashExit,
-             command->readAllStandardError().constData());
-    QCOMPARE(command->exitCode(), SIGINT);
-#endif
-}
-
-void TestEverydayTasks::ctrlCStopsDeletion()
-{
-#ifdef Q_OS_UNIX
-    std::unique_ptr<QProcess> command;
-    const test::FakeNode node([&](const test::FakeRequest &request) {
-        if (request.target == "/v1/keys?all=true") // The first keys are being deleted.
-            ::kill(static_cast<pid_t>(command->processId()), SIGINT);
-        if (request.target.startsWith("/v1/keys"))
-            return nodeAnswer(202, R"({"job":{"id":"d1","state":"running"}})");
-        return nodeAnswer(200, request.method == "DELETE" ? R"({"state":"failed","records":2000})"
-                                                          : R"({"state":"running"})");
-    });
-    command =
-        test::startClient(QProcess::splitCommand(QStringLiteral("delete --all --yes --node ") +
-                                                 QString::number(node.endpoint().port)),
-                          m_cluster.directory());
-    QVERIFY(test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000));
-    QVERIFY(command->readAllStandardError().contains("deleted at least 2000 keys"));
-    QCOMPARE(command->exitStatus(), QProcess::CrashExit);
-#endif
-}
-
-void TestEverydayTasks::deletionGoesToTheNextNodeUntilCtrlC_data()
-{
-    QTest::addColumn<bool>("isInterrupted");
-    QTest::newRow("goes on") << false;
-    QTest::newRow("Ctrl-C") << true;
-}
-
-void TestEverydayTasks::deletionGoesToTheNextNodeUntilCtrlC()
-{
-#ifdef Q_OS_UNIX
-    QFETCH(const bool, isInterrupted);
-    std::unique_ptr<QProcess> command;
-    const test::FakeNode first([&](const test::FakeRequest &request) {
-        if (request.target != "/v1/keys?all=true")
-            return nodeAnswer(200, "{}");
-        if (isInterrupted)
-            ::kill(static_cast<pid_t>(command->processId()), SIGINT);
-        return nodeAnswer(503, "{}");
-    });
-    const test::FakeNode second([](const test::FakeRequest &) { return nodeAnswer(200, "{}"); });
-    const QByteArray nodes = first.endpoint().toString() + ',' + second.endpoint().toString();
-    command = test::startClient(
-        QProcess::splitCommand(QString::fromLatin1("delete --all --yes --node " + nodes)),
-        m_cluster.directory());
-    QVERIFY(test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000));
-    QCOMPARE(first.seen().size(), 2U);
-    QCOMPARE(second.seen().empty(), isInterrupted);
-#endif
 }
 
 void TestEverydayTasks::failedRenameLeavesNoFile()

@@ -15,6 +15,7 @@ class TestGrowingCluster : public QObject
 private Q_SLOTS:
     void copiesAndZonesDecideThePlaces();
     void leaveWaitsWhilePartitionsMove();
+    void leaveThroughLoadBalancerNeedsAnId();
     void forgetMeansTheMemberThatHasNotLeft();
 };
 
@@ -70,19 +71,50 @@ void TestGrowingCluster::leaveWaitsWhilePartitionsMove()
 {
     const QTemporaryDir directory;
     int requests = 0;
-    const test::FakeNode node([&requests](const test::FakeRequest &request) -> QByteArray {
+    base::api::ClusterStatus status;
+    const test::FakeNode node([&](const test::FakeRequest &request) -> QByteArray {
         if (request.method == "GET")
-            return test::nodeWith({})(request);
+            return test::nodeWith(status)(request);
         const QByteArray code = ++requests < 3 ? "still_moving" : "left";
         return test::FakeNode::response(
             503, R"({"status":503,"title":"t","detail":"d","code":")" + code + "\"}",
             "X-Request-Id: 1\r\n", "application/problem+json");
     });
+    status.members = {
+        {.id = "00000000000000a1", .address = node.endpoint().toString(), .state = "alive"}};
     const test::ExitResult result =
         test::runWithFakes("leave --yes " + node.endpoint().toString(), directory.path());
     QVERIFY2(result.code == 0, result.err.constData());
     QCOMPARE(result.err.count("are still moving"), 2);
     QCOMPARE(requests, 3);
+}
+
+void TestGrowingCluster::leaveThroughLoadBalancerNeedsAnId()
+{
+    const QTemporaryDir directory;
+    base::api::ClusterStatus status;
+    status.members = {{.id = "00000000000000a1", .address = "10.0.0.1:6660", .state = "alive"},
+                      {.id = "00000000000000a2", .address = "10.0.0.2:6660", .state = "alive"},
+                      {.id = "00000000000000a3", .address = "10.0.0.3:6660", .state = "alive"}};
+    std::size_t turn = 0;
+    QByteArrayList left;
+    const test::FakeNode balancer([&](const test::FakeRequest &request) {
+        status.nodeId = status.members[turn++ % status.members.size()].id;
+        if (request.method == "GET")
+            return test::nodeWith(status)(request);
+        if (request.target.contains("node=") && !request.target.endsWith(status.nodeId))
+            return test::nodeAnswer(409, R"({"status":409,"code":"other_node"})");
+        left += status.nodeId;
+        return test::nodeAnswer(200, "{}");
+    });
+    const auto leave = [&](const QByteArray &options) {
+        return test::runWithFakes("leave --yes " + balancer.endpoint().toString() + options,
+                                  directory.path());
+    };
+    QCOMPARE(leave("").code, 2);
+    QCOMPARE(leave(" --id 00000000000000a4").code, 1);
+    QVERIFY(leave(" --id 00000000000000a2").out.startsWith("10.0.0.2:6660 left"));
+    QCOMPARE(left, QByteArrayList{"00000000000000a2"});
 }
 
 void TestGrowingCluster::forgetMeansTheMemberThatHasNotLeft()

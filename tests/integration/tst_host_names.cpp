@@ -237,7 +237,8 @@ void TestHostNames::leaveTakesOnlyTheNamedMember()
         return test::runClient({QStringLiteral("leave"), node, QStringLiteral("--yes")},
                                m_directory.path(), {}, 90'000);
     };
-    QVERIFY(leave(QStringLiteral("all:6660")).err.contains("leads to several members"));
+    const test::ExitResult refused = leave(QStringLiteral("all:6660"));
+    QVERIFY2(refused.code == 2 && refused.err.contains("several members"), refused.err.constData());
     QCOMPARE(leave(QStringLiteral("b:6660")).code, 0);
     QTRY_VERIFY_WITH_TIMEOUT(
         m_cluster->ask(0, "GET", "/v1/cluster").body.contains(R"("state":"left")"), 30'000);
