@@ -255,8 +255,10 @@ void KeyActions::remove(const Ranges &ranges)
                                               item.entry.version);
         const QByteArray prefix = item.entry.key.toPercentEncoding();
         const QByteArray query = prefix.isEmpty() ? "all=true" : QByteArray("prefix=" + prefix);
-        runToEnd(*m_session.client(), {client::Method::Delete, "/v1/keys?" + query}, this,
-                 endStep(next));
+        // A second job would run beside the first one, which nobody follows.
+        const client::Request request{
+            .method = client::Method::Delete, .target = "/v1/keys?" + query, .mayRepeat = false};
+        runToEnd(*m_session.client(), request, this, endStep(next));
     };
     const Question question{Tone::Bad,
                             tr("Delete %1?").arg(displayRanges(ranges)),

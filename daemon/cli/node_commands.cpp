@@ -132,7 +132,7 @@ ExitCode awaitLeave(Session &session, const Endpoint &route, const QByteArray &i
             session.askMember(route, request(Method::Post, target), kLeavePatienceMs);
         const QByteArray &code = exchange.failure.problem.code;
         // A repeated request finds a node that has finished in between.
-        if (isDone(exchange) || (isRepeated && code == "left")) {
+        if (isDone(exchange) || ((isRepeated || exchange.wasRepeated) && code == "left")) {
             printNote(
                 "remove its address from join lists; repeat `dynakv use` and renew access files "
                 "where they name it");

@@ -123,13 +123,20 @@ Exchange Session::askMember(const base::Endpoint &node, const client::Request &r
                             int patienceMs)
 {
     constexpr int kTriesMax = 100;
-    Exchange exchange = askOnly(node, request, patienceMs);
-    for (int i = 1; i < kTriesMax && exchange.failure.problem.code == "other_node"; ++i)
-        exchange = askOnly(node, request, patienceMs);
-    if (exchange.failure.problem.code == "other_node")
-        exchange.failure.message +=
-            " If " + node.toString() + " is a load balancer, use the member's own address.";
-    return exchange;
+    bool mayHaveArrived = false;
+    for (int tries = 1;; ++tries) {
+        Exchange exchange = askOnly(node, request, patienceMs);
+        mayHaveArrived = mayHaveArrived || exchange.failure.outcomeUnknown;
+        exchange.wasRepeated = exchange.wasRepeated || mayHaveArrived;
+        exchange.failure.outcomeUnknown = mayHaveArrived && !isDone(exchange);
+        if (exchange.failure.problem.code != "other_node")
+            return exchange;
+        if (tries == kTriesMax) {
+            exchange.failure.message +=
+                " If " + node.toString() + " is a load balancer, use the member's own address.";
+            return exchange;
+        }
+    }
 }
 
 base::Endpoint Session::chooseNode(const base::Endpoint &named)
