@@ -193,6 +193,8 @@ QByteArray Node::Impl::whyNotLeave() const
     };
     if (m_node.members.memberCount() <= 1)
         return "this node is the only member: nobody could take its data over; stop it";
+    if (std::ranges::any_of(m_node.links.byPeer(), cannotStore))
+        return "another member has a full or failing disk, and could not take its data over";
     const int replicas = m_node.members.replicaCount();
     const int reached = m_requests.reachableMembers(m_now.monoMs);
     if (!m_node.placement.hasLayout()) {
@@ -204,8 +206,6 @@ QByteArray Node::Impl::whyNotLeave() const
                "status` names the member to start, connect or forget";
     } else if (std::ranges::none_of(m_node.links.byPeer(), stays)) {
         return "all other members are leaving: nobody could take its data over";
-    } else if (std::ranges::any_of(m_node.links.byPeer(), cannotStore)) {
-        return "another member has a full or failing disk, and could not take its data over";
     } else if (!Room(m_node).fits(m_node.placement.copies(), m_node.state.node)) {
         return "the other members have too little memory or disk for its data: add a machine first";
     }

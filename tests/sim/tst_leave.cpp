@@ -37,6 +37,7 @@ private Q_SLOTS:
     void nodeDoesNotLeaveIfNoMemberHasItsData();
     void oneCompleteMemberIsEnoughAfterTimeout();
     void nodeDoesNotLeaveIfOtherMemberIsFull();
+    void nodeDoesNotLeaveIfOtherDiskIsFull();
     void singleOrUnreadyNodeCannotLeave();
     void nodeDoesNotTakeTheMajorityAway();
     void crashCancelsLeaving();
@@ -56,6 +57,7 @@ void TestLeave::leavingNodeHandsOverItsData()
     const OperatorOutcome outcome = leave(cluster, 2, 60'000);
     QCOMPARE(outcome.status, OperatorStatus::Done);
     QCOMPARE(outcome.members, 2);
+    QVERIFY(outcome.detail.contains("have all of its data. "));
     for (int i = 0; i < 50; ++i) {
         const QByteArray key = "alone" + QByteArray::number(i);
         QVERIFY(cluster.records(0).find(key) && cluster.records(1).find(key));
@@ -165,6 +167,7 @@ void TestLeave::oneCompleteMemberIsEnoughAfterTimeout()
     QVERIFY(outcome.members >= 1);
     QVERIFY(cluster.records(0).find("k"));
     QVERIFY(waitForState(cluster, 1, cluster.idOf(2), MemberState::Left, 20'000));
+    QVERIFY(outcome.detail.contains("except for 1 "));
 }
 
 void TestLeave::nodeDoesNotLeaveIfOtherMemberIsFull()
@@ -182,6 +185,18 @@ void TestLeave::nodeDoesNotLeaveIfOtherMemberIsFull()
     QCOMPARE(leave(cluster, 1, 70'000).status, OperatorStatus::NotInTime);
     QVERIFY(cluster.allReady());
     QVERIFY(!cluster.recordsAgree());
+}
+
+void TestLeave::nodeDoesNotLeaveIfOtherDiskIsFull()
+{
+    SimCluster cluster(12);
+    QVERIFY(cluster.form(kNodes));
+    cluster.setDiskFull(1, true);
+    QVERIFY(succeeds(cluster, cluster.put(0, "k", "1")));
+    cluster.run(2000);
+    const OperatorOutcome outcome = leave(cluster, 2, 30'000);
+    QCOMPARE(outcome.status, OperatorStatus::Conflict);
+    QVERIFY(outcome.detail.contains("full or failing disk"));
 }
 
 void TestLeave::singleOrUnreadyNodeCannotLeave()

@@ -132,9 +132,18 @@ void Departure::forgotten(const Turn &turn)
         return end({OperatorOutcome::Status::Conflict,
                     "the cluster has forgotten this node before it had handed over its data"},
                    turn);
+    const auto lacking = std::ranges::count_if(m_node.members.all(), [this](const auto &each) {
+        return each.first != m_node.state.node && isReplica(each.second) &&
+               !m_leave->handedTo.contains(each.first);
+    });
+    QByteArray detail = "the other nodes have all of its data";
+    if (lacking > 0 && !m_node.placement.hasLayout()) {
+        detail += ", except for " + QByteArray::number(lacking) +
+                  " that could not take it yet; see `dynakv status`";
+    }
     end({OperatorOutcome::Status::Done,
-         "the other nodes have all of its data. Stop it now. To use its data directory for a "
-         "new node, run `dynakvd set-aside` there",
+         detail + ". Stop it now. To use its data directory for a new node, run `dynakvd "
+                  "set-aside` there",
          static_cast<int>(m_leave->handedTo.size())},
         turn);
 }
