@@ -109,12 +109,11 @@ ExitCode runHealth(Session &session, const HealthOptions &options)
     const base::Endpoint target = session.chooseNode(options.node);
     QElapsedTimer elapsed;
     elapsed.start();
+    // The next node of a rolling restart may have writes that this one is still getting.
+    QByteArray path = options.isForReads        ? "/readyz?reads"
+                      : options.waitSeconds > 0 ? "/readyz?current"
+                                                : "/readyz";
     while (true) {
-        // The next node of a rolling restart may have writes that this one is still getting.
-        const bool mayWait = elapsed.elapsed() < options.waitSeconds * 1000;
-        QByteArray path = options.isForReads ? "/readyz?reads" : "/readyz";
-        if (mayWait && !options.isForReads)
-            path += "?current";
         const Exchange exchange = session.askOnly(target, request(Method::Get, path));
         if (isDone(exchange))
             return print(target.toString() + " is ready\n");
@@ -122,10 +121,13 @@ ExitCode runHealth(Session &session, const HealthOptions &options)
         // yet says that it is of another cluster.
         const bool mayChange = exchange.status == 0 || exchange.status == client::kUnavailable ||
                                exchange.status == client::kOtherCluster;
-        // Another try without an answer would take long, and the time is up.
-        const bool isLate = exchange.status == 0 && elapsed.hasExpired(options.waitSeconds * 1000);
-        if (mayChange && mayWait && !isLate) {
+        if (mayChange && elapsed.elapsed() < options.waitSeconds * 1000) {
             QThread::msleep(pauseMs);
+            continue;
+        }
+        // On a busy cluster with slow disks, every node lacks some writes all the time.
+        if (exchange.failure.problem.code == "catching_up" && path.endsWith("current")) {
+            path = "/readyz";
             continue;
         }
         if (exchange.status != client::kUnavailable)
@@ -214,25 +216,26 @@ Command copiesCommand()
 Command healthCommand()
 {
     const auto options = std::make_shared<HealthOptions>();
-    return {.name = "health",
-            .topic = Topic::Cluster,
-            .summary = "check whether one node is ready, or wait for it",
-            .details =
-                "For scripts. The exit code is 0 if the node is ready, 1 if it is not, and 7 if it "
-                "does\nnot answer. With --wait, a ready node that still lacks writes at the end "
-                "counts as ready.",
-            .options = {{.name = "address",
-                         .form = Option::Word,
-                         .store = into(options->node, console::parseTarget),
-                         .help = "the node (default: the first node that `dynakv use` shows)"},
-                        option("wait", "TIME", into(options->waitSeconds, parseDuration),
-                               "wait until it is ready and has all writes, at most so long"),
-                        toggle("reads", options->isForReads,
-                               "it may refuse writes, for example because its disk is full")},
-            .examples = {{"health 127.0.0.1:6661", "check one node"},
-                         {"health --wait 30s", "wait until a node has started"}},
-            .synonyms = {"ping", "ready", "wait"},
-            .run = [options](Session &session) { return runHealth(session, *options); }};
+    return {
+        .name = "health",
+        .topic = Topic::Cluster,
+        .summary = "check whether one node is ready, or wait for it",
+        .details =
+            "For scripts. The exit code is 0 if the node is ready, 1 if it is not, and 7 if it "
+            "does\nnot answer. With --wait, the node has to reach a majority of the members. If "
+            "it only\nlacks some writes at the end, it counts as ready.",
+        .options = {{.name = "address",
+                     .form = Option::Word,
+                     .store = into(options->node, console::parseTarget),
+                     .help = "the node (default: the first node that `dynakv use` shows)"},
+                    option("wait", "TIME", into(options->waitSeconds, parseDuration),
+                           "wait until it is ready and has all writes, at most so long"),
+                    toggle("reads", options->isForReads,
+                           "it may refuse writes, for example because its disk is full")},
+        .examples = {{"health 127.0.0.1:6661", "check one node"},
+                     {"health --wait 30s", "wait until a node has started"}},
+        .synonyms = {"ping", "ready", "wait"},
+        .run = [options](Session &session) { return runHealth(session, *options); }};
 }
 
 } // namespace dynakv::cli

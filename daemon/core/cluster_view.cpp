@@ -4,6 +4,20 @@
 #include <algorithm>
 
 namespace dynakv::core {
+namespace {
+
+/// Returns the first problem of this node for which \a fits is true, or null.
+template <typename Fits>
+const Problem *findOwn(const std::vector<MemberView> &members, Fits fits)
+{
+    const auto own = std::ranges::find_if(members, &MemberView::isSelf);
+    if (own == members.end())
+        return nullptr;
+    const auto problem = std::ranges::find_if(own->problems, fits);
+    return problem == own->problems.end() ? nullptr : &*problem;
+}
+
+} // namespace
 
 QByteArray toText(MemberState state)
 {
@@ -58,11 +72,13 @@ const Problem *ClusterView::writeRefusal() const
 
 const Problem *ClusterView::readRefusal() const
 {
-    const auto own = std::ranges::find_if(members, &MemberView::isSelf);
-    if (own == members.end())
-        return nullptr;
-    const auto problem = std::ranges::find_if(own->problems, &Problem::stopsReads);
-    return problem == own->problems.end() ? nullptr : &*problem;
+    return findOwn(members, &Problem::stopsReads);
+}
+
+const Problem *ClusterView::lackOfMajority() const
+{
+    return findOwn(members,
+                   [](const Problem &each) { return each.kind == ProblemKind::NoMajority; });
 }
 
 void ClusterView::setStopping(const QByteArray &why)

@@ -177,6 +177,8 @@ struct ClusterView
     [[nodiscard]] const Problem *writeRefusal() const;
     /// The same for reads.
     [[nodiscard]] const Problem *readRefusal() const;
+    /// Returns the problem that this node reaches too few members, or null.
+    [[nodiscard]] const Problem *lackOfMajority() const;
     /// The node stops, which only its driver knows.
     void setStopping(const QByteArray &why);
     bool operator==(const ClusterView &) const = default;

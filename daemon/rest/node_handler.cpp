@@ -190,8 +190,13 @@ Answer getReadiness(const HttpRequest &request, const Query &query, const ApiCon
     };
     if (!*isCurrent)
         return reply();
+    const auto view = context.coordinator.clusterView();
+    // A node that is cut off cannot know which writes it lacks. A backup may still use it.
+    if (const core::Problem *const cut = view->lackOfMajority(); cut != nullptr && !*isForReads)
+        return unavailableReply("not_ready",
+                                request.rights ? cut->text : "This node is not ready.");
     // A client without a token must not cause messages between the nodes.
-    if (!request.rights && context.coordinator.clusterView()->isBehind)
+    if (!request.rights && view->isBehind)
         return behindReply();
     return whenCurrent(context, reply);
 }

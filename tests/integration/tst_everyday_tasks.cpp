@@ -533,6 +533,10 @@ void TestEverydayTasks::copyFromMinorityHasWarning()
     m_cluster.node(1).killHard();
     QVERIFY(test::waitUntil([this] { return run("status").out.contains("reaches only 1 of"); },
                             60'000));
+    // A rolling restart must not go on to the next node.
+    const ExitResult health =
+        run(("health --wait 1s " + m_cluster.node(0).address().toString()).constData());
+    QVERIFY2(health.code == 1 && health.out.contains("reaches only 1 of"), health.out.constData());
     for (const char *command : {"backup last.db", "export --output last.ndjson"}) {
         const ExitResult result = run(command);
         QVERIFY2(result.code == 0 && result.err.contains("may lack recent writes"),

@@ -182,6 +182,8 @@ void TestApi::isNotReadyWhileValuesAreRefused()
     other.problems = {{core::ProblemKind::DiskFull, "b:1 refuses values"}};
     m_api->coordinator.setMembers({other, self});
     QCOMPARE(get("/readyz").status, 200);
+    QCOMPARE(get("/readyz?current").status, 503);
+    QCOMPARE(get("/readyz?reads&current").status, 200);
     QCOMPARE(objectOf(get("/v1/cluster")).value(QLatin1String("takes_writes")).toBool(), true);
 
     self.problems = {{core::ProblemKind::DiskFull, "a:1 refuses values"}};
