@@ -182,9 +182,11 @@ bool ChangeFollower::isNew(const store::KeyChange &change, quint64 stream)
     if (isFirst && m_addedBefore.contains(hash))
         last = m_addedBefore.at(hash);
     const bool isExpiry = change.kind == store::ChangeKind::Expire;
-    // A version comes again when it expires, and when it is taken over.
+    // A version comes again when it expires, when that is taken back, and when it is taken over.
+    const bool isSame = change.version == last.version;
+    const bool takesBack = isSame && last.isExpiry && change.clock() == last.clock;
     const bool isLater =
-        isExpiry ? change.version == last.version && !last.isExpiry : change.clock() > last.clock;
+        isExpiry ? isSame && !last.isExpiry : takesBack || change.clock() > last.clock;
     if (stream != last.stream && change.version <= last.version && !isLater)
         return false;
     last = {change.version, change.clock(), stream, isExpiry};

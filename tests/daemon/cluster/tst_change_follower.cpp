@@ -160,6 +160,22 @@ private Q_SLOTS:
         QCOMPARE(m_node->run(), "");
     }
 
+    void anyMemberTakesAnExpiryBack()
+    {
+        follow();
+        m_node->put({1, 2, 3}, "a", 1, 5000);
+        QCOMPARE(m_node->run(), "put:a");
+        const auto tellAt = [this](std::initializer_list<core::NodeId> members, qint64 wallMs) {
+            for (const core::NodeId id : members)
+                m_node->tableOf(id).tellExpired(wallMs, 10);
+            return m_node->run();
+        };
+        QCOMPARE(tellAt({1}, 6000), "expire:a");
+        QCOMPARE(tellAt({2, 3}, 6000), "");
+        m_node->links[1] = 0;
+        QCOMPARE(tellAt({2, 3}, 100), "put:a");
+    }
+
     void manyChangesComeAfterLostLinks()
     {
         follow();
