@@ -103,49 +103,19 @@ std::optional<QJsonObject> jobFor(const HttpRequest &request, const ApiContext &
                : std::nullopt;
 }
 
-HttpReply noSuchJobReply()
+Answer onFileThread(std::function<Answer()> work)
 {
-    return problemReply(404, "no_such_job",
-                        "There is no job of this number; a node forgets them when it stops.");
+    return Pending<FileWork>{{std::move(work)},
+                             [](const FileWork::Outcome &made) { return std::move(*made); }};
 }
 
-} // namespace
-
-Answer postCompact(const HttpRequest &, const Query &, const ApiContext &context)
+/// Runs \a work on the thread for files, once this node has all recent writes.
+Answer whenReadyForBackup(const ApiContext &context, const std::function<Answer()> &work)
 {
-    if (auto refused = refusedWithoutFile(context))
-        return *std::move(refused);
-    return begunReply(context.file.compact(), context);
+    return whenCurrent(context, [work] { return onFileThread(work); });
 }
 
-Answer postBackup(const HttpRequest &, const Query &query, const ApiContext &context)
-{
-    if (auto refused = refusedWithoutFile(context))
-        return *std::move(refused);
-    const QByteArray name = query.value("name").value_or(nameOfNow(context));
-    if (name.startsWith(storage::kTemporaryBackupMark)) {
-        return problemReply(400, "bad_parameter",
-                            "The name of a backup must not begin with a dot.");
-    }
-    return whenCurrent(context,
-                       [&context, name] { return begunReply(context.file.backup(name), context); });
-}
-
-Answer postNewBackup(const HttpRequest &, const Query &, const ApiContext &context)
-{
-    if (auto refused = refusedWithoutFile(context))
-        return *std::move(refused);
-    return whenCurrent(context, [&context]() -> Answer {
-        const QByteArray name = storage::kTemporaryBackupMark +
-                                QByteArray::number(QRandomGenerator::global()->generate64(), 16);
-        const auto job = context.file.backup(name);
-        if (!job)
-            return errorReply(job.error());
-        return PendingBackup{name, backupHead(nameOfNow(context)), *job, true};
-    });
-}
-
-Answer getBackups(const HttpRequest &, const Query &, const ApiContext &context)
+HttpReply backupsReply(const ApiContext &context)
 {
     const auto backups = context.file.backups();
     if (!backups)
@@ -161,19 +131,68 @@ Answer getBackups(const HttpRequest &, const Query &, const ApiContext &context)
     return jsonReply({{QStringLiteral("backups"), list}});
 }
 
+HttpReply noSuchJobReply()
+{
+    return problemReply(404, "no_such_job",
+                        "There is no job of this number; a node forgets them when it stops.");
+}
+
+} // namespace
+
+Answer postCompact(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    if (auto refused = refusedWithoutFile(context))
+        return *std::move(refused);
+    return onFileThread([&context] { return begunReply(context.file.compact(), context); });
+}
+
+Answer postBackup(const HttpRequest &, const Query &query, const ApiContext &context)
+{
+    if (auto refused = refusedWithoutFile(context))
+        return *std::move(refused);
+    const QByteArray name = query.value("name").value_or(nameOfNow(context));
+    if (name.startsWith(storage::kTemporaryBackupMark)) {
+        return problemReply(400, "bad_parameter",
+                            "The name of a backup must not begin with a dot.");
+    }
+    return whenReadyForBackup(
+        context, [&context, name] { return begunReply(context.file.backup(name), context); });
+}
+
+Answer postNewBackup(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    if (auto refused = refusedWithoutFile(context))
+        return *std::move(refused);
+    return whenReadyForBackup(context, [&context]() -> Answer {
+        const QByteArray name = storage::kTemporaryBackupMark +
+                                QByteArray::number(QRandomGenerator::global()->generate64(), 16);
+        const auto job = context.file.backup(name);
+        if (!job)
+            return errorReply(job.error());
+        return PendingBackup{name, backupHead(nameOfNow(context)), *job, true};
+    });
+}
+
+Answer getBackups(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    return onFileThread([&context] { return backupsReply(context); });
+}
+
 Answer getKeptBackup(const HttpRequest &request, const Query &, const ApiContext &context)
 {
-    const QByteArray name = nameIn(request);
-    if (const auto file = context.file.openBackup(name); !file)
-        return errorReply(file.error());
-    return PendingBackup{name, backupHead(name)};
+    return onFileThread([&context, name = nameIn(request)]() -> Answer {
+        if (const auto file = context.file.openBackup(name); !file)
+            return errorReply(file.error());
+        return PendingBackup{name, backupHead(name)};
+    });
 }
 
 Answer deleteBackup(const HttpRequest &request, const Query &, const ApiContext &context)
 {
-    if (const auto removed = context.file.removeBackup(nameIn(request)); !removed)
-        return errorReply(removed.error());
-    return HttpReply{204};
+    return onFileThread([&context, name = nameIn(request)] {
+        const auto removed = context.file.removeBackup(name);
+        return removed ? HttpReply{204} : errorReply(removed.error());
+    });
 }
 
 Answer getJobs(const HttpRequest &, const Query &, const ApiContext &context)

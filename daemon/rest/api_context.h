@@ -65,10 +65,17 @@ struct Pending
 
 struct Answer;
 
+/// A step that uses the data directory. It runs on another thread, because a disk can hang.
+struct FileWork
+{
+    using Outcome = std::shared_ptr<Answer>;
+    std::function<Answer()> run = {};
+};
+
 /// A further step may follow these requests: for example, the writes of a batch after its gets.
 template <typename Request>
 requires std::same_as<Request, core::ReadGroup> || std::same_as<Request, core::ListingRequest> ||
-    std::same_as<Request, core::WaitForWrites>
+    std::same_as<Request, core::WaitForWrites> || std::same_as<Request, FileWork>
 struct Pending<Request>
 {
     Request request = {};
@@ -92,7 +99,8 @@ struct PendingBackup
     bool isTemporary = false; ///< The backup is removed after it was sent.
 };
 
-using AnyAnswer = core::ForEachRequest<Pending, HttpReply, PendingWatch, PendingBackup>;
+using AnyAnswer =
+    core::ForEachRequest<Pending, HttpReply, PendingWatch, PendingBackup, Pending<FileWork>>;
 /// The result of a handler: the answer itself, or what is needed to answer.
 struct Answer : AnyAnswer
 {

@@ -60,6 +60,10 @@ void ApiService::carryOut(Answer &&made, http::Connection *client, const Request
 {
     if (auto *reply = std::get_if<HttpReply>(&made))
         return answer(client, trace, std::move(*reply));
+    auto *const backup = std::get_if<PendingBackup>(&made);
+    if (client == nullptr && backup != nullptr && backup->isTemporary)
+        m_fileThread.post(
+            [&file = m_context.file, name = backup->name] { (void)file.removeBackup(name); });
     // Late writes could replace those that the client has sent to another node since.
     if (client == nullptr)
         return answer(client, trace, unavailableReply("overload", "The client has left."));
@@ -73,11 +77,11 @@ void ApiService::carryOut(Answer &&made, http::Connection *client, const Request
                          {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}});
         return;
     }
-    if (auto *backup = std::get_if<PendingBackup>(&made)) {
+    if (backup != nullptr) {
         client->setBodyStream(std::make_unique<BackupStream>(
             *client, m_context.file, *backup,
             [path = m_returnPath](base::Mailbox::Task task) { path->post(std::move(task)); },
-            m_reader));
+            m_fileThread));
         return answer(client, trace, std::move(backup->head));
     }
     const auto submitPending = [&](auto &pending) {
@@ -109,11 +113,21 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
                 self->carryOut(toReply(outcome), client, trace);
         }
     };
-    // The node thread calls this, and only carries `reply` back to this thread.
+    // Another thread calls this, and only carries `reply` back to this thread.
     auto done = [path = m_returnPath, reply = std::move(reply)](Outcome outcome) mutable {
         path->post([reply = std::move(reply), outcome = std::move(outcome)] { reply(outcome); });
     };
-    m_context.coordinator.submit(std::move(pending.request), std::move(done));
+    if constexpr (std::same_as<Request, FileWork>) {
+        constexpr std::size_t kWaitingMax = 64;
+        const auto task = [run = pending.request.run, done]() mutable {
+            done(std::make_shared<Answer>(run()));
+        };
+        if (!m_fileThread.post(task, kWaitingMax))
+            done(std::make_shared<Answer>(
+                unavailableReply("overload", "Too many requests wait for the disk.")));
+    } else {
+        m_context.coordinator.submit(std::move(pending.request), std::move(done));
+    }
 }
 
 void ApiService::answer(http::Connection *client, const RequestTrace &trace, HttpReply reply)

@@ -18,12 +18,13 @@ ApiFixture::ApiFixture(qint64 nowMs, qsizetype valueBytesMax)
 rest::Answer ApiFixture::route(const http::HttpRequest &request)
 {
     rest::Answer answer = rest::route(request, context);
-    const auto *const wait = std::get_if<rest::Pending<core::WaitForWrites>>(&answer);
-    if (wait == nullptr)
-        return answer;
-    bool hasWrites = false;
-    coordinator.submit(wait->request, [&hasWrites](bool outcome) { hasWrites = outcome; });
-    return wait->toReply(hasWrites);
+    if (const auto *const wait = std::get_if<rest::Pending<core::WaitForWrites>>(&answer)) {
+        bool hasWrites = false;
+        coordinator.submit(wait->request, [&hasWrites](bool outcome) { hasWrites = outcome; });
+        answer = wait->toReply(hasWrites);
+    }
+    const auto *const work = std::get_if<rest::Pending<rest::FileWork>>(&answer);
+    return work != nullptr ? work->request.run() : answer;
 }
 
 http::HttpRequest requestFor(http::Method method, const QByteArray &target)

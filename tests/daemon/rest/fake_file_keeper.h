@@ -3,6 +3,7 @@
 
 #include "daemon/storage/file_keeper.h"
 
+#include <atomic>
 #include <map>
 #include <mutex>
 
@@ -38,12 +39,12 @@ class FakeFileKeeper final : public storage::FileKeeper
 public:
     base::Result<quint64> compact() override
     {
-        const std::scoped_lock lock(m_mutex);
+        const auto lock = useDirectory();
         return begin({});
     }
     base::Result<quint64> backup(const QByteArray &name) override
     {
-        const std::scoped_lock lock(m_mutex);
+        const auto lock = useDirectory();
         storage::StorageJob job;
         job.kind = storage::StorageJob::Kind::Backup;
         job.path =
@@ -57,7 +58,7 @@ public:
     }
     [[nodiscard]] base::Result<std::vector<storage::BackupFile>> backups() const override
     {
-        const std::scoped_lock lock(m_mutex);
+        const auto lock = useDirectory();
         std::vector<storage::BackupFile> backups;
         for (const auto &[name, content] : m_backups)
             backups.push_back({name, content.size()});
@@ -66,7 +67,7 @@ public:
     [[nodiscard]] base::Result<std::unique_ptr<base::File>>
     openBackup(const QByteArray &name) const override
     {
-        const std::scoped_lock lock(m_mutex);
+        const auto lock = useDirectory();
         const auto found = m_backups.find(name);
         if (found == m_backups.end())
             return {base::ErrorCode::NotFound, "no backup"};
@@ -74,7 +75,7 @@ public:
     }
     base::Result<void> removeBackup(const QByteArray &name) override
     {
-        const std::scoped_lock lock(m_mutex);
+        const auto lock = useDirectory();
         if (m_backups.erase(name) == 0)
             return {base::ErrorCode::NotFound, "no backup"};
         return {};
@@ -122,7 +123,17 @@ public:
         m_jobs[job.id - 1] = job;
     }
 
+    /// Everything that uses the directory waits while a test holds this mutex.
+    mutable std::mutex directory;
+    mutable std::atomic<int> directoryUses = 0;
+
 private:
+    std::unique_lock<std::mutex> useDirectory() const
+    {
+        ++directoryUses;
+        const std::scoped_lock wait(directory);
+        return std::unique_lock(m_mutex);
+    }
     base::Result<quint64> begin(storage::StorageJob job)
     {
         if (m_refusal)

@@ -23,7 +23,7 @@ private:
     {
         HttpRequest request = test::requestFor(method, target);
         request.body = body;
-        Answer answer = route(request, m_api->context);
+        Answer answer = m_api->route(request);
         if (const auto *asked = std::get_if<Pending<core::ReplicaQuestion>>(&answer)) {
             m_question = asked->request;
             return asked->toReply(m_replicas);

@@ -33,6 +33,9 @@ private Q_SLOTS:
     void failedBackupIsAnError();
     void backupIsRemovedAfterClientLeaves();
     void keptBackupsAreListedSentAndDeleted();
+    void hangingDirectoryStopsNoOtherRequest_data();
+    void hangingDirectoryStopsNoOtherRequest();
+    void backupIsRemovedIfItBeginsTooLate();
 
 private:
     void request(QTcpSocket &client, const QByteArray &line)
@@ -123,6 +126,46 @@ void TestBackups::keptBackupsAreListedSentAndDeleted()
     for (const char *line :
          {"GET /v1/backups/monday HTTP/1.1", "DELETE /v1/backups/monday HTTP/1.1"})
         QVERIFY2(answerTo(line).startsWith("HTTP/1.1 404 "), line);
+}
+
+void TestBackups::hangingDirectoryStopsNoOtherRequest_data()
+{
+    QTest::addColumn<QByteArray>("line");
+    for (const char *line : {"POST /v1/backup", "POST /v1/admin/backup", "POST /v1/admin/compact",
+                             "GET /v1/backups", "GET /v1/backups/a", "DELETE /v1/backups/a"})
+        QTest::newRow(line) << QByteArray(line);
+}
+
+void TestBackups::hangingDirectoryStopsNoOtherRequest()
+{
+    QFETCH(const QByteArray, line);
+    m_server->file.writeBackups("data");
+    QVERIFY(m_server->file.backup("a"));
+    std::unique_lock hang(m_server->file.directory);
+    QTcpSocket client;
+    request(client, line + " HTTP/1.1");
+    QTRY_COMPARE_WITH_TIMEOUT(m_server->file.directoryUses.load(), 2, kWaitMs);
+    QVERIFY(answerTo("GET /livez HTTP/1.1").startsWith("HTTP/1.1 200"));
+    hang.unlock();
+    QVERIFY(client.waitForReadyRead(kWaitMs));
+    QVERIFY(client.readAll().startsWith("HTTP/1.1 20"));
+}
+
+void TestBackups::backupIsRemovedIfItBeginsTooLate()
+{
+    rest::RestServerConfig config;
+    config.door.answerTimeoutMs = 100;
+    m_server = std::make_unique<test::ServerFixture>(config);
+    m_server->file.writeBackups("data");
+    std::unique_lock hang(m_server->file.directory);
+    const auto isStuckAfterRequest = [this] {
+        return !answerTo("POST /v1/backup HTTP/1.1").startsWith("HTTP/1.1 200") &&
+               m_server->file.directoryUses > 0;
+    };
+    QVERIFY(QTest::qWaitFor(isStuckAfterRequest, kWaitMs));
+    hang.unlock();
+    QTRY_VERIFY_WITH_TIMEOUT(!m_server->file.jobs().empty(), kWaitMs);
+    QTRY_COMPARE_WITH_TIMEOUT(backupCount(), 0U, kWaitMs);
 }
 
 QTEST_GUILESS_MAIN(TestBackups)
