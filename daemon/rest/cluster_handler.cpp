@@ -275,9 +275,8 @@ Answer postRevoke(const HttpRequest &, const Query &query, const ApiContext &con
     if (!id || *id == 0)
         return problemReply(400, "bad_parameter",
                             "Name the token: ?token= and its id, 16 hex digits.");
-    const qint64 now = context.wallMs() / 1000;
-    const qint64 latest = now + base::limits::kTtlMsMax / 1000;
-    const auto until = query.number("until", latest, now, latest);
+    const qint64 latest = context.wallMs() / 1000 + base::limits::kTtlMsMax / 1000;
+    const auto until = query.number("until", latest, 0, latest);
     if (!until)
         return problemReply(400, "bad_parameter", until.error().message);
     const OperatorRequest revoke{OperatorRequest::Kind::Revoke, 0, {*id, *until}};

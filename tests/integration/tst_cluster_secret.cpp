@@ -361,6 +361,13 @@ void TestClusterSecret::revokedTokenIsRefused()
     QCOMPARE(run({QStringLiteral("revoke")}).out.count('\n'), 2);
     QCOMPARE(run({QStringLiteral("revoke"), QStringLiteral("no such file")}).code, 2);
     QCOMPARE(run({QStringLiteral("revoke"), QStringLiteral("secret")}).code, 2);
+
+    // A token that seems to have expired is revoked too, because a clock can be wrong.
+    QCOMPARE(run(QProcess::splitCommand(u"token old.access --expires 1s")).code, 0);
+    const RestProbe old(cluster.node(0).address(), tokenIn("old.access"));
+    QVERIFY(test::waitUntil([&] { return old.get("/").status == 401; }, 30'000));
+    QCOMPARE(run({QStringLiteral("revoke"), QStringLiteral("old.access")}).code, 0);
+    QCOMPARE(run({QStringLiteral("revoke")}).out.count('\n'), 3);
 }
 
 /// Follows the steps in docs/security.md. Nodes and clients get a new file one after the other, so
