@@ -176,6 +176,8 @@ ExitCode runLeave(Session &session, const LeaveOptions &options)
         return fail(ExitCode::NotFound,
                     "the cluster has no member " + id + "; `dynakv members` lists them");
     const QByteArray node = safe(member->address);
+    if (member->state == "left")
+        return print(node + " has left already\n");
     if (!options.isConfirmed &&
         !isConfirmed("Remove " + node +
                          " from the cluster for ever? The other nodes keep its data. To stop it "

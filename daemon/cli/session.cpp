@@ -274,7 +274,9 @@ ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb)
         const Method method = session.isStopped() ? Method::Delete : Method::Get;
         job = session.askMember(node, request(method, target));
         if (!isDone(job)) {
-            printNote(job.failure.message);
+            printNote(job.failure.problem.code == "other_node"
+                          ? node.toString() + " no longer leads to the member that runs the job"
+                          : job.failure.message);
             printNote(method == Method::Delete
                           ? "the job may go on; restart the node to end it"
                           : "it is not known how much was done; run the command again");

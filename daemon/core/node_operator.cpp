@@ -199,8 +199,8 @@ QByteArray Node::Impl::whyNotLeave() const
     const int reached = m_requests.reachableMembers(m_now.monoMs);
     if (!m_node.placement.hasLayout()) {
         if (reached >= majorityOf(replicas) && reached - 1 < majorityOf(replicas - 1))
-            return "without this node, the members that are up would be no majority: start the "
-                   "members that are down, or forget them";
+            return "without this node, the members that it reaches would be no majority: `dynakv "
+                   "status` names the member to start, connect or forget";
     } else if (reached < replicas) {
         return "partitions move only while all members are up and reach each other: `dynakv "
                "status` names the member to start, connect or forget";

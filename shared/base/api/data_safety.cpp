@@ -219,11 +219,11 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
 QByteArray roomText(const ClusterStatus &status)
 {
     const PlacementStatus &placement = status.placement;
-    if (!placement.room)
+    if (!placement.room || placement.room->maxBytes <= 0) // A full disk is reported as a problem.
         return {};
     // A percentage, because members tell only which share of their memory they use.
     const double share = static_cast<double>(placement.room->usedBytes) /
-                         static_cast<double>(std::max<qint64>(placement.room->maxBytes, 1));
+                         static_cast<double>(placement.room->maxBytes);
     QByteArray text = "The data uses " + QByteArray::number(std::ceil(100 * share), 'f', 0) +
                       " % of " + sizeText(placement.room->maxBytes) + '.';
     if (placement.hasLayout() && placement.full > 0)

@@ -116,6 +116,8 @@ void DataSafetyTest::roomSaysWhetherLossFits()
 {
     ClusterStatus status = clusterWithLayout();
     QCOMPARE(roomText(status), "");
+    status.placement.room = PlacementStatus::Room{1024, 0, false};
+    QCOMPARE(roomText(status), "");
     status.placement.room = PlacementStatus::Room{1024, 2048, true};
     QVERIFY(roomText(status).endsWith("the others can take over its data."));
     status.placement.room->survivesLoss = false;
