@@ -187,14 +187,17 @@ QByteArray Node::Impl::whyNotLeave() const
     if (m_node.readiness != Readiness::Ready)
         return "a node that is not ready has nothing to hand over: " + m_node.detail;
     const auto stays = [](const auto &each) { return !each.second->last.isGivingAway; };
-    const auto cannotStore = [](const auto &each) {
-        return (each.second->last.problems &
-                (bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken))) != 0;
+    const quint32 diskFaults = bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken);
+    const auto cannotStore = [diskFaults](const auto &each) {
+        return (each.second->last.problems & diskFaults) != 0;
     };
     if (m_node.members.memberCount() <= 1)
         return "this node is the only member: nobody could take its data over; stop it";
-    if (std::ranges::any_of(m_node.links.byPeer(), cannotStore))
-        return "another member has a full or failing disk, and could not take its data over";
+    // If all members have all keys, their disks fill together. They must be able to make way.
+    const bool makesWay = !m_node.placement.hasLayout() && (m_node.problems & diskFaults) != 0;
+    if (!makesWay && std::ranges::any_of(m_node.links.byPeer(), cannotStore))
+        return "another member has a full or failing disk, and could not take its data over: "
+               "`dynakv status` names the member to mend first";
     const int replicas = m_node.members.replicaCount();
     const int reached = m_requests.reachableMembers(m_now.monoMs);
     if (!m_node.placement.hasLayout()) {

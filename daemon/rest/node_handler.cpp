@@ -190,15 +190,21 @@ Answer getReadiness(const HttpRequest &request, const Query &query, const ApiCon
     };
     if (!*isCurrent)
         return reply();
-    const auto view = context.coordinator.clusterView();
     // A node that is cut off cannot know which writes it lacks. A backup may still use it.
-    if (const core::Problem *const cut = view->lackOfMajority(); cut != nullptr && !*isForReads)
-        return unavailableReply("not_ready",
-                                request.rights ? cut->text : "This node is not ready.");
+    const auto refusedIfCutOff = [&context, isForReads = *isForReads,
+                                  isStranger = !request.rights]() -> std::optional<HttpReply> {
+        const auto view = context.coordinator.clusterView();
+        const core::Problem *const cut = isForReads ? nullptr : view->lackOfMajority();
+        if (cut == nullptr)
+            return std::nullopt;
+        return unavailableReply("not_ready", isStranger ? "This node is not ready." : cut->text);
+    };
+    if (auto refused = refusedIfCutOff())
+        return *std::move(refused);
     // A client without a token must not cause messages between the nodes.
-    if (!request.rights && view->isBehind)
+    if (!request.rights && context.coordinator.clusterView()->isBehind)
         return behindReply();
-    return whenCurrent(context, reply);
+    return whenCurrent(context, [=] { return refusedIfCutOff().value_or(reply()); });
 }
 
 Answer getVersion(const HttpRequest &, const Query &, const ApiContext &context)

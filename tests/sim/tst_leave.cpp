@@ -197,6 +197,12 @@ void TestLeave::nodeDoesNotLeaveIfOtherDiskIsFull()
     const OperatorOutcome outcome = leave(cluster, 2, 30'000);
     QCOMPARE(outcome.status, OperatorStatus::Conflict);
     QVERIFY(outcome.detail.contains("full or failing disk"));
+
+    // Two full members must not keep each other.
+    cluster.setDiskFull(2, true);
+    QVERIFY(succeeds(cluster, cluster.put(0, "k", "2")));
+    cluster.run(2000);
+    QCOMPARE(leave(cluster, 2, 30'000).status, OperatorStatus::Done);
 }
 
 void TestLeave::singleOrUnreadyNodeCannotLeave()
