@@ -122,7 +122,10 @@ Exchange download(Access access, const Sink &sink,
             return found;
         Exchange exchange = downloadFrom(session, found.node, sink);
         const QByteArray &code = exchange.failure.problem.code;
-        if (code == "full" || code == "memory_mode") {
+        const bool isStuck = exchange.status == 504;
+        if (isStuck)
+            exchange.failure.message = "it has not begun the backup in time; check its disk";
+        if (isStuck || code == "full" || code == "memory_mode") {
             exchange.failure.message.prepend(found.node.toString() + ": ");
             if (std::erase(access.nodes, found.node) == 0 || access.nodes.empty())
                 return exchange;

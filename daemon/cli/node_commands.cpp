@@ -177,7 +177,8 @@ ExitCode runLeave(Session &session, const LeaveOptions &options)
                     "the cluster has no member " + id + "; `dynakv members` lists them");
     const QByteArray node = safe(member->address);
     if (member->state == "left")
-        return print(node + " has left already\n");
+        return fail(ExitCode::Refused,
+                    node + " is no longer a member: it has left, or was forgotten");
     if (!options.isConfirmed &&
         !isConfirmed("Remove " + node +
                          " from the cluster for ever? The other nodes keep its data. To stop it "

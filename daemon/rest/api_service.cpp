@@ -119,7 +119,9 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
     };
     if constexpr (std::same_as<Request, FileWork>) {
         constexpr std::size_t kWaitingMax = 64;
-        const auto task = [run = pending.request.run, done]() mutable {
+        const auto task = [run = pending.request.run, done,
+                           id = base::RequestScope::current()]() mutable {
+            const base::RequestScope scope(id);
             done(std::make_shared<Answer>(run()));
         };
         if (!m_fileThread.post(task, kWaitingMax))

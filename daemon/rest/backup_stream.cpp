@@ -45,19 +45,32 @@ BackupStream::~BackupStream()
 
 void BackupStream::awaitBackup()
 {
-    const auto job = m_request.job != 0 ? m_files.job(m_request.job) : std::nullopt;
+    const auto job = m_files.job(m_request.job);
     if (job && job->state == base::Job::State::Running)
         return;
     m_poll.stop();
-    const auto started = m_reader.start();
-    auto file = started ? m_files.openBackup(m_request.name) : started.error();
-    const auto bytes = file ? (*file)->size() : file.error();
+    if (const auto started = m_reader.start(); !started)
+        return onOpened({}, started.error());
+    m_reader.post([&files = m_files, name = m_request.name, self = m_self, post = m_post] {
+        auto opened = files.openBackup(name);
+        const auto bytes = opened ? (*opened)->size() : opened.error();
+        const std::shared_ptr<base::File> file = opened ? std::move(*opened) : nullptr;
+        post([self, file, bytes] {
+            if (*self)
+                (*self)->onOpened(file, bytes);
+        });
+    });
+}
+
+void BackupStream::onOpened(std::shared_ptr<base::File> file, const base::Result<qint64> &bytes)
+{
     if (!bytes) {
+        const auto job = m_files.job(m_request.job);
         const QByteArray why = job && !job->detail.isEmpty() ? job->detail : bytes.error().message;
         qCWarning(lcBackup, "a client got no backup: %s", why.constData());
         return m_client.refuseBody("The backup failed: " + why); // Destroys this.
     }
-    m_file = std::move(*file);
+    m_file = std::move(file);
     const auto self = m_self;
     m_client.beginBody(*bytes);
     if (*self)

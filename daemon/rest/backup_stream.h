@@ -36,6 +36,7 @@ public:
 
 private:
     void awaitBackup();
+    void onOpened(std::shared_ptr<base::File> file, const base::Result<qint64> &bytes);
     void sendNext();
     void onPartRead(const base::Result<QByteArray> &part);
 

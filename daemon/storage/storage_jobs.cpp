@@ -32,6 +32,7 @@ constexpr qint64 kRetryUsMax = 60'000'000;
 constexpr qint64 kHashStepBytes = qint64{1} << 20;
 constexpr QLatin1String kBackupEnding(".db");
 constexpr QLatin1String kHashEnding(".sha256");
+constexpr QLatin1String kDraftEnding(".partial");
 
 bool isValidBackupName(const QByteArray &name)
 {
@@ -200,14 +201,14 @@ base::Result<void> StorageJobs::removeFiles(const QString &backup)
     return removed;
 }
 
-/// Removes temporary backups. They remain if the process ended while a client was reading them.
+/// Removes temporary and unfinished backups. They remain if the process has ended during a backup.
 void StorageJobs::removeTemporaryBackups()
 {
     const auto names = m_files.list(m_paths.backups);
     if (!names)
         return;
     for (const QString &name : *names) {
-        if (name.startsWith(QLatin1Char(kTemporaryBackupMark)))
+        if (name.startsWith(QLatin1Char(kTemporaryBackupMark)) || name.endsWith(kDraftEnding))
             (void)m_files.remove(m_paths.backups + QLatin1Char('/') + name);
     }
 }
@@ -422,7 +423,7 @@ base::Result<void> StorageJobs::writeBackup(StorageJob &job)
     // Another backup of this name may have ended since backup() checked it.
     if (const auto checked = checkIsFree(job.path); !checked)
         return checked;
-    const QString draft = job.path + QStringLiteral(".partial");
+    const QString draft = job.path + kDraftEnding;
     if (const auto made = m_files.makeDirectory(m_paths.backups); !made)
         return made;
     base::Result<std::unique_ptr<SnapshotWriter>> writer = base::Error{};

@@ -495,6 +495,13 @@ void TestEverydayTasks::backupPassesOverFullNode()
         backUp(first + ',' + other.endpoint().toString(), m_cluster.directory());
     QCOMPARE(result.code, 0);
     QCOMPARE(result.out, QByteArray("data"));
+    const test::FakeNode stuck([](const test::FakeRequest &request) {
+        return nodeAnswer(request.method == "POST" ? 504 : 200, "{}");
+    });
+    QCOMPARE(backUp(stuck.endpoint().toString() + ',' + other.endpoint().toString(),
+                    m_cluster.directory())
+                 .out,
+             QByteArray("data"));
     const test::FakeNode inMemory([](const test::FakeRequest &request) {
         return request.method == "POST" ? nodeAnswer(409, R"({"status":409,"code":"memory_mode"})")
                                         : nodeAnswer(200, "{}");

@@ -36,6 +36,7 @@ private Q_SLOTS:
     void hangingDirectoryStopsNoOtherRequest_data();
     void hangingDirectoryStopsNoOtherRequest();
     void backupIsRemovedIfItBeginsTooLate();
+    void finishedBackupIsOpenedOnAnotherThread();
 
 private:
     void request(QTcpSocket &client, const QByteArray &line)
@@ -124,8 +125,10 @@ void TestBackups::keptBackupsAreListedSentAndDeleted()
     QVERIFY(answerTo("DELETE /v1/backups/monday HTTP/1.1").startsWith("HTTP/1.1 204 "));
     QCOMPARE(backupCount(), 0U);
     for (const char *line :
-         {"GET /v1/backups/monday HTTP/1.1", "DELETE /v1/backups/monday HTTP/1.1"})
-        QVERIFY2(answerTo(line).startsWith("HTTP/1.1 404 "), line);
+         {"GET /v1/backups/monday HTTP/1.1", "DELETE /v1/backups/monday HTTP/1.1"}) {
+        const QByteArray answer = answerTo(line);
+        QVERIFY2(answer.startsWith("HTTP/1.1 404 ") && answer.contains("request_id"), line);
+    }
 }
 
 void TestBackups::hangingDirectoryStopsNoOtherRequest_data()
@@ -166,6 +169,19 @@ void TestBackups::backupIsRemovedIfItBeginsTooLate()
     hang.unlock();
     QTRY_VERIFY_WITH_TIMEOUT(!m_server->file.jobs().empty(), kWaitMs);
     QTRY_COMPARE_WITH_TIMEOUT(backupCount(), 0U, kWaitMs);
+}
+
+void TestBackups::finishedBackupIsOpenedOnAnotherThread()
+{
+    QTcpSocket client;
+    request(client, "POST /v1/backup HTTP/1.1");
+    QTRY_COMPARE_WITH_TIMEOUT(m_server->file.jobs().size(), 1U, kWaitMs);
+    const std::scoped_lock hang(m_server->file.directory);
+    storage::StorageJob job = m_server->file.jobs().front();
+    job.state = base::Job::State::Done;
+    m_server->file.setJob(job);
+    QTRY_COMPARE_WITH_TIMEOUT(m_server->file.directoryUses.load(), 2, kWaitMs);
+    QVERIFY(answerTo("GET /livez HTTP/1.1").startsWith("HTTP/1.1 200"));
 }
 
 QTEST_GUILESS_MAIN(TestBackups)

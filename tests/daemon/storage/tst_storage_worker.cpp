@@ -443,12 +443,16 @@ private Q_SLOTS:
             !bench.disk.liveImage().files.contains(QStringLiteral("/data/backups/a.db.sha256")));
         // The next start removes temporary backups, because their clients are gone.
         const QString temporary = QStringLiteral("/data/backups/.temporary.db");
-        QVERIFY(bench.disk.liveImage().files.contains(temporary));
-        SimDisk disk(bench.disk.liveImage());
+        DiskImage image = bench.disk.liveImage();
+        QVERIFY(image.files.contains(temporary));
+        const QString unfinished = QStringLiteral("/data/backups/c.db.partial");
+        image.files[unfinished] = "half";
+        SimDisk disk(image);
         store::Table table;
         StorageWorker next(disk, table, core::Durability::Sync);
         QVERIFY(next.open(QStringLiteral("/data")));
         QVERIFY(!disk.liveImage().files.contains(temporary));
+        QVERIFY(!disk.liveImage().files.contains(unfinished));
         QCOMPARE(next.keeper().backups()->size(), std::size_t{1});
     }
 
