@@ -105,14 +105,21 @@ quint32 Health::ownProblems(Time now) const
            (m_node.disk.lags() ? kDiskLags : 0);
 }
 
+/// A conditional write can wait for a save of the state, before it has any record to store.
+qint64 Health::diskWaitMs(Time now) const
+{
+    return std::max(m_requests.diskWaitMs(now.monoMs), m_node.saver.waitMs(now.monoMs));
+}
+
 /// Returns why the disk of this node takes no writes. Empty: it does.
 QByteArray Health::diskFault(Time now) const
 {
     constexpr qint64 kStuckMs = 5000;
-    const qint64 waitMs = m_requests.diskWaitMs(now.monoMs);
-    if (!m_node.disk.broken().isEmpty() || waitMs < kStuckMs)
+    if (!m_node.disk.broken().isEmpty())
         return m_node.disk.broken();
-    return "its disk has not answered for " + durationText(waitMs);
+    if (const qint64 waitMs = diskWaitMs(now); waitMs >= kStuckMs)
+        return "its disk has not answered for " + durationText(waitMs);
+    return m_node.saver.hasError() ? "it cannot write to its data file" : QByteArray();
 }
 
 void Health::addProblems(const MemberRecord &member, const ClusterView &view, MemberView &row,

@@ -28,6 +28,8 @@ public:
     [[nodiscard]] quint32 ownProblems(Time now) const;
     /// Returns why this node does not reach the linked \a member at its address. Empty: it does.
     [[nodiscard]] QByteArray addressFault(NodeId member) const;
+    /// Returns how long the oldest unfinished write has waited for the disk.
+    [[nodiscard]] qint64 diskWaitMs(Time now) const;
     /// Lists in \a row what is wrong with \a member. The other fields of \a row, and the readiness
     /// in \a view, must be set.
     void addProblems(const MemberRecord &member, const ClusterView &view, MemberView &row,

@@ -151,7 +151,7 @@ void Node::Impl::on(const Tick &tick)
     updateReadiness();
     m_purger.tick(m_node.readiness == Readiness::Ready, turn());
     m_isViewDirty = m_clusterMemory.tick(turn()) || m_isViewDirty;
-    m_isViewDirty |= m_node.disk.tick(tick.disk, m_requests.diskWaitMs(m_now.monoMs), turn());
+    m_isViewDirty |= m_node.disk.tick(tick.disk, m_health.diskWaitMs(m_now), turn());
     if (m_now.monoMs - m_viewMs >= kViewPeriodMs)
         m_isViewDirty = true; // Round trips and key counts are worth showing once a second.
 }

@@ -30,6 +30,7 @@ void StateSaver::save(std::vector<MemberRecord> members, const Turn &turn)
     m_membersDueMs.reset();
     m_state.members = std::move(members);
     m_saving = m_state;
+    m_savingSinceMs = turn.now.monoMs;
     turn.out.push_back(
         SaveState{++m_revision, m_state, isPurging() ? std::optional(m_purge) : std::nullopt});
 }
@@ -40,7 +41,7 @@ bool StateSaver::answered(const StateSaved &event, const Turn &turn)
         return false;
     PersistedState saved = *std::exchange(m_saving, {});
     if (event.isSaved) {
-        m_hasWarned = false;
+        m_hasError = false;
         m_retryMs = 0;
         m_stored = std::move(saved);
         m_storedRevision = m_revision;
@@ -48,7 +49,7 @@ bool StateSaver::answered(const StateSaved &event, const Turn &turn)
     }
     m_isChanged = true;
     m_retryMs = turn.now.monoMs + kRetryMs;
-    if (!event.isDiskFull && !std::exchange(m_hasWarned, true))
+    if (!std::exchange(m_hasError, !event.isDiskFull) && m_hasError)
         turn.warn("the node's state could not be stored; it keeps trying");
     return false;
 }

@@ -43,6 +43,13 @@ public:
 
     /// Whether the last save has failed.
     [[nodiscard]] bool isFailing() const { return m_retryMs != 0; }
+    /// Whether it has failed for another reason than a full disk.
+    [[nodiscard]] bool hasError() const { return m_hasError; }
+    /// Returns how long the save that is under way has waited for the disk. 0: there is none.
+    [[nodiscard]] qint64 waitMs(qint64 nowMs) const
+    {
+        return m_saving ? nowMs - m_savingSinceMs : 0;
+    }
     /// Whether save() has to be called now.
     [[nodiscard]] bool isDue(qint64 nowMs) const;
     void save(std::vector<MemberRecord> members, const Turn &turn);
@@ -60,12 +67,13 @@ private:
     std::optional<qint64> m_membersDueMs = {};
     quint64 m_revision = 0;
     std::optional<PersistedState> m_saving = {};
+    qint64 m_savingSinceMs = 0;
     PersistedState m_stored = {};
     quint64 m_storedRevision = 0;
     PurgeBound m_purge = {};
     quint64 m_purgeRevision = 0;
     qint64 m_retryMs = 0; ///< 0: the last save has not failed.
-    bool m_hasWarned = false;
+    bool m_hasError = false;
 };
 
 } // namespace dynakv::core

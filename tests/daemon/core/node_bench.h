@@ -23,6 +23,8 @@ struct NodeBench
     bool isDiskFull = false;
     bool isDiskHeld = false; ///< Appends wait in `appends` until releaseDisk().
     std::vector<core::Append> appends = {};
+    bool isStateHeld = false;      ///< Saves of the state never end.
+    bool isStateRefused = false;   ///< They fail, although the disk has room.
     bool isBackgroundHeld = false; ///< Resume effects wait in `resumes`.
     std::vector<core::Resume> resumes = {};
     std::vector<core::Send> sent = {};
@@ -60,8 +62,8 @@ struct NodeBench
     void apply(core::Effects effects)
     {
         for (core::Effect &effect : effects) {
-            if (const auto *save = std::get_if<core::SaveState>(&effect))
-                feed(core::StateSaved{save->revision, !isDiskFull, isDiskFull});
+            if (const auto *save = std::get_if<core::SaveState>(&effect); save && !isStateHeld)
+                feed(core::StateSaved{save->revision, !isDiskFull && !isStateRefused, isDiskFull});
             else if (auto *append = std::get_if<core::Append>(&effect))
                 take(std::move(*append));
             else if (auto *send = std::get_if<core::Send>(&effect))

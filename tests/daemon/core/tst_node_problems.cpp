@@ -82,6 +82,8 @@ private Q_SLOTS:
     void nodeWithoutSteadyLinkSaysThatReadsFail();
     void ownProblemIsNotShownForMemberWithoutLink();
     void hangingDiskIsShownWithoutOwnClients();
+    void hangingSaveOfTheStateIsShown();
+    void failingSaveOfTheStateIsShownUntilItWorks();
     void fullLineFailsReadsButIsNoClockOffset();
     void tooFewMembersForTheDefaultsAreShown();
     void memberBehindFirewallIsShown();
@@ -367,6 +369,29 @@ void TestNodeProblems::hangingDiskIsShownWithoutOwnClients()
     cluster.pass(6000);
     QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::FileBroken});
     QVERIFY(cluster.bench.node->view().isBehind);
+}
+
+void TestNodeProblems::hangingSaveOfTheStateIsShown()
+{
+    Cluster cluster;
+    cluster.bench.isStateHeld = true;
+    cluster.bench.feed(Asked<OperatorRequest>{1, {OperatorRequest::Kind::Revoke, 0, {7, 1}}});
+    cluster.pass(4000);
+    QVERIFY(cluster.problemsOf(kSelf).empty());
+    cluster.pass(2000);
+    QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::FileBroken});
+}
+
+void TestNodeProblems::failingSaveOfTheStateIsShownUntilItWorks()
+{
+    Cluster cluster;
+    cluster.bench.isStateRefused = true;
+    cluster.bench.feed(Asked<OperatorRequest>{1, {OperatorRequest::Kind::Revoke, 0, {7, 1}}});
+    cluster.pass(2000);
+    QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::FileBroken});
+    cluster.bench.isStateRefused = false;
+    cluster.pass(2000);
+    QVERIFY(cluster.problemsOf(kSelf).empty());
 }
 
 void TestNodeProblems::fullLineFailsReadsButIsNoClockOffset()
