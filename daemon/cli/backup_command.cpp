@@ -122,7 +122,7 @@ Exchange download(Access access, const Sink &sink,
             return found;
         Exchange exchange = downloadFrom(session, found.node, sink);
         const QByteArray &code = exchange.failure.problem.code;
-        const bool isStuck = exchange.status == 504;
+        const bool isStuck = code == "no_answer";
         if (isStuck)
             exchange.failure.message = "it has not begun the backup in time; check its disk";
         if (isStuck || code == "full" || code == "memory_mode") {

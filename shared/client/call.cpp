@@ -139,10 +139,12 @@ bool isFromStranger(const Exchange &exchange)
 }
 
 /// Returns whether a proxy says that a node has not answered. The node may have got the request.
-bool isFromProxyWithoutAnswer(const Exchange &exchange)
+/// Some proxies use 503 for that. For a read, its usual meaning does no harm.
+bool isFromProxyWithoutAnswer(const Exchange &exchange, bool isWrite)
 {
-    return (exchange.status == 502 || exchange.status == 504) && exchange.requestId.isEmpty() &&
-           exchange.failure.problem.code.isEmpty();
+    return exchange.failure.problem.code.isEmpty() &&
+           (exchange.status == 502 || exchange.status == 504 ||
+            (exchange.status == kUnavailable && isWrite && exchange.requestId.isEmpty()));
 }
 
 /// Qt repeats the addresses of a name for a minute, although its machine may have a new one. Only
@@ -370,7 +372,7 @@ void Call::finishAttempt()
         const int seconds = reply->rawHeader("Retry-After").toInt();
         exchange.failure.retryAfterSeconds = std::clamp(seconds, 0, kRetryAfterSecondsMax);
     }
-    if (isFromProxyWithoutAnswer(exchange)) {
+    if (isFromProxyWithoutAnswer(exchange, m_request.isWrite())) {
         m_outcomeUnknown = m_outcomeUnknown || m_request.isWrite();
         if (maySendAgain() && !std::exchange(m_hasRetried, true))
             return attempt(); // The proxy may choose another node now.

@@ -496,7 +496,8 @@ void TestEverydayTasks::backupPassesOverFullNode()
     QCOMPARE(result.code, 0);
     QCOMPARE(result.out, QByteArray("data"));
     const test::FakeNode stuck([](const test::FakeRequest &request) {
-        return nodeAnswer(request.method == "POST" ? 504 : 200, "{}");
+        return nodeAnswer(request.method == "POST" ? 503 : 200,
+                          R"({"status":503,"code":"no_answer"})");
     });
     QCOMPARE(backUp(stuck.endpoint().toString() + ',' + other.endpoint().toString(),
                     m_cluster.directory())

@@ -149,7 +149,8 @@ void ClientFailoverTest::otherServerCausesFailover()
 
 void ClientFailoverTest::writeThroughFailingProxyHasUnknownOutcome()
 {
-    FakeNode proxy([](const FakeRequest &) { return FakeNode::response(502, "<html>"); });
+    QByteArray answer = FakeNode::response(502, "<html>", "X-Request-Id: its-own\r\n");
+    FakeNode proxy([&answer](const FakeRequest &) { return answer; });
     m_client = clientOf({proxy.endpoint()});
     const auto ask = [this](const Request &request) {
         std::optional<Exchange> result;
@@ -162,6 +163,8 @@ void ClientFailoverTest::writeThroughFailingProxyHasUnknownOutcome()
     const Failure read = ask({.target = "/key/k"}).failure;
     QVERIFY(read.kind == FailureKind::Unreachable && !read.outcomeUnknown);
     QCOMPARE(proxy.seen().size(), 3U);
+    answer = FakeNode::response(503, "upstream connect error");
+    QVERIFY(ask({.method = Method::Put, .target = "/key/k"}).failure.outcomeUnknown);
 }
 
 /// The address of a node that has left can belong to another cluster.
@@ -277,7 +280,8 @@ void ClientFailoverTest::refusalAfterUnansweredWriteIsExplained()
 {
     m_cluster->node(0).setSilent(true);
     const FakeNode refusing([](const FakeRequest &) {
-        return FakeNode::response(503, R"({"status":503,"detail":"too few; nothing was changed"})");
+        return FakeNode::response(503, R"({"status":503,"detail":"too few; nothing was changed"})",
+                                  "X-Request-Id: 1\r\n");
     });
     m_client = clientOf({m_cluster->endpoint(0), refusing.endpoint()});
     m_client->setSilenceTimeoutMs(kShortSilenceMs);
@@ -333,7 +337,8 @@ void ClientFailoverTest::unknownOutcomeFromNodeIsReported()
 {
     FakeNode node([](const FakeRequest &) {
         return FakeNode::response(503,
-                                  R"({"status":503,"outcome":"unknown","detail":"1 of 2 copies"})");
+                                  R"({"status":503,"outcome":"unknown","detail":"1 of 2 copies"})",
+                                  "X-Request-Id: 1\r\n");
     });
     m_client = clientOf({node.endpoint(), m_cluster->endpoint(1)});
     Waiter<Receipt> written;
