@@ -124,7 +124,10 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
             const base::RequestScope scope(id);
             done(std::make_shared<Answer>(run()));
         };
-        if (!m_fileThread.post(task, kWaitingMax))
+        if (const auto started = m_fileThread.start(); !started)
+            done(
+                std::make_shared<Answer>(unavailableReply("unavailable", started.error().message)));
+        else if (!m_fileThread.post(task, kWaitingMax))
             done(std::make_shared<Answer>(
                 unavailableReply("overload", "Too many requests wait for the disk.")));
     } else {

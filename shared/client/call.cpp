@@ -139,12 +139,14 @@ bool isFromStranger(const Exchange &exchange)
 }
 
 /// Returns whether a proxy says that a node has not answered. The node may have got the request.
-/// Some proxies use 503 for that. For a read, its usual meaning does no harm.
-bool isFromProxyWithoutAnswer(const Exchange &exchange, bool isWrite)
+/// Some proxies use 503 for that. It counts only for a write that must not simply be repeated.
+bool isFromProxyWithoutAnswer(const Exchange &exchange, const Request &request)
 {
+    const bool isOnce = request.isWrite() && (!request.mayRepeat || !request.ifMatch.isEmpty() ||
+                                              !request.ifNoneMatch.isEmpty());
     return exchange.failure.problem.code.isEmpty() &&
            (exchange.status == 502 || exchange.status == 504 ||
-            (exchange.status == kUnavailable && isWrite && exchange.requestId.isEmpty()));
+            (exchange.status == kUnavailable && isOnce && exchange.requestId.isEmpty()));
 }
 
 /// Qt repeats the addresses of a name for a minute, although its machine may have a new one. Only
@@ -372,7 +374,7 @@ void Call::finishAttempt()
         const int seconds = reply->rawHeader("Retry-After").toInt();
         exchange.failure.retryAfterSeconds = std::clamp(seconds, 0, kRetryAfterSecondsMax);
     }
-    if (isFromProxyWithoutAnswer(exchange, m_request.isWrite())) {
+    if (isFromProxyWithoutAnswer(exchange, m_request)) {
         m_outcomeUnknown = m_outcomeUnknown || m_request.isWrite();
         if (maySendAgain() && !std::exchange(m_hasRetried, true))
             return attempt(); // The proxy may choose another node now.

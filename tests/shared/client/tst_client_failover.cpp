@@ -164,7 +164,9 @@ void ClientFailoverTest::writeThroughFailingProxyHasUnknownOutcome()
     QVERIFY(read.kind == FailureKind::Unreachable && !read.outcomeUnknown);
     QCOMPARE(proxy.seen().size(), 3U);
     answer = FakeNode::response(503, "upstream connect error");
-    QVERIFY(ask({.method = Method::Put, .target = "/key/k"}).failure.outcomeUnknown);
+    QVERIFY(ask({.method = Method::Put, .target = "/key/k", .ifNoneMatch = "*"})
+                .failure.outcomeUnknown);
+    QCOMPARE(ask({.method = Method::Put, .target = "/key/k"}).status, 503); // Worth waiting for.
 }
 
 /// The address of a node that has left can belong to another cluster.
