@@ -337,11 +337,11 @@ void MainWindowTest::refreshKeepsScrollPositionAndOpenKey()
     QVERIFY(m_driver->waitForKeys(201));
     QCOMPARE(table.indexAt({1, 1}).data(KeyModel::KeyRole).toByteArray(), top);
     QCOMPARE(table.currentIndex().data(KeyModel::KeyRole).toByteArray(), QByteArray("k:00100"));
-    // Another client deletes the open key. Its text stays, and no other key opens.
+    // Another client deletes the open key. Its value goes away, and no other key opens.
     m_cluster->remove("k:00100");
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
     QVERIFY(m_driver->waitForKeys(200));
-    QCOMPARE(m_driver->editor().json(), QByteArray("100"));
+    QVERIFY(m_driver->waitForValue(""));
     QVERIFY(!table.selectionModel()->hasSelection());
 }
 
