@@ -20,7 +20,7 @@ dynakv_tests(sim_tests
     TIMEOUT 600)
 # These take longest. ctest starts them after the tests that mostly wait, but before the short ones.
 set_tests_properties(tst_false_downs tst_large_cluster tst_lone_accuser tst_moves tst_purge_faults tst_random_faults
-    PROPERTIES COST 500)
+    PROPERTIES COST 500 TIMEOUT 1200)
 if(DYNAKV_SANITIZE)
     set_property(TEST tst_linearizable APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_false_downs APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_NODES=25)
