@@ -4,6 +4,7 @@
 #include "daemon/rest/backup_stream.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/router.h"
+#include "daemon/storage/file_keeper.h"
 #include "shared/base/request_scope.h"
 
 #include <QPointer>
