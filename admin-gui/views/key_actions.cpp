@@ -255,7 +255,7 @@ void KeyActions::remove(const Ranges &ranges)
                                               item.entry.version);
         const QByteArray prefix = item.entry.key.toPercentEncoding();
         const QByteArray query = prefix.isEmpty() ? "all=true" : QByteArray("prefix=" + prefix);
-        // A second job would run beside the first one, which nobody follows.
+        // Do not repeat the request: it could start two jobs, and the window shows only one.
         const client::Request request{
             .method = client::Method::Delete, .target = "/v1/keys?" + query, .mayRepeat = false};
         runToEnd(*m_session.client(), request, this, endStep(next));

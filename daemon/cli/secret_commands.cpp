@@ -145,7 +145,7 @@ ExitCode runRevoke(Session &session, const QByteArray &name)
             !security::TokenVerifier(secrets).rightsOf(file->credentials->token, 0))
             return fail(ExitCode::Usage,
                         "the token in " + name + " was not made with the secret of this cluster");
-        // Also if it seems to have expired: the clock of this machine may be wrong.
+        // Revoke an expired token too, because the clock of this machine may be wrong.
         query = "?token=" + security::tokenIdText(rights->id) +
                 "&until=" + QByteArray::number(rights->untilSeconds);
     } else if (name.size() != 16 || QByteArray::fromHex(name).toHex() != name) {

@@ -193,7 +193,7 @@ QByteArray Node::Impl::whyNotLeave() const
     };
     if (m_node.members.memberCount() <= 1)
         return "this node is the only member: nobody could take its data over; stop it";
-    // If all members have all keys, their disks fill together. They must be able to make way.
+    // Without a layout, all disks fill together. So a full member may leave beside another one.
     const bool makesWay = !m_node.placement.hasLayout() && (m_node.problems & diskFaults) != 0;
     if (!makesWay && std::ranges::any_of(m_node.links.byPeer(), cannotStore))
         return "another member has a full or failing disk, and could not take its data over: "
