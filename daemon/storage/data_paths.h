@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/file_system.h"
+
 #include <QString>
 
 namespace dynakv::storage {
@@ -31,6 +33,16 @@ struct DataPaths
                path != unfinished;
     }
 };
+
+/// Keeps other processes out of a data directory. Busy if one of them uses it.
+inline base::Result<std::unique_ptr<base::FileLock>> lockDataDirectory(base::FileSystem &files,
+                                                                       const DataPaths &paths)
+{
+    auto lock = files.lock(paths.lock);
+    if (const auto locked = lock ? (*lock)->lockDirectory() : lock.error(); !locked)
+        return locked.error();
+    return lock;
+}
 
 inline QString parentOf(const QString &path)
 {

@@ -129,7 +129,7 @@ base::Result<Restored> restoreInto(base::FileSystem &files, const QString &backu
     if (const auto made = files.makeDirectory(directory); !made)
         return made.error();
     const DataPaths paths(directory);
-    const auto lock = files.lock(paths.lock);
+    const auto lock = lockDataDirectory(files, paths);
     if (!lock && lock.error().code == base::ErrorCode::Busy)
         return {base::ErrorCode::Busy,
                 directory.toUtf8() + " is in use by a dynakvd; choose an empty directory"};
@@ -154,7 +154,7 @@ base::Result<QString> setFileAside(base::FileSystem &files, const QString &direc
     const DataPaths paths(directory);
     if (const auto listed = files.list(directory); !listed)
         return listed.error();
-    const auto lock = files.lock(paths.lock);
+    const auto lock = lockDataDirectory(files, paths);
     if (!lock && lock.error().code == base::ErrorCode::Busy)
         return {base::ErrorCode::Busy, directory.toUtf8() + " is in use by a dynakvd; stop it"};
     if (!lock)

@@ -34,7 +34,7 @@ base::Result<OpenReport> StorageEngine::open(const QString &directory, const Fil
     if (const auto made = makeDirectory(directory); !made)
         return inDirectory(made.error(), directory,
                            "choose a directory that this user can write to");
-    auto lock = m_files.lock(m_paths.lock);
+    auto lock = lockDataDirectory(m_files, m_paths);
     if (!lock && lock.error().code == base::ErrorCode::Busy)
         return {base::ErrorCode::Busy, "data directory " + directory.toUtf8() +
                                            " is in use by another dynakvd; stop that one or "
@@ -340,8 +340,8 @@ base::Result<void> StorageEngine::lockAgain()
     auto lock = m_files.lock(m_paths.lock);
     if (!lock)
         return lock.error();
-    m_lock = *std::move(lock);
-    return {};
+    m_lock = *std::move(lock); // The old lock has held the directory until now.
+    return m_lock->lockDirectory();
 }
 
 /// Fails if a new storage.db could destroy another file, or could be written to the wrong disk.

@@ -28,6 +28,7 @@ constexpr qint64 kCompactFromDiskShare = 4;
 /// Superseded data below this size is not worth a compaction, even on a full disk.
 constexpr qint64 kTightDeadBytesMin = qint64{1} << 20;
 constexpr qint64 kCheckIntervalUs = 1'000'000;
+constexpr qint64 kStuckUs = 5'000'000;
 constexpr qint64 kRetryUsMax = 60'000'000;
 constexpr qint64 kHashStepBytes = qint64{1} << 20;
 constexpr QLatin1String kBackupEnding(".db");
@@ -232,6 +233,12 @@ void StorageJobs::setStatus(FileStatus status)
     m_status = std::move(status);
 }
 
+void StorageJobs::setWaiting(bool isWaiting)
+{
+    const std::scoped_lock lock(m_mutex);
+    m_waitBeganUs = isWaiting ? std::optional(base::monotonicUs()) : std::nullopt;
+}
+
 void StorageJobs::setWhyNotCompacted(const QByteArray &why)
 {
     const std::scoped_lock lock(m_mutex);
@@ -242,6 +249,8 @@ FileStatus StorageJobs::status() const
 {
     std::unique_lock lock(m_mutex);
     FileStatus status = m_status;
+    if (m_waitBeganUs && base::monotonicUs() - *m_waitBeganUs >= kStuckUs)
+        status.broken = "its disk does not answer";
     if (status.broken.isEmpty()) // A broken file is reported as such.
         status.whyNotCompacted = m_whyNotCompacted;
     lock.unlock();

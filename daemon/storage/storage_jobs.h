@@ -45,6 +45,9 @@ public:
 
     /// Sets what status() returns, except for the dead bytes and the failure of a compaction.
     void setStatus(FileStatus status);
+    /// Says whether the storage thread waits for the disk in its periodic work. After 5 s of that,
+    /// status() reports the file as broken. A hang that the system's cache hides is not noticed.
+    void setWaiting(bool isWaiting);
     /// Starts a repair if the engine is broken, or a compaction if the file holds too much
     /// superseded data. The storage thread calls it regularly. \a syncUs is the duration of the
     /// last sync, if there was one since the last call.
@@ -93,6 +96,7 @@ private:
     mutable std::mutex m_mutex;
     FileStatus m_status;
     QByteArray m_whyNotCompacted;
+    std::optional<qint64> m_waitBeganUs;
     std::condition_variable m_stopping;
     base::JobList<StorageJob> m_jobs;
     bool m_isStopping = true; ///< Until start().

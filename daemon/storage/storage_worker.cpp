@@ -231,12 +231,16 @@ void StorageWorker::doPeriodicWork()
     const auto now = Clock::now();
     if (now >= m_nextMeasurement) {
         m_nextMeasurement = now + kMeasureInterval;
+        m_rewrites->setWaiting(true);
         m_reserve.measure();
         m_engine->checkFile();
+        m_rewrites->setWaiting(false);
         m_nextStatus = {};
     }
     if (m_engine->needsMark() && now >= m_nextMark) {
+        m_rewrites->setWaiting(true);
         m_engine->mark();
+        m_rewrites->setWaiting(false);
         // Writing the mark may have failed, for example on a full disk. Then try again later.
         m_nextMark = now + kMarkAfter;
     }

@@ -54,6 +54,9 @@ public:
 
     /// Returns whether the file was deleted. Another process can lock a new one then.
     virtual bool isDeleted() { return false; }
+    /// Locks the directory of the file too, so that deleting the file lets no other process in.
+    /// Busy if the directory is locked. Does nothing where directories cannot be locked.
+    virtual Result<void> lockDirectory() { return {}; }
 };
 
 /// Space on a file system, in bytes.

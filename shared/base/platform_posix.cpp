@@ -2,6 +2,7 @@
 #include "shared/base/platform.h"
 
 #include <QFile>
+#include <QFileInfo>
 
 #include <cerrno>
 #include <cstdint>
@@ -33,20 +34,58 @@ int retried(Call call)
     return result;
 }
 
+/// Opens \a path with \a flags and locks it. Returns the descriptor.
+Result<int> openLocked(const QString &path, int flags)
+{
+    const QByteArray name = QFile::encodeName(path);
+    const int handle = retried(
+        [&name, flags] { return ::open(name.constData(), flags | O_CLOEXEC, S_IRUSR | S_IWUSR); });
+    if (handle == -1)
+        return systemError(errno, "open", path);
+    // Unlike a record lock (fcntl), flock() also prevents a second lock by this process, and
+    // closing another descriptor of the file does not release it.
+    if (retried([handle] { return ::flock(handle, LOCK_EX | LOCK_NB); }) == 0)
+        return handle;
+    const int number = errno;
+    ::close(handle);
+    Error error = systemError(number, "lock", path);
+    if (number == EWOULDBLOCK)
+        error.code = ErrorCode::Busy;
+    return error;
+}
+
 class PosixLock final : public FileLock
 {
 public:
-    explicit PosixLock(int descriptor)
-        : m_descriptor(descriptor)
+    PosixLock(int file, QString path)
+        : m_file(file)
+        , m_path(std::move(path))
     {
     }
     // Keep the lock file. Otherwise two processes could lock different files of that name.
-    ~PosixLock() override { ::close(m_descriptor); }
-    bool isDeleted() override { return platform::isDeleted(m_descriptor); }
+    ~PosixLock() override
+    {
+        if (m_directory != -1)
+            ::close(m_directory);
+        ::close(m_file);
+    }
     Q_DISABLE_COPY_MOVE(PosixLock)
 
+    bool isDeleted() override { return platform::isDeleted(m_file); }
+    Result<void> lockDirectory() override
+    {
+        const auto handle = openLocked(QFileInfo(m_path).absolutePath(), O_RDONLY | O_DIRECTORY);
+        if (handle)
+            m_directory = *handle;
+        else if (handle.error().code == ErrorCode::Busy)
+            return handle.error();
+        return {};
+    }
+
 private:
-    int m_descriptor = -1;
+    const int m_file;
+    const QString m_path;
+    int m_directory = -1;
 };
 
 } // namespace
@@ -110,22 +149,10 @@ Result<void> replaceFile(const QString &from, const QString &to)
 
 Result<std::unique_ptr<FileLock>> lockFile(const QString &path)
 {
-    const QByteArray name = QFile::encodeName(path);
-    const int handle = retried([&name] {
-        return ::open(name.constData(), O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
-    });
-    if (handle == -1)
-        return systemError(errno, "open", path);
-    // Unlike a record lock (fcntl), flock() also prevents a second lock by this process, and
-    // closing another descriptor of the file does not release it.
-    if (retried([handle] { return ::flock(handle, LOCK_EX | LOCK_NB); }) == 0)
-        return std::unique_ptr<FileLock>(std::make_unique<PosixLock>(handle));
-    const int number = errno;
-    ::close(handle);
-    Error error = systemError(number, "lock", path);
-    if (number == EWOULDBLOCK)
-        error.code = ErrorCode::Busy;
-    return error;
+    const auto handle = openLocked(path, O_RDWR | O_CREAT);
+    if (!handle)
+        return handle.error();
+    return std::unique_ptr<FileLock>(std::make_unique<PosixLock>(*handle, path));
 }
 
 ErrorCode lastErrorCode()

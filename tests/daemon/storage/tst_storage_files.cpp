@@ -176,6 +176,20 @@ private Q_SLOTS:
 #endif
     }
 
+    void removedLockFileLetsNobodyIn()
+    {
+#ifdef Q_OS_UNIX
+        Engine running(m_directory);
+        for (int round = 0; round < 2; ++round) { // The second round tests the replaced lock.
+            QVERIFY(QFile::remove(DataPaths(m_directory).lock));
+            Node second;
+            const auto refused = second.worker.open(m_directory);
+            QVERIFY(!refused && refused.error().code == base::ErrorCode::Busy);
+            QVERIFY(running.takesWrites());
+        }
+#endif
+    }
+
     /// The empty directory is what remains after its volume was unmounted.
     void movedDirectoryMustComeBack()
     {

@@ -67,6 +67,30 @@ private Q_SLOTS:
         QCOMPARE(bench.table.recordCount(), 64);
     }
 
+    void hangingDiskIsNoticedWithoutCommits()
+    {
+        struct HangingDisk final : SimDisk
+        {
+            base::Result<base::DiskSpace> space(const QString &directory) override
+            {
+                while (hangs)
+                    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+                return SimDisk::space(directory);
+            }
+            std::atomic<bool> hangs = false;
+        } disk;
+        store::Table table;
+        StorageWorker worker(disk, table, core::Durability::Sync);
+        QVERIFY(worker.open(QStringLiteral("/data")));
+        const auto isBroken = [&worker] { return !worker.keeper().status().broken.isEmpty(); };
+        QVERIFY(!isBroken());
+        disk.hangs = true;
+        const bool wasNoticed = QTest::qWaitFor(isBroken, 60'000);
+        disk.hangs = false;
+        QVERIFY(wasNoticed);
+        QTRY_VERIFY_WITH_TIMEOUT(!isBroken(), 60'000);
+    }
+
     void batchIsLimitedToFourMebibytes()
     {
         Bench bench;
