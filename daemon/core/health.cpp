@@ -38,6 +38,20 @@ void addProblem(MemberView &row, ProblemKind kind, const QByteArray &text)
     row.problems.push_back({kind, row.address + ' ' + text});
 }
 
+/// Returns whether the clock of a peer is \a offsetMs off, even if \a link has delayed heartbeats.
+bool isClockOffset(qint64 offsetMs, const Link *link)
+{
+    const qint64 errorMs = link != nullptr && link->rttMs ? link->clockErrorMs : 0;
+    return std::abs(offsetMs) - errorMs >= kClockOffsetMs;
+}
+
+void addClockOffset(MemberView &row, qint64 offsetMs)
+{
+    addProblem(row, ProblemKind::ClockOffset,
+               "has a clock that is " + durationText(std::abs(offsetMs)) +
+                   (offsetMs > 0 ? " ahead" : " behind"));
+}
+
 } // namespace
 
 /// Returns whether \a member is up, but this node has no connection to it.
@@ -66,6 +80,16 @@ bool Health::hasWrongAddress() const
                (member->cluster == own || (link.last.problems & kAddressFails) != 0 ||
                 (own.isLoopback() && isElsewhere));
     });
+}
+
+/// Returns how far this node's clock is ahead of most others. 0: it does not clearly differ.
+qint64 Health::ownClockErrorMs() const
+{
+    const qint64 medianMs = m_node.clockVote.medianMs(0);
+    const bool isClear = std::ranges::any_of(m_node.links.byPeer(), [medianMs](const auto &each) {
+        return each.second->clockOffsetMs == medianMs && isClockOffset(medianMs, &*each.second);
+    });
+    return isClear ? -medianMs : 0;
 }
 
 void Health::wokeUp(qint64 nowMs)
@@ -192,6 +216,8 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::CompactionFailed, kNotCompacted + (": " + why));
     if (const QByteArray fault = m_requests.clockFault(); !fault.isEmpty())
         addProblem(row, ProblemKind::ClockWrong, "refuses writes: " + fault);
+    else if (const qint64 errorMs = ownClockErrorMs(); errorMs != 0)
+        addClockOffset(row, errorMs);
     if (!m_api.certificateWarning.isEmpty())
         addProblem(row, ProblemKind::CertificateExpiring,
                    "has a --tls-cert that " + m_api.certificateWarning);
@@ -318,11 +344,8 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
         addTold(ProblemKind::ConnectionBroken, "does not reach all members that are up");
     // If this node's clock is wrong, those of all others seem to be.
     const qint64 offsetMs = row.clockOffsetMs.value_or(0);
-    const qint64 errorMs = link != nullptr && link->rttMs ? link->clockErrorMs : 0;
-    if (std::abs(offsetMs) - errorMs >= kClockOffsetMs && !m_node.clockVote.isOff())
-        addProblem(row, ProblemKind::ClockOffset,
-                   "has a clock that is " + durationText(std::abs(offsetMs)) +
-                       (offsetMs > 0 ? " ahead" : " behind"));
+    if (isClockOffset(offsetMs, link) && !m_node.clockVote.isOff() && ownClockErrorMs() == 0)
+        addClockOffset(row, offsetMs);
     if (row.pushLagMs.value_or(0) >= kPushLagMs)
         addProblem(row, ProblemKind::Behind,
                    "is " + durationText(*row.pushLagMs) + " behind with writes");

@@ -39,6 +39,7 @@ private:
     [[nodiscard]] QByteArray fullMemoryText() const;
     [[nodiscard]] bool isCutOffFrom(const MemberRecord &member, Time now) const;
     [[nodiscard]] bool hasWrongAddress() const;
+    [[nodiscard]] qint64 ownClockErrorMs() const;
     [[nodiscard]] bool isPausing(Time now) const;
     [[nodiscard]] QByteArray diskFault(Time now) const;
     void addOwnProblems(bool isReady, MemberView &row, Time now) const;

@@ -85,6 +85,7 @@ private Q_SLOTS:
     void hangingSaveOfTheStateIsShown();
     void failingSaveOfTheStateIsShownUntilItWorks();
     void fullLineFailsReadsButIsNoClockOffset();
+    void clockThatDiffersFromMostIsNamed();
     void tooFewMembersForTheDefaultsAreShown();
     void memberBehindFirewallIsShown();
 };
@@ -407,6 +408,19 @@ void TestNodeProblems::fullLineFailsReadsButIsNoClockOffset()
         bench.receive(peer, late);
     QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::Behind});
     QVERIFY(cluster.problemsOf(20).empty());
+}
+
+void TestNodeProblems::clockThatDiffersFromMostIsNamed()
+{
+    Cluster cluster;
+    cluster.bench.now.wallMs += 40'000;
+    cluster.pass(5000);
+    QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::ClockOffset});
+    QVERIFY(cluster.bench.row(kSelf).problems.front().text.endsWith(" s ahead"));
+    QVERIFY(cluster.problemsOf(20).empty() && cluster.problemsOf(21).empty());
+    cluster.bench.now.wallMs -= 40'000;
+    cluster.pass(5000);
+    QVERIFY(cluster.problemsOf(kSelf).empty());
 }
 
 void TestNodeProblems::tooFewMembersForTheDefaultsAreShown()
