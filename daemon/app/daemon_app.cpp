@@ -11,6 +11,7 @@
 #include "daemon/cluster/persisted_state_codec.h"
 #include "shared/base/monotonic_clock.h"
 #include "shared/base/api/amount_text.h"
+#include "shared/base/task_thread.h"
 
 #include <QCoreApplication>
 #include <QDateTime>
@@ -20,6 +21,8 @@
 #include <QThread>
 
 #include <algorithm>
+#include <chrono>
+#include <future>
 #include <utility>
 
 namespace dynakv::app {
@@ -399,10 +402,24 @@ void DaemonApp::stop()
     notifyServiceManager("STOPPING=1\nSTATUS=Stopping");
     // Stop the API first, while the node can still answer its open requests. Then stop the node,
     // while the storage can still write its last records.
-    if (m_rest)
-        m_rest->stop();
-    if (m_node)
-        m_node->stop();
+    std::promise<void> apiStopped;
+    const auto stopApi = [this, &apiStopped] {
+        if (m_rest)
+            m_rest->stop();
+        apiStopped.set_value();
+    };
+    {
+        const auto stopped = apiStopped.get_future();
+        base::TaskThread thread;
+        if (!thread.post(stopApi))
+            stopApi();
+        // Without its API the node must not stay up, or the other members would show it as healthy.
+        if (stopped.wait_for(std::chrono::seconds(10)) == std::future_status::timeout)
+            qCWarning(lcApp, "a request still waits for the disk, so the process cannot end yet; "
+                             "check the data directory and its folder backups");
+        if (m_node)
+            m_node->stop();
+    }
     m_rest.reset();
     m_node.reset();
     m_storage.reset();

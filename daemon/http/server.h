@@ -32,7 +32,7 @@ public:
 /// An HTTP/1.1 server with optional TLS. Each of its threads ("http", "http2", ...) has a
 /// FrontDoor, a router and a Service. The first thread accepts clients for all.
 ///
-/// Thread: the owner's.
+/// Thread: one at a time.
 class Server
 {
 public:

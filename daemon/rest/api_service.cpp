@@ -10,6 +10,26 @@
 #include <QPointer>
 
 namespace dynakv::rest {
+namespace {
+
+void runOnThread(base::TaskThread &thread, const FileWork &work,
+                 const std::function<void(FileWork::Outcome)> &done)
+{
+    constexpr std::size_t kWaitingMax = 64;
+    const auto task = [run = work.run, done, id = base::RequestScope::current()] {
+        const base::RequestScope scope(id);
+        done(std::make_shared<Answer>(run()));
+    };
+    const auto refuse = [&done](const char *code, const QByteArray &why) {
+        done(std::make_shared<Answer>(unavailableReply(code, why)));
+    };
+    if (const auto started = thread.start(); !started)
+        refuse("unavailable", started.error().message);
+    else if (!thread.post(task, kWaitingMax))
+        refuse("overload", "Too many requests wait for the disk.");
+}
+
+} // namespace
 
 ApiService::ApiService(ApiContext context, http::FrontDoor &door,
                        std::shared_ptr<base::ReturnPath> returnPath)
@@ -118,22 +138,10 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
     auto done = [path = m_returnPath, reply = std::move(reply)](Outcome outcome) mutable {
         path->post([reply = std::move(reply), outcome = std::move(outcome)] { reply(outcome); });
     };
-    if constexpr (std::same_as<Request, FileWork>) {
-        constexpr std::size_t kWaitingMax = 64;
-        const auto task = [run = pending.request.run, done,
-                           id = base::RequestScope::current()]() mutable {
-            const base::RequestScope scope(id);
-            done(std::make_shared<Answer>(run()));
-        };
-        if (const auto started = m_fileThread.start(); !started)
-            done(
-                std::make_shared<Answer>(unavailableReply("unavailable", started.error().message)));
-        else if (!m_fileThread.post(task, kWaitingMax))
-            done(std::make_shared<Answer>(
-                unavailableReply("overload", "Too many requests wait for the disk.")));
-    } else {
+    if constexpr (std::same_as<Request, FileWork>)
+        runOnThread(m_fileThread, pending.request, std::move(done));
+    else
         m_context.coordinator.submit(std::move(pending.request), std::move(done));
-    }
 }
 
 void ApiService::answer(http::Connection *client, const RequestTrace &trace, HttpReply reply)

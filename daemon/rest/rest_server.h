@@ -35,7 +35,7 @@ struct RestServerConfig
 
 /// The REST API on an http::Server. Reads go straight to the table, writes through the coordinator.
 ///
-/// Thread: the owner's.
+/// Thread: one at a time.
 class RestServer
 {
 public:

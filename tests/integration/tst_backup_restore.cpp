@@ -14,6 +14,11 @@
 #include <algorithm>
 #include <optional>
 
+#ifdef Q_OS_UNIX
+#include <csignal>
+#include <sys/stat.h>
+#endif
+
 using namespace dynakv;
 using test::Cluster;
 using test::ExitResult;
@@ -109,6 +114,7 @@ private Q_SLOTS:
     void cleanup();
     void restoredNodeHasAllAcknowledgedWrites();
     void backupIsDownloaded();
+    void stoppingNodeIsNotUpWhileItsBackupsHang();
     void invalidBackupIsRefused();
     void restoredNodeCannotJoinButItsDataCanBeImported();
     void backupOfSixNodesFillsFourOthers();
@@ -330,6 +336,35 @@ void TestBackupRestore::backupIsDownloaded()
             {QStringLiteral("restore"), m_backup, QStringLiteral("--data-dir"), pathOf("never")});
         QCOMPARE(refused.code, kExitBadData);
     }
+}
+
+/// Opening a named pipe waits for a writer, as a request waits for a file server that is gone.
+void TestBackupRestore::stoppingNodeIsNotUpWhileItsBackupsHang()
+{
+#ifdef Q_OS_UNIX
+    m_cluster = std::make_unique<Cluster>(2);
+    QVERIFY(m_cluster->start());
+    test::DaemonProcess &node = m_cluster->node(1);
+    QVERIFY(QDir(node.dataDirectory()).mkpath(QStringLiteral("backups")));
+    QFile pipe(node.dataDirectory() + QStringLiteral("/backups/hangs.db"));
+    QCOMPARE(::mkfifo(QFile::encodeName(pipe.fileName()).constData(), 0600), 0);
+    QVERIFY(node.rest().get("/v1/backups/hangs", 2000).status != 404);
+    QCOMPARE(::kill(static_cast<pid_t>(node.processId()), SIGTERM), 0);
+    const auto aliveCount = [this] {
+        const QJsonArray members =
+            m_cluster->rest(0).get("/v1/cluster").object()[u"members"].toArray();
+        return std::count_if(members.begin(), members.end(), [](const QJsonValue &each) {
+            return each[u"state"].toString() == QLatin1String("alive");
+        });
+    };
+    QVERIFY(test::waitUntil([&] { return aliveCount() == 1; }, 60'000));
+    QVERIFY(node.isRunning() && node.log().contains("still waits for the disk"));
+    QVERIFY(pipe.open(QIODevice::WriteOnly));
+    QVERIFY(test::waitUntil([&] { return !node.isRunning(); }, 60'000));
+    QCOMPARE(node.exitCode(), 0);
+#else
+    QSKIP("needs a named pipe in a directory");
+#endif
 }
 
 void TestBackupRestore::invalidBackupIsRefused()
