@@ -11,15 +11,18 @@
 #include <QCoreApplication>
 #include <QDir>
 #include <QElapsedTimer>
+#include <QEventLoop>
 #include <QFileInfo>
 #include <QJsonArray>
 #include <QThread>
+#include <QTimer>
 
 #include <algorithm>
 #include <array>
 #include <bitset>
 #include <cstdlib>
 #include <memory>
+#include <optional>
 
 namespace dynakv::cli {
 namespace {
@@ -27,6 +30,8 @@ namespace {
 /// A node writes the whole backup before it begins to send it.
 constexpr int kBackupPatienceMs = 3'600'000;
 constexpr int kStatusPatienceMs = 15'000;
+constexpr int kProbePauseMs = 2000;
+constexpr int kFailedProbesMax = 3; ///< In a row.
 /// How long a backup waits for a compaction, or begins again because partitions move.
 constexpr int kRetryMs = 600'000;
 constexpr std::size_t kPartitions = 256;
@@ -66,6 +71,44 @@ Share shareOf(Session &session, const base::Endpoint &node)
     return share;
 }
 
+/// Sends \a wanted to \a node, and waits for its answer to begin while the node is alive. Nothing
+/// closes the connection to a machine that has vanished.
+Exchange askWhileAlive(Access access, const base::Endpoint &node, client::Request wanted,
+                       const bool &hasBegun)
+{
+    access.nodes = {node};
+    const auto download = makeClient(access);
+    download->setFailover(false);
+    download->setSilenceTimeoutMs(kBackupPatienceMs);
+    const auto probe = makeClient(access);
+    probe->setFailover(false);
+    probe->setSilenceTimeoutMs(kStatusPatienceMs);
+    QEventLoop loop;
+    std::optional<Exchange> result;
+    const auto finish = [&](const Exchange &exchange) {
+        result = result.value_or(exchange);
+        loop.quit();
+    };
+    int failedProbes = 0;
+    QTimer pause;
+    pause.setSingleShot(true);
+    QObject::connect(&pause, &QTimer::timeout, &loop, [&] {
+        probe->ask(request(Method::Get, "/livez"), &loop, [&](const Exchange &exchange) {
+            if (hasBegun)
+                return; // From then on, the client notices silence by itself.
+            failedProbes = exchange.status == 0 ? failedProbes + 1 : 0;
+            if (failedProbes == kFailedProbesMax)
+                return finish(exchange);
+            pause.start();
+        });
+    });
+    pause.start(kProbePauseMs);
+    download->ask(std::move(wanted), &loop, finish);
+    if (!result)
+        loop.exec();
+    return result.value_or(Exchange{});
+}
+
 Exchange downloadShare(Session &session, const base::Endpoint &node, const Sink &sink)
 {
     client::Request wanted = request(Method::Post, "/v1/backup");
@@ -74,15 +117,13 @@ Exchange downloadShare(Session &session, const base::Endpoint &node, const Sink 
         hasBegun = true;
         return sink(piece);
     };
-    Exchange exchange = session.askOnly(node, wanted, kBackupPatienceMs);
+    Exchange exchange = askWhileAlive(session.access(), node, wanted, hasBegun);
     exchange.failure.outcomeUnknown = false; // A backup changes nothing.
     if (exchange.status == 0) {
         exchange.failure.kind = client::FailureKind::Refused; // The node has just answered.
         exchange.failure.message +=
             hasBegun ? "; a node also ends a backup that is not read for 30 seconds"
                      : "; if the node could not write the backup, its log says why";
-    } else if (exchange.status == 500) {
-        exchange.failure.message.prepend(node.toString() + ": ");
     }
     return exchange;
 }
@@ -107,7 +148,7 @@ Exchange downloadWhole(Session &session, const base::Endpoint &node, const Sink 
     return share.answer;
 }
 
-/// Downloads a backup into \a sink, from a node that is up to date and has room for a copy of its
+/// Downloads a backup into \a sink, from a node that is up to date and can write a copy of its
 /// data. Waits while that node compacts its data file.
 Exchange download(Access access, const Sink &sink,
                   decltype(downloadWhole) *downloadFrom = downloadWhole)
@@ -120,19 +161,30 @@ Exchange download(Access access, const Sink &sink,
         const Exchange found = session.ask(request(Method::Get, "/readyz?reads&current"));
         if (!isDone(found))
             return found;
-        Exchange exchange = downloadFrom(session, found.node, sink);
+        bool hasBegun = false;
+        Exchange exchange = downloadFrom(session, found.node, [&](const QByteArray &piece) {
+            hasBegun = true;
+            return sink(piece);
+        });
+        if (hasBegun)
+            return exchange;
         const QByteArray &code = exchange.failure.problem.code;
         const bool isStuck = code == "no_answer";
         if (isStuck)
             exchange.failure.message = "it has not begun the backup in time; check its disk";
-        if (isStuck || code == "full" || code == "memory_mode") {
+        const bool isUnable =
+            isStuck || code == "full" || code == "memory_mode" || exchange.status == 500;
+        if (isUnable)
             exchange.failure.message.prepend(found.node.toString() + ": ");
+        if (isUnable || exchange.status == 0) {
             if (std::erase(access.nodes, found.node) == 0 || access.nodes.empty())
                 return exchange;
             printNote(exchange.failure.message + "; asking another node");
             continue;
         }
-        const int patienceMs = code == "conflict" ? kRetryMs : code == "catching_up" ? 15'000 : 0;
+        const qint64 patienceMs = code == "conflict"      ? kRetryMs
+                                  : code == "catching_up" ? kUnavailableMs
+                                                          : 0;
         if (waited.elapsed() >= patienceMs)
             return exchange;
         QThread::sleep(1);

@@ -191,7 +191,10 @@ void Lease::onFailure(const Exchange &exchange)
         return;
     }
     if (m_state == State::Waiting) {
-        const bool mayPass = m_hasReachedNode && (exchange.status == 0 || exchange.status >= 500);
+        const bool mayPass = m_hasReachedNode
+                                 ? exchange.status == 0 || exchange.status >= 500
+                                 : exchange.status == client::kUnavailable &&
+                                       m_options.clockMs() - m_startMs < kUnavailableMs;
         const qint64 limitMs =
             m_options.waitSeconds == 0 ? kNoWaitPatienceMs : m_options.waitSeconds * 1000;
         if (!mayPass || (limitMs > 0 && m_options.clockMs() - m_startMs >= limitMs)) {

@@ -19,13 +19,21 @@ namespace {
 
 constexpr qsizetype kAnswerBytesMax = qsizetype{32} << 20;
 
-/// Returns whether the cluster changed nothing and may serve the same request a moment later.
-bool isTemporary(const Exchange &exchange)
+/// Returns whether \a request may be sent again, and the cluster may serve it a moment later.
+bool isTemporary(const Exchange &exchange, const client::Request &request)
 {
     const QByteArray &code = exchange.failure.problem.code;
     const bool isLasting = code == "full" || code == "left" || code == "too_few_replicas";
-    return exchange.status == client::kUnavailable && !exchange.failure.outcomeUnknown &&
-           !isLasting;
+    const bool isFromProxy = exchange.requestId.isEmpty();
+    return exchange.status == client::kUnavailable && !isLasting &&
+           (!exchange.failure.outcomeUnknown || (isFromProxy && request.mayRepeat));
+}
+
+/// Notes in \a exchange that an earlier attempt of its write may have been stored.
+void markRepeated(Exchange &exchange)
+{
+    exchange.wasRepeated = true;
+    exchange.failure.outcomeUnknown = !isDone(exchange);
 }
 
 Exchange askAndWait(client::RestClient &client, client::Request request)
@@ -77,10 +85,14 @@ Exchange Session::ask(const client::Request &request)
 {
     QElapsedTimer elapsed;
     elapsed.start();
-    while (true) {
+    for (bool mayHaveArrived = false;;) {
         Exchange exchange = askAndWait(*m_client, request);
+        const bool mayRetry = isTemporary(exchange, request);
+        if (mayHaveArrived)
+            markRepeated(exchange);
+        mayHaveArrived = exchange.failure.outcomeUnknown;
         const int pauseMs = std::max(1, exchange.failure.retryAfterSeconds) * 1000;
-        if (!isTemporary(exchange) || elapsed.elapsed() + pauseMs > m_retryMs)
+        if (!mayRetry || elapsed.elapsed() + pauseMs > m_retryMs)
             return exchange;
         if (console::isTerminal(stderr))
             printNote(exchange.failure.message + "; trying again");
@@ -127,8 +139,8 @@ Exchange Session::askMember(const base::Endpoint &node, const client::Request &r
     for (int tries = 1;; ++tries) {
         Exchange exchange = askOnly(node, request, patienceMs);
         mayHaveArrived = mayHaveArrived || exchange.failure.outcomeUnknown;
-        exchange.wasRepeated = exchange.wasRepeated || mayHaveArrived;
-        exchange.failure.outcomeUnknown = mayHaveArrived && !isDone(exchange);
+        if (mayHaveArrived)
+            markRepeated(exchange);
         if (exchange.failure.problem.code != "other_node")
             return exchange;
         if (tries == kTriesMax) {

@@ -31,6 +31,9 @@ struct Access
 /// Returns a client for the cluster of \a access. All clients of this program come from here.
 std::unique_ptr<client::RestClient> makeClient(const Access &access);
 
+/// How long a command tries again after a 503. The members notice a dead node within this time.
+inline constexpr qint64 kUnavailableMs = 15'000;
+
 /// Lets a command ask the cluster and wait for the answer.
 class Session
 {
@@ -68,7 +71,7 @@ private:
     bool m_isStopped = false;
     Access m_access;
     const std::unique_ptr<client::RestClient> m_client;
-    qint64 m_retryMs = 15'000;
+    qint64 m_retryMs = kUnavailableMs;
 };
 
 bool isDone(const Exchange &exchange);

@@ -4,6 +4,7 @@
 #include "daemon/cli/output.h"
 
 #include <QCoreApplication>
+#include <QTimer>
 
 namespace dynakv::cli {
 
@@ -23,13 +24,17 @@ ExitCode TransferCommand::run()
     return m_code;
 }
 
-void TransferCommand::askCluster(Begin begin)
+void TransferCommand::askCluster(Begin begin, QElapsedTimer waited)
 {
-    m_client->cluster(this, [this, begin = std::move(begin)](
-                                const client::Answer<base::api::ClusterStatus> &answer) {
+    if (!waited.isValid())
+        waited.start();
+    m_client->cluster(this, [this, begin = std::move(begin),
+                             waited](const client::Answer<base::api::ClusterStatus> &answer) {
         if (isOver())
             return;
-        if (!answer.ok())
+        if (answer.hasStatus(client::kUnavailable) && waited.elapsed() < kUnavailableMs)
+            QTimer::singleShot(1000, this, [this, begin, waited] { askCluster(begin, waited); });
+        else if (!answer.ok())
             end(ExitCode::NoConnection, answer.failure.message);
         else if (answer.value->clusterId.isEmpty())
             end(ExitCode::Stopped,

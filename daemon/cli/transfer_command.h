@@ -47,7 +47,8 @@ protected:
     using Begin = std::function<void(const base::api::ClusterStatus &)>;
 
     /// Asks the node for its cluster and calls \a begin. If there is none, the command ends.
-    void askCluster(Begin begin);
+    /// After a 503 it asks again for some seconds, which \a waited counts.
+    void askCluster(Begin begin, QElapsedTimer waited = {});
     /// From now on, the first stop signal calls \a stop instead of ending the process.
     void onSignal(const std::function<void()> &stop);
 

@@ -138,15 +138,20 @@ bool isFromStranger(const Exchange &exchange)
                                       std::ranges::count(kStatuses, exchange.status) > 0);
 }
 
-/// Returns whether a proxy says that a node has not answered. The node may have got the request.
-/// Some proxies use 503 for that. It counts only for a write that must not simply be repeated.
-bool isFromProxyWithoutAnswer(const Exchange &exchange, const Request &request)
+/// Returns whether a proxy has answered 503, perhaps after it has passed the request on. HAProxy
+/// without `retry-on` sends its page only if no node has accepted a connection.
+bool isUnclearRefusalOfProxy(const Exchange &exchange)
 {
-    const bool isOnce = request.isWrite() && (!request.mayRepeat || !request.ifMatch.isEmpty() ||
-                                              !request.ifNoneMatch.isEmpty());
+    return exchange.status == kUnavailable && exchange.failure.problem.code.isEmpty() &&
+           exchange.requestId.isEmpty() &&
+           !exchange.body.contains("No server is available to handle this request.");
+}
+
+/// Returns whether a proxy says that a node has not answered. The node may have got the request.
+bool isFromProxyWithoutAnswer(const Exchange &exchange)
+{
     return exchange.failure.problem.code.isEmpty() &&
-           (exchange.status == 502 || exchange.status == 504 ||
-            (exchange.status == kUnavailable && isOnce && exchange.requestId.isEmpty()));
+           (exchange.status == 502 || exchange.status == 504);
 }
 
 /// Qt repeats the addresses of a name for a minute, although its machine may have a new one. Only
@@ -374,7 +379,9 @@ void Call::finishAttempt()
         const int seconds = reply->rawHeader("Retry-After").toInt();
         exchange.failure.retryAfterSeconds = std::clamp(seconds, 0, kRetryAfterSecondsMax);
     }
-    if (isFromProxyWithoutAnswer(exchange, m_request)) {
+    const bool mayBeWritten = m_request.isWrite() && isUnclearRefusalOfProxy(exchange);
+    m_outcomeUnknown = m_outcomeUnknown || mayBeWritten;
+    if (isFromProxyWithoutAnswer(exchange) || (mayBeWritten && !m_request.mayRepeat)) {
         m_outcomeUnknown = m_outcomeUnknown || m_request.isWrite();
         if (maySendAgain() && !std::exchange(m_hasRetried, true))
             return attempt(); // The proxy may choose another node now.
@@ -448,7 +455,8 @@ void Call::tryNextOrReport(Exchange exchange)
     }
     const bool succeeded = isSuccess(exchange.status);
     // "Nothing was changed" is only true for the last attempt.
-    if (m_outcomeUnknown && !exchange.failure.outcomeUnknown && exchange.status >= 300)
+    if (m_outcomeUnknown && !exchange.failure.outcomeUnknown && exchange.status >= 300 &&
+        !isUnclearRefusalOfProxy(exchange))
         exchange.failure.message =
             "a node did not answer, and the next attempt was refused: " + exchange.failure.message;
     exchange.failure.outcomeUnknown =

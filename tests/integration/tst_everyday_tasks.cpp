@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/api/cluster_status.h"
 #include "shared/base/file_system.h"
+#include "shared/console/exit_code.h"
 #include "tests/integration/fake_node_runs.h"
 #include "tests/shared/client/fake_node.h"
 #include "tests/support/cluster_fixture.h"
@@ -15,6 +16,7 @@
 #include <QTest>
 
 using namespace dynakv;
+using console::ExitCode;
 using test::ExitResult;
 using test::nodeAnswer;
 using test::nodeWith;
@@ -55,6 +57,8 @@ private Q_SLOTS:
     void failedBackupPointsToLog();
     void cutAnswerIsNotSaved();
     void backupPassesOverFullNode();
+    void backupPassesOverNodeThatFailsOrVanishes();
+    void commandsWaitWhileProxyHasNoNode();
     void backupWaitsNoLongerThanOtherCommands();
     void brokenConnectionGivesWarning();
     void copyFromMinorityHasWarning();
@@ -508,6 +512,53 @@ void TestEverydayTasks::backupPassesOverFullNode()
                                         : nodeAnswer(200, "{}");
     });
     QCOMPARE(backUp(inMemory.endpoint().toString(), m_cluster.directory()).code, 4);
+}
+
+void TestEverydayTasks::backupPassesOverNodeThatFailsOrVanishes()
+{
+    const test::FakeNode readOnly([](const test::FakeRequest &request) {
+        return nodeAnswer(request.method == "POST" ? 500 : 200, "{}");
+    });
+    // The request for the backup stays open. Later requests fail.
+    test::FakeNode vanishing([&vanishing](const test::FakeRequest &request) {
+        vanishing.setClosing(request.method == "POST");
+        return request.method == "POST" ? QByteArray() : nodeAnswer(200, "{}");
+    });
+    const test::FakeNode other([](const test::FakeRequest &) { return nodeAnswer(200, "data"); });
+    for (const base::Endpoint &first : {readOnly.endpoint(), vanishing.endpoint()}) {
+        const ExitResult result =
+            backUp(first.toString() + ',' + other.endpoint().toString(), m_cluster.directory());
+        QVERIFY2(result.code == 0 && result.err.contains("asking another node"),
+                 result.err.constData());
+        QCOMPARE(result.out, QByteArray("data"));
+    }
+}
+
+void TestEverydayTasks::commandsWaitWhileProxyHasNoNode()
+{
+    QByteArray refusal; // For the next request only.
+    const test::FakeNode proxy([&refusal](const test::FakeRequest &request) {
+        if (!refusal.isEmpty())
+            return test::FakeNode::response(503, std::exchange(refusal, {}));
+        const int status = request.method == "PUT" ? 412 : 403;
+        return nodeAnswer(status, R"({"detail":"from the node","code":"other","status":)" +
+                                      QByteArray::number(status) + '}');
+    });
+    const auto runAfter = [&](const QByteArray &text, const QByteArray &command) {
+        refusal = text;
+        return runWithFakes("--node " + proxy.endpoint().toString() + ' ' + command,
+                            m_cluster.directory());
+    };
+    const QByteArray haproxy = "No server is available to handle this request.";
+    QCOMPARE(runAfter(haproxy, "put k v --new").code, static_cast<int>(ExitCode::Conflict));
+    // This proxy may have passed the first attempt on, so the key may be this command's own.
+    const ExitResult unclear = runAfter("upstream reset", "put k v --new");
+    QCOMPARE(unclear.code, static_cast<int>(ExitCode::OutcomeUnknown));
+    QVERIFY2(unclear.err.contains("from the node"), unclear.err.constData());
+    for (const char *command : {"export", "lock k -- true"}) {
+        const ExitResult result = runAfter(haproxy, command);
+        QVERIFY2(result.err.contains("from the node"), result.err.constData());
+    }
 }
 
 void TestEverydayTasks::backupWaitsNoLongerThanOtherCommands()

@@ -166,7 +166,11 @@ void ClientFailoverTest::writeThroughFailingProxyHasUnknownOutcome()
     answer = FakeNode::response(503, "upstream connect error");
     QVERIFY(ask({.method = Method::Put, .target = "/key/k", .ifNoneMatch = "*"})
                 .failure.outcomeUnknown);
-    QCOMPARE(ask({.method = Method::Put, .target = "/key/k"}).status, 503); // Worth waiting for.
+    const Exchange plain = ask({.method = Method::Put, .target = "/key/k"});
+    QVERIFY(plain.status == 503 && plain.failure.outcomeUnknown); // Worth waiting for.
+    answer = FakeNode::response(503, "</h1>\nNo server is available to handle this request.\n");
+    const Exchange unsent = ask({.method = Method::Put, .target = "/key/k", .mayRepeat = false});
+    QVERIFY(unsent.status == 503 && !unsent.failure.outcomeUnknown);
 }
 
 /// The address of a node that has left can belong to another cluster.
