@@ -169,11 +169,10 @@ Exchange download(Access access, const Sink &sink,
         if (hasBegun)
             return exchange;
         const QByteArray &code = exchange.failure.problem.code;
-        const bool isStuck = code == "no_answer";
-        if (isStuck)
+        if (code == "no_answer")
             exchange.failure.message = "it has not begun the backup in time; check its disk";
         const bool isUnable =
-            isStuck || code == "full" || code == "memory_mode" || exchange.status == 500;
+            code == "memory_mode" || (exchange.status >= 500 && code != "catching_up");
         if (isUnable)
             exchange.failure.message.prepend(found.node.toString() + ": ");
         if (isUnable || exchange.status == 0) {

@@ -88,6 +88,9 @@ Exchange Session::ask(const client::Request &request)
     for (bool mayHaveArrived = false;;) {
         Exchange exchange = askAndWait(*m_client, request);
         const bool mayRetry = isTemporary(exchange, request);
+        if (mayHaveArrived && !isDone(exchange) && !exchange.failure.outcomeUnknown)
+            exchange.failure.message.prepend(
+                "a proxy may have passed the first attempt on, and a later one failed: ");
         if (mayHaveArrived)
             markRepeated(exchange);
         mayHaveArrived = exchange.failure.outcomeUnknown;

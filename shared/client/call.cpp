@@ -138,13 +138,11 @@ bool isFromStranger(const Exchange &exchange)
                                       std::ranges::count(kStatuses, exchange.status) > 0);
 }
 
-/// Returns whether a proxy has answered 503, perhaps after it has passed the request on. HAProxy
-/// without `retry-on` sends its page only if no node has accepted a connection.
-bool isUnclearRefusalOfProxy(const Exchange &exchange)
+/// Returns whether a proxy has answered 503. It may have passed the request on before.
+bool isRefusalOfProxy(const Exchange &exchange)
 {
     return exchange.status == kUnavailable && exchange.failure.problem.code.isEmpty() &&
-           exchange.requestId.isEmpty() &&
-           !exchange.body.contains("No server is available to handle this request.");
+           exchange.requestId.isEmpty();
 }
 
 /// Returns whether a proxy says that a node has not answered. The node may have got the request.
@@ -379,7 +377,7 @@ void Call::finishAttempt()
         const int seconds = reply->rawHeader("Retry-After").toInt();
         exchange.failure.retryAfterSeconds = std::clamp(seconds, 0, kRetryAfterSecondsMax);
     }
-    const bool mayBeWritten = m_request.isWrite() && isUnclearRefusalOfProxy(exchange);
+    const bool mayBeWritten = m_request.isWrite() && isRefusalOfProxy(exchange);
     m_outcomeUnknown = m_outcomeUnknown || mayBeWritten;
     if (isFromProxyWithoutAnswer(exchange) || (mayBeWritten && !m_request.mayRepeat)) {
         m_outcomeUnknown = m_outcomeUnknown || m_request.isWrite();
@@ -456,7 +454,7 @@ void Call::tryNextOrReport(Exchange exchange)
     const bool succeeded = isSuccess(exchange.status);
     // "Nothing was changed" is only true for the last attempt.
     if (m_outcomeUnknown && !exchange.failure.outcomeUnknown && exchange.status >= 300 &&
-        !isUnclearRefusalOfProxy(exchange))
+        !isRefusalOfProxy(exchange))
         exchange.failure.message =
             "a node did not answer, and the next attempt was refused: " + exchange.failure.message;
     exchange.failure.outcomeUnknown =

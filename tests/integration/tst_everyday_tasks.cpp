@@ -519,13 +519,18 @@ void TestEverydayTasks::backupPassesOverNodeThatFailsOrVanishes()
     const test::FakeNode readOnly([](const test::FakeRequest &request) {
         return nodeAnswer(request.method == "POST" ? 500 : 200, "{}");
     });
+    const test::FakeNode unreadable([](const test::FakeRequest &request) {
+        return nodeAnswer(request.method == "POST" ? 503 : 200,
+                          R"({"status":503,"code":"unavailable"})");
+    });
     // The request for the backup stays open. Later requests fail.
     test::FakeNode vanishing([&vanishing](const test::FakeRequest &request) {
         vanishing.setClosing(request.method == "POST");
         return request.method == "POST" ? QByteArray() : nodeAnswer(200, "{}");
     });
     const test::FakeNode other([](const test::FakeRequest &) { return nodeAnswer(200, "data"); });
-    for (const base::Endpoint &first : {readOnly.endpoint(), vanishing.endpoint()}) {
+    for (const base::Endpoint &first :
+         {readOnly.endpoint(), unreadable.endpoint(), vanishing.endpoint()}) {
         const ExitResult result =
             backUp(first.toString() + ',' + other.endpoint().toString(), m_cluster.directory());
         QVERIFY2(result.code == 0 && result.err.contains("asking another node"),
@@ -536,29 +541,25 @@ void TestEverydayTasks::backupPassesOverNodeThatFailsOrVanishes()
 
 void TestEverydayTasks::commandsWaitWhileProxyHasNoNode()
 {
-    QByteArray refusal; // For the next request only.
-    const test::FakeNode proxy([&refusal](const test::FakeRequest &request) {
-        if (!refusal.isEmpty())
-            return test::FakeNode::response(503, std::exchange(refusal, {}));
+    bool refusesNext = false;
+    const test::FakeNode proxy([&refusesNext](const test::FakeRequest &request) {
+        if (std::exchange(refusesNext, false))
+            return test::FakeNode::response(503, "<html>");
         const int status = request.method == "PUT" ? 412 : 403;
         return nodeAnswer(status, R"({"detail":"from the node","code":"other","status":)" +
                                       QByteArray::number(status) + '}');
     });
-    const auto runAfter = [&](const QByteArray &text, const QByteArray &command) {
-        refusal = text;
+    const auto runAfterRefusal = [&](const QByteArray &command) {
+        refusesNext = true;
         return runWithFakes("--node " + proxy.endpoint().toString() + ' ' + command,
                             m_cluster.directory());
     };
-    const QByteArray haproxy = "No server is available to handle this request.";
-    QCOMPARE(runAfter(haproxy, "put k v --new").code, static_cast<int>(ExitCode::Conflict));
-    // This proxy may have passed the first attempt on, so the key may be this command's own.
-    const ExitResult unclear = runAfter("upstream reset", "put k v --new");
-    QCOMPARE(unclear.code, static_cast<int>(ExitCode::OutcomeUnknown));
-    QVERIFY2(unclear.err.contains("from the node"), unclear.err.constData());
-    for (const char *command : {"export", "lock k -- true"}) {
-        const ExitResult result = runAfter(haproxy, command);
+    for (const char *command : {"put k v --new", "export", "lock k -- true"}) {
+        const ExitResult result = runAfterRefusal(command);
         QVERIFY2(result.err.contains("from the node"), result.err.constData());
     }
+    // The proxy may have passed the first attempt on, so the key may be this command's own.
+    QCOMPARE(runAfterRefusal("put k v --new").code, static_cast<int>(ExitCode::OutcomeUnknown));
 }
 
 void TestEverydayTasks::backupWaitsNoLongerThanOtherCommands()

@@ -168,9 +168,10 @@ void ClientFailoverTest::writeThroughFailingProxyHasUnknownOutcome()
                 .failure.outcomeUnknown);
     const Exchange plain = ask({.method = Method::Put, .target = "/key/k"});
     QVERIFY(plain.status == 503 && plain.failure.outcomeUnknown); // Worth waiting for.
-    answer = FakeNode::response(503, "</h1>\nNo server is available to handle this request.\n");
-    const Exchange unsent = ask({.method = Method::Put, .target = "/key/k", .mayRepeat = false});
-    QVERIFY(unsent.status == 503 && !unsent.failure.outcomeUnknown);
+    proxy.forgetSeen();
+    QVERIFY(ask({.method = Method::Put, .target = "/key/k", .mayRepeat = false})
+                .failure.outcomeUnknown);
+    QCOMPARE(proxy.seen().size(), 1U);
 }
 
 /// The address of a node that has left can belong to another cluster.
