@@ -325,6 +325,9 @@ base::Result<void> StorageEngine::sync()
         return markBroken(synced.error());
     }
     m_metrics.syncUs.add(*m_syncUs);
+    // A deleted file still takes writes, but they end with the process.
+    if (m_open.file->isDeleted())
+        return markBroken(whyDeleted());
     m_syncedEnd = m_open.chain.offset;
     m_hasInterval = false;
     return {};
@@ -356,8 +359,15 @@ base::Result<void> StorageEngine::checkPath()
     const auto other = m_files.open(m_paths.file, base::FileSystem::OpenMode::Read);
     if (!other && other.error().code == base::ErrorCode::NotFound)
         return {};
-    return {base::ErrorCode::Conflict,
-            "another file has replaced " + m_paths.file.toUtf8() + "; move that file away"};
+    return {base::ErrorCode::Conflict, "another file has replaced " + m_paths.file.toUtf8() +
+                                           "; if no other node uses that file, move it away"};
+}
+
+base::Error StorageEngine::whyDeleted()
+{
+    const auto checked = checkPath();
+    return checked ? base::Error{base::ErrorCode::NotFound, "the file was deleted"}
+                   : checked.error();
 }
 
 void StorageEngine::checkFile()
@@ -372,10 +382,10 @@ void StorageEngine::checkFile()
     // If the file was emptied and then appended to, zeros have replaced its superblocks.
     const auto head = m_open.file->readAt(0, 2 * kSuperblockBytes);
     const auto size = m_open.file->size();
-    if (const auto checked = checkPath(); !checked)
+    if (m_open.file->isDeleted())
+        markBroken(whyDeleted());
+    else if (const auto checked = checkPath(); !checked)
         markBroken(checked.error());
-    else if (m_open.file->isDeleted())
-        markBroken({base::ErrorCode::NotFound, "the file was deleted"});
     else if ((size && *size < m_open.chain.offset) || (head && head->count('\0') == head->size()))
         markBroken({base::ErrorCode::Corrupt, "another program has truncated the file"});
 }

@@ -106,6 +106,7 @@ private:
     base::Result<void> syncAncestors(const QString &directory);
     base::Result<bool> hasFile();
     base::Result<void> lockAgain();
+    base::Error whyDeleted();
     base::Result<void> checkPath();
     [[nodiscard]] core::Durability modeOf(const CommitRequest &request) const;
     void commitFrame(std::span<CommitRequest> requests, const Done &done);

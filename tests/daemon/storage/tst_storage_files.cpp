@@ -176,6 +176,20 @@ private Q_SLOTS:
 #endif
     }
 
+    /// The write comes before the next checkFile().
+    void writeToRemovedFileIsNotAcknowledged()
+    {
+#ifdef Q_OS_UNIX
+        Engine running(m_directory);
+        QVERIFY(running.isOpen && QDir(m_directory).removeRecursively());
+        const Engine second(m_directory);
+        QVERIFY(second.isOpen);
+        const auto results = running.engine.commit({CommitRequest { {makeRecord(9)}, {} }});
+        QVERIFY(results.front().status != CommitResult::Status::Done);
+        QVERIFY(results.front().detail.contains("if no other node uses that file"));
+#endif
+    }
+
     void removedLockFileLetsNobodyIn()
     {
 #ifdef Q_OS_UNIX
