@@ -45,11 +45,11 @@ bool isClockOffset(qint64 offsetMs, const Link *link)
     return std::abs(offsetMs) - errorMs >= kClockOffsetMs;
 }
 
-void addClockOffset(MemberView &row, qint64 offsetMs)
+void addClockOffset(MemberView &row, qint64 offsetMs, const QByteArray &reference)
 {
     addProblem(row, ProblemKind::ClockOffset,
                "has a clock that is " + durationText(std::abs(offsetMs)) +
-                   (offsetMs > 0 ? " ahead" : " behind"));
+                   (offsetMs > 0 ? " ahead" : " behind") + ", compared with " + reference);
 }
 
 } // namespace
@@ -85,9 +85,11 @@ bool Health::hasWrongAddress() const
 /// Returns how far this node's clock is ahead of most others. 0: it does not clearly differ.
 qint64 Health::ownClockErrorMs() const
 {
-    const qint64 medianMs = m_node.clockVote.medianMs(0);
+    // The correction outlasts the links that gave it, so it also decides a split vote.
+    const qint64 medianMs = m_node.clockVote.medianMs(m_node.clockVote.correctionMs());
     const bool isClear = std::ranges::any_of(m_node.links.byPeer(), [medianMs](const auto &each) {
-        return each.second->clockOffsetMs == medianMs && isClockOffset(medianMs, &*each.second);
+        return std::abs(each.second->clockOffsetMs - medianMs) < kClockOffsetMs / 2 &&
+               isClockOffset(medianMs, &*each.second);
     });
     return isClear ? -medianMs : 0;
 }
@@ -217,7 +219,7 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
     if (const QByteArray fault = m_requests.clockFault(); !fault.isEmpty())
         addProblem(row, ProblemKind::ClockWrong, "refuses writes: " + fault);
     else if (const qint64 errorMs = ownClockErrorMs(); errorMs != 0)
-        addClockOffset(row, errorMs);
+        addClockOffset(row, errorMs, "most members");
     if (!m_api.certificateWarning.isEmpty())
         addProblem(row, ProblemKind::CertificateExpiring,
                    "has a --tls-cert that " + m_api.certificateWarning);
@@ -345,7 +347,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     // If this node's clock is wrong, those of all others seem to be.
     const qint64 offsetMs = row.clockOffsetMs.value_or(0);
     if (isClockOffset(offsetMs, link) && !m_node.clockVote.isOff() && ownClockErrorMs() == 0)
-        addClockOffset(row, offsetMs);
+        addClockOffset(row, offsetMs, "the node that answers");
     if (row.pushLagMs.value_or(0) >= kPushLagMs)
         addProblem(row, ProblemKind::Behind,
                    "is " + durationText(*row.pushLagMs) + " behind with writes");

@@ -86,6 +86,7 @@ private Q_SLOTS:
     void failingSaveOfTheStateIsShownUntilItWorks();
     void fullLineFailsReadsButIsNoClockOffset();
     void clockThatDiffersFromMostIsNamed();
+    void wrongClockIsStillNamedWhenVoteIsSplit();
     void tooFewMembersForTheDefaultsAreShown();
     void memberBehindFirewallIsShown();
 };
@@ -416,11 +417,23 @@ void TestNodeProblems::clockThatDiffersFromMostIsNamed()
     cluster.bench.now.wallMs += 40'000;
     cluster.pass(5000);
     QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::ClockOffset});
-    QVERIFY(cluster.bench.row(kSelf).problems.front().text.endsWith(" s ahead"));
+    QVERIFY(cluster.bench.row(kSelf).problems.front().text.endsWith(
+        " s ahead, compared with most members"));
     QVERIFY(cluster.problemsOf(20).empty() && cluster.problemsOf(21).empty());
     cluster.bench.now.wallMs -= 40'000;
     cluster.pass(5000);
     QVERIFY(cluster.problemsOf(kSelf).empty());
+}
+
+void TestNodeProblems::wrongClockIsStillNamedWhenVoteIsSplit()
+{
+    Cluster cluster;
+    cluster.bench.now.wallMs += 20'000;
+    cluster.pass(5000);
+    cluster.isCutOff = true;
+    cluster.pass(30'000);
+    QCOMPARE(std::ranges::count(cluster.problemsOf(kSelf), Kind::ClockOffset), 1);
+    QCOMPARE(std::ranges::count(cluster.problemsOf(20), Kind::ClockOffset), 0);
 }
 
 void TestNodeProblems::tooFewMembersForTheDefaultsAreShown()
