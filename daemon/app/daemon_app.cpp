@@ -400,6 +400,14 @@ void DaemonApp::stop()
 {
     m_statusTimer.stop();
     notifyServiceManager("STOPPING=1\nSTATUS=Stopping");
+    constexpr std::chrono::seconds kPatience(10);
+    std::promise<void> allStopped;
+    base::TaskThread watchdog;
+    watchdog.post([stopped = allStopped.get_future().share(), kPatience] {
+        if (stopped.wait_for(kPatience) == std::future_status::timeout)
+            qCWarning(lcApp, "the node has not stopped yet. It probably still waits for the disk; "
+                             "check the data directory and its folder backups");
+    });
     // Stop the API first, while the node can still answer its open requests. Then stop the node,
     // while the storage can still write its last records.
     std::promise<void> apiStopped;
@@ -414,15 +422,14 @@ void DaemonApp::stop()
         if (!thread.post(stopApi))
             stopApi();
         // Without its API the node must not stay up, or the other members would show it as healthy.
-        if (stopped.wait_for(std::chrono::seconds(10)) == std::future_status::timeout)
-            qCWarning(lcApp, "a request still waits for the disk, so the process cannot end yet; "
-                             "check the data directory and its folder backups");
+        stopped.wait_for(kPatience);
         if (m_node)
             m_node->stop();
     }
     m_rest.reset();
     m_node.reset();
     m_storage.reset();
+    allStopped.set_value();
 }
 
 int runDaemon(const Options &options)

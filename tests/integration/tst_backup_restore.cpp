@@ -358,7 +358,8 @@ void TestBackupRestore::stoppingNodeIsNotUpWhileItsBackupsHang()
         });
     };
     QVERIFY(test::waitUntil([&] { return aliveCount() == 1; }, 60'000));
-    QVERIFY(node.isRunning() && node.log().contains("still waits for the disk"));
+    QVERIFY(test::waitUntil([&] { return node.log().contains("waits for the disk"); }, 60'000));
+    QVERIFY(node.isRunning());
     QVERIFY(pipe.open(QIODevice::WriteOnly));
     QVERIFY(test::waitUntil([&] { return !node.isRunning(); }, 60'000));
     QCOMPARE(node.exitCode(), 0);
