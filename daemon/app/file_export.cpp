@@ -5,6 +5,7 @@
 #include "daemon/cluster/persisted_state_codec.h"
 #include "daemon/storage/merged_files.h"
 #include "shared/base/api/amount_text.h"
+#include "shared/base/api/timestamp.h"
 #include "shared/console/exit_code.h"
 #include "shared/transfer/export_file.h"
 
@@ -96,8 +97,12 @@ base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const 
         !created)
         return created.error();
     qsizetype bytes = 0;
+    qint64 expired = 0;
     const auto written = merged.read([&](const core::Record &record) -> base::Result<void> {
-        if (!record.isLive(wallMs) || !record.key.startsWith(options.prefix))
+        if (!record.key.startsWith(options.prefix))
+            return {};
+        expired += record.isExpired(wallMs) ? 1 : 0;
+        if (!record.isLive(wallMs))
             return {};
         bytes += storage::encodedSize(record);
         if (const auto added = file.add(recordOf(record)); !added || bytes < kFlushBytes)
@@ -105,6 +110,10 @@ base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const 
         bytes = 0;
         return file.flush();
     });
+    if (expired > 0)
+        print(stderr, "dynakvd: expired values left out: " + QByteArray::number(expired) +
+                          "; the clock of this machine says " + base::api::toTimestamp(wallMs) +
+                          '\n');
     return written ? file.finish() : written.error();
 }
 

@@ -74,19 +74,27 @@ Option::Store intoAllKeys(std::vector<QByteArray> &prefixes)
     };
 }
 
-/// Returns the nodes to name in a file for others: all, or the known ones if no node answers. Host
-/// names come first, because they stay valid when the addresses change.
-std::vector<base::Endpoint> nodesFor(Session &session)
+/// What a file for others needs to know of the cluster.
+struct ClusterFacts
 {
-    std::vector<base::Endpoint> nodes = session.nodes();
-    const Exchange exchange = session.askOnly(nodes.front(), request(Method::Get, "/v1/cluster"));
-    if (const auto status = client::readCluster(exchange); status && isDone(exchange)) {
-        std::erase_if(nodes, [](const base::Endpoint &node) {
-            return node.isLoopback() || !QHostAddress(QString::fromUtf8(node.host)).isNull();
-        });
-        addMembers(nodes, *status, exchange.node);
-    }
-    return nodes.empty() ? session.nodes() : nodes;
+    std::vector<base::Endpoint> nodes = {}; ///< Host names first: they outlast the addresses.
+    qint64 nowMs = 0;                       ///< The clock that decides when a token expires.
+};
+
+/// If no node answers, returns the known nodes and the time of this machine.
+ClusterFacts factsOf(Session &session)
+{
+    ClusterFacts facts{session.nodes(), QDateTime::currentMSecsSinceEpoch()};
+    const Exchange exchange =
+        session.askOnly(facts.nodes.front(), request(Method::Get, "/v1/cluster"));
+    const auto status = client::readCluster(exchange);
+    if (!status || !isDone(exchange))
+        return facts;
+    std::erase_if(facts.nodes, [](const base::Endpoint &node) {
+        return node.isLoopback() || !QHostAddress(QString::fromUtf8(node.host)).isNull();
+    });
+    addMembers(facts.nodes, *status, exchange.node);
+    return {facts.nodes.empty() ? session.nodes() : facts.nodes, status->timeMs};
 }
 
 ExitCode runToken(Session &session, TokenOptions options)
@@ -99,12 +107,12 @@ ExitCode runToken(Session &session, TokenOptions options)
     rights.isUnlimited =
         !rights.canMonitor && rights.readPrefixes.empty() && rights.writePrefixes.empty();
     rights.id = QRandomGenerator::system()->generate64() | 1;
-    rights.untilSeconds = QDateTime::currentSecsSinceEpoch() + options.seconds;
+    const auto [nodes, nowMs] = factsOf(session);
+    rights.untilSeconds = nowMs / 1000 + options.seconds;
     const QByteArray token = security::issueToken(secrets.front(), rights);
     if (token.size() > tokenBytesMax)
         return fail(ExitCode::Usage, "these are too many or too long prefixes for one token");
     const QByteArray file = options.file.toUtf8();
-    const std::vector<base::Endpoint> nodes = nodesFor(session);
     if (std::ranges::all_of(nodes, &base::Endpoint::isLoopback))
         printNote("the file will name only " + nodes.front().toString() +
                   "; on other machines, use it with --node ADDRESS");

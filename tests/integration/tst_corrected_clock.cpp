@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/base/file_system.h"
 #include "tests/support/cluster_fixture.h"
 
 #include <QDateTime>
@@ -21,6 +22,8 @@ private Q_SLOTS:
     void cleanup() { m_cluster.reset(); }
     void valuesExpireByRealTime();
     void datesFollowRealTime();
+    void tokenExpiresByClockOfCluster();
+    void exportOnFastClockSaysWhatItLeavesOut();
 
 private:
     /// Sets the offset of the node's clock, for example "+1d".
@@ -32,6 +35,14 @@ private:
     /// Writes a value, and returns how many hours its date is ahead.
     [[nodiscard]] qint64 hoursAheadOfWrite();
 
+    /// Returns the environment for a program whose clock is a day fast.
+    [[nodiscard]] QMap<QString, QString> fastClock() const
+    {
+        return {{QStringLiteral("LD_PRELOAD"), m_library},
+                {QStringLiteral("FAKETIME"), QStringLiteral("+1d")}};
+    }
+
+    QString m_library;
     QTemporaryDir m_directory;
     std::unique_ptr<Cluster> m_cluster;
 };
@@ -54,19 +65,18 @@ qint64 TestCorrectedClock::hoursAheadOfWrite()
 
 void TestCorrectedClock::init()
 {
-    QString library;
     for (const QFileInfo &each : QDir(QStringLiteral("/usr/lib")).entryInfoList(QDir::Dirs)) {
         if (const QString path = each.filePath() + QLatin1String("/faketime/libfaketimeMT.so.1");
             QFile::exists(path))
-            library = path;
+            m_library = path;
     }
-    if (library.isEmpty())
+    if (m_library.isEmpty())
         QSKIP("libfaketime is not installed");
     QVERIFY(setClock("+1d"));
     qputenv("FAKETIME_TIMESTAMP_FILE", QFile::encodeName(clockFile()));
     qputenv("FAKETIME_NO_CACHE", "1");
     qputenv("FAKETIME_DONT_FAKE_MONOTONIC", "1");
-    qputenv("LD_PRELOAD", QFile::encodeName(library));
+    qputenv("LD_PRELOAD", QFile::encodeName(m_library));
     m_cluster = std::make_unique<Cluster>(1); // Its node keeps the environment of this moment.
     qunsetenv("LD_PRELOAD");
     QVERIFY(m_cluster->start());
@@ -83,6 +93,37 @@ void TestCorrectedClock::valuesExpireByRealTime()
 void TestCorrectedClock::datesFollowRealTime()
 {
     QTRY_COMPARE_WITH_TIMEOUT(hoursAheadOfWrite(), 0, 30'000);
+}
+
+void TestCorrectedClock::tokenExpiresByClockOfCluster()
+{
+    Cluster cluster(1);
+    cluster.node(0).protect();
+    QVERIFY(cluster.start());
+    QVERIFY(base::writeFile(base::realFileSystem(), m_directory.filePath(QStringLiteral("secret")),
+                            test::kTestSecret));
+    const QString line = QStringLiteral("token t.access --expires 1h --access-file secret --node ");
+    const test::ExitResult made =
+        test::runClient((line + QLatin1String(cluster.node(0).address().toString())).split(u' '),
+                        m_directory.path(), fastClock());
+    QVERIFY2(made.code == 0, made.err.constData());
+    const QString text = QString::fromUtf8(made.out + made.err);
+    const QDateTime until = QDateTime::fromString(
+        text.section(QLatin1String("valid until "), 1).section(QLatin1String(". "), 0, 0),
+        Qt::ISODateWithMs);
+    QCOMPARE((QDateTime::currentDateTimeUtc().secsTo(until) + 1800) / 3600, 1);
+}
+
+void TestCorrectedClock::exportOnFastClockSaysWhatItLeavesOut()
+{
+    QTRY_COMPARE_WITH_TIMEOUT(hoursAheadOfWrite(), 0, 30'000);
+    QCOMPARE(m_cluster->rest(0).put("/key/hour?ttl=3600", R"({"value":1})").status, 200);
+    const QString line = QStringLiteral("backup b.db --node ") +
+                         QLatin1String(m_cluster->node(0).address().toString());
+    QCOMPARE(test::runClient(line.split(u' '), m_directory.path()).code, 0);
+    const test::ExitResult exported = test::runDaemon(
+        {QStringLiteral("export"), QStringLiteral("b.db")}, m_directory.path(), fastClock());
+    QVERIFY2(exported.err.contains("expired values left out: 1;"), exported.err.constData());
 }
 
 QTEST_GUILESS_MAIN(TestCorrectedClock)
