@@ -294,11 +294,13 @@ Result<OtherRecord> parseOtherRecord(QByteArrayView object)
     if (!members)
         return invalid(members.error().message);
     MemberReader reader(*members);
+    bool isConsulFlags = false; // Consul's flags are a number of 64 bits.
+    (void)reader.source("flags").toULongLong(&isConsulFlags);
     OtherRecord parsed;
     if (reader.has("mod_revision")) {
         parsed.record = readUntyped(reader, reader.bytes("key"));
         parsed.hasLease = reader.has("lease");
-    } else if (reader.has("flags")) {
+    } else if (isConsulFlags) {
         parsed.record = readUntyped(reader, reader.text("key"));
     } else {
         parsed.record = readPlain(reader);

@@ -144,6 +144,8 @@ void TestImportSource::errorsNameTheLine_data()
     row("no JSON value", good + R"({"key":"b","value":nan})", "line 3: a value is expected");
     row("no base64", "[\n{\"key\":\"a\",\"flags\":0,\"value\":\"?\"}]",
         "line 2: its member 'value'");
+    row("flags that are not Consul's", R"({"key":"a","value":"test","flags":["x"]})",
+        "line 1: its member 'flags'");
     row("an empty key", good + R"({"key":"","value":1})", "line 3: a key has 1 to 1024 bytes");
     row("a header in the middle", good + R"({"dynakv_export":1})", "line 3: ");
 }
