@@ -149,8 +149,9 @@ Exchange downloadWhole(Session &session, const base::Endpoint &node, const Sink 
 }
 
 /// Downloads a backup into \a sink, from a node that is up to date and can write a copy of its
-/// data. Waits while that node compacts its data file.
-Exchange download(Access access, const Sink &sink,
+/// data. Waits while that node compacts its data file. If a download breaks off, \a rewind empties
+/// the sink for the next node, or returns false.
+Exchange download(Access access, const Sink &sink, const std::function<bool()> &rewind,
                   decltype(downloadWhole) *downloadFrom = downloadWhole)
 {
     QElapsedTimer waited;
@@ -166,7 +167,7 @@ Exchange download(Access access, const Sink &sink,
             hasBegun = true;
             return sink(piece);
         });
-        if (hasBegun)
+        if (hasBegun && (exchange.status != 0 || !rewind()))
             return exchange;
         const QByteArray &code = exchange.failure.problem.code;
         if (code == "no_answer")
@@ -201,10 +202,11 @@ ExitCode printBackup(Session &session)
     if (console::isTerminal(stdout))
         return fail(ExitCode::Usage, "a backup is not text; write it to a file or into a pipe");
     qint64 size = 0;
-    const Exchange exchange = download(session.access(), [&size](const QByteArray &piece) {
+    const Sink sink = [&size](const QByteArray &piece) {
         size += piece.size();
         return print(piece) == ExitCode::Done;
-    });
+    };
+    const Exchange exchange = download(session.access(), sink, [] { return false; });
     if (!isDone(exchange))
         return fail(fail(exchange), "the backup is incomplete");
     printNote(summaryOf(size, exchange, "standard output"));
@@ -242,7 +244,11 @@ public:
             error = std::move(written.error);
             return !error;
         };
-        Exchange exchange = download(access, sink, downloadFrom);
+        const auto rewind = [&draft] {
+            draft.bytes = 0;
+            return draft.file->truncate(0).ok();
+        };
+        Exchange exchange = download(access, sink, rewind, downloadFrom);
         if (error)
             return *error;
         return exchange;

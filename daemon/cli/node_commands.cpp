@@ -291,6 +291,10 @@ Command logLevelCommand()
                          {"log-level info 127.0.0.1:6661", "back to normal, on another node"}},
             .synonyms = {"log", "verbosity", "debug"},
             .run = [options](Session &session) {
+                // Rules have no colon, so this is `log-level HOST:PORT`.
+                if (const auto node = console::parseTarget(options->rules);
+                    node && options->rules.contains(':') && options->node.isEmpty())
+                    *options = {.node = *node};
                 QByteArray target = "/v1/admin/log-level";
                 addParameter(target, "level", options->rules);
                 return operate(session, session.chooseNode(options->node), target,

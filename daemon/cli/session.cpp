@@ -89,8 +89,7 @@ Exchange Session::ask(const client::Request &request)
         Exchange exchange = askAndWait(*m_client, request);
         const bool mayRetry = isTemporary(exchange, request);
         if (mayHaveArrived && !isDone(exchange) && !exchange.failure.outcomeUnknown)
-            exchange.failure.message.prepend(
-                "a proxy may have passed the first attempt on, and a later one failed: ");
+            exchange.failure.noteEarlierAttempt("a proxy may have passed the request on");
         if (mayHaveArrived)
             markRepeated(exchange);
         mayHaveArrived = exchange.failure.outcomeUnknown;
@@ -195,7 +194,8 @@ ExitCode fail(const Exchange &exchange)
         printNote(failure.message + " To go on with its cluster, run: dynakv use " +
                   exchange.node.toString());
     else if (exchange.status == 0 && failure.kind != client::FailureKind::Refused)
-        printNote(failure.message + "; `dynakv use HOST:PORT` names another cluster");
+        printNote(failure.message +
+                  "; `dynakv use HOST:PORT` saves another cluster, or new addresses");
     else
         printNote(failure.message);
     if (failure.problem.code == "memory_mode") // Its status 409 is not about a condition.

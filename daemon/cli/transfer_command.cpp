@@ -35,7 +35,8 @@ void TransferCommand::askCluster(Begin begin, QElapsedTimer waited)
         if (answer.hasStatus(client::kUnavailable) && waited.elapsed() < kUnavailableMs)
             QTimer::singleShot(1000, this, [this, begin, waited] { askCluster(begin, waited); });
         else if (!answer.ok())
-            end(ExitCode::NoConnection, answer.failure.message);
+            end(answer.hasStatus(client::kUnavailable) ? ExitCode::Refused : ExitCode::NoConnection,
+                answer.failure.message);
         else if (answer.value->clusterId.isEmpty())
             end(ExitCode::Stopped,
                 answer.node.toString() + " has not joined a cluster yet; try again later");

@@ -30,6 +30,13 @@ struct Failure
     int retryAfterSeconds = 0;       ///< The `Retry-After` of the response; 0 if it had none.
     /// The write was sent and not confirmed. Read the key to find out whether it was stored.
     bool outcomeUnknown = false;
+
+    /// Makes the message say that an earlier attempt, described by \a what, may have been stored.
+    void noteEarlierAttempt(const QByteArray &what)
+    {
+        message.replace("nothing was changed", "that attempt changed nothing");
+        message.prepend(what + ", and a later attempt failed: ");
+    }
 };
 
 /// The result of a request: a value, or a failure.

@@ -452,11 +452,9 @@ void Call::tryNextOrReport(Exchange exchange)
         exchange = std::move(m_failure);
     }
     const bool succeeded = isSuccess(exchange.status);
-    // "Nothing was changed" is only true for the last attempt.
     if (m_outcomeUnknown && !exchange.failure.outcomeUnknown && exchange.status >= 300 &&
         !isRefusalOfProxy(exchange))
-        exchange.failure.message =
-            "a node did not answer, and the next attempt was refused: " + exchange.failure.message;
+        exchange.failure.noteEarlierAttempt("a node did not answer");
     exchange.failure.outcomeUnknown =
         !succeeded && (exchange.failure.outcomeUnknown || m_outcomeUnknown);
     exchange.wasRepeated = m_outcomeUnknown;

@@ -169,6 +169,8 @@ QByteArray nearestName(const std::vector<QByteArray> &names, QByteArrayView type
 
 Result<QString> parseNewFile(const QByteArray &text)
 {
+    if (text == "-")
+        return {ErrorCode::Invalid, "this command does not write to standard output; name a file"};
     const QFileInfo file(QString::fromUtf8(text));
     if (file.exists() && !file.isFile())
         return {ErrorCode::Invalid, text + " is not a regular file"};

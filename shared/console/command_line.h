@@ -82,8 +82,8 @@ inline base::Result<QString> asPath(const QByteArray &text)
     return QString::fromUtf8(text);
 }
 
-/// Parses the name of a file to write and returns its absolute path. Refuses devices,
-/// directories and broken links, because the new file would replace them.
+/// Parses the name of a file to write and returns its absolute path. Refuses `-`. Also refuses
+/// devices, directories and broken links, because the new file would replace them.
 base::Result<QString> parseNewFile(const QByteArray &text);
 /// The same, but returns an empty path for standard output: `-` or `/dev/stdout`. The latter is the
 /// name of a file if the shell redirects it, and others still write to that file.

@@ -40,6 +40,7 @@ private Q_SLOTS:
     void twentyTasksWorkWhileNodeDies();
     void exitCodesTellWhatHappened();
     void damagedSettingsAreReported();
+    void secretIsNotWrittenToFileCalledDash();
     void valuesGetTheirType();
     void keysWithLineBreaksStayOneKey();
     void backupGoesToStandardOutput();
@@ -56,6 +57,7 @@ private Q_SLOTS:
     void failedRenameLeavesNoFile();
     void failedBackupPointsToLog();
     void cutAnswerIsNotSaved();
+    void cutBackupBeginsAgainAtAnotherNode();
     void backupPassesOverFullNode();
     void backupPassesOverNodeThatFailsOrVanishes();
     void commandsWaitWhileProxyHasNoNode();
@@ -233,9 +235,16 @@ void TestEverydayTasks::damagedSettingsAreReported()
         QVERIFY2(run(line).code == 7, line);
     // An address on the command line counts as `--node` does, except for a node that is to leave.
     QCOMPARE(run(("health --wait 1m " + use.mid(4)).constData()).code, 0);
+    QCOMPARE(run(("log-level " + use.mid(4)).constData()).code, 0);
     QCOMPARE(run(("leave --yes " + use.mid(4)).constData()).code, 7);
     QVERIFY(done(use.constData()).startsWith("From now on"));
     QCOMPARE(run("use").code, 0);
+}
+
+void TestEverydayTasks::secretIsNotWrittenToFileCalledDash()
+{
+    QCOMPARE(run("secret -").code, static_cast<int>(ExitCode::Usage));
+    QVERIFY(!QFile::exists(path("-")));
 }
 
 void TestEverydayTasks::valuesGetTheirType()
@@ -486,6 +495,22 @@ void TestEverydayTasks::cutAnswerIsNotSaved()
     }
 }
 
+void TestEverydayTasks::cutBackupBeginsAgainAtAnotherNode()
+{
+    const test::FakeNode cut([](const test::FakeRequest &request) {
+        return request.method == "POST" ? test::FakeNode::cutResponse("longer than the data")
+                                        : nodeAnswer(200, "{}");
+    });
+    const test::FakeNode other([](const test::FakeRequest &) { return nodeAnswer(200, "data"); });
+    const QByteArray nodes = cut.endpoint().toString() + ',' + other.endpoint().toString();
+    QCOMPARE(runWithFakes("backup again --node " + nodes, m_cluster.directory()).code, 0);
+    QFile file(m_cluster.directory() + QStringLiteral("/again"));
+    QVERIFY(file.open(QIODevice::ReadOnly));
+    QCOMPARE(file.readAll(), QByteArray("data"));
+    // What has gone into a pipe cannot be taken back.
+    QCOMPARE(runWithFakes("backup - --node " + nodes, m_cluster.directory()).code, 7);
+}
+
 void TestEverydayTasks::backupPassesOverFullNode()
 {
     const test::FakeNode full([](const test::FakeRequest &request) {
@@ -546,8 +571,9 @@ void TestEverydayTasks::commandsWaitWhileProxyHasNoNode()
         if (std::exchange(refusesNext, false))
             return test::FakeNode::response(503, "<html>");
         const int status = request.method == "PUT" ? 412 : 403;
-        return nodeAnswer(status, R"({"detail":"from the node","code":"other","status":)" +
-                                      QByteArray::number(status) + '}');
+        return nodeAnswer(
+            status, R"({"detail":"from the node; nothing was changed","code":"other","status":)" +
+                        QByteArray::number(status) + '}');
     });
     const auto runAfterRefusal = [&](const QByteArray &command) {
         refusesNext = true;
@@ -559,7 +585,9 @@ void TestEverydayTasks::commandsWaitWhileProxyHasNoNode()
         QVERIFY2(result.err.contains("from the node"), result.err.constData());
     }
     // The proxy may have passed the first attempt on, so the key may be this command's own.
-    QCOMPARE(runAfterRefusal("put k v --new").code, static_cast<int>(ExitCode::OutcomeUnknown));
+    const ExitResult unclear = runAfterRefusal("put k v --new");
+    QCOMPARE(unclear.code, static_cast<int>(ExitCode::OutcomeUnknown));
+    QVERIFY2(!unclear.err.contains("nothing was changed"), unclear.err.constData());
 }
 
 void TestEverydayTasks::backupWaitsNoLongerThanOtherCommands()

@@ -296,8 +296,8 @@ void ClientFailoverTest::refusalAfterUnansweredWriteIsExplained()
     m_client->put("k", {"1", false, {}, {}}, &written, written.callback());
     QVERIFY(written.wait().failure.outcomeUnknown);
     QCOMPARE(written.wait().failure.message,
-             QByteArray("a node did not answer, and the next attempt was refused: too few; nothing "
-                        "was changed"));
+             QByteArray("a node did not answer, and a later attempt failed: too few; that attempt "
+                        "changed nothing"));
 }
 
 /// Qt connects again by itself, and reports only that the connection was refused.
