@@ -180,6 +180,7 @@ Exchange download(Access access, const Sink &sink, const std::function<bool()> &
             if (std::erase(access.nodes, found.node) == 0 || access.nodes.empty())
                 return exchange;
             printNote(exchange.failure.message + "; asking another node");
+            waited.restart();
             continue;
         }
         const qint64 patienceMs = code == "conflict"      ? kRetryMs

@@ -291,9 +291,10 @@ Command logLevelCommand()
                          {"log-level info 127.0.0.1:6661", "back to normal, on another node"}},
             .synonyms = {"log", "verbosity", "debug"},
             .run = [options](Session &session) {
-                // Rules have no colon, so this is `log-level HOST:PORT`.
+                // Rules have no port, so this is `log-level HOST:PORT` or `log-level PORT`.
+                const bool hasPort = options->rules.contains(':') || options->rules.toInt() > 0;
                 if (const auto node = console::parseTarget(options->rules);
-                    node && options->rules.contains(':') && options->node.isEmpty())
+                    node && hasPort && options->node.isEmpty())
                     *options = {.node = *node};
                 QByteArray target = "/v1/admin/log-level";
                 addParameter(target, "level", options->rules);

@@ -85,8 +85,7 @@ struct ClusterFacts
 ClusterFacts factsOf(Session &session)
 {
     ClusterFacts facts{session.nodes(), QDateTime::currentMSecsSinceEpoch()};
-    const Exchange exchange =
-        session.askOnly(facts.nodes.front(), request(Method::Get, "/v1/cluster"));
+    const Exchange exchange = session.askCluster();
     const auto status = client::readCluster(exchange);
     if (!status || !isDone(exchange))
         return facts;

@@ -194,8 +194,7 @@ ExitCode fail(const Exchange &exchange)
         printNote(failure.message + " To go on with its cluster, run: dynakv use " +
                   exchange.node.toString());
     else if (exchange.status == 0 && failure.kind != client::FailureKind::Refused)
-        printNote(failure.message +
-                  "; `dynakv use HOST:PORT` saves another cluster, or new addresses");
+        printNote(failure.message + "; to ask another address, run `dynakv use HOST:PORT`");
     else
         printNote(failure.message);
     if (failure.problem.code == "memory_mode") // Its status 409 is not about a condition.

@@ -88,7 +88,9 @@ qint64 Health::ownClockErrorMs() const
     // The correction outlasts the links that gave it, so it also decides a split vote.
     const qint64 medianMs = m_node.clockVote.medianMs(m_node.clockVote.correctionMs());
     const bool isClear = std::ranges::any_of(m_node.links.byPeer(), [medianMs](const auto &each) {
-        return std::abs(each.second->clockOffsetMs - medianMs) < kClockOffsetMs / 2 &&
+        // The median is this peer's offset, or lies between 0 and that offset.
+        const qint64 offsetMs = each.second->clockOffsetMs;
+        return (medianMs < 0 ? offsetMs <= medianMs : offsetMs >= medianMs) &&
                isClockOffset(medianMs, &*each.second);
     });
     return isClear ? -medianMs : 0;

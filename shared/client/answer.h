@@ -35,6 +35,7 @@ struct Failure
     void noteEarlierAttempt(const QByteArray &what)
     {
         message.replace("nothing was changed", "that attempt changed nothing");
+        message.replace("Nothing was changed", "That attempt changed nothing");
         message.prepend(what + ", and a later attempt failed: ");
     }
 };

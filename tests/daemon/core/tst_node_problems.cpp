@@ -432,6 +432,10 @@ void TestNodeProblems::wrongClockIsStillNamedWhenVoteIsSplit()
     cluster.pass(5000);
     cluster.isCutOff = true;
     cluster.pass(30'000);
+    for (int step = 0; step < 50; ++step) { // The clock drifts further.
+        cluster.bench.now.wallMs += 20;
+        cluster.pass(1000);
+    }
     QCOMPARE(std::ranges::count(cluster.problemsOf(kSelf), Kind::ClockOffset), 1);
     QCOMPARE(std::ranges::count(cluster.problemsOf(20), Kind::ClockOffset), 0);
 }
