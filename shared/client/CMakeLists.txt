@@ -10,5 +10,6 @@ dynakv_library(dynakv_client
         node_list.h node_list.cpp
         request.h request.cpp
         rest_client.h rest_client.cpp
+        send_once.h send_once.cpp
         watch.h watch.cpp
     LINK dynakv_security dynakv_text dynakv_base Qt6::Core Qt6::Network)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/call.h"
 
+#include "shared/client/send_once.h"
+
 #include <QHostAddress>
 #include <QHostInfo>
 #include <QNetworkAccessManager>
@@ -51,7 +53,9 @@ QNetworkRequest networkRequest(const base::Endpoint &node, const Request &reques
     result.setRawHeader("Accept", "application/json, application/problem+json");
     // Without this, Qt unpacks compressed answers, and they could exceed the size limit.
     result.setRawHeader("Accept-Encoding", "identity");
-    // Without a type, Qt sends that of a form, and warns.
+    // Some proxies refuse a PUT or POST without a length. Qt sets none if there is no body.
+    if (request.method == Method::Put || request.method == Method::Post)
+        result.setHeader(QNetworkRequest::ContentLengthHeader, request.body.size());
     if (!request.contentType.isEmpty() || request.method == Method::Post)
         result.setHeader(QNetworkRequest::ContentTypeHeader,
                          request.contentType.isEmpty() ? "application/json" : request.contentType);
@@ -70,6 +74,22 @@ QNetworkRequest networkRequest(const base::Endpoint &node, const Request &reques
     result.setAttribute(QNetworkRequest::CookieSaveControlAttribute, QNetworkRequest::Manual);
     result.setAttribute(QNetworkRequest::AuthenticationReuseAttribute, QNetworkRequest::Manual);
     return result;
+}
+
+QNetworkReply *startRequest(QNetworkAccessManager &network, const QNetworkRequest &head,
+                            const Request &request)
+{
+    if (!request.isWrite())
+        return network.get(head);
+    const char *const method = request.method == Method::Put     ? "PUT"
+                               : request.method == Method::Post  ? "POST"
+                               : request.method == Method::Patch ? "PATCH"
+                                                                 : "DELETE";
+    if (!request.mayRepeat)
+        return sendOnce(head, method, request.body, &network);
+    // With an empty body, Qt would not emit requestSent().
+    return request.body.isEmpty() ? network.sendCustomRequest(head, method)
+                                  : network.sendCustomRequest(head, method, request.body);
 }
 
 int statusOf(const QNetworkReply &reply)
@@ -215,15 +235,14 @@ void Call::attempt()
     m_silence.start((m_silenceTimeoutMs + (m_request.isWrite() ? kExtraForWritesMs : 0)) /
                     kLimitSteps);
     m_total.start(std::max(kAttemptTotalMs, m_silenceTimeoutMs) / kLimitSteps);
-    const Method method = m_request.method;
-    m_reply = method == Method::Get     ? m_network->get(request)
-              : method == Method::Put   ? m_network->put(request, m_request.body)
-              : method == Method::Post  ? m_network->post(request, m_request.body)
-              : method == Method::Patch ? m_network->sendCustomRequest(request, "PATCH")
-                                        : m_network->deleteResource(request);
+    m_reply = startRequest(*m_network, request, m_request);
     if (m_request.sink)
         m_reply->setReadBufferSize(kStreamBufferBytes);
-    connect(m_reply, &QNetworkReply::requestSent, this, [this] { m_wasSent = true; });
+    connect(m_reply, &QNetworkReply::requestSent, this, [this] {
+        // The second time, the connection has broken, and Qt has sent the request again.
+        m_outcomeUnknown = m_outcomeUnknown || (m_wasSent && m_request.isWrite());
+        m_wasSent = true;
+    });
     connect(m_reply, &QNetworkReply::uploadProgress, this, &Call::noteProgress);
     connect(m_reply, &QNetworkReply::metaDataChanged, this, &Call::noteProgress);
     connect(m_reply, &QNetworkReply::readyRead, this, &Call::noteProgress);

@@ -83,7 +83,7 @@ void FakeNode::serve(QTcpSocket *socket)
         buffer += socket->readAll();
         for (FakeRequest request; takeRequest(buffer, request); request = {}) {
             m_seen.push_back(request);
-            if (m_isClosing) {
+            if (m_isClosing || std::exchange(m_closesAtNextRequest, false)) {
                 socket->abort();
                 return;
             }

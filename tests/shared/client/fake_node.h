@@ -47,6 +47,8 @@ public:
     void setHolding(bool isHolding);
     /// While set, the node closes the connection instead of answering.
     void setClosing(bool isClosing) { m_isClosing = isClosing; }
+    /// The same, but only for the next request.
+    void closeAtNextRequest() { m_closesAtNextRequest = true; }
     /// Returns all requests so far.
     [[nodiscard]] const std::vector<FakeRequest> &seen() const { return m_seen; }
     void forgetSeen() { m_seen.clear(); }
@@ -68,6 +70,7 @@ private:
     bool m_isHolding = false;
     std::vector<std::pair<QPointer<QTcpSocket>, QByteArray>> m_held; ///< Delayed answers, in order.
     bool m_isClosing = false;
+    bool m_closesAtNextRequest = false;
     std::vector<FakeRequest> m_seen;
 };
 

@@ -44,13 +44,25 @@ private Q_SLOTS:
     void refusalAfterUnansweredWriteIsExplained();
     void writeThatKillsNodeHasUnknownOutcome();
     void singleWriteFailsOverOnlyIfUnsent();
+    void writeIsNotRepeatedUnnoticed();
+    void answerToSingleWriteIsChecked_data();
+    void answerToSingleWriteIsChecked();
     void unsentWriteHasKnownOutcome();
     void unknownOutcomeFromNodeIsReported();
 
 private:
+    Exchange ask(const Request &request);
+
     std::unique_ptr<FakeCluster> m_cluster;
     std::unique_ptr<RestClient> m_client;
 };
+
+Exchange ClientFailoverTest::ask(const Request &request)
+{
+    std::optional<Exchange> result;
+    m_client->ask(request, this, [&](const Exchange &each) { result = each; });
+    return QTest::qWaitFor([&] { return result.has_value(); }, 60'000) ? *result : Exchange{};
+}
 
 void ClientFailoverTest::init()
 {
@@ -152,13 +164,8 @@ void ClientFailoverTest::writeThroughFailingProxyHasUnknownOutcome()
     QByteArray answer = FakeNode::response(502, "<html>", "X-Request-Id: its-own\r\n");
     FakeNode proxy([&answer](const FakeRequest &) { return answer; });
     m_client = clientOf({proxy.endpoint()});
-    const auto ask = [this](const Request &request) {
-        std::optional<Exchange> result;
-        m_client->ask(request, this, [&](const Exchange &each) { result = each; });
-        return QTest::qWaitFor([&] { return result.has_value(); }, 30'000) ? *result : Exchange{};
-    };
-    QVERIFY(ask({.method = Method::Put, .target = "/key/k", .mayRepeat = false})
-                .failure.outcomeUnknown);
+    const Request once{.method = Method::Put, .target = "/key/k", .body = "1", .mayRepeat = false};
+    QVERIFY(ask(once).failure.outcomeUnknown);
     QCOMPARE(proxy.seen().size(), 1U);
     const Failure read = ask({.target = "/key/k"}).failure;
     QVERIFY(read.kind == FailureKind::Unreachable && !read.outcomeUnknown);
@@ -169,8 +176,7 @@ void ClientFailoverTest::writeThroughFailingProxyHasUnknownOutcome()
     const Exchange plain = ask({.method = Method::Put, .target = "/key/k"});
     QVERIFY(plain.status == 503 && plain.failure.outcomeUnknown); // Worth waiting for.
     proxy.forgetSeen();
-    QVERIFY(ask({.method = Method::Put, .target = "/key/k", .mayRepeat = false})
-                .failure.outcomeUnknown);
+    QVERIFY(ask(once).failure.outcomeUnknown);
     QCOMPARE(proxy.seen().size(), 1U);
 }
 
@@ -322,13 +328,78 @@ void ClientFailoverTest::singleWriteFailsOverOnlyIfUnsent()
     Request write = putRequest("k", {"1"});
     write.mayRepeat = false;
     for (const bool isNodeUp : {true, false}) {
-        std::optional<Exchange> answer;
         m_client = clientOf({node.endpoint(), m_cluster->endpoint(1)});
-        m_client->ask(write, this, [&answer](const Exchange &exchange) { answer = exchange; });
-        QTRY_VERIFY_WITH_TIMEOUT(answer, 60'000);
-        QCOMPARE(answer->failure.outcomeUnknown, isNodeUp);
+        QCOMPARE(ask(write).failure.outcomeUnknown, isNodeUp);
         QCOMPARE(m_cluster->node(1).seen().empty(), isNodeUp);
     }
+}
+
+/// Qt would send a request again by itself if the node closes the connection and still listens.
+void ClientFailoverTest::writeIsNotRepeatedUnnoticed()
+{
+    FakeNode node([](const FakeRequest &) { return FakeNode::response(200, "{}"); });
+    const std::vector<std::pair<Method, QByteArray>> writes{
+        {Method::Put, "1"}, {Method::Put, {}},   {Method::Post, QByteArray(1 << 20, 'x')},
+        {Method::Post, {}}, {Method::Patch, {}}, {Method::Delete, {}}};
+    for (const bool isConnectionReused : {false, true}) {
+        for (const auto &[method, body] : writes) {
+            for (const bool mayRepeat : {false, true}) {
+                const Request write{
+                    .method = method, .target = "/key/k", .body = body, .mayRepeat = mayRepeat};
+                m_client = clientOf({node.endpoint()});
+                if (isConnectionReused) {
+                    const Exchange first = ask(write);
+                    QVERIFY(first.status == 200 && !first.wasRepeated);
+                }
+                node.forgetSeen();
+                node.closeAtNextRequest();
+                const Exchange broken = ask(write);
+                QCOMPARE(node.seen().back().body, body);
+                QVERIFY(broken.status == 200 ? broken.wasRepeated : broken.failure.outcomeUnknown);
+                if (!mayRepeat)
+                    QCOMPARE(node.seen().size(), 1U);
+            }
+        }
+    }
+}
+
+void ClientFailoverTest::answerToSingleWriteIsChecked_data()
+{
+    QTest::addColumn<QByteArray>("answer");
+    QTest::addColumn<bool>("isValid");
+    const QByteArray ok = "HTTP/1.1 200 OK\r\nETag: \"v\"\r\n";
+    const QByteArray chunked = ok + "Transfer-Encoding: chunked\r\n\r\n";
+    const auto row = [](const char *name, const QByteArray &answer, bool isValid) {
+        QTest::newRow(name) << answer << isValid;
+    };
+    row("with a length", ok + "content-length: 3\r\n\r\nabc", true);
+    row("in chunks", chunked + "1;x=y\r\na\r\n2\r\nbc\r\n0\r\n\r\n", true);
+    row("until the end of the connection", ok + "\r\nabc", true);
+    row("cut in the head", ok, false);
+    row("cut in the body", ok + "Content-Length: 4\r\n\r\nabc", false);
+    row("cut in a chunk", chunked + "7fffffff\r\nabc", false);
+    row("chunk of negative size", chunked + "-4\r\nabc\r\n0\r\n\r\n", false);
+    row("no HTTP", "SSH-2.0 200\r\n\r\nabc", false);
+    row("too long", ok + "\r\n" + QByteArray(2 << 20, 'x'), false);
+}
+
+void ClientFailoverTest::answerToSingleWriteIsChecked()
+{
+    QFETCH(const QByteArray, answer);
+    QFETCH(const bool, isValid);
+    QTcpServer server;
+    QVERIFY(server.listen(QHostAddress::LocalHost));
+    connect(&server, &QTcpServer::newConnection, this, [&] {
+        QTcpSocket *const socket = server.nextPendingConnection();
+        connect(socket, &QTcpSocket::readyRead, this, [&answer, socket] {
+            socket->write(answer);
+            socket->disconnectFromHost();
+        });
+    });
+    m_client = clientOf({{"127.0.0.1", server.serverPort()}});
+    const Exchange got = ask({.method = Method::Delete, .target = "/key/k", .mayRepeat = false});
+    QCOMPARE(got.failure.outcomeUnknown, !isValid);
+    QCOMPARE(got.etag + got.body, QByteArray(isValid ? "\"v\"abc" : ""));
 }
 
 void ClientFailoverTest::unsentWriteHasKnownOutcome()
