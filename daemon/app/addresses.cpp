@@ -90,7 +90,7 @@ std::vector<QByteArray> ownHosts()
 }
 
 JoinPlan planJoin(const std::vector<JoinTarget> &asked, const Endpoint &listen,
-                  const std::vector<QByteArray> &ownHosts)
+                  const std::vector<QByteArray> &ownHosts, const Endpoint &advertise)
 {
     JoinPlan plan;
     QByteArray own;
@@ -116,6 +116,13 @@ JoinPlan planJoin(const std::vector<JoinTarget> &asked, const Endpoint &listen,
         }
         if (std::ranges::find(plan.targets, target) == plan.targets.end())
             plan.targets.push_back(std::move(target));
+    }
+    // A node with a wrong --advertise must not lose its only join address and stay alone.
+    const Endpoint advertised{advertise.host, advertise.port != 0 ? advertise.port : listen.port};
+    const auto listed = std::ranges::find(plan.targets, advertised, &JoinTarget::api);
+    if (own.isEmpty() && plan.targets.size() > 1 && listed != plan.targets.end()) {
+        plan.targets.erase(listed);
+        plan.listedAs = advertised.isLoopback() ? Endpoint() : advertised;
     }
     // All machines can have the same list. But a list with nothing else is probably a mistake.
     if (plan.targets.empty() && !own.isEmpty())

@@ -175,7 +175,7 @@ std::optional<StartFailure> DaemonApp::startNode()
             "it if you no longer need it");
     }
     chooseMemoryLimit();
-    JoinPlan plan = planJoin(m_options.join, m_listen, ownHosts());
+    JoinPlan plan = planJoin(m_options.join, m_listen, ownHosts(), m_options.advertise);
     m_options.remarks.insert(m_options.remarks.end(), plan.remarks.begin(), plan.remarks.end());
     if (const auto warning = advertiseWarning(m_options.advertise, plan.targets, ownHosts()))
         m_options.remarks.push_back(*warning);

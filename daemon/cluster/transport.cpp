@@ -177,8 +177,8 @@ void Transport::accept()
 }
 
 /// Closes a link without a Hello if there are too many of them: the oldest one of the host that has
-/// the most. So a host that connects all the time cannot keep out a node that is far away, whose
-/// Hello takes longer.
+/// the most, or of all such hosts. So a host that connects all the time cannot keep out a node that
+/// is far away, whose Hello takes longer.
 void Transport::limitUnidentified()
 {
     std::map<QByteArray, std::vector<core::LinkId>> byHost;
@@ -191,8 +191,9 @@ void Transport::limitUnidentified()
     }
     if (count < kUnidentifiedMax)
         return;
-    const auto most =
-        std::ranges::max_element(byHost, {}, [](const auto &each) { return each.second.size(); });
+    const auto most = std::ranges::min_element(byHost, {}, [](const auto &each) {
+        return std::pair(-std::ssize(each.second), each.second.front());
+    });
     removeLink(most->second.front(), "there are too many connections without a Hello");
 }
 

@@ -82,9 +82,11 @@ void Node::Impl::markSelfDial(const Link &link)
     // Somebody between the nodes can lead a connection back here, so that this node founds a
     // cluster of its own. Then the addresses differ. They also do on the loopback, where the own
     // name of a Debian machine leads to 127.0.1.1.
-    if (link.localHost != link.peerHost && !base::Endpoint{link.peerHost, 0}.isLoopback())
+    if (link.localHost != link.peerHost && !base::Endpoint{link.peerHost, 0}.isLoopback()) {
+        m_founding.markTranslated(*join);
         return warn(address + " leads back to this node from " + link.localHost +
                     "; if it is an address of this node, remove it from JOIN");
+    }
     const bool wasSelf = m_founding.isSelf(*join);
     answered(*join, m_node.state.node, link.peerHost);
     if (!wasSelf && m_founding.isSelf(*join))

@@ -88,6 +88,8 @@ std::optional<Dialer::Key> Dialer::closed(DialId dial, qint64 nowMs, bool isFore
     if (it == m_targets.end())
         return std::nullopt;
     Target &target = it->second;
+    if (target.endpoint.isEmpty())
+        outdate(); // It is no longer wanted. The next want() removes it.
     target.dial = 0;
     target.isOpen = false;
     target.fault = fault;
@@ -125,7 +127,7 @@ int Dialer::failureCount(const Key &key) const
 QByteArray Dialer::faultOf(const Key &key) const
 {
     const auto it = m_targets.find(key);
-    if (it == m_targets.end() || it->second.fault.isEmpty())
+    if (it == m_targets.end() || it->second.fault.isEmpty() || it->second.endpoint.isEmpty())
         return {};
     return " (port " + QByteArray::number(it->second.endpoint.port) + ": " + it->second.fault + ')';
 }

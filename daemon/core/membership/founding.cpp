@@ -56,7 +56,7 @@ void Founding::setAddresses(std::size_t join, const LinkOpened &opened)
 void Founding::answered(std::size_t join, NodeId node, const QByteArray &host)
 {
     Answer &answer = m_answers[join];
-    answer.isForeign = false;
+    answer.isForeign = answer.isTranslated = false;
     if (answer.node != node) {
         answer.hasChanged = answer.node != 0;
         answer.node = node;
@@ -276,6 +276,11 @@ QByteArray Founding::detail() const
     if (m_node.config.api.isLoopback() && !std::ranges::all_of(m_join, isHere))
         hint = "; this node listens on " + m_node.config.api.host +
                ", which other machines cannot reach";
+    for (const auto &[join, answer] : m_answers) {
+        if (answer.isTranslated && m_size == 0)
+            hint = "; " + m_join[join].api.toString() +
+                   " leads back to this node. If that is its address, remove it from JOIN";
+    }
     if (m_size != 0 && std::ssize(m_others) >= m_size)
         hint = "; start all of them with the right --cluster-size";
     if (m_size != 0 && m_others.size() + 1 != static_cast<std::size_t>(m_size)) {

@@ -46,6 +46,8 @@ public:
     void setAddresses(std::size_t join, const LinkOpened &opened);
     /// \a node, which may be this one, has answered there. \a host: the IP address.
     void answered(std::size_t join, NodeId node, const QByteArray &host);
+    /// This join address has led to this node through NAT, or through somebody between the nodes.
+    void markTranslated(std::size_t join) { m_answers[join].isTranslated = true; }
     /// Whether this join address leads to this node itself.
     [[nodiscard]] bool isSelf(std::size_t join) const;
     /// Returns the host name in the list that leads to this machine alone. Empty: none is known.
@@ -115,6 +117,7 @@ private:
         QByteArrayList reached = {}; ///< The same as `hosts`, for any node.
         bool hasChanged = false;     ///< Another node has answered before.
         bool isForeign = false;
+        bool isTranslated = false;
 
         /// Whether this node alone has answered since each IP address was tried.
         [[nodiscard]] bool isSettled() const { return hosts.size() == addresses; }

@@ -28,6 +28,7 @@ private Q_SLOTS:
     void ownAddressIsNotJoined();
     void ownAddressIsRemembered_data();
     void ownAddressIsRemembered();
+    void advertisedAddressIsNotJoined();
     void portInUseIsReportedWithRemedy();
     void foreignAddressIsReported();
     void namesResolve();
@@ -93,6 +94,18 @@ void TestAddresses::ownAddressIsRemembered()
                                              {"localhost", "me", "127.0.0.1", "10.0.0.5"});
     QCOMPARE(plan.targets, targets({"a:6660"}));
     QCOMPARE(!plan.listedAs.isEmpty(), isListed);
+}
+
+void TestAddresses::advertisedAddressIsNotJoined()
+{
+    const auto list = targets({"a:6660", "nat:6660", "nat:7000"});
+    const Endpoint listen{"0.0.0.0", 6660};
+    QCOMPARE(app::planJoin(list, listen, {}, {"nat", 0}).targets, targets({"a:6660", "nat:7000"}));
+    const app::JoinPlan plan = app::planJoin(list, listen, {}, {"nat", 7000});
+    QCOMPARE(plan.targets, targets({"a:6660", "nat:6660"}));
+    QCOMPARE(plan.listedAs, (Endpoint{"nat", 7000}));
+    QCOMPARE(app::planJoin(targets({"a:6660"}), listen, {}, {"a", 0}).targets.size(), 1U);
+    QCOMPARE(app::planJoin(list, listen, {"a"}, {"nat", 0}).targets.size(), 2U);
 }
 
 void TestAddresses::portInUseIsReportedWithRemedy()

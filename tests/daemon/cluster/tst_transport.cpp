@@ -57,6 +57,7 @@ private Q_SLOTS:
     void linkClosedByPeerIsReported();
     void newConnectionReplacesOldestWithoutHello();
     void floodDoesNotReplaceOtherHosts();
+    void floodFromManyHostsReplacesOldestConnection();
     void noConnectionIsOpenedAfterStop();
     void floodOfConnectionsLeavesTimeForOthers();
 };
@@ -258,6 +259,28 @@ void TestTransport::floodDoesNotReplaceOtherHosts()
     distant.sendHello();
     QTRY_COMPARE(a.of<core::Received>().size(), 1);
     QVERIFY(!distant.isClosed());
+}
+
+void TestTransport::floodFromManyHostsReplacesOldestConnection()
+{
+    RecordingTransport a;
+    QVERIFY(a.transport.listen(kLoopback));
+    std::vector<std::unique_ptr<QTcpSocket>> flood;
+    std::optional<RawPeer> distant; // Its address is the smallest.
+    for (int i = 0; i < 100; ++i) {
+        flood.push_back(std::make_unique<QTcpSocket>());
+        if (!flood.back()->bind(QHostAddress(QStringLiteral("127.0.0.%1").arg(i + 2))))
+            QSKIP("this system has only one loopback address");
+        flood.back()->connectToHost(QHostAddress::LocalHost, a.transport.port());
+        if (i == 80) {
+            QTRY_COMPARE(a.of<core::LinkOpened>().size(), 81);
+            distant.emplace(a.transport.port());
+            QTRY_COMPARE(a.of<core::LinkOpened>().size(), 82);
+        }
+    }
+    QTRY_COMPARE(a.of<core::LinkOpened>().size(), 101);
+    distant->sendHello();
+    QTRY_COMPARE(a.of<core::Received>().size(), 1);
 }
 
 void TestTransport::noConnectionIsOpenedAfterStop()

@@ -73,6 +73,7 @@ private Q_SLOTS:
     void deadTargetIsDialledForever();
     void dialsInFlightAreLimited();
     void everyTargetIsDialled();
+    void unwantedTargetLeavesNoFault();
     void nextDialDependsOnThePast_data();
     void nextDialDependsOnThePast();
 };
@@ -95,6 +96,16 @@ void TestDialer::deadTargetIsDialledForever()
         }
     }
     QVERIFY(dials > 15'000);
+}
+
+void TestDialer::unwantedTargetLeavesNoFault()
+{
+    Bench bench;
+    bench.play("want dial fail dial unwanted");
+    QVERIFY(bench.dialer.isOutdated(1));
+    bench.dialer.closed(bench.last.dial, bench.nowMs, false, bench.random, "timed out");
+    QCOMPARE(bench.dialer.faultOf(kMember), QByteArray());
+    QVERIFY(bench.dialer.isOutdated(1));
 }
 
 void TestDialer::dialsInFlightAreLimited()
