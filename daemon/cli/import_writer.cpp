@@ -20,6 +20,7 @@ constexpr std::size_t kSlotsMax = 16'384;
 
 constexpr int kOk = 200;
 constexpr int kBadRequest = 400;
+constexpr int kForbidden = 403;
 constexpr int kPreconditionFailed = 412;
 constexpr int kTooLarge = 413;
 constexpr int kUnsupportedType = 415;
@@ -169,6 +170,7 @@ void ImportWriter::onAnswer(qint64 number, const client::LineAnswer &answer, int
         return close(number,
                      slot(number).mayBeWritten ? &ImportCounts::unclear : &ImportCounts::existing);
     case kBadRequest:
+    case kForbidden: // The token allows only some keys.
     case kTooLarge:
     case kUnsupportedType:
         Q_EMIT recordRefused(slot(number).line, slot(number).record.key, answer.detail);

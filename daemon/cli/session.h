@@ -25,6 +25,7 @@ struct Access
     QString file = {};          ///< With the secret or token, if there is one.
     bool isFileNamed = false;   ///< The user named the file for this command.
     bool areNodesNamed = false; ///< The same for the nodes, which the file can name too.
+    bool isInArguments = false; ///< The command line has --node or --access-file.
     QByteArray cluster = {}; ///< Its id, if it is known: nodes of other clusters are passed over.
 };
 

@@ -114,6 +114,7 @@ Result<void> completeTarget(Target &target, std::span<const Option> options,
                             const console::Surroundings &surroundings, const QString &savedPath)
 {
     target.areNodesNamed = !target.nodes.empty();
+    target.isInArguments = target.areNodesNamed || !target.accessFile.isEmpty();
     std::vector<QByteArray> remarks; // About variables for other programs.
     const console::Settings variables =
         console::readEnvironment(options, surroundings.environment, remarks);
@@ -122,6 +123,8 @@ Result<void> completeTarget(Target &target, std::span<const Option> options,
     target.isFileNamed = !target.accessFile.isEmpty();
     if (target.nodes.empty() && target.isFileNamed) {
         const auto text = surroundings.readFile(target.accessFile.toUtf8());
+        if (text && !QFileInfo(target.accessFile).isFile())
+            target.pipedText = *text;
         target.nodes = text ? client::nodesIn(*text) : target.nodes;
         target.areNodesNamed = !target.nodes.empty();
         if (target.areNodesNamed)
@@ -145,10 +148,13 @@ Result<Access> accessTo(const Target &target)
                   .file = target.accessFile,
                   .isFileNamed = target.isFileNamed,
                   .areNodesNamed = target.areNodesNamed,
+                  .isInArguments = target.isInArguments,
                   .cluster = target.cluster};
     if (target.accessFile.isEmpty())
         return access;
-    auto file = client::readAccessFile(target.accessFile);
+    auto file = target.pipedText.isEmpty()
+                    ? client::readAccessFile(target.accessFile)
+                    : client::parseAccessFile(target.accessFile, target.pipedText);
     if (!file)
         return file.error();
     access.credentials = std::move(file->credentials);

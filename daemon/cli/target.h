@@ -20,6 +20,8 @@ struct Target
     QString accessFile = {};    ///< Empty if the cluster is not protected.
     bool isFileNamed = false;   ///< The user named accessFile for this command.
     bool areNodesNamed = false; ///< By --node, or by accessFile.
+    bool isInArguments = false; ///< The command line has --node or --access-file.
+    QByteArray pipedText = {};  ///< Of accessFile, if that is a pipe and was read already.
 };
 
 /// Returns the options that all commands have. They store their values in \a target.

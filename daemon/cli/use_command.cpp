@@ -8,6 +8,8 @@
 #include "shared/client/answer_reader.h"
 #include "shared/console/address.h"
 
+#include <QFileInfo>
+
 #include <memory>
 
 namespace dynakv::cli {
@@ -40,7 +42,7 @@ ExitCode runUse(const Session &present, const UseOptions &options)
         return print("Removed the saved cluster.\n");
     }
     const std::vector<Endpoint> named =
-        options.nodes.empty() && present.access().areNodesNamed ? present.nodes() : options.nodes;
+        options.nodes.empty() && present.access().isInArguments ? present.nodes() : options.nodes;
     if (named.empty())
         return print("Commands ask " + clusterText(present.nodes(), present.access()) + ".\n");
     Access access = present.access();
@@ -49,6 +51,11 @@ ExitCode runUse(const Session &present, const UseOptions &options)
     // The secret of the present cluster does not fit another one.
     if (!access.isFileNamed && !areAmong(named, present.nodes()))
         access = {named};
+    const bool isDescriptor = access.file.startsWith(QLatin1String("/dev/stdin")) ||
+                              access.file.startsWith(QLatin1String("/dev/fd/"));
+    if (isDescriptor || (!access.file.isEmpty() && !QFileInfo(access.file).isFile()))
+        return fail(ExitCode::Usage,
+                    "later commands cannot read the access file from a pipe; name a file");
     Session session(access);
     const Exchange exchange = session.askCluster();
     const auto status = client::readCluster(exchange);

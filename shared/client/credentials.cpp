@@ -39,21 +39,24 @@ QByteArray authoritiesOf(const security::ClusterSecrets &secrets)
 base::Result<AccessFile> readAccessFile(const QString &path)
 {
     const auto text = security::readPrivateFile(path);
-    if (!text)
-        return text.error();
+    return text ? parseAccessFile(path, *text) : text.error();
+}
+
+base::Result<AccessFile> parseAccessFile(const QString &path, const QByteArray &text)
+{
     const auto invalid = [&path](const QByteArray &why) {
         return base::Error{base::ErrorCode::Invalid, path.toUtf8() + ' ' + why};
     };
-    if (text->startsWith(kTokenField)) {
-        const QByteArray token = text->split('\n').first().mid(kTokenField.size()).trimmed();
-        auto credentials = credentialsFrom(*text, token);
+    if (text.startsWith(kTokenField)) {
+        const QByteArray token = text.split('\n').first().mid(kTokenField.size()).trimmed();
+        auto credentials = credentialsFrom(text, token);
         if (credentials->tls.caCertificates().isEmpty())
             return invalid("has a token but no certificate; make it again with `dynakv token`");
         return AccessFile{std::move(credentials), {}};
     }
-    if (!text->contains("dks1_"))
+    if (!text.contains("dks1_"))
         return invalid("has neither a cluster secret nor a token from `dynakv token`");
-    auto secrets = security::parseSecrets(*text);
+    auto secrets = security::parseSecrets(text);
     if (!secrets)
         return invalid("is not valid: " + secrets.error().message);
     auto credentials = credentialsFrom(authoritiesOf(*secrets), secrets->front().rootToken());

@@ -33,6 +33,8 @@ std::vector<base::Endpoint> nodesIn(const QByteArray &text);
 
 /// Reads a file with the secret of a cluster, or with a token from accessText().
 base::Result<AccessFile> readAccessFile(const QString &path);
+/// The same for the \a text of that file. \a path is only for error messages.
+base::Result<AccessFile> parseAccessFile(const QString &path, const QByteArray &text);
 
 /// Returns the content of a file with \a token, the addresses of the first 16 \a nodes and the
 /// certificates of their authorities. curl can read it too, with `--cacert FILE -H @FILE`.

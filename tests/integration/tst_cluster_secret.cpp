@@ -23,7 +23,7 @@ private Q_SLOTS:
     void clientsNeedTheToken();
     void commandLineUsesTheSecret();
     void useLeavesProtectedCluster();
-    void curlUsesAccessFile();
+    void accessFileWorksWithCurlAndFromPipe();
     void nodeWithOtherSecretCannotJoin_data();
     void nodeWithOtherSecretCannotJoin();
     void tokenIsLimited();
@@ -127,7 +127,16 @@ void TestClusterSecret::commandLineUsesTheSecret()
         run({QStringLiteral("use"), node, QStringLiteral("--access-file"), secret});
     QVERIFY2(used.code == 0, used.err.constData());
     QCOMPARE(run({QStringLiteral("put"), QStringLiteral("k"), QStringLiteral("v")}).code, 0);
+    // Such a write takes a connection of its own.
+    const ExitResult once =
+        run(QStringLiteral("put q v --write-replicas quorum").split(QLatin1Char(' ')));
+    QVERIFY2(once.code == 0, once.err.constData());
     cluster.node(0).killHard();
+    QCOMPARE(run({QStringLiteral("get"), QStringLiteral("k")}).out, QByteArray("v"));
+    // Without an address, the file replaces the saved one.
+    const QString moved = m_directory.filePath(QStringLiteral("moved"));
+    QVERIFY(QFile::rename(secret, moved));
+    QCOMPARE(run({QStringLiteral("use"), QStringLiteral("--access-file"), moved}).code, 0);
     QCOMPARE(run({QStringLiteral("get"), QStringLiteral("k")}).out, QByteArray("v"));
 }
 
@@ -184,28 +193,41 @@ void TestClusterSecret::useLeavesProtectedCluster()
     QVERIFY2(back.code == 4 && back.err.contains("secret"), back.err.constData());
 }
 
-void TestClusterSecret::curlUsesAccessFile()
+void TestClusterSecret::accessFileWorksWithCurlAndFromPipe()
 {
     Cluster cluster(1);
     cluster.node(0).protect();
     QVERIFY(cluster.start());
     QVERIFY(cluster.rest(0).putValue("k", "1"));
     const QString secret = save("secret", test::kTestSecret);
-    QCOMPARE(test::runClient({QStringLiteral("token"), QStringLiteral("a.access"),
-                              QStringLiteral("--access-file"), secret},
-                             m_directory.path())
-                 .code,
-             0);
+    const QString node = QString::fromLatin1(cluster.node(0).address().toString());
+    QCOMPARE(
+        test::runClient({QStringLiteral("token"), QStringLiteral("a.access"),
+                         QStringLiteral("--node"), node, QStringLiteral("--access-file"), secret},
+                        m_directory.path())
+            .code,
+        0);
     QProcess curl;
     curl.setWorkingDirectory(m_directory.path());
     curl.start(QStringLiteral("curl"),
                {QStringLiteral("-sS"), QStringLiteral("--cacert"), QStringLiteral("a.access"),
                 QStringLiteral("-H"), QStringLiteral("@a.access"),
-                QStringLiteral("https://%1/key/k")
-                    .arg(QString::fromLatin1(cluster.node(0).address().toString()))});
+                QStringLiteral("https://%1/key/k").arg(node)});
     QVERIFY(curl.waitForFinished());
     QCOMPARE(curl.readAllStandardOutput(), QByteArray(R"({"value":1})"));
     QCOMPARE(curl.readAllStandardError(), QByteArray());
+#ifndef Q_OS_WIN
+    // A password manager gives the file through a pipe, which can be read only once.
+    QFile access(m_directory.filePath(QStringLiteral("a.access")));
+    QVERIFY(access.open(QIODevice::ReadOnly));
+    const auto piped =
+        test::startClient(QStringLiteral("get k --access-file /dev/stdin").split(QLatin1Char(' ')),
+                          m_directory.path());
+    piped->write(access.readAll());
+    piped->closeWriteChannel();
+    QVERIFY(piped->waitForFinished());
+    QCOMPARE(piped->readAllStandardOutput(), QByteArray("1"));
+#endif
 }
 
 void TestClusterSecret::nodeWithOtherSecretCannotJoin_data()

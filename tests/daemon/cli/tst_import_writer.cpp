@@ -323,8 +323,9 @@ void TestImportWriter::invalidAnswerStopsTheImport()
 void TestImportWriter::refusedRecordDoesNotStopTheImport()
 {
     FakeNode node([](const FakeRequest &request) {
-        return lineByLine(request,
-                          [](const QByteArray &key) { return key.endsWith("3") ? 413 : 200; });
+        return lineByLine(request, [](const QByteArray &key) {
+            return key.endsWith("13") ? 403 : key.endsWith("3") ? 413 : 200;
+        });
     });
     const auto writer = makeWriter(node.endpoint());
     QList<qint64> lines;
