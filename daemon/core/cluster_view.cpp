@@ -48,7 +48,8 @@ QByteArray toText(ProblemKind kind)
                                       "connections_full",
                                       "pausing",
                                       "not_joined",
-                                      "wrong_address"};
+                                      "wrong_address",
+                                      "too_few_disks"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

@@ -49,8 +49,9 @@ enum class ProblemKind : quint8 {
     Pausing,         ///< Its process stops running again and again.
     NotJoined,       ///< It serves, but is not in one cluster with the nodes at its join addresses.
     WrongAddress,    ///< Its address leads to another member, or nowhere.
+    TooFewDisks,     ///< It reaches a majority, but too few of their disks take values.
 };
-inline constexpr std::size_t kProblemKinds = 22;
+inline constexpr std::size_t kProblemKinds = 23;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {
@@ -63,6 +64,8 @@ inline constexpr quint32 kRefusesWrites =
 inline constexpr quint32 kDiskLags = 1U << 31;
 /// Another one: the sender does not reach the receiver at the receiver's own address.
 inline constexpr quint32 kAddressFails = 1U << 30;
+/// Another one: the disk of the sender fails, or is too full even for the values of other members.
+inline constexpr quint32 kRefusesCopies = 1U << 29;
 /// Returns the name in snake_case.
 QByteArray toText(ProblemKind kind);
 

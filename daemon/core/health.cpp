@@ -130,6 +130,8 @@ quint32 Health::ownProblems(Time now) const
            bitIf(hasWrongAddress(), ProblemKind::WrongAddress) |
            bitIf(isCutOff, ProblemKind::ConnectionBroken) |
            bitIf(m_node.disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
+           (m_node.disk.refusesCopies(now.monoMs) || !diskFault(now).isEmpty() ? kRefusesCopies
+                                                                               : 0) |
            (m_node.disk.lags() ? kDiskLags : 0);
 }
 
@@ -241,6 +243,7 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
                    "member; check the network and its MTU");
         row.problems.back().stopsReads = true;
     }
+    addLackOfDisks(row, now);
     if (m_node.placement.hasLayout()) {
         addMissingCopies(row);
         return addProblemsOfGroups(row, now);
@@ -259,6 +262,36 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
                                 QByteArray::number(replicas) + " members, itself included, " +
                                 effect,
                             stopsWrites, stopsReads});
+}
+
+void Health::addLackOfDisks(MemberView &row, Time now) const
+{
+    const auto refuses = [](const auto &each) {
+        return (each.second->last.problems & kRefusesCopies) != 0;
+    };
+    if (std::ranges::none_of(m_node.links.byPeer(), refuses))
+        return;
+    const Placement &placement = m_node.placement;
+    const int groups = placement.hasLayout() ? kPartitionCount : 1;
+    int noMajority = 0;
+    int noWrites = 0;
+    for (int i = 0; i < groups; ++i) {
+        const auto group = static_cast<quint8>(i);
+        const int replicas = placement.replicasOf(group, m_node.members.replicaCount());
+        const int reached = m_requests.reachableVoters(group, now.monoMs);
+        const int withRoom = m_requests.votersWithout(kRefusesCopies, group, now.monoMs);
+        const auto lacks = [&](int needed) {
+            return withRoom < needed && needed <= reached ? 1 : 0;
+        };
+        noMajority += lacks(majorityOf(replicas));
+        noWrites += lacks(placement.requiredOf(m_node.config.writeConcern, replicas));
+    }
+    if (noMajority + noWrites == 0)
+        return;
+    addProblem(row, ProblemKind::TooFewDisks,
+               QByteArray("finds too few members whose disks take values, for ") +
+                   (noWrites > 0 ? "--write-replicas" : "conditional writes and w=quorum"));
+    row.problems.back().stopsWrites = noWrites > groups / 2;
 }
 
 void Health::addMissingCopies(MemberView &row) const

@@ -43,6 +43,7 @@ private:
     [[nodiscard]] bool isPausing(Time now) const;
     [[nodiscard]] QByteArray diskFault(Time now) const;
     void addOwnProblems(bool isReady, MemberView &row, Time now) const;
+    void addLackOfDisks(MemberView &row, Time now) const;
     void addMissingCopies(MemberView &row) const;
     void addProblemsOfGroups(MemberView &row, Time now) const;
     void addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const;

@@ -56,6 +56,7 @@ private Q_SLOTS:
     void anotherMemberReplacesHomeThatRefusesWrites_data();
     void anotherMemberReplacesHomeThatRefusesWrites();
     void askedNodeJudgesIfHomeRefuses();
+    void valueIsRefusedIfMostDisksAreFull();
     void silentHomeLeavesOutcomeUnknown();
 };
 
@@ -294,6 +295,26 @@ void TestConditionalWrites::askedNodeJudgesIfHomeRefuses()
     const int home = homeOf(cluster, "k");
     cluster.setDiskFull(home, true); // No member knows that yet.
     QVERIFY(succeeds(cluster, cluster.write((home + 1) % kNodes, creating("k", "1"))));
+}
+
+/// A value on one member alone would make each later quorum read of its key fail.
+void TestConditionalWrites::valueIsRefusedIfMostDisksAreFull()
+{
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(kNodes));
+    WriteRequest plain{"plain", RecordKind::Value, "1"};
+    plain.concern = {WriteConcern::Kind::Quorum};
+    for (const bool areFull : {true, false}) {
+        cluster.setDiskFull(1, areFull);
+        cluster.setDiskFull(2, areFull);
+        cluster.put(0, "k", "1"); // A full disk shows at a write.
+        cluster.run(10'000);
+        for (const WriteRequest &write : {plain, creating("new", "1")}) {
+            QCOMPARE(statusOf(cluster, cluster.write(0, write)),
+                     areFull ? WriteStatus::NotReady : WriteStatus::Done);
+        }
+    }
+    QCOMPARE(cluster.violation(), QByteArray());
 }
 
 void TestConditionalWrites::silentHomeLeavesOutcomeUnknown()

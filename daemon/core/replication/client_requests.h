@@ -106,6 +106,8 @@ public:
     [[nodiscard]] int reachableMembers(qint64 nowMs) const;
     /// The same for the voters of \a partition.
     [[nodiscard]] int reachableVoters(quint8 partition, qint64 nowMs) const;
+    /// The same without the other members that report one of \a problems.
+    [[nodiscard]] int votersWithout(quint32 problems, quint8 partition, qint64 nowMs) const;
     /// See Replicator::promise().
     [[nodiscard]] quint64 promise(quint64 wanted, qint64 nowMs)
     {
@@ -143,8 +145,10 @@ private:
                                                         const Turn &turn) const;
     [[nodiscard]] std::optional<WriteOutcome> refusalOf(const WriteRequest &write,
                                                         bool isConditional, const Turn &turn) const;
-    [[nodiscard]] std::optional<WriteOutcome> refusalForSpace(const WriteRequest &write,
-                                                              const Turn &turn) const;
+    [[nodiscard]] int requiredFor(const WriteRequest &write, bool isConditional,
+                                  int replicas) const;
+    [[nodiscard]] std::optional<WriteOutcome>
+    refusalForSpace(const WriteRequest &write, bool isConditional, const Turn &turn) const;
 
     [[nodiscard]] std::vector<Recipient> recipients(quint8 partition, qint64 nowMs) const;
     [[nodiscard]] std::vector<NodeId> absentMembers(quint8 partition) const;

@@ -28,7 +28,9 @@ void ClientRequests::coordinate(Job<WriteGroup> group, const Turn &turn)
 {
     if (const auto refused = refusalOf(group.what.writes.front(), false, turn))
         return group.answer(std::vector(group.what.writes.size(), *refused), turn);
-    const auto refusal = [&](const WriteRequest &each) { return refusalForSpace(each, turn); };
+    const auto refusal = [&](const WriteRequest &each) {
+        return refusalForSpace(each, false, turn);
+    };
     m_replicator.write(std::move(group), refusal, turn);
 }
 
@@ -37,6 +39,8 @@ bool ClientRequests::committed(const Committed &committed, const Turn &turn)
 {
     const bool isDone = committed.result == Committed::Result::Done;
     if (const auto pushed = m_acceptor.committed(committed, turn)) {
+        if (committed.result == Committed::Result::NoSpace)
+            m_node.disk.refusedCopies(turn.now.monoMs);
         for (const Record &record : *pushed) {
             if (isDone)
                 m_forwarder.stored(record, turn);
@@ -116,12 +120,29 @@ int ClientRequests::reachableVoters(quint8 partition, qint64 nowMs) const
         std::ranges::count_if(m_node.placement.layout().groups[partition].voters, isReachable));
 }
 
+int ClientRequests::votersWithout(quint32 problems, quint8 partition, qint64 nowMs) const
+{
+    const auto refuses = [&](const auto &each) {
+        return (each.second->last.problems & problems) != 0 &&
+               m_node.placement.isVoter(partition, each.first) && isSound(each.first) &&
+               m_node.detector.isOnTime(each.first, nowMs);
+    };
+    return reachableVoters(partition, nowMs) -
+           static_cast<int>(std::ranges::count_if(m_node.links.byPeer(), refuses));
+}
+
 /// Returns why this node cannot propose \a write as the judge of its key.
 std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
                                                       const Turn &turn) const
 {
     auto refused = refusalOf(write, true, turn);
-    return refused || write.keepsValue ? refused : refusalForSpace(write, turn);
+    return refused ? refused : refusalForSpace(write, true, turn);
+}
+
+int ClientRequests::requiredFor(const WriteRequest &write, bool isConditional, int replicas) const
+{
+    return std::max(m_node.placement.requiredOf(write.concern, replicas),
+                    isConditional ? majorityOf(replicas) : 1);
 }
 
 /// Returns why this node cannot coordinate \a write now, whatever its size. A write that too few
@@ -134,8 +155,7 @@ std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
     const Placement &placement = m_node.placement;
     const quint8 group = placement.groupOf(write.key);
     const int replicas = placement.replicasOf(group, turn.replicas);
-    const int required = std::max(placement.requiredOf(write.concern, replicas),
-                                  isConditional ? majorityOf(replicas) : 1);
+    const int required = requiredFor(write, isConditional, replicas);
     const auto refusal = [&](const QByteArray &detail, Status status = Status::NotReady) {
         return WriteOutcome{
             .status = status, .required = required, .replicas = replicas, .detail = detail};
@@ -190,14 +210,31 @@ QByteArray ClientRequests::clockFault() const
 }
 
 std::optional<WriteOutcome> ClientRequests::refusalForSpace(const WriteRequest &write,
+                                                            bool isConditional,
                                                             const Turn &turn) const
 {
-    auto reason = m_clusterMemory.refusalOf(write);
-    if (!reason)
+    const bool isRenewal = isConditional && write.keepsValue;
+    if (auto reason = isRenewal ? std::nullopt : m_clusterMemory.refusalOf(write)) {
+        return WriteOutcome{.status = WriteOutcome::Status::NoSpace,
+                            .replicas = turn.replicas,
+                            .detail = *std::move(reason)};
+    }
+    const quint8 group = m_node.placement.groupOf(write.key);
+    const int replicas = m_node.placement.replicasOf(group, turn.replicas);
+    const int required = requiredFor(write, isConditional, replicas);
+    // Deletes make room on a full disk, and renewals keep locks. Both are worth a try.
+    const quint32 obstacle = isRenewal || write.kind == RecordKind::Tombstone
+                                 ? bitOf(ProblemKind::FileBroken)
+                                 : kRefusesCopies;
+    if (required <= 1 || required <= votersWithout(obstacle, group, turn.now.monoMs))
         return std::nullopt;
-    return WriteOutcome{.status = WriteOutcome::Status::NoSpace,
-                        .replicas = turn.replicas,
-                        .detail = *std::move(reason)};
+    return WriteOutcome{.status = WriteOutcome::Status::NotReady,
+                        .required = required,
+                        .replicas = replicas,
+                        .detail = QByteArray::number(required) + " of " +
+                                  QByteArray::number(replicas) +
+                                  " members must store this write, and too many have a full or "
+                                  "failing disk; nothing was changed"};
 }
 
 } // namespace dynakv::core

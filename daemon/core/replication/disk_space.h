@@ -14,6 +14,8 @@ class DiskSpace
 public:
     /// An append was refused. \a why is for people.
     void refused(const QByteArray &why, const Turn &turn);
+    /// The refused append had values of another member, which may use a part of the reserve.
+    void refusedCopies(qint64 nowMs) { m_refusesCopiesUntilMs = nowMs + kRefusalMs; }
     /// An append has ended, or the state was stored. \a fault: why it failed for another reason
     /// than space. Empty: it did not.
     void wrote(const QByteArray &fault, const Turn &turn);
@@ -23,6 +25,11 @@ public:
 
     /// Returns why clients' values are refused. Empty: the disk has space.
     [[nodiscard]] const QByteArray &whyFull() const { return m_whyFull; }
+    /// Whether that has happened lately.
+    [[nodiscard]] bool refusesCopies(qint64 nowMs) const
+    {
+        return !m_whyFull.isEmpty() && nowMs < m_refusesCopiesUntilMs;
+    }
     /// Returns why nothing can be written to the data file. Empty: it can.
     [[nodiscard]] const QByteArray &broken() const
     {
@@ -39,6 +46,9 @@ public:
 private:
     /// The disk lags until no write has waited long for this time.
     static constexpr qint64 kLagMs = 10'000;
+    /// A small value may fit although a large one did not. So the members try again after this
+    /// time.
+    static constexpr qint64 kRefusalMs = 30'000;
     struct Lag
     {
         qint64 firstMs = 0;
@@ -50,6 +60,7 @@ private:
     QByteArray m_whyFull;
     QByteArray m_fault;  ///< Why the last write failed. Empty: it did not.
     qint64 m_fullMs = 0; ///< When the disk was full last.
+    qint64 m_refusesCopiesUntilMs = 0;
 };
 
 } // namespace dynakv::core

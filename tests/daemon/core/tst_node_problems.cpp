@@ -28,8 +28,9 @@ struct Cluster
     const qint64 startWallMs = bench.now.wallMs - bench.now.monoMs;
     bool isCutOff = false; ///< From the second peer, which the first one still hears.
 
-    Cluster()
+    explicit Cluster(WriteConcern concern = NodeConfig().writeConcern)
     {
+        bench.config.writeConcern = concern;
         bench.config.memoryBytesMax = 1000;
         bench.start();
         peers = {bench.join(20), bench.join(21)};
@@ -88,6 +89,8 @@ private Q_SLOTS:
     void clockThatDiffersFromMostIsNamed();
     void wrongClockIsStillNamedWhenVoteIsSplit();
     void tooFewMembersForTheDefaultsAreShown();
+    void tooFewDisksAreShown();
+    void diskThatRefusesCopiesIsTold();
     void memberBehindFirewallIsShown();
 };
 
@@ -454,6 +457,48 @@ void TestNodeProblems::tooFewMembersForTheDefaultsAreShown()
         QCOMPARE(bench.node->view().readRefusal() != nullptr, isForReads);
         QCOMPARE(bench.node->view().takesWrites(), isForReads);
     }
+}
+
+void TestNodeProblems::tooFewDisksAreShown()
+{
+    for (const bool isQuorumTheDefault : {false, true}) {
+        Cluster cluster(isQuorumTheDefault ? WriteConcern{WriteConcern::Kind::Quorum}
+                                           : NodeConfig().writeConcern);
+        Bench &bench = cluster.bench;
+        cluster.beats[0].problems = kRefusesCopies;
+        cluster.beats[1].problems = bitOf(Kind::DiskFull); // It still has its reserve.
+        cluster.pass(1000);
+        QVERIFY(cluster.problemsOf(kSelf).empty());
+
+        cluster.beats[1].problems |= kRefusesCopies;
+        cluster.pass(1000);
+        QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::TooFewDisks});
+        QCOMPARE(bench.node->view().takesWrites(), !isQuorumTheDefault);
+
+        cluster.beats[1].problems = 0;
+        cluster.pass(1000);
+        QVERIFY(cluster.problemsOf(kSelf).empty());
+    }
+}
+
+void TestNodeProblems::diskThatRefusesCopiesIsTold()
+{
+    Cluster cluster;
+    Bench &bench = cluster.bench;
+    const auto isTold = [&] {
+        cluster.pass(2000);
+        return (bench.sentOn<Heartbeat>(cluster.peers[0].link).back().problems & kRefusesCopies) !=
+               0;
+    };
+    cluster.disk.whyFull = "the disk is full";
+    QVERIFY(!isTold());
+    bench.isDiskFull = true;
+    bench.receive(cluster.peers[0], Push{1, {testing::record("k", {1, 20}, "1")}});
+    QVERIFY(isTold());
+    bench.isDiskFull = false;
+    cluster.disk = {};
+    cluster.pass(6000);
+    QVERIFY(!isTold());
 }
 
 QTEST_GUILESS_MAIN(TestNodeProblems)
