@@ -27,6 +27,7 @@ dynakv_library(dynakv_core
         random.h
         record.h record.cpp
         record_source.h
+        request_memory.h
         requests.h requests.cpp
         state_saver.h state_saver.cpp
         time.h

@@ -4,6 +4,7 @@
 #include "daemon/core/cluster_view.h"
 #include "daemon/core/listing.h"
 #include "daemon/core/record.h"
+#include "daemon/core/request_memory.h"
 #include "daemon/core/write_condition.h"
 
 #include <optional>
@@ -163,7 +164,8 @@ struct ReadRequest
     ReadConcern concern = {};
     std::optional<Version> atLeast = {}; ///< An older record is no answer.
     int timeoutMs = 3000;
-    std::optional<Version> ballot = {}; ///< See CopyRequest. Not for clients.
+    std::optional<Version> ballot = {};         ///< See CopyRequest. Not for clients.
+    std::shared_ptr<RequestMemory> memory = {}; ///< Counts the value. Null: there is no limit.
     bool operator==(const ReadRequest &) const = default;
 };
 
@@ -195,6 +197,7 @@ struct ReadGroup
     std::vector<QByteArray> keys = {};
     ReadConcern concern = {};
     int timeoutMs = 3000;
+    std::shared_ptr<RequestMemory> memory = {}; ///< See ReadRequest.
 };
 
 /// A page of keys that other members have to list, because this node is not caught up or has only

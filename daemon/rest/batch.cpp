@@ -20,6 +20,9 @@ namespace {
 
 using Status = core::WriteOutcome::Status;
 
+/// About what a line needs in memory until it is answered, without its value.
+constexpr qsizetype kLineMemoryBytes = 1024;
+
 /// Above this size, an answer repeats no more keys and explains no more errors. Otherwise 10,000
 /// lines could make it many times as large as the request.
 constexpr qsizetype kRepeatBytesMax = base::limits::kBatchBytesMax / 4 * 5;
@@ -132,6 +135,12 @@ void Batch::add(BatchLine line)
     m_rows.push_back(std::move(row));
 }
 
+bool Batch::reserveIn(const std::shared_ptr<core::MemoryPool> &pool)
+{
+    m_memory = std::make_shared<core::RequestMemory>(pool);
+    return m_memory->take(std::ssize(m_rows) * kLineMemoryBytes);
+}
+
 std::vector<QByteArray> Batch::keysToRead() const
 {
     std::vector<QByteArray> keys;
@@ -148,7 +157,8 @@ void Batch::readAll(const std::function<core::ReadOutcome(const QByteArray &)> &
     for (Row &row : m_rows) {
         if (!row.isGet())
             continue;
-        core::ReadOutcome outcome = read(row.line.key);
+        const bool isFull = bytes > base::limits::kBatchBytesMax;
+        core::ReadOutcome outcome = isFull ? core::ReadOutcome() : read(row.line.key);
         bytes += outcome.record ? outcome.record->value.size() : 0;
         if (bytes > base::limits::kBatchBytesMax)
             row.line.fault = tooMuch();
@@ -205,10 +215,13 @@ QByteArray Batch::answer(const std::vector<core::WriteOutcome> &outcomes,
     constexpr qsizetype kUsualLineBytes = 128;
     QByteArray json;
     json.reserve(static_cast<qsizetype>(m_rows.size()) * kUsualLineBytes);
+    bool isFull = false; // Then no more values are encoded: 10,000 large ones take many seconds.
     for (const Row &row : m_rows) {
         const qsizetype before = json.size();
-        appendRow(json, row, outcomes, readiness);
-        if (row.isGet() && json.size() > base::limits::kBatchBytesMax) {
+        if (!isFull || !row.isGet())
+            appendRow(json, row, outcomes, readiness);
+        if (row.isGet() && (isFull || json.size() > base::limits::kBatchBytesMax)) {
+            isFull = true;
             json.truncate(before);
             appendFault(json, row.line.key, tooMuch());
         }
@@ -296,16 +309,25 @@ Answer postBatch(const HttpRequest &request, const Query &query, const ApiContex
     const auto asksOthers = [&](const QByteArray &key) {
         return !canRead(*view, key) || *concern != core::ReadConcern{};
     };
-    if (auto keys = batch->keysToRead(); std::ranges::any_of(keys, asksOthers)) {
+    auto keys = batch->keysToRead();
+    const bool readsElsewhere = std::ranges::any_of(keys, asksOthers);
+    if ((readsElsewhere || batch->hasWrites()) && !batch->reserveIn(context.memory))
+        return unavailableReply("overload",
+                                "Too many large requests are under way; nothing was changed.");
+    if (readsElsewhere) {
         const auto then = [batch, options, &context](const core::ReadGroup::Outcome &outcomes) {
             auto next = outcomes.begin();
             batch->readAll([&next](const QByteArray &) { return *next++; }, context.wallMs());
             return writesOf(batch, options, context);
         };
-        return Pending<core::ReadGroup>{{std::move(keys), *concern, options.timeoutMs}, then};
+        return Pending<core::ReadGroup>{
+            {std::move(keys), *concern, options.timeoutMs, batch->memory()}, then};
     }
-    const auto readHere = [&context](const QByteArray &key) {
-        return core::ReadOutcome{.record = context.table.find(key)};
+    const auto readHere = [&](const QByteArray &key) {
+        auto record = context.table.find(key);
+        if (record && batch->memory() && !batch->memory()->take(record->value.size()))
+            return core::refusalOf(core::ReadRequest(), core::RequestMemory::kRefusal);
+        return core::ReadOutcome{.record = std::move(record)};
     };
     batch->readAll(readHere, context.wallMs());
     return writesOf(batch, options, context);

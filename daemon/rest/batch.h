@@ -23,11 +23,16 @@ public:
     void add(BatchLine line);
     /// Returns the keys of the gets, in the order of their lines.
     [[nodiscard]] std::vector<QByteArray> keysToRead() const;
-    /// Calls \a read for the same keys, in the same order. \a wallMs decides what has expired.
+    /// Calls \a read for the same keys, in the same order, until the answer is full. \a wallMs
+    /// decides what has expired.
     void readAll(const std::function<core::ReadOutcome(const QByteArray &key)> &read,
                  qint64 wallMs);
     /// Returns the writes in the order of their lines, with \a options. Call it once.
     std::vector<core::WriteRequest> takeWrites(const core::WriteRequest &options);
+    /// Counts the lines in \a pool, for a batch that has to wait. Returns false if they do not fit.
+    [[nodiscard]] bool reserveIn(const std::shared_ptr<core::MemoryPool> &pool);
+    /// Counts the values of the gets too. Null before reserveIn().
+    [[nodiscard]] const std::shared_ptr<core::RequestMemory> &memory() const { return m_memory; }
     [[nodiscard]] bool hasWrites() const { return m_writeCount != 0; }
     /// Returns one line of JSON for each line of the batch. \a outcomes are those of the writes.
     [[nodiscard]] QByteArray answer(const std::vector<core::WriteOutcome> &outcomes,
@@ -54,6 +59,7 @@ private:
                     const std::vector<core::WriteOutcome> &outcomes,
                     core::Readiness readiness) const;
 
+    std::shared_ptr<core::RequestMemory> m_memory;
     std::vector<Row> m_rows;
     std::size_t m_writeCount = 0;
     /// The last row that writes each key. It is only filled for batches with a get.

@@ -229,9 +229,11 @@ Answer getKey(const HttpRequest &request, const Query &query, const ApiContext &
                              context.wallMs());
     }
     read->request.key = *std::move(key);
+    const auto memory = std::make_shared<core::RequestMemory>(context.memory);
+    read->request.memory = memory; // The reply keeps it too, as long as the value exists.
     return Pending<core::ReadRequest>{
         std::move(read->request),
-        [request, view = read->view, wallMs = context.wallMs,
+        [request, memory, view = read->view, wallMs = context.wallMs,
          &coordinator = context.coordinator](const core::ReadOutcome &outcome) {
             return readReply(request, view, outcome, *coordinator.clusterView(), wallMs());
         }};

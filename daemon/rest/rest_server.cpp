@@ -84,10 +84,12 @@ RestServer::RestServer(const RestServerConfig &config, const store::Table &table
 {
     for (int i = 0; i < std::max(config.threads, 1); ++i)
         m_metrics.threads.push_back(std::make_shared<HttpMetrics>());
+    const auto memory = std::make_shared<core::MemoryPool>();
+    memory->bytesMax = config.door.unsentBytesMax;
     for (const auto &metrics : m_metrics.threads) {
         const ApiContext context{
-            table,   coordinator, file, m_deletions, clockOf(coordinator), settingsOf(config),
-            metrics, m_metrics};
+            table,   coordinator, file,  m_deletions, clockOf(coordinator), settingsOf(config),
+            metrics, m_metrics,   memory};
         m_server.addThread(metrics->door, [context](http::FrontDoor &door, auto path) {
             return std::make_shared<ApiService>(context, door, std::move(path));
         });

@@ -59,7 +59,9 @@ void ClientRequests::readNext(const std::shared_ptr<Reads> &reads, const Turn &t
             ++reads->ended;
             readNext(reads, later);
         };
-        read({{reads->what.keys[place], reads->what.concern, {}, leftMs}, then}, turn);
+        read({{reads->what.keys[place], reads->what.concern, {}, leftMs, {}, reads->what.memory},
+              then},
+             turn);
     }
     if (reads->ended == reads->begun)
         turn.answer<ReadGroup>(reads->request, std::move(reads->outcomes));

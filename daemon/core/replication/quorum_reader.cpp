@@ -263,6 +263,9 @@ void QuorumReader::endFetch(Open &open)
 
 void QuorumReader::choose(Reads::iterator at, std::optional<Record> newest, const Turn &turn)
 {
+    const auto &memory = at->second.read.memory;
+    if (newest && memory && !memory->take(newest->value.size()))
+        return fail(at, ReadOutcome::Status::NotReady, RequestMemory::kRefusal);
     at->second.chosen = stampOrZero(newest);
     at->second.outcome.record = std::move(newest);
     settle(at, turn);

@@ -90,6 +90,21 @@ class TestQuorumReader : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
+    void valueNeedsRoomInMemory()
+    {
+        const auto pool = std::make_shared<MemoryPool>();
+        pool->bytesMax = 150'000;
+        const Record large = recordOf(10, QByteArray(100'000, 'v'));
+        const ReadRequest read{
+            .key = "k", .concern = kQuorum, .memory = std::make_shared<RequestMemory>(pool)};
+        for (const Status expected : {Status::Done, Status::NotReady}) {
+            Bench bench;
+            bench.records.apply(large);
+            bench.reader.read(bench.jobOf(read), {2, 3}, true, {{5000}, bench.out, 3});
+            bench.answer(3, copyOf(large));
+            QCOMPARE(bench.outcome()->status, expected);
+        }
+    }
     void readOfEqualReplicasUsesOwnRecord()
     {
         Bench bench;

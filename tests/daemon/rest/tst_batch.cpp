@@ -103,6 +103,7 @@ private Q_SLOTS:
     void badLineFailsAlone();
     void refusesInvalidBatch();
     void refusesValuesBeyondAnswerLimit();
+    void waitingBatchesShareLimitedMemory();
     void limitsAnswerToLongKeys();
     void returnsOutcomeOfEachWrite();
 };
@@ -110,6 +111,23 @@ private Q_SLOTS:
 void TestBatch::init()
 {
     m_api = std::make_unique<test::ApiFixture>(kNowMs, kValueBytesMax);
+}
+
+void TestBatch::waitingBatchesShareLimitedMemory()
+{
+    core::MemoryPool &pool = *m_api->context.memory;
+    pool.bytesMax = 150'000;
+    store("k", QByteArray(100'000, 'v'), "text/plain");
+    const QByteArray get = R"({"op":"get","key":"k"})"
+                           "\n";
+    const QByteArray put = R"({"op":"put","key":"x","value":1})"
+                           "\n";
+    QCOMPARE(statusesOf(post(get + get)), (QList<int>{200, 200})); // It does not wait.
+    QCOMPARE(statusesOf(post(get + get + put)), (QList<int>{200, 503, 200}));
+    QCOMPARE(post(put.repeated(200)).status, 503);
+    QCOMPARE(pool.usedBytes.load(), 0);
+    pool.usedBytes = pool.bytesMax;
+    QCOMPARE(statusesOf(post(put)), QList<int>{200});
 }
 
 void TestBatch::answersFollowTheOrderOfLines()
@@ -358,6 +376,13 @@ void TestBatch::refusesValuesBeyondAnswerLimit()
     QCOMPARE(statuses.count(413), 6);
     QCOMPARE(statuses[0], 200);
     QCOMPARE(statuses[21], 200); // The limit does not apply to writes.
+
+    // The same holds for a value that the batch itself writes.
+    const QByteArray put = R"({"op":"put","key":"new","value":")" + QByteArray(1'000'000, 'v');
+    const QByteArray get = "{\"op\":\"get\",\"key\":\"new\"}\n";
+    QCOMPARE(
+        statusesOf(post(put + "\"}\n" + get.repeated(20) + R"({"op":"get","key":"small"})")).last(),
+        413);
 }
 
 /// JSON needs six bytes for each control character of a key.

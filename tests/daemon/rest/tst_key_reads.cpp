@@ -106,6 +106,8 @@ void TestKeyReads::asksCoordinatorForMoreReplicas()
     const Answer answer = ask(query);
     const auto *read = std::get_if<Pending<core::ReadRequest>>(&answer);
     QVERIFY(read);
+    QVERIFY(read->request.memory);
+    expected.memory = read->request.memory;
     QCOMPARE(read->request, expected);
 }
 
@@ -138,7 +140,7 @@ void TestKeyReads::readsSeenVersionFromTable()
     const Answer answer = ask({}, later.toString());
     const auto *read = std::get_if<Pending<core::ReadRequest>>(&answer);
     QVERIFY(read);
-    QCOMPARE(read->request, (core::ReadRequest{"k", {}, later, 3000}));
+    QCOMPARE(read->request, (core::ReadRequest{"k", {}, later, 3000, {}, read->request.memory}));
     // A deletion has a version too.
     core::Record tombstone{"k", core::RecordKind::Tombstone, {6, 2}, 0, {}, {}, {}};
     m_api->table.apply(tombstone);
