@@ -65,7 +65,9 @@ async function join(parts) {
 
 // A transport returns the status of the answer, and a function that reads the next part of its body.
 async function fetchTransport(url, request) {
-  const answer = await fetch(url, { ...request, redirect: "error", cache: "no-store" });
+  // With `redirect: "error"`, Node.js no longer aborts the body after a garbage collection.
+  const answer = await fetch(url, { ...request, redirect: "manual", cache: "no-store" });
+  if (answer.status < 400 && !answer.ok) throw new Error("unexpected redirect");
   const reader = answer.body.getReader();
   return { status: answer.status, read: () => reader.read() };
 }

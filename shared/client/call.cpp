@@ -85,7 +85,9 @@ QNetworkReply *startRequest(QNetworkAccessManager &network, const QNetworkReques
                                : request.method == Method::Post  ? "POST"
                                : request.method == Method::Patch ? "PATCH"
                                                                  : "DELETE";
-    if (!request.mayRepeat)
+    // A node refuses a large value before it has read it. With TLS, Qt drops such an early answer.
+    constexpr qsizetype kLargeBytes = qsizetype{64} << 10;
+    if (!request.mayRepeat || (request.method == Method::Put && request.body.size() > kLargeBytes))
         return sendOnce(head, method, request.body, &network);
     // With an empty body, Qt would not emit requestSent().
     return request.body.isEmpty() ? network.sendCustomRequest(head, method)

@@ -246,7 +246,7 @@ class Python(ClientTests, support.NodeTest):
 
 
 class JavaScript(ClientTests, support.NodeTest):
-    command = ["node", support.HERE / "drivers/driver.mjs"]
+    command = ["node", "--expose-gc", support.HERE / "drivers/driver.mjs"]
 
     def test_nan_is_refused(self):
         self.connect_to_script((200, {"version": "v"}))

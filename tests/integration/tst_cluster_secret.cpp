@@ -127,6 +127,11 @@ void TestClusterSecret::commandLineUsesTheSecret()
         run({QStringLiteral("use"), node, QStringLiteral("--access-file"), secret});
     QVERIFY2(used.code == 0, used.err.constData());
     QCOMPARE(run({QStringLiteral("put"), QStringLiteral("k"), QStringLiteral("v")}).code, 0);
+    const QString large = save("large", QByteArray(3 << 20, 'x'));
+    const ExitResult refused =
+        run({QStringLiteral("put"), QStringLiteral("k"), QStringLiteral("--file"), large});
+    QVERIFY2(refused.code == 4 && refused.err.contains("--max-value-bytes"),
+             refused.err.constData());
     // Such a write takes a connection of its own.
     const ExitResult once =
         run(QStringLiteral("put q v --write-replicas quorum").split(QLatin1Char(' ')));

@@ -26,7 +26,11 @@ for await (const line of createInterface({ input: process.stdin })) {
     snapshot: async () => Object.fromEntries(cache.snapshot()),
     changes: async () => changes,
     failed: async () => cache.error !== undefined,
-    close: async () => cache.close(),
+    close: async () => {
+      globalThis.gc(); // A stream must still end after a garbage collection.
+      await new Promise((resolve) => setTimeout(resolve));
+      cache.close();
+    },
   };
   const nameOf = (error) =>
     error instanceof Conflict ? "conflict" : error instanceof OutcomeUnknown ? "unknown" : (error.code ?? error.stack);
