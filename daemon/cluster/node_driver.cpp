@@ -57,6 +57,7 @@ NodeDriver::NodeDriver(NodeServiceConfig config, store::Table &table,
     , m_inbox(inbox)
     , m_publish(std::move(publish))
     , m_config(std::move(config.node))
+    , m_advertisedPort(config.advertisedPort)
     , m_state(std::move(config.state))
     , m_apiState(std::move(config.apiState))
     , m_transport([this](core::Event event) { enqueue(std::move(event)); },
@@ -77,7 +78,7 @@ base::Result<void> NodeDriver::start()
 {
     if (auto listening = m_transport.listen(m_config.cluster); !listening)
         return listening;
-    m_config.cluster.port = m_transport.port();
+    m_config.cluster.port = m_advertisedPort != 0 ? m_advertisedPort : m_transport.port();
     m_node = std::make_unique<core::Node>(std::move(m_config), std::move(m_state), m_table);
     m_tick.start(core::kTickMs);
     m_isHandlingEvents = true; // Events caused by these effects wait until all are applied.

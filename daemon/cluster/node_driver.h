@@ -92,7 +92,8 @@ private:
     storage::StorageWorker &m_storage;
     base::Mailbox &m_inbox;
     Publish m_publish;
-    core::NodeConfig m_config;    ///< Moved into the node by start().
+    core::NodeConfig m_config; ///< Moved into the node by start().
+    const quint16 m_advertisedPort;
     core::PersistedState m_state; ///< Moved into the node by start().
     std::function<core::ApiState()> m_apiState;
     Transport m_transport;

@@ -53,6 +53,7 @@ private Q_SLOTS:
     void nodeOnLoopbackJoinsNoOtherMachine();
     void wrongAddressIsReported_data();
     void wrongAddressIsReported();
+    void clusterPortFollowsAdvertisedPort();
     void listedAddressesAreReachable();
     void nameWithDeadAddressIsReached();
     void sharedNameMayHideACluster_data();
@@ -332,6 +333,17 @@ void TestHostNames::wrongAddressIsReported()
     for (const int node : {0, 1})
         QTRY_VERIFY_WITH_TIMEOUT(
             m_cluster->ask(node, "GET", "/v1/cluster").body.contains("wrong_address"), 30'000);
+}
+
+/// Otherwise containers with published ports on one host would replace each other.
+void TestHostNames::clusterPortFollowsAdvertisedPort()
+{
+    writeHosts(0, {});
+    m_cluster->node(0).setOptions(
+        {QStringLiteral("--advertise=10.89.0.1:7001"), QStringLiteral("--insecure-allow-remote")});
+    QVERIFY(launch(0, "0.0.0.0", {}));
+    QTRY_VERIFY_WITH_TIMEOUT(
+        m_cluster->ask(0, "GET", "/v1/cluster").body.contains("10.89.0.1:17001"), 30'000);
 }
 
 /// The names lead to IPv4 and IPv6 addresses, but two nodes listen on IPv4 only.
