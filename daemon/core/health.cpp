@@ -212,10 +212,12 @@ QByteArray Health::fullMemoryText() const
 
 void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
 {
-    if (const QByteArray fault = diskFault(now); !fault.isEmpty())
+    if (const QByteArray fault = diskFault(now); !fault.isEmpty()) {
         addProblem(row, ProblemKind::FileBroken, "refuses writes: " + fault);
-    else if (m_node.disk.isSlow())
+    } else if (m_node.disk.isSlow()) {
         addProblem(row, ProblemKind::DiskSlow, kSlowDisk);
+        row.problems.back().stopsWrites = m_node.disk.isTooSlow();
+    }
     if (!m_node.disk.whyFull().isEmpty())
         addProblem(row, ProblemKind::DiskFull, "refuses values: " + m_node.disk.whyFull());
     if (const QByteArray &why = m_node.disk.whyNotCompacted(); !why.isEmpty())

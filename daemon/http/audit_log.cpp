@@ -35,7 +35,7 @@ QByteArray AuditLog::lineFor(const QByteArray &path, const HttpRequest &request,
     QByteArray query;
     for (const QByteArray &part : request.query.split('&')) { // Without empty parts.
         if (!part.isEmpty())
-            query += (query.isEmpty() ? "?" : "&") + part;
+            query += (query.isEmpty() ? "?" : "&") + (part.startsWith("k64=") ? "k64={key}" : part);
     }
     // A client may have sent the token itself instead of its id.
     const bool isSafe =

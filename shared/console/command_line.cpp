@@ -167,8 +167,17 @@ QByteArray nearestName(const std::vector<QByteArray> &names, QByteArrayView type
     return nearest;
 }
 
+Result<QString> asPath(const QByteArray &text)
+{
+    if (!text.isValidUtf8())
+        return {ErrorCode::Invalid, "the name of the file is not UTF-8; use another name"};
+    return QString::fromUtf8(text);
+}
+
 Result<QString> parseNewFile(const QByteArray &text)
 {
+    if (const auto path = asPath(text); !path)
+        return path;
     if (text == "-")
         return {ErrorCode::Invalid, "this command does not write to standard output; name a file"};
     const QFileInfo file(QString::fromUtf8(text));

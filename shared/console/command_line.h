@@ -77,10 +77,8 @@ inline base::Result<QByteArray> asBytes(const QByteArray &text)
 {
     return text;
 }
-inline base::Result<QString> asPath(const QByteArray &text)
-{
-    return QString::fromUtf8(text);
-}
+/// Refuses a name that is not UTF-8, because Qt would use another one.
+base::Result<QString> asPath(const QByteArray &text);
 
 /// Parses the name of a file to write and returns its absolute path. Refuses `-`. Also refuses
 /// devices, directories and broken links, because the new file would replace them.

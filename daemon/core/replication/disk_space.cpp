@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/disk_space.h"
 
+#include "shared/base/limits.h"
+
 namespace dynakv::core {
 namespace {
 
@@ -42,10 +44,14 @@ bool DiskSpace::tick(const DiskUse &use, qint64 waitMs, const Turn &turn)
         turn.info("the disk has space again: writes are taken");
     }
     const bool hasLagged = lags();
-    if (waitMs >= kLongWaitMs)
-        m_lag = Lag{m_lag ? m_lag->firstMs : nowMs, nowMs};
-    else if (m_lag && nowMs - m_lag->lastMs >= kLagMs)
+    if (waitMs >= kLongWaitMs) {
+        m_lag = m_lag.value_or(Lag{nowMs});
+        m_lag->lastMs = nowMs;
+        if (waitMs >= base::limits::kRequestTimeoutMsDefault - kTickMs)
+            m_lag->tooLongMs = nowMs;
+    } else if (m_lag && nowMs - m_lag->lastMs >= kLagMs) {
         m_lag.reset();
+    }
     return lags() != hasLagged;
 }
 

@@ -42,6 +42,11 @@ public:
     [[nodiscard]] bool lags() const { return m_lag.has_value(); }
     /// Whether the disk has lagged for so long that an operator should know.
     [[nodiscard]] bool isSlow() const { return m_lag && m_lag->lastMs - m_lag->firstMs >= kLagMs; }
+    /// Whether it is slow, and a write has lately waited longer than a request does.
+    [[nodiscard]] bool isTooSlow() const
+    {
+        return isSlow() && m_lag->tooLongMs && m_lag->lastMs - *m_lag->tooLongMs < kLagMs;
+    }
 
 private:
     /// The disk lags until no write has waited long for this time.
@@ -53,6 +58,7 @@ private:
     {
         qint64 firstMs = 0;
         qint64 lastMs = 0;
+        std::optional<qint64> tooLongMs = {}; ///< When a request has last run out of time.
     };
 
     std::optional<Lag> m_lag;

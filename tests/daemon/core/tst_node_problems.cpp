@@ -72,6 +72,7 @@ class TestNodeProblems : public QObject
 private Q_SLOTS:
     void reasonIsShownWhileNodeDoesNotServe();
     void hangingDiskIsShown();
+    void diskThatIsTooSlowStopsWrites();
     void writeErrorEndsWithoutAnotherWrite();
     void fullQuotaIsShownUntilItEnds();
     void refusedWritesAreShown_data();
@@ -151,6 +152,26 @@ void TestNodeProblems::writeErrorEndsWithoutAnotherWrite()
 }
 
 /// The file system reports free space all the time.
+void TestNodeProblems::diskThatIsTooSlowStopsWrites()
+{
+    for (const int ticksPerWrite : {20, 35}) {
+        Bench bench;
+        bench.start();
+        for (RequestId id = 1; id < 10; ++id) {
+            bench.isDiskHeld = true;
+            bench.feed(Asked<WriteRequest>{id, {.key = "k", .value = "1"}});
+            bench.tick(ticksPerWrite);
+            bench.isDiskHeld = false;
+            bench.releaseDisk();
+        }
+        bench.tick(20);
+        QCOMPARE(bench.row(kSelf).problems.at(0).kind, Kind::DiskSlow);
+        QCOMPARE(bench.node->view().takesWrites(), ticksPerWrite == 20);
+        bench.tick(110);
+        QVERIFY(bench.row(kSelf).problems.empty());
+    }
+}
+
 void TestNodeProblems::fullQuotaIsShownUntilItEnds()
 {
     Bench bench;

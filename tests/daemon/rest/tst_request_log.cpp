@@ -184,6 +184,8 @@ private Q_SLOTS:
                  "10.0.0.9: POST /v1/admin/log-level?...: 200");
         QCOMPARE(auditLine("/v1/key-replicas/user%2F1", "", 0),
                  "10.0.0.9: POST /v1/key-replicas/{key}: 200");
+        QCOMPARE(auditLine("/v1/key-replicas", "k64=Li4", 0),
+                 "10.0.0.9: POST /v1/key-replicas?k64={key}: 200");
     }
 
     void auditCannotBeHiddenByPadding()
