@@ -458,7 +458,8 @@ void TestRestLimits::lastAnswerMayTakeLong()
 void TestRestLimits::batchWithoutRoomForItsAnswerHasUnknownOutcome()
 {
     ServerFixture fixture(withDoor([](auto &door) { door.unsentBytesMax = 100'000; }));
-    fixture.put("large", QByteArray(200'000, 'x'), "application/octet-stream");
+    // The value fits the memory of waiting requests, but its Base64 is too large for the answer.
+    fixture.put("large", QByteArray(90'000, 'x'), "application/octet-stream");
     RawClient client(fixture.server.port());
     client.send(test::batchRequest(R"({"op":"put","key":"new","value":1})"
                                    "\n"
