@@ -215,7 +215,7 @@ QByteArray Batch::answer(const std::vector<core::WriteOutcome> &outcomes,
     constexpr qsizetype kUsualLineBytes = 128;
     QByteArray json;
     json.reserve(static_cast<qsizetype>(m_rows.size()) * kUsualLineBytes);
-    bool isFull = false; // Then no more values are encoded: 10,000 large ones take many seconds.
+    bool isFull = false; // Skip the gets of a full answer. Encoding their values takes seconds.
     for (const Row &row : m_rows) {
         const qsizetype before = json.size();
         if (!isFull || !row.isGet())

@@ -46,7 +46,7 @@ public:
     void setAddresses(std::size_t join, const LinkOpened &opened);
     /// \a node, which may be this one, has answered there. \a host: the IP address.
     void answered(std::size_t join, NodeId node, const QByteArray &host);
-    /// This join address has led to this node through NAT, or through somebody between the nodes.
+    /// Notes that this join address leads back to this node through NAT or a proxy.
     void markTranslated(std::size_t join) { m_answers[join].isTranslated = true; }
     /// Whether this join address leads to this node itself.
     [[nodiscard]] bool isSelf(std::size_t join) const;

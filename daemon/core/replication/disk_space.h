@@ -25,7 +25,7 @@ public:
 
     /// Returns why clients' values are refused. Empty: the disk has space.
     [[nodiscard]] const QByteArray &whyFull() const { return m_whyFull; }
-    /// Whether that has happened lately.
+    /// Whether the disk is full and has refused values of another member within kRefusalMs.
     [[nodiscard]] bool refusesCopies(qint64 nowMs) const
     {
         return !m_whyFull.isEmpty() && nowMs < m_refusesCopiesUntilMs;
@@ -42,7 +42,7 @@ public:
     [[nodiscard]] bool lags() const { return m_lag.has_value(); }
     /// Whether the disk has lagged for so long that an operator should know.
     [[nodiscard]] bool isSlow() const { return m_lag && m_lag->lastMs - m_lag->firstMs >= kLagMs; }
-    /// Whether it is slow, and a write has lately waited longer than a request does.
+    /// Whether the disk is slow, and a write has lately waited for the whole default time-out.
     [[nodiscard]] bool isTooSlow() const
     {
         return isSlow() && m_lag->tooLongMs && m_lag->lastMs - *m_lag->tooLongMs < kLagMs;
