@@ -2,6 +2,7 @@
 dynakv_library(dynakv_cluster
     SOURCES
         background_pacer.h background_pacer.cpp
+        backlog.h backlog.cpp
         cbor_fields.h cbor_fields.cpp
         change_follower.h change_follower.cpp
         change_source.h change_source.cpp

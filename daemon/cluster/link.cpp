@@ -2,6 +2,7 @@
 #include "daemon/cluster/link.h"
 
 #include "daemon/cluster/message_codec.h"
+#include "daemon/cluster/node_clock.h"
 #include "daemon/cluster/socket_options.h"
 #include "shared/base/endpoint.h"
 
@@ -9,6 +10,7 @@
 #include <QTcpSocket>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace dynakv::cluster {
@@ -33,12 +35,14 @@ QByteArray hostText(const QHostAddress &address)
 
 } // namespace
 
-Link::Link(core::LinkId id, QTcpSocket *socket, std::unique_ptr<LinkCipher> cipher, QObject *parent)
+Link::Link(core::LinkId id, QTcpSocket *socket, std::unique_ptr<LinkCipher> cipher,
+           std::shared_ptr<qsizetype> backlogBytes, QObject *parent)
     : QObject(parent)
     , m_id(id)
     , m_socket(socket)
     , m_peerText(base::Endpoint{hostText(socket->peerAddress()), socket->peerPort()}.toString())
     , m_cipher(std::move(cipher))
+    , m_backlog(std::move(backlogBytes))
 {
     m_socket->setParent(this);
     tuneLinkSocket(*m_socket);
@@ -57,8 +61,8 @@ QByteArray Link::peerHost() const
 
 qsizetype Link::waitingBytes() const
 {
-    return m_queue.controlBytes() + m_queue.dataBytes() + m_parser.bufferedBytes() +
-           m_socket->bytesToWrite() + m_socket->bytesAvailable();
+    return m_queue.controlBytes() + m_queue.dataBytes() + m_backlog.bytes() +
+           m_parser.bufferedBytes() + m_socket->bytesToWrite() + m_socket->bytesAvailable();
 }
 
 void Link::start()
@@ -94,14 +98,37 @@ void Link::send(const core::Message &message)
         const bool hasRoom = m_queue.controlBytes() < kControlLaneBytesMax / 2;
         lane = hasRoom ? core::Lane::Control : core::Lane::Data;
     }
-    if (lane == core::Lane::Data && m_queue.dataBytes() >= kDataLaneBytesMax)
-        return reportOverflow(message); // Saves the work of encoding the message.
-    if (m_queue.add(lane, encodeMessage(message)))
-        write();
-    else if (lane == core::Lane::Control)
-        closeNow("it does not read its messages, and the send queue is full");
-    else
-        reportOverflow(message);
+    if (!m_backlog.isEmpty() && m_backlog.isStale(monotonicMs())) {
+        dropBacklog();
+        if (lane == core::Lane::Data)
+            return reportOverflow(message);
+    }
+    if (lane == core::Lane::Data)
+        queueData(message);
+    else if (!m_queue.add(lane, encodeMessage(message)))
+        return closeNow("it does not read its messages, and the send queue is full");
+    write();
+}
+
+/// Adds \a message to the send queue or to the backlog, or drops it.
+void Link::queueData(const core::Message &message)
+{
+    if (m_isOverflowing && m_queue.dataBytes() >= kDataLaneBytesMax)
+        return; // Saves the work of encoding the message.
+    const QByteArray frame = encodeMessage(message);
+    if (m_backlog.isEmpty() && m_queue.add(core::Lane::Data, frame))
+        return;
+    if (m_isOverflowing || m_backlog.add(message, frame.size(), monotonicMs()))
+        return;
+    dropBacklog();
+    reportOverflow(message);
+}
+
+/// Drops all of the backlog, because a FlushReply must not arrive without the pushes before it.
+void Link::dropBacklog()
+{
+    while (!m_backlog.isEmpty())
+        reportOverflow(m_backlog.take());
 }
 
 /// Reports a dropped Push. The other data messages are repeated by the node that asked.
@@ -124,6 +151,9 @@ void Link::write()
         if (!writeNow(piece))
             return; // The socket's disconnected() signal will close the link.
         m_queue.pop(piece.size());
+        while (!m_backlog.isEmpty() &&
+               m_queue.hasRoom(core::Lane::Data, m_backlog.nextFrameBytes()))
+            std::ignore = m_queue.add(core::Lane::Data, encodeMessage(m_backlog.take()));
     }
     if (m_queue.dataBytes() < kDataLaneBytesMax / 2)
         m_isOverflowing = false;

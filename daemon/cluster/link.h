@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/cluster/backlog.h"
 #include "daemon/cluster/frame_codec.h"
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/send_queue.h"
@@ -22,8 +23,9 @@ inline constexpr int kFlushTimeoutMs = 1000;
 /// One connection to a peer. It owns the socket, parses incoming messages and queues outgoing ones.
 ///
 /// The peer must first send the preamble and a Hello of at most 4 KiB, within 3 s. Malformed input
-/// closes the link. If the send queue is full because the peer does not read, the link drops data
-/// messages (overflowed() tells if one is a Push), and closes if a control message has no room.
+/// closes the link. If the send queue is full, data messages wait in a Backlog. If the peer reads
+/// too slowly for that, the link drops them (overflowed() tells if one is a Push). The link closes
+/// if a control message has no room.
 ///
 /// Thread: the node thread, also for the signals. After closed() the owner calls deleteLater().
 class Link final : public QObject
@@ -31,7 +33,9 @@ class Link final : public QObject
     Q_OBJECT
 public:
     /// Takes ownership of the connected \a socket. \a cipher is null if the cluster has no secret.
-    Link(core::LinkId id, QTcpSocket *socket, std::unique_ptr<LinkCipher> cipher, QObject *parent);
+    /// All links of a node share \a backlogBytes, see Backlog.
+    Link(core::LinkId id, QTcpSocket *socket, std::unique_ptr<LinkCipher> cipher,
+         std::shared_ptr<qsizetype> backlogBytes, QObject *parent);
 
     /// Sends the preamble and starts to read.
     void start();
@@ -63,6 +67,8 @@ Q_SIGNALS:
 private:
     enum class Phase : quint8 { Open, Flushing, Closed };
 
+    void queueData(const core::Message &message);
+    void dropBacklog();
     void write();
     bool writeNow(QByteArrayView bytes);
     void read();
@@ -85,6 +91,7 @@ private:
     std::unique_ptr<LinkCipher> m_cipher;
     FrameParser m_parser;
     SendQueue m_queue;
+    Backlog m_backlog;
     QTimer m_deadline; ///< For the peer's Hello, and later for closeWhenFlushed().
 };
 

@@ -8,16 +8,19 @@
 
 namespace dynakv::cluster {
 
+bool SendQueue::hasRoom(core::Lane lane, qsizetype frameBytes) const
+{
+    if (lane == core::Lane::Control)
+        return m_controlBytes + frameBytes <= kControlLaneBytesMax;
+    return m_dataBytes == 0 || m_dataBytes + frameBytes <= kDataLaneBytesMax;
+}
+
 bool SendQueue::add(core::Lane lane, QByteArray frame)
 {
-    const bool isControl = lane == core::Lane::Control;
-    qsizetype &waiting = bytesOf(lane);
-    const qsizetype bound = isControl ? kControlLaneBytesMax : kDataLaneBytesMax;
-    const bool isSingleLargeFrame = !isControl && waiting == 0;
-    if (waiting + frame.size() > bound && !isSingleLargeFrame)
+    if (!hasRoom(lane, frame.size()))
         return false;
-    waiting += frame.size();
-    (isControl ? m_control : m_data).push_back(std::move(frame));
+    bytesOf(lane) += frame.size();
+    (lane == core::Lane::Control ? m_control : m_data).push_back(std::move(frame));
     return true;
 }
 

@@ -204,7 +204,7 @@ void Transport::open(QTcpSocket *socket, core::LinkOpened opened)
         return refuse(socket);
     auto cipher =
         m_keys.isEmpty() ? nullptr : std::make_unique<LinkCipher>(m_keys, opened.isOutgoing);
-    auto *link = new Link(++m_lastLink, socket, std::move(cipher), this);
+    auto *link = new Link(++m_lastLink, socket, std::move(cipher), m_backlogBytes, this);
     const core::LinkId id = link->id();
     opened.link = id;
     opened.localHost = ownHostOn(*link);

@@ -12,6 +12,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 
 namespace dynakv::cluster {
 
@@ -72,6 +73,7 @@ private:
     QTcpServer m_server;
     DialPool m_dials;
     std::map<core::LinkId, Entry> m_links = {};
+    std::shared_ptr<qsizetype> m_backlogBytes = std::make_shared<qsizetype>();
     core::LinkId m_lastLink = 0;
     bool m_isPaused = false;
     bool m_isStopping = false;

@@ -32,7 +32,8 @@ public:
         if (!peer->waitUntilConnected() ||
             !QTest::qWaitFor([this] { return m_server.hasPendingConnections(); }, 5000))
             qFatal("the loopback does not connect");
-        link = std::make_unique<Link>(1, m_server.nextPendingConnection(), nullptr, nullptr);
+        link = std::make_unique<Link>(1, m_server.nextPendingConnection(), nullptr, backlogBytes,
+                                      nullptr);
         connect(link.get(), &Link::received, this,
                 [this](const core::Message &message) { received.push_back(message); });
         connect(link.get(), &Link::overflowed, this, [this] { ++overflows; });
@@ -49,6 +50,7 @@ public:
         return QTest::qWaitFor([this] { return link->hasHello(); }, 5000);
     }
 
+    std::shared_ptr<qsizetype> backlogBytes = std::make_shared<qsizetype>();
     std::unique_ptr<RawPeer> peer;
     std::unique_ptr<Link> link;
     std::vector<core::Message> received;
@@ -60,8 +62,9 @@ private:
     QTcpServer m_server;
 };
 
-/// Memory limit of a link: its lanes, Qt's two buffers and an incomplete frame.
-constexpr qsizetype kLinkBytesMax = kControlLaneBytesMax + kDataLaneBytesMax + (qsizetype{2} << 20);
+/// Memory limit of a link: its lanes, its backlog, Qt's two buffers and an incomplete frame.
+constexpr qsizetype kLinkBytesMax =
+    kControlLaneBytesMax + kDataLaneBytesMax + Backlog::kBytesMax + (qsizetype{2} << 20);
 
 } // namespace
 
@@ -74,6 +77,8 @@ private Q_SLOTS:
     void manySmallMessagesAllArrive();
     void peerThatDoesNotReadUsesBoundedMemory();
     void overflowIsReportedAgainAfterQueueDrained();
+    void burstAboveSendQueueArrivesInOrder();
+    void backlogsShareOneLimit();
     void controlMessageOvertakesWaitingData();
     void fullControlLaneClosesLink();
     void pausedLinkMakesPeerWait();
@@ -162,12 +167,48 @@ void TestLink::overflowIsReportedAgainAfterQueueDrained()
     QVERIFY(pair.exchangeHello());
     for (int round = 1; round <= 2; ++round) {
         pair.peer->setReading(false);
-        for (quint64 i = 0; i < 400; ++i)
+        for (quint64 i = 0; i < 1400; ++i)
             pair.link->send(pushOf(i, 64 << 10));
         QCOMPARE(pair.overflows, round);
         pair.peer->setReading(true);
         QTRY_VERIFY_WITH_TIMEOUT(pair.link->waitingBytes() == 0, 10'000);
     }
+}
+
+void TestLink::burstAboveSendQueueArrivesInOrder()
+{
+    Pair pair;
+    QVERIFY(pair.exchangeHello());
+    std::vector<core::Message> burst;
+    for (quint64 i = 0; i < 5; ++i) {
+        burst.emplace_back(pushOf(i, qsizetype{3} << 20));
+        burst.emplace_back(core::FlushReply{i}); // It would fit into the send queue at once.
+    }
+    for (const core::Message &message : burst)
+        pair.link->send(message);
+    QVERIFY(*pair.backlogBytes > 0);
+    QTRY_COMPARE_WITH_TIMEOUT(pair.peer->messages().size(), burst.size(), 20'000);
+    QVERIFY(std::ranges::equal(pair.peer->messages(), burst));
+    QCOMPARE(pair.overflows, 0);
+    QCOMPARE(*pair.backlogBytes, 0);
+}
+
+void TestLink::backlogsShareOneLimit()
+{
+    constexpr qsizetype kLargeBytes = Backlog::kBytesMax * 3 / 4;
+    const auto total = std::make_shared<qsizetype>();
+    Backlog first(total);
+    Backlog third(total);
+    QVERIFY(first.add(core::Push{}, kLargeBytes, 100));
+    QVERIFY(!first.add(core::Push{}, kLargeBytes, 100));
+    {
+        Backlog second(total);
+        QVERIFY(second.add(core::Push{}, kLargeBytes, 100));
+        QVERIFY(!third.add(core::Push{}, kLargeBytes, 100));
+    }
+    QVERIFY(third.add(core::Push{}, kLargeBytes, 100));
+    QVERIFY(!third.isStale(100 + Backlog::kWaitMsMax));
+    QVERIFY(third.isStale(101 + Backlog::kWaitMsMax));
 }
 
 void TestLink::controlMessageOvertakesWaitingData()
@@ -271,7 +312,7 @@ void TestLink::refusedPeerStillReceivesPreamble()
     QVERIFY(peer.waitForBytesWritten(5000));
     QTcpSocket *socket = server.nextPendingConnection();
     QVERIFY(socket->waitForReadyRead(5000)); // The data has arrived before the link starts.
-    Link link(1, socket, nullptr, nullptr);
+    Link link(1, socket, nullptr, std::make_shared<qsizetype>(), nullptr);
     QSignalSpy closed(&link, &Link::closed);
     link.start();
     QTRY_COMPARE(closed.size(), 1);
