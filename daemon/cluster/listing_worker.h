@@ -21,7 +21,8 @@ class ListingWorker
 {
 public:
     using Completion = std::function<void(core::ListReply)>;
-    static constexpr std::size_t kWaitingMax = 64;
+    /// Room for the listings of this node and of several peers, see core::ListingReader.
+    static constexpr std::size_t kWaitingMax = 512;
 
     /// \a table must outlive the worker.
     explicit ListingWorker(const store::Table &table)

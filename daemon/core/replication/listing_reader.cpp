@@ -5,20 +5,34 @@
 #include <utility>
 
 namespace dynakv::core {
+namespace {
+
+constexpr const char *kOverloaded = "overloaded: too much is being listed";
+
+} // namespace
 
 void ListingReader::list(const Asked<ListingRequest> &listing, std::deque<LinkId> links,
                          const Turn &turn)
 {
-    if (m_listings.size() >= kListingsMax)
-        return turn.answer<ListingRequest>(listing.request,
-                                           {{}, "overloaded: too much is being listed"});
-    const qint64 deadlineMs = turn.now.monoMs + listing.what.timeoutMs;
-    ask(m_listings.insert(m_listings.end(), {listing, std::move(links), deadlineMs}),
-        listing.what.query.partitions,
+    m_listings.push_back({listing, std::move(links), turn.now.monoMs + listing.what.timeoutMs});
+    beginWaiting(turn);
+}
+
+/// Begins the oldest listings, as many as the limit allows.
+void ListingReader::beginWaiting(const Turn &turn)
+{
+    const char *const fault =
         m_node.placement.hasLayout()
             ? "for some keys there is no connection with a member that has them and is caught up"
-            : "there is no connection with a member that is caught up",
-        turn);
+            : "there is no connection with a member that is caught up";
+    std::size_t weight = 0;
+    for (auto it = m_listings.begin(); it != m_listings.end() && weight < kListingsMax;) {
+        const auto at = it++;
+        weight += at->what.hasValues ? kWeightOfValues : 1;
+        if (!std::exchange(at->hasBegun, true))
+            ask(at, at->what.query.partitions,
+                at->deadlineMs > turn.now.monoMs ? fault : kOverloaded, turn);
+    }
 }
 
 /// A page from a node that lacks writes would leave out keys without a warning.
@@ -149,6 +163,7 @@ void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &tu
     at->pages.push_back(reply.page);
     if (at->questions.empty())
         finish(at, "", turn);
+    beginWaiting(turn);
 }
 
 void ListingReader::linkLost(LinkId link, const Turn &turn)
@@ -184,7 +199,10 @@ void ListingReader::passOn(const std::function<bool(quint64, const Question &)> 
         });
         if (wanted.any())
             ask(at, wanted, fault, turn);
+        else if (!at->hasBegun && turn.now.monoMs >= at->deadlineMs)
+            finish(at, kOverloaded, turn);
     }
+    beginWaiting(turn);
 }
 
 } // namespace dynakv::core

@@ -20,8 +20,10 @@ namespace dynakv::core {
 class ListingReader : Part
 {
 public:
-    /// Limit of listings at a time, since a page can have several megabytes. More are refused.
+    /// Limit of listings at a time. More wait for their turn; the driver limits their number.
     static constexpr std::size_t kListingsMax = 64;
+    /// A listing with values counts as so many, since its pages can have several megabytes.
+    static constexpr std::size_t kWeightOfValues = 8;
 
     ListingReader(NodeContext &node, MissingWrites &missingWrites)
         : Part(node)
@@ -56,10 +58,12 @@ private:
         std::vector<ListedPage> pages = {};
         std::deque<LinkId> refused = {}; ///< To the members that could not meet the demand.
         Demand demand = Demand::Current;
+        bool hasBegun = false;
     };
     using Listings = std::list<Open>;
 
     [[nodiscard]] PartitionSet partitionsAt(LinkId link) const;
+    void beginWaiting(const Turn &turn);
     void ask(Listings::iterator at, PartitionSet wanted, const char *fault, const Turn &turn);
     void askForLess(Listings::iterator at, PartitionSet wanted, const char *fault,
                     const Turn &turn);

@@ -74,7 +74,7 @@ private Q_SLOTS:
     void nextLinkIsAskedAfterFailure();
     void answersFromWrongLinkAreIgnored();
     void refusalGivesReason();
-    void requestsAreLimited();
+    void requestsAboveLimitWait();
     void invalidPageIsRejected_data();
     void invalidPageIsRejected();
     void unrequestedValuesAreRejected();
@@ -158,14 +158,29 @@ void TestListingReader::refusalGivesReason()
     QVERIFY(silent.outcome()->detail.contains("in time"));
 }
 
-void TestListingReader::requestsAreLimited()
+void TestListingReader::requestsAboveLimitWait()
 {
     Bench bench;
-    for (std::size_t i = 0; i < ListingReader::kListingsMax; ++i)
+    const auto isQuestion = [](const Effect &each) { return std::holds_alternative<Send>(each); };
+    for (std::size_t i = 0; i <= ListingReader::kListingsMax; ++i)
         bench.reader.list({100 + i, {}}, {2}, {{5000}, bench.out});
-    QVERIFY(!bench.outcome());
-    bench.list();
-    QVERIFY(bench.outcome() && bench.outcome()->detail.contains("overloaded"));
+    QCOMPARE(std::ranges::count_if(bench.out, isQuestion), ListingReader::kListingsMax);
+    QCOMPARE(bench.out.size(), ListingReader::kListingsMax);
+
+    const quint64 first = std::get<ListRequest>(std::get<Send>(bench.out.front()).message).id;
+    bench.out.clear();
+    bench.reader.answered(2, {first, true}, {{5001}, bench.out});
+    QCOMPARE(std::ranges::count_if(bench.out, isQuestion), 1);
+
+    bench.out.clear();
+    ListingRequest hurried;
+    hurried.timeoutMs = 10;
+    bench.reader.list({99, hurried}, {2}, {{5001}, bench.out});
+    QVERIFY(bench.out.empty());
+    bench.reader.expire({{5011}, bench.out});
+    QCOMPARE(bench.out.size(), 1);
+    QVERIFY(std::get<Answered<ListingRequest>>(bench.out.front())
+                .outcome.detail.contains("overloaded"));
 }
 
 void TestListingReader::invalidPageIsRejected_data()
