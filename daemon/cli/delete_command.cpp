@@ -50,9 +50,10 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
         addParameter(target, "all", "true");
     else
         addParameter(target, "prefix", options.prefix);
-    QByteArray dryRun = target;
-    addParameter(dryRun, "dry_run", "true");
-    const Exchange counted = session.ask(request(Method::Delete, dryRun));
+    client::Request dryRun = request(Method::Delete, target);
+    addParameter(dryRun.target, "dry_run", "true");
+    dryRun.isDryRun = true;
+    const Exchange counted = session.ask(dryRun);
     if (!isDone(counted))
         return fail(counted);
     const QJsonObject count = objectIn(counted);

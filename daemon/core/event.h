@@ -25,6 +25,7 @@ struct DiskUse
     QByteArray broken = {};          ///< Why nothing can be written. Empty: it can.
     QByteArray whyNotCompacted = {}; ///< Why the last compaction failed. Empty: it did not.
     qint64 roomBytes = -1;           ///< Free space for values, in bytes. -1: not known.
+    bool refusesCopies = false;      ///< Not even a small value of another member fits.
 };
 
 /// What needs attention at the REST API.

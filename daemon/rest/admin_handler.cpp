@@ -94,12 +94,23 @@ bool hasWriteRight(const security::Rights &rights, const QJsonObject &job)
     return rights.isUnlimited || (prefix && rights.mayWrite(*prefix));
 }
 
+/// Removes the prefix of a deletion if the client has no right to those keys.
+QJsonObject withoutHiddenPrefix(const security::Rights &rights, QJsonObject job)
+{
+    const auto prefix = base::api::takeBytes(job, QLatin1String("prefix"));
+    if (prefix && !rights.mayRead(*prefix) && !rights.mayWrite(*prefix)) {
+        job.remove(QLatin1String("prefix"));
+        job.remove(QLatin1String("prefix_b64"));
+    }
+    return job;
+}
+
 /// Returns the job that \a request names, if its client may see it.
 std::optional<QJsonObject> jobFor(const HttpRequest &request, const ApiContext &context)
 {
     auto job = findJob(context, QByteArrayView(request.path).sliced(kJobsPath.size()));
     return job && (request.rights->canMonitor || hasWriteRight(*request.rights, *job))
-               ? job
+               ? std::optional(withoutHiddenPrefix(*request.rights, *job))
                : std::nullopt;
 }
 
@@ -195,9 +206,12 @@ Answer deleteBackup(const HttpRequest &request, const Query &, const ApiContext 
     });
 }
 
-Answer getJobs(const HttpRequest &, const Query &, const ApiContext &context)
+Answer getJobs(const HttpRequest &request, const Query &, const ApiContext &context)
 {
-    return jsonReply({{QStringLiteral("jobs"), allJobs(context)}});
+    QJsonArray jobs = allJobs(context);
+    for (QJsonValueRef job : jobs)
+        job = withoutHiddenPrefix(*request.rights, job.toObject());
+    return jsonReply({{QStringLiteral("jobs"), jobs}});
 }
 
 Answer getJob(const HttpRequest &request, const Query &, const ApiContext &context)

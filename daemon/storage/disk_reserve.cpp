@@ -56,11 +56,7 @@ bool DiskReserve::take(qint64 bytes, bool mayUseReserve)
         return true;
     const qint64 needed = 2 * bytes; // For the file and for its second copy.
     if (m_isFull || needed > m_roomBytes) {
-        // Three quarters stay for tombstones and for the compaction that follows them. If another
-        // program has taken a part of the reserve, this holds for the rest.
-        const bool fits =
-            needed <= m_roomBytes + m_reserveBytes / 4 || m_lentBytes + needed <= m_space.free / 4;
-        if (!mayUseReserve || !fits) {
+        if (!mayUseReserve || !mayLend(needed)) {
             m_isFull = true;
             return false;
         }
@@ -68,6 +64,13 @@ bool DiskReserve::take(qint64 bytes, bool mayUseReserve)
     }
     m_roomBytes -= needed;
     return true;
+}
+
+/// Three quarters of the reserve stay for tombstones and for the compaction that follows them. If
+/// another program has taken a part of the reserve, this holds for the rest.
+bool DiskReserve::mayLend(qint64 bytes) const
+{
+    return bytes <= m_roomBytes + m_reserveBytes / 4 || m_lentBytes + bytes <= m_space.free / 4;
 }
 
 void DiskReserve::makeRoomForStart()

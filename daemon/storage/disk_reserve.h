@@ -42,6 +42,8 @@ public:
     void makeRoomForStart();
     /// Returns why clients' values are refused. Empty: they are not.
     [[nodiscard]] QByteArray whyFull() const;
+    /// Returns whether even a small value of another member is refused.
+    [[nodiscard]] bool refusesCopies() const { return m_isFull && !mayLend(kSmallBytes); }
     /// Returns whether the disk will soon be full. Then a compaction is worth it for less.
     [[nodiscard]] bool isTight() const;
     /// Returns the part of the disk that is used or reserved. At 1000 it is full. 0: not known.
@@ -58,6 +60,9 @@ public:
     [[nodiscard]] qint64 totalBytes() const { return m_space.total; }
 
 private:
+    static constexpr qint64 kSmallBytes = 256;
+
+    [[nodiscard]] bool mayLend(qint64 bytes) const;
     [[nodiscard]] base::Result<void> check(int copies) const;
 
     base::FileSystem &m_files;

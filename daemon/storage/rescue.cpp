@@ -143,9 +143,10 @@ base::Result<Restored> restoreInto(base::FileSystem &files, const QString &backu
                       "from a backup of file " + report->superblock.identity.fileId.toHex() +
                           ", generation " + QByteArray::number(report->superblock.generation)}};
     const auto written = write(files, content, 1, {paths.unfinished, identity, 1}, paths.file);
-    if (!written)
-        return written.error();
-    return Restored{content.table.recordCount(), *written};
+    if (written)
+        return Restored{content.table.recordCount(), *written};
+    (void)files.remove(paths.unfinished).ok(); // It is useless, and may fill the disk.
+    return written.error();
 }
 
 base::Result<QString> setFileAside(base::FileSystem &files, const QString &directory,

@@ -262,6 +262,7 @@ void StorageWorker::publishStatus()
     if (const auto &broken = m_engine->broken())
         status.broken = broken->message;
     status.diskUsedPermille = m_reserve.usedPermille();
+    status.refusesCopies = m_reserve.refusesCopies();
     status.diskRoomBytes = m_reserve.roomBytes();
     status.whyFull = m_reserve.whyFull();
     m_rewrites->setStatus(std::move(status));

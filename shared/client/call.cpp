@@ -79,7 +79,7 @@ QNetworkRequest networkRequest(const base::Endpoint &node, const Request &reques
 QNetworkReply *startRequest(QNetworkAccessManager &network, const QNetworkRequest &head,
                             const Request &request)
 {
-    if (!request.isWrite())
+    if (request.method == Method::Get)
         return network.get(head);
     const char *const method = request.method == Method::Put     ? "PUT"
                                : request.method == Method::Post  ? "POST"

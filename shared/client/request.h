@@ -30,13 +30,14 @@ struct Request
     qsizetype answerBytesMax = qsizetype{1} << 20;
     bool mayFailOver = true; ///< Another node may be asked if the first one fails.
     bool mayRepeat = true;   ///< A write is sent again even if it may have arrived already.
+    bool isDryRun = false;   ///< It changes nothing, whatever its method.
     /// Optional. Is asked before each further attempt. If it returns true, the request ends.
     std::function<bool()> isAbandoned = {};
     /// Gets the body of a successful answer piece by piece, without a limit for its size. Returns
     /// false to end the request. As soon as it has got a piece, no other node is asked.
     std::function<bool(const QByteArray &piece)> sink = {};
 
-    [[nodiscard]] bool isWrite() const { return method != Method::Get; }
+    [[nodiscard]] bool isWrite() const { return method != Method::Get && !isDryRun; }
 };
 
 /// The result of a Call: an HTTP response, or a failure.

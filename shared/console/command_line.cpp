@@ -191,7 +191,11 @@ Result<QString> parseNewFile(const QByteArray &text)
 
 Result<QString> parseOutput(const QByteArray &text)
 {
-    return text == "-" || text == "/dev/stdout" ? QString() : parseNewFile(text);
+    if (text == "-" || text == "/dev/stdout")
+        return QString();
+    const auto path = parseNewFile(text);
+    const QString redirected = QFileInfo(QStringLiteral("/dev/stdout")).canonicalFilePath();
+    return path && *path == redirected ? QString() : path;
 }
 
 QByteArray quoted(std::span<const QByteArray> arguments)

@@ -83,8 +83,8 @@ base::Result<QString> asPath(const QByteArray &text);
 /// Parses the name of a file to write and returns its absolute path. Refuses `-`. Also refuses
 /// devices, directories and broken links, because the new file would replace them.
 base::Result<QString> parseNewFile(const QByteArray &text);
-/// The same, but returns an empty path for standard output: `-` or `/dev/stdout`. The latter is the
-/// name of a file if the shell redirects it, and others still write to that file.
+/// The same, but returns an empty path for standard output: `-`, `/dev/stdout`, or any name of
+/// the file that the shell redirects it to. Others still write to that file.
 base::Result<QString> parseOutput(const QByteArray &text);
 
 /// Returns a parser that always returns \a value, for a switch.

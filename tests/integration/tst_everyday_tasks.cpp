@@ -309,15 +309,17 @@ void TestEverydayTasks::outputKeepsItsFile()
     QCOMPARE(QFile::permissions(path("output")), permissions);
 #ifdef Q_OS_UNIX
     // `(date; dynakv get KEY --output /dev/stdout) > FILE` must not replace FILE.
-    QFile redirected(path("redirected"));
-    QVERIFY(redirected.open(QIODevice::ReadWrite | QIODevice::Truncate));
-    const auto client = test::startClient(
-        QProcess::splitCommand(QString::fromLatin1(command + "/dev/stdout --node " +
-                                                   m_cluster.node(0).address().toString())),
-        m_cluster.directory(), {}, redirected.fileName());
-    QVERIFY(client->waitForFinished(60'000));
-    QCOMPARE(client->exitCode(), 0);
-    QVERIFY(!redirected.readAll().isEmpty());
+    for (const char *name : {"/dev/stdout", "/dev/fd/1"}) {
+        QFile redirected(path("redirected"));
+        QVERIFY(redirected.open(QIODevice::ReadWrite | QIODevice::Truncate));
+        const auto client = test::startClient(
+            QProcess::splitCommand(QString::fromLatin1(command + name + " --node " +
+                                                       m_cluster.node(0).address().toString())),
+            m_cluster.directory(), {}, redirected.fileName());
+        QVERIFY(client->waitForFinished(60'000));
+        QCOMPARE(client->exitCode(), 0);
+        QVERIFY(!redirected.readAll().isEmpty());
+    }
 #endif
 }
 

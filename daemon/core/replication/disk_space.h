@@ -25,10 +25,11 @@ public:
 
     /// Returns why clients' values are refused. Empty: the disk has space.
     [[nodiscard]] const QByteArray &whyFull() const { return m_whyFull; }
-    /// Whether the disk is full and has refused values of another member within kRefusalMs.
+    /// Whether the disk is full, and has no room for values of another member or has refused some
+    /// within kRefusalMs.
     [[nodiscard]] bool refusesCopies(qint64 nowMs) const
     {
-        return !m_whyFull.isEmpty() && nowMs < m_refusesCopiesUntilMs;
+        return !m_whyFull.isEmpty() && (m_use.refusesCopies || nowMs < m_refusesCopiesUntilMs);
     }
     /// Returns why nothing can be written to the data file. Empty: it can.
     [[nodiscard]] const QByteArray &broken() const

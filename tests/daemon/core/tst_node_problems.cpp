@@ -512,6 +512,9 @@ void TestNodeProblems::diskThatRefusesCopiesIsTold()
                0;
     };
     cluster.disk.whyFull = "the disk is full";
+    cluster.disk.refusesCopies = true;
+    QVERIFY(isTold());
+    cluster.disk.refusesCopies = false;
     QVERIFY(!isTold());
     bench.isDiskFull = true;
     bench.receive(cluster.peers[0], Push{1, {testing::record("k", {1, 20}, "1")}});

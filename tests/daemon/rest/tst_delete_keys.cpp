@@ -271,6 +271,22 @@ private Q_SLOTS:
         QCOMPARE(ask(Method::Delete, "/v1/jobs/1").status, 400);
     }
 
+    void monitorDoesNotSeePrefixOfJob()
+    {
+        fill("secret", 1500);
+        QCOMPARE(remove("?prefix=secret").status, 202);
+        for (const char *target : {"/v1/jobs", "/v1/jobs/d1"}) {
+            const auto bodyFor = [&](const security::Rights &rights) {
+                HttpRequest request = test::requestFor(Method::Get, target);
+                request.rights = std::make_shared<const security::Rights>(rights);
+                return std::get<HttpReply>(route(request, m_api->context)).body;
+            };
+            QVERIFY(bodyFor({.canMonitor = true}).contains("delete_prefix"));
+            QVERIFY(!bodyFor({.canMonitor = true}).contains("secret"));
+            QVERIFY(bodyFor({.isUnlimited = true}).contains("secret"));
+        }
+    }
+
     void failureIsReportedInAnswerOrJob()
     {
         fill("a", 3000);

@@ -75,6 +75,9 @@ void TestDiskReserve::valuesLeaveRoomForASecondCopy()
     QVERIFY(m_reserve->checkCopy());
     measure(4 * kMib);
     QCOMPARE(m_reserve->checkCopy().error().code, base::ErrorCode::NoSpace);
+    QVERIFY(!m_reserve->refusesCopies());
+    measure(0); // Another program has taken the reserve.
+    QVERIFY(m_reserve->refusesCopies());
 }
 
 void TestDiskReserve::fullDiskNeedsAGapToBeFreeAgain()

@@ -298,6 +298,17 @@ private Q_SLOTS:
         QVERIFY(engine.metas().at("restored").contains(identity().fileId.toHex()));
     }
 
+    void failedRestoreLeavesNoUnfinishedFile()
+    {
+        for (int call = 1;; ++call) {
+            SimDisk disk(makeFile(true));
+            disk.failCalls(call, 1, SimDisk::Fault::NoSpace);
+            if (restoreInto(disk, filePath(), QStringLiteral("/other"), identity()) && call > 20)
+                break;
+            QVERIFY(!disk.liveImage().files.contains(QStringLiteral("/other/storage.db.new")));
+        }
+    }
+
     void restoreRejectsDamagedBackupsAndDirectoriesInUse()
     {
         DiskImage image = makeFile(true);

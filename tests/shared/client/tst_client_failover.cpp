@@ -44,6 +44,7 @@ private Q_SLOTS:
     void refusalAfterUnansweredWriteIsExplained();
     void writeThatKillsNodeHasUnknownOutcome();
     void singleWriteFailsOverOnlyIfUnsent();
+    void dryRunHasNoUnknownOutcome();
     void writeIsNotRepeatedUnnoticed();
     void answerToSingleWriteIsChecked_data();
     void answerToSingleWriteIsChecked();
@@ -424,6 +425,17 @@ void ClientFailoverTest::unknownOutcomeFromNodeIsReported()
     QVERIFY(written.wait().hasStatus(503));
     QVERIFY(written.wait().failure.outcomeUnknown);
     QVERIFY(m_cluster->node(1).seen().empty()); // The write must not be repeated at another node.
+}
+
+void ClientFailoverTest::dryRunHasNoUnknownOutcome()
+{
+    FakeNode node([](const FakeRequest &) { return FakeNode::response(200, "{}"); });
+    m_client = clientOf({node.endpoint()});
+    node.closeAtNextRequest();
+    const Exchange broken =
+        ask({.method = Method::Delete, .target = "/v1/keys", .mayRepeat = false, .isDryRun = true});
+    QCOMPARE(node.seen().front().method, "DELETE");
+    QVERIFY(!broken.failure.outcomeUnknown && !broken.wasRepeated);
 }
 
 QTEST_GUILESS_MAIN(ClientFailoverTest)
