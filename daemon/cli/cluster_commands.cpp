@@ -216,26 +216,28 @@ Command copiesCommand()
 Command healthCommand()
 {
     const auto options = std::make_shared<HealthOptions>();
-    return {.name = "health",
-            .topic = Topic::Cluster,
-            .summary = "check whether one node is ready, or wait for it",
-            .details =
-                "For scripts. The exit code is 0 if the node is ready, 1 if it is not, and 7 if it "
-                "does\nnot answer. With --wait, it has to reach most copies of each key. If it "
-                "only lacks "
-                "some\nwrites at the end, it counts as ready.",
-            .options = {{.name = "address",
-                         .form = Option::Word,
-                         .store = into(options->node, console::parseTarget),
-                         .help = "the node (default: the first node that `dynakv use` shows)"},
-                        option("wait", "TIME", into(options->waitSeconds, parseDuration),
-                               "wait until it is ready and has all writes, at most so long"),
-                        toggle("reads", options->isForReads,
-                               "it may refuse writes, for example because its disk is full")},
-            .examples = {{"health 127.0.0.1:6661", "check one node"},
-                         {"health --wait 30s", "wait until a node has started"}},
-            .synonyms = {"ping", "ready", "wait"},
-            .run = [options](Session &session) { return runHealth(session, *options); }};
+    return {
+        .name = "health",
+        .topic = Topic::Cluster,
+        .summary = "check whether one node is ready, or wait for it",
+        .details =
+            "For scripts. The exit code is 0 if the node is ready, 1 if it is not, and 7 if it "
+            "does\nnot answer. With --wait, it has to reach most copies of each key. If it "
+            "only lacks "
+            "some\nwrites at the end, it counts as ready. The last attempt can end some seconds "
+            "after TIME.",
+        .options = {{.name = "address",
+                     .form = Option::Word,
+                     .store = into(options->node, console::parseTarget),
+                     .help = "the node (default: the first node that `dynakv use` shows)"},
+                    option("wait", "TIME", into(options->waitSeconds, parseDuration),
+                           "wait until it is ready and has all writes, at most so long"),
+                    toggle("reads", options->isForReads,
+                           "it may refuse writes, for example because its disk is full")},
+        .examples = {{"health 127.0.0.1:6661", "check one node"},
+                     {"health --wait 30s", "wait until a node has started"}},
+        .synonyms = {"ping", "ready", "wait"},
+        .run = [options](Session &session) { return runHealth(session, *options); }};
 }
 
 } // namespace dynakv::cli

@@ -232,6 +232,32 @@ private Q_SLOTS:
         QVERIFY(cluster.operate(0, settingCopies(4)).detail.contains("memory"));
     }
 
+    void fullDisksOfSomePartitionsAreShown()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4, 1'000'000));
+        const auto saysSo = [&cluster] {
+            cluster.fill(100, "x");
+            cluster.run(2000);
+            return std::ranges::count(memberSeenBy(cluster, 0, cluster.idOf(0)).problems,
+                                      ProblemKind::TooFewDisks, &Problem::kind) > 0;
+        };
+        cluster.setDiskFull(3, true);
+        QVERIFY(!saysSo());
+        cluster.setDiskFull(2, true);
+        QVERIFY(saysSo());
+    }
+
+    void nodeThatCannotStoreItsStateRefusesNewNumberOfCopies()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4, 1'000'000));
+        cluster.setDiskFull(0, true);
+        cluster.operate(1, settingCopies(2));
+        cluster.run(2000);
+        QVERIFY(cluster.operate(0, settingCopies(3)).detail.contains("cannot write"));
+    }
+
     void allMembersStayIfAllAreAskedToLeave_data()
     {
         QTest::addColumn<int>("nodes");

@@ -189,6 +189,8 @@ OperatorOutcome Mover::setCopies(int copies, const Turn &turn)
     using Status = OperatorOutcome::Status;
     if (m_node.readiness != Readiness::Ready)
         return {Status::Conflict, "this node is not ready: " + m_node.detail};
+    if (m_node.saver.isFailing() || !m_node.disk.broken().isEmpty())
+        return {Status::Conflict, "this node cannot write to its data file; ask another member"};
     if (copies > m_node.placement.copies() && !Room(m_node).fits(copies)) {
         return {Status::Conflict,
                 "the members have too little memory or disk for so many copies; add "

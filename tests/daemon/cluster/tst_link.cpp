@@ -79,6 +79,7 @@ private Q_SLOTS:
     void overflowIsReportedAgainAfterQueueDrained();
     void burstAboveSendQueueArrivesInOrder();
     void backlogsShareOneLimit();
+    void backlogThatWaitsTooLongIsDropped();
     void controlMessageOvertakesWaitingData();
     void fullControlLaneClosesLink();
     void pausedLinkMakesPeerWait();
@@ -209,6 +210,21 @@ void TestLink::backlogsShareOneLimit()
     QVERIFY(third.add(core::Push{}, kLargeBytes, 100));
     QVERIFY(!third.isStale(100 + Backlog::kWaitMsMax));
     QVERIFY(third.isStale(101 + Backlog::kWaitMsMax));
+}
+
+void TestLink::backlogThatWaitsTooLongIsDropped()
+{
+    Pair pair;
+    QVERIFY(pair.exchangeHello());
+    pair.peer->setReading(false);
+    for (quint64 i = 0; i < 30; ++i)
+        pair.link->send(pushOf(i, 1 << 20));
+    const auto hasOverflowed = [&pair] {
+        pair.link->send(core::Heartbeat{});
+        return pair.overflows == 1;
+    };
+    QVERIFY(QTest::qWaitFor(hasOverflowed, 60'000));
+    QCOMPARE(*pair.backlogBytes, 0);
 }
 
 void TestLink::controlMessageOvertakesWaitingData()

@@ -18,6 +18,7 @@ private Q_SLOTS:
     void argumentsCanBeNamed();
     void onlySomeValuesCanBeEmpty();
     void argumentsAreQuotedForTheShell();
+    void fileNamesMustBeUtf8();
 };
 
 void TestCommandLine::typingErrorsAreRecognised_data()
@@ -110,6 +111,14 @@ void TestCommandLine::argumentsAreQuotedForTheShell()
 {
     QCOMPARE(console::quoted(std::vector<QByteArray>{"get", "a/b", "it's", "", "$x"}),
              QByteArray("get a/b 'it'\\''s' '' '$x'"));
+}
+
+void TestCommandLine::fileNamesMustBeUtf8()
+{
+    for (const auto parse : {console::asPath, console::parseNewFile, console::parseOutput}) {
+        QVERIFY(parse("caf\xc3\xa9"));
+        QVERIFY(!parse("caf\xe9"));
+    }
 }
 
 QTEST_APPLESS_MAIN(TestCommandLine)
