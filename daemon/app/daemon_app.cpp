@@ -193,12 +193,9 @@ std::optional<StartFailure> DaemonApp::startNode()
                               base::monotonicMs() < m_apiFullUntilMs};
     };
     config.node.api = m_listen;
-    if (m_options.advertise.port != 0) {
+    if (m_options.advertise.port != 0)
         config.node.api.port = m_options.advertise.port;
-        // Others find the cluster port of a join address in the same way.
-        if (m_options.clusterPort == base::defaultClusterPort(m_listen.port))
-            config.advertisedPort = base::defaultClusterPort(m_options.advertise.port);
-    }
+    config.advertisedPort = m_options.advertisedClusterPort;
     config.node.cluster = {m_listen.host, m_options.clusterPort};
     config.node.advertisedHost = m_options.advertise.host;
     config.node.join = std::move(plan.targets);

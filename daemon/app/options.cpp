@@ -105,6 +105,9 @@ Result<void> completeNode(const Command &node, const Surroundings &surroundings,
     }
     if (options.dataDir.isEmpty())
         options.dataDir = QStringLiteral("dynakv-%1").arg(options.listen.port);
+    // Others find the cluster port of a join address in the same way.
+    if (options.clusterPort == 0 && options.advertise.port != 0)
+        options.advertisedClusterPort = base::defaultClusterPort(options.advertise.port);
     if (options.clusterPort == 0)
         options.clusterPort = base::defaultClusterPort(options.listen.port);
     if (options.clusterPort == options.listen.port)

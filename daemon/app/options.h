@@ -65,6 +65,7 @@ struct Options
     QByteArray zone = {};
     QString dataDir = {};
     quint16 clusterPort = 0;
+    quint16 advertisedClusterPort = 0; ///< As other nodes reach it. 0: the same as `clusterPort`.
     QString clusterSecretFile = {};
     QString tlsCertificate = {};
     QString tlsKey = {};

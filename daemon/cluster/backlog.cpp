@@ -5,10 +5,13 @@ namespace dynakv::cluster {
 
 bool Backlog::add(const core::Message &message, qsizetype frameBytes, qint64 nowMs)
 {
-    const qsizetype bytes = frameBytes + qsizetype{sizeof(Entry)};
+    const auto *const push = std::get_if<core::Push>(&message);
+    const std::size_t overhead =
+        sizeof(Entry) + (push ? push->records.size() * sizeof(core::Record) : 0);
+    const qsizetype bytes = frameBytes + static_cast<qsizetype>(overhead);
     if (m_bytes + bytes > kBytesMax || *m_totalBytes + bytes > kTotalBytesMax)
         return false;
-    m_entries.push_back({message, frameBytes, nowMs});
+    m_entries.push_back({message, frameBytes, bytes, nowMs});
     m_bytes += bytes;
     *m_totalBytes += bytes;
     return true;
@@ -18,9 +21,8 @@ core::Message Backlog::take()
 {
     Entry entry = std::move(m_entries.front());
     m_entries.pop_front();
-    const qsizetype bytes = entry.frameBytes + qsizetype{sizeof(Entry)};
-    m_bytes -= bytes;
-    *m_totalBytes -= bytes;
+    m_bytes -= entry.bytes;
+    *m_totalBytes -= entry.bytes;
     return std::move(entry.message);
 }
 

@@ -48,6 +48,7 @@ private:
     {
         core::Message message = {};
         qsizetype frameBytes = 0;
+        qsizetype bytes = 0; ///< In memory, about.
         qint64 sinceMs = 0;
     };
 

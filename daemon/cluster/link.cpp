@@ -101,7 +101,7 @@ void Link::send(const core::Message &message)
     if (!m_backlog.isEmpty() && m_backlog.isStale(monotonicMs())) {
         dropBacklog();
         if (lane == core::Lane::Data)
-            return reportOverflow(message);
+            return drop(message);
     }
     if (lane == core::Lane::Data)
         queueData(message);
@@ -121,23 +121,25 @@ void Link::queueData(const core::Message &message)
     if (m_isOverflowing || m_backlog.add(message, frame.size(), monotonicMs()))
         return;
     dropBacklog();
-    reportOverflow(message);
+    drop(message);
 }
 
 /// Drops all of the backlog, because a FlushReply must not arrive without the pushes before it.
 void Link::dropBacklog()
 {
     while (!m_backlog.isEmpty())
-        reportOverflow(m_backlog.take());
+        drop(m_backlog.take());
 }
 
-/// Reports a dropped Push. The other data messages are repeated by the node that asked.
-void Link::reportOverflow(const core::Message &message)
+/// Drops a message of the backlog, and reports that if it is a Push. Answers to writes are small
+/// and nobody asks for them again, so they are sent if they fit into the send queue.
+void Link::drop(const core::Message &message)
 {
-    if (m_isOverflowing || !std::holds_alternative<core::Push>(message))
-        return;
-    m_isOverflowing = true;
-    Q_EMIT overflowed();
+    if (std::holds_alternative<core::PushAck>(message) ||
+        std::holds_alternative<core::ForwardedOutcome>(message))
+        std::ignore = m_queue.add(core::Lane::Data, encodeMessage(message));
+    else if (std::holds_alternative<core::Push>(message) && !std::exchange(m_isOverflowing, true))
+        Q_EMIT overflowed();
 }
 
 void Link::write()

@@ -69,12 +69,12 @@ private:
 
     void queueData(const core::Message &message);
     void dropBacklog();
+    void drop(const core::Message &message);
     void write();
     bool writeNow(QByteArrayView bytes);
     void read();
     std::optional<QByteArray> decrypt(const QByteArray &bytes);
     void handleFrame(const Frame &frame);
-    void reportOverflow(const core::Message &message);
     void onDisconnected();
     void closeNow(const QByteArray &fault);
 

@@ -28,10 +28,13 @@ void ListingReader::beginWaiting(const Turn &turn)
     std::size_t weight = 0;
     for (auto it = m_listings.begin(); it != m_listings.end() && weight < kListingsMax;) {
         const auto at = it++;
-        weight += at->what.hasValues ? kWeightOfValues : 1;
-        if (!std::exchange(at->hasBegun, true))
-            ask(at, at->what.query.partitions,
-                at->deadlineMs > turn.now.monoMs ? fault : kOverloaded, turn);
+        const std::size_t count = m_listings.size();
+        const std::size_t own = at->what.hasValues ? kWeightOfValues : 1;
+        if (at->hasWaitedTooLong(turn.now.monoMs))
+            finish(at, kOverloaded, turn);
+        else if (!std::exchange(at->hasBegun, true))
+            ask(at, at->what.query.partitions, fault, turn);
+        weight += m_listings.size() == count ? own : 0; // It may have ended at once.
     }
 }
 
@@ -199,7 +202,7 @@ void ListingReader::passOn(const std::function<bool(quint64, const Question &)> 
         });
         if (wanted.any())
             ask(at, wanted, fault, turn);
-        else if (!at->hasBegun && turn.now.monoMs >= at->deadlineMs)
+        else if (at->hasWaitedTooLong(turn.now.monoMs))
             finish(at, kOverloaded, turn);
     }
     beginWaiting(turn);

@@ -59,6 +59,12 @@ private:
         std::deque<LinkId> refused = {}; ///< To the members that could not meet the demand.
         Demand demand = Demand::Current;
         bool hasBegun = false;
+
+        /// With less than half of its time, a listing would probably cause work and then fail.
+        [[nodiscard]] bool hasWaitedTooLong(qint64 nowMs) const
+        {
+            return !hasBegun && deadlineMs - nowMs < what.timeoutMs / 2;
+        }
     };
     using Listings = std::list<Open>;
 

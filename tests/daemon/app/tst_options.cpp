@@ -33,6 +33,7 @@ class TestOptions : public QObject
 private Q_SLOTS:
     void listenAddressIsEnough();
     void everyOptionIsStored();
+    void namedClusterPortIsAdvertisedAsItIs();
     void wrongValuesAreReportedWithOriginAndRemedy_data();
     void wrongValuesAreReportedWithOriginAndRemedy();
     void commandLineWinsOverEnvironmentAndFile();
@@ -72,6 +73,15 @@ void TestOptions::listenAddressIsEnough()
     QVERIFY2(named, named ? "" : named.error().message.constData());
     QCOMPARE(named->listen.toString(), QByteArray("127.0.0.1:6660"));
     QCOMPARE(named->join.size(), std::size_t(2));
+}
+
+void TestOptions::namedClusterPortIsAdvertisedAsItIs()
+{
+    const auto derived = parse({"127.0.0.1:6660", "--advertise=d:7001"});
+    const auto named = parse({"127.0.0.1:6660", "--advertise=d:7001", "--cluster-port=16660"});
+    QVERIFY(derived && named);
+    QCOMPARE(derived->advertisedClusterPort, quint16(17001));
+    QCOMPARE(named->advertisedClusterPort, quint16(0));
 }
 
 void TestOptions::everyOptionIsStored()

@@ -219,12 +219,15 @@ void TestLink::backlogThatWaitsTooLongIsDropped()
     pair.peer->setReading(false);
     for (quint64 i = 0; i < 30; ++i)
         pair.link->send(pushOf(i, 1 << 20));
+    pair.link->send(core::PushAck{7});
     const auto hasOverflowed = [&pair] {
         pair.link->send(core::Heartbeat{});
         return pair.overflows == 1;
     };
     QVERIFY(QTest::qWaitFor(hasOverflowed, 60'000));
     QCOMPARE(*pair.backlogBytes, 0);
+    pair.peer->setReading(true);
+    QTRY_COMPARE_WITH_TIMEOUT(pair.peer->count<core::PushAck>(), 1, 20'000);
 }
 
 void TestLink::controlMessageOvertakesWaitingData()

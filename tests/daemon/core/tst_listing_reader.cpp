@@ -177,7 +177,7 @@ void TestListingReader::requestsAboveLimitWait()
     hurried.timeoutMs = 10;
     bench.reader.list({99, hurried}, {2}, {{5001}, bench.out});
     QVERIFY(bench.out.empty());
-    bench.reader.expire({{5011}, bench.out});
+    bench.reader.expire({{5007}, bench.out});
     QCOMPARE(bench.out.size(), 1);
     QVERIFY(std::get<Answered<ListingRequest>>(bench.out.front())
                 .outcome.detail.contains("overloaded"));
