@@ -26,10 +26,12 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"unicode/utf8"
 )
 
 const (
 	answerTime     = 5 * time.Second  // A node gives up after 3 seconds.
+	connectTime    = 7 * time.Second  // A look-up waits 5 seconds for a dead name server.
 	silenceTime    = 35 * time.Second // A watch sends something every 15 seconds.
 	checkTime      = 3 * time.Second
 	answerBytesMax = 32 << 20
@@ -49,9 +51,13 @@ type Error struct {
 	Status                int
 	Code, Detail, Outcome string
 	RequestID             string `json:"request_id"`
+	cause                 error
 }
 
 func (e *Error) Error() string { return e.Code + ": " + e.Detail }
+
+// Unwrap returns the error of the network or of the context, if there was one.
+func (e *Error) Unwrap() error { return e.cause }
 
 func (e *Error) Is(kind error) bool {
 	return kind == ErrNotFound && e.Code == "not_found" || kind == ErrConflict && e.Status == 412 ||
@@ -77,6 +83,7 @@ type Options struct {
 type Client struct {
 	Nodes     []string
 	Token     string
+	Cluster   string // If it is set, nodes of other clusters are passed over.
 	RetryTime time.Duration
 	Transport *http.Transport
 	current   atomic.Int32
@@ -85,7 +92,7 @@ type Client struct {
 // New returns a client for addresses such as http://127.0.0.1:6660.
 func New(nodes ...string) *Client {
 	return &Client{Nodes: nodes, RetryTime: 15 * time.Second, Transport: &http.Transport{
-		DialContext:           (&net.Dialer{Timeout: answerTime}).DialContext,
+		DialContext:           (&net.Dialer{Timeout: connectTime}).DialContext,
 		TLSHandshakeTimeout:   answerTime,
 		ResponseHeaderTimeout: answerTime,
 		MaxIdleConnsPerHost:   32,
@@ -120,11 +127,13 @@ func (c *Client) Get(ctx context.Context, key string, options Options) (Entry, e
 
 // Put stores a value as JSON and returns its version.
 func (c *Client) Put(ctx context.Context, key string, value any, options Options) (string, error) {
-	body, err := json.Marshal(map[string]any{"value": value})
-	if err != nil {
+	var body bytes.Buffer
+	encoder := json.NewEncoder(&body)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(map[string]any{"value": value}); err != nil {
 		return "", err
 	}
-	answer, err := c.keyRequest(ctx, "PUT", key, body, options)
+	answer, err := c.keyRequest(ctx, "PUT", key, body.Bytes(), options)
 	return answer.Version, err
 }
 
@@ -144,6 +153,7 @@ func (c *Client) Touch(ctx context.Context, key string, options Options) (bool, 
 }
 
 // Update stores and returns change(old value or zero). It starts again if another client wrote in between.
+// Numbers in a value of type any are float64, so declare a type for integers above 2^53.
 func Update[T any](ctx context.Context, c *Client, key string, change func(T) T, options Options) (T, error) {
 	for deadline := time.Now().Add(c.RetryTime); ; sleepUpTo(ctx, 50*time.Millisecond) {
 		var value T
@@ -155,7 +165,7 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 			return value, err
 		}
 		value = change(value)
-		options.IfVersion, options.IfAbsent = old.Version, old.Version == ""
+		options.R, options.IfVersion, options.IfAbsent = "", old.Version, old.Version == ""
 		if _, err = c.Put(ctx, key, value, options); !errors.Is(err, ErrConflict) || time.Now().After(deadline) {
 			return value, err
 		}
@@ -190,6 +200,9 @@ func sleepUpTo(ctx context.Context, most time.Duration) {
 }
 
 func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte, o Options) (answer row, err error) {
+	if !utf8.ValidString(key) {
+		return answer, errors.New("the key is not UTF-8")
+	}
 	// Proxies change keys such as "a/../b" in a path.
 	query := url.Values{"k64": {base64.RawURLEncoding.EncodeToString([]byte(key))}}
 	header := map[string]string{}
@@ -218,7 +231,7 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 		})
 		err := c.send(traced, method, node+"/key?"+query.Encode(), header, body, &answer)
 		if _, isOfNode := err.(*Error); err != nil && !isOfNode && method != "GET" && maybeSent.Load() {
-			return &Error{Status: 503, Code: "unavailable", Detail: err.Error(), Outcome: "unknown"}
+			return &Error{Status: 503, Code: "unavailable", Detail: err.Error(), Outcome: "unknown", cause: err}
 		}
 		return err
 	})
@@ -229,32 +242,44 @@ func (c *Client) atAnyNode(ctx context.Context, isRepeatable bool, attempt func(
 	if len(c.Nodes) == 0 {
 		return errors.New("the client has no nodes")
 	}
+	for _, node := range c.Nodes {
+		if !strings.HasPrefix(node, "http://") && !strings.HasPrefix(node, "https://") {
+			return fmt.Errorf("%q is not an address such as http://127.0.0.1:6660", node)
+		}
+	}
 	deadline := time.Now().Add(c.RetryTime)
-	var unknown *Error
+	var last *Error // An unknown outcome stays.
 	for pause := 20 * time.Millisecond; ctx.Err() == nil; sleepUpTo(ctx, pause) {
 		index := c.current.Load()
 		err := attempt(strings.TrimSuffix(c.Nodes[index], "/"))
 		if err == nil {
 			return nil
 		}
-		failure := &Error{Status: 503, Code: "unavailable", Detail: err.Error()}
-		if errors.As(err, &failure) && failure.Status != 503 {
+		failure := &Error{Status: 503, Code: "unavailable", Detail: err.Error(), cause: err}
+		if errors.As(err, &failure) && failure.Status != 503 && failure.Code != "other_cluster" {
 			return failure
 		}
-		c.current.Store((index + 1) % int32(len(c.Nodes)))
-		if unknown != nil {
-			failure = unknown
-		} else if failure.Is(ErrOutcomeUnknown) {
-			unknown = failure
+		if ctx.Err() != context.Canceled { // That is not the fault of the node.
+			c.current.Store((index + 1) % int32(len(c.Nodes)))
+			if failure.cause != nil {
+				c.Transport.CloseIdleConnections() // They may lead to an old address.
+			}
 		}
-		if unknown != nil && !isRepeatable || time.Now().After(deadline) {
-			return failure
+		if last == nil || !last.Is(ErrOutcomeUnknown) && (ctx.Err() == nil || failure.Is(ErrOutcomeUnknown)) {
+			last = failure
+		}
+		if last.Is(ErrOutcomeUnknown) && !isRepeatable || time.Now().After(deadline) {
+			return last
 		}
 		if pause < time.Second {
 			pause *= 2
 		}
 	}
-	return ctx.Err()
+	if last == nil {
+		return ctx.Err()
+	}
+	last.cause = ctx.Err()
+	return last
 }
 
 func (c *Client) open(ctx context.Context, method, url string, header map[string]string, body []byte) (io.ReadCloser, error) {
@@ -267,6 +292,9 @@ func (c *Client) open(ctx context.Context, method, url string, header map[string
 	}
 	if c.Token != "" {
 		request.Header.Set("Authorization", "Bearer "+c.Token)
+	}
+	if c.Cluster != "" {
+		request.Header.Set("DynaKV-Cluster", c.Cluster)
 	}
 	answer, err := c.Transport.RoundTrip(request)
 	if err != nil {
@@ -283,16 +311,34 @@ func (c *Client) open(ctx context.Context, method, url string, header map[string
 	return nil, refusal
 }
 
+// progressReader restarts a timer whenever bytes arrive.
+type progressReader struct {
+	io.Reader
+	silence *time.Timer
+}
+
+func (r progressReader) Read(part []byte) (int, error) {
+	defer r.silence.Reset(silenceTime)
+	return r.Reader.Read(part)
+}
+
 // send decodes one JSON value of the answer into each of the results.
-func (c *Client) send(ctx context.Context, method, url string, header map[string]string, body []byte, results ...any) error {
-	ctx, cancel := context.WithTimeout(ctx, silenceTime)
+func (c *Client) send(ctx context.Context, method, url string, header map[string]string, body []byte, results ...any) (err error) {
+	inner, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answer, err := c.open(ctx, method, url, header, body)
+	silence := time.AfterFunc(silenceTime, cancel)
+	defer func() {
+		silence.Stop()
+		if errors.Is(err, context.Canceled) && ctx.Err() == nil {
+			err = os.ErrDeadlineExceeded
+		}
+	}()
+	answer, err := c.open(inner, method, url, header, body)
 	if err != nil {
 		return err
 	}
 	defer answer.Close()
-	decoder := json.NewDecoder(io.LimitReader(answer, answerBytesMax))
+	decoder := json.NewDecoder(io.LimitReader(progressReader{answer, silence}, answerBytesMax))
 	for i := 0; i < len(results) && err == nil; i++ {
 		err = decoder.Decode(results[i])
 	}

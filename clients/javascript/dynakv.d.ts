@@ -35,9 +35,13 @@ export class OutcomeUnknown extends DynaKVError {}
 
 /** Uses one node until it fails, then the next one. Values are not checked against the type T. */
 export class Client {
-  constructor(nodes?: string[], options?: { token?: string; retrySeconds?: number });
+  /** With the id of a `cluster`, nodes of other clusters are passed over. */
+  constructor(nodes?: string[], options?: { token?: string; retrySeconds?: number; cluster?: string });
   /** Takes token, certificate and nodes from a file of `dynakv token`. Only in Node.js. */
-  static fromAccessFile(path: string, options?: { nodes?: string[]; retrySeconds?: number }): Promise<Client>;
+  static fromAccessFile(
+    path: string,
+    options?: { nodes?: string[]; retrySeconds?: number; cluster?: string },
+  ): Promise<Client>;
 
   get<T = Json>(key: string, options?: { r?: Replicas }): Promise<Entry<T> | undefined>;
   /** Stores a value and returns its version. `ttl` is in seconds. */

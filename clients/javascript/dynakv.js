@@ -2,6 +2,8 @@
 // A client for DynaKV, for Node.js and browsers. dynakv.d.ts describes its interface.
 
 const ANSWER_MS = 5000; // A node gives up after 3 seconds.
+const LOOKUP_MS = 2000; // A look-up waits 5 seconds for a dead name server.
+const UPLOAD_BYTES_PER_MS = 32; // fetch() does not tell how far an upload is, so allow for a slow line.
 const SILENCE_MS = 35000; // A watch sends something every 15 seconds.
 const CHECK_MS = 3000;
 const PROBE_AFTER_MS = 1000;
@@ -74,7 +76,7 @@ async function fetchTransport(url, request) {
 
 // fetch() cannot trust a certificate authority for one server only.
 function httpsTransport(https, ca) {
-  const agent = new https.Agent({ ca, servername: "node.dynakv.internal", keepAlive: true });
+  const agent = new https.Agent({ ca, servername: "node.dynakv.internal", keepAlive: true, timeout: ANSWER_MS });
   return (url, { body, ...request }) =>
     new Promise((resolve, reject) => {
       const onAnswer = (answer) => {
@@ -92,21 +94,22 @@ export class Client {
   #current = 0;
   #transport = fetchTransport;
 
-  constructor(nodes = ["http://127.0.0.1:6660"], { token, retrySeconds = 15 } = {}) {
+  constructor(nodes = ["http://127.0.0.1:6660"], { token, retrySeconds = 15, cluster } = {}) {
     if (!Array.isArray(nodes) || !nodes.length || !nodes.every((node) => /^https?:\/\//.test(node)))
       throw new TypeError("nodes must be a list of addresses such as http://127.0.0.1:6660");
     this.#nodes = nodes.map((node) => ({ url: new URL(node).origin, answeredMs: -Infinity }));
     this.#headers = token ? { Authorization: `Bearer ${token}` } : {};
+    if (cluster) this.#headers["DynaKV-Cluster"] = cluster;
     this.#retryMs = retrySeconds * 1000;
   }
 
-  static async fromAccessFile(path, { nodes, retrySeconds } = {}) {
+  static async fromAccessFile(path, { nodes, ...options } = {}) {
     // The computed names keep these modules out of bundles for browsers.
     const load = (name) => import(/* webpackIgnore: true */ /* @vite-ignore */ `node:${name}`);
     const text = await (await load("fs/promises")).readFile(path, "utf8");
     const [, token, named] = /^Authorization: Bearer (\S+)\s+DynaKV-Nodes: (.+)/.exec(text) ?? [];
     if (!token) throw new TypeError(`${path} was not made by \`dynakv token\``);
-    const client = new Client(nodes ?? named.split(", ").map((node) => `https://${node}`), { token, retrySeconds });
+    const client = new Client(nodes ?? named.split(", ").map((node) => `https://${node}`), { ...options, token });
     client.#transport = httpsTransport(await load("https"), text);
     return client;
   }
@@ -278,7 +281,7 @@ export class Client {
       try {
         return await attempt(this.#nodes[index]);
       } catch (error) {
-        if (error.status !== 503) throw error;
+        if (error.status !== 503 && error.code !== "other_cluster") throw error;
         this.#current = (index + 1) % this.#nodes.length;
         if (!(failure instanceof OutcomeUnknown)) failure = error;
       }
@@ -303,7 +306,8 @@ export class Client {
     signal?.addEventListener("abort", abort);
     try {
       Object.assign(request, { headers: { ...this.#headers, ...headers }, signal: controller.signal });
-      const answer = await within(ANSWER_MS, this.#transport(node.url + path, request));
+      const uploadMs = (request.body?.length ?? 0) / UPLOAD_BYTES_PER_MS;
+      const answer = await within(ANSWER_MS + LOOKUP_MS + uploadMs, this.#transport(node.url + path, request));
       node.answeredMs = performance.now();
       if (answer.status !== 200) throw errorOf(answer.status, await join(textOf(answer)));
       yield "";

@@ -87,13 +87,18 @@ def _interrupt(sock):
 
 
 class Client:
-    """Uses one node until it fails, then the next one. Threads can share a client, forked processes cannot."""
+    """Uses one node until it fails, then the next one. Threads can share a client, forked processes cannot.
 
-    def __init__(self, nodes=("http://127.0.0.1:6660",), *, token=None, tls=None, retry_seconds=15):
+    With the id of a `cluster`, nodes of other clusters are passed over.
+    """
+
+    def __init__(self, nodes=("http://127.0.0.1:6660",), *, token=None, tls=None, retry_seconds=15, cluster=None):
         self._nodes = [urlsplit(node) for node in nodes]
         if not self._nodes or any(node.scheme not in ("http", "https") for node in self._nodes):
             raise ValueError("nodes must be a list of addresses such as http://127.0.0.1:6660")
         self._headers = {"Authorization": f"Bearer {token}"} if token else {}
+        if cluster:
+            self._headers["DynaKV-Cluster"] = cluster
         self._tls = tls
         self._retry_seconds = retry_seconds
         self._current = 0
@@ -153,8 +158,9 @@ class Client:
     def close(self):
         """Closes the idle connections."""
         for idle in self._idle.values():
-            while idle:
-                idle.pop().close()
+            with contextlib.suppress(IndexError):
+                while True:
+                    idle.pop().close()
 
     def _request(self, method, *request):
         body = self._at_any_node(lambda node: self._send(node, method, *request, is_write=method != "GET"),
@@ -169,7 +175,7 @@ class Client:
             try:
                 return attempt(self._nodes[index])
             except Error as error:
-                if error.status != 503:
+                if error.status != 503 and error.code != "other_cluster":
                     raise
                 self._current = (index + 1) % len(self._nodes)
                 failure = failure if isinstance(failure, OutcomeUnknown) else error
@@ -205,6 +211,7 @@ class Client:
             refusal = None if answer.status == 200 else _error_of(answer.status, text)
         except _TRANSPORT_ERRORS as error:
             connection.close()
+            self.close()  # The idle connections may lead to an old address.
             raise (OutcomeUnknown if is_write else Error)("unavailable", f"{node.netloc}: {error}") from error
         if connection.sock:
             self._idle[node].append(connection)

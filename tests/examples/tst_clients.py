@@ -97,6 +97,10 @@ class ClientTests:
         self.assertEqual(results, ["v", "unknown", "unknown", "unknown"])
         self.assertEqual([value for value, _ in server.writes], [0, 0, 1, 2, 3])
 
+    def test_node_of_other_cluster_is_passed_over(self):
+        self.connect_to_script((421, {"code": "other_cluster", "request_id": "1"}), (200, {"version": "v"}))
+        self.assertEqual(self.call("put", "k", value=1), "v")
+
     def test_touch_is_repeated_after_unknown_outcome(self):
         self.connect_to_script(None, (503, {"outcome": "unknown", "request_id": "1"}), (200, {"version": "v"}))
         self.assertIs(self.call("touch", "k", ttl=60), True)
@@ -260,6 +264,10 @@ class JavaScript(ClientTests, support.NodeTest):
 
 class Go(ClientTests, support.NodeTest):
     command = [support.ROOT / "build/examples/driver"]
+
+    def test_deadline_keeps_reason_of_failure(self):
+        self.connect("http://127.0.0.1:1")
+        self.assertIs(self.call("putWithDeadline", "k"), True)
 
 
 support.main()

@@ -41,6 +41,12 @@ func main() {
 			result, err = []any{entry.Value, entry.Version}, failure
 		case "put":
 			result, err = client.Put(ctx, call.Key, call.Value, call.Options)
+		case "putWithDeadline":
+			hurried, end := context.WithTimeout(ctx, 2*time.Second)
+			_, failure := client.Put(hurried, call.Key, 1, call.Options)
+			end()
+			var reason *dynakv.Error
+			result = errors.Is(failure, context.DeadlineExceeded) && errors.As(failure, &reason)
 		case "delete":
 			result, err = client.Delete(ctx, call.Key, call.Options)
 		case "touch":
