@@ -156,6 +156,7 @@ Exchange download(Access access, const Sink &sink, const std::function<bool()> &
 {
     QElapsedTimer waited;
     waited.start();
+    bool hasWaited = false;
     while (true) {
         Session session(access);
         // This finds a node that has all data. A dead one would be waited for too long.
@@ -188,6 +189,8 @@ Exchange download(Access access, const Sink &sink, const std::function<bool()> &
                                                           : 0;
         if (waited.elapsed() >= patienceMs)
             return exchange;
+        if (!std::exchange(hasWaited, true))
+            printNote("waiting for " + found.node.toString() + ": " + exchange.failure.message);
         QThread::sleep(1);
     }
 }

@@ -28,6 +28,8 @@ constexpr qint64 kCompactFromDiskShare = 4;
 /// Superseded data below this size is not worth a compaction, even on a full disk.
 constexpr qint64 kTightDeadBytesMin = qint64{1} << 20;
 constexpr qint64 kCheckIntervalUs = 1'000'000;
+/// No compaction begins for so long after one has kept a backup out. Clients ask every second.
+constexpr qint64 kBackupTurnUs = 3'000'000;
 constexpr qint64 kStuckUs = 5'000'000;
 constexpr qint64 kRetryUsMax = 60'000'000;
 constexpr qint64 kHashStepBytes = qint64{1} << 20;
@@ -81,6 +83,9 @@ base::Result<quint64> StorageJobs::begin(StorageJob job)
     const std::scoped_lock lock(m_mutex);
     if (m_isStopping)
         return {base::ErrorCode::Unavailable, "storage is not open"};
+    if (m_isRunning && job.kind == StorageJob::Kind::Backup &&
+        m_jobs.all().front().kind == StorageJob::Kind::Compaction)
+        m_backupWaitsUntilUs = base::monotonicUs() + kBackupTurnUs;
     if (m_isRunning)
         return {base::ErrorCode::Conflict, "a " + toText(m_jobs.all().front().kind) +
                                                " is already running (" +
@@ -269,7 +274,7 @@ void StorageJobs::startIfNeeded(std::optional<qint64> syncUs)
         mustRewrite = m_mustRewrite;
         if (syncUs)
             m_pacer.addSync(*syncUs, now);
-        if (now < m_nextCheckUs || m_isRunning || m_isStopping)
+        if (now < qMax(m_nextCheckUs, m_backupWaitsUntilUs) || m_isRunning || m_isStopping)
             return;
     }
     m_nextCheckUs = now + kCheckIntervalUs;
@@ -347,13 +352,16 @@ base::Result<void> StorageJobs::writeBase(SnapshotWriter &writer, StorageJob &jo
 {
     constexpr qint64 kPublishUs = 100'000;
     qint64 publishUs = 0;
+    const Mark start{base::monotonicUs(), m_engine.logEnd()};
     for (bool isDone = false; !isDone;) {
         const qint64 before = writer.writtenBytes();
         const auto step = writer.step();
         if (!step)
             return step.error();
         isDone = *step;
-        if (const auto throttled = throttle(writer.writtenBytes() - before); !throttled)
+        // What is committed meanwhile takes space in both files. So it has to stay a small part.
+        if (const auto throttled = throttle(writer.writtenBytes() - before, 4 * growthSince(start));
+            !throttled)
             return throttled;
         const qint64 now = base::monotonicUs();
         if (now < publishUs)
@@ -373,18 +381,15 @@ base::Result<void> StorageJobs::writeBase(SnapshotWriter &writer, StorageJob &jo
 /// previous one. The rounds get shorter because copying is at least twice as fast as committing.
 base::Result<void> StorageJobs::catchUp(SnapshotWriter &writer)
 {
-    const qint64 start = base::monotonicUs();
-    const qint64 startEnd = m_engine.logEnd();
+    const Mark start{base::monotonicUs(), m_engine.logEnd()};
     for (int round = 0; round < kCatchUpRoundsMax; ++round) {
         const qint64 end = m_engine.logEnd();
         while (writer.logOffset() < end) {
             const qint64 before = writer.logOffset();
             if (const auto copied = writer.copyLog(end, kCopyStepBytes); !copied)
                 return copied;
-            const auto grown = static_cast<double>(m_engine.logEnd() - startEnd);
-            const auto us = static_cast<double>(qMax(qint64{1}, base::monotonicUs() - start));
-            const double growth = 1e6 * grown / us;
-            if (const auto throttled = throttle(writer.logOffset() - before, 2 * growth);
+            if (const auto throttled =
+                    throttle(writer.logOffset() - before, 2 * growthSince(start));
                 !throttled)
                 return throttled;
         }
@@ -394,6 +399,13 @@ base::Result<void> StorageJobs::catchUp(SnapshotWriter &writer)
             break;
     }
     return {};
+}
+
+/// Returns how fast the log has grown, in bytes per second.
+double StorageJobs::growthSince(const Mark &start) const
+{
+    const auto us = static_cast<double>(qMax(qint64{1}, base::monotonicUs() - start.us));
+    return 1e6 * static_cast<double>(m_engine.logEnd() - start.logEnd) / us;
 }
 
 /// Waits after \a bytes were written, so that commits get their share of the disk.

@@ -65,13 +65,21 @@ public:
     [[nodiscard]] const StorageMetrics &metrics() const override { return m_engine.metrics(); }
 
 private:
+    /// The end of the log at a point in time.
+    struct Mark
+    {
+        qint64 us = 0;
+        qint64 logEnd = 0;
+    };
+
+    [[nodiscard]] double growthSince(const Mark &start) const;
     base::Result<quint64> begin(StorageJob job);
     void run(StorageJob job);
     base::Result<void> rewrite(StorageJob &job);
     base::Result<void> writeBackup(StorageJob &job);
     base::Result<void> writeBase(SnapshotWriter &writer, StorageJob &job);
     base::Result<void> catchUp(SnapshotWriter &writer);
-    base::Result<void> throttle(qint64 bytes, double bytesPerSecondMin = 0);
+    base::Result<void> throttle(qint64 bytes, double bytesPerSecondMin);
     base::Result<QByteArray> hashOf(const QString &path);
     base::Result<void> writeText(const QString &path, const QByteArray &text);
     [[nodiscard]] bool isCompactionWorthIt() const;
@@ -101,6 +109,7 @@ private:
     base::JobList<StorageJob> m_jobs;
     bool m_isStopping = true; ///< Until start().
     bool m_isRunning = false;
+    qint64 m_backupWaitsUntilUs = 0;
     bool m_isCancelled = false; ///< removeBackup() was called for the running backup.
     bool m_mustRewrite = false;
     RewritePacer m_pacer;
