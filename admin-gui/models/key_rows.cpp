@@ -70,9 +70,14 @@ int KeyRows::columnCount(const QModelIndex &parent) const
     return parent.column() > 0 ? 0 : ColumnCount;
 }
 
-QVariant KeyRows::cell(const KeyEntry &entry, int column, int role)
+qint64 KeySource::nowMs() const
 {
-    const qint64 nowMs = QDateTime::currentMSecsSinceEpoch();
+    return QDateTime::currentMSecsSinceEpoch();
+}
+
+QVariant KeyRows::cell(const KeyEntry &entry, int column, int role) const
+{
+    const qint64 nowMs = m_source.nowMs();
     switch (role) {
     case Qt::DisplayRole:
         if (column == KeyColumn)

@@ -37,6 +37,8 @@ public:
     /// was deleted.
     virtual void fetchKeys(const client::ListQuery &query, QObject *context,
                            client::Callback<base::api::KeyPage> done) = 0;
+    /// Returns the time of the cluster, Unix ms. The clock of this machine may be wrong.
+    [[nodiscard]] virtual qint64 nowMs() const;
 };
 
 /// Base class for the keys under a prefix: as one list (KeyModel) or in folders (FolderModel).
@@ -114,7 +116,7 @@ protected:
                    std::vector<Row> fresh, Name name, Content content, const QModelIndex &parent,
                    int offset, const std::function<void()> &afterStep);
     /// Returns the data of a cell in the row of a key.
-    [[nodiscard]] static QVariant cell(const base::api::KeyEntry &entry, int column, int role);
+    [[nodiscard]] QVariant cell(const base::api::KeyEntry &entry, int column, int role) const;
 
 private:
     KeySource &m_source;

@@ -38,6 +38,13 @@ client::Value withTimeLeft(client::Value value, const QDeadlineTimer &expiry)
     return value;
 }
 
+/// Only the cluster knows the present expiry: a renewal does not change the version.
+client::Value withSameExpiry(client::Value value)
+{
+    value.keepsExpiry = true;
+    return value;
+}
+
 } // namespace
 
 using client::Answer;
@@ -171,6 +178,11 @@ qint64 KeyDocument::expiresAtMs() const
                                 : QDateTime::currentMSecsSinceEpoch() + m_expiry.remainingTime();
 }
 
+QString KeyDocument::ageText() const
+{
+    return displayAge(m_value.updatedAtMs, m_session.nowMs());
+}
+
 void KeyDocument::save(const Value &value, bool isForced)
 {
     if (!m_session.client() || m_state != State::Ready)
@@ -227,7 +239,7 @@ void KeyDocument::replace(const Value &value, const QByteArray &version)
         else
             reportConflict(conflictWith(stored));
     };
-    m_session.client()->replace(m_key, version, withTimeLeft(value, m_expiry), this, done);
+    m_session.client()->replace(m_key, version, withSameExpiry(value), this, done);
 }
 
 /// A save waits while the cluster notices a failure, but not for a majority that is known to be
@@ -254,19 +266,22 @@ void KeyDocument::replaceSoon(const Value &value, const QByteArray &version, con
 /// out, and tries again if it has not changed.
 void KeyDocument::checkSave(const Value &value, const QByteArray &version, const Failure &failure)
 {
-    fetchStored([=, this](const Answer<Value> &found) {
-        const bool isOld = found.ok() && found.value->version <= m_value.version;
-        if (found.hasStatus(kNotFound))
-            reportConflict(conflictWith({}));
-        else if (isOld && mayRetry())
-            replaceSoon(value, version, failure);
-        else if (!found.ok() || isOld)
-            reportSaveFailure(failure.message, true);
-        else if (isSameContent(*found.value, value))
-            finishSave(value, found.value->version);
-        else
-            reportConflict(conflictWith(found.value->version));
-    });
+    m_session.client()->getSettled(
+        m_key, this, [=, this, generation = m_generation](const Answer<Value> &found) {
+            if (generation != m_generation)
+                return;
+            const bool isOld = found.ok() && found.value->version <= m_value.version;
+            if (found.hasStatus(kNotFound))
+                reportConflict(conflictWith({}));
+            else if ((isOld || found.hasStatus(kUnavailable)) && mayRetry())
+                replaceSoon(value, version, failure);
+            else if (!found.ok() || isOld)
+                reportSaveFailure(failure.message, true);
+            else if (isSameContent(*found.value, value))
+                finishSave(value, found.value->version);
+            else
+                reportConflict(conflictWith(found.value->version));
+        });
 }
 
 void KeyDocument::fetchStored(client::Callback<Value> found)
@@ -303,7 +318,7 @@ void KeyDocument::finishSave(const Value &value, const QByteArray &version)
 {
     m_value = value;
     m_value.version = version;
-    m_value.updatedAtMs = QDateTime::currentMSecsSinceEpoch();
+    m_value.updatedAtMs = m_session.nowMs();
     setState(State::Ready);
     const auto before = std::exchange(m_before, std::nullopt);
     Q_EMIT changed(before ? Change{m_key, *before, m_expiry, version} : Change());
@@ -380,17 +395,18 @@ void KeyDocument::undo(const Change &change)
             reportUndone(change, answer.ok(), answer.hasStatus(kPreconditionFailed),
                          answer.failure);
     };
-    const Value value = withTimeLeft(change.before, change.expiry);
     if (change.version.isEmpty())
-        m_session.client()->create(change.key, value, this, done);
+        m_session.client()->create(change.key, withTimeLeft(change.before, change.expiry), this,
+                                   done);
     else
-        m_session.client()->replace(change.key, change.version, value, this, done);
+        m_session.client()->replace(change.key, change.version, withSameExpiry(change.before), this,
+                                    done);
 }
 
 /// It is not known whether \a change was undone. Reads the stored value to find out.
 void KeyDocument::checkUndo(const Change &change, const Failure &failure)
 {
-    m_session.client()->get(change.key, this, [=, this](const Answer<Value> &found) {
+    m_session.client()->getSettled(change.key, this, [=, this](const Answer<Value> &found) {
         const bool isDone = found.ok() && isSameContent(*found.value, change.before);
         const QByteArray version = found.ok() ? found.value->version : QByteArray();
         const bool isKnown = found.ok() || found.hasStatus(kNotFound);
@@ -401,11 +417,13 @@ void KeyDocument::checkUndo(const Change &change, const Failure &failure)
 void KeyDocument::reportUndone(const Change &change, bool isDone, bool isChanged,
                                const Failure &failure)
 {
-    Q_EMIT undone(change.key,
-                  isDone      ? QString()
-                  : isChanged ? tr("The key was changed again after that.")
-                              : displaySentence(failure.message),
-                  !isDone && !isChanged);
+    const QString key = displayKey(change.key);
+    const QString why =
+        isChanged ? tr("The key was changed again after that.") : displaySentence(failure.message);
+    const QString text = failure.outcomeUnknown && !isChanged
+                             ? tr("It is not known whether “%1” was restored. %2")
+                             : tr("“%1” was not restored. %2");
+    Q_EMIT undone(change.key, isDone ? QString() : text.arg(key, why), !isDone && !isChanged);
 }
 
 } // namespace dynakv::admin

@@ -79,6 +79,8 @@ public:
     [[nodiscard]] const client::Value &value() const { return m_value; }
     /// Returns when the key expires by the clock of this machine, in Unix ms, or 0 for never.
     [[nodiscard]] qint64 expiresAtMs() const;
+    /// Returns how long ago the value was written, for the user.
+    [[nodiscard]] QString ageText() const;
     /// Returns the time to live when the value was read or created, or 0 if it never expires.
     [[nodiscard]] qint64 ttlSeconds() const { return m_ttlSeconds; }
 

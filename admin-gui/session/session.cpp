@@ -8,6 +8,24 @@ namespace dynakv::admin {
 using base::api::ClusterStatus;
 using base::api::KeyPage;
 
+namespace {
+
+/// Returns why the node of \a status misses writes. Empty: it does not.
+QByteArray whyOutdated(const ClusterStatus &status)
+{
+    for (const base::api::MemberStatus &member : status.members) {
+        for (const base::api::MemberProblem &problem : member.problems) {
+            if (member.isSelf && problem.code == "no_majority")
+                return "it is cut off from other members";
+            if (member.isSelf && (problem.code == "disk_full" || problem.code == "file_broken"))
+                return "it cannot store changes";
+        }
+    }
+    return {};
+}
+
+} // namespace
+
 Session::Session(QObject *parent)
     : QObject(parent)
 {
@@ -76,6 +94,8 @@ void Session::disconnectFromCluster()
     if (m_client)
         m_client.release()->deleteLater();
     m_status = {};
+    m_chosenNode = {};
+    m_probe.reset();
     setState(State::Idle);
 }
 
@@ -90,6 +110,7 @@ void Session::useNode(const base::Endpoint &node)
     if (!m_client)
         return;
     m_client->use(node);
+    m_chosenNode = node;
     Q_EMIT clusterUpdated();
     pollNow();
 }
@@ -118,14 +139,35 @@ void Session::handleAnswer(const client::Answer<ClusterStatus> &answer)
     m_pollTimer.start(m_pollIntervalMs);
     if (!answer.ok()) {
         setState(State::Unreachable);
-        Q_EMIT stillUnreachable(why, answer.hasStatus(401));
+        Q_EMIT stillUnreachable(why, answer.failure.problem.status);
         return;
     }
     m_status = *answer.value;
     m_client->setCluster(m_status.clusterId); // Another cluster may get one of the addresses.
     m_latencyMs = answer.latencyMs;
+    m_clockOffsetMs = m_status.timeMs == 0 ? 0 : m_status.timeMs - KeySource::nowMs();
+    lookForBetterNode();
     setState(State::Connected);
     Q_EMIT clusterUpdated();
+}
+
+/// While the node in use misses writes, asks one other node after the other, and moves to the first
+/// that does not.
+void Session::lookForBetterNode()
+{
+    const base::Endpoint from = nodeInUse();
+    const QByteArray why = whyOutdated(m_status);
+    const auto nodes = m_client->nodes().candidates(client::NodeList::Time::clock::now());
+    if (why.isEmpty() || from == m_chosenNode || nodes.size() < 2 || m_probe)
+        return;
+    m_probe = clientFor(nodes[1 + m_probeCount++ % (nodes.size() - 1)]);
+    m_probe->setFailover(false);
+    m_probe->cluster(this, [=, this](const client::Answer<ClusterStatus> &other) {
+        m_probe.release()->deleteLater();
+        if (other.ok() && other.value->state == "ready" && whyOutdated(*other.value).isEmpty() &&
+            from == nodeInUse() && from != m_chosenNode)
+            m_client->moveTo(other.node, why);
+    });
 }
 
 void Session::setState(State state)

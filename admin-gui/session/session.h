@@ -13,7 +13,8 @@
 namespace dynakv::admin {
 
 /// The connection to a cluster, with the status of its members. Polls the status every second. If
-/// no node answers, it keeps polling and so reconnects automatically.
+/// no node answers, it keeps polling and so reconnects automatically. It leaves a node that no
+/// longer gets the writes of the others.
 class Session final : public QObject, public KeySource
 {
     Q_OBJECT
@@ -60,6 +61,7 @@ public:
 
     void fetchKeys(const client::ListQuery &query, QObject *context,
                    client::Callback<base::api::KeyPage> done) override;
+    [[nodiscard]] qint64 nowMs() const override { return KeySource::nowMs() + m_clockOffsetMs; }
 
 Q_SIGNALS:
     void stateChanged(dynakv::admin::Session::State state);
@@ -70,13 +72,13 @@ Q_SIGNALS:
     void rightsChanged();
     /// The first request failed. The state is Idle again.
     void connectFailed(const QString &why);
-    /// Emitted for each attempt that fails. \a isRefused: the nodes do not accept the token any
-    /// more.
-    void stillUnreachable(const QString &why, bool isRefused);
+    /// Emitted for each attempt that fails. \a status is that of a refusal, or 0.
+    void stillUnreachable(const QString &why, int status);
 
 private:
     void poll();
     void handleAnswer(const client::Answer<base::api::ClusterStatus> &answer);
+    void lookForBetterNode();
     void setState(State state);
 
     std::unique_ptr<client::RestClient> m_client;
@@ -90,6 +92,10 @@ private:
     int m_pollIntervalMs = 1000;
     int m_latencyMs = 0;
     bool m_isPolling = false;
+    qint64 m_clockOffsetMs = 0;
+    base::Endpoint m_chosenNode; ///< By the user. The session leaves it only if it fails.
+    std::unique_ptr<client::RestClient> m_probe; ///< Asks whether another node is better.
+    std::size_t m_probeCount = 0;
 };
 
 } // namespace dynakv::admin

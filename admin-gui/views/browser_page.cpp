@@ -184,7 +184,7 @@ void BrowserPage::showUndoResult(const QByteArray &key, const QString &why, bool
     if (key == m_lastChange.key) // Otherwise another key was changed since.
         setLastChange(mayRetry ? m_lastChange : KeyDocument::Change());
     if (!why.isEmpty()) {
-        Q_EMIT statusMessage(tr("“%1” was not restored. %2").arg(displayKey(key), why));
+        Q_EMIT statusMessage(why);
         return;
     }
     Q_EMIT statusMessage(tr("Restored “%1”").arg(displayKey(key)));

@@ -68,6 +68,7 @@ void ChangesPage::stop()
 {
     m_source.reset();
     m_values.clear();
+    m_seen.clear();
     m_waiting.clear();
     m_list->clear();
 }
@@ -89,6 +90,7 @@ void ChangesPage::follow()
             for (const client::ListedValue &each : page.value.value_or(client::ValuePage()).keys) {
                 const QString value = comparedText(each.value);
                 m_values.insert(each.entry.key, new QString(value), value.size() + 1024);
+                isRepeated("put", each.entry.key, each.entry.version);
             }
             m_source = std::make_unique<client::Watch>(*m_session.client(), prefix, true,
                                                        [this](const auto &event) { add(event); });
@@ -102,12 +104,14 @@ void ChangesPage::add(const client::Event &event)
                          : tr("Following. The last %1 changes are kept.").arg(kChangeRowsMax));
     if (event.name == "error" || event.name == "bookmark")
         return;
+    const QJsonObject fields = QJsonDocument::fromJson(event.data).object();
+    const auto key = base::api::takeKey(fields);
+    if (key && isRepeated(event.name, *key, fields[u"version"].toString().toUtf8()))
+        return;
     if (m_waiting.isEmpty())
         QTimer::singleShot(200, this, &ChangesPage::showRows);
     if (m_waiting.size() == kChangeRowsMax)
         m_waiting.removeFirst();
-    const QJsonObject fields = QJsonDocument::fromJson(event.data).object();
-    const auto key = base::api::takeKey(fields);
     if (!key) {
         m_values.clear();
         return m_waiting.append({tr("Some changes are missing here")});
@@ -128,12 +132,26 @@ void ChangesPage::add(const client::Event &event)
     m_values.insert(*key, new QString(after), after.size() + 1024);
 }
 
+/// Notes an event, and returns whether it was known. After a change of node, the watch repeats the
+/// changes of the last minutes.
+bool ChangesPage::isRepeated(const QByteArray &name, const QByteArray &key,
+                             const QByteArray &version)
+{
+    const QByteArray id = name + ' ' + version + ' ' + key;
+    const bool isKnown = m_seen.contains(id);
+    m_seen.insert(id, new bool, id.size() + 128);
+    return isKnown;
+}
+
 void ChangesPage::showRows()
 {
     m_pause->setText(m_pause->isChecked() ? tr("&Resume") : tr("&Pause"));
     while (!m_pause->isChecked() && !m_waiting.isEmpty()) {
         m_list->insertTopLevelItem(0, new QTreeWidgetItem(m_waiting.takeFirst()));
-        delete m_list->topLevelItem(kChangeRowsMax);
+        QTreeWidgetItem *const oldest = m_list->topLevelItem(kChangeRowsMax);
+        if (oldest == m_list->currentItem()) // Otherwise Qt would scroll to its neighbour.
+            m_list->setCurrentItem(nullptr);
+        delete oldest;
     }
     if (!m_list->currentItem())
         m_list->setCurrentItem(m_list->topLevelItem(0));

@@ -31,6 +31,7 @@ private:
     void stop();
     void follow();
     void add(const client::Event &event);
+    bool isRepeated(const QByteArray &name, const QByteArray &key, const QByteArray &version);
     void showRows();
     void showDifference();
 
@@ -42,6 +43,7 @@ private:
     JsonEditor *m_difference;
     QLabel *m_state;
     std::unique_ptr<QObject> m_source; ///< The context of the first request, and then the watch.
+    QCache<QByteArray, bool> m_seen{8 << 20};      ///< The latest events.
     QCache<QByteArray, QString> m_values{8 << 20}; ///< The cost is the number of characters.
     QList<QStringList> m_waiting;                  ///< Rows that are not shown yet.
 };

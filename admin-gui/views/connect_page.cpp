@@ -9,6 +9,7 @@
 #include "admin-gui/widgets/parts.h"
 
 #include <QLabel>
+#include <QFileInfo>
 #include <QLineEdit>
 #include <QPushButton>
 #include <QToolButton>
@@ -94,7 +95,7 @@ void ConnectPage::setAddress(const QString &address)
 /// Also sets the address if the file contains one, as files from `dynakv token` do.
 void ConnectPage::setAccessFile(const QString &path)
 {
-    m_accessFile->setText(path);
+    m_accessFile->setText(QFileInfo(path).absoluteFilePath()); // It is saved for later starts.
     const auto text = security::readPrivateFile(path);
     const std::vector<base::Endpoint> nodes =
         text ? client::nodesIn(*text) : std::vector<base::Endpoint>();

@@ -14,6 +14,7 @@
 #include <QClipboard>
 #include <QGuiApplication>
 #include <QLineEdit>
+#include <QSet>
 
 #include <utility>
 
@@ -24,12 +25,20 @@ namespace {
 using Item = client::ListedValue;
 using Next = KeyJob::Next;
 
+/// Attempts of a write whose outcome is unknown. A cluster notices a silent node in that time.
+constexpr int kAttemptsMax = 4;
+constexpr const char *kChanged = "Another client has changed it";
+constexpr const char *kTaken = "A key with the new name exists already";
+
 /// Returns a callback that ends a step. \a conflict is the error if a condition does not hold.
-auto endStep(const Next &next, const QByteArray &conflict = "Another client has changed it")
+auto endStep(const Next &next, const QByteArray &conflict = kChanged)
 {
     return [=](const auto &answer) {
         const client::Failure &failure = answer.failure;
-        next(failure.problem.status == 412 && !failure.outcomeUnknown ? conflict : failure.message);
+        if (failure.outcomeUnknown)
+            next("It is not known whether this was done: " + failure.message);
+        else
+            next(failure.problem.status == 412 ? conflict : failure.message);
     };
 }
 
@@ -53,7 +62,11 @@ KeyJob::Source recordsIn(const QString &path)
             return false;
         if (const transfer::ExportRecord *each = read ? &**read : nullptr)
             items.push_back({{.key = each->key, .expiresAtMs = each->expiresAtMs},
-                             {each->value, !each->contentType.isEmpty(), each->contentType}});
+                             {each->value,
+                              !each->contentType.isEmpty(),
+                              each->contentType,
+                              {},
+                              each->ttlSeconds}});
         next(read ? QByteArray() : read.error().message);
         return true;
     };
@@ -111,13 +124,14 @@ void KeyActions::copyValue(const QByteArray &key)
 void KeyActions::change(const QString &title, KeyJob::Source source, KeyJob::Step step,
                         const QByteArray &newKey)
 {
-    new KeyJob(m_page, title, std::move(source), std::move(step),
-               [=, this](qint64 count, bool isComplete) {
-                   if (isComplete)
-                       Q_EMIT statusMessage(
-                           (count > 0 ? tr("%1: done") : tr("%1: no key was found")).arg(title));
-                   Q_EMIT keysChanged(isComplete && count > 0 ? newKey : QByteArray());
-               });
+    m_job = new KeyJob(
+        m_page, title, std::move(source), std::move(step),
+        [=, this](qint64 count, bool isComplete) {
+            if (isComplete)
+                Q_EMIT statusMessage(
+                    (count > 0 ? tr("%1: done") : tr("%1: no key was found")).arg(title));
+            Q_EMIT keysChanged(isComplete && count > 0 ? newKey : QByteArray());
+        });
 }
 
 client::Value KeyActions::withExpiry(const Item &item) const
@@ -137,9 +151,56 @@ void KeyActions::findKey(const QByteArray &key, QObject *context,
     });
 }
 
+/// Creates \a key. It is no error if the key has that value and expiry already, so that a job can
+/// be repeated.
+void KeyActions::createCopy(const QByteArray &key, const client::Value &value, const Next &next,
+                            int attempt)
+{
+    const auto compare = [=](const client::Answer<client::Value> &found) {
+        constexpr qint64 kSlackSeconds = 30; // The expiry of a copy counts from its write.
+        if (!found.ok())
+            return next(found.failure.message);
+        const qint64 longer = found.value->ttlSeconds - value.ttlSeconds;
+        const bool isSame = found.value->bytes == value.bytes &&
+                            found.value->contentType == value.contentType &&
+                            (found.value->ttlSeconds == 0) == (value.ttlSeconds == 0) &&
+                            qAbs(longer) <= kSlackSeconds;
+        next(isSame ? "" : kTaken);
+    };
+    m_session.client()->create(key, value, this, [=, this](client::Answer<client::Receipt> copy) {
+        if (copy.hasStatus(412))
+            return m_session.client()->getSettled(key, this, compare);
+        if (copy.failure.outcomeUnknown && attempt < kAttemptsMax)
+            return createCopy(key, value, next, attempt + 1);
+        copy.failure.outcomeUnknown |= !copy.ok() && attempt > 1;
+        endStep(next)(copy);
+    });
+}
+
+/// Deletes the key of \a entry unless it has another version. \a hasCopy: for a rename. Otherwise
+/// it is no error if the key is gone.
+void KeyActions::removeKey(const base::api::KeyEntry &entry, bool hasCopy, const Next &next,
+                           int attempt)
+{
+    const auto done = [=, this](client::Answer<client::Receipt> answer) {
+        client::Failure &failure = answer.failure;
+        if (!answer.hasStatus(412) && failure.outcomeUnknown && attempt < kAttemptsMax)
+            return removeKey(entry, hasCopy, next, attempt + 1);
+        failure.outcomeUnknown |= !answer.ok() && attempt > 1;
+        if (!answer.hasStatus(412))
+            endStep(next)(answer);
+        else if (failure.problem.extra[QLatin1String("version")].isString())
+            next(hasCopy ? "It was changed after it was copied. Both keys exist" : kChanged);
+        else if (hasCopy && !failure.outcomeUnknown && !entry.expiresAtMs)
+            next("Another client has deleted it, but its copy exists");
+        else
+            next({});
+    };
+    m_session.client()->remove(entry.key, this, done, entry.version);
+}
+
 void KeyActions::duplicate(const KeyRange &range, bool isMove, const QByteArray &delimiter)
 {
-    static constexpr const char *kTaken = "A key with the new name exists already";
     static constexpr const char *kInside = "The new name must be outside of the folder";
     QLineEdit *field = newField("newName", tr("New name"), nullptr);
     field->setText(displayKey(range.name));
@@ -172,13 +233,23 @@ void KeyActions::duplicate(const KeyRange &range, bool isMove, const QByteArray 
             const QByteArray target = name + item.entry.key.mid(range.name.size());
             if (range.isFolder() && target.startsWith(range.name))
                 return next(kInside);
-            m_session.client()->create(target, withExpiry(item), this, [=, this](const auto &copy) {
-                if (!copy.ok() || !isMove)
-                    return endStep(next, kTaken)(copy);
-                m_session.client()->remove(
-                    item.entry.key, this,
-                    endStep(next, "It was changed after it was copied. Both keys exist"),
-                    item.entry.version);
+            if (target == item.entry.key)
+                return next(kTaken);
+            const auto copy = [=, this](const client::Value &value) {
+                base::api::KeyEntry source = item.entry;
+                source.version = value.version;
+                createCopy(target, value, [=, this](const QByteArray &error) {
+                    error.isEmpty() && isMove ? removeKey(source, true, next) : next(error);
+                });
+            };
+            if (!item.entry.expiresAtMs)
+                return copy(item.value);
+            // The key may have been renewed or have expired since it was listed.
+            m_session.client()->getSettled(item.entry.key, this, [=](const auto &now) {
+                if (now.ok())
+                    copy(*now.value);
+                else
+                    next(now.hasStatus(404) ? QByteArray() : now.failure.message);
             });
         };
         change(verb, KeyJob::valuesOf(m_session, {range}), step,
@@ -251,13 +322,15 @@ void KeyActions::remove(const Ranges &ranges)
     };
     const auto step = [this](const Item &item, const Next &next) {
         if (!item.entry.version.isEmpty())
-            return m_session.client()->remove(item.entry.key, this, endStep(next),
-                                              item.entry.version);
+            return removeKey(item.entry, false, next);
         const QByteArray prefix = item.entry.key.toPercentEncoding();
         const QByteArray query = prefix.isEmpty() ? "all=true" : QByteArray("prefix=" + prefix);
         // Do not repeat the request: it could start two jobs, and the window shows only one.
         const client::Request request{
-            .method = client::Method::Delete, .target = "/v1/keys?" + query, .mayRepeat = false};
+            .method = client::Method::Delete,
+            .target = "/v1/keys?" + query,
+            .mayRepeat = false,
+            .isAbandoned = [job = m_job] { return !job || !job->isVisible(); }};
         runToEnd(*m_session.client(), request, this, endStep(next));
     };
     const Question question{Tone::Bad,
@@ -291,9 +364,12 @@ void KeyActions::exportTo(const Ranges &ranges, const QString &path)
     };
     new KeyJob(m_page, tr("Export"), KeyJob::valuesOf(m_session, ranges), step,
                [=, this](qint64 count, bool isComplete) {
-                   if (isComplete && isWritten(file->finish()))
-                       Q_EMIT statusMessage(
-                           tr("Exported %1 to %2").arg(displayKeyCount(count), path));
+                   if (!isComplete || !isWritten(file->finish()))
+                       return;
+                   Q_EMIT statusMessage(tr("Exported %1 to %2").arg(displayKeyCount(count), path));
+                   if (client::isCutOff(m_session.status()))
+                       showText(m_page, tr("The file may lack recent writes"),
+                                tr("The node in use is cut off from other members."));
                });
 }
 
@@ -328,14 +404,17 @@ void KeyActions::importFrom(const QString &path)
 void KeyActions::writeRecords(const QString &path, bool mayReplace)
 {
     const auto written = std::make_shared<qint64>(0);
+    const auto created = std::make_shared<QSet<QByteArray>>(); // A later line replaces these.
     const auto step = [=, this](const Item &item, const Next &next) {
-        const auto done = [=](const client::Answer<client::Receipt> &answer) {
+        const auto done = [=, key = item.entry.key](const client::Answer<client::Receipt> &answer) {
             *written += answer.ok() ? 1 : 0;
+            if (answer.ok() && !mayReplace)
+                created->insert(key);
             endStep(next, {})(answer);
         };
         if (item.entry.expiresAtMs && *item.entry.expiresAtMs <= m_session.status().timeMs)
             next({});
-        else if (mayReplace)
+        else if (mayReplace || created->contains(item.entry.key))
             m_session.client()->put(item.entry.key, withExpiry(item), this, done);
         else
             m_session.client()->create(item.entry.key, withExpiry(item), this, done);

@@ -3,6 +3,8 @@
 
 #include "admin-gui/dialogs/key_job.h"
 
+#include <QPointer>
+
 namespace dynakv::admin {
 
 /// The commands for selected keys and folders. Only an import can replace a key, and it asks first.
@@ -34,12 +36,17 @@ private:
                 const QByteArray &newKey = {});
     void findKey(const QByteArray &key, QObject *context,
                  std::function<void(bool exists, const QByteArray &error)> done);
+    void createCopy(const QByteArray &key, const client::Value &value, const KeyJob::Next &next,
+                    int attempt = 1);
+    void removeKey(const base::api::KeyEntry &entry, bool hasCopy, const KeyJob::Next &next,
+                   int attempt = 1);
     void countAndRemove(Ranges ranges, std::size_t at);
     void writeRecords(const QString &path, bool mayReplace);
     [[nodiscard]] client::Value withExpiry(const client::ListedValue &item) const;
 
     Session &m_session;
     QWidget *m_page;
+    QPointer<KeyJob> m_job; ///< The latest one that changes keys.
 };
 
 } // namespace dynakv::admin

@@ -103,7 +103,7 @@ void MainWindow::connectSession()
     connect(&m_session, &Session::stillUnreachable, this, &MainWindow::showUnreachable);
 }
 
-void MainWindow::showUnreachable(const QString &why, bool isRefused)
+void MainWindow::showUnreachable(const QString &why, int status)
 {
     m_wasUnreachable = true;
     // The access file may have a new token or secret by now.
@@ -111,11 +111,14 @@ void MainWindow::showUnreachable(const QString &why, bool isRefused)
         renewed && m_session.renewAccess(*renewed))
         return m_session.pollNow();
     const QString text =
-        isRefused ? tr("Your access file has expired or was revoked. Save a new one as "
-                       "%1. What you see and typed stays.")
-                        .arg(m_connection.accessFile)
-                  : tr("No node of the cluster answers. What you see and typed stays; trying again "
-                       "by itself.");
+        status == client::kOtherCluster ? tr("Another cluster runs at this address now, perhaps a "
+                                             "restored one. Connect again to use it.")
+        : status == 401
+            ? tr("Your access file has expired or was revoked. Save a new one as "
+                 "%1. What you see and typed stays.")
+                  .arg(m_connection.accessFile)
+            : tr("No node of the cluster answers. What you see and typed stays; trying again "
+                 "by itself.");
     m_banner->showMessage(Tone::Bad, text, {tr("Try now"), [this] { m_session.pollNow(); }}, 0,
                           why);
 }

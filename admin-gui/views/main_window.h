@@ -53,7 +53,7 @@ private:
                        const QKeySequence &shortcut, Needs needs, std::function<void()> run);
     void updateActions();
     void connectSession();
-    void showUnreachable(const QString &why, bool isRefused);
+    void showUnreachable(const QString &why, int status);
     void showState(Session::State state);
     void showNodeChange(const base::Endpoint &from, const base::Endpoint &to,
                         const QString &reason);

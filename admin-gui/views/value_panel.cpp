@@ -231,7 +231,7 @@ void ValuePanel::showFacts()
         facts +=
             expiry > now ? tr("expires in %1").arg(displayTimeLeft(expiry, now)) : tr("expired");
     if (value.updatedAtMs != 0)
-        facts.prepend(tr("changed %1").arg(displayAge(value.updatedAtMs, now)));
+        facts.prepend(tr("changed %1").arg(m_document.ageText()));
     m_facts->setFullText(facts.join(QStringLiteral("  ·  ")));
     m_facts->setToolTip(
         toolTipOf(tr("%1\nversion %2").arg(m_facts->fullText(), displayKey(value.version))));

@@ -296,7 +296,7 @@ void ValuePanel::askAboutConflict(KeyDocument::Conflict conflict)
         cancelFollowUps();
         if (choice == 1)
             m_editor->document()->setModified(false);
-        if (!isGone)
+        if (!isGone && (!isUnchecked || choice == 1))
             handleNewerVersion();
         else if (choice == 1)
             m_document.close();

@@ -55,6 +55,14 @@ int defaultHttpThreads()
     return std::clamp(QThread::idealThreadCount() / 2, 1, 8);
 }
 
+/// Lowers \a limit to a quarter of the memory beside the data, if the machine tells its memory.
+void limitBuffer(qsizetype &limit, qint64 machineBytes, qint64 dataBytesMax)
+{
+    const qint64 share = std::max((machineBytes - dataBytesMax) / 4, qint64{40} << 20);
+    if (machineBytes != 0)
+        limit = static_cast<qsizetype>(std::min<qint64>(limit, share));
+}
+
 } // namespace
 
 DaemonApp::DaemonApp(Options options)
@@ -192,6 +200,7 @@ std::optional<StartFailure> DaemonApp::startNode()
         return core::ApiState{m_certificate ? m_certificate->expiryWarning() : QByteArray(),
                               base::monotonicMs() < m_apiFullUntilMs};
     };
+    limitBuffer(config.backlogPool.bytesMax, machineMemoryBytes(), m_memoryBytesMax);
     config.node.api = m_listen;
     if (m_options.advertise.port != 0)
         config.node.api.port = m_options.advertise.port;
@@ -261,11 +270,8 @@ void DaemonApp::chooseMemoryLimit()
 
 void limitBuffers(http::FrontDoorConfig &door, qint64 machineBytes, qint64 dataBytesMax)
 {
-    if (machineBytes == 0)
-        return;
-    const qint64 share = std::max((machineBytes - dataBytesMax) / 4, qint64{40} << 20);
     for (qsizetype *limit : {&door.bodyBytesInFlightMax, &door.unsentBytesMax})
-        *limit = static_cast<qsizetype>(std::min<qint64>(*limit, share));
+        limitBuffer(*limit, machineBytes, dataBytesMax);
 }
 
 std::optional<StartFailure> DaemonApp::startApi()

@@ -186,16 +186,7 @@ ExitCode runEdit(Session &session, const QByteArray &key)
             keepText();
         return ExitCode::Usage;
     }
-    // Editing keeps the expiry. A PATCH may have changed it, and the version does not show that.
-    if (!isNew) {
-        const Exchange again = session.ask(get);
-        if (!isDone(again) && again.status != 404) {
-            keepText();
-            return fail(again);
-        }
-        const auto current = isDone(again) ? client::readValue(again) : old;
-        value->ttlSeconds = (current ? current : old)->ttlSeconds;
-    }
+    value->keepsExpiry = !isNew;
     client::Request put = client::putRequest(key, *value);
     if (isNew)
         put.ifNoneMatch = "*";

@@ -249,18 +249,6 @@ void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStat
     }
 }
 
-bool isCutOff(const base::api::ClusterStatus &status)
-{
-    const auto showsCut = [&status](const base::api::MemberStatus &member) {
-        const QByteArray code = member.isSelf ? "no_majority" : "connection_broken";
-        // With a layout, the node lets other members list, and these may be cut off.
-        const bool matters = !member.rttMs || status.placement.hasLayout();
-        return matters &&
-               std::ranges::count(member.problems, code, &base::api::MemberProblem::code) > 0;
-    };
-    return std::ranges::any_of(status.members, showsCut);
-}
-
 ExitCode failAsLeft(const base::Endpoint &node)
 {
     return fail(ExitCode::Refused,

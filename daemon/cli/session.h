@@ -12,6 +12,7 @@
 namespace dynakv::cli {
 
 using client::Exchange;
+using client::isCutOff;
 using client::Method;
 using console::ExitCode;
 
@@ -86,8 +87,6 @@ ExitCode failToRead(const Exchange &exchange, const base::Error &error);
 void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status,
                 const base::Endpoint &asked);
 
-/// Returns whether the node of \a status reaches no majority, or not a member that is up.
-bool isCutOff(const base::api::ClusterStatus &status);
 /// Says that \a node has left its cluster, and returns the exit code.
 ExitCode failAsLeft(const base::Endpoint &node);
 /// Warns that a copy of the data may be old, if its node is cut off.

@@ -8,6 +8,13 @@
 
 namespace dynakv::cluster {
 
+/// The memory of all backlogs of a node.
+struct BacklogPool
+{
+    qsizetype bytesMax = qsizetype{128} << 20;
+    qsizetype usedBytes = 0;
+};
+
 /// Data messages that wait for room in the SendQueue of one link. A node accepts a burst of writes
 /// that is much larger than that queue, and a healthy link needs only a moment to send it.
 ///
@@ -16,20 +23,20 @@ class Backlog
 {
 public:
     static constexpr qsizetype kBytesMax = qsizetype{64} << 20; ///< For one link.
-    static constexpr qsizetype kTotalBytesMax = 2 * kBytesMax;  ///< For all links.
     /// After this time, most requests have failed, and their messages only delay newer ones.
     static constexpr qint64 kWaitMsMax = base::limits::kRequestTimeoutMsDefault;
 
-    /// \a totalBytes counts the bytes of all backlogs of a node.
-    explicit Backlog(std::shared_ptr<qsizetype> totalBytes)
-        : m_totalBytes(std::move(totalBytes))
+    explicit Backlog(std::shared_ptr<BacklogPool> pool)
+        : m_pool(std::move(pool))
     {
     }
-    ~Backlog() { *m_totalBytes -= m_bytes; }
+    ~Backlog() { m_pool->usedBytes -= m_bytes; }
     Q_DISABLE_COPY_MOVE(Backlog)
 
-    /// \a frameBytes is the size of the encoded \a message. Returns false if there is no room.
-    [[nodiscard]] bool add(const core::Message &message, qsizetype frameBytes, qint64 nowMs);
+    /// \a frameBytes is the size of the encoded \a message. See core::Send for \a waitMs. Returns
+    /// false if there is no room.
+    [[nodiscard]] bool add(const core::Message &message, qsizetype frameBytes, qint64 nowMs,
+                           qint64 waitMs = 0);
     /// Removes and returns the oldest message. There must be one.
     core::Message take();
 
@@ -39,7 +46,7 @@ public:
     /// Whether the oldest message has waited too long. There must be one.
     [[nodiscard]] bool isStale(qint64 nowMs) const
     {
-        return nowMs - m_entries.front().sinceMs > kWaitMsMax;
+        return nowMs - m_entries.front().sinceMs > kWaitMsMax && nowMs > m_awaitedUntilMs;
     }
     [[nodiscard]] qsizetype bytes() const { return m_bytes; }
 
@@ -54,7 +61,9 @@ private:
 
     std::deque<Entry> m_entries = {};
     qsizetype m_bytes = 0;
-    const std::shared_ptr<qsizetype> m_totalBytes;
+    qint64 m_awaitedUntilMs = 0;      ///< By a client that waits for longer than kWaitMsMax.
+    std::size_t m_awaitedEntries = 0; ///< Up to the last one that such a client waits for.
+    const std::shared_ptr<BacklogPool> m_pool;
 };
 
 } // namespace dynakv::cluster

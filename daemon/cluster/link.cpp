@@ -36,13 +36,13 @@ QByteArray hostText(const QHostAddress &address)
 } // namespace
 
 Link::Link(core::LinkId id, QTcpSocket *socket, std::unique_ptr<LinkCipher> cipher,
-           std::shared_ptr<qsizetype> backlogBytes, QObject *parent)
+           std::shared_ptr<BacklogPool> backlogPool, QObject *parent)
     : QObject(parent)
     , m_id(id)
     , m_socket(socket)
     , m_peerText(base::Endpoint{hostText(socket->peerAddress()), socket->peerPort()}.toString())
     , m_cipher(std::move(cipher))
-    , m_backlog(std::move(backlogBytes))
+    , m_backlog(std::move(backlogPool))
 {
     m_socket->setParent(this);
     tuneLinkSocket(*m_socket);
@@ -89,7 +89,7 @@ void Link::start()
         Qt::QueuedConnection);
 }
 
-void Link::send(const core::Message &message)
+void Link::send(const core::Message &message, qint64 waitMs)
 {
     if (m_phase != Phase::Open)
         return;
@@ -104,21 +104,21 @@ void Link::send(const core::Message &message)
             return drop(message);
     }
     if (lane == core::Lane::Data)
-        queueData(message);
+        queueData(message, waitMs);
     else if (!m_queue.add(lane, encodeMessage(message)))
         return closeNow("it does not read its messages, and the send queue is full");
     write();
 }
 
 /// Adds \a message to the send queue or to the backlog, or drops it.
-void Link::queueData(const core::Message &message)
+void Link::queueData(const core::Message &message, qint64 waitMs)
 {
     if (m_isOverflowing && m_queue.dataBytes() >= kDataLaneBytesMax)
         return; // Saves the work of encoding the message.
     const QByteArray frame = encodeMessage(message);
     if (m_backlog.isEmpty() && m_queue.add(core::Lane::Data, frame))
         return;
-    if (m_isOverflowing || m_backlog.add(message, frame.size(), monotonicMs()))
+    if (m_isOverflowing || m_backlog.add(message, frame.size(), monotonicMs(), waitMs))
         return;
     dropBacklog();
     drop(message);

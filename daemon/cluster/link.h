@@ -33,13 +33,14 @@ class Link final : public QObject
     Q_OBJECT
 public:
     /// Takes ownership of the connected \a socket. \a cipher is null if the cluster has no secret.
-    /// All links of a node share \a backlogBytes, see Backlog.
+    /// All links of a node share \a backlogPool.
     Link(core::LinkId id, QTcpSocket *socket, std::unique_ptr<LinkCipher> cipher,
-         std::shared_ptr<qsizetype> backlogBytes, QObject *parent);
+         std::shared_ptr<BacklogPool> backlogPool, QObject *parent);
 
     /// Sends the preamble and starts to read.
     void start();
-    void send(const core::Message &message);
+    /// See core::Send for \a waitMs.
+    void send(const core::Message &message, qint64 waitMs = 0);
     /// Stops reading, sends the waiting messages for up to one second, then closes.
     void closeWhenFlushed();
     /// Stops or continues reading. While paused, TCP flow control makes the peer wait.
@@ -67,7 +68,7 @@ Q_SIGNALS:
 private:
     enum class Phase : quint8 { Open, Flushing, Closed };
 
-    void queueData(const core::Message &message);
+    void queueData(const core::Message &message, qint64 waitMs);
     void dropBacklog();
     void drop(const core::Message &message);
     void write();

@@ -27,7 +27,7 @@ void addValues(core::ListedPage &page, const core::ListQuery &query, const store
         if (!record || !record->isLive(query.wallMs))
             continue;
         bytes += record->key.size() + record->value.size() + record->contentType.size();
-        if (bytes > base::limits::kPageBytesMax && !page.values.empty())
+        if (bytes > base::limits::kValuePageBytesMax && !page.values.empty())
             return truncate(listing, i, query.order);
         page.values.push_back(*std::move(record));
     }

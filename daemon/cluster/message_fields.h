@@ -113,6 +113,7 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(25, m.hasHints);
     visit(26, m.isClockConfirmed);
     visit(27, m.isClockSteady);
+    visit(28, m.lastForwarded);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)
@@ -230,6 +231,7 @@ void describe(Of<core::WriteRequest> auto &write, auto &&visit)
     visit(12, write.isForHome);
     visit(13, write.keepsValue);
     visit(14, write.asOfClock);
+    visit(15, write.keepsExpiry);
 }
 
 void describe(Of<core::ForwardedWrite> auto &m, auto &&visit)

@@ -61,13 +61,14 @@ NodeDriver::NodeDriver(NodeServiceConfig config, store::Table &table,
     , m_state(std::move(config.state))
     , m_apiState(std::move(config.apiState))
     , m_transport([this](core::Event event) { enqueue(std::move(event)); },
-                  std::move(config.linkKeys))
+                  std::move(config.linkKeys), config.backlogPool)
     , m_background(inbox)
     , m_listingWorker(table)
-    , m_source(table.changes(), std::bind_front(&Transport::send, &m_transport))
+    , m_source(table.changes(), [this](core::LinkId link,
+                                       const core::Message &sent) { m_transport.send(link, sent); })
     , m_follower(
           table, [this](core::NodeId member) { return m_node->linkTo(member); },
-          std::bind_front(&Transport::send, &m_transport))
+          [this](core::LinkId link, const core::Message &sent) { m_transport.send(link, sent); })
 {
     connect(&m_sourceTimer, &QTimer::timeout, this, &NodeDriver::answerFollowers);
     m_tick.setTimerType(Qt::PreciseTimer);
@@ -381,7 +382,7 @@ void NodeDriver::stop(std::function<void()> stopped)
     m_transport.stopConnecting();
     m_background.skipRests();
     publishView();
-    continueStop();
+    enqueue(core::Stopping{}); // It also continues the stop.
 }
 
 void NodeDriver::closeLinks()
@@ -412,10 +413,11 @@ void NodeDriver::continueStop()
     if (m_phase == Phase::Running || m_isHandlingEvents)
         return;
     const qint64 nowMs = monotonicMs();
-    const bool isWriting = std::ranges::any_of(m_requests, [](const auto &each) {
-        return std::holds_alternative<Waiting<core::WriteRequest>>(each.second) ||
-               std::holds_alternative<Waiting<core::WriteGroup>>(each.second);
-    });
+    const bool isWriting =
+        m_node->hasWritesOfPeers() || std::ranges::any_of(m_requests, [](const auto &each) {
+            return std::holds_alternative<Waiting<core::WriteRequest>>(each.second) ||
+                   std::holds_alternative<Waiting<core::WriteGroup>>(each.second);
+        });
     if (m_phase == Phase::Finishing && (!isWriting || nowMs >= m_phaseEndMs)) {
         m_phase = Phase::Closing;
         m_phaseEndMs = nowMs + kCloseMs;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/cluster/backlog.h"
 #include "daemon/core/coordinator.h"
 #include "daemon/core/node.h"
 #include "shared/base/mailbox.h"
@@ -33,6 +34,7 @@ struct NodeServiceConfig
     core::PersistedState state = {}; ///< As loaded. The service raises and saves the generation.
     QByteArrayList linkKeys = {};    ///< Encrypt the links to peers; empty for none.
     quint16 advertisedPort = 0;      ///< The cluster port as others reach it. 0: the same as here.
+    BacklogPool backlogPool = {};
     /// The node thread calls this for each core::Tick.
     std::function<core::ApiState()> apiState = [] { return core::ApiState(); };
 };

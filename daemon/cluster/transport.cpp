@@ -71,9 +71,10 @@ void refuse(QTcpSocket *socket)
 
 } // namespace
 
-Transport::Transport(Report report, QByteArrayList keys)
+Transport::Transport(Report report, QByteArrayList keys, BacklogPool backlogPool)
     : m_report(std::move(report))
     , m_keys(std::move(keys))
+    , m_backlogPool(std::make_shared<BacklogPool>(backlogPool))
 {
     m_counts.messages.resize(core::kMessageKinds);
     for (std::size_t kind = 0; kind < m_counts.messages.size(); ++kind)
@@ -122,13 +123,13 @@ void Transport::dial(core::DialId id, const base::Endpoint &target, int turn)
         m_dials.dial(id, target, turn);
 }
 
-void Transport::send(core::LinkId link, const core::Message &message)
+void Transport::send(core::LinkId link, const core::Message &message, qint64 waitMs)
 {
     const auto found = m_links.find(link);
     if (found == m_links.end())
         return;
     ++m_counts.messages[message.index()].sent;
-    found->second.link->send(message);
+    found->second.link->send(message, waitMs);
 }
 
 void Transport::close(core::LinkId link)
@@ -204,7 +205,7 @@ void Transport::open(QTcpSocket *socket, core::LinkOpened opened)
         return refuse(socket);
     auto cipher =
         m_keys.isEmpty() ? nullptr : std::make_unique<LinkCipher>(m_keys, opened.isOutgoing);
-    auto *link = new Link(++m_lastLink, socket, std::move(cipher), m_backlogBytes, this);
+    auto *link = new Link(++m_lastLink, socket, std::move(cipher), m_backlogPool, this);
     const core::LinkId id = link->id();
     opened.link = id;
     opened.localHost = ownHostOn(*link);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/cluster/backlog.h"
 #include "daemon/cluster/dial_pool.h"
 #include "daemon/core/cluster_counts.h"
 #include "daemon/core/event.h"
@@ -32,14 +33,15 @@ public:
     using Report = std::function<void(core::Event)>;
 
     /// \a keys encrypt the links. There are none if the cluster has no secret.
-    explicit Transport(Report report, QByteArrayList keys = {});
+    explicit Transport(Report report, QByteArrayList keys = {}, BacklogPool backlogPool = {});
 
     /// Fails with Busy if another process uses the port, and with Denied if the system forbids it.
     base::Result<void> listen(const base::Endpoint &address);
     [[nodiscard]] quint16 port() const { return m_server.serverPort(); }
 
     void dial(core::DialId id, const base::Endpoint &target, int turn = 0);
-    void send(core::LinkId link, const core::Message &message);
+    /// See core::Send for \a waitMs.
+    void send(core::LinkId link, const core::Message &message, qint64 waitMs = 0);
     /// Sends the waiting messages, then closes the link. Reports no further events of this link.
     void close(core::LinkId link);
     /// Pauses reading on all links. The peers then have to wait, because TCP buffers fill up.
@@ -73,7 +75,7 @@ private:
     QTcpServer m_server;
     DialPool m_dials;
     std::map<core::LinkId, Entry> m_links = {};
-    std::shared_ptr<qsizetype> m_backlogBytes = std::make_shared<qsizetype>();
+    std::shared_ptr<BacklogPool> m_backlogPool;
     core::LinkId m_lastLink = 0;
     bool m_isPaused = false;
     bool m_isStopping = false;

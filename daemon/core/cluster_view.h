@@ -57,10 +57,13 @@ constexpr quint32 bitOf(ProblemKind kind)
 {
     return 1U << static_cast<quint32>(kind);
 }
+/// A bit of Heartbeat::problems that operators do not see: the process of the sender is ending.
+inline constexpr quint32 kIsStopping = 1U << 28;
 /// A member with one of these refuses writes.
-inline constexpr quint32 kRefusesWrites =
-    bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken) | bitOf(ProblemKind::ClockWrong);
-/// A bit of Heartbeat::problems that operators do not see. See DiskSpace::lags().
+inline constexpr quint32 kRefusesWrites = kIsStopping | bitOf(ProblemKind::DiskFull) |
+                                          bitOf(ProblemKind::FileBroken) |
+                                          bitOf(ProblemKind::ClockWrong);
+/// Another hidden bit. See DiskSpace::lags().
 inline constexpr quint32 kDiskLags = 1U << 31;
 /// Another one: the sender does not reach the receiver at the receiver's own address.
 inline constexpr quint32 kAddressFails = 1U << 30;

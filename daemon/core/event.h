@@ -126,7 +126,12 @@ struct StateSaved
     bool isDiskFull = false; ///< The reason, if it was not saved.
 };
 
+/// The process will end soon. The node takes no more writes of other members, and tells them so.
+struct Stopping
+{
+};
+
 using Event = ForEachRequest<Asked, Tick, LinkOpened, LinkClosed, DialFailed, Received,
-                             LinkOverflowed, Committed, StateSaved, Resumed>;
+                             LinkOverflowed, Committed, StateSaved, Resumed, Stopping>;
 
 } // namespace dynakv::core

@@ -178,7 +178,7 @@ ListedPage joinPages(const ListQuery &query, std::vector<ListedPage> pages)
         if (row.value != nullptr)
             bytes += name.size() + row.value->value.size() + row.value->contentType.size();
         listing.hasMore = count++ == query.limit ||
-                          (bytes > base::limits::kPageBytesMax && !joined.values.empty());
+                          (bytes > base::limits::kValuePageBytesMax && !joined.values.empty());
         if (listing.hasMore)
             break;
         if (row.key != nullptr)

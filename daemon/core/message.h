@@ -108,6 +108,9 @@ struct Heartbeat
     bool hasHints = false;         ///< See FlushReply.
     bool isClockConfirmed = false; ///< See ClockVote.
     bool isClockSteady = false;    ///< See Purger::isClockSteady().
+    /// The id of the last ForwardedWrite that it has taken on this link. With kIsStopping, it takes
+    /// no later one.
+    quint64 lastForwarded = 0;
     bool operator==(const Heartbeat &) const = default;
 };
 

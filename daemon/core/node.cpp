@@ -74,6 +74,11 @@ NodeId Node::peerAt(LinkId link) const
                                                                          : 0;
 }
 
+bool Node::hasWritesOfPeers() const
+{
+    return m_impl->hasWritesOfPeers();
+}
+
 const PersistedState &Node::persistedState() const
 {
     return m_impl->persistedState();

@@ -106,6 +106,8 @@ public:
     [[nodiscard]] LinkId linkTo(NodeId peer) const;
     [[nodiscard]] NodeId peerAt(LinkId link) const;
     [[nodiscard]] const PersistedState &persistedState() const;
+    /// Whether a write that another member has forwarded is under way here.
+    [[nodiscard]] bool hasWritesOfPeers() const;
 
 private:
     class Impl;

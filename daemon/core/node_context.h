@@ -43,6 +43,7 @@ struct NodeContext
     Readiness readiness = Readiness::Joining;
     QByteArray detail = {};    ///< Why this node is not ready.
     quint32 problems = 0;      ///< What the heartbeats tell the peers, see health.h.
+    bool isStopping = false;   ///< See Stopping.
     bool isGivingAway = false; ///< This node wants to leave, so its places go to the others.
 
     MemberTable members{state.node};

@@ -36,6 +36,8 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
     const auto offsetMs =
         link.last.sequence != 0 ? std::optional(link.clockOffsetMs) : std::nullopt;
     link.last = heartbeat;
+    if ((heartbeat.problems & kIsStopping) != 0)
+        m_requests.peerStops(link, turn());
     if (!m_node.links.isStranger(link.theirs->node))
         m_purger.heard(link.theirs->node, heartbeat.holdings);
     heardWatermark(link, heartbeat.holdings.watermark);
@@ -131,12 +133,20 @@ void Node::Impl::sendHeartbeats()
         beat.intervalMs = static_cast<quint32>(intervalMs);
         beat.treeHash = treeHashOf(roots, sharedWith(*link));
         beat.isReceiverBehind = link->isToldBehind = m_handoff.mayLackWrites(link->theirs->node);
-        beat.problems = m_node.problems |
+        beat.lastForwarded = link->lastForwarded;
+        beat.problems = m_node.problems | (m_node.isStopping ? kIsStopping : 0) |
                         (m_health.addressFault(link->theirs->node).isEmpty() ? 0 : kAddressFails);
         beat.hasHints = m_handoff.hasHints(link->theirs->node);
         beat.replaceable = m_replacement.replaceableBy(link->theirs->node, m_now);
         send(link->id, beat);
     }
+}
+
+void Node::Impl::on(const Stopping &)
+{
+    m_node.isStopping = true;
+    m_node.links.beatToAll(m_now.monoMs);
+    sendHeartbeats();
 }
 
 /// Tells the other members when this node has a new problem, or one less.

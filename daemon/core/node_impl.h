@@ -34,6 +34,7 @@ public:
     [[nodiscard]] std::optional<MemberState> stateOf(NodeId id) const;
     [[nodiscard]] const Links &links() const { return m_node.links; }
     [[nodiscard]] const PersistedState &persistedState() const { return m_node.state; }
+    [[nodiscard]] bool hasWritesOfPeers() const { return m_requests.hasWritesOfPeers(); }
 
 private:
     // node.cpp
@@ -69,6 +70,7 @@ private:
     void on(const Committed &committed);
     void on(const Resumed &resumed);
     void on(const StateSaved &saved);
+    void on(const Stopping &stopping);
     template <typename Request>
     void on(Asked<Request> &asked)
     {

@@ -76,6 +76,8 @@ struct WriteRequest
     /// Clock to use instead of a new one, for deletions by prefix. Only an older record is
     /// replaced. If the key has a newer one, nothing is written, and the outcome has no version.
     std::optional<quint64> asOfClock = {};
+    /// Whether the value gets the expiry of the one that it replaces. Needs `condition.ifMatch`.
+    bool keepsExpiry = false;
     bool operator==(const WriteRequest &) const = default;
 };
 
@@ -206,7 +208,7 @@ struct ListingRequest
 {
     using Outcome = struct ListingOutcome;
     ListQuery query = {};   ///< Its wall time is set by the member that answers.
-    bool hasValues = false; ///< Whether values are wanted, up to limits::kPageBytesMax.
+    bool hasValues = false; ///< Whether values are wanted, up to limits::kValuePageBytesMax.
     int timeoutMs = 3000;
     bool acceptsGaps = false; ///< A page that may lack keys is better than none.
     bool operator==(const ListingRequest &) const = default;

@@ -25,7 +25,10 @@ struct Turn
     {
         out.push_back(Answered<Request>{request, std::move(outcome)});
     }
-    void send(LinkId link, Message message) const { out.push_back(Send{link, std::move(message)}); }
+    void send(LinkId link, Message message, qint64 waitMs = 0) const
+    {
+        out.push_back(Send{link, std::move(message), waitMs});
+    }
     void info(QByteArray text) const { out.push_back(Log{Log::Level::Info, std::move(text)}); }
     void warn(QByteArray text) const { out.push_back(Log{Log::Level::Warning, std::move(text)}); }
 };

@@ -111,7 +111,7 @@ void Connection::pump()
         // A client without a token gets one answer in each turn, and only if it reads them.
         if (requests > 0 && !m_isKnown && (m_reader.unreadBytes() > 0 || m_hasInput))
             return m_client.awaitTurn();
-        if (requests == kRequestsPerTurn) {
+        if (std::exchange(m_hasSentLarge, false) || requests == kRequestsPerTurn) {
             QMetaObject::invokeMethod(this, &Connection::pump, Qt::QueuedConnection);
             break;
         }
@@ -281,6 +281,7 @@ void Connection::sendReply(const HttpReply &reply)
 {
     constexpr qsizetype kLargeBytes = 64 * 1024;
     const Exchange &exchange = m_reader.exchange();
+    m_hasSentLarge = reply.body.size() > kLargeBytes;
     // Better no value than half of one: some clients take that for a whole one.
     if (reply.body.size() > kLargeBytes && !exchange.isHead &&
         !m_door.hasRoomFor(reply.body.size(), m_client.bytesToWrite()))

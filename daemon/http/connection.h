@@ -124,6 +124,7 @@ private:
     ClientSocket m_client;
     RequestReader m_reader;
     Phase m_phase = Phase::Reading;
+    bool m_hasSentLarge = false;  ///< A large answer takes time to make, so it ends the turn.
     bool m_isRead = false;        ///< The current request is a GET or HEAD.
     bool m_hasInput = false;      ///< The socket may have unread input.
     bool m_hasInputEnded = false; ///< The client has closed its side.

@@ -61,7 +61,7 @@ HttpReply readReply(const HttpRequest &request, KeyViewOptions view,
     case core::ReadOutcome::Status::Done: {
         const bool isLive =
             outcome.record && outcome.record->isLive(outcome.isSettled ? 0 : wallMs);
-        return keyReply(request, isLive ? &*outcome.record : nullptr, view);
+        return keyReply(request, isLive ? &*outcome.record : nullptr, view, wallMs);
     }
     case core::ReadOutcome::Status::TooFewReplicas:
         // If no replica could be asked, the readiness of this node explains more.

@@ -116,7 +116,8 @@ HttpReply conditionFailedReply(const std::optional<core::Version> &version,
     return reply;
 }
 
-HttpReply keyReply(const HttpRequest &request, const core::Record *record, KeyViewOptions options)
+HttpReply keyReply(const HttpRequest &request, const core::Record *record, KeyViewOptions options,
+                   qint64 wallMs)
 {
     auto reply = conditionReply(request, record);
     if (reply && reply->status != 304)
@@ -140,6 +141,10 @@ HttpReply keyReply(const HttpRequest &request, const core::Record *record, KeyVi
                                 isByAccept ? QByteArrayLiteral("no-store")
                                            : QByteArrayLiteral("no-cache"));
     reply->headers.emplace_back(QByteArrayLiteral("Vary"), QByteArrayLiteral("Accept"));
+    if (record->expiresAtMs != 0) {
+        const qint64 leftMs = std::max<qint64>(record->expiresAtMs - wallMs, 1);
+        reply->headers.emplace_back("DynaKV-TTL", QByteArray::number((leftMs - 1) / 1000 + 1));
+    }
     return *std::move(reply);
 }
 

@@ -13,7 +13,8 @@ struct KeyViewOptions
     bool withMeta = false;
 };
 /// Returns the answer to a GET. \a record is null if the key has no live value.
-HttpReply keyReply(const HttpRequest &request, const core::Record *record, KeyViewOptions options);
+HttpReply keyReply(const HttpRequest &request, const core::Record *record, KeyViewOptions options,
+                   qint64 wallMs);
 /// Returns 412 with the current \a version, if there is one.
 HttpReply conditionFailedReply(const std::optional<core::Version> &version,
                                const QByteArray &detail);

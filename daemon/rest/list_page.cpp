@@ -99,7 +99,9 @@ private:
     {
         constexpr qsizetype around = 4096; // For the cursor and the counts.
         const qsizetype held = page.keys.size() + page.prefixes.size();
-        return held != 0 && held + bytes + around > base::limits::kPageBytesMax;
+        const qsizetype limit =
+            m_readLive ? base::limits::kValuePageBytesMax : base::limits::kPageBytesMax;
+        return held != 0 && held + bytes + around > limit;
     }
 
     const ReadLive &m_readLive;

@@ -15,7 +15,8 @@ namespace dynakv::rest {
 using ReadLive = std::function<std::optional<core::Record>(const QByteArray &key)>;
 
 /// One page of a listing in JSON, and how far into the listing it goes. It holds at least one row,
-/// and ends before it would exceed limits::kPageBytesMax.
+/// and ends before it would exceed limits::kPageBytesMax, or with values
+/// limits::kValuePageBytesMax.
 struct ListPage
 {
     QByteArray keys = {};     ///< JSON objects, separated by commas.

@@ -65,6 +65,11 @@ std::optional<HttpReply> readTtl(const Query &query, const std::optional<QByteAr
     const auto &text = parameter ? parameter : member;
     if (!text)
         return std::nullopt;
+    write.keepsExpiry = parameter && *parameter == "keep";
+    if (write.keepsExpiry && !write.condition.ifMatch)
+        return problemReply(400, "bad_ttl", "'ttl=keep' needs If-Match, with a version or with *.");
+    if (write.keepsExpiry)
+        return std::nullopt;
     const auto ttlMs = ttlMsFrom(*text);
     if (!ttlMs)
         return problemReply(400, "bad_ttl", ttlMs.error().message);

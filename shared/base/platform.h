@@ -30,6 +30,10 @@ void clearLastError();
 /// content is lost. The block stays allocated and can be written again.
 void releaseMemory(void *block, std::size_t bytes);
 
+/// Returns how many bytes the system still has to deliver for the TCP socket \a descriptor. 0 if
+/// the system does not tell.
+int undeliveredBytes(qintptr descriptor);
+
 /// Lets the event loop of this thread run timers and posted events even if its sockets are always
 /// ready. The effect ends when \a owner is destroyed.
 void keepEventLoopFair(QObject &owner);

@@ -9,7 +9,9 @@
 #include <cstdio>
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -217,6 +219,18 @@ void releaseMemory(void *block, std::size_t bytes)
     const std::size_t end = (address + bytes) % pageBytes;
     if (bytes > skipped + end)
         ::madvise(static_cast<char *>(block) + skipped, bytes - skipped - end, advice);
+}
+
+int undeliveredBytes(qintptr descriptor)
+{
+    int bytes = 0;
+#ifdef SO_NWRITE
+    socklen_t size = sizeof bytes;
+    ::getsockopt(static_cast<int>(descriptor), SOL_SOCKET, SO_NWRITE, &bytes, &size);
+#else
+    ::ioctl(static_cast<int>(descriptor), TIOCOUTQ, &bytes);
+#endif
+    return bytes;
 }
 
 void keepEventLoopFair(QObject &)

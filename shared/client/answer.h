@@ -69,6 +69,8 @@ struct Value
     /// Time to live, counted from the write or from the read, rounded up; 0 if it never expires.
     qint64 ttlSeconds = 0;
     qint64 updatedAtMs = 0; ///< Time of the write, Unix ms; 0 if unknown.
+    /// For a write with a version: the key keeps its expiry, and `ttlSeconds` is ignored.
+    bool keepsExpiry = false;
     bool operator==(const Value &) const = default;
 };
 

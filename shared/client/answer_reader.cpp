@@ -5,9 +5,7 @@
 #include "shared/base/limits.h"
 #include "shared/text/strict_json.h"
 
-#include <QDateTime>
 #include <QJsonDocument>
-#include <QLocale>
 
 #include <algorithm>
 
@@ -21,23 +19,6 @@ QByteArrayView unquoted(QByteArrayView text)
 {
     const bool isQuoted = text.size() >= 2 && text.front() == '"' && text.back() == '"';
     return isQuoted ? text.sliced(1, text.size() - 2) : text;
-}
-
-/// Returns the seconds from \a date until \a wallMs. \a date is the `Date` header of the response
-/// (RFC 9110 5.6.7), because the node's clock may differ from the local one. Returns at least 1,
-/// because the value had not expired yet.
-qint64 secondsUntil(qint64 wallMs, const QByteArray &date)
-{
-    // "Sun, 06 Nov 1994 08:49:37 GMT". Date and time are parsed separately: QDateTime would take
-    // them as local time, and some local times do not exist (daylight saving).
-    const QString text = QString::fromLatin1(date);
-    const QDate day = QLocale::c().toDate(text.left(16), QStringLiteral("ddd, dd MMM yyyy"));
-    const QTime time = QTime::fromString(text.mid(17, 8), QStringLiteral("hh:mm:ss"));
-    const qint64 nowMs =
-        day.isValid() && time.isValid()
-            ? QDate(1970, 1, 1).daysTo(day) * 86'400'000 + time.msecsSinceStartOfDay()
-            : QDateTime::currentMSecsSinceEpoch();
-    return std::clamp<qint64>((wallMs - nowMs + 999) / 1000, 1, base::limits::kTtlMsMax / 1000);
 }
 
 QJsonObject objectOf(const Exchange &exchange)
@@ -114,13 +95,7 @@ base::Result<Value> readValue(const Exchange &exchange)
     value->version = unquoted(etag.startsWith("W/") ? etag.sliced(2) : etag).toByteArray();
     if (const auto at = base::api::timestampFromText(text::stringMember(*members, "updated_at")))
         value->updatedAtMs = *at;
-    if (text::findMember(*members, "expires_at")) {
-        const auto expiresAtMs =
-            base::api::timestampFromText(text::stringMember(*members, "expires_at"));
-        if (!expiresAtMs)
-            return unexpectedAnswer("a value document");
-        value->ttlSeconds = secondsUntil(*expiresAtMs, exchange.date);
-    }
+    value->ttlSeconds = std::clamp<qint64>(exchange.ttlSeconds, 0, base::limits::kTtlMsMax / 1000);
     return value;
 }
 

@@ -388,7 +388,7 @@ void Call::finishAttempt()
     Exchange exchange{.status = status,
                       .body = std::exchange(m_body, {}),
                       .etag = reply->rawHeader("ETag"),
-                      .date = reply->rawHeader("Date"),
+                      .ttlSeconds = reply->rawHeader("DynaKV-TTL").toLongLong(),
                       .requestId = reply->rawHeader("X-Request-Id"),
                       .durability = reply->rawHeader("DynaKV-Durability"),
                       .node = m_nodes[m_next],

@@ -6,30 +6,65 @@
 #include <QTimer>
 
 namespace dynakv::client {
+namespace {
 
 constexpr int kJobPollMs = 200;
+/// Behind a load balancer, other members refuse to tell about the job.
+constexpr int kRefusalsMax = 100;
 
-void runToEnd(RestClient &client, const Request &request, QObject *context,
-              const std::function<void(const Exchange &)> &done)
+using Done = std::function<void(const Exchange &)>;
+
+QByteArray bytesOf(const QJsonValue &value)
 {
-    client.ask(request, context, [=, &client](Exchange exchange) {
-        const QJsonDocument body = QJsonDocument::fromJson(exchange.body);
-        const auto bytes = [](const QJsonValue &value) { return value.toString().toUtf8(); };
-        const QByteArray state = bytes(body[u"state"]);
-        const bool isJob = exchange.status == 200 && request.target.startsWith("/v1/jobs/");
-        if (exchange.status != 202 && (!isJob || body[u"ended_at"].isString())) {
-            if (isJob && state != "done")
-                exchange.failure.message = "the job has not finished: " + bytes(body[u"detail"]);
-            return done(exchange);
+    return value.toString().toUtf8();
+}
+
+/// Repeats \a poll until the job has ended.
+void follow(RestClient &client, Request poll, int refusals, QObject *context, const Done &done)
+{
+    const auto handle = [=, &client](Exchange exchange) {
+        const QJsonDocument job = QJsonDocument::fromJson(exchange.body);
+        if (exchange.failure.problem.code == "other_node" && refusals < kRefusalsMax)
+            return follow(client, poll, refusals + 1, context, done);
+        if (exchange.status == 200 && !job[u"ended_at"].isString())
+            return follow(client, poll, 0, context, done);
+        Failure &failure = exchange.failure;
+        if (exchange.status != 200) {
+            const QByteArray why = exchange.status == 404 || exchange.status == 409
+                                       ? "its node no longer knows it"
+                                       : failure.message;
+            failure = {failure.kind,
+                       "it is not known how much the job has done, or whether it goes on: " + why};
+        } else if (bytesOf(job[u"state"]) != "done") {
+            failure.message = "the job has ended after " +
+                              QByteArray::number(job[u"records"].toInteger()) +
+                              " keys: " + bytesOf(job[u"detail"]);
         }
-        Request poll{.target = request.target, .mayFailOver = false};
-        if (!isJob)
-            poll.target = "/v1/jobs/" + bytes(body[u"job"][u"id"]).toPercentEncoding() +
-                          "?node=" + bytes(body[u"node"]).toPercentEncoding();
-        QTimer::singleShot(kJobPollMs, context, [=, alive = QPointer(&client)] {
-            if (alive)
-                runToEnd(*alive, poll, context, done);
-        });
+        done(exchange);
+    };
+    QTimer::singleShot(kJobPollMs, context, [=, alive = QPointer(&client)]() mutable {
+        if (poll.isAbandoned && poll.isAbandoned())
+            poll.method = Method::Delete;
+        if (alive)
+            alive->ask(poll, context, handle);
+    });
+}
+
+} // namespace
+
+void runToEnd(RestClient &client, const Request &request, QObject *context, const Done &done)
+{
+    client.ask(request, context, [=, &client](const Exchange &exchange) {
+        if (exchange.status != 202)
+            return done(exchange);
+        const QJsonDocument body = QJsonDocument::fromJson(exchange.body);
+        const Request poll{.target = "/v1/jobs/" +
+                                     bytesOf(body[u"job"][u"id"]).toPercentEncoding() +
+                                     "?node=" + bytesOf(body[u"node"]).toPercentEncoding(),
+                           .node = exchange.node,
+                           .mayFailOver = false,
+                           .isAbandoned = request.isAbandoned};
+        follow(client, poll, 0, context, done);
     });
 }
 

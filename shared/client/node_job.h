@@ -6,7 +6,8 @@
 namespace dynakv::client {
 
 /// Sends \a request. If the node begins a job for it, waits until the job has ended. \a done gets
-/// the last answer, whose failure has a message unless all went well.
+/// the last answer, whose failure has a message unless all went well. If `request.isAbandoned`
+/// returns true meanwhile, the node is asked to stop the job.
 void runToEnd(RestClient &client, const Request &request, QObject *context,
               const std::function<void(const Exchange &)> &done);
 

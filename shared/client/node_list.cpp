@@ -27,6 +27,18 @@ std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
     return addresses;
 }
 
+bool isCutOff(const base::api::ClusterStatus &status)
+{
+    const auto showsCut = [&status](const base::api::MemberStatus &member) {
+        const QByteArray code = member.isSelf ? "no_majority" : "connection_broken";
+        // With a layout, the node lets other members list, and these may be cut off.
+        const bool matters = !member.rttMs || status.placement.hasLayout();
+        return matters &&
+               std::ranges::count(member.problems, code, &base::api::MemberProblem::code) > 0;
+    };
+    return std::ranges::any_of(status.members, showsCut);
+}
+
 NodeList::NodeList(std::vector<base::Endpoint> seeds)
 {
     for (base::Endpoint &seed : seeds)

@@ -13,6 +13,9 @@ namespace dynakv::client {
 std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
                                         const base::Endpoint &asked);
 
+/// Returns whether the node of \a status reaches no majority, or not a member that is up.
+bool isCutOff(const base::api::ClusterStatus &status);
+
 /// The nodes that a client knows, up to a limit, and the order in which it asks them.
 class NodeList
 {

@@ -28,7 +28,9 @@ Request putRequest(const QByteArray &key, const Value &value)
 {
     Request request{
         .method = Method::Put, .target = keyTarget(key), .answerBytesMax = kSmallAnswerMax};
-    if (value.ttlSeconds > 0)
+    if (value.keepsExpiry)
+        addParameter(request, "ttl=keep");
+    else if (value.ttlSeconds > 0)
         addParameter(request, "ttl=" + QByteArray::number(value.ttlSeconds));
     if (value.isRaw) {
         addParameter(request, "raw");

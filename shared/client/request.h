@@ -27,6 +27,7 @@ struct Request
     QByteArray ifMatch = {};     ///< The `If-Match` header; empty for none.
     QByteArray ifNoneMatch = {}; ///< The `If-None-Match` header; empty for none.
     QByteArray cluster = {};     ///< Nodes of another cluster refuse it. Empty: any may answer.
+    base::Endpoint node = {};    ///< The only node to ask. Empty: any.
     qsizetype answerBytesMax = qsizetype{1} << 20;
     bool mayFailOver = true; ///< Another node may be asked if the first one fails.
     bool mayRepeat = true;   ///< A write is sent again even if it may have arrived already.
@@ -46,7 +47,7 @@ struct Exchange
     int status = 0; ///< HTTP status; 0 without a usable response, then `failure` says why.
     QByteArray body = {};
     QByteArray etag = {};
-    QByteArray date = {};       ///< The `Date` header: the node's clock.
+    qint64 ttlSeconds = 0;      ///< The `DynaKV-TTL` header; 0 if there is none.
     QByteArray requestId = {};  ///< The `X-Request-Id` header, which every node sends.
     QByteArray durability = {}; ///< The `DynaKV-Durability` header.
     Failure failure = {};

@@ -63,6 +63,13 @@ RestClient::RestClient(std::vector<base::Endpoint> seeds, QObject *parent)
 {
 }
 
+void RestClient::moveTo(const base::Endpoint &node, const QByteArray &reason)
+{
+    const base::Endpoint from = m_nodes.inUse();
+    m_nodes.use(node);
+    Q_EMIT nodeChanged(from, node, reason);
+}
+
 void RestClient::useOtherNode()
 {
     const auto nodes = m_nodes.candidates(NodeList::Time::clock::now());
@@ -81,9 +88,10 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
     request.mayFailOver = request.mayFailOver && m_failover;
     request.cluster = m_cluster;
     const bool isStream = request.sink && context;
-    auto *call =
-        new Call(m_network, m_credentials, std::move(request),
-                 m_nodes.candidates(NodeList::Time::clock::now()), m_silenceTimeoutMs, this);
+    auto nodes = request.node.isEmpty() ? m_nodes.candidates(NodeList::Time::clock::now())
+                                        : std::vector{request.node};
+    auto *call = new Call(m_network, m_credentials, std::move(request), std::move(nodes),
+                          m_silenceTimeoutMs, this);
     if (isStream)
         connect(context, &QObject::destroyed, call, &Call::endStream);
     call->start([this, call, context = QPointer<QObject>(context),
@@ -132,8 +140,7 @@ void RestClient::updateNodeInUse(const Exchange &exchange)
     // Ignore a call that did not ask the node in use: another call has switched nodes since.
     if (exchange.node == from || exchange.failed.empty() || exchange.failed.front().first != from)
         return;
-    m_nodes.use(exchange.node);
-    Q_EMIT nodeChanged(from, exchange.node, exchange.failed.front().second);
+    moveTo(exchange.node, exchange.failed.front().second);
 }
 
 /// A node that has left its cluster still answers, but knows nothing of the others. Goes on with
@@ -184,6 +191,14 @@ void RestClient::get(const QByteArray &key, QObject *context, Callback<Value> do
     send<Value>(
         {.target = target, .ifNoneMatch = tagOf(unlessVersion), .answerBytesMax = kValueAnswerMax},
         context, std::move(done), readValue);
+}
+
+void RestClient::getSettled(const QByteArray &key, QObject *context, Callback<Value> done)
+{
+    QByteArray target = keyTarget(key);
+    target += target.contains('?') ? "&meta=true&r=quorum" : "?meta=true&r=quorum";
+    send<Value>({.target = target, .answerBytesMax = kValueAnswerMax}, context, std::move(done),
+                readValue);
 }
 
 void RestClient::put(const QByteArray &key, const Value &value, QObject *context,

@@ -41,7 +41,9 @@ public:
     [[nodiscard]] const NodeList &nodes() const { return m_nodes; }
     /// Makes \a node the node in use. The other nodes remain known for failover.
     void use(const base::Endpoint &node) { m_nodes.use(node); }
-    /// Does the same with a random other node, if there is one. Call it if the node in use
+    /// Does the same and emits nodeChanged(), so that watches follow.
+    void moveTo(const base::Endpoint &node, const QByteArray &reason);
+    /// Does the same as use() with a random other node, if there is one. Call it if the node in use
     /// answers, but cannot do the work.
     void useOtherNode();
     /// Turns failover off or on (default: on). Without it, only the node in use is asked.
@@ -72,6 +74,8 @@ public:
     /// Fails with status 304 if the stored version is \a unlessVersion.
     void get(const QByteArray &key, QObject *context, Callback<Value> done,
              const QByteArray &unlessVersion = {});
+    /// Reads what a majority has agreed on. Use it to find out whether a write has taken effect.
+    void getSettled(const QByteArray &key, QObject *context, Callback<Value> done);
     /// Stores \a value, which is either JSON text (kept byte for byte) or raw bytes.
     void put(const QByteArray &key, const Value &value, QObject *context, Callback<Receipt> done);
     /// Stores \a value only if the stored version is \a version. Otherwise fails with status 412,

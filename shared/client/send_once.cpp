@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/send_once.h"
 
+#include "shared/base/platform.h"
+
 #include <QNetworkProxy>
 #include <QNetworkReply>
 #include <QSslSocket>
@@ -8,11 +10,13 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 namespace dynakv::client {
 namespace {
 
 constexpr qsizetype kOnceAnswerBytesMax = qsizetype{1} << 20;
+constexpr int kDrainCheckMs = 500;
 
 QByteArray headOf(const QNetworkRequest &request, const QByteArray &method, qsizetype bodyBytes)
 {
@@ -68,6 +72,16 @@ public:
         connect(m_socket, &QSslSocket::sslErrors, this, &QNetworkReply::sslErrors);
         connect(m_socket, &QSslSocket::readyRead, this, [this] { receive(false); });
         connect(m_socket, &QSslSocket::errorOccurred, this, &OnceReply::fail);
+        // On a slow line, the buffer of the system takes many seconds to drain.
+        auto *const drain = new QTimer(this);
+        connect(drain, &QTimer::timeout, this, [this, progress, before = 0]() mutable {
+            const int left = isFinished()
+                                 ? before
+                                 : base::platform::undeliveredBytes(m_socket->socketDescriptor());
+            if (left < std::exchange(before, left))
+                progress();
+        });
+        drain->start(kDrainCheckMs);
         m_socket->setProxy(QNetworkProxy::NoProxy);
         // Later, because a socket can fail at once, before the caller has connected to finished().
         QTimer::singleShot(0, this, [this, request, url, isTls] {

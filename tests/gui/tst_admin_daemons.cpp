@@ -155,9 +155,14 @@ void AdminDaemonsTest::editKeepsExpiry()
     m_driver->type(QStringLiteral("2"));
     m_driver->shortcut(Qt::Key_S);
     QVERIFY(m_cluster->waitForValue("a", "2"));
-    const QDateTime after = expiry();
-    QVERIFY(after.isValid());
-    QVERIFY2(qAbs(before.msecsTo(after)) < 60'000, qPrintable(after.toString()));
+    QCOMPARE(expiry(), before);
+
+    QCOMPARE(m_cluster->rest(0).begin("PATCH", "/key/a?ttl=9000").finish().status, 200);
+    const QDateTime renewed = expiry();
+    QTRY_VERIFY(m_driver->find<QToolButton>("undoButton").isVisible());
+    m_driver->press("undoButton");
+    QVERIFY(m_cluster->waitForValue("a", "1"));
+    QCOMPARE(expiry(), renewed);
 }
 
 void AdminDaemonsTest::undoRestoresDeletedKeyWithExpiry()

@@ -15,6 +15,7 @@
 #include <QFile>
 #include <QJsonArray>
 #include <QLineEdit>
+#include <QScrollBar>
 #include <QSignalSpy>
 #include <QStatusBar>
 #include <QTest>
@@ -33,13 +34,16 @@ private Q_SLOTS:
     void selectAllIncludesKeysWithoutRows();
     void severalKeysAreCopiedAndDeleted();
     void renameKeepsExpiryAndReplacesNothing();
+    void interruptedRenameCanBeRepeated();
     void newExpiryKeepsVersion();
     void renameAsksAboutUnsavedTextFirst();
     void exportIsImportedUnlessDamaged();
+    void importTakesTtlAndLastOfTwoValues();
     void textIsEditedAsText();
     void certificateInObjectIsEditedAsText();
     void newKeyTakesTextOrFile();
     void changesAreListedWithDifference();
+    void newestChangesStayInSight();
     void nodePanelOperatesSelectedNode();
     void paletteListsShortcutsOfDisabledCommands();
     void secondWindowHasItsOwnConnection();
@@ -413,6 +417,20 @@ void AdminJobsTest::changesAreListedWithDifference()
     QVERIFY(!m_driver->find<QAbstractButton>("changePause").isChecked());
 }
 
+void AdminJobsTest::newestChangesStayInSight()
+{
+    connectWindow();
+    m_driver->shortcut(Qt::Key_3);
+    VERIFY_SOON(label("changeState").startsWith("Following"));
+    auto &list = m_driver->find<QTreeWidget>("changeList");
+    write("first", "1");
+    COMPARE_SOON(list.topLevelItemCount(), 1);
+    writeMany(600);
+    write("last", "1");
+    COMPARE_SOON(list.topLevelItem(0)->text(0), QStringLiteral("last"));
+    QCOMPARE(list.verticalScrollBar()->value(), 0);
+}
+
 void AdminJobsTest::nodePanelOperatesSelectedNode()
 {
     connectWindow();
@@ -548,6 +566,35 @@ void AdminJobsTest::saveWithoutMajorityAsksAtOnce()
     QVERIFY(m_cluster->waitForValue("a", "2"));
     VERIFY_SOON(!messages.isEmpty());
     QCOMPARE(messages[0][0].toByteArray(), "Saved “a”"); // It has not tried again before.
+}
+
+void AdminJobsTest::importTakesTtlAndLastOfTwoValues()
+{
+    const QString path = m_cluster->directory() + QLatin1String("/lines");
+    const QByteArrayList lines{R"({"key":"a","value":1})", R"({"key":"a","value":2})",
+                               R"({"key":"b","value":3,"ttl":9000})"};
+    QVERIFY(dynakv::base::writeFile(dynakv::base::realFileSystem(), path, lines.join('\n')));
+    connectWindow();
+    command("Import");
+    chooseFile(path);
+    QVERIFY(m_cluster->waitForValue("b", "3"));
+    QCOMPARE(rest().value("a?r=all"), "2");
+    QVERIFY(expires("b"));
+}
+
+void AdminJobsTest::interruptedRenameCanBeRepeated()
+{
+    for (const char *key : {"old/a", "old/b", "new/a"})
+        write(key, "1");
+    QCOMPARE(rest().put("/key/new/b?ttl=9000&w=all", R"({"value":1})").status, 200); // No copy.
+    m_driver->press("foldersButton");
+    connectWindow();
+    QVERIFY(m_driver->clickInFolders("old/"));
+    command("Rename");
+    enter("newName", QStringLiteral("new"));
+    QVERIFY(m_cluster->waitForValue("old/a", {}));
+    confirm("done: 1");
+    QCOMPARE(rest().value("old/b"), "1");
 }
 
 QTEST_MAIN(AdminJobsTest)

@@ -24,6 +24,8 @@ private Q_SLOTS:
     void memberStatesAreUpdated();
     void failedFirstRequestEndsConnecting();
     void failedNodeIsReplacedByAnother();
+    void timeIsThatOfCluster();
+    void nodeThatMissesWritesIsLeftUnlessChosen();
     void reconnectsAfterAllNodesFailed();
     void disconnectingStopsPolling();
 
@@ -33,6 +35,7 @@ private Q_SLOTS:
     void saveFindsConflicts();
     void nothingIsSavedWithoutCheck();
     void saveKeepsExpiry();
+    void unknownOutcomeIsSettledByMajority();
     void overwriteKeepsStoredExpiry();
     void missingKeyIsReportedAsGone();
     void failedSaveKeepsReadValue();
@@ -248,6 +251,17 @@ void SessionTest::nothingIsSavedWithoutCheck()
     QCOMPARE(conflicts[1][0].value<KeyDocument::Conflict>(), KeyDocument::Conflict::Changed);
 }
 
+void SessionTest::unknownOutcomeIsSettledByMajority()
+{
+    openWith({"1"});
+    m_cluster->setHome(FakeCluster::Home::ForgetsToAnswer);
+    const QSignalSpy saved(m_document.get(), &KeyDocument::saved);
+    m_document->save({"2"});
+    QTRY_COMPARE(saved.size(), 1);
+    const auto asksMajority = [](const auto &each) { return each.target.contains("r=quorum"); };
+    QVERIFY(std::ranges::any_of(m_cluster->node(0).seen(), asksMajority));
+}
+
 void SessionTest::saveKeepsExpiry()
 {
     openWith({"1", false, {}, {}, 3600});
@@ -257,12 +271,13 @@ void SessionTest::saveKeepsExpiry()
     QSignalSpy saved(&document, &KeyDocument::saved);
     dynakv::client::Value edited = document.value();
     edited.bytes = "2";
+    const QByteArray version = edited.version;
+    m_cluster->put("k", {"1", false, {}, {}, 9000}); // A renewal keeps the version.
+    m_cluster->setVersion("k", version);
     document.save(edited);
     QTRY_COMPARE(saved.size(), 1);
     QCOMPARE(m_cluster->find("k")->bytes, QByteArray("2"));
-    const qint64 left = m_cluster->find("k")->ttlSeconds;
-    QVERIFY2(left > 3500 && left <= 3601, QByteArray::number(left).constData());
-    QVERIFY(qAbs(document.expiresAtMs() - expiry) < 60'000);
+    QCOMPARE(m_cluster->find("k")->ttlSeconds, 9000);
 }
 
 void SessionTest::overwriteKeepsStoredExpiry()
@@ -372,6 +387,24 @@ void SessionTest::clusterIsRecognisedThroughAnyNode()
     const Connection otherCluster = connections::recognise(
         {.address = production.address, .accessFile = production.accessFile, .clusterId = "c2"});
     QVERIFY(otherCluster.name.isEmpty() && !otherCluster.isReadOnly);
+}
+
+void SessionTest::nodeThatMissesWritesIsLeftUnlessChosen()
+{
+    connectToCluster();
+    m_cluster->setProblem(0, "no_majority");
+    m_cluster->setProblem(1, "disk_full");
+    QTRY_COMPARE(m_session->nodeInUse(), m_cluster->endpoint(2));
+    m_session->useNode(m_cluster->endpoint(0));
+    const QSignalSpy polls(m_session.get(), &Session::clusterUpdated);
+    QTRY_VERIFY(polls.size() > 5);
+    QCOMPARE(m_session->nodeInUse(), m_cluster->endpoint(0));
+}
+
+void SessionTest::timeIsThatOfCluster()
+{
+    connectToCluster(); // Its clock is not that of this machine.
+    QVERIFY(qAbs(m_session->nowMs() - m_session->status().timeMs) < 60'000);
 }
 
 QTEST_GUILESS_MAIN(SessionTest)

@@ -48,6 +48,7 @@ struct Link
     bool isSeldom = false;     ///< The last heartbeat sent announced a long interval.
     bool isToldBehind = false; ///< The last heartbeat told the peer that it lacks writes.
     Heartbeat last = {};       ///< The last one received. Its sequence is 0 before the first.
+    quint64 lastForwarded = 0; ///< See Heartbeat.
     qint64 peerSentMs = 0;     ///< The peer's time in that heartbeat, which the next one echoes.
     qint64 peerSentAtMs = 0;   ///< When that heartbeat arrived.
     qint64 heardMs = 0;        ///< When the last message arrived.

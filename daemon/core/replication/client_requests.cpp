@@ -146,6 +146,12 @@ void ClientRequests::linkLost(const Link &lost, const Turn &turn)
     m_listings.linkLost(link, turn);
 }
 
+void ClientRequests::peerStops(const Link &link, const Turn &turn)
+{
+    for (const ForwardedOutcome &refusal : m_forwarder.refusalsOf(link))
+        receive(link, refusal, turn);
+}
+
 void ClientRequests::wokeUp(qint64 nowMs)
 {
     constexpr qint64 kAwakeMs = 500;

@@ -69,6 +69,10 @@ public:
     /// Answers what has waited long enough. To be called at each tick.
     void expire(const Turn &turn);
     void linkLost(const Link &lost, const Turn &turn);
+    /// Sends the writes elsewhere that the member on \a link will not take, see kIsStopping.
+    void peerStops(const Link &link, const Turn &turn);
+    /// Whether a write of another member is under way here.
+    [[nodiscard]] bool hasWritesOfPeers() const { return m_forwarder.hasIncoming(); }
     void memberStopped(NodeId member) { m_missingWrites.memberStopped(member); }
 
     /// This node was paused. Writes that came meanwhile may be old: their clients may have given up

@@ -110,6 +110,8 @@ bool ConditionJudge::propose(Queues::iterator at, WriteRequest write, const Foun
         record.takeOver(ballot);
         if (write.ttlMs)
             record.expiresAtMs = turn.wallMs() + *write.ttlMs;
+    } else if (write.keepsExpiry && old) {
+        record.expiresAtMs = old->expiresAtMs;
     }
     const KeyState judged = old ? KeyState{old->version, old->isLive(turn.wallMs())} : KeyState{};
     const auto client = isForClient ? at->second.writes.front().answer : nullptr;

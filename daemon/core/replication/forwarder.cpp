@@ -12,6 +12,8 @@ constexpr qsizetype kIncomingBytesMax = qsizetype{64} << 20;
 constexpr qsizetype kOverheadBytes = 1024;
 /// Time for the coordinator's answer to arrive, beyond the time-out of the write.
 constexpr qint64 kReturnMs = 250;
+constexpr const char *kPeerStops =
+    "the node that should store this write is stopping; nothing was changed, try again";
 
 } // namespace
 
@@ -31,7 +33,8 @@ void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool ma
     if (!needsCopy)
         kind = Kind::Reachable;
     turn.send(link,
-              ForwardedWrite{++m_node.ids, group.what.writes, home, m_node.clock.at(turn.now)});
+              ForwardedWrite{++m_node.ids, group.what.writes, home, m_node.clock.at(turn.now)},
+              first.timeoutMs);
     m_outgoing.emplace(
         m_node.ids,
         Outgoing{
@@ -99,13 +102,16 @@ std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedWri
     qsizetype bytes = 0;
     for (const WriteRequest &write : group.writes)
         bytes += write.key.size() + write.value.size() + kOverheadBytes;
-    if (m_incomingBytes + bytes > kIncomingBytesMax) {
+    if (m_node.isStopping || m_incomingBytes + bytes > kIncomingBytesMax) {
         const char *const why =
-            "the node that should store this write has too much to do; try again";
+            m_node.isStopping
+                ? kPeerStops
+                : "the node that should store this write has too much to do; try again";
         turn.send(link, ForwardedOutcome{sent.id, refusalOf(group, why)});
         return std::nullopt;
     }
     m_incomingBytes += bytes;
+    m_node.links.at(link).lastForwarded = sent.id;
     m_node.clock.observe(sent.clock, turn.now);
     const bool isPassedOn = m_node.links.isLinked(sent.home);
     const auto answer = [=, this, id = sent.id, key = sent.writes.front().key](
@@ -125,6 +131,16 @@ std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedWri
         later.send(link, ForwardedOutcome{id, std::move(outcomes)});
     };
     return Job<WriteGroup>{std::move(group), answer};
+}
+
+std::vector<ForwardedOutcome> Forwarder::refusalsOf(const Link &link) const
+{
+    std::vector<ForwardedOutcome> refusals;
+    for (const auto &[id, group] : m_outgoing) {
+        if (group.link == link.id && id > link.last.lastForwarded)
+            refusals.push_back({id, refusalOf(group.what, kPeerStops)});
+    }
+    return refusals;
 }
 
 /// A write that is done stays done. Its record can still arrive from another member.

@@ -47,6 +47,10 @@ public:
                                           const Turn &turn);
 
     [[nodiscard]] bool hasWrites() const { return !m_outgoing.empty(); }
+    [[nodiscard]] bool hasIncoming() const { return m_incomingBytes > 0; }
+    /// Returns the answers that the stopping member on \a link would give to the writes that it has
+    /// not taken.
+    [[nodiscard]] std::vector<ForwardedOutcome> refusalsOf(const Link &link) const;
     void linkLost(LinkId link, const Turn &turn);
     /// Answers the writes whose time is up.
     void expire(const Turn &turn);

@@ -22,8 +22,8 @@ class ListingReader : Part
 public:
     /// Limit of listings at a time. More wait for their turn; the driver limits their number.
     static constexpr std::size_t kListingsMax = 64;
-    /// A listing with values counts as so many, since its pages can have several megabytes.
-    static constexpr std::size_t kWeightOfValues = 8;
+    /// A listing with values counts as so many, since a single value can have megabytes.
+    static constexpr std::size_t kWeightOfValues = 2;
 
     ListingReader(NodeContext &node, MissingWrites &missingWrites)
         : Part(node)

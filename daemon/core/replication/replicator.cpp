@@ -215,7 +215,8 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
                 share.pace = to.pace;
                 share.member = to.member;
             }
-            turn.send(to.link, Push{id, records});
+            turn.send(to.link, Push{id, records},
+                      isAwaited ? pending.deadlineMs - turn.now.monoMs : 0);
             pushes.push_back({to.link, id, keys});
         }
     }

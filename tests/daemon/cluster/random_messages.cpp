@@ -108,6 +108,7 @@ core::ForwardedWrite RandomMessages::forwardedWrite()
     for (core::WriteRequest &write : result.writes) {
         write.isForHome = coin();
         write.keepsValue = coin();
+        write.keepsExpiry = coin();
         write.key = bytes(1, 1024);
         write.kind = coin() ? core::RecordKind::Value : core::RecordKind::Tombstone;
         write.value = bytes(0, 300);

@@ -32,7 +32,7 @@ public:
         if (!peer->waitUntilConnected() ||
             !QTest::qWaitFor([this] { return m_server.hasPendingConnections(); }, 5000))
             qFatal("the loopback does not connect");
-        link = std::make_unique<Link>(1, m_server.nextPendingConnection(), nullptr, backlogBytes,
+        link = std::make_unique<Link>(1, m_server.nextPendingConnection(), nullptr, backlogPool,
                                       nullptr);
         connect(link.get(), &Link::received, this,
                 [this](const core::Message &message) { received.push_back(message); });
@@ -50,7 +50,7 @@ public:
         return QTest::qWaitFor([this] { return link->hasHello(); }, 5000);
     }
 
-    std::shared_ptr<qsizetype> backlogBytes = std::make_shared<qsizetype>();
+    std::shared_ptr<BacklogPool> backlogPool = std::make_shared<BacklogPool>();
     std::unique_ptr<RawPeer> peer;
     std::unique_ptr<Link> link;
     std::vector<core::Message> received;
@@ -187,17 +187,17 @@ void TestLink::burstAboveSendQueueArrivesInOrder()
     }
     for (const core::Message &message : burst)
         pair.link->send(message);
-    QVERIFY(*pair.backlogBytes > 0);
+    QVERIFY(pair.backlogPool->usedBytes > 0);
     QTRY_COMPARE_WITH_TIMEOUT(pair.peer->messages().size(), burst.size(), 20'000);
     QVERIFY(std::ranges::equal(pair.peer->messages(), burst));
     QCOMPARE(pair.overflows, 0);
-    QCOMPARE(*pair.backlogBytes, 0);
+    QCOMPARE(pair.backlogPool->usedBytes, 0);
 }
 
 void TestLink::backlogsShareOneLimit()
 {
     constexpr qsizetype kLargeBytes = Backlog::kBytesMax * 3 / 4;
-    const auto total = std::make_shared<qsizetype>();
+    const auto total = std::make_shared<BacklogPool>();
     Backlog first(total);
     Backlog third(total);
     QVERIFY(first.add(core::Push{}, kLargeBytes, 100));
@@ -209,6 +209,13 @@ void TestLink::backlogsShareOneLimit()
     }
     QVERIFY(third.add(core::Push{}, kLargeBytes, 100));
     QVERIFY(!third.isStale(100 + Backlog::kWaitMsMax));
+    QVERIFY(third.isStale(101 + Backlog::kWaitMsMax));
+    QVERIFY(third.add(core::Push{}, 1, 100, 60'000));
+    QVERIFY(!third.isStale(60'100));
+    QVERIFY(third.isStale(60'101));
+    QVERIFY(third.add(core::Push{}, 1, 100));
+    third.take();
+    third.take();
     QVERIFY(third.isStale(101 + Backlog::kWaitMsMax));
 }
 
@@ -225,7 +232,7 @@ void TestLink::backlogThatWaitsTooLongIsDropped()
         return pair.overflows == 1;
     };
     QVERIFY(QTest::qWaitFor(hasOverflowed, 60'000));
-    QCOMPARE(*pair.backlogBytes, 0);
+    QCOMPARE(pair.backlogPool->usedBytes, 0);
     pair.peer->setReading(true);
     QTRY_COMPARE_WITH_TIMEOUT(pair.peer->count<core::PushAck>(), 1, 20'000);
 }
@@ -331,7 +338,7 @@ void TestLink::refusedPeerStillReceivesPreamble()
     QVERIFY(peer.waitForBytesWritten(5000));
     QTcpSocket *socket = server.nextPendingConnection();
     QVERIFY(socket->waitForReadyRead(5000)); // The data has arrived before the link starts.
-    Link link(1, socket, nullptr, std::make_shared<qsizetype>(), nullptr);
+    Link link(1, socket, nullptr, std::make_shared<BacklogPool>(), nullptr);
     QSignalSpy closed(&link, &Link::closed);
     link.start();
     QTRY_COMPARE(closed.size(), 1);

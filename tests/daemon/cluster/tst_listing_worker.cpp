@@ -45,9 +45,8 @@ void TestListingWorker::pageWithValuesStopsAtSizeLimit()
 {
     QFETCH(const core::Order, order);
     store::Table table;
-    constexpr qsizetype mebibyte = qsizetype{1} << 20;
     for (const char *key : {"a", "c", "e", "g", "i", "k"})
-        put(table, key, mebibyte);
+        put(table, key, base::limits::kValuePageBytesMax / 4);
     for (const char *key : {"b/1", "f/1", "h/1", "j/1"})
         put(table, key);
     core::ListQuery query;
@@ -99,9 +98,9 @@ void TestListingWorker::largestPageFitsInFrame()
     QVERIFY(encodeMessage(first).size() < core::kFrameBytesMax);
     query.after = first.page.listing.keys.back().key;
     const core::ListReply second = listFor(valuesOf(query), table);
-    QVERIFY(second.page.values.size() > 700);
+    QVERIFY(second.page.values.size() > 40);
     QVERIFY(second.page.listing.hasMore);
-    QVERIFY(encodeMessage(second).size() < 2 * base::limits::kPageBytesMax);
+    QVERIFY(encodeMessage(second).size() < 2 * base::limits::kValuePageBytesMax);
     const core::ListReply keys = listFor({7, query, false}, table);
     QCOMPARE(keys.page.listing.keys.size(), std::size_t(999));
     QVERIFY(keys.page.values.empty());

@@ -15,6 +15,8 @@ private Q_SLOTS:
     void comparisonRequestsWaitForResume_data();
     void comparisonRequestsWaitForResume();
     void readsAreAnsweredAtOnce();
+    void writeThatStoppingPeerHasNotTakenIsRefused();
+    void stoppingNodeEndsForwardedWritesAndTakesNoMore();
 };
 
 void TestNodeAnswers::comparisonRequestsWaitForResume_data()
@@ -58,6 +60,51 @@ void TestNodeAnswers::readsAreAnsweredAtOnce()
     bench.isBackgroundHeld = true;
     bench.receive(peer, FetchRequest{1, {"a"}});
     QCOMPARE(bench.sentOn<FetchReply>(peer.link).size(), 1U);
+}
+
+void TestNodeAnswers::stoppingNodeEndsForwardedWritesAndTakesNoMore()
+{
+    NodeBench bench;
+    bench.start();
+    const NodeBench::Peer peer = bench.join(20);
+    const WriteRequest write{.key = "k", .value = "1", .concern = {WriteConcern::Kind::Count, 1}};
+    bench.isDiskHeld = true;
+    bench.receive(peer, ForwardedWrite{7, {write}});
+    bench.feed(Stopping{});
+    const Heartbeat told = bench.sentOn<Heartbeat>(peer.link).back();
+    QVERIFY((told.problems & kIsStopping) != 0);
+    QCOMPARE(told.lastForwarded, 7U);
+
+    bench.receive(peer, ForwardedWrite{8, {write}});
+    QVERIFY(bench.node->hasWritesOfPeers());
+    bench.releaseDisk();
+    QVERIFY(!bench.node->hasWritesOfPeers());
+    const auto answers = bench.sentOn<ForwardedOutcome>(peer.link);
+    QCOMPARE(answers.size(), 2U);
+    QCOMPARE(answers[0].outcomes[0].status, WriteOutcome::Status::NotReady);
+    QCOMPARE(answers[1].outcomes[0].status, WriteOutcome::Status::Done);
+}
+
+void TestNodeAnswers::writeThatStoppingPeerHasNotTakenIsRefused()
+{
+    NodeBench bench;
+    bench.setMembers(1);
+    bench.start();
+    NodeBench::Peer standIn = bench.join(20);
+    bench.beatCaughtUp(standIn);
+    for (const RequestId request : {1U, 2U})
+        bench.feed(Asked<WriteRequest>{request, {.key = "k", .value = "1"}});
+    const auto sent = bench.sentOn<ForwardedWrite>(standIn.link);
+    QCOMPARE(sent.size(), 2U);
+    bench.receive(standIn, Heartbeat{.sequence = 2,
+                                     .wallMs = bench.now.wallMs,
+                                     .problems = kIsStopping,
+                                     .lastForwarded = sent[0].id});
+    bench.feed(LinkClosed{standIn.link});
+    QCOMPARE(bench.replies.size(), 2U);
+    QCOMPARE(bench.replies[0].request, 2U);
+    QCOMPARE(bench.replies[0].outcome.status, WriteOutcome::Status::NotReady);
+    QCOMPARE(bench.replies[1].outcome.status, WriteOutcome::Status::TooFewReplicas); // Unknown.
 }
 
 QTEST_APPLESS_MAIN(TestNodeAnswers)

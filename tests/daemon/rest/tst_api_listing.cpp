@@ -295,11 +295,12 @@ void TestApiListing::listsExactValues()
 
 void TestApiListing::pageOfValuesEndsAtByteLimit()
 {
-    const QByteArray large = '"' + QByteArray(base::limits::kPageBytesMax / 2 - 10'000, 'x') + '"';
+    const QByteArray large =
+        '"' + QByteArray(base::limits::kValuePageBytesMax / 2 - 10'000, 'x') + '"';
     store("a", "1");
     store("b", large);
     store("c", large);
-    store("d", QByteArray(base::limits::kPageBytesMax + 1, 'x'), "text/plain");
+    store("d", QByteArray(base::limits::kValuePageBytesMax + 1, 'x'), "text/plain");
     store("e", "1");
     QByteArrayList pages;
     QByteArray target = "/v1/keys?values=true&limit=1000";
@@ -308,7 +309,7 @@ void TestApiListing::pageOfValuesEndsAtByteLimit()
         QByteArray names;
         for (const QJsonValue &row : objectOf(answer).value(QLatin1String("keys")).toArray())
             names += row[QLatin1String("key")].toString().toUtf8();
-        QVERIFY(names == "d" || answer.body.size() <= base::limits::kPageBytesMax);
+        QVERIFY(names == "d" || answer.body.size() <= base::limits::kValuePageBytesMax);
         pages += names;
         const QByteArray link = headerOf(answer, "Link");
         target = link.mid(1, link.indexOf('>') - 1);

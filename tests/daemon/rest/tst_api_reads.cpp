@@ -194,6 +194,7 @@ void TestApiReads::getReturnsMetadata()
     QCOMPARE(text("updated_at"), QLatin1String("2020-09-13T12:26:40.123Z"));
     QCOMPARE(text("expires_at"), QLatin1String("2022-04-15T05:20:00.005Z"));
     QCOMPARE(meta.value(QLatin1String("size")).toInt(), 3);
+    QCOMPARE(headerOf(get("/key/%FF"), "DynaKV-TTL"), "1");
 }
 
 void TestApiReads::getChecksConditions_data()

@@ -141,7 +141,9 @@ QByteArray FakeCluster::answerKey(const QByteArray &key, const FakeRequest &requ
     if (!value)
         return problem(404, "not_found", "the key does not exist");
     const QByteArray body = '{' + valueMembers(*value) + '}';
-    return FakeNode::response(200, body, "ETag: \"" + value->version + "\"\r\n");
+    return FakeNode::response(200, body,
+                              "ETag: \"" + value->version + "\"\r\nDynaKV-TTL: " +
+                                  QByteArray::number(value->ttlSeconds) + "\r\n");
 }
 
 QByteArray FakeCluster::answerPut(const QByteArray &key, const FakeRequest &request,
@@ -159,6 +161,8 @@ QByteArray FakeCluster::answerPut(const QByteArray &key, const FakeRequest &requ
                        {{QStringLiteral("version"),
                          stored ? QJsonValue(version) : QJsonValue(QJsonValue::Null)}});
     }
+    const QByteArray ttl = parameter(query, "ttl");
+    const qint64 ttlSeconds = ttl == "keep" && stored ? stored->ttlSeconds : ttl.toInt();
     if (query.split('&').contains("raw")) {
         put(key, {request.body, true, request.headers.value("content-type"), {}});
     } else {
@@ -167,7 +171,7 @@ QByteArray FakeCluster::answerPut(const QByteArray &key, const FakeRequest &requ
             return problem(400, "bad_json", envelope.error().message);
         putJson(key, envelope->value);
     }
-    m_table[key].ttlSeconds = parameter(query, "ttl").toInt();
+    m_table[key].ttlSeconds = ttlSeconds;
     if (!wanted.isEmpty() && m_home == Home::ForgetsToAnswer)
         return problem(503, "not_ready", "the connection to the home node was lost",
                        {{QStringLiteral("outcome"), QStringLiteral("unknown")}});
@@ -277,6 +281,8 @@ QByteArray FakeCluster::answerCluster(int index) const
         }
         if (member.state != "alive")
             member.problems = {{member.state, member.address + " is " + member.state}};
+        if (member.isSelf && m_problems.contains(index))
+            member.problems = {{m_problems.at(index), member.address + " has a problem"}};
         status.members.push_back(member);
     }
     return json(toJson(status));

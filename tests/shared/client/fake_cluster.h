@@ -26,6 +26,9 @@ public:
     /// Sets the state that all nodes report for this node.
     void setState(int index, const QByteArray &state);
 
+    /// Lets the node report a problem of its own.
+    void setProblem(int index, const QByteArray &code) { m_problems[index] = code; }
+
     void put(const QByteArray &key, const client::Value &value);
     void putJson(const QByteArray &key, const QByteArray &text) { put(key, {text, false, {}, {}}); }
     /// Behaviour of the key's home node, which decides about conditional writes.
@@ -62,6 +65,7 @@ private:
     std::vector<std::unique_ptr<FakeNode>> m_nodes;
     std::vector<QByteArray> m_states;
     std::map<QByteArray, client::Value> m_table;
+    std::map<int, QByteArray> m_problems;
     Home m_home = Home::Judges;
     FakeKeys m_generated = {};
     int m_versions = 0;

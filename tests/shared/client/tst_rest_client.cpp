@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/client/node_job.h"
 #include "tests/shared/client/answer_waiter.h"
 #include "tests/shared/client/fake_cluster.h"
 
@@ -47,6 +48,7 @@ private Q_SLOTS:
     void getReturnsRemainingTtl();
     void failureHasRetryAfter();
     void createFailsIfKeyExists();
+    void jobIsStoppedOrReportedAsUnknown();
     void removeReportsIfKeyExisted();
     void replaceFailsIfVersionDiffers();
     void failureHasMessageOfProblemDocument();
@@ -254,23 +256,20 @@ void RestClientTest::putSendsTtl()
 
 void RestClientTest::getReturnsRemainingTtl_data()
 {
-    QTest::addColumn<QByteArray>("expiry");
+    QTest::addColumn<QByteArray>("header");
     QTest::addColumn<qint64>("seconds");
     QTest::newRow("no expiry") << QByteArray() << qint64{0};
-    QTest::newRow("one hour") << QByteArray("2001-02-03T05:05:06.000Z") << qint64{3600};
-    QTest::newRow("rounded up") << QByteArray("2001-02-03T04:05:07.001Z") << qint64{2};
-    QTest::newRow("just expired") << QByteArray("2001-02-03T04:05:05.000Z") << qint64{1};
+    QTest::newRow("one hour") << QByteArray("DynaKV-TTL: 3600\r\n") << qint64{3600};
+    QTest::newRow("negative") << QByteArray("DynaKV-TTL: -5\r\n") << qint64{0};
 }
 
-/// The node's clock is years behind. The remaining time must be computed with that clock.
+/// Neither the clock of the node nor the local one may be used: both can be wrong.
 void RestClientTest::getReturnsRemainingTtl()
 {
-    QFETCH(const QByteArray, expiry);
+    QFETCH(const QByteArray, header);
     QFETCH(const qint64, seconds);
-    const QByteArray body =
-        R"({"value":1)" + (expiry.isEmpty() ? "" : R"(,"expires_at":")" + expiry + '"') + '}';
-    FakeNode node([&body](const FakeRequest &) {
-        return FakeNode::response(200, body, "Date: Sat, 03 Feb 2001 04:05:06 GMT\r\n");
+    FakeNode node([&header](const FakeRequest &) {
+        return FakeNode::response(200, R"({"value":1})", header);
     });
     RestClient client({node.endpoint()});
     Waiter<Value> read;
@@ -431,6 +430,34 @@ void RestClientTest::clientCanBeDeletedInCallback()
     });
     QTRY_VERIFY(ran);
     QVERIFY(!m_client);
+}
+
+void RestClientTest::jobIsStoppedOrReportedAsUnknown()
+{
+    FakeNode node([](const FakeRequest &request) {
+        if (request.target == "/v1/keys")
+            return FakeNode::response(202, R"({"job":{"id":"d1"},"node":"1"})");
+        return FakeNode::response(200, request.method == "DELETE"
+                                           ? R"({"state":"failed","ended_at":"","records":5})"
+                                           : R"({"state":"running"})");
+    });
+    for (const bool isStopped : {true, false}) {
+        node.forgetSeen();
+        RestClient client({node.endpoint(), m_cluster->endpoint(0)});
+        const Request request{.method = Method::Delete, .target = "/v1/keys", .isAbandoned = [&] {
+                                  return isStopped && node.seen().size() > 1;
+                              }};
+        QByteArray message;
+        runToEnd(client, request, &client,
+                 [&](const Exchange &end) { message = end.failure.message; });
+        QTRY_VERIFY(node.seen().size() > 1);
+        if (!isStopped) {
+            node.kill();
+            client.use(m_cluster->endpoint(0));
+        }
+        QTRY_VERIFY2(message.contains(isStopped ? "after 5 keys" : "not known how much"),
+                     message.constData());
+    }
 }
 
 QTEST_GUILESS_MAIN(RestClientTest)
