@@ -84,13 +84,15 @@ void ChangesPage::follow()
     stop();
     const QByteArray prefix = keyFromDisplay(m_prefix->text()).value_or(m_prefix->text().toUtf8());
     m_state->setText(tr("Connecting…"));
+    m_sinceMs = m_session.nowMs();
+    m_firstNode = m_session.nodeInUse();
+    m_hasMoved = false;
     m_source = std::make_unique<QObject>();
     m_session.client()->values(
         {.prefix = prefix, .limit = 1000}, m_source.get(), [=, this](const auto &page) {
             for (const client::ListedValue &each : page.value.value_or(client::ValuePage()).keys) {
                 const QString value = comparedText(each.value);
                 m_values.insert(each.entry.key, new QString(value), value.size() + 1024);
-                isRepeated("put", each.entry.key, each.entry.version);
             }
             m_source = std::make_unique<client::Watch>(*m_session.client(), prefix, true,
                                                        [this](const auto &event) { add(event); });
@@ -102,11 +104,17 @@ void ChangesPage::add(const client::Event &event)
     m_state->setText(event.name == "error"
                          ? tr("Not following. %1").arg(displaySentence(event.data))
                          : tr("Following. The last %1 changes are kept.").arg(kChangeRowsMax));
+    m_hasMoved |= event.name == "error";
     if (event.name == "error" || event.name == "bookmark")
         return;
     const QJsonObject fields = QJsonDocument::fromJson(event.data).object();
     const auto key = base::api::takeKey(fields);
-    if (key && isRepeated(event.name, *key, fields[u"version"].toString().toUtf8()))
+    const auto at = base::api::timestampFromText(fields[u"updated_at"].toString().toUtf8());
+    const bool isKnown =
+        key && isRepeated(event.name, *key, fields[u"version"].toString().toUtf8());
+    const bool isOld = at && *at < m_sinceMs && event.name != "expire";
+    m_hasMoved |= m_session.nodeInUse() != m_firstNode;
+    if (m_hasMoved && (isKnown || isOld))
         return;
     if (m_waiting.isEmpty())
         QTimer::singleShot(200, this, &ChangesPage::showRows);
@@ -121,7 +129,6 @@ void ChangesPage::add(const client::Event &event)
     const QString after = value   ? comparedText(*value)
                           : isPut ? tr("(too large, or already replaced)")
                                   : QString();
-    const auto at = base::api::timestampFromText(fields[u"updated_at"].toString().toUtf8());
     m_waiting.append({displayKey(*key),
                       isPut                    ? tr("Written")
                       : event.name == "delete" ? tr("Deleted")
@@ -132,8 +139,7 @@ void ChangesPage::add(const client::Event &event)
     m_values.insert(*key, new QString(after), after.size() + 1024);
 }
 
-/// Notes an event, and returns whether it was known. After a change of node, the watch repeats the
-/// changes of the last minutes.
+/// Notes an event, and returns whether it was known.
 bool ChangesPage::isRepeated(const QByteArray &name, const QByteArray &key,
                              const QByteArray &version)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/base/endpoint.h"
 #include "shared/client/watch.h"
 
 #include <QCache>
@@ -43,6 +44,10 @@ private:
     JsonEditor *m_difference;
     QLabel *m_state;
     std::unique_ptr<QObject> m_source; ///< The context of the first request, and then the watch.
+    qint64 m_sinceMs = 0; ///< When the page began to follow, by the clock of the cluster.
+    base::Endpoint m_firstNode;
+    bool m_hasMoved =
+        false; ///< At another node, the watch repeats the changes of the last minutes.
     QCache<QByteArray, bool> m_seen{8 << 20};      ///< The latest events.
     QCache<QByteArray, QString> m_values{8 << 20}; ///< The cost is the number of characters.
     QList<QStringList> m_waiting;                  ///< Rows that are not shown yet.

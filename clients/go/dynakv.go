@@ -282,6 +282,9 @@ func (c *Client) atAnyNode(ctx context.Context, isRepeatable bool, attempt func(
 	return last
 }
 
+// uploadTime allows for a slow line, because a socket does not tell how far an upload is.
+func uploadTime(body []byte) time.Duration { return time.Duration(len(body)/16) * time.Millisecond }
+
 func (c *Client) open(ctx context.Context, method, url string, header map[string]string, body []byte) (io.ReadCloser, error) {
 	request, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {
@@ -296,7 +299,13 @@ func (c *Client) open(ctx context.Context, method, url string, header map[string
 	if c.Cluster != "" {
 		request.Header.Set("DynaKV-Cluster", c.Cluster)
 	}
-	answer, err := c.Transport.RoundTrip(request)
+	transport := c.Transport
+	if extra := uploadTime(body); extra > answerTime && transport.ResponseHeaderTimeout != 0 {
+		transport = transport.Clone()
+		transport.ResponseHeaderTimeout += extra
+		transport.DisableKeepAlives = true
+	}
+	answer, err := transport.RoundTrip(request)
 	if err != nil {
 		return nil, err
 	}
@@ -326,7 +335,7 @@ func (r progressReader) Read(part []byte) (int, error) {
 func (c *Client) send(ctx context.Context, method, url string, header map[string]string, body []byte, results ...any) (err error) {
 	inner, cancel := context.WithCancel(ctx)
 	defer cancel()
-	silence := time.AfterFunc(silenceTime, cancel)
+	silence := time.AfterFunc(silenceTime+uploadTime(body), cancel)
 	defer func() {
 		silence.Stop()
 		if errors.Is(err, context.Canceled) && ctx.Err() == nil {

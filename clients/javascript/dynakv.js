@@ -3,7 +3,7 @@
 
 const ANSWER_MS = 5000; // A node gives up after 3 seconds.
 const LOOKUP_MS = 2000; // A look-up waits 5 seconds for a dead name server.
-const UPLOAD_BYTES_PER_MS = 32; // fetch() does not tell how far an upload is, so allow for a slow line.
+const UPLOAD_BYTES_PER_MS = 16; // fetch() does not tell how far an upload is, so allow for a slow line.
 const SILENCE_MS = 35000; // A watch sends something every 15 seconds.
 const CHECK_MS = 3000;
 const PROBE_AFTER_MS = 1000;

@@ -19,6 +19,7 @@ from urllib.parse import quote, urlencode, urlsplit
 _ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
 _SILENCE_SECONDS = 35  # A watch sends something every 15 seconds.
 _CHECK_SECONDS = 3
+_UPLOAD_BYTES_PER_SECOND = 16_000  # A socket does not tell how far an upload is, so allow for a slow line.
 _ANSWER_BYTES_MAX = 32 << 20
 _EVENT_BYTES_MAX = 64 << 10
 _TRANSPORT_ERRORS = (OSError, ValueError, http.client.HTTPException)
@@ -203,6 +204,7 @@ class Client:
         """Returns the body of the answer, or None for a missing key."""
         connection = self._connect(node)
         try:
+            connection.sock.settimeout(_ANSWER_SECONDS + len(body or b"") / _UPLOAD_BYTES_PER_SECOND)
             connection.request(method, target, body, {**self._headers, **(headers or {})})
             answer = connection.getresponse()
             text = answer.read(_ANSWER_BYTES_MAX)

@@ -46,9 +46,10 @@ QByteArray lineOf(const Event &event, const WatchOptions &options)
     const auto data = text::parseJsonObject(event.data);
     const auto members = data ? *data : std::vector<text::JsonMember>();
     const auto changedMs = base::api::timestampFromText(text::stringMember(members, "updated_at"));
-    QByteArray line = timeText(changedMs ? *changedMs : QDateTime::currentMSecsSinceEpoch()) +
-                      "  " + event.name.leftJustified(6) + "  " +
-                      keyText(bytesMember(members, "key"));
+    QByteArray line =
+        timeText(changedMs && event.name != "expire" ? *changedMs
+                                                     : QDateTime::currentMSecsSinceEpoch()) +
+        "  " + event.name.leftJustified(6) + "  " + keyText(bytesMember(members, "key"));
     Exchange exchange;
     exchange.body = event.data;
     if (const auto value = client::readValue(exchange); value && options.hasValues)

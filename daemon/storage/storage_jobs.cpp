@@ -359,9 +359,7 @@ base::Result<void> StorageJobs::writeBase(SnapshotWriter &writer, StorageJob &jo
         if (!step)
             return step.error();
         isDone = *step;
-        // What is committed meanwhile takes space in both files. So it has to stay a small part.
-        if (const auto throttled = throttle(writer.writtenBytes() - before, 4 * growthSince(start));
-            !throttled)
+        if (const auto throttled = throttle(writer.writtenBytes() - before, start); !throttled)
             return throttled;
         const qint64 now = base::monotonicUs();
         if (now < publishUs)
@@ -378,7 +376,7 @@ base::Result<void> StorageJobs::writeBase(SnapshotWriter &writer, StorageJob &jo
 }
 
 /// Copies the commits made since the walk began. Each round copies what was committed during the
-/// previous one. The rounds get shorter because copying is at least twice as fast as committing.
+/// previous one. The rounds get shorter because copying is faster than committing.
 base::Result<void> StorageJobs::catchUp(SnapshotWriter &writer)
 {
     const Mark start{base::monotonicUs(), m_engine.logEnd()};
@@ -388,9 +386,7 @@ base::Result<void> StorageJobs::catchUp(SnapshotWriter &writer)
             const qint64 before = writer.logOffset();
             if (const auto copied = writer.copyLog(end, kCopyStepBytes); !copied)
                 return copied;
-            if (const auto throttled =
-                    throttle(writer.logOffset() - before, 2 * growthSince(start));
-                !throttled)
+            if (const auto throttled = throttle(writer.logOffset() - before, start); !throttled)
                 return throttled;
         }
         if (const auto synced = writer.sync(); !synced)
@@ -401,16 +397,14 @@ base::Result<void> StorageJobs::catchUp(SnapshotWriter &writer)
     return {};
 }
 
-/// Returns how fast the log has grown, in bytes per second.
-double StorageJobs::growthSince(const Mark &start) const
+/// Waits after \a bytes were written, so that commits get their share of the disk. What they write
+/// meanwhile takes space in both files. So the job stays faster than they have been since \a start.
+base::Result<void> StorageJobs::throttle(qint64 bytes, const Mark &start)
 {
-    const auto us = static_cast<double>(qMax(qint64{1}, base::monotonicUs() - start.us));
-    return 1e6 * static_cast<double>(m_engine.logEnd() - start.logEnd) / us;
-}
-
-/// Waits after \a bytes were written, so that commits get their share of the disk.
-base::Result<void> StorageJobs::throttle(qint64 bytes, double bytesPerSecondMin)
-{
+    constexpr double kTimesFaster = 4;
+    const auto grown = static_cast<double>(m_engine.logEnd() - start.logEnd);
+    const auto tookUs = static_cast<double>(qMax(qint64{1}, base::monotonicUs() - start.us));
+    const double bytesPerSecondMin = kTimesFaster * 1e6 * grown / tookUs;
     qint64 us = 0;
     {
         const std::scoped_lock lock(m_mutex);

@@ -72,14 +72,13 @@ private:
         qint64 logEnd = 0;
     };
 
-    [[nodiscard]] double growthSince(const Mark &start) const;
     base::Result<quint64> begin(StorageJob job);
     void run(StorageJob job);
     base::Result<void> rewrite(StorageJob &job);
     base::Result<void> writeBackup(StorageJob &job);
     base::Result<void> writeBase(SnapshotWriter &writer, StorageJob &job);
     base::Result<void> catchUp(SnapshotWriter &writer);
-    base::Result<void> throttle(qint64 bytes, double bytesPerSecondMin);
+    base::Result<void> throttle(qint64 bytes, const Mark &start);
     base::Result<QByteArray> hashOf(const QString &path);
     base::Result<void> writeText(const QString &path, const QByteArray &text);
     [[nodiscard]] bool isCompactionWorthIt() const;

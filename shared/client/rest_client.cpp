@@ -63,6 +63,14 @@ RestClient::RestClient(std::vector<base::Endpoint> seeds, QObject *parent)
 {
 }
 
+void RestClient::use(const base::Endpoint &node)
+{
+    const bool isOther = node != m_nodes.inUse();
+    m_nodes.use(node);
+    if (isOther)
+        Q_EMIT nodeChosen();
+}
+
 void RestClient::moveTo(const base::Endpoint &node, const QByteArray &reason)
 {
     const base::Endpoint from = m_nodes.inUse();

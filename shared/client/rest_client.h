@@ -40,8 +40,8 @@ public:
     [[nodiscard]] const base::Endpoint &nodeInUse() const { return m_nodes.inUse(); }
     [[nodiscard]] const NodeList &nodes() const { return m_nodes; }
     /// Makes \a node the node in use. The other nodes remain known for failover.
-    void use(const base::Endpoint &node) { m_nodes.use(node); }
-    /// Does the same and emits nodeChanged(), so that watches follow.
+    void use(const base::Endpoint &node);
+    /// Does the same and emits nodeChanged().
     void moveTo(const base::Endpoint &node, const QByteArray &reason);
     /// Does the same as use() with a random other node, if there is one. Call it if the node in use
     /// answers, but cannot do the work.
@@ -94,6 +94,8 @@ public:
                 const QByteArray &ifVersion = {});
 
 Q_SIGNALS:
+    /// Emitted when use() has chosen another node.
+    void nodeChosen();
     /// Emitted when \a to became the node in use. \a reason says why \a from failed, for people.
     void nodeChanged(const dynakv::base::Endpoint &from, const dynakv::base::Endpoint &to,
                      const QByteArray &reason);

@@ -17,7 +17,9 @@ Watch::Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handl
     m_timer.setSingleShot(true);
     connect(&m_timer, &QTimer::timeout, this, &Watch::request);
     // A node that hangs does not close the stream.
-    connect(&client, &RestClient::nodeChanged, this, [this] { m_timer.start(kWatchDelayMs); });
+    const auto restart = [this] { m_timer.start(kWatchDelayMs); };
+    connect(&client, &RestClient::nodeChanged, this, restart);
+    connect(&client, &RestClient::nodeChosen, this, restart);
     m_timer.start(kWatchDelayMs);
 }
 

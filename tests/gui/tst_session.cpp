@@ -35,6 +35,7 @@ private Q_SLOTS:
     void saveFindsConflicts();
     void nothingIsSavedWithoutCheck();
     void saveKeepsExpiry();
+    void watchFollowsChosenNode();
     void unknownOutcomeIsSettledByMajority();
     void overwriteKeepsStoredExpiry();
     void missingKeyIsReportedAsGone();
@@ -260,6 +261,15 @@ void SessionTest::unknownOutcomeIsSettledByMajority()
     QTRY_COMPARE(saved.size(), 1);
     const auto asksMajority = [](const auto &each) { return each.target.contains("r=quorum"); };
     QVERIFY(std::ranges::any_of(m_cluster->node(0).seen(), asksMajority));
+}
+
+void SessionTest::watchFollowsChosenNode()
+{
+    openWith({"1"});
+    const auto isWatch = [](const auto &each) { return each.target.startsWith("/v1/watch"); };
+    QTRY_VERIFY(std::ranges::any_of(m_cluster->node(0).seen(), isWatch));
+    m_session->useNode(m_cluster->endpoint(1));
+    QTRY_VERIFY(std::ranges::any_of(m_cluster->node(1).seen(), isWatch));
 }
 
 void SessionTest::saveKeepsExpiry()
