@@ -308,7 +308,8 @@ export class Client {
       Object.assign(request, { headers: { ...this.#headers, ...headers }, signal: controller.signal });
       const uploadMs = (request.body?.length ?? 0) / UPLOAD_BYTES_PER_MS;
       const answer = await within(ANSWER_MS + LOOKUP_MS + uploadMs, this.#transport(node.url + path, request));
-      node.answeredMs = performance.now();
+      // fetch() repeats a request after a 421, so the next write needs the probe.
+      node.answeredMs = answer.status === 421 ? -Infinity : performance.now();
       if (answer.status !== 200) throw errorOf(answer.status, await join(textOf(answer)));
       yield "";
       yield* textOf(answer);

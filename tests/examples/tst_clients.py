@@ -98,8 +98,9 @@ class ClientTests:
         self.assertEqual([value for value, _ in server.writes], [0, 0, 1, 2, 3])
 
     def test_node_of_other_cluster_is_passed_over(self):
-        self.connect_to_script((421, {"code": "other_cluster", "request_id": "1"}), (200, {"version": "v"}))
-        self.assertEqual(self.call("put", "k", value=1), "v")
+        refusal = (421, {"code": "other_cluster", "request_id": "1"})
+        self.connect_to_script(refusal, refusal, (200, {"version": "v"}))  # fetch() asks twice by itself.
+        self.assertIs(self.call("touch", "k", ttl=60), True)
 
     def test_touch_is_repeated_after_unknown_outcome(self):
         self.connect_to_script(None, (503, {"outcome": "unknown", "request_id": "1"}), (200, {"version": "v"}))
