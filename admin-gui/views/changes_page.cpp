@@ -88,15 +88,26 @@ void ChangesPage::follow()
     m_firstNode = m_session.nodeInUse();
     m_hasMoved = false;
     m_source = std::make_unique<QObject>();
-    m_session.client()->values(
-        {.prefix = prefix, .limit = 1000}, m_source.get(), [=, this](const auto &page) {
-            for (const client::ListedValue &each : page.value.value_or(client::ValuePage()).keys) {
-                const QString value = comparedText(each.value);
-                m_values.insert(each.entry.key, new QString(value), value.size() + 1024);
-            }
-            m_source = std::make_unique<client::Watch>(*m_session.client(), prefix, true,
-                                                       [this](const auto &event) { add(event); });
-        });
+    constexpr int kPagesMax = 8;
+    loadValues({.prefix = prefix, .limit = 1000}, kPagesMax);
+}
+
+/// Reads the values that the first changes are compared with, and then begins to watch.
+void ChangesPage::loadValues(client::ListQuery query, int pagesLeft)
+{
+    m_session.client()->values(query, m_source.get(), [=, this](const auto &answer) mutable {
+        const client::ValuePage page = answer.value.value_or(client::ValuePage());
+        for (const client::ListedValue &each : page.keys) {
+            const QString value = comparedText(each.value);
+            m_values.insert(each.entry.key, new QString(value), value.size() + 1024);
+        }
+        query.after = page.next;
+        query.limit -= static_cast<int>(page.keys.size());
+        if (!page.next.isEmpty() && query.limit > 0 && pagesLeft > 1)
+            return loadValues(query, pagesLeft - 1);
+        m_source = std::make_unique<client::Watch>(*m_session.client(), query.prefix, true,
+                                                   [this](const auto &event) { add(event); });
+    });
 }
 
 void ChangesPage::add(const client::Event &event)

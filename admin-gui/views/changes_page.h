@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/base/endpoint.h"
+#include "shared/client/answer.h"
 #include "shared/client/watch.h"
 
 #include <QCache>
@@ -32,6 +32,7 @@ private:
     void stop();
     void follow();
     void add(const client::Event &event);
+    void loadValues(client::ListQuery query, int pagesLeft);
     bool isRepeated(const QByteArray &name, const QByteArray &key, const QByteArray &version);
     void showRows();
     void showDifference();

@@ -390,6 +390,7 @@ void AdminJobsTest::newKeyTakesTextOrFile()
 
 void AdminJobsTest::changesAreListedWithDifference()
 {
+    write("p/0", '"' + QByteArray(600'000, 'x') + '"'); // It fills the first page of values.
     write("p/a", "[1,2]");
     connectWindow();
     m_driver->shortcut(Qt::Key_3);
