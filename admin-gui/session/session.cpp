@@ -143,7 +143,6 @@ void Session::handleAnswer(const client::Answer<ClusterStatus> &answer)
         return;
     }
     m_status = *answer.value;
-    m_client->setCluster(m_status.clusterId); // Another cluster may get one of the addresses.
     m_latencyMs = answer.latencyMs;
     m_clockOffsetMs = m_status.timeMs == 0 ? 0 : m_status.timeMs - KeySource::nowMs();
     lookForBetterNode();

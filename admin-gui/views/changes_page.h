@@ -47,8 +47,8 @@ private:
     std::unique_ptr<QObject> m_source; ///< The context of the first request, and then the watch.
     qint64 m_sinceMs = 0; ///< When the page began to follow, by the clock of the cluster.
     base::Endpoint m_firstNode;
-    bool m_hasMoved =
-        false; ///< At another node, the watch repeats the changes of the last minutes.
+    /// The watch has started again, so it may repeat the changes of the last minutes.
+    bool m_hasMoved = false;
     QCache<QByteArray, bool> m_seen{8 << 20};      ///< The latest events.
     QCache<QByteArray, QString> m_values{8 << 20}; ///< The cost is the number of characters.
     QList<QStringList> m_waiting;                  ///< Rows that are not shown yet.

@@ -11,6 +11,7 @@
 #include <QTimer>
 
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::cli {
 namespace {
@@ -43,6 +44,7 @@ private:
 
     transfer::ExportFile m_file;
     client::ListQuery m_query = {};
+    base::Endpoint m_checkedNode; ///< The last node that was asked whether it is cut off.
     RetryPause m_pause;
     QTimer m_patience;  ///< Runs while the export waits for a page.
     qint64 m_total = 0; ///< Estimated number of keys.
@@ -75,6 +77,7 @@ void Exporter::begin(const base::api::ClusterStatus &status)
         !opened)
         return end(opened.error());
     warnIfCutOff(status);
+    m_checkedNode = node().nodeInUse();
     onSignal([this] { stop(ExitCode::Stopped, "stopped"); });
     m_query.from = m_file.lastKey();
     node().setSilenceTimeoutMs(kTransferSilenceMs); // Only now, to pass over a stopped node soon.
@@ -94,6 +97,13 @@ void Exporter::onPage(const client::Answer<client::ValuePage> &answer)
         return;
     if (!answer.ok())
         return onFailure(answer.failure);
+    if (std::exchange(m_checkedNode, answer.node) != answer.node) {
+        return node().cluster(this, [this, answer](const auto &status) {
+            if (status.ok())
+                warnIfCutOff(*status.value);
+            onPage(answer);
+        });
+    }
     m_pause.succeeded();
     const client::ValuePage &page = *answer.value;
     m_total = std::max(m_total, page.totalEstimate);

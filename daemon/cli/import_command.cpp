@@ -174,6 +174,7 @@ void Importer::begin(const base::api::ClusterStatus &status)
     const auto nodeTime = [aheadMs = status.timeMs - QDateTime::currentMSecsSinceEpoch()] {
         return QDateTime::currentMSecsSinceEpoch() + aheadMs;
     };
+    m_access.cluster = status.clusterId;
     m_access.nodes = node().nodes().candidates(client::NodeList::Time::clock::now());
     m_writer = std::make_unique<ImportWriter>(m_access, options().mode, m_progress, nodeTime);
     // Save now, so that --resume works even if the import stops at once.

@@ -35,6 +35,9 @@ ExitCode runUse(const Session &present, const UseOptions &options)
         return fail(ExitCode::Usage, "name either an ADDRESS or --clear");
     if (!qEnvironmentVariableIsEmpty("DYNAKV_NODE"))
         printNote("DYNAKV_NODE is set and has precedence over the saved nodes");
+    else if (!qEnvironmentVariableIsEmpty("DYNAKV_ACCESS_FILE"))
+        printNote("DYNAKV_ACCESS_FILE is set; if that file names nodes, commands ask those, not "
+                  "the saved ones");
     if (options.isCleared) {
         const auto removed = base::realFileSystem().remove(path);
         if (!removed && removed.error().code != base::ErrorCode::NotFound)

@@ -19,6 +19,10 @@ struct BacklogPool
 /// that is much larger than that queue, and a healthy link needs only a moment to send it.
 ///
 /// The messages are not encoded, so that the pushes to several members share their values.
+///
+/// The owner keeps the order: while the backlog has messages, new ones go behind them.
+///
+/// Thread: the node thread, also for the pool.
 class Backlog
 {
 public:
@@ -61,8 +65,8 @@ private:
 
     std::deque<Entry> m_entries = {};
     qsizetype m_bytes = 0;
-    qint64 m_awaitedUntilMs = 0;      ///< By a client that waits for longer than kWaitMsMax.
-    std::size_t m_awaitedEntries = 0; ///< Up to the last one that such a client waits for.
+    qint64 m_awaitedUntilMs = 0;      ///< The latest deadline of a write with a long time-out.
+    std::size_t m_awaitedEntries = 0; ///< Number of entries up to the last such write.
     const std::shared_ptr<BacklogPool> m_pool;
 };
 

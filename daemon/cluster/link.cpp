@@ -131,8 +131,8 @@ void Link::dropBacklog()
         drop(m_backlog.take());
 }
 
-/// Drops a message of the backlog, and reports that if it is a Push. Answers to writes are small
-/// and nobody asks for them again, so they are sent if they fit into the send queue.
+/// Drops \a message, and emits overflowed() for a Push. An answer to a write is still sent if the
+/// send queue has room, because the peer does not repeat its request.
 void Link::drop(const core::Message &message)
 {
     if (std::holds_alternative<core::PushAck>(message) ||

@@ -126,7 +126,8 @@ struct StateSaved
     bool isDiskFull = false; ///< The reason, if it was not saved.
 };
 
-/// The process will end soon. The node takes no more writes of other members, and tells them so.
+/// The process will end soon. The node sends kIsStopping to its peers, and refuses new forwarded
+/// writes.
 struct Stopping
 {
 };

@@ -173,6 +173,8 @@ void RestClient::cluster(QObject *context, Callback<ClusterStatus> done)
                 return cluster(context, done);
             if (answer.ok())
                 m_nodes.setMembers(addressesOf(*answer.value, answer.node));
+            if (answer.ok() && m_cluster.isEmpty())
+                m_cluster = answer.value->clusterId;
             done(answer);
         },
         readCluster);

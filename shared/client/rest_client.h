@@ -65,6 +65,7 @@ public:
     /// Sends any request. \a done gets the answer as it is; answer_reader.h can read it.
     /// A request with a sink ends when \a context is deleted.
     void ask(Request request, QObject *context, std::function<void(const Exchange &)> done);
+    /// The first answer with a cluster id also works like setCluster(), unless that was called.
     void cluster(QObject *context, Callback<base::api::ClusterStatus> done);
     /// Lists keys, or groups of keys if the query has a delimiter.
     void keys(const ListQuery &query, QObject *context, Callback<base::api::KeyPage> done);

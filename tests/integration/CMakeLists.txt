@@ -4,7 +4,7 @@ set(tests
     tst_everyday_tasks tst_fenced_node tst_growing_cluster
     tst_forgotten_node tst_full_disk tst_full_nodes tst_host_names tst_key_ranges tst_kill_loop
     tst_keys_of_others tst_locks tst_membership
-    tst_operations tst_protocol_versions tst_purge_cluster tst_quick_start tst_replaced_machine
+    tst_operations tst_other_nodes tst_protocol_versions tst_purge_cluster tst_quick_start tst_replaced_machine
     tst_replica_reads
     tst_standard_streams tst_start_errors tst_transfer tst_watch_and_edit tst_watch_cluster)
 if(NOT DYNAKV_SANITIZE) # These take minutes, and the other tests cover the same code.

@@ -51,6 +51,8 @@ void TestWatchAndEdit::editKeepsTextAndExpiry()
     // Ctrl-C reaches `dynakv` and the shell too.
     QVERIFY(edit(QStringLiteral("kill -INT $PPID $$; echo new >\"$1\"")).out.contains("stored"));
     QVERIFY(m_cluster.rest(0).get("/key/edited?meta&r=quorum").body.contains("expires_at"));
+    QCOMPARE(m_cluster.rest(0).put("/key/edited?ttl=keep", R"({"value":1})").status,
+             400); // No If-Match.
 }
 
 void TestWatchAndEdit::emptyVisualCountsAsUnset()

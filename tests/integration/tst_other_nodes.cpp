@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/integration/fake_node_runs.h"
+
+#include <QFile>
+#include <QTemporaryDir>
+#include <QTest>
+
+using namespace dynakv;
+using test::FakeNode;
+using test::FakeRequest;
+using test::nodeAnswer;
+
+namespace {
+
+/// Returns a node of the cluster `c1` that tells its status, and refuses all other requests.
+FakeNode::Handler nodeThatOnlyTellsStatus()
+{
+    return [](const FakeRequest &request) {
+        const base::api::ClusterStatus status{.clusterId = "00000000000000c1", .state = "ready"};
+        return request.target == "/v1/cluster"
+                   ? test::nodeWith(status)(request)
+                   : nodeAnswer(503, R"({"code":"not_ready","detail":"it is not ready"})");
+    };
+}
+
+} // namespace
+
+/// Commands that go on at another node must not use the wrong one unnoticed.
+class TestOtherNodes : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void commandNamesClusterOfFirstAnswer_data();
+    void commandNamesClusterOfFirstAnswer();
+    void exportWarnsIfNextNodeIsCutOff();
+    void useSaysThatAccessFileHasPrecedence();
+
+private:
+    QTemporaryDir m_directory;
+};
+
+void TestOtherNodes::commandNamesClusterOfFirstAnswer_data()
+{
+    QTest::addColumn<QByteArray>("command");
+    QTest::newRow("lock") << QByteArray("lock name --no-wait --node NODES -- true");
+    QTest::newRow("export") << QByteArray("export --node NODES");
+    QTest::newRow("import") << QByteArray("import lines --overwrite --node NODES");
+}
+
+void TestOtherNodes::commandNamesClusterOfFirstAnswer()
+{
+    QFETCH(QByteArray, command);
+    QFile lines(m_directory.path() + QLatin1String("/lines"));
+    QVERIFY(lines.open(QIODevice::WriteOnly) && lines.write(R"({"key":"k","value":1})") > 0);
+    lines.close();
+    const FakeNode first(nodeThatOnlyTellsStatus());
+    const FakeNode next(
+        [](const FakeRequest &) { return nodeAnswer(403, R"({"code":"forbidden"})"); });
+    command.replace("NODES", first.endpoint().toString() + ',' + next.endpoint().toString());
+    test::runWithFakes(command, m_directory.path());
+    QVERIFY(!next.seen().empty());
+    for (const FakeRequest &request : next.seen())
+        QCOMPARE(request.headers.value("dynakv-cluster"), "00000000000000c1");
+}
+
+void TestOtherNodes::exportWarnsIfNextNodeIsCutOff()
+{
+    const FakeNode first(nodeThatOnlyTellsStatus());
+    const FakeNode cutOff([](const FakeRequest &request) {
+        const base::api::ClusterStatus status{
+            .state = "ready", .members = {{.isSelf = true, .problems = {{"no_majority"}}}}};
+        return request.target == "/v1/cluster"
+                   ? test::nodeWith(status)(request)
+                   : nodeAnswer(200, R"({"keys":[],"prefixes":[],"total_estimate":0})");
+    });
+    const test::ExitResult result = test::runWithFakes(
+        "export --node " + first.endpoint().toString() + ',' + cutOff.endpoint().toString(),
+        m_directory.path());
+    QVERIFY2(result.err.contains("cut off"), result.err.constData());
+}
+
+void TestOtherNodes::useSaysThatAccessFileHasPrecedence()
+{
+    const QString secret = m_directory.path() + QLatin1String("/secret");
+    test::runClient({QStringLiteral("secret"), secret}, m_directory.path());
+    const test::ExitResult result =
+        test::runClient({QStringLiteral("use")}, m_directory.path(),
+                        {{QStringLiteral("DYNAKV_ACCESS_FILE"), secret}});
+    QVERIFY2(result.err.contains("DYNAKV_ACCESS_FILE is set"), result.err.constData());
+}
+
+QTEST_GUILESS_MAIN(TestOtherNodes)
+#include "tst_other_nodes.moc"
