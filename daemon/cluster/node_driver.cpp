@@ -51,10 +51,12 @@ qsizetype bytesOfRecords(const std::vector<core::Record> &records)
 } // namespace
 
 NodeDriver::NodeDriver(NodeServiceConfig config, store::Table &table,
-                       storage::StorageWorker &storage, base::Mailbox &inbox, Publish publish)
+                       storage::StorageWorker &storage, base::Mailbox &inbox, WriteWindow &window,
+                       Publish publish)
     : m_table(table)
     , m_storage(storage)
     , m_inbox(inbox)
+    , m_window(window)
     , m_publish(std::move(publish))
     , m_config(std::move(config.node))
     , m_advertisedPort(config.advertisedPort)
@@ -108,13 +110,15 @@ void NodeDriver::tick()
     m_table.tellExpired(m_clock.at(currentTime()), kExpiriesPerTick);
     if (m_phase == Phase::Running && m_defragmentAtMs && monotonicMs() >= *m_defragmentAtMs)
         defragmentSlice();
+    std::vector<core::LinkId> busyLinks = m_transport.busyLinks();
+    m_window.tick(!busyLinks.empty(), monotonicMs());
     if (!m_isTreeRebuilding) {
         withEventsHeld([this] { m_follower.tick(); });
         storage::FileStatus file = m_storage.keeper().status();
         enqueue(
             core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken),
                         std::move(file.whyNotCompacted), file.diskRoomBytes, file.refusesCopies},
-                       m_transport.busyLinks(),
+                       std::move(busyLinks),
                        m_apiState()});
     }
     continueStop();

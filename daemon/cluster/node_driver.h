@@ -37,7 +37,7 @@ public:
 
     /// The identity and the generation in \a config must be saved already.
     NodeDriver(NodeServiceConfig config, store::Table &table, storage::StorageWorker &storage,
-               base::Mailbox &inbox, Publish publish);
+               base::Mailbox &inbox, WriteWindow &window, Publish publish);
 
     /// Listens on the cluster address, starts core and applies its first effects.
     base::Result<void> start();
@@ -91,6 +91,7 @@ private:
     store::Table &m_table;
     storage::StorageWorker &m_storage;
     base::Mailbox &m_inbox;
+    WriteWindow &m_window; ///< Gets the ticks.
     Publish m_publish;
     core::NodeConfig m_config; ///< Moved into the node by start().
     const quint16 m_advertisedPort;

@@ -38,6 +38,17 @@ qsizetype bytesIn(const Request &request)
         return 0;
 }
 
+/// Returns the write that has the concern and the time-out of a request.
+core::WriteRequest &firstOf(core::WriteRequest &write)
+{
+    return write;
+}
+
+core::WriteRequest &firstOf(core::WriteGroup &group)
+{
+    return group.writes.front();
+}
+
 } // namespace
 
 quint64 randomId()
@@ -114,7 +125,7 @@ base::Result<quint16> NodeService::startDriver()
     std::promise<base::Result<quint16>> started;
     m_inbox.post([this, &started] {
         m_driver = std::make_unique<NodeDriver>(
-            std::move(m_config), m_table, m_storage, m_inbox,
+            std::move(m_config), m_table, m_storage, m_inbox, m_window,
             [this](core::ClusterView view) { publish(std::move(view)); });
         const auto listening = m_driver->start();
         if (listening)
@@ -194,7 +205,37 @@ void NodeService::admit(Call<Request> call)
         release(bytes);
         done(std::move(outcome));
     };
+    if constexpr (requires { firstOf(call.request); }) {
+        // The answer to a write with `w=1` tells nothing about the network. A deletion by prefix
+        // sends one group at a time, and would end at a refusal.
+        const core::WriteRequest &first = firstOf(call.request);
+        if (bytes >= WriteWindow::kLargeBytes && first.concern != core::WriteConcern{} &&
+            !first.asOfClock && clusterView()->members.size() > 1)
+            return postToWindow(std::move(call), bytes);
+    }
     post(std::move(call));
+}
+
+template <typename Request>
+void NodeService::postToWindow(Call<Request> call, qsizetype bytes)
+{
+    const auto held = std::make_shared<Call<Request>>(std::move(call));
+    WriteWindow::Write write{bytes, firstOf(held->request).timeoutMs};
+    write.start = [this, held](WriteWindow::Ticket ticket, int waitedMs) {
+        firstOf(held->request).timeoutMs -= waitedMs;
+        held->done = [this, ticket, done = std::move(held->done)](auto outcome) {
+            m_inbox.post([this, ticket] { m_window.finish(ticket, monotonicMs()); });
+            done(std::move(outcome));
+        };
+        post(std::move(*held));
+    };
+    write.refuse = [held] {
+        held->done(core::refusalOf(held->request,
+                                   "overloaded: the network to the other members is too slow for "
+                                   "so many large writes; nothing was changed, try again or give "
+                                   "a longer timeout"));
+    };
+    m_inbox.post([this, write] { m_window.add(write, monotonicMs()); });
 }
 
 template <typename Request>

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/cluster/backlog.h"
+#include "daemon/cluster/write_window.h"
 #include "daemon/core/coordinator.h"
 #include "daemon/core/node.h"
 #include "shared/base/mailbox.h"
@@ -42,7 +43,8 @@ struct NodeServiceConfig
 /// Runs core::Node on its own thread ("node"), with TCP links, a timer and the storage worker. The
 /// REST layer sends its requests to this class.
 ///
-/// Refuses requests while it is not running, or while 10,000 requests or 64 MiB are waiting.
+/// Refuses requests while it is not running, or while 10,000 requests or 64 MiB are waiting. Large
+/// writes pass a WriteWindow.
 ///
 /// Thread: start() and stop() on the owner's thread; the Coordinator functions on any thread.
 class NodeService final : public core::Coordinator
@@ -71,6 +73,8 @@ private:
     void begin(AnyCall call) override;
     template <typename Request>
     void admit(Call<Request> call);
+    template <typename Request>
+    void postToWindow(Call<Request> call, qsizetype bytes);
     /// Counts a request as waiting and returns null. If the request must be refused, returns why.
     const char *reserve(qsizetype bytes);
     /// Counts a request as answered, after reserve() returned null for it.
@@ -86,6 +90,7 @@ private:
     QThread m_thread;
     base::Mailbox m_inbox;
     quint16 m_port = 0;
+    WriteWindow m_window;                 ///< Used only on the node thread.
     std::unique_ptr<NodeDriver> m_driver; ///< Used only on the node thread.
 
     mutable std::mutex m_mutex; ///< Guards everything below.
