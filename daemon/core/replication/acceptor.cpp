@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 namespace dynakv::core {
 
@@ -147,8 +148,9 @@ void Acceptor::linkLost(LinkId link)
 
 void Acceptor::enter(const Record &record)
 {
-    m_node.ownMemory.enter(record);
     InFlight &flight = m_inFlight[record.key];
+    const qint64 growth = std::max(flight.growthBytes, m_node.ownMemory.growthOf(record));
+    m_node.ownMemory.expect(growth - std::exchange(flight.growthBytes, growth));
     ++flight.count;
     if (flight.state.version < record.version)
         flight.state = {record.version, record.kind == RecordKind::Value};
@@ -156,9 +158,10 @@ void Acceptor::enter(const Record &record)
 
 void Acceptor::leave(const Record &record, const Turn &turn)
 {
-    m_node.ownMemory.leave(record);
-    if (const auto at = m_inFlight.find(record.key); --at->second.count == 0)
+    if (const auto at = m_inFlight.find(record.key); --at->second.count == 0) {
+        m_node.ownMemory.expect(-at->second.growthBytes);
         m_inFlight.erase(at);
+    }
     for (auto [at, end] = m_promised.equal_range(record.key); at != end;)
         at = sendIfStored(at->second, turn) ? m_promised.erase(at) : std::next(at);
 }

@@ -81,6 +81,7 @@ private:
     {
         KeyState state = {}; ///< The state after all of them.
         int count = 0;
+        qint64 growthBytes = 0; ///< Of the table, by the largest of them.
     };
     /// A promise whose reply waits for the disk.
     struct Promised

@@ -13,6 +13,16 @@ qint64 OwnMemory::bytesOf(const Record &record)
            record.value.size() + kOverhead;
 }
 
+qint64 OwnMemory::growthOf(const Record &record) const
+{
+    // find() copies the value, so it is only called where the difference matters.
+    constexpr qint64 kSmallBytes = 4096;
+    const qint64 bytes = bytesOf(record);
+    const auto held =
+        bytes > kSmallBytes && usedPermille() >= 250 ? m_records.find(record.key) : std::nullopt;
+    return held ? std::max<qint64>(bytes - bytesOf(*held), 0) : bytes;
+}
+
 quint32 OwnMemory::usedPermille() const
 {
     constexpr qint64 kShownMax = 1'000'000;

@@ -35,10 +35,11 @@ public:
     /// it does not need more memory than the one it replaces, like the delete of a value.
     std::size_t dropUnfit(std::vector<Record> &records) const;
 
-    /// Counts \a record as on its way to the table.
-    void enter(const Record &record) { m_aheadBytes += bytesOf(record); }
-    /// Its way has ended, in the table or not.
-    void leave(const Record &record) { m_aheadBytes -= bytesOf(record); }
+    /// Returns by how much the table grows if \a record replaces the current one of its key. A
+    /// small record counts in full, and so does any record while little memory is used.
+    [[nodiscard]] qint64 growthOf(const Record &record) const;
+    /// Counts \a bytes as on their way to the table. Negative: their way has ended.
+    void expect(qint64 bytes) { m_aheadBytes += bytes; }
 
 private:
     static qint64 bytesOf(const Record &record);

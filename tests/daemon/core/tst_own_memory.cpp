@@ -69,9 +69,9 @@ void TestOwnMemory::recordsInFlightCount()
     const testing::MapRecords records = hundredBytes();
     OwnMemory capacity(records, 1000);
     const Record more = value("k2", 150);
-    capacity.enter(more);
+    capacity.expect(capacity.growthOf(more));
     QCOMPARE(capacity.usedPermille(), 300U);
-    capacity.leave(more);
+    capacity.expect(-capacity.growthOf(more));
     QCOMPARE(capacity.usedPermille(), 100U);
 }
 
@@ -91,7 +91,7 @@ void TestOwnMemory::valuesFitUpToTheLimit()
     QVERIFY(!capacity.hasRoomFor(value("a", 852)));
     QVERIFY(capacity.hasRoomFor(value("k", 951))); // Replaces the existing value.
     QVERIFY(!capacity.hasRoomFor(value("k", 952)));
-    capacity.enter(value("b", 1));
+    capacity.expect(1);
     QVERIFY(!capacity.hasRoomFor(value("a", 851)));
     QVERIFY(OwnMemory(records, 0).hasRoomFor(value("a", 100'000)));
 }

@@ -33,6 +33,7 @@ private Q_SLOTS:
     void failedAppendIsNotPushed_data();
     void failedAppendIsNotPushed();
     void writesInFlightUseMemory();
+    void overwritesInFlightCountOnlyTheirGrowth();
     void requestedDurabilityAppliesToOwnCopy();
     void weakerLaterWriteCanFinishFirst();
     void unknownTicketIsIgnored();
@@ -438,6 +439,23 @@ void TestReplicator::writesInFlightUseMemory()
     QCOMPARE(bench.node.ownMemory.usedPermille(), 500U);
     bench.commit(bench.receive(10, {77, {record("m", {1, 1})}}));
     QCOMPARE(bench.node.ownMemory.usedPermille(), 1000U);
+}
+
+void TestReplicator::overwritesInFlightCountOnlyTheirGrowth()
+{
+    Bench bench(100'000);
+    const auto put = [&bench](qsizetype bytes) {
+        return bench.write({.key = "k", .value = QByteArray(bytes - 49, 'v')});
+    };
+    bench.commit(put(40'000));
+    const Ticket same = put(40'000);
+    QCOMPARE(bench.node.ownMemory.usedPermille(), 400U);
+    const Ticket larger = put(50'000);
+    const Ticket smaller = put(10'000);
+    QCOMPARE(bench.node.ownMemory.usedPermille(), 500U);
+    for (const Ticket ticket : {same, larger, smaller})
+        bench.commit(ticket);
+    QCOMPARE(bench.node.ownMemory.usedPermille(), 100U);
 }
 
 void TestReplicator::requestedDurabilityAppliesToOwnCopy()
