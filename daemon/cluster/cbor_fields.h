@@ -85,7 +85,7 @@ struct Id
 template <typename N>
 Id(N &) -> Id<N>;
 
-/// An array of at most `max` keys or structs.
+/// An array of at most `max` keys, numbers or structs.
 template <typename V>
 struct List
 {
@@ -266,6 +266,8 @@ void put(Output &out, const List<V> &list)
     for (const auto &value : list.values) {
         if constexpr (std::same_as<V, const std::vector<QByteArray>>)
             putBytes(out, value);
+        else if constexpr (Number<typename V::value_type>)
+            put(out, value);
         else
             writeMap(out, value);
     }
@@ -283,6 +285,8 @@ Fault take(Input &in, List<V> list)
         Fault fault = nullptr;
         if constexpr (std::same_as<V, std::vector<QByteArray>>)
             fault = take(in, Bytes{list.values.emplace_back(), kKeyBytesMax, keyFault});
+        else if constexpr (Number<typename V::value_type>)
+            fault = take(in, list.values.emplace_back());
         else
             fault = readMap(in, list.values.emplace_back());
         if (fault)

@@ -2,7 +2,6 @@
 #include "daemon/cluster/listing_worker.h"
 
 #include "daemon/store/table.h"
-#include "shared/base/limits.h"
 
 namespace dynakv::cluster {
 namespace {
@@ -18,8 +17,9 @@ void truncate(core::Listing &listing, std::size_t index, core::Order order)
     listing.hasMore = true;
 }
 
-void addValues(core::ListedPage &page, const core::ListQuery &query, const store::Table &table)
+void addValues(core::ListedPage &page, const core::ListRequest &request, const store::Table &table)
 {
+    const core::ListQuery &query = request.query;
     core::Listing &listing = page.listing;
     qsizetype bytes = 0;
     for (std::size_t i = 0; i < listing.keys.size(); ++i) {
@@ -27,7 +27,7 @@ void addValues(core::ListedPage &page, const core::ListQuery &query, const store
         if (!record || !record->isLive(query.wallMs))
             continue;
         bytes += record->key.size() + record->value.size() + record->contentType.size();
-        if (bytes > base::limits::kValuePageBytesMax && !page.values.empty())
+        if (bytes > request.pageBytesMax && !page.values.empty())
             return truncate(listing, i, query.order);
         page.values.push_back(*std::move(record));
     }
@@ -42,10 +42,9 @@ core::ListReply listFor(const core::ListRequest &request, const store::Table &ta
     // miss has a greater number, and the client gets it as an event.
     reply.page.boot = table.boot();
     reply.page.seq = table.changes().lastSeq();
-    const core::ListQuery &query = request.query;
-    reply.page.listing = table.list(query);
+    reply.page.listing = table.list(request.query);
     if (request.hasValues)
-        addValues(reply.page, query, table);
+        addValues(reply.page, request, table);
     reply.page.listing.lastRow.clear(); // It is not part of the message.
     return reply;
 }

@@ -41,7 +41,7 @@ private:
 };
 
 /// Returns the page that \a request asks for. A page with values is limited to
-/// limits::kValuePageBytesMax, but always has room for one row.
+/// ListRequest::pageBytesMax, but always has room for one row.
 core::ListReply listFor(const core::ListRequest &request, const store::Table &table);
 
 } // namespace dynakv::cluster

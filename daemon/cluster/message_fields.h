@@ -75,6 +75,7 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(22, m.awaitsOthers);
     visit(23, m.wallMs);
     visit(24, m.mayHaveDeletes);
+    visit(25, List{m.linked, core::kLinkedMax});
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)
@@ -302,6 +303,7 @@ void describe(Of<core::ListRequest> auto &m, auto &&visit)
     visit(8, m.hasValues);
     visit(9, m.query.partitions);
     visit(10, AtMost{m.demand, core::Demand::None});
+    visit(11, AtMost{m.pageBytesMax, base::limits::kValuePageBytesMax});
 }
 
 void describe(Of<core::ListReply> auto &m, auto &&visit)

@@ -17,6 +17,7 @@ namespace dynakv::core {
 /// Nodes with different numbers refuse each other. A new field or message does not change it, since
 /// the receiver skips what it does not know.
 inline constexpr quint16 kProtocol = 1;
+inline constexpr std::size_t kLinkedMax = 256; ///< Limit for Hello::linked.
 
 /// The first message on a link, in both directions. Nothing else is accepted before it.
 struct Hello
@@ -52,6 +53,9 @@ struct Hello
     qint64 wallMs = 0; ///< Its wall clock, Unix ms.
     /// It is alone, and has to purge its deletes before a merge. See SingleNode::prepareMerge().
     bool mayHaveDeletes = false;
+    /// Members that have opened a link to the sender. Only if it has dialled a join
+    /// address, which can lead to one of them. See settleDuplicate().
+    std::vector<NodeId> linked = {};
     bool operator==(const Hello &) const = default;
 };
 
@@ -298,6 +302,8 @@ struct ListRequest
     ListQuery query = {}; ///< Its wall time is not sent. The receiver uses its own.
     bool hasValues = false;
     Demand demand = Demand::Current;
+    /// A page with values ends at this size, but has room for one value.
+    qsizetype pageBytesMax = base::limits::kValuePageBytesMax;
     bool operator==(const ListRequest &) const = default;
 };
 struct ListReply

@@ -8,8 +8,6 @@
 namespace dynakv::core {
 namespace {
 
-constexpr qint64 kHandshakeMsMax = 3000;
-
 QByteArray protocolOf(const Hello &hello)
 {
     return "node " + toHex16(hello.node) + " (" + hello.programVersion + ") speaks " +
@@ -53,6 +51,12 @@ void Node::Impl::on(const LinkOpened &opened)
     if (const auto join = joinOf(link))
         m_founding.setAddresses(*join, opened);
     link.sent = makeHello(link);
+    if (joinOf(link)) {
+        for (const auto &[peer, other] : m_node.links.byPeer()) {
+            if (!other->isOutgoing && link.sent.linked.size() < kLinkedMax)
+                link.sent.linked.push_back(peer);
+        }
+    }
     send(link.id, link.sent);
 }
 
@@ -187,9 +191,9 @@ void Node::Impl::refusedBy(Link &link, const Refusal &refusal)
 /// Decides which one of two links with the same node stays. Returns false if it is not \a link.
 ///
 /// Two nodes may dial each other at the same time. Both keep the link that the node with the
-/// smaller id opened. Otherwise the old link stays only if the new one was to reach another node: a
-/// name or an old address can lead anywhere. A silent link never stays, since the other node may
-/// have lost it.
+/// smaller id opened. Hello::linked tells if the other link was there before the dial. In all other
+/// cases, the old link stays only if the new one was to reach another node: a name or an old
+/// address can lead anywhere. A silent link never stays, since the other node may have lost it.
 bool Node::Impl::settleDuplicate(Link &link, const Hello &hello)
 {
     Link *other = m_node.links.to(hello.node);
@@ -197,13 +201,13 @@ bool Node::Impl::settleDuplicate(Link &link, const Hello &hello)
         return true;
     if (hello.bootId != other->theirs->bootId)
         return settleRival(link, *other);
-    const bool isWanted =
-        link.isOutgoing ? link.sent.wanted == hello.node : hello.wanted == m_node.state.node;
-    const bool areCrossed = other->isOutgoing != link.isOutgoing;
-    const bool isOld = m_now.monoMs - other->openedMs > kHandshakeMsMax;
-    const bool isOtherPreferred = areCrossed && (isWanted || !isOld)
-                                      ? other->isOutgoing == (m_node.state.node < hello.node)
-                                      : !isWanted;
+    const Hello &dialler = link.isOutgoing ? link.sent : hello;
+    const NodeId dialled = link.isOutgoing ? hello.node : m_node.state.node;
+    const bool isWanted = dialler.wanted == dialled;
+    const bool areCrossed =
+        other->isOutgoing != link.isOutgoing && std::ranges::count(dialler.linked, dialled) == 0;
+    const bool isOtherPreferred =
+        areCrossed ? other->isOutgoing == (m_node.state.node < hello.node) : !isWanted;
     if (isOtherPreferred && m_liveness.isTrusted(hello.node, m_now.monoMs)) {
         const bool isCutOff =
             static_cast<int>(m_node.links.byPeer().size()) * 2 < m_node.members.memberCount();
@@ -339,6 +343,7 @@ void Node::Impl::closeIdle()
 /// Returns when \a link counts as idle if nothing more comes on it.
 qint64 Node::Impl::idleAfterMs(const Link &link) const
 {
+    constexpr qint64 kHandshakeMsMax = 3000;
     constexpr qint64 kStrangerMsMax = 10'000;
     if (!link.isEstablished)
         return link.openedMs + kHandshakeMsMax;

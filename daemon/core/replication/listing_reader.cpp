@@ -25,16 +25,22 @@ void ListingReader::beginWaiting(const Turn &turn)
         m_node.placement.hasLayout()
             ? "for some keys there is no connection with a member that has them and is caught up"
             : "there is no connection with a member that is caught up";
-    std::size_t weight = 0;
-    for (auto it = m_listings.begin(); it != m_listings.end() && weight < kListingsMax;) {
+    std::size_t running = 0;
+    std::size_t weight = 0; // Of those with values.
+    for (auto it = m_listings.begin(); it != m_listings.end() && running < kListingsMax;) {
         const auto at = it++;
         const std::size_t count = m_listings.size();
-        const std::size_t own = at->what.hasValues ? kWeightOfValues : 1;
+        const std::size_t own = at->what.hasValues ? m_weightOfValues : 0;
+        if (own > 0 && weight >= kListingsMax && !at->hasBegun)
+            continue;
         if (at->hasWaitedTooLong(turn.now.monoMs))
             finish(at, kOverloaded, turn);
         else if (!std::exchange(at->hasBegun, true))
             ask(at, at->what.query.partitions, fault, turn);
-        weight += m_listings.size() == count ? own : 0; // It may have ended at once.
+        if (m_listings.size() == count) { // It may have ended at once.
+            ++running;
+            weight += own;
+        }
     }
 }
 
@@ -85,12 +91,17 @@ void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *
         at->links.size() == 1 &&
         (at->refused.empty() || (at->demand != Demand::Current && !at->what.acceptsGaps));
     const qint64 dueMs = turn.now.monoMs + (isLastChance ? leftMs : (leftMs + 1) / 2);
+    const auto sharing =
+        std::ranges::count_if(m_listings, [](const Open &each) { return each.what.hasValues; });
+    const qsizetype pageBytes =
+        std::max(base::limits::kValuePageBytesMax / std::max<qsizetype>(sharing, 1), kPageBytesMin);
     do {
         const auto best = std::ranges::max_element(at->links, {}, [&](LinkId link) {
             const std::size_t count = (partitionsAt(link) & wanted).count();
             return std::pair(link == kOwnLink && count > 0, count);
         });
         ListRequest request{++m_node.ids, at->what.query, at->what.hasValues, at->demand};
+        request.pageBytesMax = pageBytes;
         PartitionSet &part = request.query.partitions;
         part = best == at->links.end() ? PartitionSet() : partitionsAt(*best) & wanted;
         if (part.none() || leftMs <= 0)
@@ -161,6 +172,11 @@ void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &tu
         (!at->what.hasValues && !reply.page.values.empty())) {
         turn.warn("a member answered a listing with something else");
         return passOn(isIt, "what the members answered was none", turn);
+    }
+    if (!reply.page.values.empty()) {
+        const qsizetype bytes = reply.page.values.front().value.size();
+        m_weightOfValues =
+            std::min(2 + static_cast<std::size_t>(bytes / kBytesPerWeight), kListingsMax / 2);
     }
     at->questions.erase(reply.id);
     at->pages.push_back(reply.page);

@@ -22,8 +22,12 @@ class ListingReader : Part
 public:
     /// Limit of listings at a time. More wait for their turn; the driver limits their number.
     static constexpr std::size_t kListingsMax = 64;
-    /// A listing with values counts as so many, since a single value can have megabytes.
-    static constexpr std::size_t kWeightOfValues = 2;
+    /// Listings with values share kValuePageBytesMax, so that they do not fill a slow line. Each
+    /// gets at least so much.
+    static constexpr qsizetype kPageBytesMin = qsizetype{16} << 10;
+    /// A page has at least one value, which can have megabytes. So a listing with values counts
+    /// once more for each such amount in the first value of the last page.
+    static constexpr qsizetype kBytesPerWeight = qsizetype{256} << 10;
 
     ListingReader(NodeContext &node, MissingWrites &missingWrites)
         : Part(node)
@@ -79,6 +83,7 @@ private:
 
     MissingWrites &m_missingWrites;
     Listings m_listings = {};
+    std::size_t m_weightOfValues = 16; ///< High until a page has shown how large values are.
 };
 
 } // namespace dynakv::core

@@ -231,7 +231,11 @@ core::Message RandomMessages::message(std::size_t index)
                            signedNumber(),
                            host(),
                            coin(),
-                           signedNumber()};
+                           signedNumber(),
+                           coin(),
+                           signedNumber(),
+                           coin(),
+                           std::vector(m_random.bounded(3U), number())};
     case 1:
         return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(4)), "no",
                              number()};
@@ -323,6 +327,7 @@ core::Message RandomMessages::message(std::size_t index)
         request.query.limit = m_random.bounded(1001);
         request.query.order = coin() ? core::Order::Ascending : core::Order::Descending;
         request.hasValues = coin();
+        request.pageBytesMax = m_random.bounded(100'000);
         request.demand = static_cast<core::Demand>(m_random.bounded(4));
         request.query.partitions = leafSet();
         return request;

@@ -101,6 +101,9 @@ void TestListingWorker::largestPageFitsInFrame()
     QVERIFY(second.page.values.size() > 40);
     QVERIFY(second.page.listing.hasMore);
     QVERIFY(encodeMessage(second).size() < 2 * base::limits::kValuePageBytesMax);
+    core::ListRequest small = valuesOf(query);
+    small.pageBytesMax = 16'000;
+    QCOMPARE(listFor(small, table).page.values.size(), std::size_t(3));
     const core::ListReply keys = listFor({7, query, false}, table);
     QCOMPARE(keys.page.listing.keys.size(), std::size_t(999));
     QVERIFY(keys.page.values.empty());

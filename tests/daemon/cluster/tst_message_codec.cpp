@@ -92,11 +92,11 @@ void TestMessageCodec::helloMatchesDocumentation()
     hello.programVersion = "0.1.0";
     hello.claim = 0x654f0007;
     QCOMPARE(encodeMessage(hello).toHex(),
-             "0000004b0100b818"
+             "0000004e0100b819"
              "0101021b11223344556677880318a104030507"
              "064007191a0508194115"
              "09020af50bf40c45302e312e30"
-             "0d1a654f00070e000ff4100011f41200134014f4150016f417001818f4");
+             "0d1a654f00070e000ff4100011f41200134014f4150016f417001818f4181980");
 }
 
 // Golden bytes: every later version must be able to read them.
@@ -293,6 +293,7 @@ void TestMessageCodec::invalidFieldsAreRefused_data()
     row("group without name", core::ListReply{5}, 4, QByteArray(11, '\0'));
     row("group's flag is 2", core::ListReply{5}, 4, QByteArray(8, '\0') + '\2' + '\0' + "\1k");
     row("limit 1001", core::ListRequest{5}, 6, 1001);
+    row("large page", core::ListRequest{5}, 11, base::limits::kValuePageBytesMax + 1);
     row("order 2", core::ListRequest{5}, 7, 2);
     row("long prefix", core::ListRequest{5}, 2, QByteArray(1025, 'p'));
     row("long last row", core::ListRequest{5}, 5, QByteArray(1025, 'a'));

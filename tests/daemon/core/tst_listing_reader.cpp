@@ -75,6 +75,8 @@ private Q_SLOTS:
     void answersFromWrongLinkAreIgnored();
     void refusalGivesReason();
     void requestsAboveLimitWait();
+    void listingsWithValuesShareOnePage();
+    void fewListingsRunWhileValuesAreLarge();
     void invalidPageIsRejected_data();
     void invalidPageIsRejected();
     void unrequestedValuesAreRejected();
@@ -181,6 +183,35 @@ void TestListingReader::requestsAboveLimitWait()
     QCOMPARE(bench.out.size(), 1);
     QVERIFY(std::get<Answered<ListingRequest>>(bench.out.front())
                 .outcome.detail.contains("overloaded"));
+}
+
+void TestListingReader::listingsWithValuesShareOnePage()
+{
+    Bench bench;
+    for (int count = 1; count <= 3; ++count) {
+        bench.list(1000, {2}, true);
+        QCOMPARE(bench.asked().back().second.pageBytesMax,
+                 base::limits::kValuePageBytesMax / count);
+    }
+}
+
+void TestListingReader::fewListingsRunWhileValuesAreLarge()
+{
+    for (const auto &[valueBytes, running] : {std::pair(10, 32U), std::pair(8 << 20, 2U)}) {
+        Bench bench;
+        bench.list(1000, {2}, true);
+        ListedPage page = groupedPage();
+        page.values = {{.key = "p/c", .version = {5, 1}}};
+        page.values[0].value = QByteArray(valueBytes, 'v');
+        bench.answer(2, page);
+        QVERIFY(bench.outcome() && bench.outcome()->page);
+        bench.out.clear();
+        for (int i = 0; i < 40; ++i)
+            bench.list(1000, {2}, true);
+        QCOMPARE(bench.asked().size(), running);
+        bench.list();
+        QCOMPARE(bench.asked().size(), running + 1); // A listing of keys does not wait for them.
+    }
 }
 
 void TestListingReader::invalidPageIsRejected_data()

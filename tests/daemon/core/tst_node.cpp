@@ -34,6 +34,7 @@ private Q_SLOTS:
     void memberStatesBeginAtStart();
     void everyWriteStatusHasACounter();
     void dialOfJoinNameKeepsWorkingLink();
+    void peersDialOfJoinNameKeepsWorkingLink();
     void mixedGroupIsAnsweredOnceAndInOrder();
 };
 
@@ -350,15 +351,35 @@ void TestNode::mixedGroupIsAnsweredOnceAndInOrder()
 void TestNode::dialOfJoinNameKeepsWorkingLink()
 {
     Bench bench;
+    bench.setMembers(2);
+    bench.config.join = {{{"name", 6660}, {"name", 16660}}};
     bench.start();
-    Bench::Peer working = bench.join(20);
-    for (int i = 0; i < 8; ++i) {
-        bench.tick(5);
-        bench.beat(working);
-    }
-    const Bench::Peer second = bench.open(20, 3, bench.clusterId(), true);
+    const Bench::Peer working = bench.join(20);
+    bench.tick();
+    const auto dial = std::ranges::find(bench.dials, bench.config.join[0].cluster, &Dial::target);
+    QVERIFY(dial != bench.dials.end());
+    const Bench::Peer second{++bench.lastLink, working.hello};
+    bench.feed(LinkOpened{second.link, true, dial->dial, "10.0.0.10", "10.0.0.20"});
+    QVERIFY(bench.sentOn<Hello>(second.link).at(0).linked == std::vector<NodeId>{20});
     bench.greet(second);
     QVERIFY(bench.isClosed(second) && !bench.isClosed(working));
+}
+
+/// The other end decides alike. Otherwise the link of the smaller id wins.
+void TestNode::peersDialOfJoinNameKeepsWorkingLink()
+{
+    for (const bool wasLinked : {true, false}) {
+        Bench bench;
+        bench.start();
+        const Bench::Peer working = bench.open(kSelf - 1, 3, bench.clusterId(), true);
+        bench.greet(working);
+        bench.gossip(working, {Bench::memberRecord(kSelf - 1, MemberState::Alive)});
+        Bench::Peer second = bench.open(kSelf - 1, 3, bench.clusterId());
+        second.hello.linked = {wasLinked ? kSelf : kSelf + 1};
+        bench.greet(second);
+        QCOMPARE(bench.isClosed(second), wasLinked);
+        QCOMPARE(bench.isClosed(working), !wasLinked);
+    }
 }
 
 QTEST_GUILESS_MAIN(TestNode)
