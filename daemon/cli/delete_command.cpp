@@ -36,9 +36,12 @@ ExitCode deleteKeys(Session &session, const DeleteOptions &options)
             return failToRead(exchange, receipt.error());
         if (options.isJson)
             print(exchange.body + '\n');
+        else if (receipt->existed)
+            print("deleted " + safe(key) + '\n');
+        else if (exchange.wasRepeated) // The first attempt may have deleted the key.
+            print(safe(key) + " is gone\n");
         else
-            print(receipt->existed ? "deleted " + safe(key) + '\n'
-                                   : "there is no key " + safe(key) + '\n');
+            print("there is no key " + safe(key) + '\n');
     }
     return ExitCode::Done;
 }
@@ -53,6 +56,10 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
     client::Request dryRun = request(Method::Delete, target);
     addParameter(dryRun.target, "dry_run", "true");
     dryRun.isDryRun = true;
+    const Exchange status = session.askCluster();
+    if (status.status == 0)
+        return fail(status);
+    session.keepToCluster(status);
     const Exchange counted = session.ask(dryRun);
     if (!isDone(counted))
         return fail(counted);

@@ -45,6 +45,7 @@ private:
     void pump();
     void readSome();
     void saveProgress();
+    void checkNodeAndFinish();
     void finish();
     void finishStopped();
 
@@ -57,6 +58,7 @@ private:
     qint64 m_savedAtMs = 0;
     ExitCode m_stopCode = ExitCode::Stopped;
     bool m_isRead = false; ///< The writer has all records.
+    bool m_isFinishing = false;
     qint64 m_refusals = 0;
 };
 
@@ -224,7 +226,7 @@ void Importer::readSome()
 
 void Importer::pump()
 {
-    if (isOver())
+    if (isOver() || m_isFinishing)
         return;
     readSome();
     showProgress(m_writer->done(), m_plan ? m_plan->records : 0);
@@ -235,7 +237,7 @@ void Importer::pump()
     if (!m_writer->stopReason().isEmpty())
         finishStopped();
     else if (m_isRead)
-        finish();
+        checkNodeAndFinish();
     else
         QTimer::singleShot(0, this, &Importer::pump);
 }
@@ -251,6 +253,21 @@ void Importer::saveProgress()
         print(saved.error().message + "; --resume will not work for this import");
         m_progressFile.reset();
     }
+}
+
+/// A node without a majority takes the records too, but cannot pass them on.
+void Importer::checkNodeAndFinish()
+{
+    m_isFinishing = true;
+    m_writer->node().setFailover(false);
+    m_writer->node().setSilenceTimeoutMs(2000);
+    m_writer->node().cluster(this, [this](const auto &status) {
+        if (status.ok() && client::isCutOff(*status.value))
+            print("warning: " + status.node.toString() +
+                  " is cut off from other members, so records may be only on its disk until it is "
+                  "connected again; see `dynakv status`");
+        finish();
+    });
 }
 
 void Importer::finish()

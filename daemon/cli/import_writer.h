@@ -43,6 +43,7 @@ public:
     {
         return m_inFlight == 0 && m_again.empty() && m_collected.isEmpty();
     }
+    [[nodiscard]] client::RestClient &node() const { return *m_client; }
     [[nodiscard]] const QByteArray &stopReason() const { return m_stopReason; }
     /// The first records of the file, which are all done.
     [[nodiscard]] qint64 done() const { return m_done; }

@@ -12,10 +12,12 @@
 
 namespace {
 
-/// Qt warns if a name look-up ends after its request was aborted. That means nothing to a user.
+/// Qt warns if a name look-up or an error comes after a request was aborted. That means nothing to
+/// a user.
 void printMessage(QtMsgType, const QMessageLogContext &, const QString &text)
 {
-    if (!text.contains(u"_q_hostLookupFinished"))
+    if (!text.contains(u"_q_hostLookupFinished") &&
+        !text.startsWith(u"QNetworkReplyImplPrivate::error"))
         std::fprintf(stderr, "%s\n", qUtf8Printable(text));
 }
 
@@ -26,6 +28,7 @@ int main(int argc, char **argv)
     using namespace dynakv;
 
     console::prepareStreams();
+    console::StopSignals::endFirstProcessToo();
     // At exit, OpenSSL would free locks that the ending thread of Qt Network may still use.
     OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
     // Qt's own event loop starts faster than that of GLib.

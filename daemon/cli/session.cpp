@@ -123,6 +123,14 @@ Exchange Session::askCluster()
     return exchange;
 }
 
+void Session::keepToCluster(const Exchange &status)
+{
+    if (const auto cluster = client::readCluster(status)) {
+        m_access.cluster = cluster->clusterId;
+        m_client->setCluster(m_access.cluster);
+    }
+}
+
 Exchange Session::askOnly(const base::Endpoint &node, client::Request request, int patienceMs)
 {
     Access access = m_access;

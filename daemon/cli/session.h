@@ -49,6 +49,8 @@ public:
     Exchange ask(const client::Request &request);
     /// Asks for the status of the cluster. Prefers a node that has not left it.
     Exchange askCluster();
+    /// Makes later requests pass over nodes of other clusters than the one that gave \a status.
+    void keepToCluster(const Exchange &status);
     /// Sends \a request to \a node only, which may be silent for \a patienceMs.
     Exchange askOnly(const base::Endpoint &node, client::Request request, int patienceMs = 3000);
     /// Like askOnly(), for a request that names the id of a member. If \a node is a load balancer,

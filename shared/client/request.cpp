@@ -2,9 +2,12 @@
 #include "shared/client/request.h"
 
 #include "shared/base/api/key_text.h"
+#include "shared/base/limits.h"
 #include "shared/text/strict_json.h"
 
 #include <QJsonDocument>
+
+#include <algorithm>
 
 namespace dynakv::client {
 namespace {
@@ -40,6 +43,14 @@ Request putRequest(const QByteArray &key, const Value &value)
     } else {
         request.contentType = "application/json";
         request.body = "{\"value\":" + value.bytes + "}";
+    }
+    // A very large value needs time to reach the other members. Allow one second for each MB.
+    if (value.bytes.size() > base::limits::kValueBytesDefault) {
+        request.extraWaitMs =
+            static_cast<int>(std::min(value.bytes.size(), base::limits::kValueBytesMax) / 1000);
+        addParameter(request,
+                     "timeout=" + QByteArray::number(base::limits::kRequestTimeoutMsDefault +
+                                                     request.extraWaitMs));
     }
     return request;
 }

@@ -29,6 +29,7 @@ struct Request
     QByteArray cluster = {};     ///< Nodes of another cluster refuse it. Empty: any may answer.
     base::Endpoint node = {};    ///< The only node to ask. Empty: any.
     qsizetype answerBytesMax = qsizetype{1} << 20;
+    int extraWaitMs = 0;     ///< The node may be silent for so much longer than usual.
     bool mayFailOver = true; ///< Another node may be asked if the first one fails.
     bool mayRepeat = true;   ///< A write is sent again even if it may have arrived already.
     bool isDryRun = false;   ///< It changes nothing, whatever its method.

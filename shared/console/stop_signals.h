@@ -22,6 +22,9 @@ public:
     /// Ends this process with SIGINT if that was the signal: a shell stops its script only after
     /// such an end. Does nothing on Windows.
     static void passOnInterrupt();
+    /// The first process of a container ignores signals that it does not handle. Makes the stop
+    /// signals end it like any other process. Does nothing on Windows.
+    static void endFirstProcessToo();
 
 Q_SIGNALS:
     void stopRequested();

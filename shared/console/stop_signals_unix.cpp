@@ -97,6 +97,16 @@ StopSignals::StopSignals(QObject *parent)
 
 StopSignals::~StopSignals() = default;
 
+void StopSignals::endFirstProcessToo()
+{
+    if (::getpid() != 1)
+        return;
+    for (const int number : kSignals) {
+        if (std::signal(number, [](int received) { ::_exit(128 + received); }) == SIG_IGN)
+            std::signal(number, SIG_IGN);
+    }
+}
+
 void StopSignals::passOnInterrupt()
 {
     if (g_firstSignal == SIGINT)

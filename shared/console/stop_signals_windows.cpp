@@ -70,4 +70,6 @@ StopSignals::~StopSignals() = default;
 
 void StopSignals::passOnInterrupt() {}
 
+void StopSignals::endFirstProcessToo() {}
+
 } // namespace dynakv::console

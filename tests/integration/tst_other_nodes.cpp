@@ -23,6 +23,17 @@ FakeNode::Handler nodeThatOnlyTellsStatus()
     };
 }
 
+/// Returns a node without a majority that answers all other requests with \a body.
+FakeNode::Handler cutOffNode(const QByteArray &body)
+{
+    return [body](const FakeRequest &request) {
+        const base::api::ClusterStatus status{
+            .state = "ready", .members = {{.isSelf = true, .problems = {{"no_majority"}}}}};
+        return request.target == "/v1/cluster" ? test::nodeWith(status)(request)
+                                               : nodeAnswer(200, body);
+    };
+}
+
 } // namespace
 
 /// Commands that go on at another node must not use the wrong one unnoticed.
@@ -30,19 +41,28 @@ class TestOtherNodes : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
+    void initTestCase();
     void commandNamesClusterOfFirstAnswer_data();
     void commandNamesClusterOfFirstAnswer();
     void exportWarnsIfNextNodeIsCutOff();
+    void importWarnsIfNodeIsCutOff();
     void useSaysThatAccessFileHasPrecedence();
 
 private:
     QTemporaryDir m_directory;
 };
 
+void TestOtherNodes::initTestCase()
+{
+    QFile lines(m_directory.path() + QLatin1String("/lines"));
+    QVERIFY(lines.open(QIODevice::WriteOnly) && lines.write(R"({"key":"k","value":1})") > 0);
+}
+
 void TestOtherNodes::commandNamesClusterOfFirstAnswer_data()
 {
     QTest::addColumn<QByteArray>("command");
     QTest::newRow("lock") << QByteArray("lock name --no-wait --node NODES -- true");
+    QTest::newRow("delete") << QByteArray("delete --prefix p --yes --node NODES");
     QTest::newRow("export") << QByteArray("export --node NODES");
     QTest::newRow("import") << QByteArray("import lines --overwrite --node NODES");
 }
@@ -50,9 +70,6 @@ void TestOtherNodes::commandNamesClusterOfFirstAnswer_data()
 void TestOtherNodes::commandNamesClusterOfFirstAnswer()
 {
     QFETCH(QByteArray, command);
-    QFile lines(m_directory.path() + QLatin1String("/lines"));
-    QVERIFY(lines.open(QIODevice::WriteOnly) && lines.write(R"({"key":"k","value":1})") > 0);
-    lines.close();
     const FakeNode first(nodeThatOnlyTellsStatus());
     const FakeNode next(
         [](const FakeRequest &) { return nodeAnswer(403, R"({"code":"forbidden"})"); });
@@ -66,17 +83,22 @@ void TestOtherNodes::commandNamesClusterOfFirstAnswer()
 void TestOtherNodes::exportWarnsIfNextNodeIsCutOff()
 {
     const FakeNode first(nodeThatOnlyTellsStatus());
-    const FakeNode cutOff([](const FakeRequest &request) {
-        const base::api::ClusterStatus status{
-            .state = "ready", .members = {{.isSelf = true, .problems = {{"no_majority"}}}}};
-        return request.target == "/v1/cluster"
-                   ? test::nodeWith(status)(request)
-                   : nodeAnswer(200, R"({"keys":[],"prefixes":[],"total_estimate":0})");
-    });
+    const FakeNode cutOff(cutOffNode(R"({"keys":[],"prefixes":[],"total_estimate":0})"));
     const test::ExitResult result = test::runWithFakes(
         "export --node " + first.endpoint().toString() + ',' + cutOff.endpoint().toString(),
         m_directory.path());
     QVERIFY2(result.err.contains("cut off"), result.err.constData());
+}
+
+void TestOtherNodes::importWarnsIfNodeIsCutOff()
+{
+    const FakeNode cutOff(cutOffNode("{\"status\":200,\"key\":\"k\",\"version\":\"v\"}\n"));
+    QVERIFY(QFile::copy(m_directory.path() + QLatin1String("/lines"),
+                        m_directory.path() + QLatin1String("/other")));
+    const test::ExitResult result = test::runWithFakes(
+        "import other --overwrite --node " + cutOff.endpoint().toString(), m_directory.path());
+    QVERIFY2(result.err.contains("1 written") && result.err.contains("only on its disk"),
+             result.err.constData());
 }
 
 void TestOtherNodes::useSaysThatAccessFileHasPrecedence()
