@@ -76,6 +76,7 @@ type Options struct {
 	TTLSeconds int
 	IfVersion  string
 	IfAbsent   bool
+	keepsTTL   bool
 }
 
 // Client uses one node until it fails, then the next one. Set its fields before the first request.
@@ -166,6 +167,7 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 		}
 		value = change(value)
 		options.R, options.IfVersion, options.IfAbsent = "", old.Version, old.Version == ""
+		options.keepsTTL = !options.IfAbsent
 		if _, err = c.Put(ctx, key, value, options); !errors.Is(err, ErrConflict) || time.Now().After(deadline) {
 			return value, err
 		}
@@ -217,6 +219,8 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 	}
 	if o.TTLSeconds != 0 {
 		query.Set("ttl", fmt.Sprint(o.TTLSeconds))
+	} else if o.keepsTTL {
+		query.Set("ttl", "keep")
 	}
 	if o.IfVersion != "" {
 		header["If-Match"] = `"` + o.IfVersion + `"`

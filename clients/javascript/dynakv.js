@@ -137,7 +137,7 @@ export class Client {
       const old = await this.get(key, { r: "quorum" });
       const value = await change(old?.value);
       try {
-        await this.put(key, value, { ttl, ifVersion: old?.version, ifAbsent: !old });
+        await this.put(key, value, { ttl: ttl ?? (old ? "keep" : undefined), ifVersion: old?.version, ifAbsent: !old });
         return value;
       } catch (error) {
         if (!(error instanceof Conflict) || performance.now() >= deadline) throw error;

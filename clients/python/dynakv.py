@@ -123,7 +123,7 @@ class Client:
 
     def put(self, key, value, *, ttl=None, w=None, if_version=None, if_absent=False):
         """Stores a value and returns its version. `ttl` is in seconds."""
-        body = json.dumps({"value": value}, allow_nan=False).encode()
+        body = json.dumps({"value": value}, allow_nan=False, ensure_ascii=False).encode(errors="backslashreplace")
         return self._request("PUT", _key_target(key, ttl=ttl, w=w), body, _conditions(if_version, if_absent))["version"]
 
     def delete(self, key, *, w=None, if_version=None):
@@ -141,7 +141,8 @@ class Client:
             old = self.get(key, r="quorum")
             value = change(old and old.value)
             try:
-                self.put(key, value, ttl=ttl, if_version=old and old.version, if_absent=not old)
+                self.put(key, value, ttl="keep" if old and ttl is None else ttl,
+                         if_version=old and old.version, if_absent=not old)
                 return value
             except Conflict:
                 if time.monotonic() >= deadline:

@@ -39,6 +39,7 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
     def do_PUT(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         self.server.writes.append((json.loads(body)["value"], self.headers["If-Match"]))
+        self.server.last_target = self.path
         self.server.stored = {"value": 7, "version": "b"}
         if reply := self.server.replies.pop(0):
             self.answer(*reply)
@@ -110,6 +111,7 @@ class ClientTests:
         server = self.connect_to_script((412, {"request_id": "1"}), (200, {"version": "c"}))
         self.assertEqual(self.call("increment", "k"), 8)
         self.assertEqual(server.writes, [(2, '"a"'), (8, '"b"')])
+        self.assertIn("ttl=keep", server.last_target)
 
     def test_cache_handles_reset_late_event_and_stale_read(self):
         server = self.connect_to_script()
