@@ -36,7 +36,7 @@ void KeyRows::restart(const QByteArray &prefix)
 {
     ++m_generation;
     m_prefix = prefix;
-    m_hasAnswer = m_hasExpiringKeys = false;
+    m_hasAnswer = m_isOutdated = m_hasExpiringKeys = false;
 }
 
 void KeyRows::fetch(const client::ListQuery &query, std::function<void(const KeyPage *)> done)
@@ -46,6 +46,7 @@ void KeyRows::fetch(const client::ListQuery &query, std::function<void(const Key
                         done = std::move(done)](const client::Answer<KeyPage> &answer) {
                            if (generation != m_generation)
                                return;
+                           m_isOutdated = !answer.ok();
                            if (!answer.ok())
                                Q_EMIT failed(displaySentence(answer.failure.message));
                            done(answer.ok() ? &*answer.value : nullptr);

@@ -83,6 +83,8 @@ public:
     [[nodiscard]] virtual bool isLoading() const = 0;
 
     [[nodiscard]] bool hasAnswer() const { return m_hasAnswer; }
+    /// Returns whether the last request has failed, so that the rows may be old.
+    [[nodiscard]] bool isOutdated() const { return m_isOutdated; }
     /// Returns whether a page since setPrefix() had a key that expires.
     [[nodiscard]] bool hasExpiringKeys() const { return m_hasExpiringKeys; }
 
@@ -123,6 +125,7 @@ private:
     QByteArray m_prefix;
     quint64 m_generation = 0;
     bool m_hasAnswer = false;
+    bool m_isOutdated = false;
     bool m_hasExpiringKeys = false;
 };
 

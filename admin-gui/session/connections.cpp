@@ -37,6 +37,10 @@ void store(const std::vector<Connection> &all)
         settings.setValue(QStringLiteral("name"), each.name);
         settings.setValue(QStringLiteral("colour"), each.colour);
         settings.setValue(QStringLiteral("readOnly"), each.isReadOnly);
+        QStringList members;
+        for (const base::Endpoint &member : each.members)
+            members += QString::fromUtf8(member.toString());
+        settings.setValue(QStringLiteral("members"), members.join(u' '));
     }
     settings.endArray();
 }
@@ -68,6 +72,11 @@ std::vector<Connection> all()
         each.name = settings.value(QStringLiteral("name")).toString();
         each.colour = settings.value(QStringLiteral("colour")).toString();
         each.isReadOnly = settings.value(QStringLiteral("readOnly")).toBool();
+        for (const QString &text :
+             settings.value(QStringLiteral("members")).toString().split(u' ')) {
+            if (const auto member = base::parseEndpoint(text.toUtf8()))
+                each.members.push_back(*member);
+        }
     }
     settings.endArray();
     return all;

@@ -3,6 +3,8 @@
 
 #include "admin-gui/models/display_text.h"
 
+#include <utility>
+
 namespace dynakv::admin {
 
 using base::api::ClusterStatus;
@@ -55,6 +57,26 @@ void Session::connectTo(const base::Endpoint &node,
     poll();
 }
 
+void Session::setFallback(std::vector<base::Endpoint> members, const QByteArray &cluster)
+{
+    std::erase(members, nodeInUse());
+    m_fallback = std::move(members);
+    m_fallbackCluster = cluster;
+}
+
+/// Asks the nodes of setFallback(), once. Returns false if there are none.
+bool Session::useFallback()
+{
+    if (m_fallback.empty())
+        return false;
+    m_client->setCluster(m_fallbackCluster);
+    m_failedNode = nodeInUse();
+    for (const base::Endpoint &member : std::exchange(m_fallback, {}))
+        m_client->use(member);
+    poll();
+    return true;
+}
+
 bool Session::renewAccess(std::shared_ptr<const client::Credentials> credentials)
 {
     if (!m_client || !credentials || (m_credentials && credentials->token == m_credentials->token))
@@ -95,6 +117,8 @@ void Session::disconnectFromCluster()
         m_client.release()->deleteLater();
     m_status = {};
     m_chosenNode = {};
+    m_fallback.clear();
+    m_failedNode = {};
     m_probe.reset();
     setState(State::Idle);
 }
@@ -129,7 +153,10 @@ void Session::handleAnswer(const client::Answer<ClusterStatus> &answer)
 {
     m_isPolling = false;
     const QString why = displaySentence(answer.failure.message);
+    m_isRefused = answer.hasStatus(401);
     if (!answer.ok() && m_state == State::Connecting) {
+        if (answer.failure.problem.status == 0 && useFallback())
+            return;
         disconnectFromCluster();
         const bool isProtected = answer.failure.problem.code == "https_needed";
         Q_EMIT connectFailed(isProtected ? tr("This cluster is protected. Choose its access file.")
@@ -147,6 +174,9 @@ void Session::handleAnswer(const client::Answer<ClusterStatus> &answer)
     m_clockOffsetMs = m_status.timeMs == 0 ? 0 : m_status.timeMs - KeySource::nowMs();
     lookForBetterNode();
     setState(State::Connected);
+    if (const base::Endpoint from = std::exchange(m_failedNode, {});
+        !from.isEmpty() && from != answer.node)
+        Q_EMIT nodeChanged(from, answer.node, tr("it did not answer"));
     Q_EMIT clusterUpdated();
 }
 

@@ -31,6 +31,8 @@ public:
     /// \a credentials are null for a cluster without a secret.
     void connectTo(const base::Endpoint &node,
                    std::shared_ptr<const client::Credentials> credentials = {});
+    /// If the node of connectTo() does not answer, tries these \a members of \a cluster.
+    void setFallback(std::vector<base::Endpoint> members, const QByteArray &cluster);
     /// Uses a renewed access file from now on. Returns false if it has the token that is in use.
     bool renewAccess(std::shared_ptr<const client::Credentials> credentials);
     void disconnectFromCluster();
@@ -45,6 +47,8 @@ public:
     void setPollIntervalMs(int ms) { m_pollIntervalMs = ms; }
 
     [[nodiscard]] State state() const { return m_state; }
+    /// Returns whether the state is Unreachable because the nodes refuse the token.
+    [[nodiscard]] bool isRefused() const { return m_isRefused; }
     [[nodiscard]] bool isOpen() const { return m_client && m_state != State::Connecting; }
     /// Returns the client, or null while idle. Do not store it, because connectTo() replaces it.
     [[nodiscard]] client::RestClient *client() const { return m_client.get(); }
@@ -78,6 +82,7 @@ Q_SIGNALS:
 private:
     void poll();
     void handleAnswer(const client::Answer<base::api::ClusterStatus> &answer);
+    bool useFallback();
     void lookForBetterNode();
     void setState(State state);
 
@@ -92,6 +97,10 @@ private:
     int m_pollIntervalMs = 1000;
     int m_latencyMs = 0;
     bool m_isPolling = false;
+    bool m_isRefused = false;
+    std::vector<base::Endpoint> m_fallback;
+    QByteArray m_fallbackCluster;
+    base::Endpoint m_failedNode; ///< The node of connectTo(), while the fallback is tried.
     qint64 m_clockOffsetMs = 0;
     base::Endpoint m_chosenNode; ///< By the user. The session leaves it only if it fails.
     std::unique_ptr<client::RestClient> m_probe; ///< Asks whether another node is better.

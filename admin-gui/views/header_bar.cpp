@@ -56,6 +56,7 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
     connect(&m_session, &Session::clusterUpdated, this, &HeaderBar::refresh);
     connect(&m_session, &Session::nodeChanged, this, &HeaderBar::refresh);
     connect(&m_session, &Session::stateChanged, this, &HeaderBar::refresh);
+    connect(&m_session, &Session::stillUnreachable, this, &HeaderBar::refresh);
     refresh();
 }
 
@@ -107,7 +108,7 @@ void HeaderBar::refresh()
     const Tone tone = isLost ? Tone::Bad : problems.empty() ? Tone::Good : Tone::Warning;
     m_health->setContent(
         tone,
-        isLost ? tr("No node answers")
+        isLost ? (m_session.isRefused() ? tr("Access refused") : tr("No node answers"))
         : up == all && !problems.empty()
             ? tr("Needs attention")
             : tr("%1 of %2 up").arg(up).arg(displayCount(all, tr("1 node"), tr("%1 nodes"))),

@@ -289,8 +289,11 @@ void KeyPanel::updateState()
     m_stack->setCurrentWidget(isEmpty && (hasAnswer || hasFailed) ? static_cast<QWidget *>(m_empty)
                                                                   : m_shown->widget());
     m_searchAll->setVisible(!m_typed.isEmpty() && !m_listRows.isSearch());
+    const bool isOld = rows().hasAnswer() && rows().isOutdated();
     m_footer->setText(rows().isLoading() && !rows().hasAnswer() ? tr("Loading…")
-                                                                : m_shown->summary());
+                      : isOld ? tr("Cannot refresh. %1").arg(m_shown->summary())
+                              : m_shown->summary());
+    m_footer->setToolTip(isOld ? toolTipOf(m_failure) : QString());
 }
 
 void KeyPanel::keyPressEvent(QKeyEvent *event)

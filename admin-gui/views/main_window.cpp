@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/main_window.h"
 
+#include "admin-gui/dialogs/key_job.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/views/browser_page.h"
 #include "admin-gui/views/changes_page.h"
@@ -141,6 +142,8 @@ void MainWindow::connectTo(const base::Endpoint &node)
         }
         m_connection = m_connectPage->connectionTo(node);
         m_session.connectTo(node, *credentials);
+        const Connection saved = connections::recognise(m_connection);
+        m_session.setFallback(saved.members, saved.clusterId);
         m_connectPage->showBusy(QString::fromUtf8(node.toString()));
         m_stack->setCurrentWidget(m_connectPage);
     });
@@ -178,6 +181,7 @@ void MainWindow::applyConnection(const Connection &connection)
 {
     m_connection = connection;
     m_connection.clusterId = m_session.status().clusterId;
+    m_connection.members = client::addressesOf(m_session.status(), m_session.nodeInUse());
     connections::remember(m_connection);
     m_connectPage->refreshList();
     m_header->setConnection(m_connection);
@@ -245,6 +249,13 @@ void MainWindow::updateTitle()
 
 void MainWindow::closeEvent(QCloseEvent *event)
 {
+    // A job stops after its current key, and then tells how far it came.
+    for (KeyJob *const job : findChildren<KeyJob *>()) {
+        if (job->isVisible()) {
+            job->hide();
+            return event->ignore();
+        }
+    }
     if (!m_mayClose && m_browser->value().isModified()) {
         event->ignore();
         m_browser->value().finishEditing([this] {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/dialogs/key_job.h"
 #include "admin-gui/values/json_editor.h"
 #include "admin-gui/widgets/text_label.h"
 #include "tests/gui/window_test.h"
@@ -7,6 +8,7 @@
 #include <QApplication>
 #include <QCheckBox>
 #include <QComboBox>
+#include <QLabel>
 #include <QLineEdit>
 #include <QPushButton>
 #include <QTableView>
@@ -31,6 +33,9 @@ private Q_SLOTS:
 
     void readOnlyConnectionDisablesChanges();
     void connectionSettingsApplyToAllNodes();
+    void savedConnectionWorksWithoutItsNode();
+    void listSaysThatItCannotBeRefreshed();
+    void windowStaysUntilJobHasStopped();
 
 private:
     /// Names the connection "Production" and makes it red and read only, in the dialog.
@@ -101,6 +106,43 @@ void ConnectionsTest::connectionSettingsApplyToAllNodes()
     QVERIFY(m_driver->connectTo(m_cluster->endpoint(1)));
     QVERIFY(isReadOnly());
     QVERIFY(m_driver->window().windowTitle().startsWith(QLatin1String("Production")));
+}
+
+void ConnectionsTest::savedConnectionWorksWithoutItsNode()
+{
+    markAsProduction();
+    m_driver->find<QAction>("disconnectAction").trigger();
+    m_cluster->kill(0);
+    QVERIFY(m_driver->connectTo(m_cluster->endpoint(0)));
+    QVERIFY(m_driver->window().session().nodeInUse() == m_cluster->endpoint(1));
+    QVERIFY(m_driver->banner().contains(QLatin1String("did not answer")));
+    QVERIFY(isReadOnly());
+}
+
+void ConnectionsTest::listSaysThatItCannotBeRefreshed()
+{
+    QVERIFY(m_driver->waitForKeys(1));
+    const auto &footer = m_driver->find<QLabel>("keyFooter");
+    m_cluster->kill(0);
+    m_cluster->kill(1);
+    QTRY_COMPARE_WITH_TIMEOUT(footer.text(), QStringLiteral("Cannot refresh. 1 key"), 30'000);
+    m_cluster->revive(0);
+    QTRY_COMPARE_WITH_TIMEOUT(footer.text(), QStringLiteral("1 key"), 30'000);
+}
+
+void ConnectionsTest::windowStaysUntilJobHasStopped()
+{
+    KeyJob::Next next;
+    const auto source = [&next](KeyJob::Items &, const KeyJob::Next &given) {
+        next = given;
+        return true;
+    };
+    new KeyJob(&m_driver->window(), QStringLiteral("Rename"), source, {}, [](qint64, bool) {});
+    QVERIFY(!m_driver->window().close());
+    next({});
+    QCOMPARE(m_driver->questionTitle(), QStringLiteral("Rename: stopped"));
+    QVERIFY(m_driver->answer(0));
+    QTRY_VERIFY(m_driver->window().close());
 }
 
 QTEST_MAIN(ConnectionsTest)
