@@ -136,7 +136,7 @@ void TestCtrlC::deletionGoesToTheNextNodeUntilCtrlC()
         QProcess::splitCommand(QString::fromLatin1("delete --all --yes --node " + nodes)),
         m_directory.path());
     QVERIFY(test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000));
-    QCOMPARE(first.seen().size(), 2U);
+    QCOMPARE(first.seen().size(), 3U); // The status, the count and the deletion.
     QCOMPARE(second.seen().empty(), isInterrupted);
 #endif
 }

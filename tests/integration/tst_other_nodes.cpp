@@ -28,7 +28,9 @@ FakeNode::Handler cutOffNode(const QByteArray &body)
 {
     return [body](const FakeRequest &request) {
         const base::api::ClusterStatus status{
-            .state = "ready", .members = {{.isSelf = true, .problems = {{"no_majority"}}}}};
+            .clusterId = "00000000000000c1",
+            .state = "ready",
+            .members = {{.isSelf = true, .problems = {{"no_majority"}}}}};
         return request.target == "/v1/cluster" ? test::nodeWith(status)(request)
                                                : nodeAnswer(200, body);
     };
