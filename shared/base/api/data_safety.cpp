@@ -224,8 +224,10 @@ QByteArray roomText(const ClusterStatus &status)
     // A percentage, because members tell only which share of their memory they use.
     const double share = static_cast<double>(placement.room->usedBytes) /
                          static_cast<double>(placement.room->maxBytes);
-    QByteArray text = "The data uses " + QByteArray::number(std::ceil(100 * share), 'f', 0) +
-                      " % of " + sizeText(placement.room->maxBytes) + '.';
+    QByteArray text = share > 1
+                          ? QByteArray("A member has no room for more data.")
+                          : "The data uses " + QByteArray::number(std::ceil(100 * share), 'f', 0) +
+                                " % of " + sizeText(placement.room->maxBytes) + '.';
     if (placement.hasLayout() && placement.full > 0)
         return text + " No values fit into " + QByteArray::number(placement.full) +
                " of 256 partitions. Add a node.";

@@ -127,6 +127,8 @@ void DataSafetyTest::roomSaysWhetherLossFits()
     status.placement.step = 0;
     status.members.resize(3);
     QCOMPARE(roomText(status), "The data uses 50 % of 2.0 KiB.");
+    status.placement.room->maxBytes = 10;
+    QCOMPARE(roomText(status), "A member has no room for more data.");
 }
 
 void DataSafetyTest::movesNameWhomTheyWaitFor()
