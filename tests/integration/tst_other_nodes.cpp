@@ -48,6 +48,8 @@ private Q_SLOTS:
     void commandNamesClusterOfFirstAnswer();
     void exportWarnsIfNextNodeIsCutOff();
     void importWarnsIfNodeIsCutOff();
+    void repeatedDeleteDoesNotDenyTheKey();
+    void veryLargeValueGetsMoreTime();
     void useSaysThatAccessFileHasPrecedence();
 
 private:
@@ -101,6 +103,33 @@ void TestOtherNodes::importWarnsIfNodeIsCutOff()
         "import other --overwrite --node " + cutOff.endpoint().toString(), m_directory.path());
     QVERIFY2(result.err.contains("1 written") && result.err.contains("only on its disk"),
              result.err.constData());
+}
+
+/// The node behind the proxy may have deleted the key before it failed.
+void TestOtherNodes::repeatedDeleteDoesNotDenyTheKey()
+{
+    const FakeNode first([](const FakeRequest &) {
+        return QByteArray("HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n");
+    });
+    const FakeNode next([](const FakeRequest &) {
+        return nodeAnswer(200, R"({"key":"k","version":"v","existed":false})");
+    });
+    const test::ExitResult result = test::runWithFakes(
+        "delete k --node " + first.endpoint().toString() + ',' + next.endpoint().toString(),
+        m_directory.path());
+    QVERIFY2(result.out.trimmed() == "k is gone", (result.out + result.err).constData());
+}
+
+void TestOtherNodes::veryLargeValueGetsMoreTime()
+{
+    QFile large(m_directory.path() + QLatin1String("/large"));
+    QVERIFY(large.open(QIODevice::WriteOnly) && large.resize(2'000'000));
+    const FakeNode node([](const FakeRequest &) { return nodeAnswer(400, "{}"); });
+    test::runWithFakes("put k --file large --node " + node.endpoint().toString(),
+                       m_directory.path());
+    QVERIFY(!node.seen().empty());
+    QVERIFY2(node.seen().back().target.contains("timeout=5000"),
+             node.seen().back().target.constData());
 }
 
 void TestOtherNodes::useSaysThatAccessFileHasPrecedence()
