@@ -42,7 +42,7 @@ private:
     };
 
     [[nodiscard]] std::vector<Member *> votersOf(const Group &group);
-    [[nodiscard]] static bool addsZone(const Member &member, const std::vector<Member *> &voters,
+    [[nodiscard]] static int zoneMates(const Member &member, const std::vector<Member *> &voters,
                                        const Member *without = nullptr);
     [[nodiscard]] Member *bestNewcomer(const Group &group, const Member *replaced);
     /// Breaks ties, so that each member shares its partitions with many others.
@@ -90,26 +90,28 @@ std::vector<Planner::Member *> Planner::votersOf(const Group &group)
     return voters;
 }
 
-/// Returns whether \a member is in another zone than all other \a voters, except \a without.
-bool Planner::addsZone(const Member &member, const std::vector<Member *> &voters,
+/// Returns how many other \a voters, except \a without, are in the zone of \a member.
+int Planner::zoneMates(const Member &member, const std::vector<Member *> &voters,
                        const Member *without)
 {
-    return member.zone.isEmpty() || std::ranges::none_of(voters, [&](const Member *each) {
-               return each != &member && each != without && each->zone == member.zone;
-           });
+    const auto isMate = [&](const Member *each) {
+        return each != &member && each != without && each->zone == member.zone;
+    };
+    return member.zone.isEmpty() ? 0 : static_cast<int>(std::ranges::count_if(voters, isMate));
 }
 
-/// Returns the emptiest member outside of \a group, in a new zone if possible. Null: there is none.
+/// Returns the emptiest member outside of \a group, in the zone with the fewest copies if possible.
+/// Null: there is none.
 Planner::Member *Planner::bestNewcomer(const Group &group, const Member *replaced)
 {
     const std::vector<Member *> voters = votersOf(group);
     Member *best = nullptr;
-    std::tuple<bool, double, quint64> bestRank;
+    std::tuple<int, double, quint64> bestRank;
     for (auto &[id, member] : m_members) {
         if (member.share == 0 || member.places >= member.placesMax || group.isVoter(id))
             continue;
-        const std::tuple rank(addsZone(member, voters, replaced) && member.hasRoomForZone(),
-                              -member.fullness(1), lotOf(member));
+        const int mates = member.hasRoomForZone() ? zoneMates(member, voters, replaced) : m_copies;
+        const std::tuple rank(-mates, -member.fullness(1), lotOf(member));
         if (best == nullptr || rank > bestRank) {
             best = &member;
             bestRank = rank;
@@ -146,14 +148,14 @@ bool Planner::shrink(Group &group)
     if (voters.size() < 2)
         return false;
     Member *const worst = *std::ranges::max_element(voters, {}, [&](const Member *each) {
-        return std::tuple(each->share == 0, !addsZone(*each, voters), each->fullness(0),
+        return std::tuple(each->share == 0, zoneMates(*each, voters), each->fullness(0),
                           lotOf(*each));
     });
     const bool isSpare = std::ssize(voters) > m_copies || (worst->share == 0 && m_isHandedOver);
     return isSpare && begin(group, nullptr, worst);
 }
 
-/// Replaces a voter that leaves, that shares its zone with another voter, or that is too full.
+/// Replaces a voter that leaves, whose zone has too many copies, or that is too full.
 bool Planner::exchange(Group &group, Balance balance)
 {
     constexpr double kNoise = 1e-9;
@@ -164,7 +166,7 @@ bool Planner::exchange(Group &group, Balance balance)
         Member *const newcomer = bestNewcomer(group, voter);
         if (newcomer == nullptr)
             return false;
-        const int zones = addsZone(*newcomer, voters, voter) - addsZone(*voter, voters);
+        const int zones = zoneMates(*voter, voters) - zoneMates(*newcomer, voters, voter);
         const double gain = voter->fullness(0) - newcomer->fullness(1);
         const bool isDirect =
             voter->places > std::floor(voter->due) && newcomer->places < std::ceil(newcomer->due);

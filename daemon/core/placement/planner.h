@@ -35,7 +35,7 @@ void advanceMoves(Groups &groups, const Offers &members);
 /// \a copies voters. Changes no voter.
 void planLostCopies(Groups &groups, const Offers &members, int copies);
 
-/// Begins the moves that lead to \a copies voters in each group, in as many zones as possible, with
+/// Begins the moves that lead to \a copies voters in each group, spread evenly over the zones, with
 /// places in proportion to the shares. With equal shares and no zones, they differ by at most one.
 /// No member gets more than fits, and room comes before zones. Changes no voter.
 void planMoves(Groups &groups, const Offers &members, int copies);

@@ -34,6 +34,28 @@ private Q_SLOTS:
         }
     }
 
+    void noZoneGetsMostOfFiveCopies()
+    {
+        for (const NodeId members : {6U, 9U, 12U}) {
+            Offers offers;
+            for (NodeId id = 1; id <= members; ++id)
+                offers[id].zone = QByteArray::number(id % 3);
+            Groups groups(kPartitionCount, Group{{1, 2, 3}});
+            for (const int copies : {3, 5, 3}) {
+                do {
+                    advanceMoves(groups, offers);
+                    planMoves(groups, offers, copies);
+                } while (std::ranges::any_of(groups, &Group::isMoving));
+                for (const Group &group : std::as_const(groups)) {
+                    QCOMPARE(std::ssize(group.voters), copies);
+                    for (const NodeId zone : {0U, 1U, 2U})
+                        QVERIFY(
+                            !mayLoseWrites(group, [zone](NodeId id) { return id % 3 == zone; }));
+                }
+            }
+        }
+    }
+
     void voterThatHasJustComeSavesNoWrite()
     {
         const auto mayLose = [](const Group &group, const std::set<NodeId> &lost) {
