@@ -55,15 +55,18 @@ int defaultHttpThreads()
     return std::clamp(QThread::idealThreadCount() / 2, 1, 8);
 }
 
-/// Lowers \a limit to a quarter of the memory beside the data, if the machine tells its memory.
-void limitBuffer(qsizetype &limit, qint64 machineBytes, qint64 dataBytesMax)
-{
-    const qint64 share = std::max((machineBytes - dataBytesMax) / 4, qint64{40} << 20);
-    if (machineBytes != 0)
-        limit = static_cast<qsizetype>(std::min<qint64>(limit, share));
-}
-
 } // namespace
+
+/// There are five buffers. The other three eighths are for the program, for the queues of its
+/// links, and for the copies that it makes of values under way.
+qsizetype bufferBytesMax(qint64 machineBytes, qint64 dataBytesMax, qsizetype valueBytesMax)
+{
+    constexpr qint64 kBytesMax = qint64{256} << 20;
+    if (machineBytes == 0)
+        return kBytesMax;
+    const qint64 needed = std::max(base::limits::kBatchBytesMax, 2 * valueBytesMax) / 4 * 5;
+    return static_cast<qsizetype>(std::clamp((machineBytes - dataBytesMax) / 8, needed, kBytesMax));
+}
 
 DaemonApp::DaemonApp(Options options)
     : m_options(std::move(options))
@@ -131,7 +134,11 @@ std::optional<StartFailure> DaemonApp::openStorage()
     auto report = m_storage->open(m_options.dataDir);
     if (!report)
         return storageFailure(report.error());
-    m_table.startChanges(cluster::randomId(), QDateTime::currentMSecsSinceEpoch());
+    chooseMemoryLimit();
+    m_bufferBytesMax =
+        bufferBytesMax(machineMemoryBytes(), m_memoryBytesMax, m_options.valueBytesMax);
+    m_table.startChanges(cluster::randomId(), QDateTime::currentMSecsSinceEpoch(),
+                         static_cast<std::size_t>(m_bufferBytesMax));
     m_report = std::move(*report);
     m_state.mayLack = m_report.mayLack;
     logFileProblems();
@@ -182,7 +189,6 @@ std::optional<StartFailure> DaemonApp::startNode()
             " holds the data of a forgotten node; read it with `dynakvd export`, or remove "
             "it if you no longer need it");
     }
-    chooseMemoryLimit();
     JoinPlan plan = planJoin(m_options.join, m_listen, ownHosts(), m_options.advertise);
     m_options.remarks.insert(m_options.remarks.end(), plan.remarks.begin(), plan.remarks.end());
     if (const auto warning = advertiseWarning(m_options.advertise, plan.targets, ownHosts()))
@@ -200,7 +206,7 @@ std::optional<StartFailure> DaemonApp::startNode()
         return core::ApiState{m_certificate ? m_certificate->expiryWarning() : QByteArray(),
                               base::monotonicMs() < m_apiFullUntilMs};
     };
-    limitBuffer(config.backlogPool.bytesMax, machineMemoryBytes(), m_memoryBytesMax);
+    config.backlogPool.bytesMax = std::min(config.backlogPool.bytesMax, m_bufferBytesMax);
     config.node.api = m_listen;
     if (m_options.advertise.port != 0)
         config.node.api.port = m_options.advertise.port;
@@ -268,17 +274,11 @@ void DaemonApp::chooseMemoryLimit()
                                     "report its memory; set --max-memory to a size");
 }
 
-void limitBuffers(http::FrontDoorConfig &door, qint64 machineBytes, qint64 dataBytesMax)
-{
-    for (qsizetype *limit : {&door.bodyBytesInFlightMax, &door.unsentBytesMax})
-        limitBuffer(*limit, machineBytes, dataBytesMax);
-}
-
 std::optional<StartFailure> DaemonApp::startApi()
 {
     rest::RestServerConfig config;
     config.listen = m_listen;
-    limitBuffers(config.door, machineMemoryBytes(), m_memoryBytesMax);
+    config.door.bodyBytesInFlightMax = config.door.unsentBytesMax = m_bufferBytesMax;
     config.door.hosts.isOff = m_options.allowsRemote && m_options.allowedHosts.empty();
     config.door.hosts.names = m_options.allowedHosts;
     config.door.hosts.origins = m_options.allowedOrigins;

@@ -18,9 +18,10 @@
 
 namespace dynakv::app {
 
-/// Gives unfinished uploads and unread answers each a quarter of the memory beside the data.
+/// Returns the limit of each buffer: uploads, waiting requests, unread answers, messages for other
+/// nodes, and changes for watches. The largest batch and the largest value always fit.
 /// \a machineBytes is 0 if it is unknown.
-void limitBuffers(http::FrontDoorConfig &door, qint64 machineBytes, qint64 dataBytesMax);
+qsizetype bufferBytesMax(qint64 machineBytes, qint64 dataBytesMax, qsizetype valueBytesMax);
 
 /// Creates the parts of the daemon, connects them, and stops them in the opposite order.
 ///
@@ -66,6 +67,7 @@ private:
     storage::OpenReport m_report;
     core::PersistedState m_state;
     qint64 m_memoryBytesMax = 0; ///< 0: no limit.
+    qsizetype m_bufferBytesMax = 0;
     std::unique_ptr<storage::StorageWorker> m_storage;
     std::unique_ptr<cluster::NodeService> m_node;
     std::unique_ptr<rest::RestServer> m_rest;

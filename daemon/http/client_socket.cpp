@@ -7,7 +7,7 @@ namespace dynakv::http {
 namespace {
 
 /// Sent bytes are removed from the buffer in steps of at least this size.
-constexpr qsizetype kCompactBytes = 256 * 1024;
+constexpr qsizetype kCompactBytes = 16 * 1024;
 /// Largest buffer that is kept when everything has been sent.
 constexpr qsizetype kKeptCapacity = 8 * 1024;
 
@@ -100,7 +100,8 @@ void ClientSocket::sendSome()
         else
             m_unsent.resize(0);
     } else if (m_sentBytes >= kCompactBytes && m_sentBytes >= m_unsent.size() / 2) {
-        m_unsent.remove(0, std::exchange(m_sentBytes, 0));
+        // A copy, because remove() would keep the memory, and no limit counts sent bytes.
+        m_unsent = m_unsent.sliced(std::exchange(m_sentBytes, 0));
     }
     await({m_awaited.reading, !isAllSent});
     if (isAllSent && m_endsWriting)

@@ -66,6 +66,11 @@ ChangeRing::ChangeRing(std::size_t bytesMax)
 {
 }
 
+void ChangeRing::limitTo(std::size_t bytesMax)
+{
+    m_segmentsMax = std::clamp<std::size_t>(bytesMax / m_segmentBytes, 2, m_segmentsMax);
+}
+
 void ChangeRing::append(const KeyChange &change)
 {
     const quint64 seq = m_lastSeq.load(std::memory_order_relaxed) + 1;

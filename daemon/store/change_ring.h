@@ -84,6 +84,8 @@ public:
     [[nodiscard]] quint64 placeAt(qint64 timeNs) const;
     /// Says that the table had changes up to \a clock before this ring. Call it before append().
     void startAfter(quint64 clock) { m_missingClock = clock; }
+    /// Lowers the limit on memory. Call it before append().
+    void limitTo(std::size_t bytesMax);
 
     /// Passes up to \a max changes after \a cursor to \a visit and advances the cursor. Stops early
     /// if \a visit returns false; the change passed last counts as read.
@@ -116,7 +118,7 @@ private:
     void wakeAll() const;
 
     const std::size_t m_segmentBytes;
-    const std::size_t m_segmentsMax;
+    std::size_t m_segmentsMax;
 
     // Only for the thread that appends:
     char *m_tail = nullptr;

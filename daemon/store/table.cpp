@@ -303,13 +303,14 @@ quint64 Table::newestClock() const
     return m_impl->newestClock;
 }
 
-void Table::startChanges(quint64 boot, qint64 wallMs)
+void Table::startChanges(quint64 boot, qint64 wallMs, std::size_t bytesMax)
 {
     const std::scoped_lock lock(m_impl->writer);
     m_impl->expiries.skipExpired(ExpiryIndex::Watches, wallMs);
     // Values may have expired while the node was off.
     m_impl->expiries.expiredAt(wallMs);
     m_impl->changes.startAfter(std::max(m_impl->newestClock.load(), core::clockAt(wallMs)));
+    m_impl->changes.limitTo(bytesMax);
     m_impl->boot = boot;
 }
 

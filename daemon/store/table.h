@@ -9,6 +9,7 @@
 
 #include <QByteArray>
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -87,7 +88,8 @@ public:
     /// Starts recording changes in changes(), in the order in which they are applied. A change is
     /// recorded after it is visible in the table. \a boot identifies this run of the node and must
     /// not be 0. Values that expired before \a wallMs are not reported, and leave liveCount().
-    void startChanges(quint64 boot, qint64 wallMs);
+    /// The changes take at most \a bytesMax, and never more than ChangeRing::kBytesMax.
+    void startChanges(quint64 boot, qint64 wallMs, std::size_t bytesMax = SIZE_MAX);
     [[nodiscard]] const ChangeRing &changes() const;
     [[nodiscard]] quint64 boot() const;
     /// Leaves the changes of \a partitions out of changes(), for example while they are copied.

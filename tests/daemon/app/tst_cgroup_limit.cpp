@@ -78,13 +78,13 @@ void TestCgroupLimit::machineMemoryIsKnown()
 
 void TestCgroupLimit::buffersFitBesideTheData()
 {
-    const auto limitMiB = [](qint64 machineMiB, qint64 dataMiB) {
-        http::FrontDoorConfig door;
-        app::limitBuffers(door, machineMiB << 20, dataMiB << 20);
-        return door.unsentBytesMax == door.bodyBytesInFlightMax ? door.unsentBytesMax >> 20 : -1;
+    const auto limitMiB = [](qint64 machineMiB, qint64 dataMiB, qsizetype valueMiB = 1) {
+        return app::bufferBytesMax(machineMiB << 20, dataMiB << 20, valueMiB << 20) >> 20;
     };
-    QCOMPARE(limitMiB(1024, 704), 80);
-    QCOMPARE(limitMiB(256, 1024), 40);
+    QCOMPARE(limitMiB(1024, 704), 40);
+    QCOMPARE(limitMiB(256, 96), 20);
+    QCOMPARE(limitMiB(256, 1024), 20);
+    QCOMPARE(limitMiB(256, 96, 16), 40);
     QCOMPARE(limitMiB(65'536, 1024), 256);
     QCOMPARE(limitMiB(0, 1024), 256);
 }

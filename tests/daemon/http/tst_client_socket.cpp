@@ -87,6 +87,7 @@ private Q_SLOTS:
     void returnsAddressesOfBothEnds();
     void isSilentWhileReadingIsOff();
     void buffersUnsentBytes();
+    void freesSentBytes();
     void halfClosedClientCanStillRead();
     void closesWritingAfterLastByte();
     void reportsLostClient();
@@ -167,6 +168,22 @@ void TestClientSocket::buffersUnsentBytes()
     QVERIFY(got == sent);
     QCOMPARE(ends.server->bytesToWrite(), 0);
     QVERIFY(!written.isEmpty());
+}
+
+/// The limit on unread answers counts only the unsent bytes.
+void TestClientSocket::freesSentBytes()
+{
+    Ends ends(*m_poller);
+    ends.server->limitSendBuffer(64 << 10);
+    bool hasKeptMemory = false;
+    connect(ends.server.get(), &ClientSocket::written, this, [&] {
+        const qsizetype bytesMax = 2 * ends.server->bytesToWrite() + (32 << 10);
+        hasKeptMemory = hasKeptMemory || (ends.server->bytesToWrite() < (1 << 20) &&
+                                          ends.server->unsent().capacity() > bytesMax);
+    });
+    ends.server->write(QByteArray(8 << 20, 'x'));
+    QTRY_COMPARE_WITH_TIMEOUT(ends.client.bytesAvailable(), 8 << 20, 60'000);
+    QVERIFY(!hasKeptMemory);
 }
 
 void TestClientSocket::halfClosedClientCanStillRead()

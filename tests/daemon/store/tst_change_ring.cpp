@@ -328,6 +328,16 @@ private Q_SLOTS:
         QVERIFY(readAll(table.changes(), cursor) == expected);
     }
 
+    void smallMachineKeepsFewerChanges()
+    {
+        Table table;
+        table.startChanges(5, 100, 256 << 10);
+        for (quint64 clock = 1; clock < 20'000; ++clock)
+            table.apply(recordOf("a", clock, 0));
+        QVERIFY(!table.changes().holdsAllAfter(0));
+        QVERIFY(table.changes().memoryBytes() < 260 << 10);
+    }
+
     void expiryIsTakenBackAfterClockWasFast()
     {
         Table table;
