@@ -34,10 +34,16 @@ using Wire = TlsSession::Wire;
 void limitHandshakeMessages(int isSent, int, int type, const void *message, std::size_t, SSL *tls,
                             void *wire)
 {
-    if (isSent != 0 || type != SSL3_RT_HANDSHAKE)
+    if (type != SSL3_RT_HANDSHAKE)
         return;
     Wire &its = *static_cast<Wire *>(wire);
-    if (*static_cast<const unsigned char *>(message) == SSL3_MT_FINISHED)
+    const unsigned char kind = *static_cast<const unsigned char *>(message);
+    if (isSent != 0) {
+        if (kind != SSL3_MT_SERVER_HELLO) // A ServerHello can ask for a second hello.
+            its.guard.reset();
+        return;
+    }
+    if (kind == SSL3_MT_FINISHED)
         its.handshakeRoom.reset();
     if (++its.handshakeMessages > kHandshakeMessagesMax)
         SSL_set_shutdown(tls, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN); // Nothing more is read.
@@ -74,6 +80,10 @@ int readSocket(BIO *socket, char *data, std::size_t size, std::size_t *read)
     const Transfer transfer = wire.readBytes >= kBytesPerCall
                                   ? Transfer{Outcome::WouldBlock, 0}
                                   : native::receive(wire.descriptor, data, bytesMax);
+    if (wire.guard && !wire.guard->allows({data, transfer.bytes})) {
+        wire.handshakeRoom = 0;
+        return finish(socket, {Outcome::Failed, 0}, BIO_FLAGS_READ, read);
+    }
     wire.readBytes += transfer.bytes;
     if (wire.handshakeRoom)
         *wire.handshakeRoom -= transfer.bytes;
@@ -109,6 +119,30 @@ BIO *newSocket(Wire &wire)
 }
 
 } // namespace
+
+bool HelloGuard::Frame::take(quint8 byte, int headSize, int lengthSize)
+{
+    if (headBytes == headSize && left > 0) {
+        --left;
+        return true;
+    }
+    headBytes = headBytes % headSize + 1;
+    if (headBytes == 1)
+        type = byte;
+    else if (headBytes > headSize - lengthSize)
+        left = left << 8 | byte;
+    return false;
+}
+
+bool HelloGuard::allows(QByteArrayView bytes)
+{
+    return std::ranges::all_of(bytes, [this](char each) {
+        const auto byte = static_cast<quint8>(each);
+        if (m_record.take(byte, SSL3_RT_HEADER_LENGTH, 2) && m_record.type == SSL3_RT_HANDSHAKE)
+            m_message.take(byte, SSL3_HM_HEADER_LENGTH, 3);
+        return m_message.left <= base::limits::kHandshakeBytesMax;
+    });
+}
 
 TlsSession::TlsSession(const TlsContext &context, qintptr descriptor)
     : m_tls(SSL_new(context.get()), &SSL_free)
@@ -178,6 +212,9 @@ Transfer TlsSession::failure(int result)
     switch (SSL_get_error(m_tls.get(), result)) {
     case SSL_ERROR_WANT_READ:
     case SSL_ERROR_WANT_WRITE:
+        // OpenSSL refuses a new handshake only after its hello, which HelloGuard cannot decrypt.
+        if (!m_wire->handshakeRoom && SSL_get_state(m_tls.get()) == TLS_ST_SR_CLNT_HELLO)
+            return {Outcome::Failed, 0};
         return {Outcome::WouldBlock, 0};
     case SSL_ERROR_ZERO_RETURN:
         return {Outcome::Ended, 0};

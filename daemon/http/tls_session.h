@@ -11,6 +11,30 @@ struct ssl_st; // OpenSSL's SSL.
 
 namespace dynakv::http {
 
+/// Finds the lengths of the plain handshake messages of a client (RFC 8446, sections 4 and 5.1).
+/// OpenSSL allocates the announced length at once: 128 KiB for a stranger who has sent 9 bytes.
+class HelloGuard
+{
+public:
+    /// Takes the next \a bytes of the client. Returns false if they announce too large a message.
+    [[nodiscard]] bool allows(QByteArrayView bytes);
+
+private:
+    /// A record or a message. Its head begins with its type and ends with its length.
+    struct Frame
+    {
+        int headBytes = 0; ///< That have arrived.
+        quint8 type = 0;
+        qsizetype left = 0; ///< Of the body.
+
+        /// Returns whether \a byte belongs to the body.
+        bool take(quint8 byte, int headSize, int lengthSize);
+    };
+
+    Frame m_record = {};
+    Frame m_message = {};
+};
+
 /// The encryption of one connection, with the same calls as the plain socket.
 ///
 /// Thread: that of the socket.
@@ -26,6 +50,7 @@ public:
         /// The bytes that the client may still send until its handshake ends. Nothing: it has
         /// ended.
         std::optional<qsizetype> handshakeRoom = base::limits::kHandshakeBytesMax;
+        std::optional<HelloGuard> guard = HelloGuard(); ///< Until the server accepts a hello.
     };
 
     TlsSession(const TlsContext &context, qintptr descriptor);

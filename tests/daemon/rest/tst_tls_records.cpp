@@ -56,6 +56,17 @@ public:
         SSL_set_alpn_protos(m_tls.get(), reinterpret_cast<const unsigned char *>(names.constData()),
                             static_cast<unsigned>(names.size()));
     }
+    void useTls12() { SSL_set_max_proto_version(m_tls.get(), TLS1_2_VERSION); }
+    /// Returns the first message of a new handshake.
+    QByteArray renegotiate(int paddingBytes)
+    {
+        // A second hello has no names of protocols, but it can have a ticket.
+        QByteArray ticket(paddingBytes, 'x');
+        SSL_set_session_ticket_ext(m_tls.get(), ticket.data(), paddingBytes);
+        SSL_renegotiate(m_tls.get());
+        SSL_do_handshake(m_tls.get());
+        return takeEncrypted();
+    }
     void updateKeys(int times)
     {
         for (; times > 0; --times) {
@@ -124,6 +135,9 @@ private Q_SLOTS:
     void halfOpenHandshakeIsCut();
     void endlessKeyUpdatesAreCut();
     void largeHandshakeIsCut();
+    void announcedLargeHelloIsCut_data();
+    void announcedLargeHelloIsCut();
+    void unfinishedRenegotiationIsCut();
     void waitingHandshakesCostNoKeptConnection();
     void onlyFastKeyExchangesAreAccepted_data();
     void onlyFastKeyExchangesAreAccepted();
@@ -209,6 +223,44 @@ void TestTlsRecords::largeHandshakeIsCut()
     RecordClient large(fixture.server.port());
     large.padHello(12'000);
     QVERIFY(!large.connect());
+}
+
+void TestTlsRecords::announcedLargeHelloIsCut_data()
+{
+    QTest::addColumn<QByteArray>("groups"); // Of a first hello. Empty: there is none.
+    QTest::addColumn<QByteArray>("hex");
+    const QByteArray whole = "1603030006 0101ffb8 0303";
+    QTest::newRow("one record") << QByteArray() << whole;
+    QTest::newRow("in pieces") << QByteArray()
+                               << QByteArray("1603030002 0101 1603030001 ff 1603030001 b8");
+    QTest::newRow("second hello") << QByteArray("ffdhe2048:P-256") << "1403030001 01" + whole;
+}
+
+/// OpenSSL would allocate the announced 128 KiB, and wait for them.
+void TestTlsRecords::announcedLargeHelloIsCut()
+{
+    QFETCH(const QByteArray, groups);
+    QFETCH(const QByteArray, hex);
+    const ServerFixture fixture(
+        encrypted(withDoor([](auto &door) { door.headTimeoutMs = 600'000; })));
+    RecordClient usual(fixture.server.port(), groups);
+    QVERIFY(usual.connect());
+    RecordClient stranger(fixture.server.port(), groups);
+    stranger.send((groups.isEmpty() ? QByteArray() : stranger.hello()) + QByteArray::fromHex(hex));
+    QVERIFY(stranger.isClosedByServer());
+}
+
+void TestTlsRecords::unfinishedRenegotiationIsCut()
+{
+    const ServerFixture fixture(
+        encrypted(withDoor([](auto &door) { door.headTimeoutMs = 600'000; })));
+    RecordClient stranger(fixture.server.port());
+    stranger.useTls12();
+    QVERIFY(stranger.connect());
+    const QByteArray hello = stranger.renegotiate(40'000);
+    QVERIFY(hello.size() > 40'000);
+    stranger.send(hello.first(20'000));
+    QVERIFY(stranger.isClosedByServer());
 }
 
 /// Strangers send handshakes faster than the node computes them, so all places are in use.
