@@ -2,6 +2,7 @@
 #include "daemon/storage/disk_reserve.h"
 
 #include "daemon/storage/data_paths.h"
+#include "shared/base/api/amount_text.h"
 
 namespace dynakv::storage {
 namespace {
@@ -35,8 +36,8 @@ void DiskReserve::measure()
     m_space = *space;
     const qint64 spare = spareOn(m_space);
     const qint64 copied = m_copiedBytes;
-    m_reserveBytes =
-        copied < 0 ? liveBytes() + 2 * spare : qMax<qint64>(0, liveBytes() - copied) + spare;
+    m_reserveBytes = copied < 0 ? qMax<qint64>(0, liveBytes() - m_downloadBytes) + 2 * spare
+                                : qMax<qint64>(0, liveBytes() - copied) + spare;
     m_roomBytes = m_space.free - m_reserveBytes;
     // Two different limits, so that the state does not alternate.
     m_isFull = m_roomBytes < (m_isFull ? spare : 0);
@@ -138,8 +139,12 @@ base::Result<void> DiskReserve::check(int copies) const
     const qint64 needed = copies * liveBytes() + (2 * copies - 1) * spareOn(*space);
     if (space->free >= needed)
         return {};
-    return {base::ErrorCode::NoSpace, "the disk has room for " + QByteArray::number(space->free) +
-                                          " bytes, this needs about " + QByteArray::number(needed)};
+    return {base::ErrorCode::NoSpace,
+            "the disk has room for " + base::api::sizeText(space->free) + ", this needs about " +
+                base::api::sizeText(needed) +
+                (copies > 1 ? ", because a backup that stays on the node must leave room for a "
+                              "compaction; download it instead with `dynakv backup FILE`"
+                            : "")};
 }
 
 } // namespace dynakv::storage

@@ -13,7 +13,7 @@ namespace dynakv::storage {
 /// values must not use this reserve. Values of other members and renewals of small values may use a
 /// quarter of it, deletes all.
 ///
-/// Thread: the storage thread; setCopied(), liveBytes() and the checks may be called on any.
+/// Thread: the storage thread; the setters, liveBytes() and the checks may be called on any.
 class DiskReserve
 {
 public:
@@ -30,6 +30,9 @@ public:
     /// Sets how many bytes the running compaction has written. It may use the reserve. Nothing: no
     /// compaction is running.
     void setCopied(std::optional<qint64> bytes) { m_copiedBytes = bytes.value_or(-1); }
+    /// Sets the size of the backups that are removed after their download. They may use the
+    /// reserve, and a compaction then waits for the end of the download.
+    void setDownloads(qint64 bytes) { m_downloadBytes = bytes; }
 
     /// Measures again if \a bytes may not fit. Call it before a group commit, not between its calls
     /// of take(): a measurement does not see what is not written yet.
@@ -53,7 +56,7 @@ public:
 
     /// Returns the estimated size of a file that holds only the current records.
     [[nodiscard]] qint64 liveBytes() const;
-    /// Fails with NoSpace if there is no room for such a file, which will replace the current one.
+    /// Fails with NoSpace if there is no room for such a file, for a compaction or a download.
     [[nodiscard]] base::Result<void> checkCopy() const { return check(1); }
     /// Fails with NoSpace if such a file beside the current one would use the reserve.
     [[nodiscard]] base::Result<void> checkBackup() const { return check(2); }
@@ -70,6 +73,7 @@ private:
     QString m_directory;
     base::DiskSpace m_space = {}; ///< As last measured; `total` is 0 if it is not known.
     std::atomic<qint64> m_copiedBytes = -1;
+    std::atomic<qint64> m_downloadBytes = 0;
     qint64 m_reserveBytes = 0;
     qint64 m_lentBytes = 0; ///< What values have taken of the reserve since the disk became full.
     qint64 m_roomBytes = 0; ///< Free space beyond the reserve.

@@ -114,7 +114,9 @@ base::Result<quint64> StorageJobs::backup(const QByteArray &name)
     const auto path = backupPath(name);
     if (!path)
         return path.error();
-    if (const auto checked = m_reserve.checkBackup(); !checked)
+    if (const auto checked =
+            name.startsWith(kTemporaryBackupMark) ? m_reserve.checkCopy() : m_reserve.checkBackup();
+        !checked)
         return checked.error();
     if (const auto checked = checkIsFree(*path); !checked)
         return checked.error();
@@ -204,7 +206,22 @@ base::Result<void> StorageJobs::removeFiles(const QString &backup)
 {
     const auto removed = m_files.remove(backup);
     (void)m_files.remove(backup + kHashEnding); // Not every backup has one.
+    noteDownload(backup, 0);
     return removed;
+}
+
+/// Tells the reserve that the backup at \a path has \a bytes now, if it is a temporary one.
+void StorageJobs::noteDownload(const QString &path, qint64 bytes)
+{
+    if (!path.startsWith(m_paths.backups + QLatin1Char('/') + QLatin1Char(kTemporaryBackupMark)))
+        return;
+    const std::scoped_lock lock(m_mutex);
+    m_downloads[path] = bytes;
+    std::erase_if(m_downloads, [](const auto &each) { return each.second == 0; });
+    qint64 sum = 0;
+    for (const auto &each : m_downloads)
+        sum += each.second;
+    m_reserve.setDownloads(sum);
 }
 
 /// Removes temporary and unfinished backups. They remain if the process has ended during a backup.
@@ -302,6 +319,7 @@ void StorageJobs::run(StorageJob job)
 {
     const auto done = job.kind == StorageJob::Kind::Backup ? writeBackup(job) : rewrite(job);
     m_reserve.setCopied({}); // Not earlier, because the old file has used its space until now.
+    noteDownload(job.path, done ? job.bytes : 0);
     job.endedMs = QDateTime::currentMSecsSinceEpoch();
     job.state = done ? StorageJob::State::Done : StorageJob::State::Failed;
     m_engine.metrics().jobs.at(static_cast<std::size_t>(job.kind)).at(done ? 0 : 1).add();
@@ -369,6 +387,7 @@ base::Result<void> StorageJobs::writeBase(SnapshotWriter &writer, StorageJob &jo
         job.bytes = writer.writtenBytes();
         if (job.kind != StorageJob::Kind::Backup)
             m_reserve.setCopied(job.bytes);
+        noteDownload(job.path, job.bytes);
         publish(job);
     }
     job.records = writer.index().records();

@@ -9,6 +9,7 @@
 
 #include <condition_variable>
 #include <memory>
+#include <map>
 #include <mutex>
 
 namespace dynakv::storage {
@@ -87,6 +88,7 @@ private:
     [[nodiscard]] base::Result<QString> backupPath(const QByteArray &name) const;
     base::Result<void> checkIsFree(const QString &path);
     base::Result<void> removeFiles(const QString &backup);
+    void noteDownload(const QString &path, qint64 bytes);
     void removeTemporaryBackups();
     /// Waits. Fails if the job was cancelled or the node is stopping.
     base::Result<void> wait(qint64 us);
@@ -108,6 +110,7 @@ private:
     base::JobList<StorageJob> m_jobs;
     bool m_isStopping = true; ///< Until start().
     bool m_isRunning = false;
+    std::map<QString, qint64> m_downloads; ///< The sizes of temporary backups, by their paths.
     qint64 m_backupWaitsUntilUs = 0;
     bool m_isCancelled = false; ///< removeBackup() was called for the running backup.
     bool m_mustRewrite = false;

@@ -26,6 +26,7 @@ private Q_SLOTS:
     void fullDiskNeedsAGapToBeFreeAgain();
     void tooLargeValueFillsTheDiskUntilTheNextMeasurement();
     void unknownDiskRefusesNothing();
+    void downloadUsesTheReserve();
 
 private:
     void measure(qint64 freeBytes)
@@ -55,6 +56,20 @@ void TestDiskReserve::init()
     m_reserve = std::make_unique<DiskReserve>(*m_disk, *m_table);
     m_disk->setSpace({kDiskBytes, kDiskBytes});
     m_reserve->start(QStringLiteral("/data"));
+}
+
+void TestDiskReserve::downloadUsesTheReserve()
+{
+    hold(5 * kMib);
+    measure(11 * kMib);
+    QVERIFY(m_reserve->checkCopy());
+    QVERIFY(m_reserve->checkBackup().error().message.contains("download it instead"));
+    m_reserve->setDownloads(5 * kMib);
+    measure(6 * kMib);
+    QVERIFY(m_reserve->take(kMib));
+    m_reserve->setDownloads(0); // As if the file stayed.
+    measure(6 * kMib);
+    QVERIFY(!m_reserve->take(1));
 }
 
 void TestDiskReserve::valuesLeaveRoomForASecondCopy()
