@@ -3,6 +3,7 @@
 
 #include "daemon/cluster/node_clock.h"
 #include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/core/replication/acceptor.h"
 #include "daemon/storage/storage_worker.h"
 #include "daemon/store/table.h"
 
@@ -25,7 +26,9 @@ constexpr int kExpiriesPerTick = 4096;
 /// Reading from peers pauses while more than this many bytes of their records are not stored yet.
 constexpr qsizetype kPeerBytesPause = qsizetype{16} << 20;
 /// Reading from peers continues when fewer than this many bytes remain.
-constexpr qsizetype kPeerBytesResume = qsizetype{8} << 20;
+constexpr qsizetype kPeerBytesResume = core::Acceptor::kSlowBytes;
+/// Above this many bytes, the pause has no time limit.
+constexpr qsizetype kPeerBytesMax = qsizetype{48} << 20;
 
 /// Returns the number of outcomes.
 template <typename Request>
@@ -37,15 +40,6 @@ std::size_t sizeOf(const Request &request)
         return request.keys.size();
     else
         return 1;
-}
-
-qsizetype bytesOfRecords(const std::vector<core::Record> &records)
-{
-    constexpr qsizetype kOverhead = 64;
-    qsizetype bytes = 0;
-    for (const core::Record &record : records)
-        bytes += record.key.size() + record.value.size() + record.context.size() + kOverhead;
-    return bytes;
 }
 
 } // namespace
@@ -110,6 +104,7 @@ void NodeDriver::tick()
     m_table.tellExpired(m_clock.at(currentTime()), kExpiriesPerTick);
     if (m_phase == Phase::Running && m_defragmentAtMs && monotonicMs() >= *m_defragmentAtMs)
         defragmentSlice();
+    throttlePeers();
     std::vector<core::LinkId> busyLinks = m_transport.busyLinks();
     m_window.tick(!busyLinks.empty(), monotonicMs());
     if (!m_isTreeRebuilding) {
@@ -179,7 +174,7 @@ void NodeDriver::applyEffects(core::Effects effects)
 void NodeDriver::apply(core::Append &append)
 {
     // Nearly all records that may use the reserve come from peers.
-    const qsizetype peerBytes = append.mayUseReserve ? bytesOfRecords(append.records) : 0;
+    const qsizetype peerBytes = append.mayUseReserve ? core::waitingBytesOf(append.records) : 0;
     m_peerBytes += peerBytes;
     throttlePeers();
     ++m_pendingCompletions;
@@ -354,12 +349,17 @@ void NodeDriver::publishView()
 }
 
 /// Pauses reading from peers while too many of their records wait for the disk, or while the hash
-/// tree is being rebuilt. Otherwise they would fill the memory. Heartbeats have to wait too, so the
-/// limits are small enough that the failure detector does not notice.
+/// tree is being rebuilt. Otherwise they would fill the memory. Heartbeats have to wait too, so a
+/// pause for the disk ends when core begins to refuse the records.
 void NodeDriver::throttlePeers()
 {
-    const qsizetype bound = m_arePeersPaused ? kPeerBytesResume : kPeerBytesPause;
-    const bool pause = m_isTreeRebuilding || m_peerBytes > bound;
+    if (m_peerBytes <= kPeerBytesResume)
+        m_diskBehindMs.reset();
+    else if (m_peerBytes > kPeerBytesPause && !m_diskBehindMs)
+        m_diskBehindMs = monotonicMs();
+    const bool pause =
+        m_isTreeRebuilding || m_peerBytes > kPeerBytesMax ||
+        (m_diskBehindMs && monotonicMs() - *m_diskBehindMs <= core::Acceptor::kSlowMs);
     if (pause == m_arePeersPaused)
         return;
     m_arePeersPaused = pause;

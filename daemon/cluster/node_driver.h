@@ -114,7 +114,8 @@ private:
     core::RequestId m_lastRequest = 0;
     std::optional<core::PurgeBound> m_purge = {}; ///< While a purge is running.
     std::optional<qint64> m_defragmentAtMs = 0;   ///< Empty while it is running.
-    qsizetype m_peerBytes = 0; ///< Bytes of peers' records that are not stored yet.
+    qsizetype m_peerBytes = 0;                 ///< Bytes of peers' records that are not stored yet.
+    std::optional<qint64> m_diskBehindMs = {}; ///< Since when they are too many.
     bool m_arePeersPaused = false;
     int m_pendingCompletions = 0; ///< Calls to other threads that have not called back yet.
 

@@ -9,6 +9,15 @@
 
 namespace dynakv::core {
 
+qsizetype waitingBytesOf(const std::vector<Record> &records)
+{
+    constexpr qsizetype kOverhead = 64;
+    qsizetype bytes = 0;
+    for (const Record &record : records)
+        bytes += record.key.size() + record.value.size() + record.context.size() + kOverhead;
+    return bytes;
+}
+
 void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
 {
     PushAck ack{push.id, true, std::min(m_node.config.durability, m_heldAtLeast)};
@@ -34,7 +43,9 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
         if (!held || *held < stampOf(record))
             newer.emplace_back(record).isCopy = !isAccepted;
     }
-    if (m_node.ownMemory.dropUnfit(newer) > 0) {
+    const bool isDiskBehind =
+        link != kOwnLink && m_receivedBytes > kSlowBytes && diskWaitMs(turn.now.monoMs) >= kSlowMs;
+    if (isDiskBehind ? !std::exchange(newer, {}).empty() : m_node.ownMemory.dropUnfit(newer) > 0) {
         m_lackingMs = turn.now.monoMs;
         ack.isStored = false;
     }
@@ -43,7 +54,9 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
     for (const Record &record : newer)
         enter(record);
     turn.out.push_back(Append{++m_node.ids, newer, true});
-    m_received.emplace(m_node.ids, Received{link, ack, std::move(newer), turn.now.monoMs});
+    const qsizetype bytes = waitingBytesOf(newer);
+    m_receivedBytes += bytes;
+    m_received.emplace(m_node.ids, Received{link, ack, std::move(newer), turn.now.monoMs, bytes});
 }
 
 bool Acceptor::accepts(const QByteArray &key, const Version &version) const
@@ -63,6 +76,7 @@ std::optional<std::vector<Record>> Acceptor::committed(const Committed &event, c
     if (!received)
         return std::nullopt;
     Received &push = received.mapped();
+    m_receivedBytes -= push.bytes;
     if (!isDone)
         m_lackingMs = turn.now.monoMs;
     push.ack.isStored &= isDone;

@@ -10,6 +10,9 @@
 
 namespace dynakv::core {
 
+/// Returns about how much memory \a records take while they wait for the disk.
+qsizetype waitingBytesOf(const std::vector<Record> &records);
+
 /// This node as a replica, the acceptor of Paxos: stores pushed records, tells what it holds, and
 /// makes promises. It knows which records are on their way to the disk.
 ///
@@ -18,6 +21,12 @@ namespace dynakv::core {
 class Acceptor : Part
 {
 public:
+    /// Pushes are refused while more than kSlowBytes wait for the disk, the oldest since kSlowMs.
+    /// Before that, the driver slows down the peers. It cannot do so for long: it hears no
+    /// heartbeats.
+    static constexpr qsizetype kSlowBytes = qsizetype{8} << 20;
+    static constexpr qint64 kSlowMs = 900;
+
     using Part::Part;
 
     /// Stores the pushed records that are newer than the table. If there are none, acknowledges at
@@ -75,6 +84,7 @@ private:
         PushAck ack = {};
         std::vector<Record> records = {};
         qint64 arrivedMs = 0;
+        qsizetype bytes = 0;
     };
     /// A key with Appends under way.
     struct InFlight
@@ -100,6 +110,7 @@ private:
     void send(LinkId link, Message reply, const Turn &turn);
 
     std::map<Ticket, Received> m_received;
+    qsizetype m_receivedBytes = 0;
     std::map<QByteArray, InFlight> m_inFlight;
     std::multimap<QByteArray, Promised> m_promised;
     std::vector<Message> m_ownReplies;

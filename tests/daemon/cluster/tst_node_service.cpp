@@ -471,6 +471,10 @@ void TestNodeService::slowDiskSlowsDownFastPeer()
             b.put("big" + QByteArray::number(i), QByteArray(1 << 20, 'b'));
         QTRY_COMPARE_WITH_TIMEOUT(b.table.recordCount(), kCount + 1, 15'000);
         QVERIFY(a.table.recordCount() == 1);
+        // The node with the slow disk goes on listening, so it learns of a new member.
+        TestNode c;
+        QVERIFY(c.start(&b));
+        QTRY_COMPARE_WITH_TIMEOUT(a.aliveMembers(), 3, 30'000);
     }
     // Anti-entropy finds the records that were dropped.
     QTRY_COMPARE_WITH_TIMEOUT(a.table.recordCount(), kCount + 1, 60'000);
