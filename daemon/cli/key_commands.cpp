@@ -5,6 +5,7 @@
 #include "daemon/cli/value_text.h"
 #include "shared/base/api/problem.h"
 #include "shared/base/file_system.h"
+#include "shared/base/limits.h"
 #include "shared/client/answer_reader.h"
 
 #include <QProcess>
@@ -62,6 +63,7 @@ struct PutOptions
     QByteArray type = {};
     WriteOptions write = {};
     qint64 ttlSeconds = 0;
+    int timeoutMs = 0;
     bool isNew = false;
     bool isJson = false;
 };
@@ -82,6 +84,14 @@ base::Result<client::Value> valueOf(const PutOptions &options)
     return valueFrom(*bytes, options.type);
 }
 
+base::Result<int> parseTimeoutMs(const QByteArray &text)
+{
+    const auto seconds = parseDuration(text);
+    if (!seconds || *seconds * 1000 > base::limits::kRequestTimeoutMsMax)
+        return {base::ErrorCode::Invalid, "'" + text + "' is not a time from 1s to 60s"};
+    return static_cast<int>(*seconds * 1000);
+}
+
 ExitCode runPut(Session &session, const PutOptions &options)
 {
     if (options.isNew && !options.write.version.isEmpty())
@@ -94,7 +104,7 @@ ExitCode runPut(Session &session, const PutOptions &options)
                    : console::fileExitCode(value.error().code);
     }
     value->ttlSeconds = options.ttlSeconds;
-    client::Request put = client::putRequest(options.key, *value);
+    client::Request put = client::putRequest(options.key, *value, options.timeoutMs);
     applyTo(put, options.write);
     if (options.isNew)
         put.ifNoneMatch = "*";
@@ -253,6 +263,9 @@ Command putCommand()
                         toggle("new", options->isNew, "only if the key does not exist"),
                         ifVersionOption(options->write),
                         writeReplicasOption(options->write),
+                        option("timeout", "TIME", into(options->timeoutMs, parseTimeoutMs),
+                               "how long the node waits for other members, up to 60s "
+                               "(default: 3s, and more for values above 1 MiB)"),
                         toggle("json", options->isJson, "print the new version as JSON")},
             .examples = {{"put greeting 'hello world'", "store a text"},
                          {"put flags/beta false", "store a boolean"},

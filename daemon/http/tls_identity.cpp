@@ -123,7 +123,10 @@ base::Result<TlsContext> makeTlsContext(const QByteArray &certificates, const QB
     SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(tls, 1);
     if (!addCertificates(tls, certificates))
-        return invalid("there is no valid certificate in PEM format");
+        return invalid(
+            ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_EE_KEY_TOO_SMALL
+                ? "the key of the certificate is too weak; use P-256, or RSA with 2048 bits"
+                : "there is no valid certificate in PEM format");
     const Key privateKey(
         PEM_read_bio_PrivateKey(openPem(key).get(), nullptr, noPassphrase, nullptr),
         &EVP_PKEY_free);

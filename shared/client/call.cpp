@@ -236,7 +236,8 @@ void Call::attempt()
     m_silentSteps = m_totalSteps = 0;
     const int extraMs = m_request.extraWaitMs + (m_request.isWrite() ? kExtraForWritesMs : 0);
     m_silence.start((m_silenceTimeoutMs + extraMs) / kLimitSteps);
-    m_total.start(std::max(kAttemptTotalMs, m_silenceTimeoutMs) / kLimitSteps);
+    m_total.start((std::max(kAttemptTotalMs, m_silenceTimeoutMs) + m_request.extraWaitMs) /
+                  kLimitSteps);
     m_reply = startRequest(*m_network, request, m_request);
     if (m_request.sink)
         m_reply->setReadBufferSize(kStreamBufferBytes);

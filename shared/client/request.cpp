@@ -27,7 +27,7 @@ QByteArray keyTarget(const QByteArray &key, const QByteArray &path)
     return path + '/' + base::api::toTargetSegment(key);
 }
 
-Request putRequest(const QByteArray &key, const Value &value)
+Request putRequest(const QByteArray &key, const Value &value, int timeoutMs)
 {
     Request request{
         .method = Method::Put, .target = keyTarget(key), .answerBytesMax = kSmallAnswerMax};
@@ -45,12 +45,13 @@ Request putRequest(const QByteArray &key, const Value &value)
         request.body = "{\"value\":" + value.bytes + "}";
     }
     // A very large value needs time to reach the other members. Allow one second for each MB.
-    if (value.bytes.size() > base::limits::kValueBytesDefault) {
-        request.extraWaitMs =
-            static_cast<int>(std::min(value.bytes.size(), base::limits::kValueBytesMax) / 1000);
-        addParameter(request,
-                     "timeout=" + QByteArray::number(base::limits::kRequestTimeoutMsDefault +
-                                                     request.extraWaitMs));
+    using namespace base::limits;
+    if (timeoutMs == 0 && value.bytes.size() > kValueBytesDefault)
+        timeoutMs = kRequestTimeoutMsDefault +
+                    static_cast<int>(std::min(value.bytes.size(), kValueBytesMax) / 1000);
+    if (timeoutMs != 0) {
+        request.extraWaitMs = std::max(timeoutMs - kRequestTimeoutMsDefault, 0);
+        addParameter(request, "timeout=" + QByteArray::number(timeoutMs));
     }
     return request;
 }

@@ -64,7 +64,8 @@ inline constexpr qsizetype kSmallAnswerMax = qsizetype{64} << 10;
 /// Returns the target of \a key below \a path: `/key/...`, or `/key?k64=...` for the keys `.` and
 /// `..`, which URL classes would remove from a path.
 QByteArray keyTarget(const QByteArray &key, const QByteArray &path = "/key");
-Request putRequest(const QByteArray &key, const Value &value);
+/// The node waits \a timeoutMs for other members. 0: the default, which is longer for large values.
+Request putRequest(const QByteArray &key, const Value &value, int timeoutMs = 0);
 
 /// Returns the line of `POST /v1/batch` that stores \a value under \a key, with the line break at
 /// its end. With \a isCreate, the write fails if the key exists.

@@ -130,6 +130,9 @@ void TestOtherNodes::veryLargeValueGetsMoreTime()
     QVERIFY(!node.seen().empty());
     QVERIFY2(node.seen().back().target.contains("timeout=5000"),
              node.seen().back().target.constData());
+    test::runWithFakes("put k 1 --timeout 1m --node " + node.endpoint().toString(),
+                       m_directory.path());
+    QVERIFY(node.seen().back().target.endsWith("?timeout=60000"));
 }
 
 void TestOtherNodes::useSaysThatAccessFileHasPrecedence()
