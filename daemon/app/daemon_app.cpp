@@ -64,7 +64,8 @@ qsizetype bufferBytesMax(qint64 machineBytes, qint64 dataBytesMax, qsizetype val
     constexpr qint64 kBytesMax = qint64{256} << 20;
     if (machineBytes == 0)
         return kBytesMax;
-    const qint64 needed = std::max(base::limits::kBatchBytesMax, 2 * valueBytesMax) / 4 * 5;
+    constexpr qint64 kLargestBatchBytes = qint64{26} << 20; // With the records of its lines.
+    const qint64 needed = std::max<qint64>(kLargestBatchBytes, valueBytesMax / 2 * 5);
     return static_cast<qsizetype>(std::clamp((machineBytes - dataBytesMax) / 8, needed, kBytesMax));
 }
 

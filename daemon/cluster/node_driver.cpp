@@ -26,9 +26,9 @@ constexpr int kExpiriesPerTick = 4096;
 /// Reading from peers pauses while more than this many bytes of their records are not stored yet.
 constexpr qsizetype kPeerBytesPause = qsizetype{16} << 20;
 /// Reading from peers continues when fewer than this many bytes remain.
-constexpr qsizetype kPeerBytesResume = core::Acceptor::kSlowBytes;
+constexpr qsizetype kPeerBytesResume = qsizetype{8} << 20;
 /// Above this many bytes, the pause has no time limit.
-constexpr qsizetype kPeerBytesMax = qsizetype{48} << 20;
+constexpr qsizetype kPeerBytesMax = 2 * core::Acceptor::kSlowBytes;
 
 /// Returns the number of outcomes.
 template <typename Request>
@@ -350,7 +350,7 @@ void NodeDriver::publishView()
 
 /// Pauses reading from peers while too many of their records wait for the disk, or while the hash
 /// tree is being rebuilt. Otherwise they would fill the memory. Heartbeats have to wait too, so a
-/// pause for the disk ends when core begins to refuse the records.
+/// pause for the disk ends as soon as core may refuse the records.
 void NodeDriver::throttlePeers()
 {
     if (m_peerBytes <= kPeerBytesResume)

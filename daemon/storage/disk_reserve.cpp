@@ -129,6 +129,14 @@ qint64 DiskReserve::liveBytes() const
     return stats.bytes + stats.records * kRecordOverheadBytes;
 }
 
+base::Result<void> DiskReserve::checkDownload() const
+{
+    if (m_downloadBytes > 0 && !checkBackup())
+        return {base::ErrorCode::Conflict,
+                "another backup is being downloaded, and the disk has no room for two"};
+    return checkCopy();
+}
+
 base::Result<void> DiskReserve::check(int copies) const
 {
     const auto space = m_files.space(m_directory);

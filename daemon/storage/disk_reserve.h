@@ -56,10 +56,12 @@ public:
 
     /// Returns the estimated size of a file that holds only the current records.
     [[nodiscard]] qint64 liveBytes() const;
-    /// Fails with NoSpace if there is no room for such a file, for a compaction or a download.
+    /// Fails with NoSpace if there is no room for such a file, which will replace the current one.
     [[nodiscard]] base::Result<void> checkCopy() const { return check(1); }
     /// Fails with NoSpace if such a file beside the current one would use the reserve.
     [[nodiscard]] base::Result<void> checkBackup() const { return check(2); }
+    /// Like checkBackup(), but one download at a time may use the reserve. Others get Conflict.
+    [[nodiscard]] base::Result<void> checkDownload() const;
     [[nodiscard]] qint64 totalBytes() const { return m_space.total; }
 
 private:

@@ -78,7 +78,8 @@ void StorageJobs::stop()
     m_thread.reset();
 }
 
-base::Result<quint64> StorageJobs::begin(StorageJob job)
+/// \a room is the check of the disk. It counts only if no job runs, because a job uses space too.
+base::Result<quint64> StorageJobs::begin(StorageJob job, const base::Result<void> &room)
 {
     const std::scoped_lock lock(m_mutex);
     if (m_isStopping)
@@ -90,6 +91,8 @@ base::Result<quint64> StorageJobs::begin(StorageJob job)
         return {base::ErrorCode::Conflict, "a " + toText(m_jobs.all().front().kind) +
                                                " is already running (" +
                                                QByteArray::number(m_jobs.all().front().id) + ')'};
+    if (!room)
+        return room.error();
     if (const auto started = m_thread->start(); !started)
         return started.error();
     job.startedMs = QDateTime::currentMSecsSinceEpoch();
@@ -104,9 +107,7 @@ base::Result<quint64> StorageJobs::begin(StorageJob job)
 
 base::Result<quint64> StorageJobs::compact()
 {
-    if (const auto checked = m_reserve.checkCopy(); !checked)
-        return checked.error();
-    return begin({{}, StorageJob::Kind::Compaction});
+    return begin({{}, StorageJob::Kind::Compaction}, m_reserve.checkCopy());
 }
 
 base::Result<quint64> StorageJobs::backup(const QByteArray &name)
@@ -114,13 +115,11 @@ base::Result<quint64> StorageJobs::backup(const QByteArray &name)
     const auto path = backupPath(name);
     if (!path)
         return path.error();
-    if (const auto checked =
-            name.startsWith(kTemporaryBackupMark) ? m_reserve.checkCopy() : m_reserve.checkBackup();
-        !checked)
-        return checked.error();
     if (const auto checked = checkIsFree(*path); !checked)
         return checked.error();
-    return begin({{}, StorageJob::Kind::Backup, *path});
+    return begin({{}, StorageJob::Kind::Backup, *path}, name.startsWith(kTemporaryBackupMark)
+                                                            ? m_reserve.checkDownload()
+                                                            : m_reserve.checkBackup());
 }
 
 /// Fails with Conflict if there is a file at \a path.

@@ -73,7 +73,7 @@ private:
         qint64 logEnd = 0;
     };
 
-    base::Result<quint64> begin(StorageJob job);
+    base::Result<quint64> begin(StorageJob job, const base::Result<void> &room = {});
     void run(StorageJob job);
     base::Result<void> rewrite(StorageJob &job);
     base::Result<void> writeBackup(StorageJob &job);

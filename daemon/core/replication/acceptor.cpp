@@ -43,8 +43,11 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
         if (!held || *held < stampOf(record))
             newer.emplace_back(record).isCopy = !isAccepted;
     }
+    constexpr qsizetype kSmallBytes = qsizetype{64} << 10;
+    const qsizetype bytesMax =
+        kSlowBytes + (waitingBytesOf(newer) < kSmallBytes ? kSlowBytes / 3 : 0);
     const bool isDiskBehind =
-        link != kOwnLink && m_receivedBytes > kSlowBytes && diskWaitMs(turn.now.monoMs) >= kSlowMs;
+        link != kOwnLink && m_receivedBytes > bytesMax && diskWaitMs(turn.now.monoMs) >= kSlowMs;
     if (isDiskBehind ? !std::exchange(newer, {}).empty() : m_node.ownMemory.dropUnfit(newer) > 0) {
         m_lackingMs = turn.now.monoMs;
         ack.isStored = false;

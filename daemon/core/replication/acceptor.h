@@ -22,9 +22,9 @@ class Acceptor : Part
 {
 public:
     /// Pushes are refused while more than kSlowBytes wait for the disk, the oldest since kSlowMs.
-    /// Before that, the driver slows down the peers. It cannot do so for long: it hears no
-    /// heartbeats.
-    static constexpr qsizetype kSlowBytes = qsizetype{8} << 20;
+    /// Small ones get a third more. Before that, the driver stops reading to slow down the peers.
+    /// It cannot do so for long, because it then misses their heartbeats.
+    static constexpr qsizetype kSlowBytes = qsizetype{24} << 20;
     static constexpr qint64 kSlowMs = 900;
 
     using Part::Part;

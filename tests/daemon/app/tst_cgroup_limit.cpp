@@ -82,8 +82,8 @@ void TestCgroupLimit::buffersFitBesideTheData()
         return app::bufferBytesMax(machineMiB << 20, dataMiB << 20, valueMiB << 20) >> 20;
     };
     QCOMPARE(limitMiB(1024, 704), 40);
-    QCOMPARE(limitMiB(256, 96), 20);
-    QCOMPARE(limitMiB(256, 1024), 20);
+    QCOMPARE(limitMiB(256, 96), 26);
+    QCOMPARE(limitMiB(256, 1024), 26);
     QCOMPARE(limitMiB(256, 96, 16), 40);
     QCOMPARE(limitMiB(65'536, 1024), 256);
     QCOMPARE(limitMiB(0, 1024), 256);

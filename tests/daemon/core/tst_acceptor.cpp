@@ -22,6 +22,7 @@ private Q_SLOTS:
     void failedAppendIsReportedToPeer();
     void pushBeyondTheReserveIsRefused();
     void pushWithoutRoomIsRefusedAtOnce();
+    void largePushIsRefusedWhileDiskIsBehind();
     void heldRecordIsAcknowledgedWithItsDurability();
     void lostLinkGetsNoAcknowledgement();
     void promiseWaitsForTheDisk();
@@ -191,6 +192,23 @@ void TestAcceptor::pushWithoutRoomIsRefusedAtOnce()
     QVERIFY(bench.appends.empty());
     QCOMPARE(bench.acks.size(), 1U);
     QVERIFY(!bench.acks[0].second.isStored);
+}
+
+void TestAcceptor::largePushIsRefusedWhileDiskIsBehind()
+{
+    Bench bench;
+    const QByteArray large(13 << 20, 'v');
+    const Ticket first = bench.receive(10, {1, {record("a", {2, 2}, large)}});
+    bench.receive(10, {2, {record("b", {2, 2}, large)}});
+    bench.now.monoMs += Acceptor::kSlowMs;
+    bench.receive(10, {3, {record("small", {2, 2})}});
+    QVERIFY(bench.acks.empty());
+    bench.receive(10, {4, {record("c", {2, 2}, large)}});
+    QCOMPARE(bench.acks.size(), 1U);
+    QVERIFY(!bench.acks[0].second.isStored);
+    bench.commit(first, Durability::Sync);
+    bench.receive(10, {5, {record("c", {2, 2}, large)}});
+    QCOMPARE(bench.acks.size(), 2U); // Only that of the first push is new.
 }
 
 /// A held record is acknowledged at once, with the durability that it has.

@@ -62,11 +62,12 @@ void TestDiskReserve::downloadUsesTheReserve()
 {
     hold(5 * kMib);
     measure(11 * kMib);
-    QVERIFY(m_reserve->checkCopy());
+    QVERIFY(m_reserve->checkDownload());
     QVERIFY(m_reserve->checkBackup().error().message.contains("download it instead"));
     m_reserve->setDownloads(5 * kMib);
     measure(6 * kMib);
     QVERIFY(m_reserve->take(kMib));
+    QVERIFY(m_reserve->checkDownload().error().code == base::ErrorCode::Conflict);
     m_reserve->setDownloads(0); // As if the file stayed.
     measure(6 * kMib);
     QVERIFY(!m_reserve->take(1));
