@@ -97,6 +97,9 @@ QByteArray DiskReserve::whyFull() const
 {
     if (!m_isFull)
         return {};
+    if (m_downloadBytes > 0)
+        return "the disk is full, because it also holds a backup that is being downloaded; values "
+               "are refused until that download ends or is stopped";
     const auto mib = [](qint64 bytes) { return QByteArray::number(bytes >> 20) + " MiB"; };
     return "the disk is full: " + mib(m_space.free) + " of " + mib(m_space.total) +
            " are free, and compacting the data file can take " +

@@ -68,6 +68,8 @@ void TestDiskReserve::downloadUsesTheReserve()
     measure(6 * kMib);
     QVERIFY(m_reserve->take(kMib));
     QVERIFY(m_reserve->checkDownload().error().code == base::ErrorCode::Conflict);
+    measure(kMib);
+    QVERIFY(m_reserve->whyFull().contains("until that download ends"));
     m_reserve->setDownloads(0); // As if the file stayed.
     measure(6 * kMib);
     QVERIFY(!m_reserve->take(1));
