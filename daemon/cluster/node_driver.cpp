@@ -27,8 +27,9 @@ constexpr int kExpiriesPerTick = 4096;
 constexpr qsizetype kPeerBytesPause = qsizetype{16} << 20;
 /// Reading from peers continues when fewer than this many bytes remain.
 constexpr qsizetype kPeerBytesResume = qsizetype{8} << 20;
-/// Above this many bytes, the pause has no time limit.
-constexpr qsizetype kPeerBytesMax = 2 * core::Acceptor::kSlowBytes;
+/// Above this many bytes, the pause has no time limit. The pushes that core accepts and one
+/// comparison stay below it, unless the values are very large.
+constexpr qsizetype kPeerBytesMax = qsizetype{128} << 20;
 
 /// Returns the number of outcomes.
 template <typename Request>

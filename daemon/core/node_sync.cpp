@@ -50,6 +50,9 @@ void Node::Impl::beginSync()
     const NodeId peer = *due;
     if (m_handoff.isReplaying(peer, m_now.monoMs))
         return scheduleSync(peer, kTickMs); // Afterwards there is less to compare.
+    // On a slow disk, the records of one comparison after the other would pile up in memory.
+    if (m_sync.isStoring() && m_node.readiness != Readiness::Leaving)
+        return scheduleSync(peer, AntiEntropy::kSoonMs);
     Link *const link = m_node.links.to(peer);
     if (link == nullptr)
         return; // The next link with that peer plans a new one.

@@ -47,7 +47,8 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
     const qsizetype bytesMax =
         kSlowBytes + (waitingBytesOf(newer) < kSmallBytes ? kSlowBytes / 3 : 0);
     const bool isDiskBehind =
-        link != kOwnLink && m_receivedBytes > bytesMax && diskWaitMs(turn.now.monoMs) >= kSlowMs;
+        link != kOwnLink && m_receivedBytes > bytesMax &&
+        (diskWaitMs(turn.now.monoMs) >= kSlowMs || m_receivedBytes > 2 * kSlowBytes);
     if (isDiskBehind ? !std::exchange(newer, {}).empty() : m_node.ownMemory.dropUnfit(newer) > 0) {
         m_lackingMs = turn.now.monoMs;
         ack.isStored = false;
