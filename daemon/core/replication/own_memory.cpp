@@ -18,8 +18,8 @@ qint64 OwnMemory::growthOf(const Record &record) const
     // find() copies the value, so it is only called where the difference matters.
     constexpr qint64 kSmallBytes = 4096;
     const qint64 bytes = bytesOf(record);
-    const auto held =
-        bytes > kSmallBytes && usedPermille() >= 250 ? m_records.find(record.key) : std::nullopt;
+    const bool matters = usedPermille() >= (bytes > kSmallBytes ? 250U : 750U);
+    const auto held = matters ? m_records.find(record.key) : std::nullopt;
     return held ? std::max<qint64>(bytes - bytesOf(*held), 0) : bytes;
 }
 

@@ -35,8 +35,8 @@ public:
     /// it does not need more memory than the one it replaces, like the delete of a value.
     std::size_t dropUnfit(std::vector<Record> &records) const;
 
-    /// Returns by how much the table grows if \a record replaces the current one of its key. A
-    /// small record counts in full, and so does any record while little memory is used.
+    /// Returns by how much the table grows if \a record replaces the current one of its key. Far
+    /// from the limit, a record counts in full.
     [[nodiscard]] qint64 growthOf(const Record &record) const;
     /// Counts \a bytes as on their way to the table. Negative: their way has ended.
     void expect(qint64 bytes) { m_aheadBytes += bytes; }

@@ -73,6 +73,10 @@ void TestOwnMemory::recordsInFlightCount()
     QCOMPARE(capacity.usedPermille(), 300U);
     capacity.expect(-capacity.growthOf(more));
     QCOMPARE(capacity.usedPermille(), 100U);
+
+    // Small overwrites that wait for a slow disk must not make a node look full.
+    const Record same = value("k", 51);
+    QCOMPARE(OwnMemory(records, 125).growthOf(same), 0);
 }
 
 void TestOwnMemory::everythingFitsWithoutLimit()
