@@ -11,7 +11,7 @@ namespace dynakv::core {
 
 qsizetype waitingBytesOf(const std::vector<Record> &records)
 {
-    constexpr qsizetype kOverhead = 64;
+    constexpr qsizetype kOverhead = 384; // Measured: the copies and the entries in maps.
     qsizetype bytes = 0;
     for (const Record &record : records)
         bytes += record.key.size() + record.value.size() + record.context.size() + kOverhead;
