@@ -56,13 +56,18 @@ public:
         SSL_set_alpn_protos(m_tls.get(), reinterpret_cast<const unsigned char *>(names.constData()),
                             static_cast<unsigned>(names.size()));
     }
-    void useTls12() { SSL_set_max_proto_version(m_tls.get(), TLS1_2_VERSION); }
+    void useTls12()
+    {
+        SSL_set_max_proto_version(m_tls.get(), TLS1_2_VERSION);
+        SSL_set_options(m_tls.get(), SSL_OP_NO_TICKET); // OpenSSL would leak it in renegotiate().
+    }
     /// Returns the first message of a new handshake.
     QByteArray renegotiate(int paddingBytes)
     {
         // A second hello has no names of protocols, but it can have a ticket.
         QByteArray ticket(paddingBytes, 'x');
         SSL_set_session_ticket_ext(m_tls.get(), ticket.data(), paddingBytes);
+        SSL_clear_options(m_tls.get(), SSL_OP_NO_TICKET);
         SSL_renegotiate(m_tls.get());
         SSL_do_handshake(m_tls.get());
         return takeEncrypted();
