@@ -474,7 +474,7 @@ void TestNodeService::slowDiskSlowsDownFastPeer()
         // The node with the slow disk goes on listening, so it learns of a new member.
         TestNode c;
         QVERIFY(c.start(&b));
-        QTRY_COMPARE_WITH_TIMEOUT(a.aliveMembers(), 3, 30'000);
+        QTRY_COMPARE_WITH_TIMEOUT(a.service->clusterView()->members.size(), 3U, 30'000);
     }
     // Anti-entropy finds the records that were dropped.
     QTRY_COMPARE_WITH_TIMEOUT(a.table.recordCount(), kCount + 1, 60'000);
