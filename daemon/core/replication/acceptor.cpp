@@ -11,7 +11,7 @@ namespace dynakv::core {
 
 qsizetype waitingBytesOf(const std::vector<Record> &records)
 {
-    constexpr qsizetype kOverhead = 384; // Measured: the copies and the entries in maps.
+    constexpr qsizetype kOverhead = 384; // An estimate of its copies and its entries in maps.
     qsizetype bytes = 0;
     for (const Record &record : records)
         bytes += record.key.size() + record.value.size() + record.context.size() + kOverhead;
@@ -46,10 +46,15 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
     constexpr qsizetype kSmallBytes = qsizetype{64} << 10;
     const qsizetype bytesMax =
         kSlowBytes + (waitingBytesOf(newer) < kSmallBytes ? kSlowBytes / 3 : 0);
+    // The second limit holds at once, because a fast network delivers much in kSlowMs.
     const bool isDiskBehind =
         link != kOwnLink && m_receivedBytes > bytesMax &&
         (diskWaitMs(turn.now.monoMs) >= kSlowMs || m_receivedBytes > 2 * kSlowBytes);
-    if (isDiskBehind ? !std::exchange(newer, {}).empty() : m_node.ownMemory.dropUnfit(newer) > 0) {
+    const std::size_t offered = newer.size();
+    if (isDiskBehind)
+        newer.clear();
+    m_node.ownMemory.dropUnfit(newer);
+    if (newer.size() < offered) {
         m_lackingMs = turn.now.monoMs;
         ack.isStored = false;
     }
