@@ -71,6 +71,8 @@ const char *verdictOf(const storage::FileReport &report)
 {
     if (!report.isIntact())
         return "damaged";
+    if (report.isCutBackup())
+        return "incomplete";
     return report.tornBytes > 0 ? "torn" : "intact";
 }
 
@@ -182,7 +184,9 @@ QByteArray toText(const storage::FileReport &report)
                             (report.isSealed ? ", sealed by a clean stop" : ""));
     text += line("bytes", QByteArray::number(report.fileBytes) + ", the log ends at " +
                               QByteArray::number(report.logEnd));
-    if (report.tornBytes > 0) {
+    if (report.isCutBackup()) {
+        text += "damage     the end of the backup is missing; download it again\n";
+    } else if (report.tornBytes > 0) {
         text += line("torn end", countText(report.tornBytes, "byte") +
                                      " of an unfinished write; the next start removes them");
     }
@@ -280,9 +284,9 @@ int runVerify(const FileOptions &options)
         return fail(report.error());
     print(stdout,
           options.isJson ? toJson(*report, owner) : toText(*report) + line("node", toText(owner)));
-    return static_cast<int>(!report->isIntact()     ? ExitCode::BadData
-                            : report->tornBytes > 0 ? ExitCode::TornEnd
-                                                    : ExitCode::Done);
+    if (!report->isIntact() || report->isCutBackup())
+        return static_cast<int>(ExitCode::BadData);
+    return static_cast<int>(report->tornBytes > 0 ? ExitCode::TornEnd : ExitCode::Done);
 }
 
 int runRecover(const FileOptions &options)

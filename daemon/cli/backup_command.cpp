@@ -27,7 +27,7 @@
 namespace dynakv::cli {
 namespace {
 
-/// A node writes the whole backup before it begins to send it.
+/// A node writes the whole backup before it begins to send it, unless its disk hangs.
 constexpr int kBackupPatienceMs = 3'600'000;
 constexpr int kStatusPatienceMs = 15'000;
 constexpr int kProbePauseMs = 2000;
@@ -35,6 +35,7 @@ constexpr int kFailedProbesMax = 3; ///< In a row.
 /// How long a backup waits for a compaction, or begins again because partitions move.
 constexpr int kRetryMs = 600'000;
 constexpr std::size_t kPartitions = 256;
+constexpr qsizetype kSealBytes = 48;
 
 using Sink = std::function<bool(const QByteArray &)>;
 
@@ -109,15 +110,34 @@ Exchange askWhileAlive(Access access, const base::Endpoint &node, client::Reques
     return result.value_or(Exchange{});
 }
 
+/// Returns whether \a tail, the last kSealBytes of a backup, is a seal. See formats/storage_db.md.
+bool isSeal(const QByteArray &tail)
+{
+    constexpr qsizetype kTypeOffset = 12;
+    constexpr char kSealType = 5;
+    return tail.size() == kSealBytes && tail.startsWith("DYKF") && tail[kTypeOffset] == kSealType;
+}
+
 Exchange downloadShare(Session &session, const base::Endpoint &node, const Sink &sink)
 {
     client::Request wanted = request(Method::Post, "/v1/backup");
     bool hasBegun = false;
+    QByteArray tail;
     wanted.sink = [&](const QByteArray &piece) {
         hasBegun = true;
+        tail = (tail + piece.right(kSealBytes)).right(kSealBytes);
         return sink(piece);
     };
     Exchange exchange = askWhileAlive(session.access(), node, wanted, hasBegun);
+    const bool isFromMemory = isDone(exchange) && exchange.backupFrom == "memory";
+    if (isFromMemory && isSeal(tail)) {
+        printNote("warning: the disk of " + node.toString() +
+                  " has no room for a backup, or fails. This backup comes from memory, so keys "
+                  "that changed during the download have their old or their new value");
+    } else if (isFromMemory) { // It has no length, so the client may not notice a cut.
+        exchange.status = 0;
+        exchange.failure.message = node.toString() + ": the end of the backup is missing";
+    }
     exchange.failure.outcomeUnknown = false; // A backup changes nothing.
     if (exchange.status == 0) {
         exchange.failure.kind = client::FailureKind::Refused; // The node has just answered.
@@ -333,7 +353,10 @@ base::Result<std::vector<Share>> downloadMembers(const Access &members, const QD
                 drafts.add(directory.absoluteFilePath(name), access, downloadShare);
             if (!exchange)
                 return {base::ErrorCode::Io, exchange.error().message};
-            share = isDone(*exchange) ? shareOf(session, node) : Share{*exchange};
+            // A backup from memory breaks off if partitions move.
+            share = shareOf(session, node);
+            if (!isDone(*exchange) && (!isDone(share.answer) || share.step == step))
+                share = Share{*exchange};
         }
         if (!isDone(share.answer))
             printNote("warning: no file from " + node.toString() + ": " +

@@ -335,7 +335,7 @@ void Connection::queueReply(const HttpReply &reply, QByteArrayView requestId, bo
     const qsizetype before = wire.size();
     const auto &date = m_door.httpDate();
     // A stream with a length is sent like all streams of HTTP/1.0: without chunks.
-    const bool isPlain = exchange.isHttp10 || (m_stream && m_stream->hasEnd() && !exchange.isHead);
+    const bool isPlain = exchange.isHttp10 || m_hasStreamLength;
     const AnswerFrame frame{date, requestId, exchange.isHead, closes, isPlain, m_stream != nullptr};
     if (m_door.config().hosts.origins.empty())
         appendReply(wire, reply, frame);
@@ -440,9 +440,12 @@ void Connection::beginStream()
         endStream();
 }
 
-void Connection::beginBody(qint64 bytes)
+void Connection::beginBody(const HeaderList &headers, std::optional<qint64> bytes)
 {
-    m_reply->headers.emplace_back("Content-Length", QByteArray::number(bytes));
+    std::ranges::copy(headers, std::back_inserter(m_reply->headers));
+    m_hasStreamLength = bytes.has_value();
+    if (bytes)
+        m_reply->headers.emplace_back("Content-Length", QByteArray::number(*bytes));
     queueReply(*std::exchange(m_reply, std::nullopt), m_reader.exchange().requestId, true);
     flush();
 }
@@ -455,7 +458,7 @@ void Connection::refuseBody(const QByteArray &why)
 
 bool Connection::isChunked() const
 {
-    return m_stream && !m_stream->hasEnd() && !m_reader.exchange().isHttp10;
+    return m_stream && !m_hasStreamLength && !m_reader.exchange().isHttp10;
 }
 
 bool Connection::hasRoom() const

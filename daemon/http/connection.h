@@ -27,8 +27,9 @@ public:
 
     /// Called when the last part has been sent and there is room for the next one.
     virtual void onSent() = 0;
-    /// Whether the body has a length, which the stream passes to Connection::beginBody(). Otherwise
-    /// the connection ends it after any part, when the node stops or the client's token expires.
+    /// Whether the body must be sent whole. The stream then calls Connection::beginBody().
+    /// Otherwise the connection ends it after any part, when the node stops or the client's token
+    /// expires.
     [[nodiscard]] virtual bool hasEnd() const { return false; }
 };
 
@@ -74,8 +75,9 @@ public:
     /// Lets \a stream send the body of the current answer. Call it before answer(), which then
     /// sends only the head. For a HEAD request \a stream is destroyed unused.
     void setBodyStream(std::unique_ptr<BodyStream> stream);
-    /// Sends the head, which waits for this if the stream has an end.
-    void beginBody(qint64 bytes);
+    /// Sends the head with further \a headers. The head waits for this if the stream has an end.
+    /// \a bytes is the length of the body, if it is known.
+    void beginBody(const HeaderList &headers, std::optional<qint64> bytes);
     /// Answers with an error instead of beginBody(). Destroys the stream, so \a why must outlive
     /// it.
     void refuseBody(const QByteArray &why);
@@ -140,6 +142,7 @@ private:
     HttpRequest *m_untaken = nullptr;      ///< The request, until the handler takes it.
     std::optional<HttpReply> m_reply = {}; ///< The answer, until it can be sent.
     std::unique_ptr<BodyStream> m_stream = {};
+    bool m_hasStreamLength = false;
     qsizetype m_accountedUnsent = 0; ///< Unsent bytes that the door has counted.
 };
 

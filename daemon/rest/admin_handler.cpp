@@ -120,10 +120,19 @@ Answer onFileThread(std::function<Answer()> work)
                              [](const FileWork::Outcome &made) { return std::move(*made); }};
 }
 
-/// Runs \a work on the thread for files, once this node has all recent writes.
-Answer whenReadyForBackup(const ApiContext &context, const std::function<Answer()> &work)
+/// Begins a backup for a download. If the disk has no room for it or fails, it comes from memory.
+Answer beginTemporaryBackup(const ApiContext &context)
 {
-    return whenCurrent(context, [work] { return onFileThread(work); });
+    const QByteArray name = storage::kTemporaryBackupMark +
+                            QByteArray::number(QRandomGenerator::global()->generate64(), 16);
+    const HttpReply head = backupHead(nameOfNow(context));
+    const auto job = context.file.backup(name);
+    if (job)
+        return PendingBackup{name, head, *job, true};
+    const base::ErrorCode code = job.error().code;
+    if (code == base::ErrorCode::Conflict || code == base::ErrorCode::Unavailable)
+        return errorReply(job.error());
+    return PendingBackup{{}, head};
 }
 
 HttpReply backupsReply(const ApiContext &context)
@@ -166,21 +175,19 @@ Answer postBackup(const HttpRequest &, const Query &query, const ApiContext &con
         return problemReply(400, "bad_parameter",
                             "The name of a backup must not begin with a dot.");
     }
-    return whenReadyForBackup(
-        context, [&context, name] { return begunReply(context.file.backup(name), context); });
+    const auto begin = [&context, name] { return begunReply(context.file.backup(name), context); };
+    return whenCurrent(context, [begin] { return onFileThread(begin); });
 }
 
 Answer postNewBackup(const HttpRequest &, const Query &, const ApiContext &context)
 {
     if (auto refused = refusedWithoutFile(context))
         return *std::move(refused);
-    return whenReadyForBackup(context, [&context]() -> Answer {
-        const QByteArray name = storage::kTemporaryBackupMark +
-                                QByteArray::number(QRandomGenerator::global()->generate64(), 16);
-        const auto job = context.file.backup(name);
-        if (!job)
-            return errorReply(job.error());
-        return PendingBackup{name, backupHead(nameOfNow(context)), *job, true};
+    return whenCurrent(context, [&context]() -> Answer {
+        const storage::FileStatus file = context.file.status();
+        if (!file.broken.isEmpty() || file.isJobStuck)
+            return PendingBackup{{}, backupHead(nameOfNow(context))};
+        return onFileThread([&context] { return beginTemporaryBackup(context); });
     });
 }
 

@@ -95,7 +95,7 @@ struct PendingWatch
 /// A backup that is sent as the body after \a head.
 struct PendingBackup
 {
-    QByteArray name = {};
+    QByteArray name = {}; ///< Empty: the backup is made from memory.
     HttpReply head = {};
     quint64 job = 0;          ///< The job that writes the backup. 0: it is complete.
     bool isTemporary = false; ///< The backup is removed after it was sent.

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/backup_stream.h"
 
-#include "daemon/storage/file_keeper.h"
-
 #include <QLoggingCategory>
 
 namespace dynakv::rest {
@@ -12,6 +10,7 @@ Q_LOGGING_CATEGORY(lcBackup, "dynakv.http.backup", QtInfoMsg)
 
 constexpr qint64 kReadBytes = 256 * 1024;
 constexpr int kPollMs = 50;
+constexpr int kOpenMsMax = 15'000;
 
 } // namespace
 
@@ -25,12 +24,20 @@ BackupStream::BackupStream(http::Connection &client, storage::FileKeeper &files,
 {
     QObject::connect(&m_poll, &QTimer::timeout, &m_poll, [this] { awaitBackup(); });
     m_poll.start(kPollMs);
+    m_patience.setSingleShot(true);
+    QObject::connect(&m_patience, &QTimer::timeout, &m_patience,
+                     [this] { onFileFailed("the disk does not answer"); });
 }
 
 BackupStream::~BackupStream()
 {
     *m_self = nullptr;
-    if (!m_request.isTemporary)
+    removeTemporaryFile();
+}
+
+void BackupStream::removeTemporaryFile()
+{
+    if (!std::exchange(m_request.isTemporary, false))
         return;
     if (!m_reader.start()) {
         (void)m_files.removeBackup(m_request.name);
@@ -46,9 +53,17 @@ BackupStream::~BackupStream()
 void BackupStream::awaitBackup()
 {
     const auto job = m_files.job(m_request.job);
-    if (job && job->state == base::Job::State::Running)
+    const bool isRunning = job && job->state == base::Job::State::Running;
+    if (isRunning && !m_files.status().isJobStuck)
         return;
     m_poll.stop();
+    if (m_request.name.isEmpty())
+        return sendFromMemory();
+    if (isRunning)
+        return onFileFailed("the disk does not answer");
+    if (job && job->state == base::Job::State::Failed)
+        return onFileFailed(job->detail);
+    m_patience.start(kOpenMsMax);
     if (const auto started = m_reader.start(); !started)
         return onOpened({}, started.error());
     m_reader.post([&files = m_files, name = m_request.name, self = m_self, post = m_post] {
@@ -64,24 +79,53 @@ void BackupStream::awaitBackup()
 
 void BackupStream::onOpened(std::shared_ptr<base::File> file, const base::Result<qint64> &bytes)
 {
-    if (!bytes) {
-        const auto job = m_files.job(m_request.job);
-        const QByteArray why = job && !job->detail.isEmpty() ? job->detail : bytes.error().message;
+    if (m_fromMemory)
+        return; // Too late.
+    m_patience.stop();
+    if (!bytes)
+        return onFileFailed(bytes.error().message);
+    m_file = std::move(file);
+    begin({}, *bytes);
+}
+
+void BackupStream::onFileFailed(const QByteArray &why)
+{
+    if (!m_request.isTemporary) {
         qCWarning(lcBackup, "a client got no backup: %s", why.constData());
         return m_client.refuseBody("The backup failed: " + why); // Destroys this.
     }
-    m_file = std::move(file);
+    qCWarning(lcBackup, "a backup could not be written, so it is sent from memory: %s",
+              why.constData());
+    removeTemporaryFile();
+    sendFromMemory();
+}
+
+void BackupStream::sendFromMemory()
+{
+    m_fromMemory = m_files.backupFromMemory();
+    begin({{"DynaKV-Backup-From", "memory"}}, std::nullopt);
+}
+
+void BackupStream::begin(const http::HeaderList &headers, std::optional<qint64> bytes)
+{
     const auto self = m_self;
-    m_client.beginBody(*bytes);
+    m_client.beginBody(headers, bytes);
     if (*self)
         sendNext();
 }
 
 void BackupStream::sendNext()
 {
-    if (!m_file || m_isReading || !m_client.hasRoom())
+    if ((!m_file && !m_fromMemory) || m_isReading || !m_client.hasRoom())
         return;
     m_isReading = true;
+    if (m_fromMemory) {
+        // Not at once, so that other clients get their turn. The reader may hang on the disk.
+        return m_post([self = m_self] {
+            if (*self)
+                (*self)->onPartRead((*self)->m_fromMemory());
+        });
+    }
     m_reader.post([file = m_file, offset = m_sentBytes, self = m_self, post = m_post] {
         post([self, part = file->readAt(offset, kReadBytes)] {
             if (*self)

@@ -12,6 +12,7 @@ dynakv_library(dynakv_storage
         file_walk.h file_walk.cpp
         frame_codec.h frame_codec.cpp
         frame_reader.h frame_reader.cpp
+        memory_backup.h memory_backup.cpp
         merged_files.h merged_files.cpp
         record_codec.h record_codec.cpp
         recovery.h recovery.cpp

@@ -36,8 +36,8 @@ void DiskReserve::measure()
     m_space = *space;
     const qint64 spare = spareOn(m_space);
     const qint64 copied = m_copiedBytes;
-    m_reserveBytes = copied < 0 ? qMax<qint64>(0, liveBytes() - m_downloadBytes) + 2 * spare
-                                : qMax<qint64>(0, liveBytes() - copied) + spare;
+    m_reserveBytes =
+        copied < 0 ? liveBytes() + 2 * spare : qMax<qint64>(0, liveBytes() - copied) + spare;
     m_roomBytes = m_space.free - m_reserveBytes;
     // Two different limits, so that the state does not alternate.
     m_isFull = m_roomBytes < (m_isFull ? spare : 0);
@@ -97,9 +97,6 @@ QByteArray DiskReserve::whyFull() const
 {
     if (!m_isFull)
         return {};
-    if (m_downloadBytes > 0)
-        return "the disk is full, because it also holds a backup that is being downloaded; values "
-               "are refused until that download ends or is stopped";
     const auto mib = [](qint64 bytes) { return QByteArray::number(bytes >> 20) + " MiB"; };
     return "the disk is full: " + mib(m_space.free) + " of " + mib(m_space.total) +
            " are free, and compacting the data file can take " +
@@ -130,14 +127,6 @@ qint64 DiskReserve::liveBytes() const
 {
     const store::TableStats stats = m_table.stats();
     return stats.bytes + stats.records * kRecordOverheadBytes;
-}
-
-base::Result<void> DiskReserve::checkDownload() const
-{
-    if (m_downloadBytes > 0 && !checkBackup())
-        return {base::ErrorCode::Conflict,
-                "another backup is being downloaded, and the disk has no room for two"};
-    return checkCopy();
 }
 
 base::Result<void> DiskReserve::check(int copies) const

@@ -30,9 +30,6 @@ public:
     /// Sets how many bytes the running compaction has written. It may use the reserve. Nothing: no
     /// compaction is running.
     void setCopied(std::optional<qint64> bytes) { m_copiedBytes = bytes.value_or(-1); }
-    /// Sets the size of the backups that are removed after their download. They may use the
-    /// reserve, and a compaction then waits for the end of the download.
-    void setDownloads(qint64 bytes) { m_downloadBytes = bytes; }
 
     /// Measures again if \a bytes may not fit. Call it before a group commit, not between its calls
     /// of take(): a measurement does not see what is not written yet.
@@ -60,8 +57,8 @@ public:
     [[nodiscard]] base::Result<void> checkCopy() const { return check(1); }
     /// Fails with NoSpace if such a file beside the current one would use the reserve.
     [[nodiscard]] base::Result<void> checkBackup() const { return check(2); }
-    /// Like checkBackup(), but one download at a time may use the reserve. Others get Conflict.
-    [[nodiscard]] base::Result<void> checkDownload() const;
+    /// Like checkBackup(), but also leaves room for the writes during a slow download.
+    [[nodiscard]] base::Result<void> checkDownload() const { return check(3); }
     [[nodiscard]] qint64 totalBytes() const { return m_space.total; }
 
 private:
@@ -75,7 +72,6 @@ private:
     QString m_directory;
     base::DiskSpace m_space = {}; ///< As last measured; `total` is 0 if it is not known.
     std::atomic<qint64> m_copiedBytes = -1;
-    std::atomic<qint64> m_downloadBytes = 0;
     qint64 m_reserveBytes = 0;
     qint64 m_lentBytes = 0; ///< What values have taken of the reserve since the disk became full.
     qint64 m_roomBytes = 0; ///< Free space beyond the reserve.

@@ -10,6 +10,7 @@
 #include <QString>
 
 #include <array>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -48,6 +49,7 @@ struct FileStatus
     QByteArray whyFull = {};      ///< Why clients' values are refused; empty if they are not.
     /// Why a compaction that is due has failed or cannot begin; empty if it has not.
     QByteArray whyNotCompacted = {};
+    bool isJobStuck = false; ///< The running job has waited for the disk for 15 s.
     bool operator==(const FileStatus &) const = default;
 };
 
@@ -87,6 +89,9 @@ struct StorageMetrics
 class FileKeeper
 {
 public:
+    /// Returns the next part of a file, and no bytes at its end.
+    using NextPart = std::function<base::Result<QByteArray>()>;
+
     virtual ~FileKeeper() = default;
 
     /// Starts a compaction and returns the id of its job. Conflict if a job is running, NoSpace if
@@ -97,6 +102,8 @@ public:
     /// backup of that name exists, and Invalid unless \a name has 1 to 100 of the characters A-Z
     /// a-z 0-9 . _ -.
     virtual base::Result<quint64> backup(const QByteArray &name) = 0;
+    /// Returns a backup that needs no disk, see MemoryBackup. It must not outlive the keeper.
+    [[nodiscard]] virtual NextPart backupFromMemory() const = 0;
     /// Returns the backups that are kept on this node, sorted by name.
     [[nodiscard]] virtual base::Result<std::vector<BackupFile>> backups() const = 0;
     /// Opens a backup for reading. NotFound if there is none of that name.

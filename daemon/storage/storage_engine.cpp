@@ -56,6 +56,7 @@ base::Result<OpenReport> StorageEngine::open(const QString &directory, const Fil
         return open.error();
     m_lock = *std::move(lock);
     m_open = *std::move(open);
+    m_sharedMetas.set(m_open.metas);
     // In the weaker modes the torn tail may contain writes that were already acknowledged.
     if (m_options.durability != core::Durability::Sync && m_open.report.tornBytes > 0)
         m_open.report.mayLack = true;
@@ -429,8 +430,12 @@ void StorageEngine::apply(const CommitRequest &request)
     m_metrics.records.add(static_cast<qint64>(request.records.size()));
     for (const auto &[name, value] : request.metas)
         m_open.metas.insert_or_assign(name, value);
-    if (request.dropped)
+    if (!request.metas.empty())
+        m_sharedMetas.set(m_open.metas);
+    if (request.dropped) {
+        m_sharedMetas.noteDrop();
         m_table.drop(*request.dropped);
+    }
     if (request.purged)
         m_table.purgeAll(*request.purged);
 }

@@ -3,6 +3,7 @@
 
 #include "daemon/storage/commit.h"
 #include "daemon/storage/file_keeper.h"
+#include "daemon/storage/memory_backup.h"
 #include "daemon/storage/recovery.h"
 #include "daemon/storage/snapshot_writer.h"
 
@@ -52,6 +53,8 @@ public:
     /// Opens storage.db in \a directory, an absolute path. A new file gets \a identity.
     base::Result<OpenReport> open(const QString &directory, const FileIdentity &identity);
     [[nodiscard]] const Metas &metas() const { return m_open.metas; }
+    /// Any thread may read these.
+    [[nodiscard]] const SharedMetas &sharedMetas() const { return m_sharedMetas; }
 
     /// Writes all requests as one group commit, in one frame. Calls \a done once for each request:
     /// before the sync for those that need none, after it for the others, each group in order.
@@ -130,6 +133,7 @@ private:
     DataPaths m_paths{QString()};
     std::unique_ptr<base::FileLock> m_lock;
     OpenFile m_open;
+    SharedMetas m_sharedMetas;
     FrameBuilder m_frame;
     QByteArray m_zeros;          ///< Allocated on first use.
     qint64 m_dataEnd = 0;        ///< End of the last frame with records or metas.

@@ -31,6 +31,7 @@ constexpr qint64 kCheckIntervalUs = 1'000'000;
 /// No compaction begins for so long after one has kept a backup out. Clients ask every second.
 constexpr qint64 kBackupTurnUs = 3'000'000;
 constexpr qint64 kStuckUs = 5'000'000;
+constexpr qint64 kJobStuckUs = 15'000'000;
 constexpr qint64 kRetryUsMax = 60'000'000;
 constexpr qint64 kHashStepBytes = qint64{1} << 20;
 constexpr QLatin1String kBackupEnding(".db");
@@ -58,6 +59,7 @@ QByteArray toText(StorageJob::Kind kind)
 void StorageJobs::start(const QString &directory, bool mustRewrite)
 {
     m_paths = DataPaths(directory);
+    m_fileId = m_engine.identity().fileId;
     m_compactFromBytes = kCompactFromBytes;
     if (const qint64 disk = m_reserve.totalBytes(); disk > 0)
         m_compactFromBytes = qMin(kCompactFromBytes, disk / kCompactFromDiskShare);
@@ -100,7 +102,8 @@ base::Result<quint64> StorageJobs::begin(StorageJob job, const base::Result<void
     m_jobs.add(job);
     m_isRunning = true;
     m_isCancelled = false;
-    m_pacer.begin(base::monotonicUs());
+    m_stepBeganUs = base::monotonicUs();
+    m_pacer.begin(m_stepBeganUs);
     m_thread->post([this, job] { run(job); });
     return job.id;
 }
@@ -120,6 +123,13 @@ base::Result<quint64> StorageJobs::backup(const QByteArray &name)
     return begin({{}, StorageJob::Kind::Backup, *path}, name.startsWith(kTemporaryBackupMark)
                                                             ? m_reserve.checkDownload()
                                                             : m_reserve.checkBackup());
+}
+
+FileKeeper::NextPart StorageJobs::backupFromMemory() const
+{
+    MemoryBackup backup(m_table, m_engine.sharedMetas(),
+                        {m_fileId, QDateTime::currentMSecsSinceEpoch()}, status().generation);
+    return [backup = std::move(backup)]() mutable { return backup.next(); };
 }
 
 /// Fails with Conflict if there is a file at \a path.
@@ -205,22 +215,7 @@ base::Result<void> StorageJobs::removeFiles(const QString &backup)
 {
     const auto removed = m_files.remove(backup);
     (void)m_files.remove(backup + kHashEnding); // Not every backup has one.
-    noteDownload(backup, 0);
     return removed;
-}
-
-/// Tells the reserve that the backup at \a path has \a bytes now, if it is a temporary one.
-void StorageJobs::noteDownload(const QString &path, qint64 bytes)
-{
-    if (!path.startsWith(m_paths.backups + QLatin1Char('/') + QLatin1Char(kTemporaryBackupMark)))
-        return;
-    const std::scoped_lock lock(m_mutex);
-    m_downloads[path] = bytes;
-    std::erase_if(m_downloads, [](const auto &each) { return each.second == 0; });
-    qint64 sum = 0;
-    for (const auto &each : m_downloads)
-        sum += each.second;
-    m_reserve.setDownloads(sum);
 }
 
 /// Removes temporary and unfinished backups. They remain if the process has ended during a backup.
@@ -272,8 +267,9 @@ FileStatus StorageJobs::status() const
     FileStatus status = m_status;
     if (m_waitBeganUs && base::monotonicUs() - *m_waitBeganUs >= kStuckUs)
         status.broken = "its disk does not answer";
+    status.isJobStuck = m_isRunning && base::monotonicUs() - m_stepBeganUs >= kJobStuckUs;
     if (status.broken.isEmpty()) // A broken file is reported as such.
-        status.whyNotCompacted = m_whyNotCompacted;
+        status.whyNotCompacted = status.isJobStuck ? "its disk does not answer" : m_whyNotCompacted;
     lock.unlock();
     if (status.generation != 0)
         status.deadBytes = std::max<qint64>(m_engine.logEnd() - m_reserve.liveBytes(), 0);
@@ -318,7 +314,6 @@ void StorageJobs::run(StorageJob job)
 {
     const auto done = job.kind == StorageJob::Kind::Backup ? writeBackup(job) : rewrite(job);
     m_reserve.setCopied({}); // Not earlier, because the old file has used its space until now.
-    noteDownload(job.path, done ? job.bytes : 0);
     job.endedMs = QDateTime::currentMSecsSinceEpoch();
     job.state = done ? StorageJob::State::Done : StorageJob::State::Failed;
     m_engine.metrics().jobs.at(static_cast<std::size_t>(job.kind)).at(done ? 0 : 1).add();
@@ -357,6 +352,7 @@ void StorageJobs::publish(const StorageJob &job)
 base::Result<void> StorageJobs::wait(qint64 us)
 {
     std::unique_lock lock(m_mutex);
+    m_stepBeganUs = base::monotonicUs() + us;
     if (us > 0)
         m_stopping.wait_for(lock, std::chrono::microseconds(us),
                             [this] { return m_isStopping || m_isCancelled; });
@@ -386,7 +382,6 @@ base::Result<void> StorageJobs::writeBase(SnapshotWriter &writer, StorageJob &jo
         job.bytes = writer.writtenBytes();
         if (job.kind != StorageJob::Kind::Backup)
             m_reserve.setCopied(job.bytes);
-        noteDownload(job.path, job.bytes);
         publish(job);
     }
     job.records = writer.index().records();

@@ -9,7 +9,6 @@
 
 #include <condition_variable>
 #include <memory>
-#include <map>
 #include <mutex>
 
 namespace dynakv::storage {
@@ -56,6 +55,7 @@ public:
 
     base::Result<quint64> compact() override;
     base::Result<quint64> backup(const QByteArray &name) override;
+    [[nodiscard]] NextPart backupFromMemory() const override;
     [[nodiscard]] base::Result<std::vector<BackupFile>> backups() const override;
     [[nodiscard]] base::Result<std::unique_ptr<base::File>>
     openBackup(const QByteArray &name) const override;
@@ -88,7 +88,6 @@ private:
     [[nodiscard]] base::Result<QString> backupPath(const QByteArray &name) const;
     base::Result<void> checkIsFree(const QString &path);
     base::Result<void> removeFiles(const QString &backup);
-    void noteDownload(const QString &path, qint64 bytes);
     void removeTemporaryBackups();
     /// Waits. Fails if the job was cancelled or the node is stopping.
     base::Result<void> wait(qint64 us);
@@ -99,6 +98,7 @@ private:
     DiskReserve &m_reserve;
     OnStorageThread m_onStorageThread;
     DataPaths m_paths{QString()};
+    QByteArray m_fileId;
 
     /// Guards the members from here to m_thread. Commits need it, so nothing waits or uses the disk
     /// while it holds this mutex.
@@ -110,7 +110,7 @@ private:
     base::JobList<StorageJob> m_jobs;
     bool m_isStopping = true; ///< Until start().
     bool m_isRunning = false;
-    std::map<QString, qint64> m_downloads; ///< The sizes of temporary backups, by their paths.
+    qint64 m_stepBeganUs = 0; ///< When the running job last went on.
     qint64 m_backupWaitsUntilUs = 0;
     bool m_isCancelled = false; ///< removeBackup() was called for the running backup.
     bool m_mustRewrite = false;

@@ -392,6 +392,7 @@ void Call::finishAttempt()
                       .ttlSeconds = reply->rawHeader("DynaKV-TTL").toLongLong(),
                       .requestId = reply->rawHeader("X-Request-Id"),
                       .durability = reply->rawHeader("DynaKV-Durability"),
+                      .backupFrom = reply->rawHeader("DynaKV-Backup-From"),
                       .node = m_nodes[m_next],
                       .latencyMs = static_cast<int>(m_elapsed.elapsed())};
     if (status >= 300) {

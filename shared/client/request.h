@@ -51,6 +51,7 @@ struct Exchange
     qint64 ttlSeconds = 0;      ///< The `DynaKV-TTL` header; 0 if there is none.
     QByteArray requestId = {};  ///< The `X-Request-Id` header, which every node sends.
     QByteArray durability = {}; ///< The `DynaKV-Durability` header.
+    QByteArray backupFrom = {}; ///< The `DynaKV-Backup-From` header.
     Failure failure = {};
     base::Endpoint node = {};
     int latencyMs = 0;

@@ -332,6 +332,7 @@ void TestBackupRestore::backupIsDownloaded()
     QVERIFY(file.open(QIODevice::ReadWrite));
     for (const qint64 missing : {qint64{1}, kSealBytes - 1, file.size() / 2}) {
         QVERIFY(file.resize(file.size() - missing));
+        QCOMPARE(run({QStringLiteral("verify"), m_backup}).code, kExitBadData);
         const ExitResult refused = run(
             {QStringLiteral("restore"), m_backup, QStringLiteral("--data-dir"), pathOf("never")});
         QCOMPARE(refused.code, kExitBadData);

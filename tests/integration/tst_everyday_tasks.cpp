@@ -58,6 +58,7 @@ private Q_SLOTS:
     void failedBackupPointsToLog();
     void cutAnswerIsNotSaved();
     void cutBackupBeginsAgainAtAnotherNode();
+    void backupWithoutLengthNeedsItsSeal();
     void backupPassesOverFullNode();
     void backupPassesOverNodeThatFailsOrVanishes();
     void commandsWaitWhileProxyHasNoNode();
@@ -511,6 +512,18 @@ void TestEverydayTasks::cutBackupBeginsAgainAtAnotherNode()
     QCOMPARE(file.readAll(), QByteArray("data"));
     // What has gone into a pipe cannot be taken back.
     QCOMPARE(runWithFakes("backup - --node " + nodes, m_cluster.directory()).code, 7);
+}
+
+/// A proxy can end a body that was cut as if it were whole.
+void TestEverydayTasks::backupWithoutLengthNeedsItsSeal()
+{
+    const test::FakeNode node([](const test::FakeRequest &) {
+        return nodeAnswer(200, QByteArray(100, 'x'), "DynaKV-Backup-From: memory\r\n");
+    });
+    const ExitResult cut =
+        runWithFakes("backup unsealed --node " + node.endpoint().toString(), m_cluster.directory());
+    QVERIFY2(cut.code == 7 && cut.err.contains("end of the backup"), cut.err.constData());
+    QVERIFY(!QFileInfo::exists(path("unsealed")));
 }
 
 void TestEverydayTasks::backupPassesOverFullNode()

@@ -46,6 +46,7 @@ private Q_SLOTS:
     void cleanup();
     void deletesMakeWritesPossibleAgain();
     void acknowledgedWritesSurviveAndWritesResume();
+    void fullNodeSendsBackupThatCanBeRestored();
     void nodeStartsOnAFullDisk();
     void nodeKilledOnFullDiskKeepsItsData();
     void tornFileIsRepairedOnAFullDisk();
@@ -228,6 +229,33 @@ void TestFullDisk::acknowledgedWritesSurviveAndWritesResume()
     QVERIFY(test::waitUntil([this] { return node().log().contains("has space again"); }, 30'000));
     QCOMPARE(node().log().count("node: the disk is full"), 1);
     QCOMPARE(node().terminate(), 0);
+    QVERIFY(node().restart() && m_cluster->waitForAll());
+    checkAllValues();
+}
+
+void TestFullDisk::fullNodeSendsBackupThatCanBeRestored()
+{
+    QVERIFY(m_cluster->start());
+    fill();
+    const QString directory = m_cluster->directory();
+    const QString backup = QStringLiteral("full.db");
+    const test::ExitResult saved =
+        test::runClient({QStringLiteral("backup"), backup, QStringLiteral("--node"),
+                         QString::fromLatin1(node().address().toString())},
+                        directory, {}, 60'000);
+    QVERIFY2(saved.code == 0 && saved.err.contains("comes from memory"), saved.err.constData());
+    const test::ExitResult exported =
+        test::runDaemon({QStringLiteral("export"), backup, QStringLiteral("--output"),
+                         QStringLiteral("full.ndjson")},
+                        directory, {}, 60'000);
+    QVERIFY2(exported.err.contains("exported " + QByteArray::number(m_acknowledged.size()) + ' '),
+             exported.err.constData());
+
+    node().killHard();
+    const QStringList restored{QStringLiteral("--data-dir"), directory + QStringLiteral("/new")};
+    const QStringList restore = QStringList{QStringLiteral("restore"), backup} + restored;
+    QCOMPARE(test::runDaemon(restore, directory, {}, 60'000).code, 0);
+    node().setOptions(restored);
     QVERIFY(node().restart() && m_cluster->waitForAll());
     checkAllValues();
 }

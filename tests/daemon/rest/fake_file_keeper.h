@@ -56,6 +56,12 @@ public:
         }
         return id;
     }
+    [[nodiscard]] NextPart backupFromMemory() const override
+    {
+        return [parts = QByteArrayList{"from ", "memory", {}}]() mutable {
+            return base::Result<QByteArray>(parts.takeFirst());
+        };
+    }
     [[nodiscard]] base::Result<std::vector<storage::BackupFile>> backups() const override
     {
         const auto lock = useDirectory();

@@ -19,6 +19,14 @@ QByteArray largeContent()
     return content;
 }
 
+bool isFromMemory(const QByteArray &answer)
+{
+    return answer.startsWith("HTTP/1.1 200 ") && !answer.contains("Content-Length") &&
+           answer.contains("\r\nTransfer-Encoding: chunked\r\n") &&
+           answer.contains("\r\nDynaKV-Backup-From: memory\r\n") &&
+           answer.endsWith("\r\n\r\n5\r\nfrom \r\n6\r\nmemory\r\n0\r\n\r\n");
+}
+
 } // namespace
 
 /// Tests downloads of backups.
@@ -30,7 +38,10 @@ private Q_SLOTS:
     void init() { m_server = std::make_unique<test::ServerFixture>(); }
     void newBackupIsSentAndNotKept();
     void webPageCannotStartBackup();
-    void failedBackupIsAnError();
+    void backupComesFromMemoryIfTheDiskCannotHoldIt_data();
+    void backupComesFromMemoryIfTheDiskCannotHoldIt();
+    void backupComesFromMemoryIfItsJobFailsOrHangs_data();
+    void backupComesFromMemoryIfItsJobFailsOrHangs();
     void backupIsRemovedAfterClientLeaves();
     void keptBackupsAreListedSentAndDeleted();
     void hangingDirectoryStopsNoOtherRequest_data();
@@ -86,19 +97,49 @@ void TestBackups::webPageCannotStartBackup()
     QVERIFY(m_server->file.jobs().empty());
 }
 
-void TestBackups::failedBackupIsAnError()
+void TestBackups::backupComesFromMemoryIfTheDiskCannotHoldIt_data()
 {
+    QTest::addColumn<QByteArray>("fault");
+    for (const char *fault : {"no room", "broken", "another job hangs"})
+        QTest::newRow(fault) << QByteArray(fault);
+}
+
+void TestBackups::backupComesFromMemoryIfTheDiskCannotHoldIt()
+{
+    QFETCH(const QByteArray, fault);
+    std::unique_lock hang(m_server->file.directory);
+    if (fault == "no room") {
+        hang.unlock();
+        m_server->file.refuseWith({base::ErrorCode::NoSpace, "no room"});
+    } else {
+        m_server->file.setStatus(
+            {.broken = fault == "broken" ? fault : QByteArray(), .isJobStuck = fault != "broken"});
+    }
+    QVERIFY(isFromMemory(answerTo("POST /v1/backup HTTP/1.1")));
+    QVERIFY(answerTo("POST /v1/backup HTTP/1.0").endsWith("\r\n\r\nfrom memory"));
+}
+
+void TestBackups::backupComesFromMemoryIfItsJobFailsOrHangs_data()
+{
+    QTest::addColumn<bool>("hangs");
+    QTest::newRow("fails") << false;
+    QTest::newRow("hangs") << true;
+}
+
+void TestBackups::backupComesFromMemoryIfItsJobFailsOrHangs()
+{
+    QFETCH(const bool, hangs);
     QTcpSocket client;
     request(client, "POST /v1/backup HTTP/1.1");
     QTRY_VERIFY_WITH_TIMEOUT(m_server->file.job(1), kWaitMs);
+    const std::scoped_lock hang(m_server->file.directory);
     storage::StorageJob job = *m_server->file.job(1);
-    job.state = storage::StorageJob::State::Failed;
-    job.detail = "no inode is free";
+    job.state = hangs ? base::Job::State::Running : base::Job::State::Failed;
     m_server->file.setJob(job);
+    m_server->file.setStatus({.isJobStuck = hangs});
     QTRY_COMPARE_WITH_TIMEOUT(client.state(), QAbstractSocket::UnconnectedState, kWaitMs);
-    const QByteArray answer = client.readAll();
-    QVERIFY2(answer.startsWith("HTTP/1.1 500 ") && answer.contains("no inode is free"),
-             answer.constData());
+    QVERIFY(isFromMemory(client.readAll()));
+    QTRY_COMPARE_WITH_TIMEOUT(m_server->file.directoryUses.load(), 2, kWaitMs); // The removal.
 }
 
 void TestBackups::backupIsRemovedAfterClientLeaves()

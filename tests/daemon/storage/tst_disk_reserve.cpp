@@ -26,7 +26,7 @@ private Q_SLOTS:
     void fullDiskNeedsAGapToBeFreeAgain();
     void tooLargeValueFillsTheDiskUntilTheNextMeasurement();
     void unknownDiskRefusesNothing();
-    void downloadUsesTheReserve();
+    void downloadLeavesRoomForWrites();
 
 private:
     void measure(qint64 freeBytes)
@@ -58,21 +58,16 @@ void TestDiskReserve::init()
     m_reserve->start(QStringLiteral("/data"));
 }
 
-void TestDiskReserve::downloadUsesTheReserve()
+void TestDiskReserve::downloadLeavesRoomForWrites()
 {
-    hold(5 * kMib);
-    measure(11 * kMib);
+    hold(2 * kMib);
+    measure(7 * kMib + kMib / 2);
+    QVERIFY(m_reserve->checkBackup());
+    QCOMPARE(m_reserve->checkDownload().error().code, base::ErrorCode::NoSpace);
+    measure(12 * kMib);
     QVERIFY(m_reserve->checkDownload());
+    measure(4 * kMib);
     QVERIFY(m_reserve->checkBackup().error().message.contains("download it instead"));
-    m_reserve->setDownloads(5 * kMib);
-    measure(6 * kMib);
-    QVERIFY(m_reserve->take(kMib));
-    QVERIFY(m_reserve->checkDownload().error().code == base::ErrorCode::Conflict);
-    measure(kMib);
-    QVERIFY(m_reserve->whyFull().contains("until that download ends"));
-    m_reserve->setDownloads(0); // As if the file stayed.
-    measure(6 * kMib);
-    QVERIFY(!m_reserve->take(1));
 }
 
 void TestDiskReserve::valuesLeaveRoomForASecondCopy()
