@@ -6,6 +6,7 @@
 #include "shared/base/request_scope.h"
 
 #include <QLoggingCategory>
+#include <QTimer>
 
 #include <limits>
 #include <utility>
@@ -230,6 +231,8 @@ void Connection::deliver(HttpRequest &request)
     m_deadlineMs = m_door.beginDelivery(*this) / 1000 + m_door.config().answerTimeoutMs;
     m_untaken = &request;
     m_isRead = request.method == Method::Get;
+    if (m_isRead)
+        m_repeatable = request;
     if (request.rights && !std::exchange(m_isKnown, true))
         m_door.countKnown(1);
     m_client.setOthersFirst(!m_isKnown);
@@ -270,11 +273,41 @@ void Connection::answer(HttpReply reply)
         return;
     }
     sendReply(reply);
+    goOnAfterAnswer();
+}
+
+void Connection::goOnAfterAnswer()
+{
     if (m_phase != Phase::Reading)
         return;
     flush();
     if (m_reader.unreadBytes() > 0 || m_hasInput || m_hasInputEnded)
         QMetaObject::invokeMethod(this, &Connection::pump, Qt::QueuedConnection);
+}
+
+/// An answer of \a bytes had no room and was dropped. Repeats a read as soon as there is room, and
+/// refuses other requests.
+void Connection::waitForRoom(qsizetype bytes)
+{
+    constexpr int kPollMs = 20;
+    constexpr int kRepeatsMax = 5; // Others can take the room while a read waits for members.
+    if (m_roomDeadlineMs == 0)
+        m_roomDeadlineMs = m_door.nowMs() + m_door.config().roomWaitMs;
+    if (!m_repeatable || m_repeats == kRepeatsMax || m_door.nowMs() >= m_roomDeadlineMs)
+        return sendReply(replyFor(kTooMuchUnsent));
+    QTimer::singleShot(kPollMs, this, [this, bytes] {
+        if (m_phase != Phase::Answering)
+            return; // The client has left.
+        const base::RequestScope scope(m_reader.exchange().requestId);
+        if (m_door.hasRoomFor(bytes, m_client.bytesToWrite())) {
+            HttpRequest request = *m_repeatable;
+            ++m_repeats;
+            deliver(request);
+        } else {
+            waitForRoom(bytes);
+        }
+        goOnAfterAnswer();
+    });
 }
 
 void Connection::sendReply(const HttpReply &reply)
@@ -285,7 +318,10 @@ void Connection::sendReply(const HttpReply &reply)
     // Better no value than half of one: some clients take that for a whole one.
     if (reply.body.size() > kLargeBytes && !exchange.isHead &&
         !m_door.hasRoomFor(reply.body.size(), m_client.bytesToWrite()))
-        return sendReply(replyFor(kTooMuchUnsent));
+        return waitForRoom(reply.body.size());
+    m_repeatable.reset();
+    m_roomDeadlineMs = 0;
+    m_repeats = 0;
     const bool isStream = m_stream && !exchange.isHead;
     const bool closes = !exchange.keepsAlive || !m_door.keepsConnection(m_isKnown) || isStream;
     if (isStream && m_stream->hasEnd())
@@ -498,6 +534,9 @@ void Connection::leave()
     if (m_phase == Phase::Closed)
         return;
     m_phase = Phase::Closed;
+    // Without a length or chunks, the client would take a normal close for the end of the body.
+    if (m_stream && m_stream->hasEnd() && !m_hasStreamLength && !isChunked())
+        m_client.cut();
     m_client.close();
     accountUnsent();
     m_stream.reset();

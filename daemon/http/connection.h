@@ -107,6 +107,8 @@ private:
     [[nodiscard]] bool takeInput();
     [[nodiscard]] bool readMore();
     void deliver(HttpRequest &request);
+    void goOnAfterAnswer();
+    void waitForRoom(qsizetype bytes);
     void sendReply(const HttpReply &reply);
     [[nodiscard]] HttpReply replyFor(const Refusal &refusal) const;
     void refuse(const Refusal &refusal);
@@ -138,9 +140,12 @@ private:
     quint64 m_token = 0;          ///< Id of the client's token. 0: it has none that can be revoked.
     qint64 m_tokenEndsMs = 0;     ///< When that token expires. A stream ends then.
     qint64 m_timedBody = 0;       ///< Body bytes that m_deadlineMs already takes into account.
-    qsizetype m_accountedBody = 0;         ///< Body bytes that the door has counted.
-    HttpRequest *m_untaken = nullptr;      ///< The request, until the handler takes it.
-    std::optional<HttpReply> m_reply = {}; ///< The answer, until it can be sent.
+    qsizetype m_accountedBody = 0;                ///< Body bytes that the door has counted.
+    HttpRequest *m_untaken = nullptr;             ///< The request, until the handler takes it.
+    std::optional<HttpReply> m_reply = {};        ///< The answer, until it can be sent.
+    std::optional<HttpRequest> m_repeatable = {}; ///< The current request, if it is a read.
+    int m_repeats = 0;
+    qint64 m_roomDeadlineMs = 0; ///< Until when its answer may wait for room. 0: it has not waited.
     std::unique_ptr<BodyStream> m_stream = {};
     bool m_hasStreamLength = false;
     qsizetype m_accountedUnsent = 0; ///< Unsent bytes that the door has counted.
