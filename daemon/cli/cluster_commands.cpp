@@ -164,7 +164,7 @@ Command membersCommand()
             .topic = Topic::Cluster,
             .summary = "list the nodes with their state, memory, disk and version",
             .details = "The node that answered is marked with *. Nodes that left for ever are "
-                       "shown for some time.",
+                       "shown too.",
             .options = {toggle("json", *isJson, "print the answer of the node")},
             .examples = {{"members", "a table of all nodes"}},
             .synonyms = {"nodes", "peers", "ring"},

@@ -77,6 +77,7 @@ void Exporter::begin(const base::api::ClusterStatus &status)
         !opened)
         return end(opened.error());
     warnIfCutOff(status);
+    warnIfClockIsWrong(status);
     m_checkedNode = node().nodeInUse();
     onSignal([this] { stop(ExitCode::Stopped, "stopped"); });
     m_query.from = m_file.lastKey();

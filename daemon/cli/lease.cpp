@@ -21,6 +21,7 @@ constexpr qint64 kFreshPercent = 40;
 /// Interval of reads while waiting, because the watched node may be cut off.
 constexpr int kLockPollMs = 3000;
 constexpr int kLockSpreadMsMax = 500;
+constexpr int kConnectMsMin = 300;
 constexpr int kLockRetryMs = 250;
 constexpr int kLockMembersMs = 60'000;
 /// Time for the cluster to answer a client that does not wait for the lock.
@@ -108,6 +109,7 @@ void Lease::sendNext()
             return send(wanted, &Lease::onDeleted);
         }
         wanted.method = Method::Patch;
+        wanted.connectMsMax = m_connectMsMax;
         addParameter(wanted.target, "ttl", QByteArray::number(m_options.ttlSeconds));
         send(wanted, &Lease::onRenewed);
     } else if (m_state == State::Releasing) {
@@ -204,6 +206,7 @@ void Lease::onFailure(const Exchange &exchange)
         if (m_failures == 1)
             printNote("trying again: " + m_problem);
     }
+    m_connectMsMax = std::min(m_connectMsMax * 4 / 3, m_timeoutMs); // The others may be far away.
     if (exchange.status != 0 && m_state != State::Releasing)
         setTimeoutMs(qint64{2} * m_timeoutMs);
     m_client->useOtherNode(); // The last one may be cut off from the others.
@@ -214,7 +217,10 @@ void Lease::onFailure(const Exchange &exchange)
 void Lease::confirm()
 {
     m_confirmedMs = m_sentMs;
-    setTimeoutMs(2 * (m_options.clockMs() - m_sentMs));
+    const qint64 tookMs = m_options.clockMs() - m_sentMs;
+    setTimeoutMs(2 * tookMs);
+    // A connection with TLS takes up to four round trips.
+    m_connectMsMax = static_cast<int>(std::min<qint64>(kConnectMsMin + 4 * tookMs, m_timeoutMs));
     if (m_state == State::Releasing || usedPercent() >= kFreshPercent)
         return m_next.start(0);
     const qint64 leftPercent = std::max<qint64>(kRenewPercent - usedPercent(), 0);

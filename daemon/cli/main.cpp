@@ -7,6 +7,7 @@
 
 #include <openssl/crypto.h>
 
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 
@@ -29,6 +30,10 @@ int main(int argc, char **argv)
 
     console::prepareStreams();
     console::StopSignals::endFirstProcessToo();
+#ifndef Q_OS_WIN
+    // If the parent ignores this signal, the system would discard the exit codes of commands.
+    std::signal(SIGCHLD, SIG_DFL);
+#endif
     // At exit, OpenSSL would free locks that the ending thread of Qt Network may still use.
     OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
     // Qt's own event loop starts faster than that of GLib.

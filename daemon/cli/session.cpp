@@ -270,6 +270,17 @@ void warnIfCutOff(const base::api::ClusterStatus &status)
                   "writes; see `dynakv status`");
 }
 
+void warnIfClockIsWrong(const base::api::ClusterStatus &status)
+{
+    const auto isWrong = [](const base::api::MemberStatus &member) {
+        return member.isSelf && std::ranges::count(member.problems, QByteArray("clock_wrong"),
+                                                   &base::api::MemberProblem::code) > 0;
+    };
+    if (std::ranges::any_of(status.members, isWrong))
+        printNote("warning: the node's clock may be wrong, so values with an expiry may be "
+                  "missing; see `dynakv status`");
+}
+
 ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb)
 {
     const base::Endpoint node = job.node;

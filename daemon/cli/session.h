@@ -93,6 +93,8 @@ void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStat
 ExitCode failAsLeft(const base::Endpoint &node);
 /// Warns that a copy of the data may be old, if its node is cut off.
 void warnIfCutOff(const base::api::ClusterStatus &status);
+/// Warns that the node may take values for expired.
+void warnIfClockIsWrong(const base::api::ClusterStatus &status);
 
 /// Returns the JSON object in the body, empty if there is none.
 QJsonObject objectIn(const Exchange &exchange);

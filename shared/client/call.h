@@ -54,6 +54,7 @@ private:
 
     void attempt();
     void noteSilence();
+    [[nodiscard]] bool isLastNode() const;
     void lookUpName();
     void noteProgress();
     void takeBody();

@@ -5,6 +5,8 @@
 #include <QFile>
 #include <QTest>
 
+#include <csignal>
+
 using namespace dynakv;
 
 namespace {
@@ -54,6 +56,7 @@ class TestLocks : public QObject
 private Q_SLOTS:
     void initTestCase();
     void exitCodeIsThatOfCommand();
+    void exitCodeSurvivesParentThatIgnoresItsChildren();
     void scriptWithoutInterpreterRuns();
     void takenLockMakesOthersWait();
     void holdersNeverOverlap();
@@ -112,6 +115,17 @@ void TestLocks::exitCodeIsThatOfCommand()
     QCOMPARE(codeOf(*start("leader code", address(0))), 1);
     QCOMPARE(codeOf(*start("lock code", address(0))), 2);
     QCOMPARE(codeOf(*start("lock code -- true", test::freeAddress())), 7);
+}
+
+void TestLocks::exitCodeSurvivesParentThatIgnoresItsChildren()
+{
+#ifdef Q_OS_UNIX
+    const auto client = start("lock ignored", address(0), "exit 42");
+    QCOMPARE(codeOf(*client), 42);
+    client->setChildProcessModifier([] { std::signal(SIGCHLD, SIG_IGN); });
+    client->start();
+    QCOMPARE(codeOf(*client), 42);
+#endif
 }
 
 void TestLocks::scriptWithoutInterpreterRuns()

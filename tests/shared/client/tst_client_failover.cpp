@@ -48,6 +48,7 @@ private Q_SLOTS:
     void writeIsNotRepeatedUnnoticed();
     void answerToSingleWriteIsChecked_data();
     void answerToSingleWriteIsChecked();
+    void urgentRequestPassesOverDeadAddress();
     void unsentWriteHasKnownOutcome();
     void unknownOutcomeFromNodeIsReported();
 
@@ -401,6 +402,23 @@ void ClientFailoverTest::answerToSingleWriteIsChecked()
     const Exchange got = ask({.method = Method::Delete, .target = "/key/k", .mayRepeat = false});
     QCOMPARE(got.failure.outcomeUnknown, !isValid);
     QCOMPARE(got.etag + got.body, QByteArray(isValid ? "\"v\"abc" : ""));
+}
+
+void ClientFailoverTest::urgentRequestPassesOverDeadAddress()
+{
+    // A server whose queue is full ignores new connections, as a dead address does.
+    QTcpServer dead;
+    dead.setListenBacklogSize(1);
+    QVERIFY(dead.listen(QHostAddress::LocalHost));
+    dead.pauseAccepting();
+    std::array<QTcpSocket, 4> queued;
+    for (QTcpSocket &each : queued)
+        each.connectToHost(QHostAddress::LocalHost, dead.serverPort());
+    const dynakv::test::FakeNode alive(
+        [](const auto &) { return dynakv::test::FakeNode::response(200, "{}"); });
+    m_client = clientOf({{"127.0.0.1", dead.serverPort()}, alive.endpoint()});
+    m_client->setSilenceTimeoutMs(3'600'000);
+    QCOMPARE(ask({.target = "/livez", .connectMsMax = 100}).status, 200);
 }
 
 void ClientFailoverTest::unsentWriteHasKnownOutcome()
