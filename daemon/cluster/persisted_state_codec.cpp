@@ -27,6 +27,8 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(15, state.ballotLimit);
     describeLayout(state.layout, visit, 15);
     visit(22, state.expiredMs);
+    visit(23, state.clockMark.clock);
+    visit(24, state.clockMark.wallMs);
 }
 
 } // namespace dynakv::cluster::cbor

@@ -133,6 +133,7 @@ void Node::Impl::on(const Tick &tick)
             session->linkWasBusy();
     }
     judgeMembers();
+    forgetFailedAttempt();
     closeIdle();
     proceedFounding();
     dialDue();
@@ -148,6 +149,7 @@ void Node::Impl::on(const Tick &tick)
     proceedLeaving();
     beginSync();
     m_purger.raiseFloor(m_now);
+    m_purger.renewClockMark(m_now);
     updateReadiness();
     m_purger.tick(m_node.readiness == Readiness::Ready, turn());
     m_isViewDirty = m_clusterMemory.tick(turn()) || m_isViewDirty;

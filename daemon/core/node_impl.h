@@ -159,6 +159,7 @@ private:
     void applyUpdate(const MemberRecord &update);
     void updateSelf();
     void judgeMembers();
+    void forgetFailedAttempt();
     void probe(NodeId subject);
 
     // node_sync.cpp

@@ -169,6 +169,13 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
         adoptCluster(hello.clusterId);
         break;
     case Admission::Accept:
+        if (!m_node.members.find(hello.node) &&
+            m_node.members.all().size() >= base::limits::kMembersMax) {
+            return refuse(link, Refusal::Reason::ForeignCluster,
+                          "this cluster has had " + QByteArray::number(base::limits::kMembersMax) +
+                              " members, with those that left, and takes no more; export its "
+                              "keys, and import them into a new cluster");
+        }
         break;
     }
     if (settleDuplicate(link, hello))

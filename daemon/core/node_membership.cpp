@@ -59,6 +59,16 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
     update.state == MemberState::Down ? warn(news) : info(news);
 }
 
+/// A machine that starts empty several times in a row leaves a member behind each time.
+void Node::Impl::forgetFailedAttempt()
+{
+    const MemberRecord *const failed = m_replacement.failedAttempt(m_now);
+    if (failed == nullptr || m_node.state.isForgotten || !m_catchUp.hasAskedAllThatAreUp())
+        return;
+    info("forgets node " + toHex16(failed->id) + ", which had this place and never joined");
+    applyUpdate(asForgotten(*failed));
+}
+
 /// Renews this node's own record after something that it tells has changed.
 void Node::Impl::updateSelf()
 {

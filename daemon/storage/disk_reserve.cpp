@@ -99,9 +99,9 @@ QByteArray DiskReserve::whyFull() const
         return {};
     const auto mib = [](qint64 bytes) { return QByteArray::number(bytes >> 20) + " MiB"; };
     return "the disk is full: " + mib(m_space.free) + " of " + mib(m_space.total) +
-           " are free, and compacting the data file can take " +
-           mib(liveBytes() + 2 * spareOn(m_space)) +
-           "; values are refused until keys were deleted or there is more space";
+           " are free, and the node needs " + mib(liveBytes() + 3 * spareOn(m_space)) +
+           " to compact its data file; values are refused until keys were deleted or there is more "
+           "space";
 }
 
 bool DiskReserve::isTight() const

@@ -27,6 +27,8 @@ private Q_SLOTS:
     void nodeWithWrongClockRefusesWrites();
     void recordFromFutureCanBeReplaced();
     void clusterWhoseClocksWereAheadGoesOn();
+    void correctedSlowClockMovesNoVersionAhead();
+    void restartWithoutContactKeepsUpWithVersionsThatAreAhead();
     void writeReportsRequestedDurability();
     void shortPausesCauseNoFalseDowns();
 };
@@ -279,6 +281,44 @@ void TestClusterSim::clusterWhoseClocksWereAheadGoesOn()
     QVERIFY(std::abs(updatedAtMs - cluster.wallMs(0)) < 5000);
     for (const MemberView &member : cluster.view(added).members)
         QVERIFY(member.sinceMs <= cluster.wallMs(added));
+}
+
+void TestClusterSim::restartWithoutContactKeepsUpWithVersionsThatAreAhead()
+{
+    SimCluster cluster(30);
+    QVERIFY(cluster.form(3));
+    for (const qint64 offsetMs : {86'400'000, 0}) {
+        for (int node = 0; node < 3; ++node)
+            cluster.setWallOffset(node, offsetMs);
+        cluster.run(10'000);
+        QCOMPARE(outcomeAfter(cluster, 1000, cluster.put(0, "k", "0")).status, WriteStatus::Done);
+    }
+    cluster.crash(2);
+    cluster.run(100'000);
+    QCOMPARE(outcomeAfter(cluster, 5000, cluster.put(0, "k", "old")).status, WriteStatus::Done);
+    isolate(cluster, 2);
+    cluster.start(2);
+    cluster.run(20'000);
+    QCOMPARE(outcomeAfter(cluster, 1000, cluster.put(2, "k", "new")).status, WriteStatus::Done);
+    cluster.healAll();
+    QVERIFY(converges(cluster, 30'000));
+    QCOMPARE(valueOn(cluster, 0, "k"), "new");
+}
+
+void TestClusterSim::correctedSlowClockMovesNoVersionAhead()
+{
+    SimCluster cluster(31);
+    QVERIFY(cluster.form(3));
+    QCOMPARE(outcomeAfter(cluster, 1000, cluster.put(0, "k", "1")).status, WriteStatus::Done);
+    for (const qint64 offsetMs : {-86'400'000, 0}) {
+        cluster.crash(2);
+        cluster.setWallOffset(2, offsetMs);
+        cluster.start(2);
+        cluster.run(20'000);
+    }
+    const WriteOutcome outcome = outcomeAfter(cluster, 1000, cluster.put(2, "k", "2"));
+    QCOMPARE(outcome.status, WriteStatus::Done);
+    QVERIFY(static_cast<qint64>(outcome.version.clock >> 16) < cluster.wallMs(0) + 60'000);
 }
 
 void TestClusterSim::writeReportsRequestedDurability()

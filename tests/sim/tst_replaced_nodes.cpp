@@ -59,6 +59,8 @@ private Q_SLOTS:
     void firstNodeReturnsAfterEarlyWrite();
     void predecessorIsNotReplacedWithinAMinute();
     void predecessorThatReturnsIsNotReplaced();
+    void startsThatNeverJoinedAreForgotten_data();
+    void startsThatNeverJoinedAreForgotten();
     void replacementsNeverGrowTheCluster();
     void newMachinesWithOldNamesReplaceLostOnes();
     void runningMemberIsNotReplacedByNamesake();
@@ -124,6 +126,32 @@ void TestReplacedNodes::predecessorThatReturnsIsNotReplaced()
     cluster.run(30'000);
     cluster.start(3);
     QVERIFY(cluster.runUntil(20'000, [&] { return hasMembers(cluster, 4); }));
+}
+
+void TestReplacedNodes::startsThatNeverJoinedAreForgotten_data()
+{
+    QTest::addColumn<bool>("moves");
+    QTest::newRow("same address") << false;
+    QTest::newRow("same name") << true;
+}
+
+void TestReplacedNodes::startsThatNeverJoinedAreForgotten()
+{
+    QFETCH(const bool, moves);
+    SimCluster cluster(4);
+    QVERIFY(formByName(cluster));
+    QCOMPARE(outcomeOf(cluster, cluster.put(0, "k", "1", kAll)).status, WriteStatus::Done);
+    for (int start = 0; start < 4; ++start) {
+        loseDisk(cluster, 2);
+        if (moves)
+            cluster.moveTo({2}, {"10.9.9." + QByteArray::number(start)});
+        cluster.updateNames();
+        cluster.start(2);
+        cluster.run(10'000);
+    }
+    QCOMPARE(membersOf(cluster, 0), 7);
+    QVERIFY(cluster.runUntil(120'000, [&] { return hasMembers(cluster, 3); }));
+    QCOMPARE(valueOn(cluster, 2, "k"), "1");
 }
 
 /// The nodes lose their disks one after the other, during writes and short cuts. No acknowledged

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/cluster_view.h"
+#include "daemon/core/replication/hybrid_clock.h"
 #include "daemon/core/version.h"
 #include "shared/base/endpoint.h"
 
@@ -133,6 +134,7 @@ struct PersistedState
     quint64 ballotLimit = 0; ///< Every ballot that the node has promised is below this clock.
     Layout layout = {};
     qint64 expiredMs = 0; ///< Of the last purge, see PurgeBound. A start repeats that purge.
+    ClockMark clockMark = {};
 
     /// Whether this node has Standing::Sound.
     [[nodiscard]] bool isSound() const { return caughtUpOnce && !mayLack; }

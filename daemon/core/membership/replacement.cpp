@@ -45,6 +45,20 @@ bool Replacement::mayReplace(const MemberRecord &lost, Time now) const
            (isReplaceable(lost, now) || std::ranges::any_of(m_node.links.byPeer(), saysSo));
 }
 
+const MemberRecord *Replacement::failedAttempt(Time now) const
+{
+    const MemberRecord &self = m_node.members.self();
+    for (const auto &[id, other] : m_node.members.all()) {
+        if (id == self.id || other.standing != Standing::New || other.state == MemberState::Left)
+            continue;
+        const bool hadThisPlace =
+            other.cluster == self.cluster || (!self.name.isEmpty() && other.name == self.name);
+        if (hadThisPlace && mayReplace(other, now))
+            return &other;
+    }
+    return nullptr;
+}
+
 /// Returns the member that had the name or the address of \a member. Null: there is none.
 const MemberRecord *Replacement::predecessorOf(const MemberRecord &member) const
 {

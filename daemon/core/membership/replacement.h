@@ -27,6 +27,9 @@ public:
     /// a quorum has, they may go on behind a cut of the network, so that an operator has to decide.
     /// The same holds for the voters of each of its partitions.
     [[nodiscard]] bool mayReplace(const MemberRecord &lost, Time now) const;
+    /// Returns a member that had this node's address or name, and was lost before it had joined.
+    /// Such a member has no data that counts. Null: there is none that may be forgotten now.
+    [[nodiscard]] const MemberRecord *failedAttempt(Time now) const;
 
 private:
     [[nodiscard]] const MemberRecord *predecessorOf(const MemberRecord &member) const;

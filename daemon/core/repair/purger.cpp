@@ -25,6 +25,17 @@ void Purger::raiseFloor(Time now)
     m_node.saver.edit().clockFloor = floor;
 }
 
+void Purger::renewClockMark(Time now)
+{
+    // A single node has nobody to keep up with. With a wrong time in the mark, the next start
+    // would take the correction of the clock for time that has passed.
+    if (m_node.state.members.size() <= 1 || !m_node.clockVote.isConfirmed())
+        return;
+    const ClockMark mark = m_node.clock.mark(m_node.state.clockMark, now);
+    if (mark != m_node.state.clockMark)
+        m_node.saver.edit().clockMark = mark;
+}
+
 void Purger::reset()
 {
     m_purged.clock = std::min(m_purged.clock, m_node.state.watermark); // It is 0 in a new cluster.

@@ -6,6 +6,8 @@
 namespace dynakv::core {
 namespace {
 
+constexpr quint64 kClocksPerMs = (quint64{1} << 16) / 16 * 15;
+
 quint64 clockOfWall(Time now)
 {
     constexpr auto msMax = static_cast<qint64>(HybridClock::kFollowedMax >> 16);
@@ -13,6 +15,15 @@ quint64 clockOfWall(Time now)
 }
 
 } // namespace
+
+quint64 ClockMark::clockBy(qint64 nowMs) const
+{
+    constexpr quint64 kPassedMsMax = 86'400'000;
+    if (clock == 0 || nowMs <= wallMs)
+        return clock;
+    const quint64 passedMs = static_cast<quint64>(nowMs) - static_cast<quint64>(wallMs);
+    return clock + std::min(passedMs, kPassedMsMax) * kClocksPerMs;
+}
 
 void HybridClock::restart(quint64 floor, Time now, qint64 delayMs)
 {
@@ -22,8 +33,22 @@ void HybridClock::restart(quint64 floor, Time now, qint64 delayMs)
 
 quint64 HybridClock::at(Time now) const
 {
-    constexpr quint64 clocksPerMs = (quint64{1} << 16) / 16 * 15;
-    return m_last + static_cast<quint64>(std::max<qint64>(0, now.monoMs - m_lastMs)) * clocksPerMs;
+    return m_last + static_cast<quint64>(std::max<qint64>(0, now.monoMs - m_lastMs)) * kClocksPerMs;
+}
+
+ClockMark HybridClock::mark(const ClockMark &stored, Time now) const
+{
+    constexpr qint64 kAheadMsMin = 60'000; // Clocks of members may differ by so much anyway.
+    constexpr qint64 kErrorMsMax = 1000;
+    constexpr qint64 kAgeMsMax = 3'600'000;
+    const quint64 clock = at(now);
+    if (clock <= clockOfWall(now) + clockAt(kAheadMsMin))
+        return {};
+    const quint64 expected = stored.clockBy(now.wallMs);
+    const bool isGood =
+        std::max(clock, expected) - std::min(clock, expected) < clockAt(kErrorMsMax) &&
+        stored.wallMs > now.wallMs - kAgeMsMax;
+    return isGood ? stored : ClockMark{clock, now.wallMs};
 }
 
 void HybridClock::note(Time now, qint64 delayMs)

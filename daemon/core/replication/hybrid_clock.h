@@ -13,6 +13,18 @@ inline quint64 clockAt(qint64 wallMs)
     return wallMs > 0 ? static_cast<quint64>(wallMs) << 16 : 0;
 }
 
+/// Where a hybrid clock was at a Unix time. All 0: it was near the wall clock.
+struct ClockMark
+{
+    quint64 clock = 0;
+    qint64 wallMs = 0;
+
+    /// Returns how far that clock has run by \a nowMs, a Unix time. At most a day counts, because
+    /// either wall clock may be wrong.
+    [[nodiscard]] quint64 clockBy(qint64 nowMs) const;
+    bool operator==(const ClockMark &) const = default;
+};
+
 /// Hybrid logical clock (Kulkarni et al. 2014): 48 bits of milliseconds and 16 bits of counter.
 ///
 /// It is for the order of versions only. Nothing may read a time of day or an age from it: if a
@@ -29,6 +41,9 @@ public:
     void restart(quint64 floor, Time now, qint64 delayMs);
     /// Returns the greatest clock given or observed, moved on by the time since then.
     [[nodiscard]] quint64 at(Time now) const;
+    /// Returns the mark to store, so that a restart keeps up with the other members while the clock
+    /// is ahead of real time. Returns \a stored as long as that is good enough.
+    [[nodiscard]] ClockMark mark(const ClockMark &stored, Time now) const;
     /// Notes the clock, for before(). To be called often. Keeps notes of the last \a delayMs.
     void note(Time now, qint64 delayMs);
     /// Returns a clock that every version had reached \a delayMs ago. 0: not known.

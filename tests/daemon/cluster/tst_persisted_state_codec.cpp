@@ -26,6 +26,7 @@ core::PersistedState sampleState(quint32 seed)
     state.isMerging = seed % 5 == 1;
     state.claim = static_cast<quint64>(seed) << 20;
     state.founders = seed % 2 == 0 ? 0 : ~quint64{seed};
+    state.clockMark = {quint64{seed} << 30, qint64{seed}};
     RandomMessages random(seed);
     for (quint32 i = 0; i < seed; ++i)
         state.members.push_back(random.member());
@@ -100,8 +101,8 @@ void TestPersistedStateCodec::stateMatchesGoldenBytes()
     state.mayLack = true;
     state.claim = 9;
     QCOMPARE(encodeState(state).toHex(),
-             QByteArray("b60118a102030305040705f5068007f508f409000af40b090c000d000e800f00"
-                        "1000110012001340140015001600"));
+             QByteArray("b8180118a102030305040705f5068007f508f409000af40b090c000d000e800f00"
+                        "10001100120013401400150016001700181800"));
 }
 
 void TestPersistedStateCodec::unsortedMembersAreRefused()

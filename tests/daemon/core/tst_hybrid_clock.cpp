@@ -25,6 +25,7 @@ private Q_SLOTS:
     void clockExceedsGivenFloor();
     void clockRunsOnWhileItIsAhead();
     void realTimeCatchesUp();
+    void markIsRenewedOnlyIfItIsWrongOrOld();
     void jumpIsNotedAsLateAsItCame();
     void clocksAtTheEndOfTimeAreNotFollowed();
 };
@@ -107,6 +108,24 @@ void TestHybridClock::clockRunsOnWhileItIsAhead()
     const quint64 later = clock.next({passedMs, kWallMs + passedMs}, 0);
     QVERIFY(later > clockAt(kWallMs + kDayMs + passedMs * 9 / 10));
     QVERIFY(later < clockAt(kWallMs + kDayMs + passedMs));
+}
+
+void TestHybridClock::markIsRenewedOnlyIfItIsWrongOrOld()
+{
+    HybridClock clock;
+    const Time start{0, kWallMs};
+    clock.observe(clockAt(kWallMs + 50'000), start);
+    QVERIFY(clock.mark({}, start) == ClockMark());
+    clock.observe(clockAt(kWallMs + 9 * kDayMs), start);
+    const ClockMark mark = clock.mark({}, start);
+    const Time later{600'000, kWallMs + 600'000};
+    QCOMPARE(mark.clockBy(later.wallMs), clock.at(later));
+    QVERIFY(clock.mark(mark, later) == mark);
+    QVERIFY(clock.mark(mark, {later.monoMs, later.wallMs + 5000}) != mark);
+    QVERIFY(clock.mark(mark, {kDayMs / 2, kWallMs + kDayMs / 2}) != mark);
+    // A wrong wall clock at the next start does not move the clock far.
+    QCOMPARE(mark.clockBy(0), mark.clock);
+    QCOMPARE(mark.clockBy(2 * kWallMs), mark.clockBy(kWallMs + kDayMs));
 }
 
 void TestHybridClock::realTimeCatchesUp()

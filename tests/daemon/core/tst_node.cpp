@@ -29,6 +29,7 @@ private Q_SLOTS:
     void founderWithMembersJoinsNoOtherCluster();
     void emptyFounderJoinsOtherCluster();
     void memberWithFastClockDoesNotBlockWrites();
+    void fullMemberTableRefusesNewNodes();
     void fetchedRecordsMoveTheClock();
     void restartContinuesAtPresentTime();
     void memberStatesBeginAtStart();
@@ -380,6 +381,21 @@ void TestNode::peersDialOfJoinNameKeepsWorkingLink()
         QCOMPARE(bench.isClosed(second), wasLinked);
         QCOMPARE(bench.isClosed(working), !wasLinked);
     }
+}
+
+void TestNode::fullMemberTableRefusesNewNodes()
+{
+    Bench bench;
+    bench.start();
+    const auto member = bench.join(20);
+    std::vector<MemberRecord> left;
+    for (NodeId id = 0; id < dynakv::base::limits::kMembersMax; ++id)
+        left.push_back(asForgotten(Bench::memberRecord(5000 + id, MemberState::Down)));
+    bench.gossip(member, left);
+    const auto refusals = bench.sentOn<Refusal>(bench.connect(21, 1, 0).link);
+    QCOMPARE(refusals.size(), std::size_t{1});
+    QVERIFY(refusals.front().text.contains("takes no more"));
+    QVERIFY(bench.sentOn<Refusal>(bench.connect(20, 3, bench.clusterId()).link).empty());
 }
 
 QTEST_GUILESS_MAIN(TestNode)
