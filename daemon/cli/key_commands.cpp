@@ -166,6 +166,7 @@ ExitCode runEdit(Session &session, const QByteArray &key)
 {
     client::Request get = request(Method::Get, client::keyTarget(key));
     addParameter(get.target, "meta", "true");
+    addParameter(get.target, "r", "quorum"); // An edit of an old value could not be stored.
     const Exchange read = session.ask(get);
     const bool isNew = read.status == 404;
     if (!isDone(read) && !isNew)

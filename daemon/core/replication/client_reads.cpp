@@ -102,7 +102,8 @@ void ClientRequests::ask(ReadJob read, quint8 partition, const Turn &turn)
 void ClientRequests::settleAt(NodeId home, Job<ReadRequest>::Answer answer, Found found,
                               const Turn &turn)
 {
-    const Link *const link = linkTowards(home, turn.now.monoMs);
+    const Link *const link =
+        linkTowards(home, m_node.placement.groupOf(found.read.key), turn.now.monoMs);
     const bool isForwarded = link != nullptr;
     WriteRequest probe{found.read.key, RecordKind::Tombstone};
     probe.condition.ifMatch = VersionSet{};

@@ -143,7 +143,7 @@ private:
     [[nodiscard]] static bool isJudged(const WriteRequest &write);
     [[nodiscard]] NodeId homeOf(QByteArrayView key, qint64 nowMs) const;
     [[nodiscard]] bool hasBadLine(NodeId member, qint64 nowMs) const;
-    [[nodiscard]] const Link *linkTowards(NodeId member, qint64 nowMs) const;
+    [[nodiscard]] const Link *linkTowards(NodeId member, quint8 partition, qint64 nowMs) const;
 
     [[nodiscard]] std::optional<WriteOutcome> refusalOf(const WriteRequest &write,
                                                         const Turn &turn) const;

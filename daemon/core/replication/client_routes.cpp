@@ -164,13 +164,22 @@ bool ClientRequests::isJudged(const WriteRequest &write)
 }
 
 /// Returns the link to \a member. If this node does not hear it, returns the link to a member that
-/// does, or null.
-const Link *ClientRequests::linkTowards(NodeId member, qint64 nowMs) const
+/// does, or null. A voter of \a partition comes first, because it can pass on records too.
+const Link *ClientRequests::linkTowards(NodeId member, quint8 partition, qint64 nowMs) const
 {
     const Link *const direct = m_node.links.to(member);
     if (direct != nullptr && m_node.detector.isOnTime(member, nowMs))
         return direct;
-    return m_node.links.to(m_node.detector.heardBy(member));
+    const Link *const witness = m_node.links.to(m_node.detector.heardBy(member));
+    if (witness == nullptr || mayJudge(partition, witness->theirs->node))
+        return witness;
+    for (const Link *const link : servingLinks()) {
+        const NodeId peer = link->theirs->node;
+        const bool hearsAll = (link->last.problems & bitOf(ProblemKind::ConnectionBroken)) == 0;
+        if (hearsAll && mayJudge(partition, peer) && m_node.detector.isOnTime(peer, nowMs))
+            return link;
+    }
+    return witness;
 }
 
 /// Sends \a write to the home of its key. See Forwarder::receive() for \a mayReturn.
@@ -180,7 +189,7 @@ void ClientRequests::judge(Job<WriteGroup> write, bool mayReturn, const Turn &tu
                             ? homeOf(write.what.writes.front().key, turn.now.monoMs)
                             : m_node.state.node;
     const quint8 group = m_node.placement.groupOf(write.what.writes.front().key);
-    judgeAt(home, linkTowards(home, turn.now.monoMs), std::move(write),
+    judgeAt(home, linkTowards(home, group, turn.now.monoMs), std::move(write),
             mayReturn && mayJudge(group, m_node.state.node), turn);
 }
 
