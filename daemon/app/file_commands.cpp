@@ -297,8 +297,10 @@ int runRecover(const FileOptions &options)
     if (!report)
         return failToCopy(options.file, report.error());
     return finish(toText(*report) + "written    " + options.newFile.toUtf8() +
-                  "; use it to replace the old file, which was not changed. The node "
-                  "compares its data with the other members before it serves clients.\n");
+                  (report->superblock.isBackup
+                       ? "; this backup lacks what was damaged. Restore or export it.\n"
+                       : "; use it to replace the old file, which was not changed. The node "
+                         "compares its data with the other members before it serves clients.\n"));
 }
 
 int runRestore(const FileOptions &options)

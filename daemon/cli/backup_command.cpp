@@ -118,9 +118,10 @@ bool isSeal(const QByteArray &tail)
     return tail.size() == kSealBytes && tail.startsWith("DYKF") && tail[kTypeOffset] == kSealType;
 }
 
-Exchange downloadShare(Session &session, const base::Endpoint &node, const Sink &sink)
+Exchange downloadFile(Session &session, const base::Endpoint &node, const char *target,
+                      const Sink &sink)
 {
-    client::Request wanted = request(Method::Post, "/v1/backup");
+    client::Request wanted = request(Method::Post, target);
     bool hasBegun = false;
     QByteArray tail;
     wanted.sink = [&](const QByteArray &piece) {
@@ -148,12 +149,19 @@ Exchange downloadShare(Session &session, const base::Endpoint &node, const Sink 
     return exchange;
 }
 
-/// Like downloadShare(), but fails unless the node has all keys, before and afterwards.
+/// Downloads one of the files of a directory. The node may lack recent writes, because these are in
+/// the files of other members.
+Exchange downloadShare(Session &session, const base::Endpoint &node, const Sink &sink)
+{
+    return downloadFile(session, node, "/v1/backup?force", sink);
+}
+
+/// Like downloadFile(), but fails unless the node has all keys, before and afterwards.
 Exchange downloadWhole(Session &session, const base::Endpoint &node, const Sink &sink)
 {
     Share share = shareOf(session, node);
     if (share.isWhole) {
-        Exchange exchange = downloadShare(session, node, sink);
+        Exchange exchange = downloadFile(session, node, "/v1/backup", sink);
         if (!isDone(exchange))
             return exchange;
         if (const auto status = client::readCluster(share.answer))
@@ -180,8 +188,12 @@ Exchange download(Access access, const Sink &sink, const std::function<bool()> &
     while (true) {
         Session session(access);
         // This finds a node that has all data. A dead one would be waited for too long.
-        const Exchange found = session.ask(request(Method::Get, "/readyz?reads&current"));
-        if (!isDone(found))
+        Exchange found = session.ask(request(Method::Get, "/readyz?reads&current"));
+        const bool isBehind = found.status == client::kUnavailable;
+        if (isBehind && downloadFrom == downloadWhole &&
+            found.failure.problem.code == "catching_up")
+            found.failure.message += " If all members do, run `dynakv backup DIRECTORY/`.";
+        if (!isDone(found) && (!isBehind || downloadFrom == downloadWhole))
             return found;
         bool hasBegun = false;
         Exchange exchange = downloadFrom(session, found.node, [&](const QByteArray &piece) {

@@ -293,8 +293,10 @@ void Connection::waitForRoom(qsizetype bytes)
     constexpr int kRepeatsMax = 5; // Others can take the room while a read waits for members.
     if (m_roomDeadlineMs == 0)
         m_roomDeadlineMs = m_door.nowMs() + m_door.config().roomWaitMs;
-    if (!m_repeatable || m_repeats == kRepeatsMax || m_door.nowMs() >= m_roomDeadlineMs)
+    if (!m_repeatable || m_repeats == kRepeatsMax || m_door.nowMs() >= m_roomDeadlineMs) {
+        m_door.metrics().addRefusal(kTooMuchUnsent.code);
         return sendReply(replyFor(kTooMuchUnsent));
+    }
     QTimer::singleShot(kPollMs, this, [this, bytes] {
         if (m_phase != Phase::Answering)
             return; // The client has left.

@@ -179,16 +179,20 @@ Answer postBackup(const HttpRequest &, const Query &query, const ApiContext &con
     return whenCurrent(context, [begin] { return onFileThread(begin); });
 }
 
-Answer postNewBackup(const HttpRequest &, const Query &, const ApiContext &context)
+Answer postNewBackup(const HttpRequest &, const Query &query, const ApiContext &context)
 {
+    const auto isForced = query.flag("force");
+    if (!isForced)
+        return errorReply(isForced.error());
     if (auto refused = refusedWithoutFile(context))
         return *std::move(refused);
-    return whenCurrent(context, [&context]() -> Answer {
+    const auto begin = [&context]() -> Answer {
         const storage::FileStatus file = context.file.status();
         if (!file.broken.isEmpty() || file.isJobStuck)
             return PendingBackup{{}, backupHead(nameOfNow(context))};
         return onFileThread([&context] { return beginTemporaryBackup(context); });
-    });
+    };
+    return *isForced && !refusedUntilCaughtUp(context) ? begin() : whenCurrent(context, begin);
 }
 
 Answer getBackups(const HttpRequest &, const Query &, const ApiContext &context)

@@ -97,14 +97,14 @@ base::Result<FileReport> recoverInto(base::FileSystem &files, const QString &fro
     auto report = walkFile(files, from, onDamage, content.sink());
     if (!report)
         return report;
-    if (report->superblock.isBackup)
+    const bool isBackup = report->superblock.isBackup;
+    if (isBackup && report->isIntact() && !report->isCutBackup())
         return {base::ErrorCode::Conflict,
-                from.toUtf8() +
-                    " is a backup: use another backup, or restore this one with `dynakvd restore`"};
+                from.toUtf8() + " is a backup without damage; use `dynakvd restore`"};
     content.metas.insert_or_assign(kLossMetaName.toByteArray(), lossText(*report));
     const SnapshotWriter::Target target = {to + QStringLiteral(".partial"),
                                            report->superblock.identity,
-                                           report->superblock.generation + 1};
+                                           report->superblock.generation + 1, isBackup};
     const auto written = write(files, content, report->lastSeq + 1, target, to);
     if (written)
         return report;
@@ -122,8 +122,9 @@ base::Result<Restored> restoreInto(base::FileSystem &files, const QString &backu
         return report.error();
     if (!report->isIntact() || report->tornBytes != 0 || report->isCutBackup())
         return {base::ErrorCode::Corrupt,
-                backup.toUtf8() +
-                    " is damaged or cut short: `dynakvd verify` shows where; use another backup"};
+                backup.toUtf8() + " is damaged or cut short: `dynakvd verify` shows where; use "
+                                  "another backup, or save "
+                                  "the rest of this one with `dynakvd recover --salvage`"};
     if (const auto checked = check ? check(content.metas) : base::Result<void>(); !checked)
         return checked.error();
     if (const auto made = files.makeDirectory(directory); !made)

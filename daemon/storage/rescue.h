@@ -16,7 +16,7 @@ namespace dynakv::storage {
 /// does not answer clients until its peers have repaired its data.
 ///
 /// Paths are absolute. All data is held in memory while this runs. Conflict if \a to exists
-/// already, or if the damaged file is a backup.
+/// already, or if \a from is a whole backup. The rest of a damaged backup becomes a backup.
 base::Result<FileReport> recoverInto(base::FileSystem &files, const QString &from,
                                      const QString &to, OnDamage onDamage);
 

@@ -337,6 +337,12 @@ void TestBackupRestore::backupIsDownloaded()
             {QStringLiteral("restore"), m_backup, QStringLiteral("--data-dir"), pathOf("never")});
         QCOMPARE(refused.code, kExitBadData);
     }
+    // The operator can still ask for the rest.
+    const QString rest = pathOf("rest.backup");
+    QCOMPARE(run({QStringLiteral("recover"), QStringLiteral("--salvage"), m_backup, rest}).code, 0);
+    QCOMPARE(
+        run({QStringLiteral("restore"), rest, QStringLiteral("--data-dir"), pathOf("rest")}).code,
+        0);
 }
 
 /// Opening a named pipe waits for a writer, as a request waits for a file server that is gone.

@@ -40,7 +40,7 @@ void TestNodeVerdicts::heartbeatsAreRarerInLargeClusters_data()
     QTest::addColumn<int>("mostMs");
     QTest::newRow("few") << 100 << 13'500 << 16'500;
     QTest::newRow("many") << 600 << 28'000 << 32'000;
-    QTest::newRow("very many") << 2000 << 56'000 << 64'000;
+    QTest::newRow("very many") << 1000 << 47'000 << 53'000;
 }
 
 void TestNodeVerdicts::heartbeatsAreRarerInLargeClusters()

@@ -37,6 +37,7 @@ class TestBackups : public QObject
 private Q_SLOTS:
     void init() { m_server = std::make_unique<test::ServerFixture>(); }
     void newBackupIsSentAndNotKept();
+    void nodeThatIsBehindSendsBackupOnlyWithForce();
     void webPageCannotStartBackup();
     void backupComesFromMemoryIfTheDiskCannotHoldIt_data();
     void backupComesFromMemoryIfTheDiskCannotHoldIt();
@@ -84,6 +85,16 @@ void TestBackups::newBackupIsSentAndNotKept()
         QVERIFY(!head.contains("chunked") && answer.sliced(head.size()) == content);
         QTRY_COMPARE_WITH_TIMEOUT(backupCount(), 0U, kWaitMs);
     }
+}
+
+void TestBackups::nodeThatIsBehindSendsBackupOnlyWithForce()
+{
+    m_server->file.writeBackups("content");
+    m_server->coordinator.setBehind();
+    QVERIFY(answerTo("POST /v1/backup HTTP/1.1").startsWith("HTTP/1.1 503 "));
+    QVERIFY(answerTo("POST /v1/backup?force HTTP/1.1").endsWith("\r\n\r\ncontent"));
+    m_server->coordinator.setReadiness(core::Readiness::Joining);
+    QVERIFY(answerTo("POST /v1/backup?force HTTP/1.1").startsWith("HTTP/1.1 503 "));
 }
 
 /// A browser sends a GET for every page that contains the address of an image.

@@ -341,6 +341,7 @@ void TestRestLimits::limitsUnsentAnswers()
     RawClient reader(fixture.server.port());
     QCOMPARE(reader.ask(getRequest("/key/large?raw")).status, 503);
     QVERIFY(unsent() <= bytesMax);
+    QVERIFY(metricOf(fixture, R"(dynakv_http_rejected_total{reason="overload"})") > 0);
     // A small answer always has room.
     QCOMPARE(reader.ask(getRequest("/livez")).status, 200);
     idle.clear();
