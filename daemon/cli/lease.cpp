@@ -206,7 +206,7 @@ void Lease::onFailure(const Exchange &exchange)
         if (m_failures == 1)
             printNote("trying again: " + m_problem);
     }
-    m_connectMsMax = std::min(m_connectMsMax * 4 / 3, m_timeoutMs); // The others may be far away.
+    m_connectMsMax = std::min(m_connectMsMax * 3 / 2, m_timeoutMs); // The others may be far away.
     if (exchange.status != 0 && m_state != State::Releasing)
         setTimeoutMs(qint64{2} * m_timeoutMs);
     m_client->useOtherNode(); // The last one may be cut off from the others.

@@ -99,7 +99,7 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     for (const quint64 given :
          {m_node.state.heldUpTo, m_node.state.watermark, m_node.state.ballotLimit, newestClock})
         m_node.clock.observe(given, now);
-    m_node.clock.observe(m_node.state.clockMark.clockBy(now.wallMs), now);
+    m_node.clock.follow(m_node.state.clockMark);
     if (m_node.state.mayLack)
         logDamage();
     for (const MemberRecord &member : m_node.state.members) {

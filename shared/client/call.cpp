@@ -241,7 +241,7 @@ void Call::attempt()
     m_reply = startRequest(*m_network, request, m_request);
     if (m_request.sink)
         m_reply->setReadBufferSize(kStreamBufferBytes);
-    if (m_request.connectMsMax > 0 && (!isLastNode() || m_failure.status != 0)) {
+    if (m_request.connectMsMax > 0 && m_failure.status != 0) {
         QTimer::singleShot(m_request.connectMsMax, this, [this, reply = m_reply] {
             if (reply && reply == m_reply && !m_wasSent)
                 abortAttempt(FailureKind::TimedOut, "it did not answer in time");
@@ -264,11 +264,6 @@ void Call::attempt()
     connect(m_reply, &QNetworkReply::finished, this, &Call::finishAttempt);
 }
 
-bool Call::isLastNode() const
-{
-    return !m_request.mayFailOver || m_next + 1 == m_nodes.size();
-}
-
 void Call::noteSilence()
 {
     if (!m_wasSent && !m_lookup && QHostAddress(QString::fromUtf8(m_nodes[m_next].host)).isNull())
@@ -278,7 +273,8 @@ void Call::noteSilence()
     if (m_wasSent || !m_lookup || m_lookup->addresses)
         return abortAttempt(FailureKind::TimedOut, "it did not answer in time");
     // A slow name server is worth a long wait only if no other node remains.
-    if (!isLastNode() || m_elapsed.hasExpired(kLookupMsMax))
+    const bool isLast = !m_request.mayFailOver || m_next + 1 == m_nodes.size();
+    if (!isLast || m_elapsed.hasExpired(kLookupMsMax))
         abortAttempt(FailureKind::TimedOut, "the name server did not answer in time");
 }
 

@@ -54,7 +54,6 @@ private:
 
     void attempt();
     void noteSilence();
-    [[nodiscard]] bool isLastNode() const;
     void lookUpName();
     void noteProgress();
     void takeBody();

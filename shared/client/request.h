@@ -30,8 +30,8 @@ struct Request
     base::Endpoint node = {};    ///< The only node to ask. Empty: any.
     qsizetype answerBytesMax = qsizetype{1} << 20;
     int extraWaitMs = 0; ///< The node may be silent for so much longer than usual.
-    /// Gives up on a node that has not taken the request after this time, if another node remains
-    /// or has answered. 0: the usual time.
+    /// Once a node has answered 503, further nodes get only this time to take the request. Then the
+    /// caller can soon ask the first one again. 0: the usual time.
     int connectMsMax = 0;
     bool mayFailOver = true; ///< Another node may be asked if the first one fails.
     bool mayRepeat = true;   ///< A write is sent again even if it may have arrived already.

@@ -297,12 +297,18 @@ void TestClusterSim::restartWithoutContactKeepsUpWithVersionsThatAreAhead()
     cluster.run(100'000);
     QCOMPARE(outcomeAfter(cluster, 5000, cluster.put(0, "k", "old")).status, WriteStatus::Done);
     isolate(cluster, 2);
+    cluster.setWallOffset(2, 86'400'000); // A wrong clock at the start must do no harm.
     cluster.start(2);
+    cluster.run(2000);
+    cluster.setWallOffset(2, 0);
     cluster.run(20'000);
-    QCOMPARE(outcomeAfter(cluster, 1000, cluster.put(2, "k", "new")).status, WriteStatus::Done);
+    for (const char *key : {"k", "j"})
+        QCOMPARE(outcomeAfter(cluster, 5000, cluster.put(2, key, "new")).status, WriteStatus::Done);
+    QCOMPARE(outcomeAfter(cluster, 5000, cluster.put(0, "j", "newest")).status, WriteStatus::Done);
     cluster.healAll();
     QVERIFY(converges(cluster, 30'000));
     QCOMPARE(valueOn(cluster, 0, "k"), "new");
+    QCOMPARE(valueOn(cluster, 0, "j"), "newest");
 }
 
 void TestClusterSim::correctedSlowClockMovesNoVersionAhead()

@@ -51,8 +51,9 @@ const MemberRecord *Replacement::failedAttempt(Time now) const
     for (const auto &[id, other] : m_node.members.all()) {
         if (id == self.id || other.standing != Standing::New || other.state == MemberState::Left)
             continue;
+        const bool haveNames = !self.name.isEmpty() && !other.name.isEmpty();
         const bool hadThisPlace =
-            other.cluster == self.cluster || (!self.name.isEmpty() && other.name == self.name);
+            haveNames ? other.name == self.name : other.cluster == self.cluster;
         if (hadThisPlace && mayReplace(other, now))
             return &other;
     }

@@ -31,6 +31,7 @@ void Purger::renewClockMark(Time now)
     // would take the correction of the clock for time that has passed.
     if (m_node.state.members.size() <= 1 || !m_node.clockVote.isConfirmed())
         return;
+    m_node.clock.follow({});
     const ClockMark mark = m_node.clock.mark(m_node.state.clockMark, now);
     if (mark != m_node.state.clockMark)
         m_node.saver.edit().clockMark = mark;

@@ -73,7 +73,8 @@ quint64 HybridClock::before(Time now, qint64 delayMs) const
 
 quint64 HybridClock::next(Time now, quint64 floor)
 {
-    const quint64 clock = std::max({clockOfWall(now), at(now) + 1, floor + 1});
+    const quint64 clock =
+        std::max({clockOfWall(now), m_followed.clockBy(now.wallMs), at(now) + 1, floor + 1});
     observe(clock, now);
     return clock;
 }

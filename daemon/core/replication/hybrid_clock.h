@@ -39,6 +39,8 @@ public:
 
     /// Goes on after a restart. \a floor is a note from before it.
     void restart(quint64 floor, Time now, qint64 delayMs);
+    /// Lets next() keep up with \a mark, until this node hears the clocks of the other members.
+    void follow(const ClockMark &mark) { m_followed = mark; }
     /// Returns the greatest clock given or observed, moved on by the time since then.
     [[nodiscard]] quint64 at(Time now) const;
     /// Returns the mark to store, so that a restart keeps up with the other members while the clock
@@ -58,6 +60,7 @@ public:
 private:
     quint64 m_last = 0;
     qint64 m_lastMs = 0; ///< When m_last was set, monotonic.
+    ClockMark m_followed;
     struct Note
     {
         qint64 atMs = 0; ///< Monotonic.

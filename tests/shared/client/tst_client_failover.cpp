@@ -414,11 +414,13 @@ void ClientFailoverTest::urgentRequestPassesOverDeadAddress()
     std::array<QTcpSocket, 4> queued;
     for (QTcpSocket &each : queued)
         each.connectToHost(QHostAddress::LocalHost, dead.serverPort());
-    const dynakv::test::FakeNode alive(
-        [](const auto &) { return dynakv::test::FakeNode::response(200, "{}"); });
-    m_client = clientOf({{"127.0.0.1", dead.serverPort()}, alive.endpoint()});
+    const dynakv::test::FakeNode busy([](const auto &) {
+        return dynakv::test::FakeNode::response(503, R"({"status":503,"code":"catching_up"})",
+                                                "X-Request-Id: 1\r\n");
+    });
+    m_client = clientOf({busy.endpoint(), {"127.0.0.1", dead.serverPort()}});
     m_client->setSilenceTimeoutMs(3'600'000);
-    QCOMPARE(ask({.target = "/livez", .connectMsMax = 100}).status, 200);
+    QCOMPARE(ask({.target = "/livez", .connectMsMax = 100}).failed.size(), std::size_t{2});
 }
 
 void ClientFailoverTest::unsentWriteHasKnownOutcome()
