@@ -28,7 +28,7 @@ public:
     /// The same holds for the voters of each of its partitions.
     [[nodiscard]] bool mayReplace(const MemberRecord &lost, Time now) const;
     /// Returns a member that had this node's address or name, and was lost before it had joined.
-    /// Such a member has no data that counts. Null: there is none that may be forgotten now.
+    /// Such a member counts for no quorum. Null: there is none that may be forgotten now.
     [[nodiscard]] const MemberRecord *failedAttempt(Time now) const;
 
 private:

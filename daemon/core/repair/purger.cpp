@@ -27,8 +27,8 @@ void Purger::raiseFloor(Time now)
 
 void Purger::renewClockMark(Time now)
 {
-    // A single node has nobody to keep up with. With a wrong time in the mark, the next start
-    // would take the correction of the clock for time that has passed.
+    // A single node needs no mark. Store a mark only if the wall clock is confirmed. Otherwise the
+    // next start could count a correction of the wall clock as downtime.
     if (m_node.state.members.size() <= 1 || !m_node.clockVote.isConfirmed())
         return;
     m_node.clock.follow({});
