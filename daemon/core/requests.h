@@ -7,6 +7,7 @@
 #include "daemon/core/request_memory.h"
 #include "daemon/core/write_condition.h"
 
+#include <map>
 #include <optional>
 #include <variant>
 #include <vector>
@@ -199,7 +200,8 @@ struct ReadGroup
     std::vector<QByteArray> keys = {};
     ReadConcern concern = {};
     int timeoutMs = 3000;
-    std::shared_ptr<RequestMemory> memory = {}; ///< See ReadRequest.
+    std::shared_ptr<RequestMemory> memory = {};  ///< See ReadRequest.
+    std::map<std::size_t, Version> atLeast = {}; ///< By the index of the key. See ReadRequest.
 };
 
 /// A page of keys that other members have to list, because this node is not caught up or has only

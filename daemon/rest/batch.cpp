@@ -141,14 +141,17 @@ bool Batch::reserveIn(const std::shared_ptr<core::MemoryPool> &pool)
     return m_memory->take(std::ssize(m_rows) * kLineMemoryBytes);
 }
 
-std::vector<QByteArray> Batch::keysToRead() const
+core::ReadGroup Batch::reads() const
 {
-    std::vector<QByteArray> keys;
+    core::ReadGroup group;
     for (const Row &row : m_rows) {
-        if (row.isGet())
-            keys.push_back(row.line.key);
+        if (!row.isGet())
+            continue;
+        if (row.line.atLeast)
+            group.atLeast[group.keys.size()] = *row.line.atLeast;
+        group.keys.push_back(row.line.key);
     }
-    return keys;
+    return group;
 }
 
 void Batch::readAll(const std::function<core::ReadOutcome(const QByteArray &)> &read, qint64 wallMs)
@@ -164,6 +167,10 @@ void Batch::readAll(const std::function<core::ReadOutcome(const QByteArray &)> &
             row.line.fault = tooMuch();
         else if (outcome.status == core::ReadOutcome::Status::NotReady)
             row.line.fault = Failure{503, "overload", outcome.detail};
+        else if (outcome.status == core::ReadOutcome::Status::TooOld)
+            row.line.fault =
+                Failure{503, "version_not_reached",
+                        "No replica that could be asked holds this version or a later one."};
         else if (outcome.status != core::ReadOutcome::Status::Done)
             row.line.fault = Failure{503, "too_few_replicas", outcome.detail};
         else if (outcome.record && outcome.record->isLive(outcome.isSettled ? 0 : wallMs))
@@ -309,8 +316,13 @@ Answer postBatch(const HttpRequest &request, const Query &query, const ApiContex
     const auto asksOthers = [&](const QByteArray &key) {
         return !canRead(*view, key) || *concern != core::ReadConcern{};
     };
-    auto keys = batch->keysToRead();
-    const bool readsElsewhere = std::ranges::any_of(keys, asksOthers);
+    core::ReadGroup reads = batch->reads();
+    const auto isTooOldHere = [&](const auto &least) {
+        const auto record = context.table.find(reads.keys[least.first]);
+        return !record || record->version < least.second;
+    };
+    const bool readsElsewhere = std::ranges::any_of(reads.keys, asksOthers) ||
+                                std::ranges::any_of(reads.atLeast, isTooOldHere);
     if ((readsElsewhere || batch->hasWrites()) && !batch->reserveIn(context.memory))
         return unavailableReply("overload",
                                 "Too many large requests are under way; nothing was changed.");
@@ -320,8 +332,10 @@ Answer postBatch(const HttpRequest &request, const Query &query, const ApiContex
             batch->readAll([&next](const QByteArray &) { return *next++; }, context.wallMs());
             return writesOf(batch, options, context);
         };
-        return Pending<core::ReadGroup>{
-            {std::move(keys), *concern, options.timeoutMs, batch->memory()}, then};
+        reads.concern = *concern;
+        reads.timeoutMs = options.timeoutMs;
+        reads.memory = batch->memory();
+        return Pending<core::ReadGroup>{std::move(reads), then};
     }
     const auto readHere = [&](const QByteArray &key) {
         auto record = context.table.find(key);

@@ -21,8 +21,8 @@ class Batch
 {
 public:
     void add(BatchLine line);
-    /// Returns the keys of the gets, in the order of their lines.
-    [[nodiscard]] std::vector<QByteArray> keysToRead() const;
+    /// Returns the keys of the gets, in the order of their lines, and their least versions.
+    [[nodiscard]] core::ReadGroup reads() const;
     /// Calls \a read for the same keys, in the same order, until the answer is full. \a wallMs
     /// decides what has expired.
     void readAll(const std::function<core::ReadOutcome(const QByteArray &key)> &read,

@@ -16,10 +16,21 @@ namespace {
 namespace limits = base::limits;
 
 /// Names of the known members, in the order of Members.
-enum Name : quint8 { Op, Key, KeyB64, Value, ValueB64, ContentType, Ttl, IfMatch, IfNoneMatch };
-constexpr std::array<QByteArrayView, 9> kNames{"op",    "key",       "key_b64",
-                                               "value", "value_b64", "content_type",
-                                               "ttl",   "if_match",  "if_none_match"};
+enum Name : quint8 {
+    Op,
+    Key,
+    KeyB64,
+    Value,
+    ValueB64,
+    ContentType,
+    Ttl,
+    IfMatch,
+    IfNoneMatch,
+    AtLeast
+};
+constexpr std::array<QByteArrayView, 10> kNames{
+    "op",           "key", "key_b64",  "value",         "value_b64",
+    "content_type", "ttl", "if_match", "if_none_match", "at_least"};
 
 /// Source text of each member; null if it is missing.
 using Members = std::array<QByteArrayView, kNames.size()>;
@@ -35,7 +46,7 @@ public:
     BatchLine read(QByteArrayView text)
     {
         // The key first, so that the answer can name it if something else is wrong.
-        if (takeMembers(text) && takeKey() && takeOp() && takeConditions())
+        if (takeMembers(text) && takeKey() && takeOp() && takeConditions() && takeAtLeast())
             takeRest();
         return std::move(m_line);
     }
@@ -46,6 +57,7 @@ private:
     bool takeOp();
     bool takeConditions();
     bool takeCondition(Name name, std::optional<core::VersionSet> &versions);
+    bool takeAtLeast();
     bool takeRest();
     bool takeValue();
 
@@ -83,7 +95,7 @@ bool LineReader::takeMembers(QByteArrayView text)
     refuse(400, "bad_line",
            "The member " + unknown +
                " is not one of op, key, key_b64, value, value_b64, content_type, "
-               "ttl, if_match, if_none_match.");
+               "ttl, if_match, if_none_match, at_least.");
     takeKey();
     return false;
 }
@@ -155,6 +167,16 @@ bool LineReader::takeCondition(Name name, std::optional<core::VersionSet> &versi
                           "' must be a version, * or a list of at most 16 quoted versions.");
     versions = *std::move(listed);
     return true;
+}
+
+bool LineReader::takeAtLeast()
+{
+    if (!has(AtLeast))
+        return true;
+    if (m_line.op != BatchLine::Op::Get)
+        return refuse(400, "bad_line", "Only a get has an 'at_least'.");
+    m_line.atLeast = core::parseVersion(string(AtLeast, false).value_or(QByteArray()));
+    return m_line.atLeast || refuse(400, "bad_line", "'at_least' must be a version.");
 }
 
 bool LineReader::takeRest()

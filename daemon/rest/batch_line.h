@@ -22,6 +22,7 @@ struct BatchLine
     std::optional<qint64> ttlMs = {};
     core::WriteCondition condition = {};
     std::optional<Failure> fault = {};
+    std::optional<core::Version> atLeast = {}; ///< For a get: an older record is no answer.
 };
 
 /// Parses one line, without its line end. A member that is unknown or does not belong to the

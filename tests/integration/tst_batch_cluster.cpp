@@ -23,6 +23,7 @@ class TestBatchCluster : public QObject
 private Q_SLOTS:
     void batchReachesAllNodesAndSurvivesKill();
     void batchWaitsForRequestedReplicas();
+    void getNeedsItsLeastVersion();
     void onlyOneBatchCreatesEachKey();
     void invalidLinesDoNotAffectOtherKeys();
 };
@@ -46,6 +47,31 @@ void TestBatchCluster::batchReachesAllNodesAndSurvivesKill()
         QVERIFY(cluster.waitForValue("k" + QByteArray::number(i), QByteArray::number(i)));
     // The last line writes the same key as the first one.
     QVERIFY(cluster.waitForValue("k0", QByteArray::number(keys - 1)));
+}
+
+void TestBatchCluster::getNeedsItsLeastVersion()
+{
+    Cluster cluster(2);
+    QVERIFY(cluster.start());
+    const QByteArrayList written =
+        cluster.rest(0)
+            .batch(putLine("kept", "1") + R"({"op":"delete","key":"gone"})", "?w=all&timeout=60000",
+                   70'000)
+            .body.split('\n');
+    const auto versionIn = [](const QByteArray &line) { return line.split('"').value(9); };
+    const auto get = [](const QByteArray &key, const QByteArray &least) {
+        return R"({"op":"get","key":")" + key + R"(","at_least":")" + least + "\"}\n";
+    };
+    const QByteArray held =
+        get("kept", versionIn(written.value(0))) + get("gone", versionIn(written.value(1)));
+    const QByteArray lines = held + get("kept", "7fffffffffff0000-0000000000000001") +
+                             get("kept", "x") + R"({"op":"delete","key":"kept","at_least":"x"})";
+    const QByteArrayList answers =
+        cluster.rest(1).batch(lines, "?timeout=60000", 70'000).body.split('\n');
+    const QByteArrayList expected{R"("value":1)", "not_found", "version_not_reached",
+                                  "must be a version", "Only a get"};
+    for (qsizetype i = 0; i < expected.size(); ++i)
+        QVERIFY2(answers.value(i).contains(expected[i]), answers.value(i).constData());
 }
 
 void TestBatchCluster::batchWaitsForRequestedReplicas()

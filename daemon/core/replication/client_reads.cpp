@@ -59,9 +59,11 @@ void ClientRequests::readNext(const std::shared_ptr<Reads> &reads, const Turn &t
             ++reads->ended;
             readNext(reads, later);
         };
-        read({{reads->what.keys[place], reads->what.concern, {}, leftMs, {}, reads->what.memory},
-              then},
-             turn);
+        const ReadGroup &group = reads->what;
+        ReadRequest request{group.keys[place], group.concern, {}, leftMs, {}, group.memory};
+        if (const auto least = group.atLeast.find(place); least != group.atLeast.end())
+            request.atLeast = least->second;
+        read({std::move(request), then}, turn);
     }
     if (reads->ended == reads->begun)
         turn.answer<ReadGroup>(reads->request, std::move(reads->outcomes));
