@@ -30,13 +30,14 @@ import (
 )
 
 const (
-	answerTime     = 5 * time.Second  // A node gives up after 3 seconds.
-	connectTime    = 7 * time.Second  // A look-up waits 5 seconds for a dead name server.
-	silenceTime    = 35 * time.Second // A watch sends something every 15 seconds.
-	checkTime      = 3 * time.Second
-	answerBytesMax = 32 << 20
-	eventBytesMax  = 64 << 10
-	batchKeysMax   = 1000
+	answerTime       = 5 * time.Second  // A node gives up after 3 seconds.
+	connectTime      = 7 * time.Second  // A look-up waits 5 seconds for a dead name server.
+	silenceTime      = 35 * time.Second // A watch sends something every 15 seconds.
+	checkTime        = 3 * time.Second
+	answerBytesMax   = 32 << 20
+	eventBytesMax    = 64 << 10
+	batchKeysMax     = 500
+	eventsWaitingMax = 10000
 )
 
 // Kinds of errors, for errors.Is.
@@ -189,6 +190,7 @@ type row struct {
 	Status  int
 	Size    *int
 	Existed bool
+	Error   struct{ Code string }
 }
 
 // escape avoids "+", which a node does not read as a space.
@@ -381,17 +383,40 @@ func (c *Client) list(ctx context.Context, node, prefix string) (map[string]Entr
 	}
 }
 
-func (c *Client) readAtLeast(ctx context.Context, node, key, version string) (entry Entry, err error) {
-	url := node + "/key?meta=true&k64=" + base64.RawURLEncoding.EncodeToString([]byte(key))
-	err = c.send(ctx, "GET", url, map[string]string{"DynaKV-At-Least": version}, nil, &entry)
-	if refusal, isOfNode := err.(*Error); isOfNode && refusal.Code == "version_not_reached" {
-		// The version may be gone, for example after a restore. The majority decides.
-		err = c.send(ctx, "GET", url+"&r=quorum", nil, nil, &entry)
+// read asks for a key with at least a version, if there is one.
+type read struct {
+	Op      string `json:"op"`
+	Key     string `json:"key"`
+	AtLeast string `json:"at_least,omitempty"`
+}
+
+// readMany adds an entry to found for each read that succeeds. The entry of a missing key is empty.
+func (c *Client) readMany(ctx context.Context, node, r string, reads []read, found map[string]Entry) error {
+	var gone []read
+	for len(reads) > 0 {
+		var body bytes.Buffer
+		var rows []any
+		for ; len(reads) > 0 && len(rows) < batchKeysMax; reads = reads[1:] {
+			json.NewEncoder(&body).Encode(reads[0])
+			rows = append(rows, &row{})
+		}
+		header := map[string]string{"Content-Type": "application/x-ndjson"}
+		if err := c.send(ctx, "POST", node+"/v1/batch?r="+r, header, body.Bytes(), rows...); err != nil {
+			return err
+		}
+		for _, each := range rows {
+			if line := each.(*row); line.Status == 200 || line.Status == 404 {
+				found[line.Key] = line.Entry
+			} else if line.Error.Code == "version_not_reached" && r != "quorum" {
+				gone = append(gone, read{"get", line.Key, ""})
+			}
+		}
 	}
-	if errors.Is(err, ErrNotFound) {
-		return Entry{}, nil
+	if len(gone) == 0 {
+		return nil
 	}
-	return entry, err
+	// A version may be gone, for example after a restore. Then the majority decides.
+	return c.readMany(ctx, node, "quorum", gone, found)
 }
 
 // problemOf returns why a node may lack recent writes, or nil.
@@ -503,13 +528,16 @@ func (c *Cache) load(ctx context.Context, node, prefix string) (io.ReadCloser, e
 	}
 	c.floor = c.newest
 	c.setErr(nil)
+	keys := map[string]row{}
 	for key := range c.Snapshot() {
-		if _, isListed := listed[key]; !isListed {
-			c.apply(ctx, node, key, Entry{}, row{})
-		}
+		keys[key] = row{}
 	}
-	for key, entry := range listed {
-		c.apply(ctx, node, key, entry, row{})
+	for key := range listed {
+		keys[key] = row{}
+	}
+	if err := c.apply(ctx, node, keys, listed); err != nil {
+		stream.Close()
+		return nil, err
 	}
 	return stream, nil
 }
@@ -538,48 +566,57 @@ func (c *Cache) follow(ctx context.Context, node string, stream io.ReadCloser) e
 	defer cancel()
 	go func() {
 		c.monitor(ctx, node)
+		cancel()
 		stream.Close()
 	}()
+	events := make(chan row, eventsWaitingMax)
+	go readEvents(ctx, stream, events)
+	for event := range events {
+		// One request for each event would be too slow, so take all that have arrived.
+		keys := map[string]row{event.Key: event}
+		for waiting := len(events); waiting > 0; waiting-- {
+			event = <-events
+			keys[event.Key] = event
+		}
+		if err := c.refresh(ctx, node, keys); ctx.Err() != nil {
+			break
+		} else if err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("%s: the watch was interrupted", node)
+}
+
+// readEvents sends the changes of a watch to events. It closes events when the watch ends or has missed changes.
+func readEvents(ctx context.Context, stream io.ReadCloser, events chan<- row) {
+	defer close(events)
 	silence := time.AfterFunc(silenceTime, func() { stream.Close() })
 	defer silence.Stop()
-	reader := bufio.NewReaderSize(stream, eventBytesMax)
-	for keys := map[string]row{}; ; silence.Reset(silenceTime) {
+	for reader := bufio.NewReaderSize(stream, eventBytesMax); ctx.Err() == nil; silence.Reset(silenceTime) {
 		line, err := reader.ReadSlice('\n')
 		if err != nil || string(line) == "event: reset\n" {
-			return fmt.Errorf("%s: the watch was interrupted", node)
+			return
 		}
 		var event row
 		if bytes.HasPrefix(line, []byte("data:")) && json.Unmarshal(line[5:], &event) == nil && event.Key != "" {
-			keys[event.Key] = event
-		}
-		if len(keys) == batchKeysMax || len(keys) > 0 && reader.Buffered() == 0 {
-			if err := c.refresh(ctx, node, keys); err != nil {
-				return err
+			select {
+			case events <- event:
+			case <-ctx.Done():
 			}
-			keys = map[string]row{}
 		}
 	}
 }
 
-func (c *Cache) refresh(ctx context.Context, node string, keys map[string]row) error {
-	var body bytes.Buffer
-	var rows []any
-	for key := range keys {
-		json.NewEncoder(&body).Encode(map[string]string{"op": "get", "key": key})
-		rows = append(rows, &row{})
+func (c *Cache) refresh(ctx context.Context, node string, events map[string]row) error {
+	var reads []read
+	for key := range events {
+		reads = append(reads, read{"get", key, ""})
 	}
-	header := map[string]string{"Content-Type": "application/x-ndjson"}
-	if err := c.client.send(ctx, "POST", node+"/v1/batch?r=1", header, body.Bytes(), rows...); err != nil {
+	found := map[string]Entry{}
+	if err := c.client.readMany(ctx, node, "1", reads, found); err != nil {
 		return err
 	}
-	for _, each := range rows {
-		found := each.(*row)
-		if found.Status != 200 && found.Status != 404 {
-			return fmt.Errorf("%s did not return all values", node)
-		}
-		c.apply(ctx, node, found.Key, found.Entry, keys[found.Key])
-	}
-	return nil
+	return c.apply(ctx, node, events, found)
 }
 
 func greater(a, b string) string {
@@ -589,27 +626,40 @@ func greater(a, b string) string {
 	return a
 }
 
-func (c *Cache) apply(ctx context.Context, node, key string, entry Entry, event row) {
-	old, version := c.entries[key], entry.Version
-	if version == "" && event.Size == nil { // Only a put has a size.
-		version = event.Version
-	}
-	c.newest = greater(c.newest, greater(version, event.Version))
-	needed := old.Version
-	if needed == "" {
-		needed = c.floor
-	}
-	// The node that answered may lack a change that the cache knows.
-	if needed = greater(needed, event.Version); version < needed {
-		err := c.Err()
-		if err == nil {
-			entry, err = c.client.readAtLeast(ctx, node, key, needed)
+func (c *Cache) apply(ctx context.Context, node string, events map[string]row, found map[string]Entry) error {
+	var doubts []read
+	for key, event := range events {
+		version, needed := found[key].Version, c.entries[key].Version
+		if version == "" && event.Size == nil { // Only a put has a size.
+			version = event.Version
 		}
-		if err != nil {
-			c.setErr(err)
-			return
+		c.newest = greater(c.newest, greater(version, event.Version))
+		if needed == "" {
+			needed = c.floor
+		}
+		// The node that answered may lack a change that the cache knows.
+		if needed = greater(needed, event.Version); version < needed {
+			doubts = append(doubts, read{"get", key, needed})
+		} else {
+			c.store(key, found[key])
 		}
 	}
+	if c.Err() != nil {
+		return nil
+	}
+	found = map[string]Entry{}
+	err := c.client.readMany(ctx, node, "1", doubts, found)
+	for key, entry := range found {
+		c.store(key, entry)
+	}
+	if err == nil && len(found) < len(doubts) {
+		c.setErr(fmt.Errorf("%s did not return all values", node))
+	}
+	return err
+}
+
+func (c *Cache) store(key string, entry Entry) {
+	old := c.entries[key]
 	c.mutex.Lock()
 	if entry.Version == "" {
 		delete(c.entries, key)

@@ -8,6 +8,7 @@ const SILENCE_MS = 35000; // A watch sends something every 15 seconds.
 const CHECK_MS = 3000;
 const PROBE_AFTER_MS = 1000;
 const ANSWER_LENGTH_MAX = 32 << 20;
+const BATCH_KEYS_MAX = 500;
 const EVENT_LENGTH_MAX = 64 << 10;
 
 export class DynaKVError extends Error {
@@ -63,6 +64,32 @@ async function join(parts) {
     if (text.length > ANSWER_LENGTH_MAX) throw new DynaKVError("too_large", "the answer is too large", 502);
   }
   return text;
+}
+
+// Reads ahead, and yields all parts that have arrived as one. A request for each event would be too slow.
+async function* gathered(parts) {
+  let text = "";
+  let hasEnded = false;
+  let wake;
+  const read = async () => {
+    for await (const part of parts) {
+      if ((text += part).length > ANSWER_LENGTH_MAX) break;
+      wake?.();
+    }
+  };
+  const reading = read();
+  const end = () => {
+    hasEnded = true;
+    wake?.();
+  };
+  reading.then(end, end);
+  while (!hasEnded) {
+    const arrived = text;
+    text = "";
+    if (arrived) yield arrived;
+    else await new Promise((resolve) => (wake = resolve));
+  }
+  await reading;
 }
 
 // A transport returns the status of the answer, and a function that reads the next part of its body.
@@ -161,25 +188,30 @@ export class Client {
     let newest = ""; // The greatest version that the cache has seen.
     let floor = ""; // The same before the last load. A new key below it may be one that was deleted.
     // Without events, `found` is a listing of all keys.
+    const store = (key, entry) => {
+      if (entry?.version === entries.get(key)?.version || closing.signal.aborted) return;
+      if (entry) entries.set(key, entry);
+      else entries.delete(key);
+      (async () => onChange(key, entry))().catch((error) => console.error("dynakv: onChange failed:", error));
+    };
     const apply = async (node, found, events) => {
       if (!events) [cache.error, floor] = [undefined, newest];
+      const doubts = new Map();
       for (const key of events?.keys() ?? new Set([...entries.keys(), ...found.keys()])) {
         const old = entries.get(key);
         const { version: announced = "", size } = events?.get(key) ?? {};
-        let entry = found.get(key);
+        const entry = found.get(key);
         const version = entry?.version ?? (size === undefined ? announced : ""); // Only a put has a size.
         const needed = greatest(announced, old?.version ?? floor);
         newest = greatest(newest, version, announced);
         // The node that answered may lack a change that the cache knows.
-        if (version < needed) {
-          if (!cache.error) entry = await this.#readAtLeast(node, key, needed).catch((error) => (cache.error = error));
-          if (cache.error) continue;
-        }
-        if (entry?.version === old?.version || closing.signal.aborted) continue;
-        if (entry) entries.set(key, entry);
-        else entries.delete(key);
-        (async () => onChange(key, entry))().catch((error) => console.error("dynakv: onChange failed:", error));
+        if (version < needed) doubts.set(key, needed);
+        else store(key, entry);
       }
+      if (cache.error) return;
+      const read = await this.#readMany(node, [...doubts]);
+      for (const [key, entry] of read) store(key, entry);
+      if (read.size < doubts.size) cache.error = new DynaKVError("unavailable", `${node.url} did not return all values`);
     };
     const load = async (node) => {
       const steps = this.#follow(node, prefix, cache, apply, closing.signal);
@@ -219,13 +251,13 @@ export class Client {
       this.#monitor(node, cache, ending.signal).then(end);
       yield;
       let rest = "";
-      for await (const part of parts) {
+      for await (const part of gathered(parts)) {
         const lines = (rest + part).split("\n");
         rest = lines.pop();
         if (lines.includes("event: reset") || rest.length > EVENT_LENGTH_MAX) break;
         const events = lines.filter((line) => line.startsWith("data:")).map((line) => JSON.parse(line.slice(5)));
         const last = new Map(events.filter((event) => event.key).map((event) => [event.key, event]));
-        if (last.size) await apply(node, await this.#readMany(node, [...last.keys()]), last);
+        if (last.size) await apply(node, await this.#readMany(node, [...last.keys()].map((key) => [key])), last);
       }
       throw new DynaKVError("unavailable", `${node.url}: the watch was interrupted`);
     } finally {
@@ -337,22 +369,22 @@ export class Client {
     return entries;
   }
 
-  async #readMany(node, keys) {
-    const body = keys.map((key) => `${JSON.stringify({ op: "get", key })}\n`).join("");
+  // Reads [key, version] pairs, each key with at least its version. The result lacks the keys whose read failed.
+  async #readMany(node, reads, r = 1) {
     const headers = { "Content-Type": "application/x-ndjson" };
-    const text = await join(this.#stream(node, "/v1/batch?r=1", { method: "POST", headers, body }));
-    const rows = text.trimEnd().split("\n").map((line) => JSON.parse(line));
-    if (rows.some((row) => row.status !== 200 && row.status !== 404))
-      throw new DynaKVError("unavailable", `${node.url} did not return all values`);
-    return new Map(rows.filter((row) => row.status === 200).map((row) => [row.key, entryOf(row)]));
-  }
-
-  async #readAtLeast(node, key, version) {
-    const read = (r, headers) => join(this.#stream(node, keyTarget(key, { meta: true, r }), { headers }));
-    // The version may be gone, for example after a restore. Then the majority decides.
-    const text = await read(undefined, { "DynaKV-At-Least": version })
-      .catch((error) => (error.code === "version_not_reached" ? read("quorum") : Promise.reject(error)))
-      .catch(ignoreNotFound);
-    return text && entryOf(JSON.parse(text));
+    const lines = reads.map(([key, at_least]) => `${JSON.stringify({ op: "get", key, at_least })}\n`);
+    const found = new Map();
+    while (lines.length) {
+      const body = lines.splice(0, BATCH_KEYS_MAX).join("");
+      const text = await join(this.#stream(node, `/v1/batch?r=${r}`, { method: "POST", headers, body }));
+      const gone = [];
+      for (const row of text.trimEnd().split("\n").map((line) => JSON.parse(line))) {
+        if (row.status === 200 || row.status === 404) found.set(row.key, row.status === 200 ? entryOf(row) : undefined);
+        else if (row.error.code === "version_not_reached" && r !== "quorum") gone.push([row.key]);
+      }
+      // A version may be gone, for example after a restore. Then the majority decides.
+      for (const [key, entry] of await this.#readMany(node, gone, "quorum")) found.set(key, entry);
+    }
+    return found;
   }
 }

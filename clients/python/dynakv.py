@@ -6,6 +6,7 @@ import contextlib
 import http.client
 import json
 import logging
+import queue
 import random
 import re
 import selectors
@@ -21,7 +22,9 @@ _SILENCE_SECONDS = 35  # A watch sends something every 15 seconds.
 _CHECK_SECONDS = 3
 _UPLOAD_BYTES_PER_SECOND = 16_000  # A socket does not tell how far an upload is, so allow for a slow line.
 _ANSWER_BYTES_MAX = 32 << 20
+_BATCH_KEYS_MAX = 500
 _EVENT_BYTES_MAX = 64 << 10
+_EVENTS_WAITING_MAX = 10_000
 _TRANSPORT_ERRORS = (OSError, ValueError, http.client.HTTPException)
 
 
@@ -85,6 +88,19 @@ def _is_open(connection):
 def _interrupt(sock):
     with contextlib.suppress(OSError):
         sock.shutdown(socket.SHUT_RDWR)
+
+
+def _read_events(stream, events):
+    """Puts the changes of a watch into a queue. Puts None when the watch ends or has missed changes."""
+    with contextlib.suppress(Exception), stream:
+        while (line := stream.readline(_EVENT_BYTES_MAX)).endswith(b"\n") and line != b"event: reset\n":
+            if line.startswith(b"data:") and "key" in (event := json.loads(line[5:])):
+                events.put(event)
+    events.put(None)
+
+
+def _take_all(events):
+    return [events.get() for _ in range(events.qsize())]
 
 
 class Client:
@@ -231,23 +247,22 @@ class Client:
             if not (after := page.get("next")):
                 return entries
 
-    def _read_many(self, node, keys):
-        lines = "".join(json.dumps({"op": "get", "key": key}) + "\n" for key in keys).encode()
-        text = self._send(node, "POST", "/v1/batch?r=1", lines, {"Content-Type": "application/x-ndjson"})
-        rows = [json.loads(line) for line in text.splitlines()]
-        if any(row["status"] not in (200, 404) for row in rows):
-            raise ValueError("the node did not return all values")
-        return {row["key"]: Entry(row["value"], row["version"]) for row in rows if row["status"] == 200}
-
-    def _read_at_least(self, node, key, version):
-        try:
-            text = self._send(node, "GET", _key_target(key, meta="true"), None, {"DynaKV-At-Least": version})
-        except Error as error:
-            if error.code != "version_not_reached":
-                raise
-            # The version may be gone, for example after a restore. The majority decides.
-            text = self._send(node, "GET", _key_target(key, meta="true", r="quorum"))
-        return Entry((row := json.loads(text))["value"], row["version"]) if text else None
+    def _read_many(self, node, versions, r="1"):
+        """Reads each key with at least its version. Returns its Entry or None, and nothing for a read that failed."""
+        gets = [{"op": "get", "key": key, **({"at_least": least} if least else {})} for key, least in versions.items()]
+        found = {}
+        for first in range(0, len(gets), _BATCH_KEYS_MAX):
+            lines = "".join(json.dumps(get) + "\n" for get in gets[first:first + _BATCH_KEYS_MAX]).encode()
+            text = self._send(node, "POST", f"/v1/batch?r={r}", lines, {"Content-Type": "application/x-ndjson"})
+            gone = {}
+            for row in map(json.loads, text.splitlines()):
+                if row["status"] in (200, 404):
+                    found[row["key"]] = Entry(row["value"], row["version"]) if row["status"] == 200 else None
+                elif row["error"]["code"] == "version_not_reached" and r != "quorum":
+                    gone[row["key"]] = ""
+            # A version may be gone, for example after a restore. Then the majority decides.
+            found.update(self._read_many(node, gone, "quorum"))
+        return found
 
     def _problem_of(self, node):
         """Returns why a node may lack recent writes, or None."""
@@ -315,32 +330,34 @@ class Cache:
     def _follow(self, node):
         """Loads all keys in its first step. Each further step applies some changes."""
         connection = self._client._connect(node)
-        self._socket, ended = connection.sock, threading.Event()
+        self._socket = sock = connection.sock
+        ended, events = threading.Event(), queue.Queue(_EVENTS_WAITING_MAX)
         try:
             target = _target("/v1/watch", prefix=self._prefix, after="list")
             connection.request("GET", target, headers=self._client._headers)
-            with connection.getresponse() as stream:
-                if stream.status != 200:
+            if (stream := connection.getresponse()).status != 200:
+                with stream:
                     raise _error_of(stream.status, stream.read(_EVENT_BYTES_MAX))
-                self._socket.settimeout(_SILENCE_SECONDS)
-                # The watch has begun before the listing, so no change is missed.
-                listed = self._client._list(node, self._prefix)
-                self.error, self._floor, rest = None, self._newest, b""
-                self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed)
-                threading.Thread(target=self._monitor, args=[node, self._socket, ended], daemon=True).start()
-                while True:
-                    yield
-                    part = stream.read1(_EVENT_BYTES_MAX)
-                    *lines, rest = (rest + part).split(b"\n")
-                    if not part or b"event: reset" in lines or len(rest) > _EVENT_BYTES_MAX:
-                        raise ValueError("the watch was interrupted")
-                    events = [json.loads(line[5:]) for line in lines if line.startswith(b"data:")]
-                    if last := {event["key"]: event for event in events if "key" in event}:
-                        self._apply(node, last, self._client._read_many(node, last))
+            sock.settimeout(_SILENCE_SECONDS)
+            threading.Thread(target=_read_events, args=[stream, events], daemon=True).start()
+            # The watch has begun before the listing, so no change is missed.
+            listed = self._client._list(node, self._prefix)
+            self.error, self._floor = None, self._newest
+            self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed)
+            threading.Thread(target=self._monitor, args=[node, sock, ended], daemon=True).start()
+            while True:
+                yield
+                # One request for each event would be too slow, so take all that have arrived.
+                if None in (arrived := [events.get(), *_take_all(events)]):
+                    raise ValueError("the watch was interrupted")
+                last = {event["key"]: event for event in arrived}
+                self._apply(node, last, self._client._read_many(node, dict.fromkeys(last, "")))
         except _TRANSPORT_ERRORS as error:
             raise Error("unavailable", f"{node.netloc}: {error}") from error
         finally:
             ended.set()
+            _interrupt(sock)
+            _take_all(events)  # The reader may wait for room in the queue.
             connection.close()
 
     def _monitor(self, node, sock, ended):
@@ -356,26 +373,32 @@ class Cache:
                     return _interrupt(sock)
 
     def _apply(self, node, events, found):
+        doubts = {}
         for key, event in events.items():
             old, entry, announced = self._entries.get(key), found.get(key), event.get("version", "")
             version = entry.version if entry else "" if "size" in event else announced  # Only a put has a size.
             self._newest = max(self._newest, version, announced)
             # The node that answered may lack a change that the cache knows.
             if version < (needed := max(announced, old.version if old else self._floor)):
-                if self.error:
-                    continue
-                try:
-                    entry = self._client._read_at_least(node, key, needed)
-                except Error as error:
-                    self.error = error
-                    continue
-            if entry == old or self._closed.is_set():
-                continue
-            if entry:
-                self._entries[key] = entry
+                doubts[key] = needed
             else:
-                del self._entries[key]
-            try:
-                self._on_change(key, entry)
-            except Exception:
-                logging.getLogger("dynakv").exception("on_change failed")
+                self._store(key, entry)
+        if self.error:
+            return
+        found = self._client._read_many(node, doubts)
+        for key, entry in found.items():
+            self._store(key, entry)
+        if len(found) < len(doubts):
+            self.error = Error("unavailable", f"{node.netloc} did not return all values")
+
+    def _store(self, key, entry):
+        if entry == self._entries.get(key) or self._closed.is_set():
+            return
+        if entry:
+            self._entries[key] = entry
+        else:
+            del self._entries[key]
+        try:
+            self._on_change(key, entry)
+        except Exception:
+            logging.getLogger("dynakv").exception("on_change failed")

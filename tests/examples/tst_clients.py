@@ -25,16 +25,19 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
         self.wfile.write(json.dumps(body).encode() + b"\n")
 
     def do_GET(self):
-        if self.path.startswith("/key") and "keys" in self.server.stored:
-            return self.answer(404, {"code": "not_found", "request_id": "1"})
-        self.answer(200, {"members": []} if self.path == "/v1/cluster" else self.server.stored)
-        if self.path.startswith("/v1/watch"):
-            self.wfile.write(self.server.events.get())
-            self.rfile.read()  # The client must end the connection.
+        if not self.path.startswith("/v1/watch"):
+            return self.answer(200, {"members": []} if self.path == "/v1/cluster" else self.server.stored)
+        self.wfile.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n\n\r\n")
+        self.wfile.write(b"".join(b"%x\r\n%s\r\n" % (len(chunk), chunk) for chunk in self.server.events.get()))
+        self.rfile.read()  # The client must end the connection.
 
     def do_POST(self):
-        self.rfile.read(int(self.headers["Content-Length"]))
-        self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + self.server.batch)
+        gets = [json.loads(line) for line in self.rfile.read(int(self.headers["Content-Length"])).splitlines()]
+        self.server.batches += 1
+        self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n")
+        for get in gets:
+            rows = self.server.current if "at_least" in get else self.server.stale
+            self.wfile.write(json.dumps({"key": get["key"], **rows.get(get["key"], {"status": 404})}).encode() + b"\n")
 
     def do_PUT(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
@@ -84,6 +87,7 @@ class ClientTests:
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), ScriptedNode)
         server.replies, server.writes, server.events = list(replies), [], queue.Queue()
         server.stored = {"value": 1, "version": "a"}
+        server.stale, server.current, server.batches = {}, {}, 0
         threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
@@ -119,13 +123,31 @@ class ClientTests:
         server.stored = {"keys": [a]}
         self.call("watch")
         server.stored = {"keys": [b]}
-        server.events.put(b"event: reset\ndata: {}\n\n")
+        server.events.put([b"event: reset\ndata: {}\n\n"])
         wait_for(lambda: self.call("snapshot"), {"b": 1})
-        server.batch = f"{json.dumps(b)}\n{json.dumps(c)}\n".encode()
-        server.stored = {"value": 2, "version": "w"}
-        server.events.put(b'event: delete\ndata: {"key":"b","version":"u"}\n\n'
-                          b'event: put\ndata: {"key":"c","version":"w","size":1}\n\n')
-        wait_for(lambda: self.call("changes"), [["a", 1], ["a", None], ["b", 1], ["c", 2]])
+        server.stale, server.current = {"b": b, "c": c}, {"c": {**c, "value": 2, "version": "w"}}
+        server.events.put([b'event: delete\ndata: {"key":"b","version":"u"}\n\n'
+                          b'event: put\ndata: {"key":"c","version":"w","size":1}\n\n'])
+        wait_for(lambda: sorted(self.call("changes"), key=lambda change: change[0]),
+                 [["a", 1], ["a", None], ["b", 1], ["c", 2]])
+
+    def test_cache_drops_many_keys_with_few_requests(self):
+        server = self.connect_to_script()
+        server.stored = {"keys": [{"key": str(key), "value": 1, "version": "v"} for key in range(1200)]}
+        self.call("watch")
+        server.stored = {"keys": []}
+        server.events.put([b"event: reset\ndata: {}\n\n"])
+        wait_for(lambda: self.call("snapshot"), {})
+        self.assertEqual(server.batches, 3)
+
+    def test_cache_reads_waiting_events_together(self):
+        server = self.connect_to_script()
+        server.stored = {"keys": []}
+        server.current = server.stale = {str(key): {"value": 1, "version": "v", "status": 200} for key in range(300)}
+        self.call("watch")
+        server.events.put([b'event: put\ndata: {"key":"%d","version":"v","size":1}\n\n' % key for key in range(300)])
+        wait_for(lambda: len(self.call("snapshot")), 300)
+        self.assertLess(server.batches, 150)
 
     def test_values_conditions_and_rights(self):
         self.connect_to_cluster(1)
@@ -248,7 +270,7 @@ class Python(ClientTests, support.NodeTest):
         server.stored = {"keys": []}
         self.call("watch")
         server.stored = {"keys": [{"key": "a", "value": 1, "version": "v"}]}
-        server.events.put(b"data: 1\n\n")
+        server.events.put([b"data: 1\n\n"])
         wait_for(lambda: self.call("snapshot"), {"a": 1})
 
 
