@@ -172,6 +172,7 @@ void Node::Impl::adoptCluster(quint64 clusterId)
     m_node.placement = {state.node, m_node.config.copies, {}};
     m_purger.reset();
     m_isAnnounced = false;
+    m_joinRefusal.clear();
     m_catchUp.startOver();
     m_node.clockVote.startOver();
     for (auto &[id, history] : m_node.history)

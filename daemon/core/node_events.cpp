@@ -149,7 +149,7 @@ void Node::Impl::on(const Tick &tick)
     proceedLeaving();
     beginSync();
     m_purger.raiseFloor(m_now);
-    m_purger.renewClockMark(m_now);
+    renewClockMark();
     updateReadiness();
     m_purger.tick(m_node.readiness == Readiness::Ready, turn());
     m_isViewDirty = m_clusterMemory.tick(turn()) || m_isViewDirty;

@@ -175,4 +175,17 @@ void Node::Impl::followWallClock(Time now)
     m_node.clockVote.clockWasSet(stepMs, clockVoters(), now.monoMs);
 }
 
+/// Stores how far the hybrid clock is ahead of real time, for the next start.
+void Node::Impl::renewClockMark()
+{
+    // A single node needs no mark. Store a mark only if the wall clock is confirmed. Otherwise the
+    // next start could count a correction of the wall clock as downtime.
+    if (m_node.state.members.size() <= 1 || !m_node.clockVote.isConfirmed())
+        return;
+    m_node.clock.reachMark(m_now);
+    const ClockMark mark = m_node.clock.mark(m_node.state.clockMark, m_now);
+    if (mark != m_node.state.clockMark)
+        m_node.saver.edit().clockMark = mark;
+}
+
 } // namespace dynakv::core

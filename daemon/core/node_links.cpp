@@ -186,9 +186,11 @@ void Node::Impl::refusedBy(Link &link, const Refusal &refusal)
 {
     if (refusal.reason != Refusal::Reason::Forgotten || !m_departure.isHandingOver())
         warn("refused by " + link.peerHost + ": " + refusal.text);
-    if (refusal.reason == Refusal::Reason::Forgotten && link.theirs &&
-        link.theirs->clusterId == m_node.state.clusterId)
+    const bool isOwnCluster = link.theirs && link.theirs->clusterId == m_node.state.clusterId;
+    if (refusal.reason == Refusal::Reason::Forgotten && isOwnCluster)
         return becomeForgotten();
+    if (refusal.reason == Refusal::Reason::ForeignCluster && isOwnCluster)
+        m_joinRefusal = refusal.text;
     if (refusal.reason == Refusal::Reason::DuplicateId && link.theirs)
         return refusedAsDuplicate(link, refusal);
     dropLink(link.id,

@@ -62,6 +62,9 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
 /// A machine that starts empty several times in a row leaves a member behind each time.
 void Node::Impl::forgetFailedAttempt()
 {
+    // An older member may have got the address from a machine that is only switched off.
+    if (m_node.state.caughtUpOnce && !m_isAnnounced)
+        return;
     const MemberRecord *const failed = m_replacement.failedAttempt(m_now);
     if (failed == nullptr || m_node.state.isForgotten || !m_catchUp.hasAskedAllThatAreUp())
         return;
@@ -150,7 +153,7 @@ void Node::Impl::probeAnswered(Link &link, const ProbeReply &reply)
 {
     if (link.rival && link.rival->probe == reply.id)
         link.rival->isAnswered = true;
-    m_node.detector.probeAnswered(reply.id, reply.subject, reply.isHeard ? link.theirs->node : 0,
+    m_node.detector.probeAnswered(reply.id, reply.subject, link.theirs->node, reply.isHeard,
                                   m_now.monoMs);
 }
 

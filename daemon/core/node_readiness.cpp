@@ -72,6 +72,8 @@ void Node::Impl::updateReadiness()
 /// compares once more: in between, smaller majorities may have taken writes without it.
 void Node::Impl::updateJoining()
 {
+    if (!m_joinRefusal.isEmpty() && m_node.members.all().size() == 1)
+        return setReadiness(Readiness::Joining, "cannot join: " + m_joinRefusal);
     if (m_catchUp.holdsWhatMajoritiesHold()) {
         if (m_node.members.self().standing == Standing::Entering)
             return setReadiness(Readiness::Ready, {}); // The second round has ended.

@@ -6,6 +6,23 @@
 using namespace dynakv::core;
 using namespace dynakv::sim;
 
+namespace {
+
+/// Forms a cluster of three whose versions are a day ahead of its wall clocks.
+bool formWithVersionsAhead(SimCluster &cluster)
+{
+    if (!cluster.form(3))
+        return false;
+    return std::ranges::all_of(std::array{86'400'000, 0}, [&](qint64 offsetMs) {
+        for (int node = 0; node < 3; ++node)
+            cluster.setWallOffset(node, offsetMs);
+        cluster.run(10'000);
+        return outcomeAfter(cluster, 1000, cluster.put(0, "k", "0")).status == WriteStatus::Done;
+    });
+}
+
+} // namespace
+
 /// Failures, cuts and wrong clocks in a small cluster.
 class TestClusterSim : public QObject
 {
@@ -29,6 +46,7 @@ private Q_SLOTS:
     void clusterWhoseClocksWereAheadGoesOn();
     void correctedSlowClockMovesNoVersionAhead();
     void restartWithoutContactKeepsUpWithVersionsThatAreAhead();
+    void restartedMajorityKeepsUpWithVersionsThatAreAhead();
     void writeReportsRequestedDurability();
     void shortPausesCauseNoFalseDowns();
 };
@@ -283,16 +301,28 @@ void TestClusterSim::clusterWhoseClocksWereAheadGoesOn()
         QVERIFY(member.sinceMs <= cluster.wallMs(added));
 }
 
+void TestClusterSim::restartedMajorityKeepsUpWithVersionsThatAreAhead()
+{
+    SimCluster cluster(32);
+    QVERIFY(formWithVersionsAhead(cluster));
+    cluster.crash(0);
+    cluster.crash(1);
+    cluster.run(100'000);
+    QCOMPARE(outcomeAfter(cluster, 5000, cluster.put(2, "k", "old")).status, WriteStatus::Done);
+    isolate(cluster, 2);
+    cluster.start(0);
+    cluster.start(1);
+    cluster.run(20'000);
+    QCOMPARE(outcomeAfter(cluster, 5000, cluster.put(0, "k", "new")).status, WriteStatus::Done);
+    cluster.healAll();
+    QVERIFY(converges(cluster, 30'000));
+    QCOMPARE(valueOn(cluster, 0, "k"), "new");
+}
+
 void TestClusterSim::restartWithoutContactKeepsUpWithVersionsThatAreAhead()
 {
     SimCluster cluster(30);
-    QVERIFY(cluster.form(3));
-    for (const qint64 offsetMs : {86'400'000, 0}) {
-        for (int node = 0; node < 3; ++node)
-            cluster.setWallOffset(node, offsetMs);
-        cluster.run(10'000);
-        QCOMPARE(outcomeAfter(cluster, 1000, cluster.put(0, "k", "0")).status, WriteStatus::Done);
-    }
+    QVERIFY(formWithVersionsAhead(cluster));
     cluster.crash(2);
     cluster.run(100'000);
     QCOMPARE(outcomeAfter(cluster, 5000, cluster.put(0, "k", "old")).status, WriteStatus::Done);

@@ -59,18 +59,28 @@ private Q_SLOTS:
         QCOMPARE(cluster.recordsInAll(), 3 * 101);
     }
 
-    /// Only a member that has the key can pass the record on to the asked node.
-    void conditionalWritesPassBrokenConnectionAtOnce()
+    void conditionalWritesPassBrokenConnectionsAtOnce_data()
     {
+        QTest::addColumn<bool>("isSecondBroken");
+        QTest::newRow("one") << false;
+        QTest::newRow("two") << true;
+    }
+
+    /// Only a member that has the key can pass the record on to the asked node.
+    void conditionalWritesPassBrokenConnectionsAtOnce()
+    {
+        QFETCH(const bool, isSecondBroken);
         Split cluster;
         QVERIFY(cluster.begin(5));
         cluster.setCutBothWays(0, 1, true);
+        cluster.setCutBothWays(2, 3, isSecondBroken);
         cluster.run(10'000);
         for (int i = 0; i < 200; ++i) {
             const WriteRequest create{
                 .key = keyOf(i), .value = "v", .condition = {.ifNoneMatch = VersionSet{true, {}}}};
             const qint64 beganMs = cluster.nowMs();
-            QCOMPARE(outcomeAtOnce(cluster, cluster.write(0, create)).status, WriteStatus::Done);
+            QCOMPARE(outcomeAtOnce(cluster, cluster.write(i % 5, create)).status,
+                     WriteStatus::Done);
             QCOMPARE_LT(cluster.nowMs() - beganMs, 500);
         }
     }

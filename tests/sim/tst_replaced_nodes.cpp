@@ -61,6 +61,7 @@ private Q_SLOTS:
     void predecessorThatReturnsIsNotReplaced();
     void startsThatNeverJoinedAreForgotten_data();
     void startsThatNeverJoinedAreForgotten();
+    void memberKeepsJoiningNodeWhoseAddressItGets();
     void replacementsNeverGrowTheCluster();
     void newMachinesWithOldNamesReplaceLostOnes();
     void runningMemberIsNotReplacedByNamesake();
@@ -152,6 +153,28 @@ void TestReplacedNodes::startsThatNeverJoinedAreForgotten()
     QCOMPARE(membersOf(cluster, 0), 7);
     QVERIFY(cluster.runUntil(120'000, [&] { return hasMembers(cluster, 3); }));
     QCOMPARE(valueOn(cluster, 2, "k"), "1");
+}
+
+void TestReplacedNodes::memberKeepsJoiningNodeWhoseAddressItGets()
+{
+    SimCluster cluster(5);
+    QVERIFY(formByName(cluster));
+    for (int node = 0; node < 3; ++node) {
+        cluster.crash(node);
+        cluster.start(node);
+        cluster.run(10'000);
+    }
+    const int joiner = cluster.addNode({0}, true);
+    cluster.moveTo({joiner}, {"10.9.9.1"});
+    cluster.start(joiner);
+    QVERIFY(cluster.runUntil(10'000, [&] { return membersOf(cluster, 0) == 4; }));
+    cluster.crash(joiner);
+    cluster.moveTo({joiner, 2}, {"10.9.9.2", "10.9.9.1"});
+    cluster.updateNames();
+    cluster.run(120'000);
+    QCOMPARE(membersOf(cluster, 0), 4);
+    cluster.start(joiner);
+    QVERIFY(cluster.runUntil(60'000, [&] { return hasMembers(cluster, 4); }));
 }
 
 /// The nodes lose their disks one after the other, during writes and short cuts. No acknowledged

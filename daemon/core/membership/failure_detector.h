@@ -4,6 +4,7 @@
 #include "daemon/core/membership/member.h"
 
 #include <map>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -73,11 +74,10 @@ public:
 
     /// Another member was asked whether it hears \a subject. \a probe numbers the question.
     void probed(quint64 probe, NodeId subject);
-    /// Takes the answer to a probe. Ignores an unknown one. \a heardBy: the member that was asked,
-    /// or 0 if it does not hear the subject.
-    void probeAnswered(quint64 probe, NodeId subject, NodeId heardBy, qint64 nowMs);
-    /// Returns the member that last said that it hears \a id. 0: none has said so.
-    [[nodiscard]] NodeId heardBy(NodeId id) const;
+    /// Takes the answer of \a asked to a probe. Ignores an unknown one.
+    void probeAnswered(quint64 probe, NodeId subject, NodeId asked, bool isHeard, qint64 nowMs);
+    /// Returns some members whose last answer was that they hear \a id, the latest first.
+    [[nodiscard]] std::span<const NodeId> witnessesOf(NodeId id) const;
 
     using Members = std::vector<std::pair<NodeId, MemberState>>;
     /// Returns the members to probe, suspect or declare down now. \a members: the states in the
@@ -92,7 +92,7 @@ private:
     {
         qint64 heardMs = 0;
         qint64 vouchedMs = 0;
-        NodeId heardBy = 0;
+        std::vector<NodeId> witnesses = {};
         qint64 refusedMs = -1; ///< -1: not refused since it was last heard.
         qint64 probedMs = -1;
         qint64 suspectMs = -1;

@@ -25,18 +25,6 @@ void Purger::raiseFloor(Time now)
     m_node.saver.edit().clockFloor = floor;
 }
 
-void Purger::renewClockMark(Time now)
-{
-    // A single node needs no mark. Store a mark only if the wall clock is confirmed. Otherwise the
-    // next start could count a correction of the wall clock as downtime.
-    if (m_node.state.members.size() <= 1 || !m_node.clockVote.isConfirmed())
-        return;
-    m_node.clock.follow({});
-    const ClockMark mark = m_node.clock.mark(m_node.state.clockMark, now);
-    if (mark != m_node.state.clockMark)
-        m_node.saver.edit().clockMark = mark;
-}
-
 void Purger::reset()
 {
     m_purged.clock = std::min(m_purged.clock, m_node.state.watermark); // It is 0 in a new cluster.

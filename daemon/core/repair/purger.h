@@ -27,7 +27,6 @@ public:
     void start(const Turn &turn);
     /// Raises the stored clock floor. Promises must stay below it.
     void raiseFloor(Time now);
-    void renewClockMark(Time now);
     void tick(bool isReady, const Turn &turn);
     /// Forgets every comparison, since this node is new in its cluster or may lack records.
     void reset();

@@ -170,9 +170,18 @@ const Link *ClientRequests::linkTowards(NodeId member, quint8 partition, qint64 
     const Link *const direct = m_node.links.to(member);
     if (direct != nullptr && m_node.detector.isOnTime(member, nowMs))
         return direct;
-    const Link *const witness = m_node.links.to(m_node.detector.heardBy(member));
-    if (witness == nullptr || mayJudge(partition, witness->theirs->node))
-        return witness;
+    const Link *witness = nullptr;
+    for (const NodeId peer : m_node.detector.witnessesOf(member)) {
+        const Link *const link = m_node.links.to(peer);
+        if (link == nullptr || !m_node.detector.isOnTime(peer, nowMs))
+            continue;
+        if (mayJudge(partition, peer))
+            return link;
+        witness = witness != nullptr ? witness : link;
+    }
+    if (witness == nullptr)
+        return nullptr;
+    // In a large cluster, a probe seldom asks a voter.
     for (const Link *const link : servingLinks()) {
         const NodeId peer = link->theirs->node;
         const bool hearsAll = (link->last.problems & bitOf(ProblemKind::ConnectionBroken)) == 0;

@@ -2,6 +2,7 @@
 #include "daemon/core/replication/hybrid_clock.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::core {
 namespace {
@@ -29,6 +30,11 @@ void HybridClock::restart(quint64 floor, Time now, qint64 delayMs)
 {
     observe(floor, now);
     m_notes = {{now.monoMs - delayMs, floor}};
+}
+
+void HybridClock::reachMark(Time now)
+{
+    observe(std::exchange(m_followed, {}).clockBy(now.wallMs), now);
 }
 
 quint64 HybridClock::at(Time now) const

@@ -30,6 +30,7 @@ private Q_SLOTS:
     void emptyFounderJoinsOtherCluster();
     void memberWithFastClockDoesNotBlockWrites();
     void fullMemberTableRefusesNewNodes();
+    void refusedNodeSaysWhyItCannotJoin();
     void fetchedRecordsMoveTheClock();
     void restartContinuesAtPresentTime();
     void memberStatesBeginAtStart();
@@ -396,6 +397,15 @@ void TestNode::fullMemberTableRefusesNewNodes()
     QCOMPARE(refusals.size(), std::size_t{1});
     QVERIFY(refusals.front().text.contains("takes no more"));
     QVERIFY(bench.sentOn<Refusal>(bench.connect(20, 3, bench.clusterId()).link).empty());
+}
+
+void TestNode::refusedNodeSaysWhyItCannotJoin()
+{
+    Bench bench;
+    bench.start();
+    bench.receive(bench.connect(20, 3, 0xabc), Refusal{Refusal::Reason::ForeignCluster, "no room"});
+    bench.tick();
+    QCOMPARE(bench.node->view().detail, "cannot join: no room");
 }
 
 QTEST_GUILESS_MAIN(TestNode)
