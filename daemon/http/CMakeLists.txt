@@ -4,7 +4,7 @@ dynakv_library(dynakv_http
         audit_log.h audit_log.cpp
         chunked_decoder.h chunked_decoder.cpp
         client_socket.h client_socket.cpp
-        connection.h connection.cpp
+        connection.h connection.cpp connection_streams.cpp
         door_metrics.h
         front_door.h front_door.cpp
         front_door_config.h

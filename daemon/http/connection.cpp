@@ -22,7 +22,8 @@ constexpr qsizetype kAheadBytesMax = 64 * 1024;
 constexpr int kRequestsPerTurn = 16;
 /// Turns that a new client needs until its token has arrived: for the handshake and the request.
 constexpr int kFirstTurns = 4;
-constexpr int kStreamSystemBytes = 128 * 1024;
+/// A larger answer needs room among the unsent bytes of all connections.
+constexpr qsizetype kLargeBytes = 64 * 1024;
 
 constexpr Refusal kHeadTimedOut{408, "timeout", "The request head did not arrive in time."};
 constexpr Refusal kBodyTimedOut{408, "timeout", "The body did not arrive in time."};
@@ -263,17 +264,29 @@ std::optional<HttpRequest> Connection::takeRequest()
     return std::move(*std::exchange(m_untaken, nullptr));
 }
 
-void Connection::answer(HttpReply reply)
+std::optional<int> Connection::answer(HttpReply reply)
 {
     // The request has timed out, or the client has left.
     if (m_phase != Phase::Answering)
-        return;
+        return reply.status;
+    // Better no value than half of one: some clients take that for a whole one.
+    if (reply.body.size() > kLargeBytes && !m_reader.exchange().isHead &&
+        !m_door.hasRoomFor(reply.body.size(), m_client.bytesToWrite())) {
+        if (mayWaitForRoom()) {
+            repeatIfRoom(reply.body.size());
+            return std::nullopt;
+        }
+        m_door.metrics().addRefusal(kTooMuchUnsent.code);
+        reply = replyFor(kTooMuchUnsent);
+    }
+    const int status = reply.status;
     if (m_door.delivering() == this) {
         m_reply = std::move(reply); // deliver() sends it when Qt has returned.
-        return;
+    } else {
+        sendReply(reply);
+        goOnAfterAnswer();
     }
-    sendReply(reply);
-    goOnAfterAnswer();
+    return status;
 }
 
 void Connection::goOnAfterAnswer()
@@ -285,42 +298,37 @@ void Connection::goOnAfterAnswer()
         QMetaObject::invokeMethod(this, &Connection::pump, Qt::QueuedConnection);
 }
 
-/// An answer of \a bytes had no room and was dropped. Repeats a read as soon as there is room, and
-/// refuses other requests.
-void Connection::waitForRoom(qsizetype bytes)
+/// Starts the wait for room if it has not begun. Returns false if the time is up, or the request is
+/// no read.
+bool Connection::mayWaitForRoom()
 {
-    constexpr int kPollMs = 20;
     constexpr int kRepeatsMax = 5; // Others can take the room while a read waits for members.
     if (m_roomDeadlineMs == 0)
         m_roomDeadlineMs = m_door.nowMs() + m_door.config().roomWaitMs;
-    if (!m_repeatable || m_repeats == kRepeatsMax || m_door.nowMs() >= m_roomDeadlineMs) {
-        m_door.metrics().addRefusal(kTooMuchUnsent.code);
-        return sendReply(replyFor(kTooMuchUnsent));
-    }
+    return m_repeatable && m_repeats < kRepeatsMax && m_door.nowMs() < m_roomDeadlineMs;
+}
+
+/// Delivers the current read again as soon as there is room for \a bytes, or the time is up.
+void Connection::repeatIfRoom(qsizetype bytes)
+{
+    constexpr int kPollMs = 20;
     QTimer::singleShot(kPollMs, this, [this, bytes] {
         if (m_phase != Phase::Answering)
             return; // The client has left.
+        if (!m_door.hasRoomFor(bytes, m_client.bytesToWrite()) && mayWaitForRoom())
+            return repeatIfRoom(bytes);
         const base::RequestScope scope(m_reader.exchange().requestId);
-        if (m_door.hasRoomFor(bytes, m_client.bytesToWrite())) {
-            HttpRequest request = *m_repeatable;
-            ++m_repeats;
-            deliver(request);
-        } else {
-            waitForRoom(bytes);
-        }
+        HttpRequest request = *m_repeatable;
+        ++m_repeats;
+        deliver(request);
         goOnAfterAnswer();
     });
 }
 
 void Connection::sendReply(const HttpReply &reply)
 {
-    constexpr qsizetype kLargeBytes = 64 * 1024;
     const Exchange &exchange = m_reader.exchange();
     m_hasSentLarge = reply.body.size() > kLargeBytes;
-    // Better no value than half of one: some clients take that for a whole one.
-    if (reply.body.size() > kLargeBytes && !exchange.isHead &&
-        !m_door.hasRoomFor(reply.body.size(), m_client.bytesToWrite()))
-        return waitForRoom(reply.body.size());
     m_repeatable.reset();
     m_roomDeadlineMs = 0;
     m_repeats = 0;
@@ -455,71 +463,6 @@ void Connection::onWritten()
         pump();
 }
 
-void Connection::setBodyStream(std::unique_ptr<BodyStream> stream)
-{
-    if (m_phase == Phase::Answering)
-        m_stream = std::move(stream);
-}
-
-void Connection::beginStream()
-{
-    m_phase = Phase::Streaming;
-    m_deadlineMs = m_stream->hasEnd() ? std::numeric_limits<qint64>::max() : m_tokenEndsMs;
-    // The connection closes after the stream, so pipelined requests are not answered. The client
-    // can tell from the closed connection.
-    m_reader.clear();
-    m_client.setReading(true);
-    // Otherwise the system would buffer megabytes for each client that does not read.
-    m_client.limitSendBuffer(kStreamSystemBytes);
-    flush();
-    if (m_hasInputEnded)
-        leave();
-    else if (m_door.isDraining() && !m_stream->hasEnd())
-        endStream();
-}
-
-void Connection::beginBody(const HeaderList &headers, std::optional<qint64> bytes)
-{
-    std::ranges::copy(headers, std::back_inserter(m_reply->headers));
-    m_hasStreamLength = bytes.has_value();
-    if (bytes)
-        m_reply->headers.emplace_back("Content-Length", QByteArray::number(*bytes));
-    queueReply(*std::exchange(m_reply, std::nullopt), m_reader.exchange().requestId, true);
-    flush();
-}
-
-void Connection::refuseBody(const QByteArray &why)
-{
-    m_stream.reset();
-    refuse({500, "internal", why.constData()});
-}
-
-bool Connection::isChunked() const
-{
-    return m_stream && !m_hasStreamLength && !m_reader.exchange().isHttp10;
-}
-
-bool Connection::hasRoom() const
-{
-    return m_phase == Phase::Streaming && m_client.bytesToWrite() == 0;
-}
-
-void Connection::sendPart(const QByteArray &part)
-{
-    if (m_phase != Phase::Streaming)
-        return;
-    sendNow(isChunked() ? QByteArray::number(part.size(), 16) + "\r\n" + part + "\r\n" : part);
-}
-
-void Connection::endStream()
-{
-    const bool needsLastChunk = isChunked();
-    m_stream.reset();
-    if (needsLastChunk)
-        sendNow("0\r\n\r\n");
-    linger();
-}
-
 /// Closes the connection when all answers have been sent. The client may still read them.
 void Connection::leaveOnceSent()
 {
@@ -611,11 +554,18 @@ void Connection::sweep(qint64 nowMs)
 
 void Connection::drain()
 {
+    constexpr qint64 kLatelyMs = 5000;
     // After a current request the connection closes by itself, because the door is draining.
-    if (m_phase == Phase::Reading && m_reader.isIdle())
-        leaveOnceSent();
-    else if (m_phase == Phase::Streaming && !m_stream->hasEnd())
+    const auto closeIfIdle = [this] {
+        if (m_phase == Phase::Reading && m_reader.isIdle())
+            leaveOnceSent();
+    };
+    if (m_phase == Phase::Streaming && !m_stream->hasEnd())
         endStream();
+    else if (idleMs(m_door.nowMs()) < kLatelyMs)
+        QTimer::singleShot(m_door.config().lastRequestMs, this, closeIfIdle);
+    else
+        closeIfIdle();
 }
 
 } // namespace dynakv::http

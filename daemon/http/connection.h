@@ -58,7 +58,8 @@ public:
     void cutStranger();
     /// Returns for how long the client has sent no request and got no answer. 0: it is busy.
     [[nodiscard]] qint64 idleMs(qint64 nowMs) const;
-    /// Closes the connection now if it is idle, otherwise after the current answer.
+    /// Closes the connection after its current answer. An idle one closes now, or after
+    /// FrontDoorConfig::lastRequestMs if it was used lately.
     void drain();
     /// Closes the connection now, even if answers have not been sent yet.
     void leave() override;
@@ -69,7 +70,9 @@ public:
     /// Returns the request that Qt is routing. Nothing if it has been taken already.
     [[nodiscard]] std::optional<HttpRequest> takeRequest();
     /// Answers the request that was taken. Call it once for each request, now or later.
-    void answer(HttpReply reply);
+    /// Returns the status that the client gets: 503 if a large answer has no room. Returns nothing
+    /// if the request is a read that waits for room. It is then delivered again.
+    std::optional<int> answer(HttpReply reply);
 
     // For an answer with a body in parts.
     /// Lets \a stream send the body of the current answer. Call it before answer(), which then
@@ -108,7 +111,8 @@ private:
     [[nodiscard]] bool readMore();
     void deliver(HttpRequest &request);
     void goOnAfterAnswer();
-    void waitForRoom(qsizetype bytes);
+    [[nodiscard]] bool mayWaitForRoom();
+    void repeatIfRoom(qsizetype bytes);
     void sendReply(const HttpReply &reply);
     [[nodiscard]] HttpReply replyFor(const Refusal &refusal) const;
     void refuse(const Refusal &refusal);

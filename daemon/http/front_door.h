@@ -84,7 +84,7 @@ public:
     /// Gives Qt's HTTP server the client that was adopted last.
     QTcpSocket *nextPendingConnection() override;
 
-    /// Stops listening. Idle connections close now, the others after their current answer.
+    /// Stops listening. Each connection closes as Connection::drain() says.
     void drain();
     [[nodiscard]] bool isDraining() const { return m_isDraining; }
     void abortAll();

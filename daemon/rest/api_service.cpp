@@ -147,11 +147,11 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
 void ApiService::answer(http::Connection *client, const RequestTrace &trace, HttpReply reply)
 {
     const int status = reply.status;
-    if (client)
-        client->answer(std::move(reply));
+    const std::optional<int> sent = client ? client->answer(std::move(reply)) : status;
     if (!trace.audit.isEmpty() && status != 403) // The connection logs refusals.
         http::AuditLog::operated(trace.audit, status);
-    m_log.answered(trace, status, m_door.nowUs());
+    if (sent)
+        m_log.answered(trace, *sent, m_door.nowUs());
 }
 
 } // namespace dynakv::rest

@@ -342,6 +342,9 @@ void TestRestLimits::limitsUnsentAnswers()
     QCOMPARE(reader.ask(getRequest("/key/large?raw")).status, 503);
     QVERIFY(unsent() <= bytesMax);
     QVERIFY(metricOf(fixture, R"(dynakv_http_rejected_total{reason="overload"})") > 0);
+    // The 503 is counted as such.
+    const QByteArray reads = R"(dynakv_http_requests_total{method="GET",route="/key/{key}",code=)";
+    QVERIFY(metricOf(fixture, reads + R"("503"})") > 0);
     // A small answer always has room.
     QCOMPARE(reader.ask(getRequest("/livez")).status, 200);
     idle.clear();

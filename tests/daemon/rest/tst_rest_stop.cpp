@@ -27,6 +27,7 @@ private Q_SLOTS:
     void servesOnAllThreads();
     void stopsWithClientsOnAllThreads();
     void finishesAnswersBeforeStop();
+    void answersRequestThatMeetsTheStop();
     void stopsInTimeWithRequestsInFlight();
     void unfinishedOperationIsAudited();
     void reportsPortInUse();
@@ -108,6 +109,20 @@ void TestRestStop::stopsWithClientsOnAllThreads()
     for (const auto &client : clients)
         QVERIFY(client->isClosedByServer());
     fixture.coordinator.release();
+}
+
+void TestRestStop::answersRequestThatMeetsTheStop()
+{
+    ServerFixture fixture(test::withDoor([](auto &door) { door.lastRequestMs = 3'600'000; }));
+    const quint16 port = fixture.server.port();
+    RawClient client(port);
+    QCOMPARE(client.ask(getRequest("/livez")).status, 200);
+    const auto stopped = std::async(std::launch::async, [&fixture] { fixture.server.stop(); });
+    while (RawClient(port).socket().state() == QAbstractSocket::ConnectedState)
+        QThread::yieldCurrentThread();
+    const auto answer = client.ask(putRequest("/key/k", "{\"value\":1}"));
+    QCOMPARE(answer.status, 200);
+    QCOMPARE(answer.header("connection"), "close");
 }
 
 void TestRestStop::finishesAnswersBeforeStop()

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/http/connection.h"
+
+#include "daemon/http/front_door.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+/// Answers whose body a BodyStream sends in parts.
+namespace dynakv::http {
+
+void Connection::setBodyStream(std::unique_ptr<BodyStream> stream)
+{
+    if (m_phase == Phase::Answering)
+        m_stream = std::move(stream);
+}
+
+void Connection::beginStream()
+{
+    constexpr int kStreamSystemBytes = 128 * 1024;
+    m_phase = Phase::Streaming;
+    m_deadlineMs = m_stream->hasEnd() ? std::numeric_limits<qint64>::max() : m_tokenEndsMs;
+    // The connection closes after the stream, so pipelined requests are not answered. The client
+    // can tell from the closed connection.
+    m_reader.clear();
+    m_client.setReading(true);
+    // Otherwise the system would buffer megabytes for each client that does not read.
+    m_client.limitSendBuffer(kStreamSystemBytes);
+    flush();
+    if (m_hasInputEnded)
+        leave();
+    else if (m_door.isDraining() && !m_stream->hasEnd())
+        endStream();
+}
+
+void Connection::beginBody(const HeaderList &headers, std::optional<qint64> bytes)
+{
+    std::ranges::copy(headers, std::back_inserter(m_reply->headers));
+    m_hasStreamLength = bytes.has_value();
+    if (bytes)
+        m_reply->headers.emplace_back("Content-Length", QByteArray::number(*bytes));
+    queueReply(*std::exchange(m_reply, std::nullopt), m_reader.exchange().requestId, true);
+    flush();
+}
+
+void Connection::refuseBody(const QByteArray &why)
+{
+    m_stream.reset();
+    refuse({500, "internal", why.constData()});
+}
+
+bool Connection::isChunked() const
+{
+    return m_stream && !m_hasStreamLength && !m_reader.exchange().isHttp10;
+}
+
+bool Connection::hasRoom() const
+{
+    return m_phase == Phase::Streaming && m_client.bytesToWrite() == 0;
+}
+
+void Connection::sendPart(const QByteArray &part)
+{
+    if (m_phase != Phase::Streaming)
+        return;
+    sendNow(isChunked() ? QByteArray::number(part.size(), 16) + "\r\n" + part + "\r\n" : part);
+}
+
+void Connection::endStream()
+{
+    const bool needsLastChunk = isChunked();
+    m_stream.reset();
+    if (needsLastChunk)
+        sendNow("0\r\n\r\n");
+    linger();
+}
+
+} // namespace dynakv::http
