@@ -24,6 +24,9 @@ constexpr int kLockSpreadMsMax = 500;
 constexpr int kConnectMsMin = 300;
 constexpr int kLockRetryMs = 250;
 constexpr int kLockMembersMs = 60'000;
+constexpr int kFirstProbeMs = 300; ///< A shorter command needs no other member.
+/// After so many failures in a row, members that were unreachable are tried too.
+constexpr int kFailuresBeforeAll = 2;
 /// Time for the cluster to answer a client that does not wait for the lock.
 constexpr qint64 kNoWaitPatienceMs = 15'000;
 constexpr int kReleaseAttemptsMax = 8;
@@ -53,8 +56,7 @@ Lease::Lease(const Access &access, LeaseOptions options)
 {
     m_next.setSingleShot(true);
     connect(&m_next, &QTimer::timeout, this, &Lease::sendNext);
-    connect(&m_members, &QTimer::timeout, this,
-            [this] { m_client->cluster(this, [](const auto &) {}); });
+    connect(&m_members, &QTimer::timeout, this, &Lease::updateMembers);
 }
 
 void Lease::acquire()
@@ -99,17 +101,27 @@ void Lease::setTimeoutMs(qint64 wantedMs)
     m_client->setSilenceTimeoutMs(m_timeoutMs);
 }
 
+/// A holder must know in advance which members it reaches: dead addresses would use up the TTL.
+void Lease::updateMembers()
+{
+    m_members.start(kLockMembersMs);
+    m_client->cluster(this, [this](const auto &) {
+        if (m_state == State::Holding)
+            m_client->probeMembers();
+    });
+}
+
 void Lease::sendNext()
 {
     client::Request wanted = request(Method::Get, client::keyTarget(m_options.key));
     if (!m_version.isEmpty()) {
         wanted.ifMatch = '"' + m_version + '"';
+        wanted.connectMsMax = m_connectMsMax;
         if (m_state == State::Releasing) {
             wanted.method = Method::Delete;
             return send(wanted, &Lease::onDeleted);
         }
         wanted.method = Method::Patch;
-        wanted.connectMsMax = m_connectMsMax;
         addParameter(wanted.target, "ttl", QByteArray::number(m_options.ttlSeconds));
         send(wanted, &Lease::onRenewed);
     } else if (m_state == State::Releasing) {
@@ -128,6 +140,7 @@ void Lease::send(client::Request wanted, Handler handler)
 {
     addParameter(wanted.target, wanted.isWrite() ? "w" : "r", "quorum");
     addParameter(wanted.target, "timeout", QByteArray::number(m_timeoutMs));
+    wanted.skipsUnreachable = m_failures < kFailuresBeforeAll;
     m_sentMs = m_options.clockMs();
     m_client->ask(std::move(wanted), this, [this, handler](const Exchange &exchange) {
         m_hasReachedNode = m_hasReachedNode || !exchange.requestId.isEmpty();
@@ -225,8 +238,10 @@ void Lease::confirm()
         return m_next.start(0);
     const qint64 leftPercent = std::max<qint64>(kRenewPercent - usedPercent(), 0);
     m_next.start(static_cast<int>(leftPercent * m_options.ttlSeconds * 10));
-    if (std::exchange(m_state, State::Holding) == State::Waiting)
-        Q_EMIT acquired();
+    if (std::exchange(m_state, State::Holding) == State::Holding)
+        return;
+    m_members.start(kFirstProbeMs);
+    Q_EMIT acquired();
 }
 
 void Lease::waitForRelease()

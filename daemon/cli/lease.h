@@ -57,6 +57,7 @@ private:
     using Handler = void (Lease::*)(const Exchange &);
 
     void setTimeoutMs(qint64 wantedMs);
+    void updateMembers();
     void sendNext();
     void send(client::Request wanted, Handler handler);
     void onCreated(const Exchange &exchange);
@@ -73,7 +74,7 @@ private:
     const QByteArray m_value;
     const qint64 m_startMs;
     int m_timeoutMs = 0;
-    int m_connectMsMax = 0; ///< A renewal has no time to wait for dead addresses.
+    int m_connectMsMax = 0; ///< A holder has no time to wait for dead addresses.
     const std::unique_ptr<client::RestClient> m_client;
     QTimer m_next;    ///< Calls sendNext(). It does not run while a request is under way.
     QTimer m_members; ///< Keeps the nodes for failover up to date.

@@ -79,10 +79,16 @@ void NodeList::markFailed(const base::Endpoint &node, Time now)
         known->failedAt = now;
 }
 
+void NodeList::markUnreachable(const base::Endpoint &node)
+{
+    if (Node *known = find(node))
+        known->isUnreachable = !known->isSeed;
+}
+
 void NodeList::markAnswered(const base::Endpoint &node)
 {
     if (Node *known = find(node))
-        known->failedAt = Time::min();
+        *known = {node, known->isSeed};
 }
 
 bool NodeList::hasFailedLately(const Node &node, Time now)
@@ -102,18 +108,17 @@ bool NodeList::useOther(Time now)
     return true;
 }
 
-std::vector<base::Endpoint> NodeList::candidates(Time now) const
+std::vector<base::Endpoint> NodeList::candidates(Time now, bool withUnreachable) const
 {
-    std::vector<base::Endpoint> fresh;
-    std::vector<base::Endpoint> failed;
-    for (const Node &node : m_nodes) {
-        if (node.address == m_inUse)
-            continue;
-        (hasFailedLately(node, now) ? failed : fresh).push_back(node.address);
-    }
+    std::vector<Node> others = m_nodes;
+    std::ranges::stable_sort(others, {}, [now](const Node &each) {
+        return std::pair(each.isUnreachable, hasFailedLately(each, now));
+    });
     std::vector<base::Endpoint> ordered{m_inUse};
-    ordered.insert(ordered.end(), fresh.begin(), fresh.end());
-    ordered.insert(ordered.end(), failed.begin(), failed.end());
+    for (const Node &node : others) {
+        if (node.address != m_inUse && (withUnreachable || !node.isUnreachable))
+            ordered.push_back(node.address);
+    }
     return ordered;
 }
 

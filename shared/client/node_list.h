@@ -29,12 +29,17 @@ public:
     /// Replaces the members, not the seeds: the cluster may not know how this client reaches it.
     void setMembers(const std::vector<base::Endpoint> &members);
     void markFailed(const base::Endpoint &node, Time now);
+    /// Records that this client cannot reach \a node, for example because it is behind a proxy.
+    /// Has no effect on a seed. The mark lasts until markAnswered().
+    void markUnreachable(const base::Endpoint &node);
     void markAnswered(const base::Endpoint &node);
     /// Goes on with a node that has not failed lately. Returns false if there is none.
     bool useOther(Time now);
 
-    /// Returns the nodes in the order to ask them: the one in use, others, recently failed ones.
-    [[nodiscard]] std::vector<base::Endpoint> candidates(Time now) const;
+    /// Returns the nodes in the order to ask them: the one in use, others, recently failed ones,
+    /// and with \a withUnreachable the unreachable ones.
+    [[nodiscard]] std::vector<base::Endpoint> candidates(Time now,
+                                                         bool withUnreachable = true) const;
 
 private:
     struct Node
@@ -42,6 +47,7 @@ private:
         base::Endpoint address = {};
         bool isSeed = false;
         Time failedAt = Time::min();
+        bool isUnreachable = false;
     };
     Node *find(const base::Endpoint &node);
     static bool hasFailedLately(const Node &node, Time now);

@@ -80,9 +80,23 @@ void RestClient::moveTo(const base::Endpoint &node, const QByteArray &reason)
 
 void RestClient::useOtherNode()
 {
-    const auto nodes = m_nodes.candidates(NodeList::Time::clock::now());
+    const auto nodes = m_nodes.candidates(NodeList::Time::clock::now(), false);
     if (const auto count = static_cast<quint32>(nodes.size()); count > 1)
         use(nodes[QRandomGenerator::global()->bounded(1U, count)]);
+}
+
+void RestClient::probeMembers()
+{
+    constexpr std::size_t kProbesMax = 8;
+    constexpr int kHandshakeMs = 1000;
+    const auto nodes = m_nodes.candidates(NodeList::Time::clock::now());
+    for (std::size_t i = 1; i < nodes.size() && i <= kProbesMax; ++i) {
+        const Request probe{.target = "/livez", .node = nodes[i], .extraWaitMs = kHandshakeMs};
+        ask(probe, this, [this, node = nodes[i]](const Exchange &exchange) {
+            if (exchange.status == 0)
+                m_nodes.markUnreachable(node);
+        });
+    }
 }
 
 void RestClient::ask(Request request, QObject *context, std::function<void(const Exchange &)> done)
@@ -96,8 +110,9 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
     request.mayFailOver = request.mayFailOver && m_failover;
     request.cluster = m_cluster;
     const bool isStream = request.sink && context;
-    auto nodes = request.node.isEmpty() ? m_nodes.candidates(NodeList::Time::clock::now())
-                                        : std::vector{request.node};
+    auto nodes = request.node.isEmpty()
+                     ? m_nodes.candidates(NodeList::Time::clock::now(), !request.skipsUnreachable)
+                     : std::vector{request.node};
     auto *call = new Call(m_network, m_credentials, std::move(request), std::move(nodes),
                           m_silenceTimeoutMs, this);
     if (isStream)

@@ -46,6 +46,9 @@ public:
     /// Does the same as use() with a random other node, if there is one. Call it if the node in use
     /// answers, but cannot do the work.
     void useOtherNode();
+    /// Finds out in the background which of the first few members this client cannot reach. Later
+    /// requests ask those last, or never if they have Request::skipsUnreachable.
+    void probeMembers();
     /// Turns failover off or on (default: on). Without it, only the node in use is asked.
     void setFailover(bool isOn) { m_failover = isOn; }
     /// Sets how long a node may be silent before the next one is asked. Writes get one more second,

@@ -42,8 +42,9 @@ void Watch::request()
         return true;
     };
     m_client->ask(std::move(request), m_stream.get(), [this](const Exchange &exchange) {
-        // A token can be renewed. Other refusals would only be repeated.
-        if (exchange.status / 100 != 4 || exchange.status == 401)
+        // A token can be renewed, and a node of the right cluster can get the address back. Other
+        // refusals would only be repeated.
+        if (exchange.status / 100 != 4 || exchange.status == 401 || exchange.status == 421)
             m_timer.start(kWatchRetryMs);
         m_handler({"error", {}, exchange.failure.message});
     });

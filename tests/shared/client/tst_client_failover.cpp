@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/client/watch.h"
 #include "tests/shared/client/answer_waiter.h"
 #include "tests/shared/client/fake_cluster.h"
 
@@ -49,6 +50,8 @@ private Q_SLOTS:
     void answerToSingleWriteIsChecked_data();
     void answerToSingleWriteIsChecked();
     void urgentRequestPassesOverDeadAddress();
+    void probeFindsUnreachableMembers();
+    void watchOutlastsNodeOfOtherCluster();
     void unsentWriteHasKnownOutcome();
     void unknownOutcomeFromNodeIsReported();
 
@@ -421,6 +424,40 @@ void ClientFailoverTest::urgentRequestPassesOverDeadAddress()
     m_client = clientOf({busy.endpoint(), {"127.0.0.1", dead.serverPort()}});
     m_client->setSilenceTimeoutMs(3'600'000);
     QCOMPARE(ask({.target = "/livez", .connectMsMax = 100}).failed.size(), std::size_t{2});
+}
+
+void ClientFailoverTest::probeFindsUnreachableMembers()
+{
+    Waiter<ClusterStatus> status;
+    m_client->cluster(&status, status.callback());
+    QVERIFY(status.wait().ok());
+    m_cluster->kill(1);
+    m_client->probeMembers();
+    const std::vector reachable{m_cluster->endpoint(0), m_cluster->endpoint(2)};
+    QTRY_VERIFY_WITH_TIMEOUT(m_client->nodes().candidates({}, false) == reachable, 60'000);
+    m_cluster->kill(0);
+    m_cluster->kill(2);
+    QCOMPARE(ask({.target = "/livez", .skipsUnreachable = true}).failed.size(), std::size_t{2});
+    const Exchange all = ask({.target = "/livez"});
+    QCOMPARE(all.failed.size(), std::size_t{3});
+    QCOMPARE(all.failed.back().first, m_cluster->endpoint(1));
+}
+
+void ClientFailoverTest::watchOutlastsNodeOfOtherCluster()
+{
+    bool isBack = false;
+    const FakeNode node([&isBack](const auto &) {
+        return isBack ? FakeNode::response(200, "event: put\ndata: {}\n\n", {}, "text/event-stream")
+                      : FakeNode::response(421, R"({"status":421,"code":"other_cluster"})");
+    });
+    m_client = clientOf({node.endpoint()});
+    QByteArrayList names;
+    const Watch watch(*m_client, "", false, [&](const Event &event) {
+        isBack = true;
+        names += event.name;
+    });
+    QTRY_VERIFY_WITH_TIMEOUT(names.contains("put"), 60'000);
+    QCOMPARE(names.first(), "error");
 }
 
 void ClientFailoverTest::unsentWriteHasKnownOutcome()
