@@ -315,13 +315,25 @@ int runRestore(const FileOptions &options)
     if (const auto checked = checkHashBeside(backup); !checked)
         return fail(checked.error());
     const QString directory = absolute(options.dataDir);
+    const auto check = [&backup](const storage::Metas &metas) {
+        warnIfRecovered(backup, metas);
+        return checkIsWhole(metas);
+    };
     const auto restored = storage::restoreInto(base::realFileSystem(), backup, directory,
-                                               storage::newFileIdentity(), checkIsWhole);
+                                               storage::newFileIdentity(), check);
     if (!restored)
         return failToCopy(backup, restored.error());
     return finish("restored " + countText(restored->records, "record") + " to " +
                   directory.toUtf8() +
                   "; start a node there without JOIN to found a new cluster\n");
+}
+
+void warnIfRecovered(const QString &path, const storage::Metas &metas)
+{
+    const auto loss = metas.find(storage::kLossMetaName.toByteArray());
+    if (loss != metas.end() && !loss->second.isEmpty())
+        print(stderr, "dynakvd: warning: " + path.toUtf8() +
+                          " is the rest of a damaged file, so keys may be missing\n");
 }
 
 core::PartitionSet partitionsIn(const core::PersistedState &state)

@@ -3,6 +3,7 @@
 
 #include "daemon/app/options.h"
 #include "daemon/core/membership/member.h"
+#include "daemon/storage/commit.h"
 #include "shared/base/result.h"
 
 #include <QByteArrayList>
@@ -32,6 +33,9 @@ int runExport(const FileOptions &options);
 /// missing anyway. \a timesMs says when each file was written. There must be at least one file.
 base::Result<QByteArrayList> checkCoverage(const std::vector<core::PersistedState> &states,
                                            const std::vector<qint64> &timesMs);
+
+/// Prints a warning if \a metas say that `dynakvd recover` wrote the file at \a path.
+void warnIfRecovered(const QString &path, const storage::Metas &metas);
 
 /// Returns the partitions for which the node with \a state is a voter. Without a layout: all.
 core::PartitionSet partitionsIn(const core::PersistedState &state);

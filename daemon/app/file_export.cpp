@@ -133,6 +133,7 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
             timesMs.push_back(report.superblock.isBackup
                                   ? report.superblock.identity.createdMs
                                   : QFileInfo(path).lastModified().toMSecsSinceEpoch());
+            warnIfRecovered(path, metas);
             return addState(states, metas, path);
         };
         if (const auto added = merged.add(path, choose); !added)

@@ -36,8 +36,14 @@ constexpr int kFailedProbesMax = 3; ///< In a row.
 constexpr int kRetryMs = 600'000;
 constexpr std::size_t kPartitions = 256;
 constexpr qsizetype kSealBytes = 48;
+constexpr const char *kCurrentTarget = "/readyz?reads&current";
 
 using Sink = std::function<bool(const QByteArray &)>;
+
+enum class Extent : quint8 {
+    AllKeys,  ///< The only file of a backup.
+    OneMember ///< One file of a directory. Other files have the writes that its node lacks.
+};
 
 /// The partitions of one node.
 struct Share
@@ -47,7 +53,8 @@ struct Share
     qint64 step = 0; ///< The step of the layout. 0: every member has every key.
     std::bitset<kPartitions> partitions = {};
     std::array<qsizetype, kPartitions> voters = {}; ///< Their number. 0 without a layout.
-    bool isWhole = true; ///< The node has every key, and is not about to give some away.
+    bool isWhole = true;   ///< The node has every key, and is not about to give some away.
+    bool isBehind = false; ///< The node knew before its download that it lacks writes.
 };
 
 Share shareOf(Session &session, const base::Endpoint &node)
@@ -149,13 +156,6 @@ Exchange downloadFile(Session &session, const base::Endpoint &node, const char *
     return exchange;
 }
 
-/// Downloads one of the files of a directory. The node may lack recent writes, because these are in
-/// the files of other members.
-Exchange downloadShare(Session &session, const base::Endpoint &node, const Sink &sink)
-{
-    return downloadFile(session, node, "/v1/backup?force", sink);
-}
-
 /// Like downloadFile(), but fails unless the node has all keys, before and afterwards.
 Exchange downloadWhole(Session &session, const base::Endpoint &node, const Sink &sink)
 {
@@ -180,26 +180,31 @@ Exchange downloadWhole(Session &session, const base::Endpoint &node, const Sink 
 /// data. Waits while that node compacts its data file. If a download breaks off, \a rewind empties
 /// the sink for the next node, or returns false.
 Exchange download(Access access, const Sink &sink, const std::function<bool()> &rewind,
-                  decltype(downloadWhole) *downloadFrom = downloadWhole)
+                  Extent extent)
 {
     QElapsedTimer waited;
     waited.start();
     bool hasWaited = false;
     while (true) {
         Session session(access);
-        // This finds a node that has all data. A dead one would be waited for too long.
-        Exchange found = session.ask(request(Method::Get, "/readyz?reads&current"));
-        const bool isBehind = found.status == client::kUnavailable;
-        if (isBehind && downloadFrom == downloadWhole &&
-            found.failure.problem.code == "catching_up")
-            found.failure.message += " If all members do, run `dynakv backup DIRECTORY/`.";
-        if (!isDone(found) && (!isBehind || downloadFrom == downloadWhole))
-            return found;
+        base::Endpoint node = access.nodes.front();
+        if (extent == Extent::AllKeys) {
+            // This finds a node that has all data. A dead one would be waited for too long.
+            Exchange found = session.ask(request(Method::Get, kCurrentTarget));
+            if (found.failure.problem.code == "catching_up")
+                found.failure.message += " If all members do, run `dynakv backup DIRECTORY/`.";
+            if (!isDone(found))
+                return found;
+            node = found.node;
+        }
         bool hasBegun = false;
-        Exchange exchange = downloadFrom(session, found.node, [&](const QByteArray &piece) {
+        const Sink take = [&](const QByteArray &piece) {
             hasBegun = true;
             return sink(piece);
-        });
+        };
+        Exchange exchange = extent == Extent::AllKeys
+                                ? downloadWhole(session, node, take)
+                                : downloadFile(session, node, "/v1/backup?force", take);
         if (hasBegun && (exchange.status != 0 || !rewind()))
             return exchange;
         const QByteArray &code = exchange.failure.problem.code;
@@ -208,9 +213,9 @@ Exchange download(Access access, const Sink &sink, const std::function<bool()> &
         const bool isUnable =
             code == "memory_mode" || (exchange.status >= 500 && code != "catching_up");
         if (isUnable)
-            exchange.failure.message.prepend(found.node.toString() + ": ");
+            exchange.failure.message.prepend(node.toString() + ": ");
         if (isUnable || exchange.status == 0) {
-            if (std::erase(access.nodes, found.node) == 0 || access.nodes.empty())
+            if (std::erase(access.nodes, node) == 0 || access.nodes.empty())
                 return exchange;
             printNote(exchange.failure.message + "; asking another node");
             waited.restart();
@@ -222,7 +227,7 @@ Exchange download(Access access, const Sink &sink, const std::function<bool()> &
         if (waited.elapsed() >= patienceMs)
             return exchange;
         if (!std::exchange(hasWaited, true))
-            printNote("waiting for " + found.node.toString() + ": " + exchange.failure.message);
+            printNote("waiting for " + node.toString() + ": " + exchange.failure.message);
         QThread::sleep(1);
     }
 }
@@ -242,7 +247,8 @@ ExitCode printBackup(Session &session)
         size += piece.size();
         return print(piece) == ExitCode::Done;
     };
-    const Exchange exchange = download(session.access(), sink, [] { return false; });
+    const Exchange exchange = download(
+        session.access(), sink, [] { return false; }, Extent::AllKeys);
     if (!isDone(exchange))
         return fail(fail(exchange), "the backup is incomplete");
     printNote(summaryOf(size, exchange, "standard output"));
@@ -266,8 +272,7 @@ public:
     Q_DISABLE_COPY_MOVE(Drafts)
 
     /// Downloads a backup that publish() will call \a path. An error is one of the local disk.
-    base::Result<Exchange> add(const QString &path, const Access &access,
-                               decltype(downloadWhole) *downloadFrom)
+    base::Result<Exchange> add(const QString &path, const Access &access, Extent extent)
     {
         auto file = m_files.open(draftOf(path), base::FileSystem::OpenMode::New);
         if (!file)
@@ -284,7 +289,7 @@ public:
             draft.bytes = 0;
             return draft.file->truncate(0).ok();
         };
-        Exchange exchange = download(access, sink, rewind, downloadFrom);
+        Exchange exchange = download(access, sink, rewind, extent);
         if (error)
             return *error;
         return exchange;
@@ -332,7 +337,7 @@ private:
 ExitCode saveBackup(Session &session, const QString &path)
 {
     Drafts drafts;
-    const auto exchange = drafts.add(path, session.access(), downloadWhole);
+    const auto exchange = drafts.add(path, session.access(), Extent::AllKeys);
     if (exchange && !isDone(*exchange))
         return fail(*exchange);
     const auto size = exchange ? drafts.publish() : exchange.error();
@@ -361,12 +366,15 @@ base::Result<std::vector<Share>> downloadMembers(const Access &members, const QD
             // The name comes from the network, so it must not be able to be a path.
             const QString name =
                 QString::fromLatin1(share.node.toUtf8().toPercentEncoding() + ".db");
+            const bool isBehind = !isDone(
+                session.askOnly(node, request(Method::Get, kCurrentTarget), kStatusPatienceMs));
             const auto exchange =
-                drafts.add(directory.absoluteFilePath(name), access, downloadShare);
+                drafts.add(directory.absoluteFilePath(name), access, Extent::OneMember);
             if (!exchange)
                 return {base::ErrorCode::Io, exchange.error().message};
             // A backup from memory breaks off if partitions move.
             share = shareOf(session, node);
+            share.isBehind = isBehind;
             if (!isDone(*exchange) && (!isDone(share.answer) || share.step == step))
                 share = Share{*exchange};
         }
@@ -404,6 +412,12 @@ ExitCode finishDirectory(const std::vector<Share> &shares, std::size_t members, 
     if (thin > 0)
         printNote("warning: the files have too few copies of " + QByteArray::number(thin) +
                   " of 256 partitions, so they may lack recent writes, even those with w=quorum");
+    for (const Share &share : shares) {
+        if (share.isBehind)
+            printNote("warning: " + share.answer.node.toString() +
+                      " lacks recent writes, so never restore its file alone" +
+                      (shares.size() < members ? ". They may be in none of the files" : ""));
+    }
     const auto size = drafts.publish();
     if (!size)
         return fail(size.error());

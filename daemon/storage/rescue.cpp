@@ -47,6 +47,11 @@ base::Result<qint64> write(base::FileSystem &files, const Content &content, quin
     return writer.writtenBytes();
 }
 
+bool mayRestore(const FileReport &report)
+{
+    return report.isIntact() && report.tornBytes == 0 && !report.isCutBackup();
+}
+
 QByteArray lossText(const FileReport &report)
 {
     if (report.damages.empty())
@@ -98,7 +103,7 @@ base::Result<FileReport> recoverInto(base::FileSystem &files, const QString &fro
     if (!report)
         return report;
     const bool isBackup = report->superblock.isBackup;
-    if (isBackup && report->isIntact() && !report->isCutBackup())
+    if (isBackup && mayRestore(*report))
         return {base::ErrorCode::Conflict,
                 from.toUtf8() + " is a backup without damage; use `dynakvd restore`"};
     content.metas.insert_or_assign(kLossMetaName.toByteArray(), lossText(*report));
@@ -120,7 +125,7 @@ base::Result<Restored> restoreInto(base::FileSystem &files, const QString &backu
     const auto report = walkFile(files, backup, OnDamage::Stop, content.sink());
     if (!report)
         return report.error();
-    if (!report->isIntact() || report->tornBytes != 0 || report->isCutBackup())
+    if (!mayRestore(*report))
         return {base::ErrorCode::Corrupt,
                 backup.toUtf8() + " is damaged or cut short: `dynakvd verify` shows where; use "
                                   "another backup, or save "

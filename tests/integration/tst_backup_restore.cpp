@@ -340,8 +340,15 @@ void TestBackupRestore::backupIsDownloaded()
     // The operator can still ask for the rest.
     const QString rest = pathOf("rest.backup");
     QCOMPARE(run({QStringLiteral("recover"), QStringLiteral("--salvage"), m_backup, rest}).code, 0);
+    const ExitResult restored =
+        run({QStringLiteral("restore"), rest, QStringLiteral("--data-dir"), pathOf("rest")});
+    QCOMPARE(restored.code, 0);
+    QVERIFY(restored.err.contains("keys may be missing"));
+    // Bytes after the seal are damage that `recover` removes.
+    QFile longer(rest);
+    QVERIFY(longer.open(QIODevice::Append) && longer.write("\n") == 1 && longer.flush());
     QCOMPARE(
-        run({QStringLiteral("restore"), rest, QStringLiteral("--data-dir"), pathOf("rest")}).code,
+        run({QStringLiteral("recover"), QStringLiteral("--salvage"), rest, pathOf("again")}).code,
         0);
 }
 
