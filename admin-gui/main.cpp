@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/app/options.h"
 #include "admin-gui/app/theme.h"
+#include "admin-gui/session/connections.h"
 #include "admin-gui/views/main_window.h"
 #include "shared/console/terminal.h"
 
@@ -32,6 +33,8 @@ int main(int argc, char **argv)
     theme.attach(window);
     if (!options.accessFile.isEmpty())
         window.setAccessFile(options.accessFile);
+    else if (options.node)
+        window.setAccessFile(connections::accessFileFor(*options.node));
     if (options.node)
         window.connectTo(*options.node);
     window.show();

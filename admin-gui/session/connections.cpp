@@ -105,6 +105,15 @@ void forget(const Connection &connection)
     store(kept);
 }
 
+QString accessFileFor(const base::Endpoint &node)
+{
+    for (const Connection &each : all()) {
+        if (each.address.toUtf8() == node.toString() || std::ranges::count(each.members, node) > 0)
+            return each.accessFile;
+    }
+    return {};
+}
+
 Connection recognise(const Connection &connection)
 {
     const std::vector<Connection> kept = all();

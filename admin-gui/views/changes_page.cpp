@@ -85,6 +85,7 @@ void ChangesPage::follow()
     const QByteArray prefix = keyFromDisplay(m_prefix->text()).value_or(m_prefix->text().toUtf8());
     m_state->setText(tr("Connecting…"));
     m_sinceMs = m_session.nowMs();
+    m_followed.start();
     m_firstNode = m_session.nodeInUse();
     m_hasMoved = false;
     m_source = std::make_unique<QObject>();
@@ -123,6 +124,8 @@ void ChangesPage::add(const client::Event &event)
     const auto at = base::api::timestampFromText(fields[u"updated_at"].toString().toUtf8());
     const bool isKnown =
         key && isRepeated(event.name, *key, fields[u"version"].toString().toUtf8());
+    // The clocks of the cluster may have been set back since.
+    m_sinceMs = std::min(m_sinceMs, m_session.nowMs() - m_followed.elapsed());
     const bool isOld = at && *at < m_sinceMs && event.name != "expire";
     m_hasMoved |= m_session.nodeInUse() != m_firstNode;
     if (m_hasMoved && (isKnown || isOld))

@@ -5,6 +5,7 @@
 #include "shared/client/watch.h"
 
 #include <QCache>
+#include <QElapsedTimer>
 #include <QWidget>
 
 class QLabel;
@@ -45,7 +46,8 @@ private:
     JsonEditor *m_difference;
     QLabel *m_state;
     std::unique_ptr<QObject> m_source; ///< The context of the first request, and then the watch.
-    qint64 m_sinceMs = 0; ///< When the page began to follow, by the clock of the cluster.
+    qint64 m_sinceMs = 0;     ///< When the page began to follow, by the clock of the cluster.
+    QElapsedTimer m_followed; ///< Runs since then.
     base::Endpoint m_firstNode;
     /// The watch has started again, so it may repeat the changes of the last minutes.
     bool m_hasMoved = false;

@@ -63,7 +63,12 @@ ConnectPage::ConnectPage(QWidget *parent)
     auto *content = new QWidget(this);
     auto *layout = new QVBoxLayout(content);
     layout->addStretch(2);
-    layout->addWidget(card, 0, Qt::AlignHCenter);
+    // With Qt::AlignHCenter, texts would get the height that they need at the width of the page.
+    auto *row = new QHBoxLayout;
+    row->addStretch();
+    row->addWidget(card);
+    row->addStretch();
+    layout->addLayout(row);
     layout->addStretch(3);
     setWidget(content);
     setWidgetResizable(true);
@@ -95,6 +100,8 @@ void ConnectPage::setAddress(const QString &address)
 /// Also sets the address if the file contains one, as files from `dynakv token` do.
 void ConnectPage::setAccessFile(const QString &path)
 {
+    if (path.isEmpty())
+        return m_accessFile->clear();
     m_accessFile->setText(QFileInfo(path).absoluteFilePath()); // It is saved for later starts.
     const auto text = security::readPrivateFile(path);
     const std::vector<base::Endpoint> nodes =

@@ -36,7 +36,8 @@ auto endStep(const Next &next, const QByteArray &conflict = kChanged)
     return [=](const auto &answer) {
         const client::Failure &failure = answer.failure;
         if (failure.outcomeUnknown)
-            next("It is not known whether this was done: " + failure.message);
+            next("It is not known whether this was done. The last attempt failed: " +
+                 failure.message);
         else
             next(failure.problem.status == 412 ? conflict : failure.message);
     };

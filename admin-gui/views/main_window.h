@@ -33,7 +33,7 @@ public:
     explicit MainWindow(QWidget *parent = nullptr);
 
     void connectTo(const base::Endpoint &node);
-    /// Sets the file with the secret of a protected cluster, for connectTo().
+    /// Sets the file with the secret of a protected cluster, for connectTo(). Empty: none.
     void setAccessFile(const QString &path);
     [[nodiscard]] Session &session() { return m_session; }
     void setThemeChoice(ThemeChoice choice);

@@ -40,7 +40,7 @@ Question ValuePanel::conflictQuestion(KeyDocument::Conflict conflict) const
     if (conflict == KeyDocument::Conflict::Unchecked)
         return {
             Tone::Warning,
-            tr("Not saved: too few nodes answer"),
+            tr("Not saved: too few nodes take writes"),
             tr("Nobody can tell whether another client has changed “%1”. If you save it anyway, "
                "your value can replace theirs.")
                 .arg(key),

@@ -102,6 +102,10 @@ void MainWindowTest::firstPageExplainsFailedConnection()
     QVERIFY(!message.text().front().isLower() && message.text().endsWith(u'.'));
     QVERIFY(field.isEnabled());
     QCOMPARE(field.text(), address);
+    // A long message must not squeeze the other parts of the card.
+    message.setText(message.text().repeated(8));
+    const QWidget &card = *message.parentWidget();
+    QTRY_VERIFY(card.height() >= card.heightForWidth(card.width()));
     connectToCluster();
 }
 

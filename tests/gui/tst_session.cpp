@@ -42,6 +42,7 @@ private Q_SLOTS:
     void failedSaveKeepsReadValue();
     void answerForPreviousKeyIsIgnored();
 
+    void accessFileBelongsToItsNodes();
     void savedConnectionsAreLimitedAndLatestFirst();
     void clusterIsRecognisedThroughAnyNode();
 
@@ -353,6 +354,22 @@ void SessionTest::answerForPreviousKeyIsIgnored()
     m_session->pollNow();
     QTest::qWait(50);
     QCOMPARE(loaded.size(), 1);
+}
+
+void SessionTest::accessFileBelongsToItsNodes()
+{
+    const Connection live{.address = QStringLiteral("live:6660"),
+                          .accessFile = QStringLiteral("live.access"),
+                          .members = {{"second", 6660}}};
+    const Connection test{.address = QStringLiteral("test:6660")};
+    connections::remember(test);
+    connections::remember(live);
+    QCOMPARE(connections::accessFileFor({"live", 6660}), live.accessFile);
+    QCOMPARE(connections::accessFileFor({"second", 6660}), live.accessFile);
+    QVERIFY(connections::accessFileFor({"test", 6660}).isEmpty());
+    QVERIFY(connections::accessFileFor({"new", 6660}).isEmpty());
+    connections::forget(test);
+    connections::forget(live);
 }
 
 void SessionTest::savedConnectionsAreLimitedAndLatestFirst()
