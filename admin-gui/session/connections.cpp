@@ -107,11 +107,14 @@ void forget(const Connection &connection)
 
 QString accessFileFor(const base::Endpoint &node)
 {
+    std::optional<QString> ofCluster;
     for (const Connection &each : all()) {
-        if (each.address.toUtf8() == node.toString() || std::ranges::count(each.members, node) > 0)
+        if (each.address.toUtf8() == node.toString())
             return each.accessFile;
+        if (!ofCluster && std::ranges::count(each.members, node) > 0)
+            ofCluster = each.accessFile;
     }
-    return {};
+    return ofCluster.value_or(QString());
 }
 
 Connection recognise(const Connection &connection)

@@ -45,7 +45,8 @@ void forget(const Connection &connection);
 /// Returns the saved version of \a connection. If it is new, returns it with the name, colour and
 /// read-only mode of another connection to the same cluster.
 Connection recognise(const Connection &connection);
-/// Returns the access file of the last connection that knows \a node. Empty: there is none.
+/// Returns the access file that was saved with \a node, or else with another member of its cluster.
+/// Empty: there is none.
 QString accessFileFor(const base::Endpoint &node);
 
 } // namespace connections

@@ -535,10 +535,7 @@ func (c *Cache) load(ctx context.Context, node, prefix string) (io.ReadCloser, e
 	for key := range listed {
 		keys[key] = row{}
 	}
-	if err := c.apply(ctx, node, keys, listed); err != nil {
-		stream.Close()
-		return nil, err
-	}
+	c.apply(ctx, node, keys, listed)
 	return stream, nil
 }
 
@@ -616,7 +613,8 @@ func (c *Cache) refresh(ctx context.Context, node string, events map[string]row)
 	if err := c.client.readMany(ctx, node, "1", reads, found); err != nil {
 		return err
 	}
-	return c.apply(ctx, node, events, found)
+	c.apply(ctx, node, events, found)
+	return nil
 }
 
 func greater(a, b string) string {
@@ -626,7 +624,7 @@ func greater(a, b string) string {
 	return a
 }
 
-func (c *Cache) apply(ctx context.Context, node string, events map[string]row, found map[string]Entry) error {
+func (c *Cache) apply(ctx context.Context, node string, events map[string]row, found map[string]Entry) {
 	var doubts []read
 	for key, event := range events {
 		version, needed := found[key].Version, c.entries[key].Version
@@ -637,25 +635,27 @@ func (c *Cache) apply(ctx context.Context, node string, events map[string]row, f
 		if needed == "" {
 			needed = c.floor
 		}
-		// The node that answered may lack a change that the cache knows.
-		if needed = greater(needed, event.Version); version < needed {
+		// The node that answered may lack a change that the cache knows, or the read may have failed.
+		_, isRead := found[key]
+		if needed = greater(needed, event.Version); version < needed || event.Key != "" && !isRead {
 			doubts = append(doubts, read{"get", key, needed})
 		} else {
 			c.store(key, found[key])
 		}
 	}
 	if c.Err() != nil {
-		return nil
+		return
 	}
 	found = map[string]Entry{}
 	err := c.client.readMany(ctx, node, "1", doubts, found)
 	for key, entry := range found {
 		c.store(key, entry)
 	}
-	if err == nil && len(found) < len(doubts) {
+	if err != nil {
+		c.setErr(err)
+	} else if len(found) < len(doubts) {
 		c.setErr(fmt.Errorf("%s did not return all values", node))
 	}
-	return err
 }
 
 func (c *Cache) store(key string, entry Entry) {

@@ -187,13 +187,13 @@ export class Client {
     };
     let newest = ""; // The greatest version that the cache has seen.
     let floor = ""; // The same before the last load. A new key below it may be one that was deleted.
-    // Without events, `found` is a listing of all keys.
     const store = (key, entry) => {
       if (entry?.version === entries.get(key)?.version || closing.signal.aborted) return;
       if (entry) entries.set(key, entry);
       else entries.delete(key);
       (async () => onChange(key, entry))().catch((error) => console.error("dynakv: onChange failed:", error));
     };
+    // Without events, `found` is a listing of all keys.
     const apply = async (node, found, events) => {
       if (!events) [cache.error, floor] = [undefined, newest];
       const doubts = new Map();
@@ -204,12 +204,13 @@ export class Client {
         const version = entry?.version ?? (size === undefined ? announced : ""); // Only a put has a size.
         const needed = greatest(announced, old?.version ?? floor);
         newest = greatest(newest, version, announced);
-        // The node that answered may lack a change that the cache knows.
-        if (version < needed) doubts.set(key, needed);
+        // The node that answered may lack a change that the cache knows, or the read may have failed.
+        if (version < needed || (events && !found.has(key))) doubts.set(key, needed);
         else store(key, entry);
       }
       if (cache.error) return;
-      const read = await this.#readMany(node, [...doubts]);
+      const read = await this.#readMany(node, [...doubts]).catch((error) => void (cache.error = error));
+      if (!read) return;
       for (const [key, entry] of read) store(key, entry);
       if (read.size < doubts.size) cache.error = new DynaKVError("unavailable", `${node.url} did not return all values`);
     };

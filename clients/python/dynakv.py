@@ -90,10 +90,12 @@ def _interrupt(sock):
         sock.shutdown(socket.SHUT_RDWR)
 
 
-def _read_events(stream, events):
+def _read_events(stream, events, ended):
     """Puts the changes of a watch into a queue. Puts None when the watch ends or has missed changes."""
     with contextlib.suppress(Exception), stream:
         while (line := stream.readline(_EVENT_BYTES_MAX)).endswith(b"\n") and line != b"event: reset\n":
+            if ended.is_set():
+                return
             if line.startswith(b"data:") and "key" in (event := json.loads(line[5:])):
                 events.put(event)
     events.put(None)
@@ -339,7 +341,7 @@ class Cache:
                 with stream:
                     raise _error_of(stream.status, stream.read(_EVENT_BYTES_MAX))
             sock.settimeout(_SILENCE_SECONDS)
-            threading.Thread(target=_read_events, args=[stream, events], daemon=True).start()
+            threading.Thread(target=_read_events, args=[stream, events, ended], daemon=True).start()
             # The watch has begun before the listing, so no change is missed.
             listed = self._client._list(node, self._prefix)
             self.error, self._floor = None, self._newest
@@ -378,14 +380,19 @@ class Cache:
             old, entry, announced = self._entries.get(key), found.get(key), event.get("version", "")
             version = entry.version if entry else "" if "size" in event else announced  # Only a put has a size.
             self._newest = max(self._newest, version, announced)
-            # The node that answered may lack a change that the cache knows.
-            if version < (needed := max(announced, old.version if old else self._floor)):
+            # The node that answered may lack a change that the cache knows, or the read may have failed.
+            needed = max(announced, old.version if old else self._floor)
+            if version < needed or (event and key not in found):
                 doubts[key] = needed
             else:
                 self._store(key, entry)
         if self.error:
             return
-        found = self._client._read_many(node, doubts)
+        try:
+            found = self._client._read_many(node, doubts)
+        except Exception as error:
+            self.error = error
+            return
         for key, entry in found.items():
             self._store(key, entry)
         if len(found) < len(doubts):

@@ -366,15 +366,15 @@ base::Result<std::vector<Share>> downloadMembers(const Access &members, const QD
             // The name comes from the network, so it must not be able to be a path.
             const QString name =
                 QString::fromLatin1(share.node.toUtf8().toPercentEncoding() + ".db");
-            const bool isBehind = !isDone(
-                session.askOnly(node, request(Method::Get, kCurrentTarget), kStatusPatienceMs));
+            const Exchange current =
+                session.askOnly(node, request(Method::Get, kCurrentTarget), kStatusPatienceMs);
             const auto exchange =
                 drafts.add(directory.absoluteFilePath(name), access, Extent::OneMember);
             if (!exchange)
                 return {base::ErrorCode::Io, exchange.error().message};
             // A backup from memory breaks off if partitions move.
             share = shareOf(session, node);
-            share.isBehind = isBehind;
+            share.isBehind = current.failure.problem.code == "catching_up";
             if (!isDone(*exchange) && (!isDone(share.answer) || share.step == step))
                 share = Share{*exchange};
         }

@@ -24,7 +24,7 @@ constexpr int kLockSpreadMsMax = 500;
 constexpr int kConnectMsMin = 300;
 constexpr int kLockRetryMs = 250;
 constexpr int kLockMembersMs = 60'000;
-constexpr int kFirstProbeMs = 300; ///< A shorter command needs no other member.
+constexpr int kFirstProbeMs = 300; ///< Commands that end sooner skip the probe.
 /// After so many failures in a row, members that were unreachable are tried too.
 constexpr int kFailuresBeforeAll = 2;
 /// Time for the cluster to answer a client that does not wait for the lock.
@@ -219,6 +219,8 @@ void Lease::onFailure(const Exchange &exchange)
         if (m_failures == 1)
             printNote("trying again: " + m_problem);
     }
+    if (m_failures == 1 && !m_version.isEmpty())
+        m_client->probeMembers(); // The last probe may have failed by chance.
     m_connectMsMax = std::min(m_connectMsMax * 3 / 2, m_timeoutMs); // The others may be far away.
     if (exchange.status != 0 && m_state != State::Releasing)
         setTimeoutMs(qint64{2} * m_timeoutMs);

@@ -83,6 +83,7 @@ ExitCode LockedCommand::run()
 void LockedCommand::start()
 {
     QProcessEnvironment environment = QProcessEnvironment::systemEnvironment();
+    environment.remove(QStringLiteral("QT_NO_GLIB")); // This program has set it for itself.
     environment.insert(QStringLiteral("DYNAKV_FENCING_TOKEN"),
                        QString::fromLatin1(m_lease.version()));
     m_command.setProcessEnvironment(environment);

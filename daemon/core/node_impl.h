@@ -198,11 +198,12 @@ private:
     QByteArray m_selfHost;
     /// Requests for a comparison that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;
-    bool m_isSyncUrgent = false;   ///< At the end of this turn the next comparison begins.
-    bool m_isLost = false;         ///< See isLostToOtherCluster().
-    QByteArray m_joinRefusal = {}; ///< Why its own cluster does not let this node in.
-    bool m_isAnnounced = false;    ///< As a new member that belongs to N from now on.
-    bool m_isFounding = false;     ///< This node made its cluster id, which is not stored yet.
+    bool m_isSyncUrgent = false;       ///< At the end of this turn the next comparison begins.
+    bool m_isLost = false;             ///< See isLostToOtherCluster().
+    base::Endpoint m_joinAddress = {}; ///< Its address when it joined. Empty after a restart.
+    QByteArray m_joinRefusal = {};     ///< Why its own cluster does not let this node in.
+    bool m_isAnnounced = false;        ///< As a new member that belongs to N from now on.
+    bool m_isFounding = false;         ///< This node made its cluster id, which is not stored yet.
     bool m_isViewDirty = false;
     qint64 m_viewMs = 0;
     qint64 m_youngUntilMs = 0; ///< See Hello::isYoung.

@@ -62,8 +62,10 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
 /// A machine that starts empty several times in a row leaves a member behind each time.
 void Node::Impl::forgetFailedAttempt()
 {
-    // An older member may have got the address from a machine that is only switched off.
-    if (m_node.state.caughtUpOnce && !m_isAnnounced)
+    // A member that has moved may have got the address of a machine that is only switched off.
+    if (!m_node.state.caughtUpOnce)
+        m_joinAddress = m_node.members.self().cluster;
+    else if (m_joinAddress != m_node.members.self().cluster)
         return;
     const MemberRecord *const failed = m_replacement.failedAttempt(m_now);
     if (failed == nullptr || m_node.state.isForgotten || !m_catchUp.hasAskedAllThatAreUp())

@@ -29,7 +29,7 @@ public:
     /// Replaces the members, not the seeds: the cluster may not know how this client reaches it.
     void setMembers(const std::vector<base::Endpoint> &members);
     void markFailed(const base::Endpoint &node, Time now);
-    /// Records that this client cannot reach \a node, for example because it is behind a proxy.
+    /// Records that this client cannot reach \a node, for example because only a proxy can.
     /// Has no effect on a seed. The mark lasts until markAnswered().
     void markUnreachable(const base::Endpoint &node);
     void markAnswered(const base::Endpoint &node);

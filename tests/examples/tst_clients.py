@@ -131,6 +131,15 @@ class ClientTests:
         wait_for(lambda: sorted(self.call("changes"), key=lambda change: change[0]),
                  [["a", 1], ["a", None], ["b", 1], ["c", 2]])
 
+    def test_cache_reads_key_again_after_failed_line(self):
+        server = self.connect_to_script()
+        server.stored = {"keys": [{"key": "a", "value": 1, "version": "a"}]}
+        server.stale = {"a": {"status": 413, "error": {"code": "too_large"}}}
+        server.current = {"a": {"status": 200, "value": 2, "version": "c"}}
+        self.call("watch")
+        server.events.put([b'event: delete\ndata: {"key":"a","version":"b"}\n\n'])
+        wait_for(lambda: self.call("changes"), [["a", 1], ["a", 2]])
+
     def test_cache_drops_many_keys_with_few_requests(self):
         server = self.connect_to_script()
         server.stored = {"keys": [{"key": str(key), "value": 1, "version": "v"} for key in range(1200)]}

@@ -360,7 +360,7 @@ void SessionTest::accessFileBelongsToItsNodes()
 {
     const Connection live{.address = QStringLiteral("live:6660"),
                           .accessFile = QStringLiteral("live.access"),
-                          .members = {{"second", 6660}}};
+                          .members = {{"second", 6660}, {"test", 6660}}};
     const Connection test{.address = QStringLiteral("test:6660")};
     connections::remember(test);
     connections::remember(live);

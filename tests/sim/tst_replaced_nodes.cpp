@@ -159,11 +159,6 @@ void TestReplacedNodes::memberKeepsJoiningNodeWhoseAddressItGets()
 {
     SimCluster cluster(5);
     QVERIFY(formByName(cluster));
-    for (int node = 0; node < 3; ++node) {
-        cluster.crash(node);
-        cluster.start(node);
-        cluster.run(10'000);
-    }
     const int joiner = cluster.addNode({0}, true);
     cluster.moveTo({joiner}, {"10.9.9.1"});
     cluster.start(joiner);

@@ -181,7 +181,7 @@ const Link *ClientRequests::linkTowards(NodeId member, quint8 partition, qint64 
     }
     if (witness == nullptr)
         return nullptr;
-    // In a large cluster, a probe seldom asks a voter.
+    // No witness is a voter, so take a voter that reports no broken connection.
     for (const Link *const link : servingLinks()) {
         const NodeId peer = link->theirs->node;
         const bool hearsAll = (link->last.problems & bitOf(ProblemKind::ConnectionBroken)) == 0;
