@@ -33,6 +33,8 @@ const (
 	answerTime       = 5 * time.Second  // A node gives up after 3 seconds.
 	connectTime      = 7 * time.Second  // A look-up waits 5 seconds for a dead name server.
 	silenceTime      = 35 * time.Second // A watch sends something every 15 seconds.
+	slowTime         = 500 * time.Millisecond
+	idleTime         = 30 * time.Second // A node closes an idle connection after 75 seconds.
 	checkTime        = 3 * time.Second
 	answerBytesMax   = 32 << 20
 	eventBytesMax    = 64 << 10
@@ -98,6 +100,7 @@ func New(nodes ...string) *Client {
 		TLSHandshakeTimeout:   answerTime,
 		ResponseHeaderTimeout: answerTime,
 		MaxIdleConnsPerHost:   32,
+		IdleConnTimeout:       idleTime,
 	}}
 }
 
@@ -256,7 +259,7 @@ func (c *Client) atAnyNode(ctx context.Context, isRepeatable bool, attempt func(
 	deadline := time.Now().Add(c.RetryTime)
 	var last *Error // An unknown outcome stays.
 	for pause := 20 * time.Millisecond; ctx.Err() == nil; sleepUpTo(ctx, pause) {
-		index := c.current.Load()
+		index, began := c.current.Load(), time.Now()
 		err := attempt(strings.TrimSuffix(c.Nodes[index], "/"))
 		if err == nil {
 			return nil
@@ -265,7 +268,8 @@ func (c *Client) atAnyNode(ctx context.Context, isRepeatable bool, attempt func(
 		if errors.As(err, &failure) && failure.Status != 503 && failure.Code != "other_cluster" {
 			return failure
 		}
-		if ctx.Err() != context.Canceled { // That is not the fault of the node.
+		// If the caller cancels early, that is not the fault of the node.
+		if ctx.Err() != context.Canceled || time.Since(began) > slowTime {
 			c.current.Store((index + 1) % int32(len(c.Nodes)))
 			if failure.cause != nil {
 				c.Transport.CloseIdleConnections() // They may lead to an old address.
@@ -356,6 +360,9 @@ func (c *Client) send(ctx context.Context, method, url string, header map[string
 	decoder := json.NewDecoder(io.LimitReader(progressReader{answer, silence}, answerBytesMax))
 	for i := 0; i < len(results) && err == nil; i++ {
 		err = decoder.Decode(results[i])
+	}
+	if err == nil {
+		io.CopyN(io.Discard, answer, eventBytesMax) // Only then is the connection used again.
 	}
 	return err
 }
@@ -568,20 +575,38 @@ func (c *Cache) follow(ctx context.Context, node string, stream io.ReadCloser) e
 	}()
 	events := make(chan row, eventsWaitingMax)
 	go readEvents(ctx, stream, events)
-	for event := range events {
+	interrupted := fmt.Errorf("%s: the watch was interrupted", node)
+	recheck := time.NewTicker(time.Second)
+	defer recheck.Stop()
+	for expiring := map[string]row{}; ; {
+		keys := map[string]row{}
+		select {
+		case <-recheck.C:
+			keys, expiring = expiring, keys
+		case event, isOpen := <-events:
+			if !isOpen {
+				return interrupted
+			}
+			keys[event.Key] = event
+		}
 		// One request for each event would be too slow, so take all that have arrived.
-		keys := map[string]row{event.Key: event}
 		for waiting := len(events); waiting > 0; waiting-- {
-			event = <-events
+			event := <-events
 			keys[event.Key] = event
 		}
 		if err := c.refresh(ctx, node, keys); ctx.Err() != nil {
-			break
+			return interrupted
 		} else if err != nil {
 			return err
 		}
+		// A node that is late can still have a value after its `expire`. No further event comes, so read it again.
+		for key, event := range keys {
+			delete(expiring, key)
+			if event.Size == nil && c.entries[key].Version == event.Version {
+				expiring[key] = event
+			}
+		}
 	}
-	return fmt.Errorf("%s: the watch was interrupted", node)
 }
 
 // readEvents sends the changes of a watch to events. It closes events when the watch ends or has missed changes.

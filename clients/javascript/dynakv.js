@@ -67,6 +67,7 @@ async function join(parts) {
 }
 
 // Reads ahead, and yields all parts that have arrived as one. A request for each event would be too slow.
+// Yields an empty text after a second without parts.
 async function* gathered(parts) {
   let text = "";
   let hasEnded = false;
@@ -84,10 +85,12 @@ async function* gathered(parts) {
   };
   reading.then(end, end);
   while (!hasEnded) {
+    let timer;
+    if (!text) await new Promise((resolve) => (timer = setTimeout((wake = resolve), 1000)));
+    clearTimeout(timer);
     const arrived = text;
     text = "";
-    if (arrived) yield arrived;
-    else await new Promise((resolve) => (wake = resolve));
+    if (!hasEnded) yield arrived;
   }
   await reading;
 }
@@ -212,7 +215,8 @@ export class Client {
       const read = await this.#readMany(node, [...doubts]).catch((error) => void (cache.error = error));
       if (!read) return;
       for (const [key, entry] of read) store(key, entry);
-      if (read.size < doubts.size) cache.error = new DynaKVError("unavailable", `${node.url} did not return all values`);
+      if (read.size < doubts.size)
+        cache.error = new DynaKVError("unavailable", `${node.url} did not return all values`);
     };
     const load = async (node) => {
       const steps = this.#follow(node, prefix, cache, apply, closing.signal);
@@ -252,13 +256,25 @@ export class Client {
       this.#monitor(node, cache, ending.signal).then(end);
       yield;
       let rest = "";
+      let checkedMs = 0;
+      const expiring = new Map();
       for await (const part of gathered(parts)) {
         const lines = (rest + part).split("\n");
         rest = lines.pop();
         if (lines.includes("event: reset") || rest.length > EVENT_LENGTH_MAX) break;
         const events = lines.filter((line) => line.startsWith("data:")).map((line) => JSON.parse(line.slice(5)));
-        const last = new Map(events.filter((event) => event.key).map((event) => [event.key, event]));
-        if (last.size) await apply(node, await this.#readMany(node, [...last.keys()].map((key) => [key])), last);
+        const isDue = performance.now() - checkedMs >= 1000;
+        if (isDue) checkedMs = performance.now();
+        const all = [...(isDue ? expiring.values() : []), ...events.filter((event) => event.key)];
+        const last = new Map(all.map((event) => [event.key, event]));
+        const found = await this.#readMany(node, [...last.keys()].map((key) => [key]));
+        await apply(node, found, last);
+        // A node that is late can still have a value after its `expire`. No further event comes, so read it again.
+        for (const [key, event] of last) {
+          const mayBeAlive = !found.has(key) || found.get(key)?.version === event.version;
+          if (event.size === undefined && mayBeAlive) expiring.set(key, event);
+          else expiring.delete(key);
+        }
       }
       throw new DynaKVError("unavailable", `${node.url}: the watch was interrupted`);
     } finally {

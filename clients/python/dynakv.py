@@ -19,6 +19,7 @@ from urllib.parse import quote, urlencode, urlsplit
 
 _ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
 _SILENCE_SECONDS = 35  # A watch sends something every 15 seconds.
+_IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _CHECK_SECONDS = 3
 _UPLOAD_BYTES_PER_SECOND = 16_000  # A socket does not tell how far an upload is, so allow for a slow line.
 _ANSWER_BYTES_MAX = 32 << 20
@@ -101,8 +102,11 @@ def _read_events(stream, events, ended):
     events.put(None)
 
 
-def _take_all(events):
-    return [events.get() for _ in range(events.qsize())]
+def _take_all(events, wait_seconds):
+    try:
+        return [events.get(timeout=wait_seconds), *[events.get() for _ in range(events.qsize())]]
+    except queue.Empty:
+        return []
 
 
 class Client:
@@ -180,7 +184,7 @@ class Client:
         for idle in self._idle.values():
             with contextlib.suppress(IndexError):
                 while True:
-                    idle.pop().close()
+                    idle.pop()[0].close()
 
     def _request(self, method, *request):
         body = self._at_any_node(lambda node: self._send(node, method, *request, is_write=method != "GET"),
@@ -206,9 +210,11 @@ class Client:
 
     def _connect(self, node):
         with contextlib.suppress(IndexError):
-            while not _is_open(connection := self._idle[node].pop()):
+            while True:
+                connection, used = self._idle[node].pop()
+                if time.monotonic() - used < _IDLE_SECONDS and _is_open(connection):
+                    return connection
                 connection.close()
-            return connection
         if node.scheme == "https":
             connection = http.client.HTTPSConnection(node.netloc, timeout=_ANSWER_SECONDS, context=self._tls)
         else:
@@ -235,7 +241,7 @@ class Client:
             self.close()  # The idle connections may lead to an old address.
             raise (OutcomeUnknown if is_write else Error)("unavailable", f"{node.netloc}: {error}") from error
         if connection.sock:
-            self._idle[node].append(connection)
+            self._idle[node].append((connection, time.monotonic()))
         if refusal and refusal.code != "not_found":
             raise refusal
         return None if refusal else text
@@ -347,19 +353,23 @@ class Cache:
             self.error, self._floor = None, self._newest
             self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed)
             threading.Thread(target=self._monitor, args=[node, sock, ended], daemon=True).start()
+            expiring, checked = {}, 0
             while True:
                 yield
                 # One request for each event would be too slow, so take all that have arrived.
-                if None in (arrived := [events.get(), *_take_all(events)]):
+                if None in (arrived := _take_all(events, 1)):
                     raise ValueError("the watch was interrupted")
                 last = {event["key"]: event for event in arrived}
+                if time.monotonic() - checked >= 1:
+                    last, checked = {**expiring, **last}, time.monotonic()
                 self._apply(node, last, self._client._read_many(node, dict.fromkeys(last, "")))
+                self._note_expiring(last, expiring)
         except _TRANSPORT_ERRORS as error:
             raise Error("unavailable", f"{node.netloc}: {error}") from error
         finally:
             ended.set()
             _interrupt(sock)
-            _take_all(events)  # The reader may wait for room in the queue.
+            _take_all(events, 0)  # The reader may wait for room in the queue.
             connection.close()
 
     def _monitor(self, node, sock, ended):
@@ -397,6 +407,14 @@ class Cache:
             self._store(key, entry)
         if len(found) < len(doubts):
             self.error = Error("unavailable", f"{node.netloc} did not return all values")
+
+    def _note_expiring(self, events, expiring):
+        """A node that is late can still have a value after its `expire`. No further event comes, so read it again."""
+        for key, event in events.items():
+            if "size" not in event and (entry := self._entries.get(key)) and entry.version == event["version"]:
+                expiring[key] = event
+            else:
+                expiring.pop(key, None)
 
     def _store(self, key, entry):
         if entry == self._entries.get(key) or self._closed.is_set():

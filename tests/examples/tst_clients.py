@@ -8,6 +8,7 @@ import pathlib
 import queue
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import threading
@@ -83,7 +84,7 @@ class ClientTests:
         self.connect(access)
         return nodes
 
-    def connect_to_script(self, *replies):
+    def connect_to_script(self, *replies, first_port=1):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), ScriptedNode)
         server.replies, server.writes, server.events = list(replies), [], queue.Queue()
         server.stored = {"value": 1, "version": "a"}
@@ -91,7 +92,7 @@ class ClientTests:
         threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
-        self.connect("http://127.0.0.1:1", f"http://127.0.0.1:{server.server_port}")
+        self.connect(f"http://127.0.0.1:{first_port}", f"http://127.0.0.1:{server.server_port}")
         return server
 
     def test_only_refused_writes_are_repeated(self):
@@ -139,6 +140,17 @@ class ClientTests:
         self.call("watch")
         server.events.put([b'event: delete\ndata: {"key":"a","version":"b"}\n\n'])
         wait_for(lambda: self.call("changes"), [["a", 1], ["a", 2]])
+
+    def test_cache_drops_value_that_outlives_its_expire(self):
+        server = self.connect_to_script()
+        a = {"key": "a", "value": 1, "version": "v", "status": 200}
+        server.stored, server.stale = {"keys": [a]}, {"a": a}
+        self.call("watch")
+        server.events.put([b'event: expire\ndata: {"key":"a","version":"v"}\n\n'])
+        wait_for(lambda: server.batches >= 2, True)
+        self.assertEqual(self.call("snapshot"), {"a": 1})
+        server.stale = {}
+        wait_for(lambda: self.call("snapshot"), {})
 
     def test_cache_drops_many_keys_with_few_requests(self):
         server = self.connect_to_script()
@@ -302,6 +314,11 @@ class Go(ClientTests, support.NodeTest):
     def test_deadline_keeps_reason_of_failure(self):
         self.connect("http://127.0.0.1:1")
         self.assertIs(self.call("putWithDeadline", "k"), True)
+
+    def test_cancelled_calls_leave_silent_node(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.connect_to_script(first_port=silent.getsockname()[1])
+        wait_for(lambda: self.call("getUntilCancelled", "k"), True)
 
 
 support.main()

@@ -47,6 +47,11 @@ func main() {
 			end()
 			var reason *dynakv.Error
 			result = errors.Is(failure, context.DeadlineExceeded) && errors.As(failure, &reason)
+		case "getUntilCancelled":
+			hurried, end := context.WithCancel(ctx)
+			time.AfterFunc(time.Second, end)
+			_, failure := client.Get(hurried, call.Key, call.Options)
+			result = failure == nil
 		case "delete":
 			result, err = client.Delete(ctx, call.Key, call.Options)
 		case "touch":
