@@ -46,6 +46,7 @@ private Q_SLOTS:
     void clusterWhoseClocksWereAheadGoesOn();
     void correctedSlowClockMovesNoVersionAhead();
     void restartWithoutContactKeepsUpWithVersionsThatAreAhead();
+    void restartedMajorityKeepsUpWithVersionsThatAreAhead_data();
     void restartedMajorityKeepsUpWithVersionsThatAreAhead();
     void writeReportsRequestedDurability();
     void shortPausesCauseNoFalseDowns();
@@ -301,8 +302,16 @@ void TestClusterSim::clusterWhoseClocksWereAheadGoesOn()
         QVERIFY(member.sinceMs <= cluster.wallMs(added));
 }
 
+void TestClusterSim::restartedMajorityKeepsUpWithVersionsThatAreAhead_data()
+{
+    QTest::addColumn<int>("bootOffsetMs");
+    QTest::newRow("right clocks") << 0;
+    QTest::newRow("clocks that stood still") << -100'000;
+}
+
 void TestClusterSim::restartedMajorityKeepsUpWithVersionsThatAreAhead()
 {
+    QFETCH(const int, bootOffsetMs);
     SimCluster cluster(32);
     QVERIFY(formWithVersionsAhead(cluster));
     cluster.crash(0);
@@ -310,9 +319,14 @@ void TestClusterSim::restartedMajorityKeepsUpWithVersionsThatAreAhead()
     cluster.run(100'000);
     QCOMPARE(outcomeAfter(cluster, 5000, cluster.put(2, "k", "old")).status, WriteStatus::Done);
     isolate(cluster, 2);
-    cluster.start(0);
-    cluster.start(1);
+    for (const int node : {0, 1}) {
+        cluster.setWallOffset(node, bootOffsetMs);
+        cluster.start(node);
+    }
     cluster.run(20'000);
+    for (const int node : {0, 1})
+        cluster.setWallOffset(node, 0);
+    cluster.run(5000);
     QCOMPARE(outcomeAfter(cluster, 5000, cluster.put(0, "k", "new")).status, WriteStatus::Done);
     cluster.healAll();
     QVERIFY(converges(cluster, 30'000));

@@ -2,7 +2,6 @@
 #include "daemon/core/replication/hybrid_clock.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace dynakv::core {
 namespace {
@@ -34,7 +33,7 @@ void HybridClock::restart(quint64 floor, Time now, qint64 delayMs)
 
 void HybridClock::reachMark(Time now)
 {
-    observe(std::exchange(m_followed, {}).clockBy(now.wallMs), now);
+    observe(m_followed.clockBy(now.wallMs), now);
 }
 
 quint64 HybridClock::at(Time now) const

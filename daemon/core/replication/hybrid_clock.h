@@ -39,10 +39,10 @@ public:
 
     /// Goes on after a restart. \a floor is a note from before it.
     void restart(quint64 floor, Time now, qint64 delayMs);
-    /// Lets next() keep up with \a mark while the wall clock may be wrong.
+    /// Lets next() keep up with \a mark, which is from before a restart.
     void follow(const ClockMark &mark) { m_followed = mark; }
-    /// Moves the clock to where the mark has run by \a now, and drops the mark. Call it when other
-    /// members confirm the wall clock. They may have been down too, so their clocks are not enough.
+    /// Moves the clock to where the mark has run by \a now. Call it while other members confirm
+    /// the wall clock. They may have been down too, so their hybrid clocks are not enough.
     void reachMark(Time now);
     /// Returns the greatest clock given or observed, moved on by the time since then.
     [[nodiscard]] quint64 at(Time now) const;
