@@ -25,8 +25,6 @@ constexpr int kConnectMsMin = 300;
 constexpr int kLockRetryMs = 250;
 constexpr int kLockMembersMs = 60'000;
 constexpr int kFirstProbeMs = 300; ///< Commands that end sooner skip the probe.
-/// After so many failures in a row, members that were unreachable are tried too.
-constexpr int kFailuresBeforeAll = 2;
 /// Time for the cluster to answer a client that does not wait for the lock.
 constexpr qint64 kNoWaitPatienceMs = 15'000;
 constexpr int kReleaseAttemptsMax = 8;
@@ -140,7 +138,6 @@ void Lease::send(client::Request wanted, Handler handler)
 {
     addParameter(wanted.target, wanted.isWrite() ? "w" : "r", "quorum");
     addParameter(wanted.target, "timeout", QByteArray::number(m_timeoutMs));
-    wanted.skipsUnreachable = m_failures < kFailuresBeforeAll;
     m_sentMs = m_options.clockMs();
     m_client->ask(std::move(wanted), this, [this, handler](const Exchange &exchange) {
         m_hasReachedNode = m_hasReachedNode || !exchange.requestId.isEmpty();
@@ -219,8 +216,8 @@ void Lease::onFailure(const Exchange &exchange)
         if (m_failures == 1)
             printNote("trying again: " + m_problem);
     }
-    if (m_failures == 1 && !m_version.isEmpty())
-        m_client->probeMembers(); // The last probe may have failed by chance.
+    if (!m_version.isEmpty())
+        m_client->probeMembers(); // A member that was unreachable may be back.
     m_connectMsMax = std::min(m_connectMsMax * 3 / 2, m_timeoutMs); // The others may be far away.
     if (exchange.status != 0 && m_state != State::Releasing)
         setTimeoutMs(qint64{2} * m_timeoutMs);

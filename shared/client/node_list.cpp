@@ -82,7 +82,7 @@ void NodeList::markFailed(const base::Endpoint &node, Time now)
 void NodeList::markUnreachable(const base::Endpoint &node)
 {
     if (Node *known = find(node))
-        known->isUnreachable = !known->isSeed;
+        known->isUnreachable = true;
 }
 
 void NodeList::markAnswered(const base::Endpoint &node)

@@ -30,7 +30,7 @@ public:
     void setMembers(const std::vector<base::Endpoint> &members);
     void markFailed(const base::Endpoint &node, Time now);
     /// Records that this client cannot reach \a node, for example because only a proxy can.
-    /// Has no effect on a seed. The mark lasts until markAnswered().
+    /// The mark lasts until markAnswered().
     void markUnreachable(const base::Endpoint &node);
     void markAnswered(const base::Endpoint &node);
     /// Goes on with a node that has not failed lately. Returns false if there is none.
@@ -39,7 +39,7 @@ public:
     /// Returns the nodes in the order to ask them: the one in use, others, recently failed ones,
     /// and with \a withUnreachable the unreachable ones.
     [[nodiscard]] std::vector<base::Endpoint> candidates(Time now,
-                                                         bool withUnreachable = true) const;
+                                                         bool withUnreachable = false) const;
 
 private:
     struct Node

@@ -33,10 +33,9 @@ struct Request
     /// Once a node has answered 503, further nodes get only this time to take the request. Then the
     /// caller can soon ask the first one again. 0: the usual time.
     int connectMsMax = 0;
-    bool skipsUnreachable = false; ///< See RestClient::probeMembers().
-    bool mayFailOver = true;       ///< Another node may be asked if the first one fails.
-    bool mayRepeat = true;         ///< A write is sent again even if it may have arrived already.
-    bool isDryRun = false;         ///< It changes nothing, whatever its method.
+    bool mayFailOver = true; ///< Another node may be asked if the first one fails.
+    bool mayRepeat = true;   ///< A write is sent again even if it may have arrived already.
+    bool isDryRun = false;   ///< It changes nothing, whatever its method.
     /// Optional. Is asked before each further attempt. If it returns true, the request ends.
     std::function<bool()> isAbandoned = {};
     /// Gets the body of a successful answer piece by piece, without a limit for its size. Returns

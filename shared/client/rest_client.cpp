@@ -6,6 +6,7 @@
 #include "shared/client/call.h"
 #include "shared/text/strict_json.h"
 
+#include <QHostAddress>
 #include <QNetworkProxy>
 #include <QPointer>
 #include <QRandomGenerator>
@@ -80,21 +81,30 @@ void RestClient::moveTo(const base::Endpoint &node, const QByteArray &reason)
 
 void RestClient::useOtherNode()
 {
-    const auto nodes = m_nodes.candidates(NodeList::Time::clock::now(), false);
+    const auto nodes = m_nodes.candidates(NodeList::Time::clock::now());
     if (const auto count = static_cast<quint32>(nodes.size()); count > 1)
         use(nodes[QRandomGenerator::global()->bounded(1U, count)]);
 }
 
 void RestClient::probeMembers()
 {
-    constexpr std::size_t kProbesMax = 8;
+    constexpr std::size_t kProbesMax = 16;
     constexpr int kHandshakeMs = 1000;
-    const auto nodes = m_nodes.candidates(NodeList::Time::clock::now());
+    if (m_openProbes > 0)
+        return;
+    // A connection, or the address of a name in Qt's cache, may be stale when a request needs it.
+    // So the probes have connections of their own, and skip names.
+    const auto network = makeNetwork();
+    const auto nodes = m_nodes.candidates(NodeList::Time::clock::now(), true);
     for (std::size_t i = 1; i < nodes.size() && i <= kProbesMax; ++i) {
-        const Request probe{.target = "/livez", .node = nodes[i], .extraWaitMs = kHandshakeMs};
-        ask(probe, this, [this, node = nodes[i]](const Exchange &exchange) {
-            if (exchange.status == 0)
-                m_nodes.markUnreachable(node);
+        if (QHostAddress(QString::fromUtf8(nodes[i].host)).isNull())
+            continue;
+        ++m_openProbes;
+        auto *const call = new Call(network, m_credentials, {.target = "/livez"}, {nodes[i]},
+                                    m_silenceTimeoutMs + kHandshakeMs, this);
+        call->start([this, node = nodes[i]](const Exchange &exchange) {
+            --m_openProbes;
+            exchange.status == 0 ? m_nodes.markUnreachable(node) : m_nodes.markAnswered(node);
         });
     }
 }
@@ -110,9 +120,8 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
     request.mayFailOver = request.mayFailOver && m_failover;
     request.cluster = m_cluster;
     const bool isStream = request.sink && context;
-    auto nodes = request.node.isEmpty()
-                     ? m_nodes.candidates(NodeList::Time::clock::now(), !request.skipsUnreachable)
-                     : std::vector{request.node};
+    auto nodes = request.node.isEmpty() ? m_nodes.candidates(NodeList::Time::clock::now())
+                                        : std::vector{request.node};
     auto *call = new Call(m_network, m_credentials, std::move(request), std::move(nodes),
                           m_silenceTimeoutMs, this);
     if (isStream)

@@ -46,8 +46,9 @@ public:
     /// Does the same as use() with a random other node, if there is one. Call it if the node in use
     /// answers, but cannot do the work.
     void useOtherNode();
-    /// Finds out in the background which of the first few members this client cannot reach. Later
-    /// requests ask those last, or never if they have Request::skipsUnreachable.
+    /// Finds out in the background which members this client cannot reach. Requests skip those
+    /// until a later probe reaches them. Probes only IP addresses, and not while an earlier probe
+    /// is under way.
     void probeMembers();
     /// Turns failover off or on (default: on). Without it, only the node in use is asked.
     void setFailover(bool isOn) { m_failover = isOn; }
@@ -118,6 +119,7 @@ private:
     bool m_failover = true;
     bool m_isReadOnly = false;
     int m_silenceTimeoutMs = 3000;
+    int m_openProbes = 0;
 };
 
 } // namespace dynakv::client

@@ -434,13 +434,16 @@ void ClientFailoverTest::probeFindsUnreachableMembers()
     m_cluster->kill(1);
     m_client->probeMembers();
     const std::vector reachable{m_cluster->endpoint(0), m_cluster->endpoint(2)};
-    QTRY_VERIFY_WITH_TIMEOUT(m_client->nodes().candidates({}, false) == reachable, 60'000);
+    QTRY_VERIFY_WITH_TIMEOUT(m_client->nodes().candidates({}) == reachable, 60'000);
     m_cluster->kill(0);
     m_cluster->kill(2);
-    QCOMPARE(ask({.target = "/livez", .skipsUnreachable = true}).failed.size(), std::size_t{2});
-    const Exchange all = ask({.target = "/livez"});
-    QCOMPARE(all.failed.size(), std::size_t{3});
-    QCOMPARE(all.failed.back().first, m_cluster->endpoint(1));
+    QCOMPARE(ask({.target = "/livez"}).failed.size(), std::size_t{2});
+    m_cluster->revive(1);
+    const auto findsItAgain = [this] {
+        m_client->probeMembers();
+        return ask({.target = "/livez"}).node == m_cluster->endpoint(1);
+    };
+    QVERIFY(QTest::qWaitFor(findsItAgain, 60'000));
 }
 
 void ClientFailoverTest::watchOutlastsNodeOfOtherCluster()
