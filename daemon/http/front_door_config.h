@@ -62,8 +62,8 @@ struct FrontDoorConfig
     int bodyGraceMs = 10'000;         ///< Time before the minimum rate of a body applies.
     int bodyBytesPerSecondMin = 1024; ///< Minimum average rate of a body.
     int bodyPauseMsMax = 60'000;      ///< Longest pause within a body.
-    int idleTimeoutMs = 60'000;
-    int crowdedIdleMs = 1000; ///< The same while all connections are in use.
+    int idleTimeoutMs = 75'000;       ///< Not a minute: many clients write exactly that often.
+    int crowdedIdleMs = 1000;         ///< The same while all connections are in use.
     int writeStallMs = 30'000;
     int answerTimeoutMs = 75'000; ///< Longer than any time-out that a client can ask for.
     int lingerMs = 2000;

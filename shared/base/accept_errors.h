@@ -30,8 +30,18 @@ public:
             server.pauseAccepting();
             failed();
         });
-        connect(&server, &Server::acceptError, errors, failed);
-        connect(&server, &Server::newConnection, errors, [errors] { errors->m_wakeUps = 0; });
+        connect(&server, &Server::acceptError, errors, [&server, errors, failed] {
+            // If the first error was a real one, Qt repeats it for each "try again". A real error
+            // comes again at once, without a new connection.
+            if (std::exchange(errors->m_hasAccepted, false))
+                server.resumeAccepting();
+            else
+                failed();
+        });
+        connect(&server, &Server::newConnection, errors, [errors] {
+            errors->m_wakeUps = 0;
+            errors->m_hasAccepted = true;
+        });
     }
 
 private:
@@ -55,6 +65,7 @@ private:
 
     const std::function<void()> m_failed;
     int m_wakeUps = 0;
+    bool m_hasAccepted = false; ///< Since the last error.
 };
 
 } // namespace dynakv::base
