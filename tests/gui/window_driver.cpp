@@ -25,6 +25,8 @@
 
 namespace dynakv::test {
 
+constexpr int kPatienceMs = 60'000; ///< A busy machine can be twenty times slower.
+
 using namespace admin;
 
 WindowDriver::WindowDriver()
@@ -51,7 +53,7 @@ bool WindowDriver::connectTo(const base::Endpoint &node)
     QTest::keyClick(&address, Qt::Key_Return);
     // An empty cluster shows an explanation instead of the list, but always the filter.
     return QTest::qWaitFor(
-        [this] { return isConnected() && find<QLineEdit>("keyFilter").isVisible(); }, 10'000);
+        [this] { return isConnected() && find<QLineEdit>("keyFilter").isVisible(); }, kPatienceMs);
 }
 
 bool WindowDriver::isConnected()
@@ -74,7 +76,8 @@ JsonEditor &WindowDriver::editor()
 
 bool WindowDriver::waitForKeys(int count)
 {
-    return QTest::qWaitFor([this, count] { return keys().model()->rowCount() == count; }, 10'000);
+    return QTest::qWaitFor([this, count] { return keys().model()->rowCount() == count; },
+                           kPatienceMs);
 }
 
 bool WindowDriver::scrollUntil(int count)
@@ -92,7 +95,7 @@ bool WindowDriver::clickKey(const QByteArray &key)
 {
     auto &table = keys();
     const auto row = [&] { return static_cast<KeyModel *>(table.model())->rowOf(key); };
-    if (!QTest::qWaitFor([&] { return row() >= 0; }, 10'000))
+    if (!QTest::qWaitFor([&] { return row() >= 0; }, kPatienceMs))
         return false;
     const QModelIndex index = table.model()->index(row(), 0);
     table.scrollTo(index);
@@ -109,7 +112,7 @@ bool WindowDriver::clickInFolders(const QByteArray &name)
         const bool isFound = folders->folderAt(index) == name || folders->indexOf(name).isValid();
         return isFound ? index : QModelIndex();
     };
-    if (!QTest::qWaitFor([&] { return row().isValid() && tree.isVisible(); }, 10'000))
+    if (!QTest::qWaitFor([&] { return row().isValid() && tree.isVisible(); }, kPatienceMs))
         return false;
     tree.scrollTo(row());
     QTest::mouseClick(tree.viewport(), Qt::LeftButton, {}, tree.visualRect(row()).center());
@@ -127,13 +130,14 @@ bool WindowDriver::open(const QByteArray &key)
                               .toolTip()
                               .contains(QLatin1String("version"));
                },
-               10'000);
+               kPatienceMs);
 }
 
 bool WindowDriver::waitForValue(const QByteArray &json)
 {
     return QTest::qWaitFor(
-        [&] { return editor().json() == json || editor().json() == prettyJson(json); }, 10'000);
+        [&] { return editor().json() == json || editor().json() == prettyJson(json); },
+        kPatienceMs);
 }
 
 QString WindowDriver::copyReadOnlyValue()
@@ -180,7 +184,7 @@ QString WindowDriver::questionTitle()
         return dialog && (dialog->objectName() == QLatin1String("questionDialog") ||
                           dialog->objectName() == QLatin1String("compareDialog"));
     };
-    if (!QTest::qWaitFor(isAsked, 10'000))
+    if (!QTest::qWaitFor(isAsked, kPatienceMs))
         return {};
     const QWidget *const dialog = QApplication::activeModalWidget();
     const auto *title = dialog->findChild<QLabel *>(QStringLiteral("questionTitle"));
