@@ -166,7 +166,8 @@ struct ClusterView
     /// Whether this node may lack writes of another one. It does not answer reads
     /// from its own table then.
     bool isBehind = false;
-    bool hasStandIn = false; ///< Whether this node forwards all writes, see Forwarder.
+    bool mayBeBehind = false; ///< It is not known yet, see Gap::isUnclear().
+    bool hasStandIn = false;  ///< Whether this node forwards all writes, see Forwarder.
     CommonClock clock = {};
     quint64 heldUpTo = 0;    ///< This node has every change of all members up to this clock.
     qint64 purgedUpToMs = 0; ///< Keys deleted before this are purged. Unix ms, 0: none yet.

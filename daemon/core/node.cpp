@@ -235,7 +235,8 @@ ClusterView Node::Impl::view() const
         }
         if (const auto known = m_node.history.find(id); known != m_node.history.end()) {
             row.sinceMs = now.wallOf(known->second.sinceMs);
-            row.partitionsEqual = known->second.partitionsEqual;
+            if (!m_node.gap.isFetching(m_now.monoMs)) // Then the last comparison is out of date.
+                row.partitionsEqual = known->second.partitionsEqual;
             if (row.partitionsEqual)
                 row.comparedMs = now.wallOf(known->second.compareEndedMs);
         }
@@ -244,6 +245,7 @@ ClusterView Node::Impl::view() const
     }
     m_mover.show(view, m_now.monoMs);
     view.isBehind = m_requests.isBehind(m_now.monoMs);
+    view.mayBeBehind = m_node.gap.isUnclear(m_now.monoMs);
     view.clock = {m_now, m_node.clockVote.correctionMs()};
     view.heldUpTo = m_purger.watermark().holdsUpTo();
     view.purgedUpToMs = m_purger.purgedUpToMs(m_now);

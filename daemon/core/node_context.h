@@ -7,6 +7,7 @@
 #include "daemon/core/membership/member_table.h"
 #include "daemon/core/node.h"
 #include "daemon/core/placement/placement.h"
+#include "daemon/core/repair/gap.h"
 #include "daemon/core/replication/disk_space.h"
 #include "daemon/core/replication/hybrid_clock.h"
 #include "daemon/core/replication/own_memory.h"
@@ -50,6 +51,7 @@ struct NodeContext
     std::map<NodeId, MemberHistory> history = {};
     FailureDetector detector = {};
     Links links = {};
+    Gap gap{links, ids};
     ClockVote clockVote{links};
     Dialer dialer = {};
     Placement placement{state.node, config.copies, state.layout};

@@ -10,7 +10,11 @@ namespace dynakv::core {
 Effects Node::Impl::handle(Event event, Time now)
 {
     constexpr qint64 kPauseMs = 1000;
+    constexpr qint64 kAwayMs = 5000; // The peers may have closed their links.
     followWallClock(now);
+    if (now.monoMs - m_now.monoMs > kAwayMs && m_node.readiness == Readiness::Ready &&
+        m_node.members.memberCount() > 1)
+        m_node.gap.open(Gap::Cause::Away, now.monoMs);
     if (now.monoMs - m_now.monoMs > kPauseMs) {
         m_requests.wokeUp(now.monoMs);
         m_health.wokeUp(now.monoMs);
@@ -34,6 +38,8 @@ void Node::Impl::finish()
     if (std::exchange(m_isSyncUrgent, false))
         beginSync();
     saveState();
+    const std::pair gap(m_node.gap.lacksWrites(m_now.monoMs), m_node.gap.isUnclear(m_now.monoMs));
+    m_isViewDirty |= std::exchange(m_shownGap, gap) != gap;
     if (m_purger.takeNews() || m_isViewDirty) {
         m_isViewDirty = false;
         m_viewMs = m_now.monoMs;

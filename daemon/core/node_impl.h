@@ -168,6 +168,7 @@ private:
     void answerRoots(LinkId link);
     void scheduleSync(NodeId peer, qint64 delayMs);
     void scheduleCatchUp();
+    void scheduleGap();
     void beginSync();
     void finishSync();
 
@@ -205,6 +206,7 @@ private:
     bool m_isAnnounced = false;        ///< As a new member that belongs to N from now on.
     bool m_isFounding = false;         ///< This node made its cluster id, which is not stored yet.
     bool m_isViewDirty = false;
+    std::pair<bool, bool> m_shownGap = {}; ///< What the view knows of the gap, see finish().
     qint64 m_viewMs = 0;
     qint64 m_youngUntilMs = 0; ///< See Hello::isYoung.
     /// The claim in the data directory, if that had no other member at the start.

@@ -24,6 +24,23 @@ void Node::Impl::scheduleCatchUp()
     }
 }
 
+/// A node with a gap compares with each member that has some of its partitions.
+void Node::Impl::scheduleGap()
+{
+    if (m_node.readiness != Readiness::Ready || !m_node.gap.isOpen())
+        return;
+    const PartitionSet own = m_node.placement.partitionsOf(m_node.state.node, Role::Incoming);
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
+        const auto dueMs = m_node.gap.dueMs(*link);
+        if (!dueMs || m_sync.isRunningWith(peer))
+            continue;
+        if ((own & m_node.placement.partitionsOf(peer, Role::Incoming)).none())
+            m_node.gap.visited(peer, m_node.ids);
+        else
+            scheduleSync(peer, std::max<qint64>(*dueMs - m_now.monoMs, 0));
+    }
+}
+
 /// Begins the next comparison: the most urgent one that is planned. In each period one member is
 /// compared without a reason.
 void Node::Impl::beginSync()
@@ -44,6 +61,7 @@ void Node::Impl::beginSync()
         scheduleSync(m_purger.watermark().longestAgo(peers), 0);
     }
     scheduleCatchUp();
+    scheduleGap();
     const auto due = m_sync.takeDue(m_now.monoMs);
     if (!due)
         return;
@@ -84,6 +102,8 @@ void Node::Impl::finishSync()
     if (session.state() != SyncSession::State::Failed && session.theirs().caughtUp && isWhole)
         m_departure.comparedWith(peer);
     m_mover.compared(*result, turn());
+    if (session.hasVisitedAll())
+        m_node.gap.visited(peer, result->beganId);
     if (session.state() == SyncSession::State::Full) {
         // A full node must serve after a restart, so that clients can delete keys.
         if (m_node.state.isSound() && !session.theirs().caughtUp)
@@ -92,6 +112,7 @@ void Node::Impl::finishSync()
     }
     if (session.state() != SyncSession::State::Complete) {
         info("comparing with " + toHex16(peer) + " broke off; it is tried again");
+        m_node.gap.pause(m_now.monoMs + AntiEntropy::kSoonMs);
         return scheduleSync(peer, AntiEntropy::kSoonMs);
     }
     m_purger.compared(peer, session, m_now);
@@ -111,7 +132,8 @@ void Node::Impl::finishSync()
     }
     m_catchUp.compared(peer, session.theirs().caughtUp && !isRejected);
     updateReadiness();
-    m_isSyncUrgent = m_node.readiness != Readiness::Ready || m_mover.isComparing();
+    m_isSyncUrgent =
+        m_node.readiness != Readiness::Ready || m_mover.isComparing() || m_node.gap.isOpen();
 }
 
 /// A peer begins a comparison. First it gets the writes that it missed, as far as this node knows

@@ -3,6 +3,8 @@
 
 #include <QTest>
 
+#include <set>
+
 using namespace dynakv::core;
 using namespace dynakv::sim;
 
@@ -56,6 +58,8 @@ private Q_SLOTS:
     void clockThatIsAheadForAMinuteCostsNoValue();
     void overfullMembersServeAfterRestart();
     void memberWithFullDiskLetsOthersAnswer();
+    void fullMemberStaysBehindWithoutHints_data();
+    void fullMemberStaysBehindWithoutHints();
     void membersWithFullDisksAskTheOneThatHasSpace();
 };
 
@@ -304,6 +308,40 @@ void TestFullMembers::memberWithFullDiskLetsOthersAnswer()
     cluster.setDiskFull(2, false);
     QVERIFY(cluster.runUntil(60'000,
                              [&] { return cluster.recordsAgree() && !cluster.view(2).isBehind; }));
+}
+
+void TestFullMembers::fullMemberStaysBehindWithoutHints_data()
+{
+    QTest::addColumn<int>("crashed");
+    QTest::addColumn<bool>("returns");
+    QTest::newRow("the writer restarts") << 0 << true;
+    QTest::newRow("the writer stays down") << 0 << false;
+    QTest::newRow("the full member restarts too") << 2 << true;
+}
+
+/// A node loses its hints when it ends, so it no longer tells the full member that it is behind.
+void TestFullMembers::fullMemberStaysBehindWithoutHints()
+{
+    QFETCH(const int, crashed);
+    QFETCH(const bool, returns);
+    SimCluster cluster(45);
+    QVERIFY(cluster.form(3));
+    cluster.setDiskFull(2, true);
+    QCOMPARE(statusAfter(cluster, 500, cluster.put(0, "k", "1")), WriteStatus::Done);
+    for (const int node : std::set{0, crashed}) {
+        cluster.crash(node);
+        cluster.run(1000);
+        if (returns)
+            cluster.start(node);
+    }
+    for (int step = 0; step < 600; ++step) {
+        cluster.run(100);
+        QVERIFY(cluster.view(2).isBehind || cluster.view(2).readiness != Readiness::Ready);
+    }
+    QCOMPARE(readOutcomeOf(cluster, cluster.read(2, {"k"})).record.value_or(Record{}).value, "1");
+    cluster.setDiskFull(2, false);
+    QVERIFY(cluster.runUntil(15'000, [&] { return !cluster.view(2).isBehind; }));
+    QCOMPARE(valueOn(cluster, 2, "k"), "1");
 }
 
 /// Two of three members lack the write, and each may ask the other one first.

@@ -48,6 +48,9 @@ class TestSlowMembers : public QObject
 private Q_SLOTS:
     void pausedMemberDelaysOneWrite();
     void resumedMemberReadsThroughOthersUntilItKeepsUp();
+    void memberThatWasAwayIsBehindWithoutHints_data();
+    void memberThatWasAwayIsBehindWithoutHints();
+    void memberThatMissedNothingIsNotBehind();
     void slowMemberIsToldWhenTheClientIsAnswered();
     void slowMemberServesWhenItsOnlyPeerStops();
     void memberWithSlowDiskJudgesNoConditions();
@@ -92,6 +95,61 @@ void TestSlowMembers::resumedMemberReadsThroughOthersUntilItKeepsUp()
     QVERIFY(cluster.runUntil(5000, [&] { return !cluster.view(2).isBehind; }));
     QVERIFY(timeOfWrite(cluster, 0) < 30);
     QCOMPARE(cluster.records(2).find("k")->version, cluster.records(0).find("k")->version);
+}
+
+void TestSlowMembers::memberThatWasAwayIsBehindWithoutHints_data()
+{
+    QTest::addColumn<bool>("isPaused");
+    QTest::newRow("cut off") << false;
+    QTest::newRow("paused") << true;
+}
+
+/// The writer restarts, so nobody tells the member what it has missed.
+void TestSlowMembers::memberThatWasAwayIsBehindWithoutHints()
+{
+    QFETCH(const bool, isPaused);
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(3));
+    const auto setAway = [&](bool isAway) {
+        isPaused ? cluster.setPaused(2, isAway) : isolate(cluster, 2, isAway);
+    };
+    setAway(true);
+    cluster.run(20'000);
+    constexpr int kKeys = 500;
+    for (int i = 0; i < kKeys; ++i)
+        QVERIFY(succeeds(cluster, cluster.put(0, keyOf(i), "1")));
+    cluster.crash(0);
+    cluster.start(0);
+    cluster.run(30'000);
+    setAway(false);
+    int partial = 0;
+    for (int step = 0; step < 30'000 && cluster.records(2).recordCount() < kKeys; ++step) {
+        if (isPaused && step > 100) // It has woken up.
+            QVERIFY(cluster.view(2).mayBeBehind || cluster.view(2).isBehind);
+        if (cluster.records(2).recordCount() > 0) {
+            QVERIFY(cluster.view(2).isBehind);
+            ++partial;
+        }
+        cluster.run(1);
+    }
+    QVERIFY(partial > 0);
+    QVERIFY(cluster.runUntil(3000, [&] { return !cluster.view(2).isBehind; }));
+}
+
+/// A comparison with the third member cannot end, because that member stores nothing.
+void TestSlowMembers::memberThatMissedNothingIsNotBehind()
+{
+    SimCluster cluster(10);
+    QVERIFY(cluster.form(3));
+    cluster.setSyncMs(2, 600'000);
+    QVERIFY(succeeds(cluster, cluster.put(0, "k", "1")));
+    isolate(cluster, 0);
+    cluster.run(20'000);
+    isolate(cluster, 0, false);
+    for (int step = 0; step < 3000; ++step) {
+        cluster.run(10);
+        QVERIFY(!cluster.view(0).isBehind);
+    }
 }
 
 void TestSlowMembers::slowMemberIsToldWhenTheClientIsAnswered()

@@ -298,11 +298,22 @@ void SyncSession::store(Partitions::iterator at, std::vector<Record> records, co
         m_totals.refused += std::ssize(std::exchange(records, {}));
     for (Record &record : records)
         record.isCopy = true; // These do not pass the Acceptor.
-    m_totals.refused += static_cast<qint64>(m_node.ownMemory.dropUnfit(records));
+    if (const auto unfit = m_node.ownMemory.dropUnfit(records); unfit > 0) {
+        m_totals.refused += static_cast<qint64>(unfit);
+        noteUnstored(at->first, turn);
+    }
     m_totals.fetched += std::ssize(records);
+    if (!records.empty())
+        m_node.gap.fetching(m_terms.peer, turn.now.monoMs);
     at->second.isFetched = true;
     append(at->second, std::move(records), turn);
     proceed(at, turn);
+}
+
+void SyncSession::noteUnstored(quint8 number, const Turn &turn)
+{
+    if (m_node.placement.ownRole(number) != Role::Learner) // A learner answers no reads.
+        m_node.gap.open(Gap::Cause::Unstored, turn.now.monoMs);
 }
 
 void SyncSession::append(Partition &partition, std::vector<Record> records, const Turn &turn)
@@ -318,6 +329,8 @@ bool SyncSession::committed(const Committed &event, const Turn &turn)
     const auto at = take(event.ticket, Step::Append, turn);
     if (at == m_open.end())
         return false;
+    if (event.result != Committed::Result::Done && at->second.isFetched)
+        noteUnstored(at->first, turn);
     const bool isFull = event.result == Committed::Result::NoSpace;
     if (isFull && at->second.isFetched && m_node.isGivingAway)
         ++m_totals.refused; // Go on: the node has to give its own records before it can leave.
@@ -382,6 +395,14 @@ void SyncSession::handle(const PushAck &ack, const Turn &turn)
 
 void SyncSession::tick(qint64 nowMs)
 {
+    const auto awaitsRecords = [](const auto &each) {
+        const Partition &partition = each.second;
+        return partition.step == Step::Fetch ||
+               (partition.step == Step::Stamps && partition.isEmptyHere) ||
+               (partition.step == Step::Append && partition.isFetched);
+    };
+    if (std::ranges::any_of(m_open, awaitsRecords))
+        m_node.gap.fetching(m_terms.peer, nowMs);
     const qint64 idleMs = nowMs - m_progress.lastMs - std::min(m_progress.busyMs, kBusyMsMax);
     if (m_state == State::Running && idleMs > kReplyMsMax)
         fail();

@@ -53,7 +53,8 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
     const std::size_t offered = newer.size();
     if (isDiskBehind)
         newer.clear();
-    m_node.ownMemory.dropUnfit(newer);
+    if (m_node.ownMemory.dropUnfit(newer) > 0)
+        m_node.gap.open(Gap::Cause::Unstored, turn.now.monoMs);
     if (newer.size() < offered) {
         m_lackingMs = turn.now.monoMs;
         ack.isStored = false;
@@ -86,8 +87,10 @@ std::optional<std::vector<Record>> Acceptor::committed(const Committed &event, c
         return std::nullopt;
     Received &push = received.mapped();
     m_receivedBytes -= push.bytes;
-    if (!isDone)
+    if (!isDone) {
         m_lackingMs = turn.now.monoMs;
+        m_node.gap.open(Gap::Cause::Unstored, turn.now.monoMs);
+    }
     push.ack.isStored &= isDone;
     push.ack.durability = event.durability;
     push.ack.replicas = static_cast<quint32>(turn.replicas);

@@ -57,8 +57,8 @@ public:
     /// Counts the purged records that peers have pushed, see PersistedState::refusedUpTo().
     [[nodiscard]] qint64 refusedCount() const { return m_refusedCount; }
     /// Returns whether this node could not store a pushed record within the last kLackingMs. After
-    /// that its peers say whether it still lacks some. Also true if one has waited so long for the
-    /// disk: then this node may no longer read what its peers say.
+    /// that its peers and its Gap say whether it lacks some. Also true if one has waited so long
+    /// for the disk: then this node may no longer read what its peers say.
     [[nodiscard]] bool lacksPushed(qint64 nowMs) const
     {
         return (m_lackingMs && nowMs - *m_lackingMs < kLackingMs) ||

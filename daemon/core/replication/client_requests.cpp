@@ -58,7 +58,12 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
         },
         [&](const FlushReply &reply) { m_missingWrites.answered(link.id, reply); },
         [&](const ListRequest &request) { m_listings.serve(link.id, request, turn); },
-        [&](const ListReply &reply) { m_listings.answered(link.id, reply, turn); },
+        [&](const ListReply &reply) {
+            // A deletion of the listed keys must get greater versions.
+            for (const ListedKey &listed : reply.page.listing.keys)
+                m_node.clock.observe(listed.version.clock, turn.now);
+            m_listings.answered(link.id, reply, turn);
+        },
         [](const auto &) {},
     };
     std::visit(table, message);

@@ -8,7 +8,7 @@ namespace dynakv::core {
 bool MissingWrites::isBehind(qint64 nowMs) const
 {
     const auto saysSo = [](const auto &each) { return each.second->last.isReceiverBehind; };
-    return m_acceptor.lacksPushed(nowMs) || wasAnyLost(nowMs) ||
+    return m_acceptor.lacksPushed(nowMs) || m_node.gap.lacksWrites(nowMs) || wasAnyLost(nowMs) ||
            std::ranges::any_of(m_node.links.byPeer(), saysSo);
 }
 
@@ -31,11 +31,13 @@ void MissingWrites::wait(Demand demand, int timeoutMs, Done done, const Turn &tu
     Wait &wait = m_waits[id] = {std::move(done), demand, nowMs, nowMs + timeoutMs};
     if (m_node.readiness != Readiness::Ready || m_waits.size() > kWaitsMax)
         wait.result = false;
+    else if (demand == Demand::All && !isBehind(nowMs))
+        wait.awaitsComparison = true;
     else if (demand == Demand::None || !isBehind(nowMs))
         wait.result = true;
     else if (demand == Demand::Current)
         wait.result = false;
-    if (wait.result)
+    if (wait.result || wait.awaitsComparison)
         return;
     for (const auto &[peer, loss] : m_losses) {
         const Link *const link = m_node.links.to(peer);
@@ -80,8 +82,16 @@ std::optional<bool> MissingWrites::resultOf(Wait &wait, qint64 nowMs) const
 {
     if (wait.result)
         return wait.result;
-    if (nowMs >= wait.deadlineMs || m_acceptor.lacksPushed(nowMs))
+    if (wait.awaitsComparison) {
+        const bool mayWait =
+            m_node.gap.isUnclear(nowMs) && !isBehind(nowMs) && nowMs < wait.deadlineMs;
+        return mayWait ? std::nullopt : std::optional(!isBehind(nowMs));
+    }
+    if (nowMs >= wait.deadlineMs || m_acceptor.lacksPushed(nowMs) || m_node.gap.needsRoom())
         return false;
+    if (m_node.gap.lacksWrites(
+            nowMs)) // A small gap closes soon. For a large one, ask another member.
+        return nowMs - wait.sinceMs < kSilentMs ? std::nullopt : std::optional(false);
     if (!wait.awaited.empty() && nowMs - wait.sinceMs < kSilentMs)
         return std::nullopt;
     if (wait.skipsPeer || !wait.awaited.empty()) {

@@ -27,8 +27,8 @@ public:
     {
     }
 
-    /// Whether the latest writes of another member may be missing here: this node is slow, or could
-    /// not store them.
+    /// Whether the latest writes of another member may be missing here: this node is slow, was
+    /// away, or could not store them.
     [[nodiscard]] bool isBehind(qint64 nowMs) const;
     /// Whether a link to \a peer was lost lately, while that peer called this node behind.
     [[nodiscard]] bool wasLost(NodeId peer, qint64 nowMs) const;
@@ -60,6 +60,7 @@ private:
         std::map<LinkId, bool> awaited = {};
         bool skipsPeer = false; ///< A lost or silent peer may have writes that this node lacks.
         Ticket lastPush = 0;    ///< All pushes up to this ticket have to be stored.
+        bool awaitsComparison = false; ///< The node is not behind, but see Gap::isUnclear().
         std::optional<bool> result = {};
     };
     /// A lost link whose peer called this node behind.

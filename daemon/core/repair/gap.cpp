@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/repair/gap.h"
+
+#include <algorithm>
+
+namespace dynakv::core {
+namespace {
+
+constexpr qint64 kRoomPauseMs = 10'000; ///< Room does not appear at once.
+constexpr qint64 kFetchPauseMs = 3000;  ///< Longest pause between two fetches for one gap.
+constexpr qint64 kUnclearMs = 2000;     ///< Enough for new links and the first round trips.
+
+} // namespace
+
+void Gap::open(Cause cause, qint64 nowMs)
+{
+    // A record that had no room is still missing.
+    const Cause worst = m_opening ? std::min(cause, m_opening->cause) : cause;
+    m_opening = Opening{worst, nowMs, nowMs + (cause == Cause::Unstored ? kRoomPauseMs : 0), m_ids,
+                        m_opening ? m_opening->fetchesUntilMs : 0};
+}
+
+void Gap::fetching(NodeId peer, qint64 nowMs)
+{
+    if (m_opening && !m_opening->visited.contains(peer))
+        m_opening->fetchesUntilMs = nowMs + kFetchPauseMs;
+}
+
+void Gap::visited(NodeId peer, quint64 beganId)
+{
+    if (!m_opening || beganId < m_opening->id)
+        return;
+    m_opening->visited.insert(peer);
+    if (!isOpen())
+        m_opening.reset();
+}
+
+bool Gap::isOpen() const
+{
+    return m_opening && std::ranges::any_of(m_links.byPeer(), [this](const auto &each) {
+               return dueMs(*each.second).has_value();
+           });
+}
+
+bool Gap::isUnclear(qint64 nowMs) const
+{
+    return m_opening && m_opening->cause == Cause::Away && nowMs - m_opening->atMs < kUnclearMs;
+}
+
+std::optional<qint64> Gap::dueMs(const Link &link) const
+{
+    const NodeId peer = link.theirs->node;
+    if (!m_opening || !link.last.caughtUp || m_links.isStranger(peer) ||
+        m_opening->visited.contains(peer))
+        return std::nullopt;
+    return std::max(m_pausedUntilMs, m_opening->dueMs);
+}
+
+} // namespace dynakv::core

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/membership/links.h"
+
+#include <optional>
+#include <set>
+
+namespace dynakv::core {
+
+/// Remembers that this node may have missed writes, until it has compared its table with that of
+/// each peer. Hints are not enough for that: a peer loses them when its process ends.
+class Gap
+{
+public:
+    enum class Cause : quint8 {
+        /// This node had no room for a record of a peer, or its disk failed. So it lacks writes.
+        Unstored,
+        /// This node was paused, or had no majority. It lacks writes only while comparisons find
+        /// some. Otherwise a peer that cannot end a comparison would keep healthy nodes behind.
+        Away,
+    };
+
+    /// \a ids is NodeContext::ids.
+    Gap(const Links &links, const quint64 &ids)
+        : m_links(links)
+        , m_ids(ids)
+    {
+    }
+
+    /// Writes from before this call may be missing.
+    void open(Cause cause, qint64 nowMs);
+    /// The comparison with \a peer is fetching records.
+    void fetching(NodeId peer, qint64 nowMs);
+    /// A comparison with \a peer has visited all partitions.
+    void visited(NodeId peer, quint64 beganId);
+    /// No comparison is due before \a untilMs.
+    void pause(qint64 untilMs) { m_pausedUntilMs = untilMs; }
+
+    /// Whether a comparison with any peer is needed.
+    [[nodiscard]] bool isOpen() const;
+    /// Returns when to compare with the peer on \a link, or nothing if that is not needed.
+    [[nodiscard]] std::optional<qint64> dueMs(const Link &link) const;
+    /// Whether this node came back a moment ago, and no comparison has shown yet what it lacks.
+    [[nodiscard]] bool isUnclear(qint64 nowMs) const;
+    /// Whether peers have records that this node has missed.
+    [[nodiscard]] bool lacksWrites(qint64 nowMs) const
+    {
+        return isOpen() &&
+               (m_opening->cause == Cause::Unstored || nowMs < m_opening->fetchesUntilMs);
+    }
+    /// Whether those records are on their way.
+    [[nodiscard]] bool isFetching(qint64 nowMs) const { return lacksWrites(nowMs) && !needsRoom(); }
+    /// Whether waiting is useless, because those records have to find room first.
+    [[nodiscard]] bool needsRoom() const { return isOpen() && m_opening->cause == Cause::Unstored; }
+
+private:
+    struct Opening
+    {
+        Cause cause = Cause::Unstored;
+        qint64 atMs = 0;
+        qint64 dueMs = 0;
+        quint64 id = 0;
+        qint64 fetchesUntilMs = 0;
+        std::set<NodeId> visited = {}; ///< Peers whose comparison began after the opening.
+    };
+
+    const Links &m_links;
+    const quint64 &m_ids;
+    std::optional<Opening> m_opening = {};
+    qint64 m_pausedUntilMs = 0;
+};
+
+} // namespace dynakv::core
