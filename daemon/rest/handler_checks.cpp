@@ -67,6 +67,17 @@ bool mustAskOthers(const core::ClusterView &view)
     return view.isBehind || isOutside(view.readiness);
 }
 
+bool mayBeBehind(const ApiContext &context)
+{
+    constexpr qint64 kViewAgeMsMax = 5000; // The node makes a new view each second.
+    const auto view = context.coordinator.clusterView();
+    const core::Time made = view->clock.measured;
+    // After a pause of the process, this thread can run before the node notices the pause.
+    const bool wasPaused = made != core::Time{} && view->members.size() > 1 &&
+                           context.wallMs() - view->clock.at(made) > kViewAgeMsMax;
+    return view->isBehind || view->mayBeBehind || wasPaused;
+}
+
 bool canRead(const core::ClusterView &view, QByteArrayView key)
 {
     return !mustAskOthers(view) && view.placement.readable[core::slotOf(key).partition];
@@ -114,22 +125,16 @@ std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context)
     return isOutside(view->readiness) ? std::optional(notReadyReply(*view)) : std::nullopt;
 }
 
-Answer afterMissingWrites(const ApiContext &context, core::WaitForWrites wait,
-                          std::function<Answer(bool)> then)
-{
-    if (!context.coordinator.clusterView()->isBehind)
-        return then(true);
-    return Pending<core::WaitForWrites>{wait, std::move(then)};
-}
-
 Answer whenCurrent(const ApiContext &context, std::function<Answer()> then)
 {
-    return afterMissingWrites(context, {},
-                              [&context, then = std::move(then)](bool hasAll) -> Answer {
-                                  if (auto refused = refusedUntilCaughtUp(context))
-                                      return *std::move(refused);
-                                  return hasAll ? then() : behindReply();
-                              });
+    auto answer = [&context, then = std::move(then)](bool hasAll) -> Answer {
+        if (auto refused = refusedUntilCaughtUp(context))
+            return *std::move(refused);
+        return hasAll ? then() : behindReply();
+    };
+    if (!mayBeBehind(context))
+        return answer(true);
+    return Pending<core::WaitForWrites>{{}, std::move(answer)};
 }
 
 HttpReply behindReply()

@@ -19,6 +19,8 @@ QByteArray allowedKeysText(const security::Rights &rights, bool isWrite);
 
 /// Whether other nodes must answer a read, because this one may lack keys and could not say 404.
 bool mustAskOthers(const core::ClusterView &view);
+/// Whether this node is behind, or has just come back and does not know it yet.
+bool mayBeBehind(const ApiContext &context);
 /// Whether the table of this node may answer a read of \a key.
 bool canRead(const core::ClusterView &view, QByteArrayView key);
 /// Whether this node lacks writes of others and cannot store them. Its watches would stay silent.
@@ -30,11 +32,8 @@ qsizetype copiesOf(const core::ClusterView &view);
 bool isCutOff(const core::ClusterView &view);
 /// Returns 503 while this node has not caught up with the others.
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context);
-/// Calls \a then with true if this node is not behind. Otherwise the node first waits for its
-/// missing writes, and \a then is told whether they came.
-Answer afterMissingWrites(const ApiContext &context, core::WaitForWrites wait,
-                          std::function<Answer(bool)> then);
-/// Like afterMissingWrites(), but answers 503 if this node has not caught up or still lacks writes.
+/// Calls \a then. A node that is behind first waits for its missing writes. Answers 503 if they do
+/// not come, or if this node has not caught up.
 Answer whenCurrent(const ApiContext &context, std::function<Answer()> then);
 /// Returns 503 for a node that lacks recent writes.
 HttpReply behindReply();

@@ -189,7 +189,7 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
         return http::unknownOutcomeReply(
             failure.code, "Only some keys were deleted. For the others: " + failure.detail);
     }
-    rest.deleted = std::ranges::count(outcomes, true, &core::WriteOutcome::existed);
+    rest.deleted = std::ssize(outcomes); // A node that is behind may not know that they existed.
     if (!hasMore) {
         HttpReply reply = deletedReply(rest.deleted, rest.wasBehind);
         addDurability(reply, *held);
@@ -345,15 +345,8 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
     };
     const store::ListQuery list{
         .prefix = *prefix, .limit = base::limits::kPageKeysMax, .wallMs = context.wallMs()};
-    if (view->placement.readable.all()) {
-        core::WaitForWrites wait;
-        wait.timeoutMs = std::min(wait.timeoutMs, options.timeoutMs);
-        return afterMissingWrites(context, wait, [&context, then, list](bool hasAll) {
-            // A partition may have moved away during the wait.
-            const bool isWhole = context.coordinator.clusterView()->placement.readable.all();
-            return then(context.table.list(list), !hasAll || !isWhole);
-        });
-    }
+    if (view->placement.readable.all() && !mayBeBehind(context))
+        return then(context.table.list(list), false);
     return Pending<core::ListingRequest>{
         {list, false, options.timeoutMs, true},
         [&context, then](const core::ListingOutcome &outcome) {

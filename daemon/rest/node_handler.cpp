@@ -202,8 +202,8 @@ Answer getReadiness(const HttpRequest &request, const Query &query, const ApiCon
     if (auto refused = refusedIfCutOff())
         return *std::move(refused);
     // A client without a token must not cause messages between the nodes.
-    if (!request.rights && context.coordinator.clusterView()->isBehind)
-        return behindReply();
+    if (!request.rights)
+        return context.coordinator.clusterView()->isBehind ? behindReply() : reply();
     return whenCurrent(context, [=] { return refusedIfCutOff().value_or(reply()); });
 }
 

@@ -125,7 +125,7 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
         for (const core::WriteOutcome &outcome : *outcomes) {
             if (outcome.status != core::WriteOutcome::Status::Done)
                 return outcome.detail + "; repeat the request";
-            job.records += outcome.existed ? 1 : 0;
+            ++job.records;
         }
         job.recordsExpected = std::max(job.recordsExpected, job.records);
         publish(job);
@@ -136,7 +136,8 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
 /// Partitions may move away while a job runs, so each page looks where the keys are.
 core::ListingOutcome PrefixDeletions::list(const core::ListQuery &query, int timeoutMs)
 {
-    if (m_coordinator.clusterView()->placement.readable.all())
+    if (const auto view = m_coordinator.clusterView();
+        view->placement.readable.all() && !view->isBehind)
         return {core::ListedPage{m_table.list(query)}};
     return submitAndWait(core::ListingRequest{query, false, timeoutMs, true})
         .value_or(core::ListingOutcome{{}, kNodeStopped});

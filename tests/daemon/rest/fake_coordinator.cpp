@@ -91,7 +91,9 @@ core::ListingOutcome FakeCoordinator::answerTo(const core::ListingRequest &reque
     if (m_fixedListing)
         return *m_fixedListing;
     if (m_view.readiness == core::Readiness::Ready)
-        return {core::ListedPage{m_table->list(request.query), {}, 0, 0}, {}};
+        return {.page = core::ListedPage{m_table->list(request.query)},
+                .mayHaveGaps =
+                    request.acceptsGaps && m_view.isBehind && m_view.placement.readable.all()};
     return {{}, "no other member is reachable"};
 }
 
@@ -142,6 +144,12 @@ void FakeCoordinator::setBehind(bool getsWrites)
     const std::lock_guard lock(m_mutex);
     m_getsWrites = getsWrites;
     m_view.isBehind = true;
+}
+
+void FakeCoordinator::setViewTime(core::Time made)
+{
+    const std::lock_guard lock(m_mutex);
+    m_view.clock.measured = made;
 }
 
 void FakeCoordinator::setStandIn()

@@ -30,6 +30,8 @@ public:
     /// \a getsWrites: whether waiting for the missing writes helps.
     void setBehind(bool getsWrites = false);
     void setStandIn();
+    /// Says when the node has made its view.
+    void setViewTime(core::Time made);
     /// Gives the cluster a layout in which this node has no partition. From now on, requests use
     /// the table of the \a others.
     void moveKeysTo(store::Table &others, int copiesUp = 3);

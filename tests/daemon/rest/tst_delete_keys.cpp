@@ -44,6 +44,11 @@ private:
     HttpReply ask(Method method, const QByteArray &target)
     {
         Answer answer = begin(method, target);
+        if (const auto *found = std::get_if<Pending<core::ListingRequest>>(&answer)) {
+            const auto listing = *found;
+            m_api->coordinator.submit(
+                listing.request, [&](const auto &outcome) { answer = listing.toReply(outcome); });
+        }
         if (const auto *group = std::get_if<Pending<core::WriteGroup>>(&answer))
             return group->toReply(write(*group));
         return std::get<HttpReply>(answer);
@@ -90,7 +95,7 @@ private Q_SLOTS:
     {
         fill("a", 3);
         fill("b", 1001);
-        m_api->coordinator.setBehind();
+        m_api->coordinator.setBehind(); // So are the others.
         for (const char *query : {"?prefix=a", "?prefix=none"})
             QVERIFY(remove(query).body.contains(R"("outcome":"unknown")"));
         QCOMPARE(remove("?prefix=b").status, 202);
@@ -98,16 +103,22 @@ private Q_SLOTS:
         QCOMPARE(liveKeys(), 0);
     }
 
-    void slowNodeWaitsForItsMissingWrites()
+    void nodeThatIsBehindDeletesKeysThatItLacks()
     {
-        fill("a", 2);
         m_api->coordinator.setBehind();
-        const Answer waiting =
-            route(test::requestFor(Method::Delete, "/v1/keys?prefix=a"), m_api->context);
-        store("a late");
-        const Answer next = std::get<Pending<core::WaitForWrites>>(waiting).toReply(true);
-        const auto &group = std::get<Pending<core::WriteGroup>>(next);
-        QCOMPARE(group.toReply(write(group)).body, "{\"deleted\":3}");
+        m_api->coordinator.answerListingsWith({core::ListedPage{{.keys = {{.key = "a"}}}}});
+        QCOMPARE(remove("?prefix=a").body, "{\"deleted\":1}");
+        QVERIFY(m_api->table.find("a"));
+    }
+
+    void nodeThatWasPausedLetsOthersList()
+    {
+        m_api->coordinator.setMembers(std::vector<core::MemberView>(3));
+        for (const qint64 ageMs : {1000, 8000}) {
+            m_api->coordinator.setViewTime({.monoMs = 1, .wallMs = kNowMs - ageMs});
+            const Answer answer = begin(Method::Delete, "/v1/keys?prefix=a");
+            QCOMPARE(std::holds_alternative<Pending<core::ListingRequest>>(answer), ageMs == 8000);
+        }
     }
 
     void nodeWithBrokenConnectionSaysThatKeysMayRemain()
