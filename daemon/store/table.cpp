@@ -18,6 +18,8 @@ constexpr qint64 kGroupKeysCounted = 1000;
 
 /// An estimate counts partitions until it has found this many keys.
 constexpr qint64 kEstimateKeysEnough = 1024;
+/// It also stops after this many records, if most of them are deleted or expired.
+constexpr qint64 kEstimateRecordsEnough = 16'384;
 /// An estimate counts at most this many keys in one partition.
 constexpr qint64 kEstimateKeysMax = 65'536;
 
@@ -104,25 +106,31 @@ qint64 Table::Impl::estimate(const ListQuery &query)
     const qint64 live = qMax<qint64>(0, records - tombstones - expiries.expiredAt(query.wallMs));
     if (query.prefix.isEmpty() && query.partitions.all())
         return live;
-    // Keys are distributed by hash, so a few partitions are a fair sample. Tombstones and expired
-    // records are assumed to be distributed evenly as well.
-    const bool hasPrefix = !query.prefix.isEmpty();
+    if (query.prefix.isEmpty()) {
+        qint64 chosen = 0;
+        for (std::size_t i = 0; i < partitions.size(); ++i)
+            chosen += query.partitions[i] ? partitions[i].size() : 0;
+        return qRound64(static_cast<double>(chosen) * static_cast<double>(live) /
+                        static_cast<double>(qMax<qint64>(1, records)));
+    }
+    // Keys are distributed by hash, so a few partitions are a fair sample.
     const QByteArray end = endOfPrefix(query.prefix);
     qint64 counted = 0;
-    int sampled = 0;
-    for (std::size_t i = 0; i < partitions.size(); ++i) {
+    qint64 visited = 0;
+    qint64 sampled = 0;
+    for (std::size_t i = 0;
+         i < partitions.size() && counted < kEstimateKeysEnough && visited < kEstimateRecordsEnough;
+         ++i) {
         if (!query.partitions[i])
             continue;
         ++sampled;
-        counted += hasPrefix ? partitions[i].count(query.prefix, end, kEstimateKeysMax)
-                             : partitions[i].size();
-        if (hasPrefix && counted >= kEstimateKeysEnough)
-            break;
+        const qint64 all = partitions[i].count(query.prefix, end, kEstimateKeysMax);
+        visited += all;
+        counted += all == 0 || live == records
+                       ? all
+                       : partitions[i].count(query.prefix, end, kEstimateKeysMax, query.wallMs);
     }
-    const double liveShare =
-        static_cast<double>(live) / static_cast<double>(qMax<qint64>(1, records));
-    return qRound64(static_cast<double>(counted) * liveShare *
-                    static_cast<double>(query.partitions.count()) / qMax(1, sampled));
+    return counted * static_cast<qint64>(query.partitions.count()) / qMax<qint64>(1, sampled);
 }
 
 Table::Table()

@@ -454,6 +454,12 @@ private Q_SLOTS:
         query.prefix = "many/";
         const qint64 estimate = table.list(query).totalEstimate;
         QVERIFY2(estimate > 32'000 && estimate < 48'000, qPrintable(QString::number(estimate)));
+        // Deleted keys count neither under their own prefix nor under another one.
+        for (int i = 100; i < 40'000; ++i)
+            table.apply(makeTombstone("many/" + QByteArray::number(i), 2));
+        QCOMPARE_LT(table.list(query).totalEstimate, 200);
+        query.prefix = "few/";
+        QCOMPARE(table.list(query).totalEstimate, 400);
     }
 
     void deletedKeysAreSkipped()
