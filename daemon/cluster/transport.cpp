@@ -177,25 +177,26 @@ void Transport::accept()
     }
 }
 
-/// Closes a link without a Hello if there are too many of them: the oldest one of the host that has
-/// the most, or of all such hosts. So a host that connects all the time cannot keep out a node that
-/// is far away, whose Hello takes longer.
+/// Closes a link without a Hello if there are too many of them: one of the host that has the most,
+/// silent before talking, old before new. So hosts that connect all the time cannot keep out a node
+/// that is far away, whose Hello takes longer.
 void Transport::limitUnidentified()
 {
-    std::map<QByteArray, std::vector<core::LinkId>> byHost;
-    std::size_t count = 0;
+    std::vector<core::LinkId> ids;
+    std::map<QByteArray, int> counts;
     for (const auto &[id, entry] : m_links) {
         if (entry.isIncoming && entry.isReported && !entry.link->hasHello()) {
-            byHost[entry.host].push_back(id);
-            ++count;
+            ids.push_back(id);
+            ++counts[entry.host];
         }
     }
-    if (count < kUnidentifiedMax)
+    if (ids.size() < kUnidentifiedMax)
         return;
-    const auto most = std::ranges::min_element(byHost, {}, [](const auto &each) {
-        return std::pair(-std::ssize(each.second), each.second.front());
-    });
-    removeLink(most->second.front(), "there are too many connections without a Hello");
+    const auto rank = [&](core::LinkId id) {
+        const Entry &entry = m_links.at(id);
+        return std::tuple(-counts[entry.host], entry.link->bytesReceived() > 0, id);
+    };
+    removeLink(std::ranges::min(ids, {}, rank), "there are too many connections without a Hello");
 }
 
 /// Creates a link for \a socket. Reports \a opened, with the link's id and addresses added.

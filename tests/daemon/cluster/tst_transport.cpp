@@ -8,6 +8,8 @@
 #include <QTcpSocket>
 #include <QTest>
 
+#include <array>
+
 using namespace dynakv;
 using namespace dynakv::cluster;
 
@@ -58,6 +60,7 @@ private Q_SLOTS:
     void newConnectionReplacesOldestWithoutHello();
     void floodDoesNotReplaceOtherHosts();
     void floodFromManyHostsReplacesOldestConnection();
+    void floodFromManyHostsReplacesSilentConnectionsFirst();
     void noConnectionIsOpenedAfterStop();
     void floodOfConnectionsLeavesTimeForOthers();
 };
@@ -281,6 +284,26 @@ void TestTransport::floodFromManyHostsReplacesOldestConnection()
     QTRY_COMPARE(a.of<core::LinkOpened>().size(), 101);
     distant->sendHello();
     QTRY_COMPARE(a.of<core::Received>().size(), 1);
+}
+
+void TestTransport::floodFromManyHostsReplacesSilentConnectionsFirst()
+{
+    RecordingTransport a;
+    QVERIFY(a.transport.listen(kLoopback));
+    QTcpSocket distant;
+    distant.connectToHost(QHostAddress::LocalHost, a.transport.port());
+    QVERIFY(distant.waitForConnected() && distant.write(kPreamble.data(), 1) == 1 &&
+            distant.flush());
+    QTRY_VERIFY(distant.bytesAvailable() > 0);
+    std::array<QTcpSocket, 100> flood;
+    for (int host = 2; QTcpSocket & each : flood) {
+        if (!each.bind(QHostAddress(QStringLiteral("127.0.0.%1").arg(host++))))
+            QSKIP("this system has only one loopback address");
+        each.connectToHost(QHostAddress::LocalHost, a.transport.port());
+    }
+    QTRY_COMPARE(a.of<core::LinkOpened>().size(), 101);
+    for (const core::LinkClosed &each : a.of<core::LinkClosed>())
+        QVERIFY(each.link != a.of<core::LinkOpened>()[0].link || !each.fault.contains("too many"));
 }
 
 void TestTransport::noConnectionIsOpenedAfterStop()
