@@ -9,11 +9,13 @@
 
 namespace dynakv::admin {
 
-KeyJob::KeyJob(QWidget *parent, const QString &title, Source source, Step step, Done done)
+KeyJob::KeyJob(QWidget *parent, const QString &title, Source source, Step step, Done done,
+               QString ifStopped)
     : QProgressDialog(title, tr("Stop"), 0, 0, parent)
     , m_source(std::move(source))
     , m_step(std::move(step))
     , m_done(std::move(done))
+    , m_ifStopped(std::move(ifStopped))
 {
     setWindowTitle(title);
     setMinimumWidth(360);
@@ -44,12 +46,16 @@ void KeyJob::proceed(const QByteArray &error)
     deleteLater();
     const QString key =
         isStep ? tr("“%1”: ").arg(displayKey(m_items.front().entry.key)) : QString();
-    if (!mayGoOn)
-        showText(parentWidget(),
-                 m_count == 0 ? tr("%1: stopped").arg(windowTitle())
-                              : tr("Stopped. Keys or folders done: %1").arg(displayCount(m_count)),
-                 error.isEmpty() ? tr("The others were left as they are.")
-                                 : key + displaySentence(error));
+    if (!mayGoOn) {
+        const QString title =
+            !m_ifStopped.isEmpty() ? m_ifStopped
+            : m_count == 0         ? tr("%1: stopped").arg(windowTitle())
+                           : tr("Stopped. Keys or folders done: %1").arg(displayCount(m_count));
+        showText(parentWidget(), title,
+                 !error.isEmpty()        ? key + displaySentence(error)
+                 : m_ifStopped.isEmpty() ? tr("The others were left as they are.")
+                                         : tr("You have stopped it."));
+    }
     m_done(m_count, mayGoOn);
 }
 

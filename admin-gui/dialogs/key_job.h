@@ -26,7 +26,9 @@ public:
     /// Gets the number of finished steps, and whether those were all.
     using Done = std::function<void(qint64 count, bool isComplete)>;
 
-    KeyJob(QWidget *parent, const QString &title, Source source, Step step, Done done);
+    /// \a ifStopped is for a job that leaves nothing behind if it stops. It tells the user so.
+    KeyJob(QWidget *parent, const QString &title, Source source, Step step, Done done,
+           QString ifStopped = {});
     /// Returns a source that reads the current values of \a ranges.
     static Source valuesOf(Session &session, std::vector<KeyRange> ranges);
 
@@ -36,6 +38,7 @@ private:
     Source m_source;
     Step m_step;
     Done m_done;
+    QString m_ifStopped;
     Items m_items;
     qint64 m_count = 0;
 };

@@ -58,24 +58,34 @@ QModelIndex FolderModel::indexTowards(const QByteArray &key) const
     return innermost;
 }
 
+/// Returns the number of keys under the prefix, and whether the rows are known to hold them all. A
+/// refresh renews only a part of a long list. The node's count shows whether the rest has changed.
+std::pair<qint64, bool> FolderModel::countKeys() const
+{
+    if (!m_root.isComplete)
+        return {m_root.keyCount, false};
+    qint64 count = 0;
+    for (const FolderRow &row : m_root.rows)
+        count += row.folder() ? row.folder()->count : 1;
+    if (m_root.rows.size() < kPageRows)
+        return {count, true};
+    return {likelyCount(count, m_root.keyCount), count == m_root.keyCount};
+}
+
 std::optional<KeyRange> FolderModel::rangeIfPartial() const
 {
-    return m_root.isComplete ? std::nullopt
-                             : std::optional(KeyRange{prefix(), {}, m_root.keyCount, true});
+    const auto [count, hasAll] = countKeys();
+    return hasAll ? std::nullopt : std::optional(KeyRange{prefix(), {}, count, true});
 }
 
 QString FolderModel::summary() const
 {
-    const bool isExact =
-        m_root.isComplete && std::ranges::none_of(m_root.rows, [](const auto &row) {
-            return row.folder() && row.folder()->isEstimated;
-        });
-    if (!isExact)
-        return displayKeyCount(m_root.keyCount, true);
-    qint64 count = 0;
-    for (const FolderRow &row : m_root.rows)
-        count += row.folder() ? row.folder()->count : 1;
-    return displayKeyCount(count);
+    const auto [count, hasAll] = countKeys();
+    const auto isEstimated = [](const auto &row) {
+        return row.folder() && row.folder()->isEstimated;
+    };
+    return std::ranges::any_of(m_root.rows, isEstimated) ? displayKeyCount(m_root.keyCount, true)
+                                                         : displayKeyCount(count, !hasAll);
 }
 
 QModelIndex FolderModel::index(int row, int column, const QModelIndex &parent) const

@@ -201,6 +201,10 @@ void FolderModel::refreshVisible(const QModelIndexList &rows)
             continue;
         if (const auto name = folderAt(indexOfFolder(*folder)); name && name != folder->prefix)
             findJoinSoon(*name);
+        if (folder == &m_root && folder->isComplete && folder->rows.size() < kPageRows) {
+            fetchRows(m_root, {}, kPageRows); // The summary and "select all" count on all rows.
+            continue;
+        }
         const std::size_t first = std::min(static_cast<std::size_t>(range.first),
                                            std::max<std::size_t>(folder->rows.size(), 1) - 1);
         fetchRows(

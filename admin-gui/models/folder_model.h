@@ -71,6 +71,7 @@ private:
     void setComplete(Folder &folder, bool isComplete);
     void updateRestRow(const Folder &folder);
 
+    [[nodiscard]] std::pair<qint64, bool> countKeys() const;
     [[nodiscard]] bool mayGrow(const Folder &folder) const;
     [[nodiscard]] Folder *openFolder(const QByteArray &prefix);
     [[nodiscard]] QModelIndex indexOfFolder(const Folder &folder) const;

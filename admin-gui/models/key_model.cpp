@@ -369,19 +369,29 @@ QByteArray KeyModel::keyAt(int row) const
     return entry ? entry->key : QByteArray();
 }
 
+/// A refresh renews only the visible segments. The node's count shows whether the rest has changed.
+bool KeyModel::hasAllKeys() const
+{
+    return m_isComplete && (m_segments.size() <= 1 || rowCount() == m_totalEstimate);
+}
+
 std::optional<KeyRange> KeyModel::rangeIfPartial() const
 {
-    if (m_isComplete && loadedSegments() == m_segments.size())
+    if (hasAllKeys() && loadedSegments() == m_segments.size())
         return {};
-    const qint64 count = m_isComplete ? rowCount() : std::max<qint64>(m_totalEstimate, rowCount());
-    return KeyRange{prefix(), {}, isSearch() ? 0 : count, !m_isComplete};
+    const qint64 count = hasAllKeys()   ? rowCount()
+                         : m_isComplete ? likelyCount(rowCount(), m_totalEstimate)
+                                        : std::max<qint64>(m_totalEstimate, rowCount());
+    return KeyRange{prefix(), {}, isSearch() ? 0 : count, !hasAllKeys()};
 }
 
 QString KeyModel::summary() const
 {
     const int shown = rowCount();
-    if (m_isComplete)
+    if (hasAllKeys())
         return displayKeyCount(shown);
+    if (m_isComplete)
+        return displayKeyCount(likelyCount(shown, m_totalEstimate), true);
     if (isSearch())
         return tr("%1 found in %2 of %3")
             .arg(displayCount(shown), displayCount(m_searched),

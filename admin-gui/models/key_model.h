@@ -70,6 +70,7 @@ private:
         mutable quint64 lastUsed = 0; ///< Value of m_useClock when a row was last read.
     };
 
+    [[nodiscard]] bool hasAllKeys() const;
     void fetchNextPage();
     void fetchSegment(std::size_t index);
     void fetchQueued();

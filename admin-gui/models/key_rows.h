@@ -105,6 +105,12 @@ protected:
     /// Sends \a query. \a done gets the page, or null if the request failed.
     void fetch(const client::ListQuery &query,
                std::function<void(const base::api::KeyPage *)> done);
+    /// Returns the number of keys of a list that was complete, with \a loaded keys. A large \a
+    /// estimate of the node counts only if it differs by more than its usual error.
+    static qint64 likelyCount(qint64 loaded, qint64 estimate)
+    {
+        return estimate > 1000 && qAbs(estimate - loaded) < loaded / 8 ? loaded : estimate;
+    }
     /// Updates hasAnswer() and hasExpiringKeys().
     void updateFlags(const base::api::KeyPage &page);
     /// Replaces the rows \a begin to \a end by \a fresh. Inserts, removes and changes single rows,

@@ -363,15 +363,17 @@ void KeyActions::exportTo(const Ranges &ranges, const QString &path)
         const auto written = added ? file->flush() : added;
         next(written ? QByteArray() : written.error().message);
     };
-    new KeyJob(m_page, tr("Export"), KeyJob::valuesOf(m_session, ranges), step,
-               [=, this](qint64 count, bool isComplete) {
-                   if (!isComplete || !isWritten(file->finish()))
-                       return;
-                   Q_EMIT statusMessage(tr("Exported %1 to %2").arg(displayKeyCount(count), path));
-                   if (client::isCutOff(m_session.status()))
-                       showText(m_page, tr("The file may lack recent writes"),
-                                tr("The node in use is cut off from other members."));
-               });
+    new KeyJob(
+        m_page, tr("Export"), KeyJob::valuesOf(m_session, ranges), step,
+        [=, this](qint64 count, bool isComplete) {
+            if (!isComplete || !isWritten(file->finish()))
+                return;
+            Q_EMIT statusMessage(tr("Exported %1 to %2").arg(displayKeyCount(count), path));
+            if (client::isCutOff(m_session.status()))
+                showText(m_page, tr("The file may lack recent writes"),
+                         tr("The node in use is cut off from other members."));
+        },
+        tr("Nothing was exported"));
 }
 
 /// Reads the file twice, so that a damaged file changes nothing. Asks only if some keys exist.
@@ -384,22 +386,24 @@ void KeyActions::importFrom(const QString &path)
             next(error);
         });
     };
-    new KeyJob(m_page, tr("Check the file"), recordsIn(path), step,
-               [=, this](qint64 count, bool isComplete) {
-                   const Question question{Tone::Accent,
-                                           tr("Import %1?").arg(displayKeyCount(count)),
-                                           displayCount(*existing, tr("1 of them exists already."),
-                                                        tr("%1 of them exist already.")),
-                                           {{tr("Keep existing"), Question::Kind::Main},
-                                            {tr("Replace existing"), Question::Kind::Destructive},
-                                            {tr("Cancel")}}};
-                   const auto answered = [=, this](int choice) {
-                       if (choice != 2)
-                           writeRecords(path, choice == 1);
-                   };
-                   if (isComplete)
-                       *existing == 0 ? answered(0) : ask(m_page, question, answered);
-               });
+    new KeyJob(
+        m_page, tr("Check the file"), recordsIn(path), step,
+        [=, this](qint64 count, bool isComplete) {
+            const Question question{Tone::Accent,
+                                    tr("Import %1?").arg(displayKeyCount(count)),
+                                    displayCount(*existing, tr("1 of them exists already."),
+                                                 tr("%1 of them exist already.")),
+                                    {{tr("Keep existing"), Question::Kind::Main},
+                                     {tr("Replace existing"), Question::Kind::Destructive},
+                                     {tr("Cancel")}}};
+            const auto answered = [=, this](int choice) {
+                if (choice != 2)
+                    writeRecords(path, choice == 1);
+            };
+            if (isComplete)
+                *existing == 0 ? answered(0) : ask(m_page, question, answered);
+        },
+        tr("Nothing was imported"));
 }
 
 void KeyActions::writeRecords(const QString &path, bool mayReplace)

@@ -320,7 +320,7 @@ void AdminJobsTest::exportIsImportedUnlessDamaged()
     write("a", "3");
     QVERIFY(file.resize(file.size() - 10));
     importFile();
-    confirm("Stopped");
+    confirm("Nothing was imported");
     QCOMPARE(rest().value("a"), "3");
 }
 

@@ -82,6 +82,7 @@ private Q_SLOTS:
 
     void nothingIsRequestedBeforePrefixIsSet();
     void keysAreGroupedAtDelimiter();
+    void newKeysOutOfSightAreCounted();
     void delimiterCanHaveSeveralCharacters();
     void keyEqualToFolderPrefixShowsFullName();
     void estimatedCountsAreMarked();
@@ -111,6 +112,35 @@ void FolderModelTest::nothingIsRequestedBeforePrefixIsSet()
     model.setDelimiter("/");
     QCOMPARE(source.requests(), 0);
     QCOMPARE(model.rowCount(), 0);
+}
+
+void FolderModelTest::newKeysOutOfSightAreCounted()
+{
+    FakeKeySource source;
+    for (int i = 100; i < 200; ++i)
+        source.put(QByteArray::number(i));
+    FolderModel model(source);
+    model.setPrefix({});
+    source.answerAll();
+    QVERIFY(!model.rangeIfPartial());
+    source.put("z");
+    model.refreshVisible({model.index(0, 0)});
+    source.answerAll();
+    QCOMPARE(model.summary(), QStringLiteral("101 keys"));
+    QCOMPARE(model.rowCount(), 101);
+    // A list of several pages is not loaded again.
+    for (int i = 200; i < 900; ++i)
+        source.put(QByteArray::number(i));
+    model.setPrefix({});
+    source.answerAll();
+    model.index(model.rowCount() - 1, 0).data(); // Asks for the next page.
+    settle(source);
+    QVERIFY(!model.rangeIfPartial());
+    source.put("zz");
+    model.refreshVisible({model.index(0, 0)});
+    source.answerAll();
+    QCOMPARE(model.summary(), QStringLiteral("about 802 keys"));
+    QCOMPARE(model.rangeIfPartial().value_or(KeyRange{}).count, 802);
 }
 
 void FolderModelTest::keysAreGroupedAtDelimiter()
@@ -333,19 +363,21 @@ void FolderModelTest::refreshKeepsFoldersOpen()
 void FolderModelTest::refreshFindsNewFirstAndLastKey()
 {
     FakeKeySource source;
-    source.fill(100);
+    source.fill(600); // A list of one page would be refreshed as a whole.
     FolderModel model(source);
     const QAbstractItemModelTester tester(&model, kTest);
     model.setPrefix("key:");
     source.answerAll();
+    model.index(model.rowCount() - 1, 0).data(); // Asks for the next page.
+    settle(source);
     source.put("key:0");
     source.put("key:9");
     model.refreshVisible({model.index(0, 0), model.index(1, 0)});
     source.answerAll();
-    QCOMPARE(model.rowCount(), 101);
-    model.refreshVisible({model.index(99, 0), model.index(100, 0)});
+    QCOMPARE(model.rowCount(), 601);
+    model.refreshVisible({model.index(599, 0), model.index(600, 0)});
     source.answerAll();
-    QCOMPARE(model.rowCount(), 102);
+    QCOMPARE(model.rowCount(), 602);
     QVERIFY(model.indexOf("key:0").isValid() && model.indexOf("key:9").isValid());
 }
 

@@ -58,6 +58,7 @@ private Q_SLOTS:
     void keysBeyondPageLimitAreNotLost();
     void newKeysAfterLastOneAppear();
     void refreshFillsEmptyList();
+    void newKeysOutOfSightAreCounted();
     void failedPageCanBeRetried();
     void refreshRepeatsFailedPage();
     void emptyPageEndsListing();
@@ -217,6 +218,23 @@ void KeyModelTest::refreshFillsEmptyList()
     model.refresh(0, 0);
     source.answerAll();
     QCOMPARE(model.rowCount(), 0);
+}
+
+void KeyModelTest::newKeysOutOfSightAreCounted()
+{
+    FakeKeySource source;
+    source.fill(kPage + 1);
+    KeyModel model(source);
+    model.setPrefix({});
+    source.answerAll();
+    model.fetchMore({});
+    source.answerAll();
+    QVERIFY(!model.rangeIfPartial());
+    source.put("z");
+    model.refresh(0, 0);
+    source.answerAll();
+    QCOMPARE(model.rangeIfPartial().value_or(KeyRange{}).count, kPage + 2);
+    QVERIFY(model.summary().startsWith(u"about"));
 }
 
 void KeyModelTest::failedPageCanBeRetried()
