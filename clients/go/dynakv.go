@@ -36,6 +36,8 @@ const (
 	slowTime         = 500 * time.Millisecond
 	idleTime         = 30 * time.Second // A node closes an idle connection after 75 seconds.
 	checkTime        = 3 * time.Second
+	soonTime         = 10 * time.Second // The clock of this machine may be behind.
+	rereadsMax       = 60               // How often a key is read again if it is missing after its `put`.
 	answerBytesMax   = 32 << 20
 	eventBytesMax    = 64 << 10
 	batchKeysMax     = 500
@@ -181,7 +183,7 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 // List returns all keys that begin with prefix.
 func (c *Client) List(ctx context.Context, prefix string) (entries map[string]Entry, err error) {
 	err = c.atAnyNode(ctx, false, func(node string) error {
-		entries, err = c.list(ctx, node, prefix)
+		entries, err = c.list(ctx, node, prefix, func(string) {})
 		return err
 	})
 	return entries, err
@@ -193,7 +195,9 @@ type row struct {
 	Status  int
 	Size    *int
 	Existed bool
+	Expiry  *time.Time `json:"expires_at"`
 	Error   struct{ Code string }
+	tries   int
 }
 
 // escape avoids "+", which a node does not read as a space.
@@ -367,7 +371,7 @@ func (c *Client) send(ctx context.Context, method, url string, header map[string
 	return err
 }
 
-func (c *Client) list(ctx context.Context, node, prefix string) (map[string]Entry, error) {
+func (c *Client) list(ctx context.Context, node, prefix string, onExpiring func(string)) (map[string]Entry, error) {
 	entries := map[string]Entry{}
 	first := node + "/v1/keys?values=true&limit=1000&prefix=" + escape(prefix)
 	for next := first; ; {
@@ -379,8 +383,12 @@ func (c *Client) list(ctx context.Context, node, prefix string) (map[string]Entr
 			return nil, err
 		}
 		for _, each := range page.Keys {
-			if each.Key != "" {
-				entries[each.Key] = each.Entry
+			if each.Key == "" {
+				continue
+			}
+			entries[each.Key] = each.Entry
+			if each.Expiry != nil && time.Until(*each.Expiry) < soonTime {
+				onExpiring(each.Key)
 			}
 		}
 		if page.Next == "" {
@@ -453,8 +461,9 @@ func (c *Client) problemOf(ctx context.Context, node string) error {
 type Cache struct {
 	client   *Client
 	onChange func(string, Entry)
-	newest   string // The greatest version that the cache has seen.
-	floor    string // The same before the last load. A new key below it may be one that was deleted.
+	newest   string         // The greatest version that the cache has seen.
+	floor    string         // The same before the last load. A new key below it may be one that was deleted.
+	rereads  map[string]row // Keys to read again in a second.
 	mutex    sync.RWMutex
 	entries  map[string]Entry
 	err      error
@@ -528,7 +537,9 @@ func (c *Cache) load(ctx context.Context, node, prefix string) (io.ReadCloser, e
 	if err != nil {
 		return nil, err
 	}
-	listed, err := c.client.list(ctx, node, prefix)
+	// A listed key may have had its `expire` before the watch. Read it again.
+	c.rereads = map[string]row{}
+	listed, err := c.client.list(ctx, node, prefix, func(key string) { c.rereads[key] = row{Key: key} })
 	if err != nil {
 		stream.Close()
 		return nil, err
@@ -578,11 +589,11 @@ func (c *Cache) follow(ctx context.Context, node string, stream io.ReadCloser) e
 	interrupted := fmt.Errorf("%s: the watch was interrupted", node)
 	recheck := time.NewTicker(time.Second)
 	defer recheck.Stop()
-	for expiring := map[string]row{}; ; {
+	for {
 		keys := map[string]row{}
 		select {
 		case <-recheck.C:
-			keys, expiring = expiring, keys
+			keys, c.rereads = c.rereads, keys
 		case event, isOpen := <-events:
 			if !isOpen {
 				return interrupted
@@ -599,11 +610,14 @@ func (c *Cache) follow(ctx context.Context, node string, stream io.ReadCloser) e
 		} else if err != nil {
 			return err
 		}
-		// A node that is late can still have a value after its `expire`. No further event comes, so read it again.
+		// Nodes can disagree whether a value has expired, and no further event comes. So read it again.
 		for key, event := range keys {
-			delete(expiring, key)
-			if event.Size == nil && c.entries[key].Version == event.Version {
-				expiring[key] = event
+			delete(c.rereads, key)
+			event.tries++
+			entry, isHeld := c.entries[key]
+			if event.Size == nil && isHeld && entry.Version == event.Version ||
+				event.Size != nil && !isHeld && event.tries <= rereadsMax {
+				c.rereads[key] = event
 			}
 		}
 	}

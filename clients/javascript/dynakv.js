@@ -8,6 +8,8 @@ const SILENCE_MS = 35000; // A watch sends something every 15 seconds.
 const CHECK_MS = 3000;
 const PROBE_AFTER_MS = 1000;
 const ANSWER_LENGTH_MAX = 32 << 20;
+const SOON_MS = 10_000; // The clock of this machine may be behind.
+const REREADS_MAX = 60; // How often a key is read again if it is missing after its `put`.
 const BATCH_KEYS_MAX = 500;
 const EVENT_LENGTH_MAX = 64 << 10;
 
@@ -252,12 +254,12 @@ export class Client {
     const parts = this.#stream(node, watch, { signal: ending.signal, silenceMs: SILENCE_MS });
     try {
       await parts.next(); // The watch begins before the listing, so no change is missed.
-      await apply(node, await this.#list(node, prefix));
+      const rereads = new Map(); // A listed key may have had its `expire` before the watch. Read it again.
+      await apply(node, await this.#list(node, prefix, (key) => rereads.set(key, { key, version: "" })));
       this.#monitor(node, cache, ending.signal).then(end);
       yield;
       let rest = "";
-      let checkedMs = 0;
-      const expiring = new Map();
+      let checkedMs = performance.now();
       for await (const part of gathered(parts)) {
         const lines = (rest + part).split("\n");
         rest = lines.pop();
@@ -265,15 +267,17 @@ export class Client {
         const events = lines.filter((line) => line.startsWith("data:")).map((line) => JSON.parse(line.slice(5)));
         const isDue = performance.now() - checkedMs >= 1000;
         if (isDue) checkedMs = performance.now();
-        const all = [...(isDue ? expiring.values() : []), ...events.filter((event) => event.key)];
+        const all = [...(isDue ? rereads.values() : []), ...events.filter((event) => event.key)];
         const last = new Map(all.map((event) => [event.key, event]));
         const found = await this.#readMany(node, [...last.keys()].map((key) => [key]));
         await apply(node, found, last);
-        // A node that is late can still have a value after its `expire`. No further event comes, so read it again.
-        for (const [key, event] of last) {
+        // Nodes can disagree whether a value has expired, and no further event comes. So read it again.
+        for (const [key, { tries = 0, ...event }] of last) {
+          const isPut = event.size !== undefined;
           const mayBeAlive = !found.has(key) || found.get(key)?.version === event.version;
-          if (event.size === undefined && mayBeAlive) expiring.set(key, event);
-          else expiring.delete(key);
+          if (isPut ? cache.get(key) === undefined && tries < REREADS_MAX : mayBeAlive)
+            rereads.set(key, { ...event, tries: tries + 1 });
+          else rereads.delete(key);
         }
       }
       throw new DynaKVError("unavailable", `${node.url}: the watch was interrupted`);
@@ -374,13 +378,16 @@ export class Client {
     }
   }
 
-  async #list(node, prefix) {
+  async #list(node, prefix, onExpiring) {
     const entries = new Map();
     let after;
     do {
       const path = target("/v1/keys", { prefix, values: true, limit: 1000, after });
       const page = JSON.parse(await join(this.#stream(node, path)));
-      for (const row of page.keys) if (row.key) entries.set(row.key, entryOf(row));
+      for (const row of page.keys.filter(({ key }) => key)) {
+        entries.set(row.key, entryOf(row));
+        if (Date.parse(row.expires_at) < Date.now() + SOON_MS) onExpiring?.(row.key);
+      }
       after = page.next;
     } while (after);
     return entries;

@@ -21,6 +21,8 @@ _ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
 _SILENCE_SECONDS = 35  # A watch sends something every 15 seconds.
 _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _CHECK_SECONDS = 3
+_REREADS_MAX = 60  # How often a key is read again if it is missing after its `put`.
+_SOON_SECONDS = 10  # The clock of this machine may be behind.
 _UPLOAD_BYTES_PER_SECOND = 16_000  # A socket does not tell how far an upload is, so allow for a slow line.
 _ANSWER_BYTES_MAX = 32 << 20
 _BATCH_KEYS_MAX = 500
@@ -246,12 +248,16 @@ class Client:
             raise refusal
         return None if refusal else text
 
-    def _list(self, node, prefix):
+    def _list(self, node, prefix, on_expiring=lambda key: None):
         entries, after = {}, None
+        soon = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() + _SOON_SECONDS))
         while True:
             target = _target("/v1/keys", prefix=prefix, values="true", limit=1000, after=after)
             page = json.loads(self._send(node, "GET", target))
-            entries.update((row["key"], Entry(row["value"], row["version"])) for row in page["keys"] if "key" in row)
+            for row in filter(lambda row: "key" in row, page["keys"]):
+                entries[row["key"]] = Entry(row["value"], row["version"])
+                if row.get("expires_at", soon) < soon:
+                    on_expiring(row["key"])
             if not (after := page.get("next")):
                 return entries
 
@@ -349,11 +355,12 @@ class Cache:
             sock.settimeout(_SILENCE_SECONDS)
             threading.Thread(target=_read_events, args=[stream, events, ended], daemon=True).start()
             # The watch has begun before the listing, so no change is missed.
-            listed = self._client._list(node, self._prefix)
+            rereads = {}  # A listed key may have had its `expire` before the watch. Read it again.
+            listed = self._client._list(node, self._prefix, lambda key: rereads.update({key: {"version": ""}}))
             self.error, self._floor = None, self._newest
             self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed)
             threading.Thread(target=self._monitor, args=[node, sock, ended], daemon=True).start()
-            expiring, checked = {}, 0
+            checked = time.monotonic()
             while True:
                 yield
                 # One request for each event would be too slow, so take all that have arrived.
@@ -361,9 +368,9 @@ class Cache:
                     raise ValueError("the watch was interrupted")
                 last = {event["key"]: event for event in arrived}
                 if time.monotonic() - checked >= 1:
-                    last, checked = {**expiring, **last}, time.monotonic()
+                    last, checked = {**rereads, **last}, time.monotonic()
                 self._apply(node, last, self._client._read_many(node, dict.fromkeys(last, "")))
-                self._note_expiring(last, expiring)
+                self._note_rereads(last, rereads)
         except _TRANSPORT_ERRORS as error:
             raise Error("unavailable", f"{node.netloc}: {error}") from error
         finally:
@@ -408,13 +415,16 @@ class Cache:
         if len(found) < len(doubts):
             self.error = Error("unavailable", f"{node.netloc} did not return all values")
 
-    def _note_expiring(self, events, expiring):
-        """A node that is late can still have a value after its `expire`. No further event comes, so read it again."""
+    def _note_rereads(self, events, rereads):
+        """Nodes can disagree whether a value has expired, and no further event comes. So read it again."""
         for key, event in events.items():
-            if "size" not in event and (entry := self._entries.get(key)) and entry.version == event["version"]:
-                expiring[key] = event
+            entry, tries = self._entries.get(key), event.get("tries", 0)
+            if "size" in event and not entry and tries < _REREADS_MAX:
+                rereads[key] = {**event, "tries": tries + 1}
+            elif "size" not in event and entry and entry.version == event["version"]:
+                rereads[key] = event
             else:
-                expiring.pop(key, None)
+                rereads.pop(key, None)
 
     def _store(self, key, entry):
         if entry == self._entries.get(key) or self._closed.is_set():

@@ -152,6 +152,23 @@ class ClientTests:
         server.stale = {}
         wait_for(lambda: self.call("snapshot"), {})
 
+    def test_cache_gets_value_that_is_missing_after_its_put(self):
+        server = self.connect_to_script()
+        server.stored = {"keys": []}
+        self.call("watch")
+        server.events.put([b'event: put\ndata: {"key":"a","version":"v","size":1}\n\n'])
+        wait_for(lambda: server.batches >= 3, True)
+        server.stale = {"a": {"value": 1, "version": "v", "status": 200}}
+        wait_for(lambda: self.call("snapshot"), {"a": 1})
+
+    def test_cache_drops_listed_value_whose_expire_it_missed(self):
+        server = self.connect_to_script()
+        server.stored = {"keys": [{"key": key, "value": 1, "version": "v", "expires_at": f"{year}-01-01T00:00:00.000Z"}
+                                  for key, year in (("past", 2000), ("future", 2200))]}
+        self.call("watch")
+        server.events.put([])
+        wait_for(lambda: self.call("snapshot"), {"future": 1})
+
     def test_cache_drops_many_keys_with_few_requests(self):
         server = self.connect_to_script()
         server.stored = {"keys": [{"key": str(key), "value": 1, "version": "v"} for key in range(1200)]}
