@@ -111,10 +111,14 @@ void Lease::updateMembers()
 
 void Lease::sendNext()
 {
+    // The last node may be cut off from the others. Choose only now, after the probes.
+    if (std::exchange(m_hasFailed, false))
+        m_client->useOtherNode();
     client::Request wanted = request(Method::Get, client::keyTarget(m_options.key));
     if (!m_version.isEmpty()) {
         wanted.ifMatch = '"' + m_version + '"';
         wanted.connectMsMax = m_connectMsMax;
+        wanted.wasRefused = m_wasRefused;
         if (m_state == State::Releasing) {
             wanted.method = Method::Delete;
             return send(wanted, &Lease::onDeleted);
@@ -141,6 +145,7 @@ void Lease::send(client::Request wanted, Handler handler)
     m_sentMs = m_options.clockMs();
     m_client->ask(std::move(wanted), this, [this, handler](const Exchange &exchange) {
         m_hasReachedNode = m_hasReachedNode || !exchange.requestId.isEmpty();
+        m_wasRefused = exchange.status == client::kUnavailable;
         if (!isDone(exchange) && !isMismatch(exchange))
             return onFailure(exchange);
         if (exchange.status != 404) // Otherwise the write that follows decides.
@@ -221,7 +226,7 @@ void Lease::onFailure(const Exchange &exchange)
     m_connectMsMax = std::min(m_connectMsMax * 3 / 2, m_timeoutMs); // The others may be far away.
     if (exchange.status != 0 && m_state != State::Releasing)
         setTimeoutMs(qint64{2} * m_timeoutMs);
-    m_client->useOtherNode(); // The last one may be cut off from the others.
+    m_hasFailed = true;
     m_next.start(kLockRetryMs);
 }
 

@@ -74,7 +74,9 @@ private:
     const QByteArray m_value;
     const qint64 m_startMs;
     int m_timeoutMs = 0;
-    int m_connectMsMax = 0; ///< A holder has no time to wait for dead addresses.
+    int m_connectMsMax = 0;    ///< A holder has no time to wait for dead addresses.
+    bool m_hasFailed = false;  ///< The last request has failed.
+    bool m_wasRefused = false; ///< The last request got 503.
     const std::unique_ptr<client::RestClient> m_client;
     QTimer m_next;    ///< Calls sendNext(). It does not run while a request is under way.
     QTimer m_members; ///< Keeps the nodes for failover up to date.

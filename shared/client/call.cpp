@@ -241,7 +241,7 @@ void Call::attempt()
     m_reply = startRequest(*m_network, request, m_request);
     if (m_request.sink)
         m_reply->setReadBufferSize(kStreamBufferBytes);
-    if (m_request.connectMsMax > 0 && m_failure.status != 0) {
+    if (m_request.connectMsMax > 0 && (m_request.wasRefused || m_failure.status != 0)) {
         QTimer::singleShot(m_request.connectMsMax, this, [this, reply = m_reply] {
             if (reply && reply == m_reply && !m_wasSent)
                 abortAttempt(FailureKind::TimedOut, "it did not answer in time");

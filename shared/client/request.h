@@ -33,6 +33,7 @@ struct Request
     /// Once a node has answered 503, further nodes get only this time to take the request. Then the
     /// caller can soon ask the first one again. 0: the usual time.
     int connectMsMax = 0;
+    bool wasRefused = false; ///< A node has just refused it, so connectMsMax counts from the start.
     bool mayFailOver = true; ///< Another node may be asked if the first one fails.
     bool mayRepeat = true;   ///< A write is sent again even if it may have arrived already.
     bool isDryRun = false;   ///< It changes nothing, whatever its method.

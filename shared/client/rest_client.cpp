@@ -164,8 +164,9 @@ void RestClient::updateNodeInUse(const Exchange &exchange)
         m_nodes.markFailed(failed.first, now);
     if (exchange.status == 0)
         return;
-    // The answer may be the 503 of the last node that was not ready.
-    if (!exchange.failed.empty() && exchange.failed.back().first == exchange.node)
+    // If no node was ready, the answer is the 503 of one of them.
+    if (std::ranges::any_of(exchange.failed,
+                            [&](const auto &each) { return each.first == exchange.node; }))
         return;
     const base::Endpoint from = m_nodes.inUse();
     m_nodes.markAnswered(exchange.node);

@@ -140,6 +140,13 @@ void ClientFailoverTest::nodeThatIsNotReadyCausesFailover()
     m_client->get("k", &read, read.callback());
     QVERIFY(read.wait().hasStatus(503));
     QCOMPARE(read.wait().failure.message, QByteArray("still starting"));
+    // Another node that is not ready is no better, also if a dead node is asked after it.
+    FakeNode other([](const FakeRequest &) {
+        return FakeNode::response(503, R"({"status":503,"code":"starting"})");
+    });
+    m_client = clientOf({starting.endpoint(), other.endpoint(), {"127.0.0.1", 1}});
+    QCOMPARE(ask({.target = "/key/k"}).status, 503);
+    QCOMPARE(m_client->nodeInUse(), starting.endpoint());
 }
 
 void ClientFailoverTest::otherServerCausesFailover()
@@ -424,6 +431,10 @@ void ClientFailoverTest::urgentRequestPassesOverDeadAddress()
     m_client = clientOf({busy.endpoint(), {"127.0.0.1", dead.serverPort()}});
     m_client->setSilenceTimeoutMs(3'600'000);
     QCOMPARE(ask({.target = "/livez", .connectMsMax = 100}).failed.size(), std::size_t{2});
+    m_client->use({"127.0.0.1", dead.serverPort()});
+    m_client->setFailover(false);
+    const Exchange again = ask({.target = "/livez", .connectMsMax = 100, .wasRefused = true});
+    QCOMPARE(again.failure.kind, FailureKind::TimedOut);
 }
 
 void ClientFailoverTest::probeFindsUnreachableMembers()
