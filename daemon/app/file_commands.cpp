@@ -125,17 +125,15 @@ struct Owner
     qint64 partitions = core::kPartitionCount;
 };
 
-/// Returns a sink that stores the last identity in the file in \a owner.
-storage::EntrySink lookForOwner(Owner &owner)
+Owner ownerIn(const storage::Metas &metas)
 {
-    return {[](const core::RecordView &) {},
-            [&owner](QByteArrayView name, QByteArrayView value) {
-                if (name != cluster::kStateMetaName)
-                    return;
-                if (const auto state = cluster::decodeState(value.toByteArray()))
-                    owner = {state->node, state->clusterId,
-                             static_cast<qint64>(partitionsIn(*state).count())};
-            }};
+    const auto stored = metas.find(cluster::kStateMetaName.toByteArray());
+    if (stored == metas.end())
+        return {};
+    const auto state = cluster::decodeState(stored->second);
+    if (!state)
+        return {};
+    return {state->node, state->clusterId, static_cast<qint64>(partitionsIn(*state).count())};
 }
 
 QByteArray shareText(const Owner &owner)
@@ -146,9 +144,7 @@ QByteArray shareText(const Owner &owner)
 
 base::Result<void> checkIsWhole(const storage::Metas &metas)
 {
-    Owner owner;
-    for (const auto &[name, value] : metas)
-        lookForOwner(owner).meta(name, value);
+    const Owner owner = ownerIn(metas);
     if (owner.partitions == core::kPartitionCount)
         return {};
     return {base::ErrorCode::Unsupported,
@@ -277,11 +273,17 @@ int runVerify(const FileOptions &options)
                      options.file.toUtf8() +
                          " is a directory; run `dynakvd verify` on each of its .db files"});
     }
-    Owner owner;
+    storage::Metas metas;
+    const storage::EntrySink sink{[](const core::RecordView &) {},
+                                  [&metas](QByteArrayView name, QByteArrayView value) {
+                                      metas[name.toByteArray()] = value.toByteArray();
+                                  }};
     const auto report = storage::walkFile(base::realFileSystem(), absolute(options.file),
-                                          storage::OnDamage::Skip, lookForOwner(owner));
+                                          storage::OnDamage::Skip, sink);
     if (!report)
         return fail(report.error());
+    warnIfRecovered(options.file, metas);
+    const Owner owner = ownerIn(metas);
     print(stdout,
           options.isJson ? toJson(*report, owner) : toText(*report) + line("node", toText(owner)));
     if (!report->isIntact() || report->isCutBackup())

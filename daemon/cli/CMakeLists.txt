@@ -36,6 +36,7 @@ dynakv_library(dynakv_cli
         transfer_command.h transfer_command.cpp
         use_command.cpp
         value_text.h value_text.cpp
+        without_glib.h
         watch_command.cpp
     LINK dynakv_client dynakv_console dynakv_transfer dynakv_security dynakv_text dynakv_base dynakv_commit
         Qt6::Core Qt6::Network)

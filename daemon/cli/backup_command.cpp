@@ -460,10 +460,10 @@ ExitCode saveDirectory(Session &session, const QString &path)
 /// Like console::parseOutput(), but accepts directories too. Their path ends with a slash.
 base::Result<QString> parsePlace(const QByteArray &text)
 {
-    const QString path = QString::fromUtf8(text);
-    if (text.endsWith('/'))
+    const auto path = console::asPath(text);
+    if (!path || text.endsWith('/'))
         return path;
-    return text != "-" && QFileInfo(path).isDir() ? path + u'/' : console::parseOutput(text);
+    return text != "-" && QFileInfo(*path).isDir() ? *path + u'/' : console::parseOutput(text);
 }
 
 } // namespace

@@ -10,6 +10,9 @@
 #include <QDateTime>
 #include <QFileInfo>
 #include <QTimer>
+#include <qplatformdefs.h>
+
+#include <cerrno>
 
 namespace dynakv::cli {
 namespace {
@@ -22,6 +25,27 @@ constexpr qint64 kSaveMs = 1000;
 /// time.
 constexpr int kRecordsAtOnce = 2000;
 constexpr qint64 kRefusalsLogged = 20;
+
+/// Reads \a bytesMax bytes, or up to the end. Unavailable if a signal asks the program to stop.
+Result<QByteArray> readStandardInput(qint64 bytesMax, bool &hasEnded)
+{
+    if (hasEnded)
+        return QByteArray(); // A terminal would wait for another Ctrl-D.
+    constexpr int standardInput = 0;
+    QByteArray piece(bytesMax, Qt::Uninitialized);
+    // QFile would wait for all bytes, and so miss the signal.
+    for (qint64 length = 0; console::StopSignals::waitForInput();) {
+        const qint64 count =
+            QT_READ(standardInput, piece.data() + length, static_cast<unsigned>(bytesMax - length));
+        if (count < 0)
+            return {ErrorCode::Io, "cannot read it: " + qt_error_string(errno).toUtf8()};
+        length += count;
+        hasEnded = count == 0;
+        if (hasEnded || length == bytesMax)
+            return piece.left(length);
+    }
+    return {ErrorCode::Unavailable, "stopped"};
+}
 
 /// Runs `dynakv import`: checks the whole file, then writes its records as new versions. Saves its
 /// progress in a file next to it, for --resume. Standard input is checked while it is written.
@@ -147,6 +171,13 @@ Result<ImportProgress> Importer::startingPoint(const QByteArray &clusterId)
 
 Result<void> Importer::openAfter(qint64 records)
 {
+    if (isStream()) {
+        m_source =
+            std::make_unique<transfer::ImportSource>([hasEnded = false](qint64 bytesMax) mutable {
+                return readStandardInput(bytesMax, hasEnded);
+            });
+        return {};
+    }
     auto source = transfer::ImportSource::open(base::realFileSystem(), options().file);
     if (!source)
         return source.error();
@@ -214,7 +245,8 @@ void Importer::readSome()
         }
         auto record = m_source->next();
         if (!record) {
-            m_stopCode = console::fileExitCode(record.error().code);
+            if (record.error().code != ErrorCode::Unavailable)
+                m_stopCode = console::fileExitCode(record.error().code);
             m_writer->stop(withFileName(record.error().message));
         } else if (!*record) {
             m_isRead = true;

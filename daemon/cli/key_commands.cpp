@@ -3,6 +3,7 @@
 #include "daemon/cli/key_options.h"
 #include "daemon/cli/output.h"
 #include "daemon/cli/value_text.h"
+#include "daemon/cli/without_glib.h"
 #include "shared/base/api/problem.h"
 #include "shared/base/file_system.h"
 #include "shared/base/limits.h"
@@ -128,6 +129,7 @@ ExitCode runPut(Session &session, const PutOptions &options)
 /// Opens \a file in the user's editor and waits for it. Returns whether it succeeded.
 bool runEditor(const QString &file)
 {
+    restoreEnvironment();
     QString editor = qEnvironmentVariable("VISUAL");
     if (editor.isEmpty())
         editor = qEnvironmentVariable("EDITOR");

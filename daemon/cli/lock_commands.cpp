@@ -5,6 +5,7 @@
 #include "daemon/cli/lease.h"
 #include "daemon/cli/output.h"
 #include "daemon/cli/process_group.h"
+#include "daemon/cli/without_glib.h"
 #include "shared/console/stop_signals.h"
 
 #include <QEventLoop>
@@ -82,8 +83,8 @@ ExitCode LockedCommand::run()
 
 void LockedCommand::start()
 {
+    restoreEnvironment();
     QProcessEnvironment environment = QProcessEnvironment::systemEnvironment();
-    environment.remove(QStringLiteral("QT_NO_GLIB")); // This program has set it for itself.
     environment.insert(QStringLiteral("DYNAKV_FENCING_TOKEN"),
                        QString::fromLatin1(m_lease.version()));
     m_command.setProcessEnvironment(environment);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cli/program.h"
+#include "daemon/cli/without_glib.h"
 #include "shared/console/stop_signals.h"
 #include "shared/console/terminal.h"
 
@@ -36,8 +37,7 @@ int main(int argc, char **argv)
 #endif
     // At exit, OpenSSL would free locks that the ending thread of Qt Network may still use.
     OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
-    // Qt's own event loop starts faster than that of GLib.
-    qputenv("QT_NO_GLIB", "1");
+    cli::avoidGlib();
     qInstallMessageHandler(printMessage);
     const QCoreApplication application(argc, argv);
     const int code =

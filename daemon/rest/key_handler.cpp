@@ -127,12 +127,14 @@ void addCopy(QJsonObject &object, const core::ReplicaCopy &copy, qint64 wallMs)
     if (!copy.isHeld)
         return;
     const core::Version &version = copy.stamp.version;
-    const bool isTombstone = copy.kind == core::RecordKind::Tombstone;
+    const bool hasExpired = copy.expiresAtMs > 0 && copy.expiresAtMs <= wallMs;
     object.insert(QStringLiteral("version"), QString::fromLatin1(version.toString()));
     object.insert(QStringLiteral("hash"),
                   QString::fromLatin1(core::toHex16(copy.stamp.contentHash)));
-    object.insert(QStringLiteral("kind"),
-                  isTombstone ? QStringLiteral("tombstone") : QStringLiteral("value"));
+    object.insert(QStringLiteral("kind"), copy.kind == core::RecordKind::Tombstone
+                                              ? QStringLiteral("tombstone")
+                                          : hasExpired ? QStringLiteral("expired")
+                                                       : QStringLiteral("value"));
     object.insert(QStringLiteral("updated_at"), timeOf(copy.updatedAtMs));
     object.insert(QStringLiteral("age_ms"), wallMs - copy.updatedAtMs);
     object.insert(QStringLiteral("size"), copy.valueBytes);

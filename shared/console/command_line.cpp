@@ -171,16 +171,17 @@ Result<QString> asPath(const QByteArray &text)
 {
     if (!text.isValidUtf8())
         return {ErrorCode::Invalid, "the name of the file is not UTF-8; use another name"};
-    return QString::fromUtf8(text);
+    return QString::fromUtf8(text.startsWith(':') ? "./" + text : text); // Not a resource of Qt.
 }
 
 Result<QString> parseNewFile(const QByteArray &text)
 {
-    if (const auto path = asPath(text); !path)
+    const auto path = asPath(text);
+    if (!path)
         return path;
     if (text == "-")
         return {ErrorCode::Invalid, "this command does not write to standard output; name a file"};
-    const QFileInfo file(QString::fromUtf8(text));
+    const QFileInfo file(*path);
     if (file.exists() && !file.isFile())
         return {ErrorCode::Invalid, text + " is not a regular file"};
     if (!file.exists() && file.isSymbolicLink())

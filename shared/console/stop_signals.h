@@ -25,6 +25,9 @@ public:
     /// The first process of a container ignores signals that it does not handle. Makes the stop
     /// signals end it like any other process. Does nothing on Windows.
     static void endFirstProcessToo();
+    /// Blocks until standard input can be read. Returns false if a stop is requested first. Returns
+    /// true at once on Windows.
+    static bool waitForInput();
 
 Q_SIGNALS:
     void stopRequested();

@@ -8,6 +8,7 @@
 #include <csignal>
 
 #include <fcntl.h>
+#include <poll.h>
 #include <unistd.h>
 
 namespace dynakv::console {
@@ -105,6 +106,18 @@ void StopSignals::endFirstProcessToo()
         if (std::signal(number, [](int received) { ::_exit(128 + received); }) == SIG_IGN)
             std::signal(number, SIG_IGN);
     }
+}
+
+bool StopSignals::waitForInput()
+{
+    constexpr int kLookMs = 200; // The signal may go to another thread.
+    pollfd input = {STDIN_FILENO, POLLIN, 0};
+    while (g_firstSignal == 0) {
+        if (const int ready = ::poll(&input, 1, kLookMs);
+            ready > 0 || (ready < 0 && errno != EINTR))
+            return true;
+    }
+    return false;
 }
 
 void StopSignals::passOnInterrupt()

@@ -72,4 +72,9 @@ void StopSignals::passOnInterrupt() {}
 
 void StopSignals::endFirstProcessToo() {}
 
+bool StopSignals::waitForInput()
+{
+    return true;
+}
+
 } // namespace dynakv::console

@@ -21,7 +21,7 @@ Surroundings realSurroundings()
             surroundings.environment.emplace(name.toUtf8(), environment.value(name).toUtf8());
     }
     surroundings.readFile = [](const QByteArray &path) -> Result<QByteArray> {
-        QFile file(QString::fromUtf8(path));
+        QFile file(QString::fromUtf8(path.startsWith(':') ? "./" + path : path));
         if (!file.open(QIODevice::ReadOnly))
             return {ErrorCode::NotFound, path + ": " + file.errorString().toUtf8()};
         QByteArray text = file.read(kConfigBytesMax + 1);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/transfer/import_source.h"
 
-#include <QFile>
 #include <QFileInfo>
 
 namespace dynakv::transfer {
@@ -22,21 +21,6 @@ QByteArray place(qint64 line)
 Result<std::unique_ptr<ImportSource>> ImportSource::open(base::FileSystem &files,
                                                          const QString &path)
 {
-    if (path == QLatin1String("-")) {
-        auto input = std::make_shared<QFile>();
-        constexpr int standardInput = 0; // The file descriptor. C's `stdin` could have read ahead.
-        if (!input->open(standardInput, QIODevice::ReadOnly | QIODevice::Unbuffered))
-            return {ErrorCode::Io, "cannot read standard input"};
-        return std::make_unique<ImportSource>([input](qint64 bytesMax) -> Result<QByteArray> {
-            QByteArray piece(bytesMax, Qt::Uninitialized);
-            const qint64 length = input->read(piece.data(), bytesMax);
-            if (length < 0)
-                return {ErrorCode::Io,
-                        "cannot read standard input: " + input->errorString().toUtf8()};
-            piece.truncate(length);
-            return piece;
-        });
-    }
     auto opened = files.open(QFileInfo(path).absoluteFilePath(), base::FileSystem::OpenMode::Read);
     if (!opened)
         return opened.error();

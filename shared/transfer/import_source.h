@@ -15,10 +15,8 @@ namespace dynakv::transfer {
 class ImportSource
 {
 public:
-    /// \a path is a file, or `-` for standard input.
     static base::Result<std::unique_ptr<ImportSource>> open(base::FileSystem &files,
                                                             const QString &path);
-    /// Reads from \a source, for tests.
     explicit ImportSource(JsonObjects::Source source)
         : m_objects(std::move(source), kExportLineBytesMax)
     {

@@ -344,6 +344,7 @@ void TestBackupRestore::backupIsDownloaded()
         run({QStringLiteral("restore"), rest, QStringLiteral("--data-dir"), pathOf("rest")});
     QCOMPARE(restored.code, 0);
     QVERIFY(restored.err.contains("keys may be missing"));
+    QVERIFY(run({QStringLiteral("verify"), rest}).err.contains("keys may be missing"));
     // Bytes after the seal are damage that `recover` removes.
     QFile longer(rest);
     QVERIFY(longer.open(QIODevice::Append) && longer.write("\n") == 1 && longer.flush());

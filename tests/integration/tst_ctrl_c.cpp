@@ -20,6 +20,7 @@ private Q_SLOTS:
     void interruptedBackupLeavesNoFile();
     void ctrlCEndsTransferByItsSignal_data();
     void ctrlCEndsTransferByItsSignal();
+    void signalEndsImportThatWaitsForInput();
     void ctrlCStopsDeletion();
     void deletionGoesToTheNextNodeUntilCtrlC_data();
     void deletionGoesToTheNextNodeUntilCtrlC();
@@ -84,6 +85,22 @@ void TestCtrlC::ctrlCEndsTransferByItsSignal()
     QVERIFY2(command->exitStatus() == QProcess::CrashExit,
              command->readAllStandardError().constData());
     QCOMPARE(command->exitCode(), SIGINT);
+#endif
+}
+
+void TestCtrlC::signalEndsImportThatWaitsForInput()
+{
+#ifdef Q_OS_UNIX
+    const test::FakeNode node(test::nodeWith({.clusterId = "00000000000000c1", .state = "ready"}));
+    const auto command =
+        test::startClient(QProcess::splitCommand(QStringLiteral("import - --overwrite --node ") +
+                                                 QString::number(node.endpoint().port)),
+                          m_directory.path());
+    command->write(QByteArray(300'000, ' ')); // More than a pipe holds.
+    QVERIFY(test::waitUntil([&] { return command->bytesToWrite() == 0; }, 60'000));
+    command->terminate();
+    QVERIFY(test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 60'000));
+    QVERIFY(command->readAllStandardError().contains("stopped; imported the first 0"));
 #endif
 }
 

@@ -112,6 +112,7 @@ void TestLocks::exitCodeIsThatOfCommand()
     QCOMPARE(codeOf(*start("lock code --ttl 1h -- ./missing", address(0))), 127);
     QCOMPARE(codeOf(*start("lock code --ttl 1h", address(1), "kill -s KILL $$")), 128 + 9);
     QCOMPARE(codeOf(*start("lock code --ttl 1h", address(2), "exit 42")), 42);
+    QCOMPARE(codeOf(*start("lock code", address(0), "test x$QT_NO_GLIB != xdynakv")), 0);
     QCOMPARE(codeOf(*start("leader code", address(0))), 1);
     QCOMPARE(codeOf(*start("lock code", address(0))), 2);
     QCOMPARE(codeOf(*start("lock code -- true", test::freeAddress())), 7);

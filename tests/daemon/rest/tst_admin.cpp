@@ -156,6 +156,10 @@ private Q_SLOTS:
         QCOMPARE(replicas[0][QLatin1String("size")].toInt(), 12);
         QCOMPARE(replicas[2][QLatin1String("answered")].toBool(), false);
         QCOMPARE(replicas[2][QLatin1String("detail")].toString(), QStringLiteral("no link"));
+        QCOMPARE(replicas[0][u"kind"].toString(), QStringLiteral("value"));
+        m_replicas[0].copy->expiresAtMs = 1'699'999'999'000;
+        QCOMPARE(asked("/v1/key-replicas/k").value(u"replicas")[0][u"kind"].toString(),
+                 QStringLiteral("expired"));
         m_replicas[1].copy->stamp.contentHash = 6;
         QCOMPARE(asked("/v1/key-replicas/k")[QLatin1String("equal")].toBool(true), false);
         m_replicas[1].copy = core::ReplicaCopy{};

@@ -118,6 +118,7 @@ void TestCommandLine::fileNamesMustBeUtf8()
     for (const auto parse : {console::asPath, console::parseNewFile, console::parseOutput}) {
         QVERIFY(parse("caf\xc3\xa9"));
         QVERIFY(!parse("caf\xe9"));
+        QVERIFY(parse(":a")->endsWith(QLatin1String("/:a"))); // Qt would look in its resources.
     }
 }
 
