@@ -5,12 +5,12 @@
 #include "daemon/cli/key_options.h"
 #include "daemon/cli/output.h"
 #include "daemon/cli/transfer_command.h"
+#include "shared/console/terminal.h"
 #include "shared/transfer/import_source.h"
 
 #include <QDateTime>
 #include <QFileInfo>
 #include <QTimer>
-#include <qplatformdefs.h>
 
 #include <cerrno>
 
@@ -31,12 +31,10 @@ Result<QByteArray> readStandardInput(qint64 bytesMax, bool &hasEnded)
 {
     if (hasEnded)
         return QByteArray(); // A terminal would wait for another Ctrl-D.
-    constexpr int standardInput = 0;
     QByteArray piece(bytesMax, Qt::Uninitialized);
-    // QFile would wait for all bytes, and so miss the signal.
     for (qint64 length = 0; console::StopSignals::waitForInput();) {
         const qint64 count =
-            QT_READ(standardInput, piece.data() + length, static_cast<unsigned>(bytesMax - length));
+            console::readInput(piece.data() + length, static_cast<unsigned>(bytesMax - length));
         if (count < 0)
             return {ErrorCode::Io, "cannot read it: " + qt_error_string(errno).toUtf8()};
         length += count;

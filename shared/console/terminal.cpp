@@ -80,6 +80,15 @@ void prepareStreams()
 #endif
 }
 
+qint64 readInput(char *bytes, unsigned bytesMax)
+{
+#ifdef _WIN32
+    return ::_read(0, bytes, bytesMax);
+#else
+    return ::read(STDIN_FILENO, bytes, bytesMax);
+#endif
+}
+
 int finishOutput(int code)
 {
     const bool isWritten = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;

@@ -18,6 +18,10 @@ bool isTerminal(std::FILE *stream);
 /// pass unchanged, which would change line ends.
 void prepareStreams();
 
+/// Reads what standard input has now, at most \a bytesMax. QFile would wait for all of them.
+/// Returns their number, 0 at the end, or -1 and sets errno.
+qint64 readInput(char *bytes, unsigned bytesMax);
+
 /// Returns the exit code of a program that ends with \a code: if that means success, but some of
 /// the output could not be written, it becomes Io.
 int finishOutput(int code);

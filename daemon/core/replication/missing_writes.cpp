@@ -89,8 +89,8 @@ std::optional<bool> MissingWrites::resultOf(Wait &wait, qint64 nowMs) const
     }
     if (nowMs >= wait.deadlineMs || m_acceptor.lacksPushed(nowMs) || m_node.gap.needsRoom())
         return false;
-    if (m_node.gap.lacksWrites(
-            nowMs)) // A small gap closes soon. For a large one, ask another member.
+    // A small gap closes soon. For a large one, the client asks another member.
+    if (m_node.gap.lacksWrites(nowMs))
         return nowMs - wait.sinceMs < kSilentMs ? std::nullopt : std::optional(false);
     if (!wait.awaited.empty() && nowMs - wait.sinceMs < kSilentMs)
         return std::nullopt;
