@@ -345,14 +345,23 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
     };
     const store::ListQuery list{
         .prefix = *prefix, .limit = base::limits::kPageKeysMax, .wallMs = context.wallMs()};
-    if (view->placement.readable.all() && !mayBeBehind(context))
-        return then(context.table.list(list), false);
-    return Pending<core::ListingRequest>{
-        {list, false, options.timeoutMs, true},
-        [&context, then](const core::ListingOutcome &outcome) {
-            return outcome.page ? then(outcome.page->listing, outcome.mayHaveGaps)
-                                : notListedReply(outcome, *context.coordinator.clusterView());
-        }};
+    // Only this node's table is sure to have its own latest writes, so it comes first.
+    const auto listKeys = [&context, then, list,
+                           timeoutMs = options.timeoutMs](bool hasAll) -> Answer {
+        // A partition may have moved away during the wait.
+        if (hasAll && context.coordinator.clusterView()->placement.readable.all())
+            return then(context.table.list(list), false);
+        return Pending<core::ListingRequest>{
+            {list, false, timeoutMs, true}, [&context, then](const core::ListingOutcome &outcome) {
+                return outcome.page ? then(outcome.page->listing, outcome.mayHaveGaps)
+                                    : notListedReply(outcome, *context.coordinator.clusterView());
+            }};
+    };
+    if (!view->placement.readable.all() || !mayBeBehind(context))
+        return listKeys(view->placement.readable.all());
+    core::WaitForWrites wait;
+    wait.timeoutMs = std::min(wait.timeoutMs, options.timeoutMs);
+    return Pending<core::WaitForWrites>{wait, listKeys};
 }
 
 } // namespace dynakv::rest

@@ -111,13 +111,26 @@ private Q_SLOTS:
         QVERIFY(m_api->table.find("a"));
     }
 
-    void nodeThatWasPausedLetsOthersList()
+    void slowNodeWaitsForItsMissingWrites()
+    {
+        fill("a", 2);
+        m_api->coordinator.setBehind();
+        const Answer waiting =
+            route(test::requestFor(Method::Delete, "/v1/keys?prefix=a"), m_api->context);
+        store("a late");
+        const Answer next = std::get<Pending<core::WaitForWrites>>(waiting).toReply(true);
+        const auto &group = std::get<Pending<core::WriteGroup>>(next);
+        QCOMPARE(group.toReply(write(group)).body, "{\"deleted\":3}");
+    }
+
+    void nodeThatWasPausedWaitsToo()
     {
         m_api->coordinator.setMembers(std::vector<core::MemberView>(3));
         for (const qint64 ageMs : {1000, 8000}) {
             m_api->coordinator.setViewTime({.monoMs = 1, .wallMs = kNowMs - ageMs});
-            const Answer answer = begin(Method::Delete, "/v1/keys?prefix=a");
-            QCOMPARE(std::holds_alternative<Pending<core::ListingRequest>>(answer), ageMs == 8000);
+            const Answer answer =
+                route(test::requestFor(Method::Delete, "/v1/keys?prefix=a"), m_api->context);
+            QCOMPARE(std::holds_alternative<Pending<core::WaitForWrites>>(answer), ageMs == 8000);
         }
     }
 
