@@ -104,7 +104,7 @@ void TestSlowMembers::memberThatWasAwayIsBehindWithoutHints_data()
     QTest::newRow("paused") << true;
 }
 
-/// The writer restarts, so nobody tells the member what it has missed.
+/// The writer loses its hints in a restart. The member must find out by itself that it is behind.
 void TestSlowMembers::memberThatWasAwayIsBehindWithoutHints()
 {
     QFETCH(const bool, isPaused);
