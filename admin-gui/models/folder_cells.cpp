@@ -74,8 +74,11 @@ std::pair<qint64, bool> FolderModel::countKeys() const
 
 std::optional<KeyRange> FolderModel::rangeIfPartial() const
 {
+    // Rows out of sight can be old, even if their number is still right.
+    if (m_root.isComplete && m_root.rows.size() < kPageRows)
+        return {};
     const auto [count, hasAll] = countKeys();
-    return hasAll ? std::nullopt : std::optional(KeyRange{prefix(), {}, count, true});
+    return KeyRange{prefix(), {}, count, !hasAll};
 }
 
 QString FolderModel::summary() const

@@ -377,7 +377,8 @@ bool KeyModel::hasAllKeys() const
 
 std::optional<KeyRange> KeyModel::rangeIfPartial() const
 {
-    if (hasAllKeys() && loadedSegments() == m_segments.size())
+    // Rows out of sight can be old, even if their number is still right.
+    if (m_isComplete && m_segments.size() <= 1 && loadedSegments() == m_segments.size())
         return {};
     const qint64 count = hasAllKeys()   ? rowCount()
                          : m_isComplete ? likelyCount(rowCount(), m_totalEstimate)

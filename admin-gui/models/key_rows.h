@@ -74,8 +74,8 @@ public:
 
     /// Returns whether the row stands for a key that is not loaded yet.
     [[nodiscard]] virtual bool isPlaceholder(const QModelIndex &index) const = 0;
-    /// Returns the range of all keys, or nothing if each has a loaded row. The hits of a search are
-    /// not a range, so their count is 0.
+    /// Returns the range of all keys, or nothing if one loaded page has them all. The hits of a
+    /// search are not a range, so their count is 0.
     [[nodiscard]] virtual std::optional<KeyRange> rangeIfPartial() const = 0;
     /// Returns the number of keys as a text for the user.
     [[nodiscard]] virtual QString summary() const = 0;

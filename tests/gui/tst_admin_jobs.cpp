@@ -162,7 +162,7 @@ void AdminJobsTest::selectAllIncludesKeysWithoutRows()
     VERIFY_SOON(label("keyFooter").startsWith("Not all hits"));
     selectAll("log/", "log/10002");
     QVERIFY(m_driver->scrollUntil(700));
-    COMPARE_SOON(label("keyFooter"), "Selected: 700 keys");
+    COMPARE_SOON(label("keyFooter"), "Selected: 700 keys under log/");
     selectAll("", "a");
     VERIFY_SOON(label("keyFooter").startsWith("Selected: everything"));
     QFile file(m_cluster->directory() + QLatin1String("/export"));

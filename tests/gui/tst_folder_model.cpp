@@ -135,7 +135,7 @@ void FolderModelTest::newKeysOutOfSightAreCounted()
     source.answerAll();
     model.index(model.rowCount() - 1, 0).data(); // Asks for the next page.
     settle(source);
-    QVERIFY(!model.rangeIfPartial());
+    QCOMPARE(model.rangeIfPartial().value_or(KeyRange{}).count, 801);
     source.put("zz");
     model.refreshVisible({model.index(0, 0)});
     source.answerAll();

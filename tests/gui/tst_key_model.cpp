@@ -229,7 +229,7 @@ void KeyModelTest::newKeysOutOfSightAreCounted()
     source.answerAll();
     model.fetchMore({});
     source.answerAll();
-    QVERIFY(!model.rangeIfPartial());
+    QCOMPARE(model.rangeIfPartial().value_or(KeyRange{}).count, kPage + 1);
     source.put("z");
     model.refresh(0, 0);
     source.answerAll();
