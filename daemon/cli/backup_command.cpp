@@ -191,8 +191,10 @@ Exchange download(Access access, const Sink &sink, const std::function<bool()> &
         if (extent == Extent::AllKeys) {
             // This finds a node that has all data. A dead one would be waited for too long.
             Exchange found = session.ask(request(Method::Get, kCurrentTarget));
-            if (found.failure.problem.code == "catching_up")
-                found.failure.message += " If all members do, run `dynakv backup DIRECTORY/`.";
+            if (QByteArray &why = found.failure.message;
+                found.failure.problem.code == "catching_up")
+                why += QByteArray(why.endsWith('.') ? "" : ".") +
+                       " If no member has all writes, run `dynakv backup DIRECTORY/`.";
             if (!isDone(found))
                 return found;
             node = found.node;

@@ -84,6 +84,9 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
         session.stop();
     });
     Exchange exchange = session.ask(wanted);
+    if (exchange.failure.outcomeUnknown && !isDone(exchange))
+        return fail(ExitCode::OutcomeUnknown,
+                    "it may have deleted only some of the keys: " + exchange.failure.message);
     if (!isDone(exchange))
         return fail(exchange);
     const bool isJob = exchange.status == kAccepted;

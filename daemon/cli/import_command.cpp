@@ -26,23 +26,28 @@ constexpr qint64 kSaveMs = 1000;
 constexpr int kRecordsAtOnce = 2000;
 constexpr qint64 kRefusalsLogged = 20;
 
-/// Reads \a bytesMax bytes, or up to the end. Unavailable if a signal asks the program to stop.
+/// Reads \a bytesMax bytes, or fewer if the input ends or is slow. Unavailable if a signal asks the
+/// program to stop.
 Result<QByteArray> readStandardInput(qint64 bytesMax, bool &hasEnded)
 {
-    if (hasEnded)
-        return QByteArray(); // A terminal would wait for another Ctrl-D.
+    constexpr qint64 kCollectMs = 200; // Large pieces make large batches.
     QByteArray piece(bytesMax, Qt::Uninitialized);
-    for (qint64 length = 0; console::StopSignals::waitForInput();) {
+    qint64 length = 0;
+    QDeadlineTimer deadline(QDeadlineTimer::Forever);
+    // After the end, a terminal would wait for another Ctrl-D.
+    while (!hasEnded && length < bytesMax && console::StopSignals::waitForInput(deadline)) {
         const qint64 count =
             console::readInput(piece.data() + length, static_cast<unsigned>(bytesMax - length));
         if (count < 0)
             return {ErrorCode::Io, "cannot read it: " + qt_error_string(errno).toUtf8()};
+        if (length == 0)
+            deadline.setRemainingTime(kCollectMs);
         length += count;
         hasEnded = count == 0;
-        if (hasEnded || length == bytesMax)
-            return piece.left(length);
     }
-    return {ErrorCode::Unavailable, "stopped"};
+    if (length == 0 && !hasEnded)
+        return {ErrorCode::Unavailable, "stopped"};
+    return piece.left(length);
 }
 
 /// Runs `dynakv import`: checks the whole file, then writes its records as new versions. Saves its

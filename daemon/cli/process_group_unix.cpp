@@ -13,6 +13,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 namespace dynakv::cli {
@@ -114,6 +115,16 @@ void ProcessGroup::kill()
     m_impl->guard.kill();
     if (std::exchange(m_impl->hasTerminal, false))
         ::tcsetpgrp(STDIN_FILENO, ::getpgrp());
+}
+
+void ProcessGroup::reapOrphans(const QProcess &command) const
+{
+    for (siginfo_t ended = {}; ::waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) == 0;) {
+        const pid_t id = std::exchange(ended.si_pid, 0);
+        if (id == 0 || id == command.processId() || id == m_impl->guard.processId())
+            return; // Qt waits for its own processes.
+        ::waitpid(id, nullptr, WNOHANG);
+    }
 }
 
 void ProcessGroup::passOnInterrupt(const QProcess &command) const

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include <QDeadlineTimer>
 #include <QObject>
 
 #include <memory>
@@ -25,9 +26,9 @@ public:
     /// The first process of a container ignores signals that it does not handle. Makes the stop
     /// signals end it like any other process. Does nothing on Windows.
     static void endFirstProcessToo();
-    /// Blocks until standard input can be read. Returns false if a stop is requested first. Returns
-    /// true at once on Windows.
-    static bool waitForInput();
+    /// Blocks until standard input can be read. Returns false if a stop is requested or \a deadline
+    /// passes first. Does not block on Windows.
+    static bool waitForInput(QDeadlineTimer deadline);
 
 Q_SIGNALS:
     void stopRequested();

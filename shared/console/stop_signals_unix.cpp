@@ -108,11 +108,11 @@ void StopSignals::endFirstProcessToo()
     }
 }
 
-bool StopSignals::waitForInput()
+bool StopSignals::waitForInput(QDeadlineTimer deadline)
 {
     constexpr int kLookMs = 200; // The signal may go to another thread.
     pollfd input = {STDIN_FILENO, POLLIN, 0};
-    while (g_firstSignal == 0) {
+    while (g_firstSignal == 0 && !deadline.hasExpired()) {
         if (const int ready = ::poll(&input, 1, kLookMs);
             ready > 0 || (ready < 0 && errno != EINTR))
             return true;

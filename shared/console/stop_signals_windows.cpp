@@ -72,9 +72,9 @@ void StopSignals::passOnInterrupt() {}
 
 void StopSignals::endFirstProcessToo() {}
 
-bool StopSignals::waitForInput()
+bool StopSignals::waitForInput(QDeadlineTimer deadline)
 {
-    return true;
+    return !deadline.hasExpired();
 }
 
 } // namespace dynakv::console

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/console/surroundings.h"
 
+#include "shared/console/command_line.h"
 #include "shared/console/config_file.h"
 
 #include <QCoreApplication>
@@ -21,7 +22,10 @@ Surroundings realSurroundings()
             surroundings.environment.emplace(name.toUtf8(), environment.value(name).toUtf8());
     }
     surroundings.readFile = [](const QByteArray &path) -> Result<QByteArray> {
-        QFile file(QString::fromUtf8(path.startsWith(':') ? "./" + path : path));
+        const auto name = asPath(path);
+        if (!name)
+            return name.error();
+        QFile file(*name);
         if (!file.open(QIODevice::ReadOnly))
             return {ErrorCode::NotFound, path + ": " + file.errorString().toUtf8()};
         QByteArray text = file.read(kConfigBytesMax + 1);

@@ -57,6 +57,7 @@ private Q_SLOTS:
     void initTestCase();
     void exitCodeIsThatOfCommand();
     void exitCodeSurvivesParentThatIgnoresItsChildren();
+    void firstProcessOfContainerLeavesNoZombies();
     void scriptWithoutInterpreterRuns();
     void takenLockMakesOthersWait();
     void holdersNeverOverlap();
@@ -127,6 +128,21 @@ void TestLocks::exitCodeSurvivesParentThatIgnoresItsChildren()
     client->start();
     QCOMPARE(codeOf(*client), 42);
 #endif
+}
+
+void TestLocks::firstProcessOfContainerLeavesNoZombies()
+{
+    const QString unshare = QStringLiteral("unshare");
+    const QStringList container = QProcess::splitCommand(u"--map-root-user --pid --kill-child");
+    if (QProcess::execute(unshare, container + QStringList{QStringLiteral("true")}) != 0)
+        QSKIP("needs a namespace for process ids");
+    // A zombie still takes signals.
+    const auto client = start("lock zombies", address(0),
+                              "test $PPID = 1 || exit 1; orphan=$(true & echo $!); "
+                              "while kill -0 $orphan; do sleep 0.1; done; exit 42");
+    QCOMPARE(codeOf(*client), 1);
+    client->start(unshare, container + QStringList{client->program()} + client->arguments());
+    QCOMPARE(codeOf(*client), 42);
 }
 
 void TestLocks::scriptWithoutInterpreterRuns()

@@ -86,6 +86,7 @@ private Q_SLOTS:
     void exportCanBeLimitedToPrefix();
     void truncatedFileIsRefused();
     void filesOfOtherProgramsAreImported();
+    void importDoesNotWaitForMoreInput();
     void importResumesAfterKill();
     void exportResumesAfterInterruption();
     void fullOutputIsReportedAsError();
@@ -310,6 +311,22 @@ void TestTransfer::filesOfOtherProgramsAreImported()
     const ExitResult part = import(exported.split('\n').at(2) + '\n');
     QVERIFY2(part.code == 0, part.err.constData());
     QCOMPARE(to.value("q:1"), QByteArray("1"));
+}
+
+void TestTransfer::importDoesNotWaitForMoreInput()
+{
+#ifndef Q_OS_UNIX
+    QSKIP("a read of standard input has no time limit here");
+#endif
+    const auto import = test::startClient(
+        texts({"import", "-", "--node", address(*m_to), "--overwrite"}), m_directory->path());
+    for (const int count : {1, 2}) {
+        import->write(R"({"value":1,"key":"k)" + QByteArray::number(count) + "\"}\n");
+        QVERIFY(test::waitUntil([&] { return keyCount(*m_to) == count; }, 60'000));
+    }
+    import->closeWriteChannel();
+    QVERIFY(import->waitForFinished(60'000));
+    QCOMPARE(import->exitCode(), 0);
 }
 
 void TestTransfer::importResumesAfterKill()
