@@ -141,6 +141,7 @@ void describe(Of<core::Push> auto &m, auto &&visit)
     visit(1, m.id);
     visit(2, m.records);
     visit(3, m.restores);
+    visit(4, m.wasMissed);
 }
 
 void describe(Of<core::PushAck> auto &m, auto &&visit)

@@ -69,6 +69,8 @@ inline constexpr quint32 kDiskLags = 1U << 31;
 inline constexpr quint32 kAddressFails = 1U << 30;
 /// Another one: the disk of the sender fails, or is too full even for the values of other members.
 inline constexpr quint32 kRefusesCopies = 1U << 29;
+/// Another one. See Gap::isFetchingLong().
+inline constexpr quint32 kFetchesLong = 1U << 27;
 /// Returns the name in snake_case.
 QByteArray toText(ProblemKind kind);
 
@@ -158,6 +160,10 @@ struct PlacementView
 /// A snapshot of the cluster as this node sees it. Every change publishes a new one.
 struct ClusterView
 {
+    /// After a pause of this length, the peers may have closed their links. A node that runs makes
+    /// a new view each second.
+    static constexpr qint64 kAwayMs = 5000;
+
     quint64 clusterId = 0; ///< 0: no cluster yet.
     NodeId self = 0;
     Readiness readiness = Readiness::Joining;

@@ -24,6 +24,7 @@ constexpr const char *kWrongAddress =
     "address that it listens on";
 constexpr std::size_t kPausesMin = 3;
 constexpr qint64 kPausesWithinMs = 60'000;
+constexpr const char *kFetching = "is behind, and is fetching the writes that it has missed";
 constexpr const char *kPausing = "stopped running several times in the last minute; check whether "
                                  "its machine swaps or is overloaded";
 
@@ -132,6 +133,7 @@ quint32 Health::ownProblems(Time now) const
            bitIf(m_node.disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
            (m_node.disk.refusesCopies(now.monoMs) || !diskFault(now).isEmpty() ? kRefusesCopies
                                                                                : 0) |
+           (m_node.gap.isFetchingLong(now.monoMs) ? kFetchesLong : 0) |
            (m_node.disk.lags() ? kDiskLags : 0);
 }
 
@@ -241,9 +243,11 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::NotJoined, why);
     if (m_requests.failsReads(now.monoMs)) {
         addProblem(row, ProblemKind::Behind,
-                   "cannot answer reads: it lacks writes and has no steady connection to another "
-                   "member; check the network and its MTU");
+                   "cannot answer reads: it lacks writes and has no steady connection to a member "
+                   "that is ready; if this lasts, check the network and its MTU");
         row.problems.back().stopsReads = true;
+    } else if (m_node.gap.isFetchingLong(now.monoMs)) {
+        addProblem(row, ProblemKind::Behind, kFetching);
     }
     addLackOfDisks(row, now);
     if (m_node.placement.hasLayout()) {
@@ -388,6 +392,8 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     if (row.pushLagMs.value_or(0) >= kPushLagMs)
         addProblem(row, ProblemKind::Behind,
                    "is " + durationText(*row.pushLagMs) + " behind with writes");
+    else if ((told & (kFetchesLong | bitOf(ProblemKind::Behind))) == kFetchesLong)
+        addProblem(row, ProblemKind::Behind, kFetching);
     else
         addTold(ProblemKind::Behind, "lacks writes and cannot answer reads");
 }

@@ -149,6 +149,7 @@ struct Push
     /// From a comparison. The sender holds everything, so these keys were not deleted: values that
     /// the receiver has purged are stored again.
     bool restores = false;
+    bool wasMissed = false; ///< A comparison has shown that the receiver lacks these records.
     bool operator==(const Push &) const = default;
 };
 /// Limit for the N that a peer tells.

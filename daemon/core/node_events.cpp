@@ -10,9 +10,8 @@ namespace dynakv::core {
 Effects Node::Impl::handle(Event event, Time now)
 {
     constexpr qint64 kPauseMs = 1000;
-    constexpr qint64 kAwayMs = 5000; // The peers may have closed their links.
     followWallClock(now);
-    if (now.monoMs - m_now.monoMs > kAwayMs && m_node.readiness == Readiness::Ready &&
+    if (now.monoMs - m_now.monoMs > ClusterView::kAwayMs && m_node.readiness == Readiness::Ready &&
         m_node.members.memberCount() > 1)
         m_node.gap.open(Gap::Cause::Away, now.monoMs);
     if (now.monoMs - m_now.monoMs > kPauseMs) {

@@ -46,7 +46,7 @@ void Node::Impl::scheduleGap()
 void Node::Impl::beginSync()
 {
     if (SyncSession *const session = m_sync.running())
-        session->tick(m_now.monoMs);
+        session->tick(turn());
     finishSync(); // The comparison that runs may have timed out.
     if (m_sync.isPeriodic(m_now.monoMs) && !m_node.links.byPeer().empty()) {
         std::vector<NodeId> peers;
@@ -69,8 +69,10 @@ void Node::Impl::beginSync()
     if (m_handoff.isReplaying(peer, m_now.monoMs))
         return scheduleSync(peer, kTickMs); // Afterwards there is less to compare.
     // On a slow disk, the records of one comparison after the other would pile up in memory.
-    if (m_sync.isStoring() && m_node.readiness != Readiness::Leaving)
+    if (m_sync.isStoring() && m_node.readiness != Readiness::Leaving) {
+        m_node.gap.fetching(peer, m_now.monoMs);
         return scheduleSync(peer, AntiEntropy::kSoonMs);
+    }
     Link *const link = m_node.links.to(peer);
     if (link == nullptr)
         return; // The next link with that peer plans a new one.
@@ -130,6 +132,8 @@ void Node::Impl::finishSync()
              " records that this node brings along; it is tried again");
         scheduleSync(peer, AntiEntropy::kPeriodMs);
     }
+    if (session.hasPostponed())
+        scheduleSync(peer, AntiEntropy::kSoonMs);
     m_catchUp.compared(peer, session.theirs().caughtUp && !isRejected);
     updateReadiness();
     m_isSyncUrgent =

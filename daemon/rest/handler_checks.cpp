@@ -69,12 +69,11 @@ bool mustAskOthers(const core::ClusterView &view)
 
 bool mayBeBehind(const ApiContext &context)
 {
-    constexpr qint64 kViewAgeMsMax = 5000; // The node makes a new view each second.
     const auto view = context.coordinator.clusterView();
     const core::Time made = view->clock.measured;
     // After a pause of the process, this thread can run before the node notices the pause.
     const bool wasPaused = made != core::Time{} && view->members.size() > 1 &&
-                           context.wallMs() - view->clock.at(made) > kViewAgeMsMax;
+                           context.wallMs() - view->clock.at(made) > core::ClusterView::kAwayMs;
     return view->isBehind || view->mayBeBehind || wasPaused;
 }
 

@@ -300,6 +300,14 @@ size_t SimCluster::read(int node, const core::ReadRequest &request)
     return index;
 }
 
+bool SimCluster::waitsForWrites(int node)
+{
+    deliver(node, m_nodes[at(node)].boot, core::Asked<core::WaitForWrites>{0, {}});
+    for (int ms = 0; ms < 5000 && !m_hasWrites; ++ms)
+        run(1);
+    return std::exchange(m_hasWrites, {}).value_or(false);
+}
+
 size_t SimCluster::list(int node, const core::ListingRequest &request)
 {
     const size_t index = m_listingResults.size();
@@ -400,6 +408,8 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
             m_groupWritten = std::move(written->outcome);
         } else if (auto *found = std::get_if<core::Answered<core::ReadGroup>>(&effect)) {
             m_groupRead = std::move(found->outcome);
+        } else if (auto *waited = std::get_if<core::Answered<core::WaitForWrites>>(&effect)) {
+            m_hasWrites = waited->outcome;
         } else if (auto *operated = std::get_if<core::Answered<core::OperatorRequest>>(&effect)) {
             m_operations[operated->request] = operated->outcome;
         } else if (auto *readReply = std::get_if<core::Answered<core::ReadRequest>>(&effect)) {

@@ -187,6 +187,8 @@ public:
     /// Sends a group to a node and runs until its answer. Empty if there is none within 5 s.
     core::WriteGroup::Outcome outcomesOf(int node, const core::WriteGroup &group);
     core::ReadGroup::Outcome outcomesOf(int node, const core::ReadGroup &group);
+    /// Asks a node to wait for its missing writes. Returns whether it says that it has them.
+    bool waitsForWrites(int node);
     /// Runs an operator request that the node answers at once.
     core::OperatorOutcome operate(int node, const core::OperatorRequest &request);
     /// Starts an operator request and returns the number to pass to operationOutcome().
@@ -400,6 +402,7 @@ private:
     std::vector<ReadResult> m_reads;
     core::WriteGroup::Outcome m_groupWritten;
     core::ReadGroup::Outcome m_groupRead;
+    std::optional<bool> m_hasWrites;
     std::vector<ListingResult> m_listingResults;
     std::vector<std::optional<core::OperatorOutcome>> m_operations;
     std::vector<QByteArray> m_log;

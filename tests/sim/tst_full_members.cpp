@@ -60,6 +60,7 @@ private Q_SLOTS:
     void memberWithFullDiskLetsOthersAnswer();
     void fullMemberStaysBehindWithoutHints_data();
     void fullMemberStaysBehindWithoutHints();
+    void hangingDiskOfPeerDoesNotKeepMemberBehind();
     void membersWithFullDisksAskTheOneThatHasSpace();
 };
 
@@ -341,6 +342,23 @@ void TestFullMembers::fullMemberStaysBehindWithoutHints()
     QCOMPARE(readOutcomeOf(cluster, cluster.read(2, {"k"})).record.value_or(Record{}).value, "1");
     cluster.setDiskFull(2, false);
     QVERIFY(cluster.runUntil(15'000, [&] { return !cluster.view(2).isBehind; }));
+    QCOMPARE(valueOn(cluster, 2, "k"), "1");
+}
+
+/// The member cannot give its records to that peer, but it can find out what it lacks itself.
+void TestFullMembers::hangingDiskOfPeerDoesNotKeepMemberBehind()
+{
+    SimCluster cluster(46);
+    QVERIFY(cluster.form(3));
+    cluster.setSyncMs(1, 600'000);
+    for (int i = 0; i < 200; ++i)
+        cluster.put(0, keyOf(i), "1");
+    cluster.run(15'000);
+    cluster.setDiskFull(2, true);
+    QCOMPARE(statusAfter(cluster, 3000, cluster.put(0, "k", "1")), WriteStatus::Done);
+    QVERIFY(cluster.view(2).isBehind);
+    cluster.setDiskFull(2, false);
+    QVERIFY(cluster.runUntil(40'000, [&] { return !cluster.view(2).isBehind; }));
     QCOMPARE(valueOn(cluster, 2, "k"), "1");
 }
 

@@ -293,6 +293,25 @@ private Q_SLOTS:
         QVERIFY(count > kKeys / 2 && count < kKeys);
     }
 
+    /// A deletion by prefix lists at other members, whose clocks can be ahead.
+    void writeAfterListIsNewerThanListedKeys()
+    {
+        Split cluster(3);
+        QVERIFY(cluster.begin(5));
+        QCOMPARE(cluster.fill(), kKeys);
+        const quint64 ahead =
+            outcomeOf(cluster, cluster.put(0, "k", "v")).version.clock + (quint64{100} << 16);
+        cluster.setCodec([ahead](LinkId, Message message) {
+            if (auto *const reply = std::get_if<ListReply>(&message))
+                reply->page.listing.keys.at(0).version.clock = ahead;
+            return message;
+        });
+        const size_t listing = cluster.list(0, {{.limit = 1000}});
+        while (!cluster.listingResult(listing).isAnswered)
+            cluster.run(1);
+        QVERIFY(outcomeOf(cluster, cluster.remove(0, keyOf(0))).version.clock > ahead);
+    }
+
     /// Otherwise its first writes would skip a voter that answers reads alone.
     void restartedMemberHearsAllBeforeItServes()
     {

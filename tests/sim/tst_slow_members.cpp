@@ -50,6 +50,11 @@ private Q_SLOTS:
     void resumedMemberReadsThroughOthersUntilItKeepsUp();
     void memberThatWasAwayIsBehindWithoutHints_data();
     void memberThatWasAwayIsBehindWithoutHints();
+    void slowMemberStaysBehindWhenWriterEnds_data();
+    void slowMemberStaysBehindWhenWriterEnds();
+    void memberIsBehindWhilePeersGiveItRecords();
+    void slowMemberDoesNotHoldUpRestartOfOthers();
+    void memberThatComesBackWaitsForComparison();
     void memberThatMissedNothingIsNotBehind();
     void slowMemberIsToldWhenTheClientIsAnswered();
     void slowMemberServesWhenItsOnlyPeerStops();
@@ -134,6 +139,107 @@ void TestSlowMembers::memberThatWasAwayIsBehindWithoutHints()
     }
     QVERIFY(partial > 0);
     QVERIFY(cluster.runUntil(3000, [&] { return !cluster.view(2).isBehind; }));
+}
+
+void TestSlowMembers::slowMemberStaysBehindWhenWriterEnds_data()
+{
+    QTest::addColumn<bool>("returns");
+    QTest::newRow("the writer restarts") << true;
+    QTest::newRow("the writer loses its power") << false;
+}
+
+/// The disk of the member takes longer than a lost link counts, and longer than a comparison waits.
+void TestSlowMembers::slowMemberStaysBehindWhenWriterEnds()
+{
+    QFETCH(const bool, returns);
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(3));
+    cluster.setSyncMs(2, 60'000);
+    QVERIFY(succeeds(cluster, cluster.put(0, "k", "1", kDefaultWriteConcern)));
+    cluster.run(1000);
+    cluster.setSyncMs(2, 0);
+    returns ? (cluster.crash(0), cluster.start(0)) : cluster.powerOff(0);
+    for (int step = 0; step < 1000 && valueOn(cluster, 2, "k") != "1"; ++step) {
+        QVERIFY(cluster.view(2).isBehind);
+        cluster.run(100);
+    }
+    QVERIFY(cluster.runUntil(5000, [&] { return !cluster.view(2).isBehind; }));
+}
+
+/// On a slow line, the answers for the member's own comparison wait behind the records of its
+/// peers.
+void TestSlowMembers::memberIsBehindWhilePeersGiveItRecords()
+{
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(3));
+    bool isWriting = true;
+    cluster.setDelay([&](int, int to, const Message &message) -> std::optional<int> {
+        const bool isPush = std::holds_alternative<Push>(message);
+        if (to == 2 && (std::holds_alternative<LeavesReply>(message) || (isPush && isWriting)))
+            return {};
+        return to == 2 && isPush ? 2500 : 0;
+    });
+    constexpr int kKeys = 1000;
+    for (int i = 0; i < kKeys; ++i)
+        cluster.put(0, keyOf(i), "1", kDefaultWriteConcern);
+    cluster.run(1000);
+    cluster.crash(0);
+    isWriting = false;
+    cluster.start(0);
+    const qint64 beganMs = cluster.nowMs();
+    for (int step = 0; step < 1000 && cluster.records(2).recordCount() < kKeys; ++step) {
+        QVERIFY(cluster.view(2).isBehind);
+        for (const int node : {1, 2}) {
+            const MemberView row = memberSeenBy(cluster, node, cluster.idOf(2));
+            if (step == 130)
+                QCOMPARE(std::ranges::count(row.problems, ProblemKind::Behind, &Problem::kind), 1);
+        }
+        cluster.run(100);
+    }
+    QVERIFY(cluster.nowMs() - beganMs > 15'000); // Longer than a lost link counts.
+    QCOMPARE(cluster.records(2).recordCount(), kKeys);
+}
+
+/// After a power cut, the member that has missed the writes starts first and serves alone.
+void TestSlowMembers::slowMemberDoesNotHoldUpRestartOfOthers()
+{
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(3));
+    cluster.crash(2);
+    constexpr int kKeys = 1000;
+    for (int i = 0; i < kKeys; ++i)
+        cluster.put(0, keyOf(i), "1", kDefaultWriteConcern);
+    cluster.run(3000);
+    cluster.crashAll();
+    cluster.start(2);
+    QVERIFY(cluster.runUntil(20'000, [&] { return isReady(cluster, 2); }));
+    cluster.setDelay([](int, int to, const Message &message) {
+        return to == 2 && std::holds_alternative<Push>(message) ? 2500 : 0;
+    });
+    cluster.start(0);
+    // To give all records would take 8 rounds of 2.5 s.
+    QVERIFY(cluster.runUntil(5000, [&] { return cluster.records(2).recordCount() > 0; }));
+    QVERIFY(!isReady(cluster, 0) && cluster.view(2).isBehind);
+    QVERIFY(cluster.runUntil(5000, [&] { return isReady(cluster, 0); }));
+    QVERIFY(cluster.runUntil(30'000, [&] { return !cluster.view(2).isBehind; }));
+    QCOMPARE(cluster.records(2).recordCount(), kKeys);
+}
+
+/// A backup waits in this way. At first, nothing shows that the member lacks writes.
+void TestSlowMembers::memberThatComesBackWaitsForComparison()
+{
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(3));
+    cluster.setPaused(2, true);
+    cluster.run(20'000);
+    QVERIFY(succeeds(cluster, cluster.put(0, "k", "1")));
+    cluster.crash(0);
+    cluster.start(0);
+    cluster.run(30'000);
+    cluster.setPaused(2, false);
+    QVERIFY(!cluster.waitsForWrites(2) || valueOn(cluster, 2, "k") == "1");
+    cluster.run(5000);
+    QVERIFY(cluster.waitsForWrites(2));
 }
 
 /// A comparison with the third member cannot end, because that member stores nothing.

@@ -9,6 +9,7 @@ namespace {
 constexpr qint64 kRoomPauseMs = 10'000; ///< Room does not appear at once.
 constexpr qint64 kFetchPauseMs = 3000;  ///< Longest pause between two fetches for one gap.
 constexpr qint64 kUnclearMs = 2000;     ///< Enough for new links and the first round trips.
+constexpr qint64 kLongMs = 10'000;
 
 } // namespace
 
@@ -45,6 +46,18 @@ bool Gap::isOpen() const
 bool Gap::isUnclear(qint64 nowMs) const
 {
     return m_opening && m_opening->cause == Cause::Away && nowMs - m_opening->atMs < kUnclearMs;
+}
+
+bool Gap::lacksWrites(qint64 nowMs) const
+{
+    // The records may come from a peer that is not caught up yet, so the gap need not be open.
+    return needsRoom() ||
+           (m_opening && nowMs < m_opening->fetchesUntilMs && !m_links.byPeer().empty());
+}
+
+bool Gap::isFetchingLong(qint64 nowMs) const
+{
+    return isFetching(nowMs) && nowMs - m_opening->atMs >= kLongMs;
 }
 
 std::optional<qint64> Gap::dueMs(const Link &link) const

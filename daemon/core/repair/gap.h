@@ -16,8 +16,9 @@ public:
     enum class Cause : quint8 {
         /// This node had no room for a record of a peer, or its disk failed. So it lacks writes.
         Unstored,
-        /// This node was paused, or had no majority. It lacks writes only while comparisons find
-        /// some. Otherwise a peer that cannot end a comparison would keep healthy nodes behind.
+        /// This node was paused, had no majority, or lost a peer that had writes for it. It lacks
+        /// writes only while comparisons find some. Otherwise a peer that cannot end a comparison
+        /// would keep healthy nodes behind.
         Away,
     };
 
@@ -30,7 +31,7 @@ public:
 
     /// Writes from before this call may be missing.
     void open(Cause cause, qint64 nowMs);
-    /// The comparison with \a peer is fetching records.
+    /// A comparison with \a peer is bringing records here. Either node may lead it.
     void fetching(NodeId peer, qint64 nowMs);
     /// A comparison with \a peer has visited all partitions.
     void visited(NodeId peer, quint64 beganId);
@@ -44,13 +45,11 @@ public:
     /// Whether this node came back a moment ago, and no comparison has shown yet what it lacks.
     [[nodiscard]] bool isUnclear(qint64 nowMs) const;
     /// Whether peers have records that this node has missed.
-    [[nodiscard]] bool lacksWrites(qint64 nowMs) const
-    {
-        return isOpen() &&
-               (m_opening->cause == Cause::Unstored || nowMs < m_opening->fetchesUntilMs);
-    }
+    [[nodiscard]] bool lacksWrites(qint64 nowMs) const;
     /// Whether those records are on their way.
     [[nodiscard]] bool isFetching(qint64 nowMs) const { return lacksWrites(nowMs) && !needsRoom(); }
+    /// Whether that has taken so long that an operator should know.
+    [[nodiscard]] bool isFetchingLong(qint64 nowMs) const;
     /// Whether waiting is useless, because those records have to find room first.
     [[nodiscard]] bool needsRoom() const { return isOpen() && m_opening->cause == Cause::Unstored; }
 

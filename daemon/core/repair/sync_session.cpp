@@ -7,7 +7,8 @@ namespace dynakv::core {
 
 void SyncSession::start(const Turn &turn)
 {
-    m_progress = {turn.now.monoMs};
+    m_beganMs = turn.now.monoMs;
+    m_progress = {m_beganMs};
     m_rootsRequest = ++m_node.ids;
     turn.send(m_link, RootsRequest{m_rootsRequest});
 }
@@ -356,7 +357,9 @@ bool SyncSession::resumed(const Resumed &event, const Turn &turn)
 
 void SyncSession::give(Partition &partition, const Turn &turn)
 {
-    Push push{.restores = m_node.refusedUpTo(partition.number) != 0};
+    if (m_onlyFetches)
+        m_totals.declined += std::ssize(std::exchange(partition.given, {}));
+    Push push{.restores = m_node.refusedUpTo(partition.number) != 0, .wasMissed = true};
     qsizetype bytes = 0;
     while (!partition.given.empty() && bytes < kPushBytesTarget &&
            push.records.size() < kPieceRecords) {
@@ -393,8 +396,9 @@ void SyncSession::handle(const PushAck &ack, const Turn &turn)
     proceed(at, turn);
 }
 
-void SyncSession::tick(qint64 nowMs)
+void SyncSession::tick(const Turn &turn)
 {
+    const qint64 nowMs = turn.now.monoMs;
     const auto awaitsRecords = [](const auto &each) {
         const Partition &partition = each.second;
         return partition.step == Step::Fetch ||
@@ -403,9 +407,22 @@ void SyncSession::tick(qint64 nowMs)
     };
     if (std::ranges::any_of(m_open, awaitsRecords))
         m_node.gap.fetching(m_terms.peer, nowMs);
+    const bool isWaitedFor = m_node.readiness == Readiness::CatchingUp ||
+                             (m_node.readiness == Readiness::Ready && m_node.gap.isOpen());
+    m_onlyFetches |= isWaitedFor && !m_terms.isMerging && !m_terms.isRepairing &&
+                     nowMs - m_beganMs > kGivingMsMax;
     const qint64 idleMs = nowMs - m_progress.lastMs - std::min(m_progress.busyMs, kBusyMsMax);
-    if (m_state == State::Running && idleMs > kReplyMsMax)
-        fail();
+    if (m_state != State::Running || idleMs <= kReplyMsMax)
+        return;
+    const auto awaitsAck = [](const auto &each) { return each.second.step == Step::Push; };
+    if (!m_onlyFetches || m_open.empty() || !std::ranges::all_of(m_open, awaitsAck))
+        return fail();
+    // The disk of the peer hangs. Go on without its answers.
+    std::vector<PushAck> refusals;
+    for (const auto &[number, partition] : m_open)
+        refusals.push_back({partition.awaited});
+    for (const PushAck &refusal : refusals)
+        handle(refusal, turn);
 }
 
 /// Returns the id for the next message, Append or Resume of \a partition.

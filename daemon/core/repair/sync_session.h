@@ -29,6 +29,9 @@ public:
     static constexpr qint64 kReplyMsMax = 10'000; ///< It fails after this time without progress.
     /// Extra time while the link is busy: enough for 16 MiB at 150 kbit/s.
     static constexpr qint64 kBusyMsMax = 900'000;
+    /// A node that catches up or has a gap only needs to fetch. After this time it gives no more
+    /// records, so that a slow peer does not hold it up. They count as declined.
+    static constexpr qint64 kGivingMsMax = 3000;
     static constexpr int kPartitionsAtOnce = 32;
 
     enum class State : quint8 {
@@ -55,7 +58,7 @@ public:
         int differing = 0;   ///< Partitions whose roots differed at the start.
         qint64 fetched = 0;  ///< Records stored here.
         qint64 pushed = 0;   ///< Records that the peer has stored.
-        qint64 declined = 0; ///< Records that the peer had no room for.
+        qint64 declined = 0; ///< Records that the peer had no room or no time for.
         qint64 refused = 0;  ///< Fetched records that this node has not stored.
     };
 
@@ -78,7 +81,7 @@ public:
     bool committed(const Committed &event, const Turn &turn);
     /// Returns false if \a event does not answer a Resume of this session.
     bool resumed(const Resumed &event, const Turn &turn);
-    void tick(qint64 nowMs);
+    void tick(const Turn &turn);
     void linkWasBusy() { m_progress.busyMs += kTickMs; }
 
     [[nodiscard]] State state() const { return m_state; }
@@ -87,6 +90,8 @@ public:
     {
         return m_state == State::Complete || (m_state == State::Full && m_open.empty());
     }
+    /// Whether it has left records for the next comparison, see kGivingMsMax.
+    [[nodiscard]] bool hasPostponed() const { return m_onlyFetches && m_totals.declined > 0; }
     [[nodiscard]] LinkId link() const { return m_link; }
     [[nodiscard]] const Terms &terms() const { return m_terms; }
     [[nodiscard]] const RootsReply &theirs() const { return m_theirs; }
@@ -146,6 +151,8 @@ private:
     std::set<Ticket> &m_appends;
     State m_state = State::Running;
     Totals m_totals;
+    qint64 m_beganMs = 0;
+    bool m_onlyFetches = false;
     struct Progress
     {
         qint64 lastMs = 0;

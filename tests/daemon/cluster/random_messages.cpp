@@ -268,7 +268,7 @@ core::Message RandomMessages::message(std::size_t index)
     case 5:
         return core::ProbeReply{number(), any() | 1, coin()};
     case 6:
-        return core::Push{number(), records, coin()};
+        return core::Push{number(), records, coin(), coin()};
     case 7:
         return core::PushAck{number(), coin(), static_cast<core::Durability>(m_random.bounded(4)),
                              coin(), static_cast<quint32>(number())};

@@ -73,6 +73,11 @@ struct SyncPair : ContextBench
             step();
         return session.state();
     }
+    void tick(qint64 atMs)
+    {
+        Effects out;
+        session.tick({{atMs}, out});
+    }
     void step()
     {
         const Effect effect = std::move(waiting.front());

@@ -187,7 +187,7 @@ void TestSyncHostile::replyToOtherRequestIsIgnored()
     pair.mine.apply(record("mine", {2, 1}));
     pair.tamper = tamper;
     QCOMPARE(pair.run(), State::Running);
-    pair.session.tick(pair.nowMs + SyncSession::kReplyMsMax + 1);
+    pair.tick(pair.nowMs + SyncSession::kReplyMsMax + 1);
     QCOMPARE(pair.session.state(), State::Failed);
 }
 

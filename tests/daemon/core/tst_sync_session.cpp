@@ -322,9 +322,9 @@ void TestSyncSession::silentPeerEndsInTimeout()
     SyncPair pair;
     pair.tamper = [](Message &) { return false; };
     QCOMPARE(pair.run(), State::Running);
-    pair.session.tick(SyncSession::kReplyMsMax);
+    pair.tick(SyncSession::kReplyMsMax);
     QCOMPARE(pair.session.state(), State::Running);
-    pair.session.tick(SyncSession::kReplyMsMax + 1);
+    pair.tick(SyncSession::kReplyMsMax + 1);
     QCOMPARE(pair.session.state(), State::Failed);
 }
 
@@ -334,7 +334,7 @@ void TestSyncSession::slowPeerDoesNotTimeOut()
     pair.fillRandomly(3, 200);
     pair.tamper = [&](Message &) {
         pair.nowMs += SyncSession::kReplyMsMax - 1;
-        pair.session.tick(pair.nowMs);
+        pair.tick(pair.nowMs);
         return true;
     };
     QCOMPARE(pair.run(), State::Complete);
