@@ -62,6 +62,21 @@ struct NodeContext
     {
         return placement.ownRole(partition) >= Role::Outgoing ? state.refusedUpTo() : 0;
     }
+    /// Tells the gap that a comparison with \a peer has brought \a news of one partition.
+    void noteMissed(NodeId peer, const std::vector<Record> &news, const Turn &turn)
+    {
+        constexpr qint64 kOverdueMs = 5000; // Younger writes may have been on their way.
+        const auto isOverdue = [&turn](const Record &each) {
+            // Not updatedAtMsOf(): a change of the expiry keeps that time.
+            return turn.wallMs() - each.version.clockMs() + each.aheadS * qint64{1000} > kOverdueMs;
+        };
+        if (news.empty())
+            return;
+        if (readiness == Readiness::Ready && std::ranges::any_of(news, isOverdue) &&
+            placement.ownRole(placement.groupOf(news.front().key)) >= Role::Outgoing)
+            gap.foundOverdue(peer, turn.now.monoMs);
+        gap.fetching(peer, turn.now.monoMs);
+    }
 };
 
 /// One technique of a node. It owns the state of that technique, and shares the context.

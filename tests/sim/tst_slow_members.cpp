@@ -54,6 +54,7 @@ private Q_SLOTS:
     void slowMemberStaysBehindWhenWriterEnds();
     void memberIsBehindWhilePeersGiveItRecords();
     void slowMemberDoesNotHoldUpRestartOfOthers();
+    void majorityIsBehindWhileReturningMemberHandsOver();
     void memberThatComesBackWaitsForComparison();
     void memberThatMissedNothingIsNotBehind();
     void slowMemberIsToldWhenTheClientIsAnswered();
@@ -223,6 +224,42 @@ void TestSlowMembers::slowMemberDoesNotHoldUpRestartOfOthers()
     QVERIFY(cluster.runUntil(5000, [&] { return isReady(cluster, 0); }));
     QVERIFY(cluster.runUntil(30'000, [&] { return !cluster.view(2).isBehind; }));
     QCOMPARE(cluster.records(2).recordCount(), kKeys);
+}
+
+/// The majority was never away, and the member has lost its hints.
+void TestSlowMembers::majorityIsBehindWhileReturningMemberHandsOver()
+{
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(3));
+    isolate(cluster, 0);
+    cluster.run(10'000);
+    constexpr int kKeys = 1000;
+    for (int i = 0; i < kKeys; ++i)
+        cluster.put(0, keyOf(i), "1", kDefaultWriteConcern);
+    cluster.run(10'000);
+    cluster.crash(0);
+    cluster.setDelay([](int from, int, const Message &message) {
+        const bool mayHaveRecords = std::holds_alternative<Push>(message) ||
+                                    std::holds_alternative<StampsReply>(message) ||
+                                    std::holds_alternative<FetchReply>(message);
+        return from == 0 && mayHaveRecords ? 2000 : 0;
+    });
+    isolate(cluster, 0, false);
+    cluster.start(0);
+    int partial = 0;
+    for (int step = 0; step < 1000 && !cluster.recordsAgree(); ++step) {
+        for (const int node : {1, 2}) {
+            const qint64 count = cluster.records(node).recordCount();
+            if (count > kKeys / 2 && count < kKeys) {
+                QVERIFY(cluster.view(node).isBehind);
+                ++partial;
+            }
+        }
+        cluster.run(100);
+    }
+    QVERIFY(partial > 10 && cluster.recordsAgree());
+    QVERIFY(cluster.runUntil(
+        5000, [&] { return !cluster.view(1).isBehind && !cluster.view(2).isBehind; }));
 }
 
 /// A backup waits in this way. At first, nothing shows that the member lacks writes.

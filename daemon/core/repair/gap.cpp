@@ -2,6 +2,7 @@
 #include "daemon/core/repair/gap.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::core {
 namespace {
@@ -9,6 +10,7 @@ namespace {
 constexpr qint64 kRoomPauseMs = 10'000; ///< Room does not appear at once.
 constexpr qint64 kFetchPauseMs = 3000;  ///< Longest pause between two fetches for one gap.
 constexpr qint64 kUnclearMs = 2000;     ///< Enough for new links and the first round trips.
+constexpr qint64 kSeriesMs = 1000;      ///< A shorter repair is over before it matters.
 constexpr qint64 kLongMs = 10'000;
 
 } // namespace
@@ -25,6 +27,14 @@ void Gap::fetching(NodeId peer, qint64 nowMs)
 {
     if (m_opening && !m_opening->visited.contains(peer))
         m_opening->fetchesUntilMs = nowMs + kFetchPauseMs;
+}
+
+void Gap::foundOverdue(NodeId peer, qint64 nowMs)
+{
+    if (std::exchange(m_overdueUntilMs, nowMs + kFetchPauseMs) <= nowMs)
+        m_overdueSinceMs = nowMs;
+    if (nowMs - m_overdueSinceMs >= kSeriesMs && (!m_opening || m_opening->visited.contains(peer)))
+        open(Cause::Away, nowMs);
 }
 
 void Gap::visited(NodeId peer, quint64 beganId)

@@ -33,6 +33,9 @@ public:
     void open(Cause cause, qint64 nowMs);
     /// A comparison with \a peer is bringing records here. Either node may lead it.
     void fetching(NodeId peer, qint64 nowMs);
+    /// A comparison with \a peer has brought writes that should have been here for seconds. Opens
+    /// a gap if that goes on: the peer may have been away, and this node cannot know that.
+    void foundOverdue(NodeId peer, qint64 nowMs);
     /// A comparison with \a peer has visited all partitions.
     void visited(NodeId peer, quint64 beganId);
     /// No comparison is due before \a untilMs.
@@ -68,6 +71,8 @@ private:
     const quint64 &m_ids;
     std::optional<Opening> m_opening = {};
     qint64 m_pausedUntilMs = 0;
+    qint64 m_overdueSinceMs = 0; ///< Overdue writes have been arriving since then.
+    qint64 m_overdueUntilMs = 0; ///< A later one begins a new series.
 };
 
 } // namespace dynakv::core

@@ -304,8 +304,7 @@ void SyncSession::store(Partitions::iterator at, std::vector<Record> records, co
         noteUnstored(at->first, turn);
     }
     m_totals.fetched += std::ssize(records);
-    if (!records.empty())
-        m_node.gap.fetching(m_terms.peer, turn.now.monoMs);
+    m_node.noteMissed(m_terms.peer, records, turn);
     at->second.isFetched = true;
     append(at->second, std::move(records), turn);
     proceed(at, turn);

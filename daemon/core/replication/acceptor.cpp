@@ -43,8 +43,8 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
         if (!held || *held < stampOf(record))
             newer.emplace_back(record).isCopy = !isAccepted;
     }
-    if (push.wasMissed && !newer.empty())
-        m_node.gap.fetching(m_node.links.at(link).theirs->node, turn.now.monoMs);
+    if (push.wasMissed)
+        m_node.noteMissed(m_node.links.at(link).theirs->node, newer, turn);
     constexpr qsizetype kSmallBytes = qsizetype{64} << 10;
     const qsizetype bytesMax =
         kSlowBytes + (waitingBytesOf(newer) < kSmallBytes ? kSlowBytes / 3 : 0);
