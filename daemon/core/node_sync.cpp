@@ -88,7 +88,10 @@ void Node::Impl::beginSync()
     if (!m_node.state.caughtUpOnce && !heartbeat.caughtUp)
         return;
     link->comparedMs = m_now.monoMs;
-    m_sync.begin(*link, m_purger.syncTerms(m_now), turn());
+    SyncSession::Terms terms = m_purger.syncTerms(m_now);
+    terms.mustGive =
+        terms.isRepairing || terms.isMerging || m_node.isGivingAway || m_mover.isGivingTo(peer);
+    m_sync.begin(*link, terms, turn());
 }
 
 /// Draws the conclusions if the comparison that runs has ended.
@@ -125,15 +128,16 @@ void Node::Impl::finishSync()
     history.partitionsEqual = kPartitionCount - totals.differing;
     history.compareBeganMs = result->beganMs;
     history.compareEndedMs = m_now.monoMs;
-    m_handoff.compared(peer, result->beganMs, result->beganId, isWhole);
+    if (session.hasPostponed())
+        scheduleSync(peer, AntiEntropy::kSoonMs);
+    else
+        m_handoff.compared(peer, result->beganMs, result->beganId, isWhole);
     const bool isRejected = session.terms().isMerging && !isWhole;
     if (isRejected) {
         warn(toHex16(peer) + " did not take " + QByteArray::number(totals.declined) +
              " records that this node brings along; it is tried again");
         scheduleSync(peer, AntiEntropy::kPeriodMs);
     }
-    if (session.hasPostponed())
-        scheduleSync(peer, AntiEntropy::kSoonMs);
     m_catchUp.compared(peer, session.theirs().caughtUp && !isRejected);
     updateReadiness();
     m_isSyncUrgent =

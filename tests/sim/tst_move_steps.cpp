@@ -170,6 +170,30 @@ private Q_SLOTS:
         QCOMPARE(move.valueAt(move.outgoing, move.key), "new");
     }
 
+    /// A full member has a gap all the time. Its slow comparisons must still give the records.
+    void fullMemberGivesLastCopy()
+    {
+        Move move;
+        move.memoryBytes = 1'500'000;
+        QVERIFY(move.begin() && move.step(move.outgoing));
+        move.run(1000);
+        move.setDelay([](int, int, const Message &message) {
+            return std::holds_alternative<RootsRequest>(message) ? 4000 : 0;
+        });
+        move.storeLocally(
+            move.outgoing,
+            {.key = move.key, .version = {clockAt(move.wallMs(0)), 1}, .value = "new"});
+        QVERIFY(move.step(move.outgoing));
+        move.overfill(move.outgoing);
+        for (int i = 0; i < kKeys; ++i) {
+            if (keyOf(i) != move.key)
+                move.put(move.staying, keyOf(i), QByteArray(100, 'x'));
+        }
+        QVERIFY(
+            move.runUntil(60'000, [&] { return valueOn(move, move.staying, move.key) == "new"; }));
+        QVERIFY(move.view(move.outgoing).isBehind);
+    }
+
     /// Otherwise members that have dropped the key could be the majority of the old layout.
     void readsBeginAgainWithEachLayout()
     {

@@ -307,7 +307,7 @@ private Q_SLOTS:
             return message;
         });
         const size_t listing = cluster.list(0, {{.limit = 1000}});
-        while (!cluster.listingResult(listing).isAnswered)
+        for (int ms = 0; ms < 1000 && !cluster.listingResult(listing).isAnswered; ++ms)
             cluster.run(1);
         QVERIFY(outcomeOf(cluster, cluster.remove(0, keyOf(0))).version.clock > ahead);
     }

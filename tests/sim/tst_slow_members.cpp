@@ -55,6 +55,7 @@ private Q_SLOTS:
     void memberIsBehindWhilePeersGiveItRecords();
     void slowMemberDoesNotHoldUpRestartOfOthers();
     void majorityIsBehindWhileReturningMemberHandsOver();
+    void postponedComparisonKeepsPeerBehind();
     void memberThatComesBackWaitsForComparison();
     void memberThatMissedNothingIsNotBehind();
     void slowMemberIsToldWhenTheClientIsAnswered();
@@ -160,10 +161,12 @@ void TestSlowMembers::slowMemberStaysBehindWhenWriterEnds()
     cluster.run(1000);
     cluster.setSyncMs(2, 0);
     returns ? (cluster.crash(0), cluster.start(0)) : cluster.powerOff(0);
-    for (int step = 0; step < 1000 && valueOn(cluster, 2, "k") != "1"; ++step) {
+    int step = 0;
+    for (; step < 1000 && valueOn(cluster, 2, "k") != "1"; ++step) {
         QVERIFY(cluster.view(2).isBehind);
         cluster.run(100);
     }
+    QVERIFY(step > 500 && step < 1000);
     QVERIFY(cluster.runUntil(5000, [&] { return !cluster.view(2).isBehind; }));
 }
 
@@ -260,6 +263,21 @@ void TestSlowMembers::majorityIsBehindWhileReturningMemberHandsOver()
     QVERIFY(partial > 10 && cluster.recordsAgree());
     QVERIFY(cluster.runUntil(
         5000, [&] { return !cluster.view(1).isBehind && !cluster.view(2).isBehind; }));
+}
+
+/// The writer has a gap, so it ends its comparison without the answers of the hanging disk.
+void TestSlowMembers::postponedComparisonKeepsPeerBehind()
+{
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(3));
+    cluster.setSyncMs(2, 600'000);
+    QVERIFY(succeeds(cluster, cluster.put(0, "k", "1", kDefaultWriteConcern)));
+    cluster.setDiskFull(0, true);
+    cluster.put(1, "other", "1");
+    cluster.run(1000);
+    cluster.setDiskFull(0, false);
+    QVERIFY(cluster.runUntil(40'000, [&] { return !cluster.view(0).isBehind; }));
+    QVERIFY(memberSeenBy(cluster, 0, cluster.idOf(2)).pushLagMs.value_or(0) > 10'000);
 }
 
 /// A backup waits in this way. At first, nothing shows that the member lacks writes.

@@ -45,6 +45,8 @@ public:
     [[nodiscard]] quint64 confirmed() const { return m_isConfirmed ? m_epoch : 0; }
     /// Whether a confirmation waits for comparisons.
     [[nodiscard]] bool isComparing() const { return m_partners.size() > m_decliners.size(); }
+    /// Whether a confirmation waits until \a peer has the records of this node.
+    [[nodiscard]] bool isGivingTo(NodeId peer) const { return m_partners.contains(peer); }
     /// Whether this node has no place and no record any more.
     [[nodiscard]] bool isEmpty() const;
     /// Fills in ClusterView::placement, and the fields of the members that belong to it.

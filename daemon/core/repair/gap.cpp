@@ -25,8 +25,10 @@ void Gap::open(Cause cause, qint64 nowMs)
 
 void Gap::fetching(NodeId peer, qint64 nowMs)
 {
-    if (m_opening && !m_opening->visited.contains(peer))
-        m_opening->fetchesUntilMs = nowMs + kFetchPauseMs;
+    if (!m_opening || m_opening->visited.contains(peer))
+        return;
+    m_opening->fetchesUntilMs = nowMs + kFetchPauseMs;
+    m_opening->source = peer;
 }
 
 void Gap::foundOverdue(NodeId peer, qint64 nowMs)
@@ -42,7 +44,8 @@ void Gap::visited(NodeId peer, quint64 beganId)
     if (!m_opening || beganId < m_opening->id)
         return;
     m_opening->visited.insert(peer);
-    if (!isOpen())
+    const NodeId source = m_opening->source;
+    if (!isOpen() && (!m_links.isLinked(source) || m_opening->visited.contains(source)))
         m_opening.reset();
 }
 
@@ -60,7 +63,7 @@ bool Gap::isUnclear(qint64 nowMs) const
 
 bool Gap::lacksWrites(qint64 nowMs) const
 {
-    // The records may come from a peer that is not caught up yet, so the gap need not be open.
+    // isOpen() ignores peers that are not caught up, but those can bring records too.
     return needsRoom() ||
            (m_opening && nowMs < m_opening->fetchesUntilMs && !m_links.byPeer().empty());
 }

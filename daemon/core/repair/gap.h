@@ -64,6 +64,7 @@ private:
         qint64 dueMs = 0;
         quint64 id = 0;
         qint64 fetchesUntilMs = 0;
+        NodeId source = 0;             ///< The peer that has brought the last records.
         std::set<NodeId> visited = {}; ///< Peers whose comparison began after the opening.
     };
 

@@ -66,7 +66,7 @@ public:
     void linkWasBusy(LinkId link);
     void linkLost(NodeId peer);
     /// A comparison with \a peer has repaired what it missed before \a beganMs, when the counter
-    /// was at \a beganId. \a isWhole: the peer had room for all of it.
+    /// was at \a beganId. \a isWhole: the peer has stored all of it.
     void compared(NodeId peer, qint64 beganMs, quint64 beganId, bool isWhole);
     /// Continues the replays. Hints for nodes that are no longer members are dropped.
     /// Returns the members that need a comparison now, because not all their hints found room.

@@ -390,7 +390,7 @@ void SyncSession::handle(const PushAck &ack, const Turn &turn)
         m_totals.pushed += partition.givenOut;
     } else {
         m_totals.declined += partition.givenOut + static_cast<qint64>(partition.given.size());
-        partition.given.clear(); // The peer's disk is full. Its records can still be fetched.
+        partition.given.clear(); // The peer cannot store them. Its records can still be fetched.
     }
     proceed(at, turn);
 }
@@ -408,13 +408,14 @@ void SyncSession::tick(const Turn &turn)
         m_node.gap.fetching(m_terms.peer, nowMs);
     const bool isWaitedFor = m_node.readiness == Readiness::CatchingUp ||
                              (m_node.readiness == Readiness::Ready && m_node.gap.isOpen());
-    m_onlyFetches |= isWaitedFor && !m_terms.isMerging && !m_terms.isRepairing &&
-                     nowMs - m_beganMs > kGivingMsMax;
-    const qint64 idleMs = nowMs - m_progress.lastMs - std::min(m_progress.busyMs, kBusyMsMax);
-    if (m_state != State::Running || idleMs <= kReplyMsMax)
-        return;
+    m_onlyFetches |= isWaitedFor && !m_terms.mustGive && nowMs - m_beganMs > kGivingMsMax;
     const auto awaitsAck = [](const auto &each) { return each.second.step == Step::Push; };
-    if (!m_onlyFetches || m_open.empty() || !std::ranges::all_of(m_open, awaitsAck))
+    const bool maySkipAcks =
+        m_onlyFetches && !m_open.empty() && std::ranges::all_of(m_open, awaitsAck);
+    const qint64 idleMs = nowMs - m_progress.lastMs - std::min(m_progress.busyMs, kBusyMsMax);
+    if (m_state != State::Running || idleMs <= (maySkipAcks ? kGivingMsMax : kReplyMsMax))
+        return;
+    if (!maySkipAcks)
         return fail();
     // The disk of the peer hangs. Go on without its answers.
     std::vector<PushAck> refusals;

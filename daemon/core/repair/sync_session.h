@@ -29,8 +29,9 @@ public:
     static constexpr qint64 kReplyMsMax = 10'000; ///< It fails after this time without progress.
     /// Extra time while the link is busy: enough for 16 MiB at 150 kbit/s.
     static constexpr qint64 kBusyMsMax = 900'000;
-    /// A node that catches up or has a gap only needs to fetch. After this time it gives no more
-    /// records, so that a slow peer does not hold it up. They count as declined.
+    /// A node that catches up or has a gap only needs to fetch, unless Terms::mustGive is set.
+    /// After this time it postpones the records that it has not given yet. So a slow peer does not
+    /// hold it up.
     static constexpr qint64 kGivingMsMax = 3000;
     static constexpr int kPartitionsAtOnce = 32;
 
@@ -52,13 +53,15 @@ public:
         /// It needs the peer's promise, to know above which clock it has to stamp.
         bool needsPromise = false;
         NodeId peer = 0;
+        /// A repair, a merge, a move or a departure waits until the peer has its records.
+        bool mustGive = false;
     };
     struct Totals
     {
         int differing = 0;   ///< Partitions whose roots differed at the start.
         qint64 fetched = 0;  ///< Records stored here.
         qint64 pushed = 0;   ///< Records that the peer has stored.
-        qint64 declined = 0; ///< Records that the peer had no room or no time for.
+        qint64 declined = 0; ///< Records that the peer has refused, or that were postponed.
         qint64 refused = 0;  ///< Fetched records that this node has not stored.
     };
 

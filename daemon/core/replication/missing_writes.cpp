@@ -132,7 +132,7 @@ void MissingWrites::linkLost(const Link &lost, qint64 nowMs)
     at->second.isRepeatedInOneRun = at->second.lastBootId == lost.theirs->bootId;
     at->second.lastBootId = lost.theirs->bootId;
     at->second.hasStopped = false;
-    // The hints of that peer may be gone. Only once: on a bad line, the links break all the time.
+    // The hints of that peer may be gone. Skip repeated losses: on a bad line they never end.
     if (!at->second.isRepeatedInOneRun)
         m_node.gap.open(Gap::Cause::Away, nowMs);
 }
