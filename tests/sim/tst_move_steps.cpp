@@ -178,7 +178,7 @@ private Q_SLOTS:
         QVERIFY(move.begin() && move.step(move.outgoing));
         move.run(1000);
         move.setDelay([](int, int, const Message &message) {
-            return std::holds_alternative<RootsRequest>(message) ? 4000 : 0;
+            return std::holds_alternative<LeavesRequest>(message) ? 4000 : 0;
         });
         move.storeLocally(
             move.outgoing,

@@ -56,6 +56,7 @@ private Q_SLOTS:
     void slowMemberDoesNotHoldUpRestartOfOthers();
     void majorityIsBehindWhileReturningMemberHandsOver();
     void postponedComparisonKeepsPeerBehind();
+    void slowMergeLeavesMemberCurrent();
     void memberThatComesBackWaitsForComparison();
     void memberThatMissedNothingIsNotBehind();
     void slowMemberIsToldWhenTheClientIsAnswered();
@@ -278,6 +279,30 @@ void TestSlowMembers::postponedComparisonKeepsPeerBehind()
     cluster.setDiskFull(0, false);
     QVERIFY(cluster.runUntil(40'000, [&] { return !cluster.view(0).isBehind; }));
     QVERIFY(memberSeenBy(cluster, 0, cluster.idOf(2)).pushLagMs.value_or(0) > 10'000);
+}
+
+void TestSlowMembers::slowMergeLeavesMemberCurrent()
+{
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(1));
+    const int other = cluster.addNode({});
+    cluster.start(other);
+    QVERIFY(cluster.runUntil(5000, [&] { return isReady(cluster, other); }));
+    constexpr int kKeys = 1000;
+    for (int i = 0; i < kKeys; ++i)
+        cluster.put(other, keyOf(i), "1");
+    cluster.run(10'000);
+    cluster.crash(other);
+    cluster.setDelay([](int, int, const Message &message) {
+        return std::holds_alternative<Push>(message) ? 2000 : 0;
+    });
+    cluster.setJoin(other, {0});
+    cluster.start(other);
+    for (int step = 0; step < 1000 && cluster.records(0).recordCount() < kKeys; ++step) {
+        QVERIFY(!cluster.view(0).isBehind);
+        cluster.run(100);
+    }
+    QCOMPARE(cluster.records(0).recordCount(), kKeys);
 }
 
 /// A backup waits in this way. At first, nothing shows that the member lacks writes.

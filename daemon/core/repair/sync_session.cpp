@@ -7,8 +7,7 @@ namespace dynakv::core {
 
 void SyncSession::start(const Turn &turn)
 {
-    m_beganMs = turn.now.monoMs;
-    m_progress = {m_beganMs};
+    m_progress = {turn.now.monoMs};
     m_rootsRequest = ++m_node.ids;
     turn.send(m_link, RootsRequest{m_rootsRequest});
 }
@@ -18,7 +17,8 @@ void SyncSession::handle(const RootsReply &reply, const Turn &turn)
     if (m_rootsRequest == 0 || reply.id != m_rootsRequest)
         return;
     m_rootsRequest = 0;
-    m_progress = {turn.now.monoMs};
+    m_beganMs = turn.now.monoMs; // Before its reply, the peer may have replayed hints for long.
+    m_progress = {m_beganMs};
     m_theirs = reply;
     m_theirWatermark = reply.holdings.watermark;
     // A voter that got its partitions lately has no watermark yet, but lacks the purged keys too.
@@ -358,7 +358,9 @@ void SyncSession::give(Partition &partition, const Turn &turn)
 {
     if (m_onlyFetches)
         m_totals.declined += std::ssize(std::exchange(partition.given, {}));
-    Push push{.restores = m_node.refusedUpTo(partition.number) != 0, .wasMissed = true};
+    // The keys that a new node brings along are not writes that the cluster has missed.
+    Push push{.restores = m_node.refusedUpTo(partition.number) != 0,
+              .wasMissed = !m_terms.isMerging};
     qsizetype bytes = 0;
     while (!partition.given.empty() && bytes < kPushBytesTarget &&
            push.records.size() < kPieceRecords) {
@@ -408,7 +410,8 @@ void SyncSession::tick(const Turn &turn)
         m_node.gap.fetching(m_terms.peer, nowMs);
     const bool isWaitedFor = m_node.readiness == Readiness::CatchingUp ||
                              (m_node.readiness == Readiness::Ready && m_node.gap.isOpen());
-    m_onlyFetches |= isWaitedFor && !m_terms.mustGive && nowMs - m_beganMs > kGivingMsMax;
+    m_onlyFetches |=
+        isWaitedFor && !m_terms.mustGive && m_rootsRequest == 0 && nowMs - m_beganMs > kGivingMsMax;
     const auto awaitsAck = [](const auto &each) { return each.second.step == Step::Push; };
     const bool maySkipAcks =
         m_onlyFetches && !m_open.empty() && std::ranges::all_of(m_open, awaitsAck);
