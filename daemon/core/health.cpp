@@ -243,8 +243,8 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::NotJoined, why);
     if (m_requests.failsReads(now.monoMs)) {
         addProblem(row, ProblemKind::Behind,
-                   "cannot answer reads: it lacks writes and has no steady connection to a member "
-                   "that is ready; if this lasts, check the network and its MTU");
+                   "cannot answer reads: it lacks writes and has no steady connection to another "
+                   "member; check the network and its MTU");
         row.problems.back().stopsReads = true;
     } else if (m_node.gap.isFetchingLong(now.monoMs)) {
         addProblem(row, ProblemKind::Behind, kFetching);

@@ -225,6 +225,10 @@ void TestSlowMembers::slowMemberDoesNotHoldUpRestartOfOthers()
     // To give all records would take 8 rounds of 2.5 s.
     QVERIFY(cluster.runUntil(5000, [&] { return cluster.records(2).recordCount() > 0; }));
     QVERIFY(!isReady(cluster, 0) && cluster.view(2).isBehind);
+    // No other member could answer.
+    const size_t read = cluster.read(2, {keyOf(0)});
+    cluster.run(10);
+    QCOMPARE(cluster.readResult(read).outcome.status, ReadStatus::Done);
     QVERIFY(cluster.runUntil(5000, [&] { return isReady(cluster, 0); }));
     QVERIFY(cluster.runUntil(30'000, [&] { return !cluster.view(2).isBehind; }));
     QCOMPARE(cluster.records(2).recordCount(), kKeys);

@@ -93,9 +93,10 @@ void ClientRequests::ask(ReadJob read, quint8 partition, const Turn &turn)
     const bool isMajority =
         placement.requiredOf(read.what.concern, replicas) >= majorityOf(replicas);
     const Role role = placement.ownRole(partition);
-    const bool countsItself = m_node.readiness == Readiness::Ready && role >= Role::Incoming &&
-                              (isMajority || (role == Role::Reader && !isBehind(turn.now.monoMs)) ||
-                               (role != Role::Reader && links.empty()));
+    const bool countsItself =
+        m_node.readiness == Readiness::Ready && role >= Role::Incoming &&
+        (isMajority || (role == Role::Reader && !m_missingWrites.needsOthers(turn.now.monoMs)) ||
+         (role != Role::Reader && links.empty()));
     m_reader.read(std::move(read), links, countsItself, turn, partition);
 }
 
@@ -180,7 +181,8 @@ bool ClientRequests::failsReads(qint64 nowMs) const
         const bool isInTime = link.rttMs.value_or(0) < base::limits::kRequestTimeoutMsDefault;
         return isCaughtUp(link) && isInTime && (isSteady || hasDelivered);
     };
-    return isBehind(nowMs) && std::ranges::none_of(m_node.links.byPeer(), answers);
+    return m_missingWrites.needsOthers(nowMs) &&
+           std::ranges::none_of(m_node.links.byPeer(), answers);
 }
 
 } // namespace dynakv::core

@@ -7,8 +7,14 @@ namespace dynakv::core {
 
 bool MissingWrites::isBehind(qint64 nowMs) const
 {
+    return needsOthers(nowMs) || m_node.gap.lacksWrites(nowMs);
+}
+
+bool MissingWrites::needsOthers(qint64 nowMs) const
+{
     const auto saysSo = [](const auto &each) { return each.second->last.isReceiverBehind; };
-    return m_acceptor.lacksPushed(nowMs) || m_node.gap.lacksWrites(nowMs) || wasAnyLost(nowMs) ||
+    return m_acceptor.lacksPushed(nowMs) ||
+           (m_node.gap.lacksWrites(nowMs) && m_node.gap.isOpen()) || wasAnyLost(nowMs) ||
            std::ranges::any_of(m_node.links.byPeer(), saysSo);
 }
 

@@ -30,6 +30,9 @@ public:
     /// Whether the latest writes of another member may be missing here: this node is slow, was
     /// away, or could not store them.
     [[nodiscard]] bool isBehind(qint64 nowMs) const;
+    /// Whether other members have to answer its plain reads. Like isBehind(), but false if only a
+    /// peer that is still catching up has the writes: that peer answers no reads.
+    [[nodiscard]] bool needsOthers(qint64 nowMs) const;
     /// Whether a link to \a peer was lost lately, while that peer called this node behind.
     [[nodiscard]] bool wasLost(NodeId peer, qint64 nowMs) const;
     [[nodiscard]] bool wasAnyLost(qint64 nowMs) const;
