@@ -133,7 +133,8 @@ void TestLocks::exitCodeSurvivesParentThatIgnoresItsChildren()
 void TestLocks::firstProcessOfContainerLeavesNoZombies()
 {
     const QString unshare = QStringLiteral("unshare");
-    const QStringList container = QProcess::splitCommand(u"--map-root-user --pid --kill-child");
+    const QStringList container =
+        QProcess::splitCommand(u"--map-root-user --pid --mount-proc --kill-child");
     if (QProcess::execute(unshare, container + QStringList{QStringLiteral("true")}) != 0)
         QSKIP("needs a namespace for process ids");
     // A zombie still takes signals.
