@@ -295,18 +295,20 @@ void TestSlowMembers::slowMergeLeavesMemberCurrent()
     constexpr int kKeys = 1000;
     for (int i = 0; i < kKeys; ++i)
         cluster.put(other, keyOf(i), "1");
-    cluster.run(10'000);
+    cluster.put(0, "own", "1");
+    cluster.run(60'000);
     cluster.crash(other);
     cluster.setDelay([](int, int, const Message &message) {
         return std::holds_alternative<Push>(message) ? 2000 : 0;
     });
     cluster.setJoin(other, {0});
     cluster.start(other);
-    for (int step = 0; step < 1000 && cluster.records(0).recordCount() < kKeys; ++step) {
+    int step = 0;
+    for (; step < 1000 && cluster.records(0).recordCount() <= kKeys; ++step) {
         QVERIFY(!cluster.view(0).isBehind);
         cluster.run(100);
     }
-    QCOMPARE(cluster.records(0).recordCount(), kKeys);
+    QVERIFY(step > 100 && step < 1000);
 }
 
 /// A backup waits in this way. At first, nothing shows that the member lacks writes.
