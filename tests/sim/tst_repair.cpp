@@ -35,6 +35,7 @@ private Q_SLOTS:
     void differenceIsRepairedInTime();
     void equalTablesAreRarelyCompared();
     void writesInFlightCauseNoComparison();
+    void comparisonsAtOneTimeShareTheWork();
 };
 
 void TestRepair::differenceIsRepairedInTime_data()
@@ -136,6 +137,35 @@ void TestRepair::newClusterComparesWithEachMemberInTurn()
         const auto comparedMs = memberSeenBy(cluster, 0, cluster.idOf(peer)).comparedMs;
         QVERIFY(cluster.wallMs(0) - comparedMs < 30'000);
     }
+}
+
+/// After a cut, three comparisons can bring the same records to one member over one slow line.
+void TestRepair::comparisonsAtOneTimeShareTheWork()
+{
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(3));
+    isolate(cluster, 2);
+    cluster.run(10'000);
+    constexpr int kKeys = 2000;
+    const quint64 clock = cluster.records(0).newestClock() + 1;
+    for (const int node : {0, 1}) {
+        for (int i = 0; i < kKeys; ++i)
+            cluster.storeLocally(node, record(keyOf(i), {clock, 77}, "1"));
+    }
+    qint64 sent = 0;
+    cluster.setDelay([&sent](int, int to, const Message &message) {
+        const auto countOf = [](const auto &each) -> qint64 {
+            if constexpr (requires { each.records.size(); })
+                return std::ssize(each.records);
+            return 0;
+        };
+        const qint64 count = to == 2 ? std::visit(countOf, message) : 0;
+        sent += count;
+        return count > 0 ? 1000 : 0;
+    });
+    isolate(cluster, 2, false);
+    QVERIFY(cluster.runUntil(60'000, [&] { return cluster.recordsAgree(); }));
+    QCOMPARE_LT(sent, 2 * kKeys);
 }
 
 QTEST_APPLESS_MAIN(TestRepair)
