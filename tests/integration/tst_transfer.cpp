@@ -89,6 +89,7 @@ private Q_SLOTS:
     void importDoesNotWaitForMoreInput();
     void importResumesAfterKill();
     void exportResumesAfterInterruption();
+    void exportToFullPipeEndsAtSignal();
     void fullOutputIsReportedAsError();
     void errorsHaveOneLineAndExitCode();
     void cleanup();
@@ -405,6 +406,24 @@ void TestTransfer::exportResumesAfterInterruption()
         run({"export", "--node", address(*m_to), "--output", "cut", "--resume"});
     QVERIFY2(elsewhere.code == 65 && elsewhere.err.contains("of cluster"),
              elsewhere.err.constData());
+}
+
+void TestTransfer::exportToFullPipeEndsAtSignal()
+{
+#ifndef Q_OS_UNIX
+    QSKIP("needs signals and a named pipe");
+#endif
+    writeFile(path("f"), madeExport(4, 500'000));
+    QCOMPARE(run({"import", "f", "--node", address(*m_from), "--overwrite"}).code, 0);
+    QCOMPARE(QProcess::execute(QStringLiteral("mkfifo"), {path("pipe")}), 0);
+    QFile pipe(path("pipe"));
+    QVERIFY(pipe.open(QIODevice::ReadWrite | QIODevice::Unbuffered));
+    const auto process = test::startClient(texts({"export", "--node", address(*m_from)}),
+                                           m_directory->path(), {}, pipe.fileName());
+    QCOMPARE(pipe.read(1000).size(), 1000); // The first value has begun, and fills the pipe.
+    process->terminate();
+    QVERIFY(process->waitForFinished(60'000));
+    QCOMPARE(process->exitStatus(), QProcess::CrashExit);
 }
 
 void TestTransfer::fullOutputIsReportedAsError()
