@@ -43,8 +43,6 @@ base::Result<void> JsonObjects::read()
     m_at -= needed;
     m_begin = std::min<qsizetype>(m_begin, 0);
     m_buffer.append(*piece);
-    if (m_isEmpty && m_buffer.startsWith(kByteOrderMark))
-        m_at = kByteOrderMark.size();
     return {};
 }
 
@@ -71,6 +69,8 @@ bool JsonObjects::scan()
 void JsonObjects::take(char c)
 {
     constexpr qsizetype kAfterKeysBytesMax = 256;
+    if (m_isEmpty && kByteOrderMark.contains(c))
+        return;
     m_line += c == '\n';
     if (m_objectDepth < 0 && c > ' ' && m_afterKeys.size() < kAfterKeysBytesMax)
         m_afterKeys += c;

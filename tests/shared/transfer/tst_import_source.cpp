@@ -9,11 +9,11 @@ using transfer::ImportSource;
 
 namespace {
 
-/// Returns a source that gives \a text in small pieces, so that everything is split somewhere.
+/// Returns a source that gives \a text byte by byte, so that everything is split.
 ImportSource sourceOf(const QByteArray &text)
 {
     return ImportSource([text, place = qsizetype{0}](qint64) mutable {
-        const QByteArray piece = text.sliced(place, std::min<qsizetype>(7, text.size() - place));
+        const QByteArray piece = text.sliced(place, std::min<qsizetype>(1, text.size() - place));
         place += piece.size();
         return base::Result<QByteArray>(piece);
     });
