@@ -367,7 +367,7 @@ void KeyActions::exportTo(const Ranges &ranges, const QString &path)
         m_page, tr("Export"), KeyJob::valuesOf(m_session, ranges), step,
         [=, this](qint64 count, bool isComplete) {
             if (!isComplete || !isWritten(file->finish()))
-                return;
+                return file->discard();
             Q_EMIT statusMessage(tr("Exported %1 to %2").arg(displayKeyCount(count), path));
             if (client::isCutOff(m_session.status()))
                 showText(m_page, tr("The file may lack recent writes"),

@@ -150,4 +150,10 @@ Result<ExportTrailer> ExportFile::finish()
     return trailer;
 }
 
+void ExportFile::discard()
+{
+    m_file.reset(); // Windows cannot remove an open file.
+    (void)m_files.remove(partialPath()).ok();
+}
+
 } // namespace dynakv::transfer

@@ -33,6 +33,8 @@ public:
     base::Result<void> flush();
     /// Writes the trailer, syncs the file and gives it its final name.
     base::Result<ExportTrailer> finish();
+    /// Removes FILE.partial. Call it instead of finish() if nobody will resume the export.
+    void discard();
 
     [[nodiscard]] qint64 records() const { return m_sequence.records(); }
     [[nodiscard]] const QByteArray &lastKey() const { return m_sequence.lastKey(); }

@@ -16,6 +16,7 @@
 #include <QJsonArray>
 #include <QLineEdit>
 #include <QScrollBar>
+#include <QProgressDialog>
 #include <QSignalSpy>
 #include <QStatusBar>
 #include <QTest>
@@ -38,6 +39,7 @@ private Q_SLOTS:
     void newExpiryKeepsVersion();
     void renameAsksAboutUnsavedTextFirst();
     void exportIsImportedUnlessDamaged();
+    void stoppedExportLeavesNoFile();
     void importTakesTtlAndLastOfTwoValues();
     void textIsEditedAsText();
     void certificateInObjectIsEditedAsText();
@@ -567,6 +569,22 @@ void AdminJobsTest::saveWithoutMajorityAsksAtOnce()
     QVERIFY(m_cluster->waitForValue("a", "2"));
     VERIFY_SOON(!messages.isEmpty());
     QCOMPARE(messages[0][0].toByteArray(), "Saved “a”"); // It has not tried again before.
+}
+
+void AdminJobsTest::stoppedExportLeavesNoFile()
+{
+    write("a", "1");
+    connectWindow();
+    QVERIFY(m_driver->waitForKeys(1));
+    QTest::keyClick(&m_driver->keys(), Qt::Key_A, Qt::ControlModifier);
+    const QString path = m_cluster->directory() + QLatin1String("/export");
+    const QFile partial(path + QLatin1String(".partial"));
+    command("Export");
+    chooseFile(path);
+    QVERIFY(partial.exists());
+    m_driver->window().findChild<QProgressDialog *>()->close();
+    confirm("Nothing was exported");
+    QVERIFY(!partial.exists() && !QFile::exists(path));
 }
 
 void AdminJobsTest::importTakesTtlAndLastOfTwoValues()
