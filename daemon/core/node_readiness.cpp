@@ -100,9 +100,10 @@ void Node::Impl::updateJoining()
             applyUpdate(asForgotten(*lost)); // The others learn both changes from one message.
         } else if (!m_node.placement.hasLayout() &&
                    m_node.members.replicaCount() >= m_node.placement.copies()) {
-            return setReadiness(Readiness::Joining,
-                                "joining: it gets its share of the keys when all members serve. "
-                                "Start those that are down, or forget them");
+            return setReadiness(
+                Readiness::Joining,
+                "joining: it gets its share of the keys when all members serve. "
+                "`dynakv status` names those that do not. Start, repair or forget them");
         }
         m_sync.abandon(); // It began before the announcement.
         m_isAnnounced = true;
