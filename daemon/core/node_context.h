@@ -24,6 +24,7 @@ struct MemberHistory
     qint64 compareBeganMs = 0;
     qint64 compareEndedMs = 0;
     QByteArray zone = {};           ///< As told on a link that is closed.
+    quint64 bootId = 0;             ///< As told on a link that is closed.
     base::Endpoint answeredAt = {}; ///< Where it was dialled with success, during this link.
 };
 
@@ -51,7 +52,7 @@ struct NodeContext
     std::map<NodeId, MemberHistory> history = {};
     FailureDetector detector = {};
     Links links = {};
-    Gap gap{links, ids};
+    Gap gap{links, members, ids};
     ClockVote clockVote{links};
     Dialer dialer = {};
     Placement placement{state.node, config.copies, state.layout};

@@ -239,8 +239,11 @@ void Node::Impl::establish(Link &link)
     m_mover.introduce(link.id, turn());
     m_catchUp.markBack(peer);
     m_single.merged();
-    if (const auto known = m_node.history.find(peer); known != m_node.history.end())
+    if (const auto known = m_node.history.find(peer); known != m_node.history.end()) {
         known->second.answeredAt = {}; // It may be behind a firewall by now.
+        if (known->second.bootId != link.theirs->bootId)
+            m_node.gap.sawRestart(m_now.monoMs);
+    }
     m_founding.forgetForeign();
     if (m_founding.foreignJoin())
         m_node.dialer.hurry(m_now.monoMs); // The peer may have come over from the other cluster.
@@ -327,6 +330,7 @@ void Node::Impl::forgetLink(LinkId id, Redial redial, const QByteArray &fault)
     if (link->heardMs != 0 && m_node.members.find(peer) != nullptr) {
         m_node.history[peer].contactMs = link->heardMs;
         m_node.history[peer].zone = link->theirs->zone;
+        m_node.history[peer].bootId = link->theirs->bootId;
     }
     if (!m_node.links.isLinked(peer))
         m_sync.cancel(peer); // The next link with that peer plans a new one.

@@ -75,6 +75,8 @@ private Q_SLOTS:
     void restartedNodeGetsHintedWrites();
     void isolatedNodeGetsHintedWrites();
     void bothSidesOfCutExchangeMissedWrites();
+    void returningNodeListsNothingBeforeItHasCompared_data();
+    void returningNodeListsNothingBeforeItHasCompared();
     void pushesOnDeadLinkBecomeHints();
     void comparisonRepairsWritesWithoutHints();
     void interruptedReplayContinues();
@@ -158,6 +160,48 @@ void TestMissedWrites::bothSidesOfCutExchangeMissedWrites()
 }
 
 /// Pushes are lost until the node notices that the link has failed.
+void TestMissedWrites::returningNodeListsNothingBeforeItHasCompared_data()
+{
+    QTest::addColumn<QByteArray>("writer");
+    QTest::newRow("the writer restarts") << QByteArray("restarts");
+    QTest::newRow("the writer is down") << QByteArray("is down");
+    QTest::newRow("nothing was missed") << QByteArray();
+}
+
+/// The returning node replays its own hints slowly. So the others are behind, and ask it for lists.
+void TestMissedWrites::returningNodeListsNothingBeforeItHasCompared()
+{
+    QFETCH(const QByteArray, writer);
+    SimCluster cluster(9);
+    QVERIFY(cluster.form(3));
+    isolate(cluster, 2);
+    cluster.run(30'000);
+    for (int i = 0; i < 2000; ++i)
+        cluster.put(2, keyOf(i), "1", kDefaultWriteConcern);
+    if (!writer.isEmpty()) {
+        QVERIFY(succeeds(cluster, cluster.put(0, "majority", "1", kDefaultWriteConcern)));
+        cluster.run(1000);
+        cluster.crash(0);
+    }
+    if (writer == "restarts")
+        cluster.start(0);
+    cluster.run(30'000);
+    cluster.setDelay([](int from, int, const Message &message) {
+        return from == 2 && std::holds_alternative<Push>(message) ? 1000 : 0;
+    });
+    isolate(cluster, 2, false);
+    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.view(1).isBehind; }));
+    int failed = 0;
+    for (int step = 0; step < 60; ++step) {
+        const size_t listing = cluster.list(1, {{.prefix = "majority"}, false, 1000});
+        cluster.run(1100);
+        const auto &page = cluster.listingResult(listing).outcome.page;
+        QVERIFY(!page || writer.isEmpty() || page->listing.keys.size() == 1);
+        failed += page ? 0 : 1;
+    }
+    QCOMPARE_LE(failed, writer.isEmpty() ? 1 : 20);
+}
+
 void TestMissedWrites::pushesOnDeadLinkBecomeHints()
 {
     HintingCluster cluster(20);

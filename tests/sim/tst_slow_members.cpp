@@ -338,6 +338,8 @@ void TestSlowMembers::memberThatMissedNothingIsNotBehind()
     isolate(cluster, 0);
     cluster.run(20'000);
     isolate(cluster, 0, false);
+    // While a member has no link, that member may have writes that nobody reports.
+    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.isLinkedWithAll(0); }));
     for (int step = 0; step < 3000; ++step) {
         cluster.run(10);
         QVERIFY(!cluster.view(0).isBehind);

@@ -12,6 +12,7 @@ constexpr qint64 kFetchPauseMs = 3000;  ///< Longest pause between two fetches f
 constexpr qint64 kUnclearMs = 2000;     ///< Enough for new links and the first round trips.
 constexpr qint64 kSeriesMs = 1000;      ///< A shorter repair is over before it matters.
 constexpr qint64 kLongMs = 10'000;
+constexpr qint64 kSearchMs = 20'000; ///< Enough to find the first records on a full line.
 
 } // namespace
 
@@ -64,8 +65,17 @@ bool Gap::isUnclear(qint64 nowMs) const
 bool Gap::lacksWrites(qint64 nowMs) const
 {
     // isOpen() ignores peers that are not caught up, but those can bring records too.
-    return needsRoom() ||
+    return needsRoom() || (isOpen() && mayLackHints(nowMs)) ||
            (m_opening && nowMs < m_opening->fetchesUntilMs && !m_links.byPeer().empty());
+}
+
+/// Whether a writer cannot tell this node that it is behind, because that writer has restarted or
+/// has no link.
+bool Gap::mayLackHints(qint64 nowMs) const
+{
+    return nowMs - m_opening->atMs < kSearchMs &&
+           ((m_restartMs && nowMs - *m_restartMs < kSearchMs) ||
+            1 + std::ssize(m_links.byPeer()) < m_members.replicaCount());
 }
 
 bool Gap::isFetchingLong(qint64 nowMs) const

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/membership/links.h"
+#include "daemon/core/membership/member_table.h"
 
 #include <optional>
 #include <set>
@@ -17,20 +18,23 @@ public:
         /// This node had no room for a record of a peer, or its disk failed. So it lacks writes.
         Unstored,
         /// This node was paused, had no majority, or lost a peer that had writes for it. It lacks
-        /// writes only while comparisons find some. Otherwise a peer that cannot end a comparison
-        /// would keep healthy nodes behind.
+        /// writes while comparisons find some, and at first if hints may be lost. Not for longer: a
+        /// peer that cannot end a comparison would keep healthy nodes behind.
         Away,
     };
 
     /// \a ids is NodeContext::ids.
-    Gap(const Links &links, const quint64 &ids)
+    Gap(const Links &links, const MemberTable &members, const quint64 &ids)
         : m_links(links)
+        , m_members(members)
         , m_ids(ids)
     {
     }
 
     /// Writes from before this call may be missing.
     void open(Cause cause, qint64 nowMs);
+    /// A member has a link again, but it is a new process. So it has lost its hints.
+    void sawRestart(qint64 nowMs) { m_restartMs = nowMs; }
     /// A comparison with \a peer is bringing records here. Either node may lead it.
     void fetching(NodeId peer, qint64 nowMs);
     /// A comparison with \a peer has brought writes that should have been here for seconds. Opens
@@ -68,9 +72,13 @@ private:
         std::set<NodeId> visited = {}; ///< Peers whose comparison began after the opening.
     };
 
+    [[nodiscard]] bool mayLackHints(qint64 nowMs) const;
+
     const Links &m_links;
+    const MemberTable &m_members;
     const quint64 &m_ids;
     std::optional<Opening> m_opening = {};
+    std::optional<qint64> m_restartMs = {};
     qint64 m_pausedUntilMs = 0;
     qint64 m_overdueSinceMs = 0; ///< Overdue writes have been arriving since then.
     qint64 m_overdueUntilMs = 0; ///< A later one begins a new series.

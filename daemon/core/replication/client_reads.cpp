@@ -138,8 +138,10 @@ void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &tu
     if (m_node.readiness == Readiness::Ready &&
         (m_node.placement.hasLayout() || isBehind(turn.now.monoMs)))
         links.push_back(kOwnLink);
-    for (const Link *const link : servingLinks())
-        links.push_back(link->id);
+    for (const Link *const link : servingLinks()) {
+        if (link->sequence != 0) // The peer needs a heartbeat of this node to see its own gap.
+            links.push_back(link->id);
+    }
     m_listings.list(listing, std::move(links), turn);
 }
 
