@@ -79,7 +79,8 @@ void Exporter::begin(const base::api::ClusterStatus &status)
     warnIfCutOff(status);
     warnIfClockIsWrong(status);
     m_checkedNode = node().nodeInUse();
-    if (m_file.isFile()) // A write to a full pipe blocks, so a signal must end the process itself.
+    // No handler for standard output: it could not run while a write to a full pipe blocks.
+    if (m_file.isFile())
         onSignal([this] { stop(ExitCode::Stopped, "stopped"); });
     m_query.from = m_file.lastKey();
     node().setSilenceTimeoutMs(kTransferSilenceMs); // Only now, to pass over a stopped node soon.

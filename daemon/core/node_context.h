@@ -24,7 +24,7 @@ struct MemberHistory
     qint64 compareBeganMs = 0;
     qint64 compareEndedMs = 0;
     QByteArray zone = {};           ///< As told on a link that is closed.
-    quint64 bootId = 0;             ///< As told on a link that is closed.
+    quint64 bootId = 0;             ///< The same. 0: the next link counts as a restart.
     base::Endpoint answeredAt = {}; ///< Where it was dialled with success, during this link.
 };
 

@@ -231,10 +231,8 @@ void Node::Impl::establish(Link &link)
 {
     const NodeId peer = link.theirs->node;
     const bool isStranger = m_node.members.find(peer) == nullptr;
-    // A majority may have taken writes while this node had too few links.
-    if (m_node.readiness == Readiness::Ready && !isStranger &&
-        1 + std::ssize(m_node.links.byPeer()) < majorityOf(m_node.members.replicaCount()))
-        m_node.gap.open(Gap::Cause::Away, m_now.monoMs);
+    if (m_node.readiness == Readiness::Ready && !isStranger)
+        m_node.gap.linking(m_now.monoMs);
     m_node.links.establish(link, isStranger, m_now.monoMs);
     m_mover.introduce(link.id, turn());
     m_catchUp.markBack(peer);

@@ -12,7 +12,7 @@ constexpr qint64 kFetchPauseMs = 3000;  ///< Longest pause between two fetches f
 constexpr qint64 kUnclearMs = 2000;     ///< Enough for new links and the first round trips.
 constexpr qint64 kSeriesMs = 1000;      ///< A shorter repair is over before it matters.
 constexpr qint64 kLongMs = 10'000;
-constexpr qint64 kSearchMs = 20'000; ///< Enough to find the first records on a full line.
+constexpr qint64 kSearchMs = 20'000; ///< Enough to find the first records on a saturated line.
 
 } // namespace
 
@@ -22,6 +22,13 @@ void Gap::open(Cause cause, qint64 nowMs)
     const Cause worst = m_opening ? std::min(cause, m_opening->cause) : cause;
     m_opening = Opening{worst, nowMs, nowMs + (cause == Cause::Unstored ? kRoomPauseMs : 0), m_ids,
                         m_opening ? m_opening->fetchesUntilMs : 0};
+}
+
+void Gap::linking(qint64 nowMs)
+{
+    // A majority may have taken writes while this node had too few links.
+    if (reachedReplicas() < majorityOf(m_members.replicaCount()))
+        open(Cause::Away, nowMs);
 }
 
 void Gap::fetching(NodeId peer, qint64 nowMs)
@@ -46,7 +53,10 @@ void Gap::visited(NodeId peer, quint64 beganId)
         return;
     m_opening->visited.insert(peer);
     const NodeId source = m_opening->source;
-    if (!isOpen() && (!m_links.isLinked(source) || m_opening->visited.contains(source)))
+    // Only the first heartbeat of a peer shows whether a comparison with it is needed.
+    const auto isUnheard = [](const auto &each) { return each.second->last.sequence == 0; };
+    if (!isOpen() && (!m_links.isLinked(source) || m_opening->visited.contains(source)) &&
+        std::ranges::none_of(m_links.byPeer(), isUnheard))
         m_opening.reset();
 }
 
@@ -75,7 +85,17 @@ bool Gap::mayLackHints(qint64 nowMs) const
 {
     return nowMs - m_opening->atMs < kSearchMs &&
            ((m_restartMs && nowMs - *m_restartMs < kSearchMs) ||
-            1 + std::ssize(m_links.byPeer()) < m_members.replicaCount());
+            reachedReplicas() < m_members.replicaCount());
+}
+
+/// Includes this node. Nodes that wait to join do not count.
+int Gap::reachedReplicas() const
+{
+    const auto counts = [this](const auto &each) {
+        const MemberRecord *const member = m_members.find(each.first);
+        return member != nullptr && isReplica(*member);
+    };
+    return 1 + static_cast<int>(std::ranges::count_if(m_links.byPeer(), counts));
 }
 
 bool Gap::isFetchingLong(qint64 nowMs) const

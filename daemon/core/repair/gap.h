@@ -17,9 +17,9 @@ public:
     enum class Cause : quint8 {
         /// This node had no room for a record of a peer, or its disk failed. So it lacks writes.
         Unstored,
-        /// This node was paused, had no majority, or lost a peer that had writes for it. It lacks
-        /// writes while comparisons find some, and at first if hints may be lost. Not for longer: a
-        /// peer that cannot end a comparison would keep healthy nodes behind.
+        /// This node was paused, had no majority, or lost a peer that had writes for it. It counts
+        /// as behind while comparisons find writes, and for the first 20 s if hints may be lost.
+        /// Otherwise a peer that cannot end a comparison would keep healthy nodes behind.
         Away,
     };
 
@@ -33,6 +33,8 @@ public:
 
     /// Writes from before this call may be missing.
     void open(Cause cause, qint64 nowMs);
+    /// To be called before a link with a member is established.
+    void linking(qint64 nowMs);
     /// A member has a link again, but it is a new process. So it has lost its hints.
     void sawRestart(qint64 nowMs) { m_restartMs = nowMs; }
     /// A comparison with \a peer is bringing records here. Either node may lead it.
@@ -73,6 +75,7 @@ private:
     };
 
     [[nodiscard]] bool mayLackHints(qint64 nowMs) const;
+    [[nodiscard]] int reachedReplicas() const;
 
     const Links &m_links;
     const MemberTable &m_members;

@@ -35,7 +35,8 @@ void SyncSession::handle(const RootsReply &reply, const Turn &turn)
             (mine[i] != 0 || m_node.placement.ownRole(number) != Role::None))
             m_waiting.push_back(number);
     }
-    // Each node has its own order. Comparisons that run in step would all send the same records.
+    // Each node uses its own order. Otherwise peers that compare with one node at the same time
+    // would all send it the same records.
     std::ranges::sort(m_waiting, {},
                       [this](quint8 number) { return Random(m_node.state.node + number).next(); });
     m_totals.differing = static_cast<int>(m_waiting.size());

@@ -139,7 +139,7 @@ void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &tu
         (m_node.placement.hasLayout() || isBehind(turn.now.monoMs)))
         links.push_back(kOwnLink);
     for (const Link *const link : servingLinks()) {
-        if (link->sequence != 0) // The peer needs a heartbeat of this node to see its own gap.
+        if (link->sequence != 0) // The peer notices its gap only after the first heartbeat.
             links.push_back(link->id);
     }
     m_listings.list(listing, std::move(links), turn);

@@ -20,6 +20,7 @@ struct GapBench : dynakv::testing::ContextBench
         addLink(kReadyPeer, 1);
         addLink(kStartingPeer, 2);
         node.links.at(1).last.caughtUp = true;
+        node.links.at(1).last.sequence = node.links.at(2).last.sequence = 1;
     }
 };
 
@@ -33,6 +34,8 @@ private Q_SLOTS:
     void earlierComparisonDoesNotCloseGap();
     void gapStaysWhileStartingPeerGives();
     void missingRoomOutlastsLaterCause();
+    void gapWaitsForFirstHeartbeat();
+    void joiningNodeDoesNotHideAbsentMember();
 };
 
 void TestGap::earlierComparisonDoesNotCloseGap()
@@ -66,6 +69,29 @@ void TestGap::missingRoomOutlastsLaterCause()
     QVERIFY(bench.gap.needsRoom() && bench.gap.lacksWrites(60'000));
     bench.gap.visited(kReadyPeer, bench.node.ids);
     QVERIFY(!bench.gap.lacksWrites(60'000));
+}
+
+void TestGap::gapWaitsForFirstHeartbeat()
+{
+    GapBench bench;
+    Heartbeat &heartbeat = bench.node.links.at(2).last = {};
+    bench.gap.open(Gap::Cause::Away, 0);
+    bench.gap.visited(kReadyPeer, bench.node.ids);
+    heartbeat = bench.node.links.at(1).last;
+    QVERIFY(bench.gap.isOpen());
+}
+
+void TestGap::joiningNodeDoesNotHideAbsentMember()
+{
+    GapBench bench;
+    MemberTable &members = bench.node.members;
+    members.setSelf({.id = 1});
+    members.merge({.id = kReadyPeer});
+    members.merge({.id = kStartingPeer, .standing = Standing::New});
+    members.merge({.id = 4});
+    bench.gap.open(Gap::Cause::Away, 0);
+    QVERIFY(bench.gap.lacksWrites(19'000));
+    QVERIFY(!bench.gap.lacksWrites(20'000));
 }
 
 QTEST_APPLESS_MAIN(TestGap)
