@@ -66,14 +66,16 @@ void Node::Impl::beginSync()
     if (!due)
         return;
     const NodeId peer = *due;
-    if (m_handoff.isReplaying(peer, m_now.monoMs))
-        return scheduleSync(peer, kTickMs); // Afterwards there is less to compare.
+    Link *const link = m_node.links.to(peer);
+    // After a replay there is less to compare. But a node that is behind must not wait for that.
+    const bool isReplaying = m_handoff.isReplaying(peer, m_now.monoMs);
+    if (isReplaying && !(link && m_node.gap.dueMs(*link) && m_node.gap.isFetching(m_now.monoMs)))
+        return scheduleSync(peer, kTickMs);
     // On a slow disk, the records of one comparison after the other would pile up in memory.
     if (m_sync.isStoring() && m_node.readiness != Readiness::Leaving) {
         m_node.gap.fetching(peer, m_now.monoMs);
         return scheduleSync(peer, AntiEntropy::kSoonMs);
     }
-    Link *const link = m_node.links.to(peer);
     if (link == nullptr)
         return; // The next link with that peer plans a new one.
     const Heartbeat &heartbeat = link->last;
@@ -91,6 +93,7 @@ void Node::Impl::beginSync()
     SyncSession::Terms terms = m_purger.syncTerms(m_now);
     terms.mustGive =
         terms.isRepairing || terms.isMerging || m_node.isGivingAway || m_mover.isGivingTo(peer);
+    terms.onlyFetches = isReplaying && !terms.mustGive;
     m_sync.begin(*link, terms, turn());
 }
 

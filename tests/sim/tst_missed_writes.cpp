@@ -77,6 +77,7 @@ private Q_SLOTS:
     void bothSidesOfCutExchangeMissedWrites();
     void returningNodeListsNothingBeforeItHasCompared_data();
     void returningNodeListsNothingBeforeItHasCompared();
+    void writerIsCurrentDuringItsOwnReplay();
     void pushesOnDeadLinkBecomeHints();
     void comparisonRepairsWritesWithoutHints();
     void interruptedReplayContinues();
@@ -200,6 +201,27 @@ void TestMissedWrites::returningNodeListsNothingBeforeItHasCompared()
         failed += page ? 0 : 1;
     }
     QCOMPARE_LE(failed, writer.isEmpty() ? 1 : 20);
+}
+
+/// A member is down, so the writer has to compare. It must not wait for its slow replay first.
+void TestMissedWrites::writerIsCurrentDuringItsOwnReplay()
+{
+    HintingCluster cluster(9);
+    QVERIFY(cluster.form(3));
+    cluster.crash(2);
+    isolate(cluster, 1);
+    cluster.run(30'000);
+    for (int i = 0; i < 2000; ++i)
+        cluster.put(0, keyOf(i), "1", kDefaultWriteConcern);
+    cluster.run(1000);
+    cluster.setDelay([](int from, int, const Message &message) {
+        return from == 0 && std::holds_alternative<Push>(message) ? 1000 : 0;
+    });
+    isolate(cluster, 1, false);
+    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.view(0).isBehind; }));
+    QVERIFY(cluster.runUntil(1500, [&] { return !cluster.view(0).isBehind; }));
+    QVERIFY(cluster.hints(0, 1) > 0);
+    QVERIFY(cluster.runUntil(60'000, [&] { return cluster.records(1).recordCount() == 2000; }));
 }
 
 void TestMissedWrites::pushesOnDeadLinkBecomeHints()

@@ -24,11 +24,16 @@ void Gap::open(Cause cause, qint64 nowMs)
                         m_opening ? m_opening->fetchesUntilMs : 0};
 }
 
-void Gap::linking(qint64 nowMs)
+bool Gap::linking(qint64 nowMs)
 {
     // A majority may have taken writes while this node had too few links.
-    if (reachedReplicas() < majorityOf(m_members.replicaCount()))
+    const bool returns = reachedReplicas() < majorityOf(m_members.replicaCount());
+    if (returns)
+        m_returnsUntilMs = nowMs + kSearchMs;
+    // Links come back one by one, and the first peers may not have all partitions of this node.
+    if (nowMs < m_returnsUntilMs)
         open(Cause::Away, nowMs);
+    return returns;
 }
 
 void Gap::fetching(NodeId peer, qint64 nowMs)

@@ -33,8 +33,9 @@ public:
 
     /// Writes from before this call may be missing.
     void open(Cause cause, qint64 nowMs);
-    /// To be called before a link with a member is established.
-    void linking(qint64 nowMs);
+    /// To be called before a link with a member is established. Returns whether this node had
+    /// no majority.
+    bool linking(qint64 nowMs);
     /// A member has a link again, but it is a new process. So it has lost its hints.
     void sawRestart(qint64 nowMs) { m_restartMs = nowMs; }
     /// A comparison with \a peer is bringing records here. Either node may lead it.
@@ -82,6 +83,7 @@ private:
     const quint64 &m_ids;
     std::optional<Opening> m_opening = {};
     std::optional<qint64> m_restartMs = {};
+    qint64 m_returnsUntilMs = 0; ///< Until then, each new link opens the gap again.
     qint64 m_pausedUntilMs = 0;
     qint64 m_overdueSinceMs = 0; ///< Overdue writes have been arriving since then.
     qint64 m_overdueUntilMs = 0; ///< A later one begins a new series.

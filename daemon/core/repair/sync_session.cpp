@@ -360,7 +360,7 @@ bool SyncSession::resumed(const Resumed &event, const Turn &turn)
 
 void SyncSession::give(Partition &partition, const Turn &turn)
 {
-    if (m_onlyFetches)
+    if (m_terms.onlyFetches)
         m_totals.declined += std::ssize(std::exchange(partition.given, {}));
     // The keys that a new node brings along are not writes that the cluster has missed.
     Push push{.restores = m_node.refusedUpTo(partition.number) != 0,
@@ -414,11 +414,11 @@ void SyncSession::tick(const Turn &turn)
         m_node.gap.fetching(m_terms.peer, nowMs);
     const bool isWaitedFor = m_node.readiness == Readiness::CatchingUp ||
                              (m_node.readiness == Readiness::Ready && m_node.gap.isOpen());
-    m_onlyFetches |=
+    m_terms.onlyFetches |=
         isWaitedFor && !m_terms.mustGive && m_rootsRequest == 0 && nowMs - m_beganMs > kGivingMsMax;
     const auto awaitsAck = [](const auto &each) { return each.second.step == Step::Push; };
     const bool maySkipAcks =
-        m_onlyFetches && !m_open.empty() && std::ranges::all_of(m_open, awaitsAck);
+        m_terms.onlyFetches && !m_open.empty() && std::ranges::all_of(m_open, awaitsAck);
     const qint64 idleMs = nowMs - m_progress.lastMs - std::min(m_progress.busyMs, kBusyMsMax);
     if (m_state != State::Running || idleMs <= (maySkipAcks ? kGivingMsMax : kReplyMsMax))
         return;

@@ -55,6 +55,7 @@ public:
         NodeId peer = 0;
         /// A repair, a merge, a move or a departure waits until the peer has its records.
         bool mustGive = false;
+        bool onlyFetches = false; ///< The peer gets the records of this node later, or as hints.
     };
     struct Totals
     {
@@ -94,7 +95,7 @@ public:
         return m_state == State::Complete || (m_state == State::Full && m_open.empty());
     }
     /// Whether it has left records for the next comparison, see kGivingMsMax.
-    [[nodiscard]] bool hasPostponed() const { return m_onlyFetches && m_totals.declined > 0; }
+    [[nodiscard]] bool hasPostponed() const { return m_terms.onlyFetches && m_totals.declined > 0; }
     [[nodiscard]] LinkId link() const { return m_link; }
     [[nodiscard]] const Terms &terms() const { return m_terms; }
     [[nodiscard]] const RootsReply &theirs() const { return m_theirs; }
@@ -155,7 +156,6 @@ private:
     State m_state = State::Running;
     Totals m_totals;
     qint64 m_beganMs = 0;
-    bool m_onlyFetches = false;
     struct Progress
     {
         qint64 lastMs = 0;

@@ -35,6 +35,7 @@ private Q_SLOTS:
     void gapStaysWhileStartingPeerGives();
     void missingRoomOutlastsLaterCause();
     void gapWaitsForFirstHeartbeat();
+    void laterLinksOfOneReturnOpenGapAgain();
     void joiningNodeDoesNotHideAbsentMember();
 };
 
@@ -79,6 +80,23 @@ void TestGap::gapWaitsForFirstHeartbeat()
     bench.gap.visited(kReadyPeer, bench.node.ids);
     heartbeat = bench.node.links.at(1).last;
     QVERIFY(bench.gap.isOpen());
+}
+
+void TestGap::laterLinksOfOneReturnOpenGapAgain()
+{
+    GapBench bench;
+    bench.node.members.setSelf({.id = 1});
+    for (const NodeId id : {2U, 4U, 5U, 6U})
+        bench.node.members.merge({.id = id});
+    QVERIFY(bench.gap.linking(0));
+    bench.node.members.merge({.id = kStartingPeer});
+    bench.addLink(4, 3);
+    bench.node.links.at(3).last.sequence = 1;
+    for (const qint64 nowMs : {4000, 60'000}) {
+        bench.gap.visited(kReadyPeer, bench.node.ids);
+        QVERIFY(!bench.gap.linking(nowMs));
+        QCOMPARE(bench.gap.isOpen(), nowMs == 4000);
+    }
 }
 
 void TestGap::joiningNodeDoesNotHideAbsentMember()
