@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/sim/sim_questions.h"
+#include "tests/sim/split_cluster.h"
 
 #include <QTest>
 
@@ -77,6 +78,7 @@ private Q_SLOTS:
     void bothSidesOfCutExchangeMissedWrites();
     void returningNodeListsNothingBeforeItHasCompared_data();
     void returningNodeListsNothingBeforeItHasCompared();
+    void listAvoidsNodesWhoseLinksAreComingBack();
     void writerIsCurrentDuringItsOwnReplay();
     void pushesOnDeadLinkBecomeHints();
     void comparisonRepairsWritesWithoutHints();
@@ -188,6 +190,8 @@ void TestMissedWrites::returningNodeListsNothingBeforeItHasCompared()
         cluster.start(0);
     cluster.run(30'000);
     cluster.setDelay([](int from, int, const Message &message) {
+        if (from == 2 && std::holds_alternative<LeavesRequest>(message))
+            return 2000; // Its comparison waits behind the replay.
         return from == 2 && std::holds_alternative<Push>(message) ? 1000 : 0;
     });
     isolate(cluster, 2, false);
@@ -200,7 +204,32 @@ void TestMissedWrites::returningNodeListsNothingBeforeItHasCompared()
         QVERIFY(!page || writer.isEmpty() || page->listing.keys.size() == 1);
         failed += page ? 0 : 1;
     }
-    QCOMPARE_LE(failed, writer.isEmpty() ? 1 : 20);
+    QCOMPARE_LE(failed, writer.isEmpty() ? 1 : 30);
+}
+
+/// Two of five nodes return, and at first they reach only one other node.
+void TestMissedWrites::listAvoidsNodesWhoseLinksAreComingBack()
+{
+    for (const int asking : {1, 2}) {
+        split::Split cluster;
+        QVERIFY(cluster.begin(5));
+        isolate(cluster, 3);
+        isolate(cluster, 4);
+        cluster.setCutBothWays(3, 4, false);
+        cluster.run(10'000);
+        const int stored = cluster.fill(300);
+        QVERIFY(stored > 200);
+        cluster.run(10'000);
+        cluster.setCutBothWays(asking, 3, false);
+        cluster.setCutBothWays(asking, 4, false);
+        for (int step = 0; step < 60; ++step) {
+            const size_t listing = cluster.list(asking, {{.limit = 1000}, false, 1000});
+            cluster.run(200);
+            const auto &page = cluster.listingResult(listing).outcome.page;
+            QVERIFY(page);
+            QCOMPARE(std::ssize(page->listing.keys), stored);
+        }
+    }
 }
 
 /// A member is down, so the writer has to compare. It must not wait for its slow replay first.

@@ -77,6 +77,11 @@ bool Gap::isUnclear(qint64 nowMs) const
     return m_opening && m_opening->cause == Cause::Away && nowMs - m_opening->atMs < kUnclearMs;
 }
 
+bool Gap::isReturning(qint64 nowMs) const
+{
+    return nowMs < m_returnsUntilMs && reachedReplicas() < m_members.replicaCount();
+}
+
 bool Gap::lacksWrites(qint64 nowMs) const
 {
     // isOpen() ignores peers that are not caught up, but those can bring records too.

@@ -54,6 +54,8 @@ public:
     [[nodiscard]] std::optional<qint64> dueMs(const Link &link) const;
     /// Whether this node came back a moment ago, and no comparison has shown yet what it lacks.
     [[nodiscard]] bool isUnclear(qint64 nowMs) const;
+    /// Whether this node had no majority a moment ago, and some members still have no link.
+    [[nodiscard]] bool isReturning(qint64 nowMs) const;
     /// Whether peers have records that this node has missed.
     [[nodiscard]] bool lacksWrites(qint64 nowMs) const;
     /// Whether those records are on their way.

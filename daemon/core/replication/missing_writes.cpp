@@ -37,6 +37,8 @@ void MissingWrites::wait(Demand demand, int timeoutMs, Done done, const Turn &tu
     Wait &wait = m_waits[id] = {std::move(done), demand, nowMs, nowMs + timeoutMs};
     if (m_node.readiness != Readiness::Ready || m_waits.size() > kWaitsMax)
         wait.result = false;
+    else if (demand == Demand::Current && m_node.gap.isReturning(nowMs))
+        wait.result = false; // Other copies are asked first: a writer may have no link yet.
     else if (demand == Demand::All && !isBehind(nowMs))
         wait.awaitsComparison = true;
     else if (demand == Demand::None || !isBehind(nowMs))
