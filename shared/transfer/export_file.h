@@ -33,7 +33,7 @@ public:
     base::Result<void> flush();
     /// Writes the trailer, syncs the file and gives it its final name.
     base::Result<ExportTrailer> finish();
-    /// Removes FILE.partial. Call it instead of finish() if nobody will resume the export.
+    /// Ends the export and removes FILE.partial. The export cannot be resumed afterwards.
     void discard();
 
     [[nodiscard]] qint64 records() const { return m_sequence.records(); }

@@ -338,7 +338,7 @@ void TestSlowMembers::memberThatMissedNothingIsNotBehind()
     isolate(cluster, 0);
     cluster.run(20'000);
     isolate(cluster, 0, false);
-    // While a member has no link, that member may have writes that nobody reports.
+    // Node 0 may count as behind until it has a link with each member.
     QVERIFY(cluster.runUntil(30'000, [&] { return cluster.isLinkedWithAll(0); }));
     for (int step = 0; step < 3000; ++step) {
         cluster.run(10);
