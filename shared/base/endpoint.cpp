@@ -84,6 +84,8 @@ Result<Endpoint> parseEndpoint(QByteArrayView text, quint16 defaultPort, bool al
             return invalid(text, "only ':' and a port can follow the bracket");
         hasPort = !rest.isEmpty();
         portText = hasPort ? rest.sliced(1) : rest;
+        if (host.contains('%'))
+            return invalid(text, "link-local addresses with a zone ('%') are not supported");
         if (!isIpv6Text(host))
             return invalid(text, "there is no IPv6 address in the brackets");
     } else {

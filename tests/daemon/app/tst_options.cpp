@@ -153,6 +153,7 @@ void TestOptions::wrongValuesAreReportedWithOriginAndRemedy_data()
     row("IPv6 without brackets", {"::1:6660"}, "LISTEN: ", "needs brackets");
     row("a list with commas", {"a:1,b:1"}, "LISTEN: ", "separately");
     row("IPv6 nonsense", {"[1:2]:6660"}, "LISTEN: ", "no IPv6 address");
+    row("IPv6 with a zone", {"[fe80::1%eth0]:6660"}, "LISTEN: ", "with a zone");
     row("empty", {""}, "LISTEN: ", "empty");
     row("bad join", {"127.0.0.1:1", "6661"}, "JOIN: '6661'", "write 127.0.0.1:6661");
     row("bad join cluster port", {"127.0.0.1:1", "h:1/x"}, "JOIN: ", "cluster port");
