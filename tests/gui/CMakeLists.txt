@@ -18,6 +18,7 @@ dynakv_tests(window_tests
         tst_accessibility tst_admin_daemons tst_admin_memory tst_admin_numbers tst_compare
         tst_connections tst_key_panel tst_key_tree tst_main_window tst_undo tst_unsaved_text
         tst_value_display tst_value_editor tst_value_viewer tst_admin_jobs tst_admin_faults
+        tst_admin_operations
     LINK dynakv_window_driver
     LABELS gui
     TIMEOUT 240)

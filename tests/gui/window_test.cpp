@@ -3,6 +3,9 @@
 
 #include <QApplication>
 #include <QClipboard>
+#include <QDialog>
+#include <QLabel>
+#include <QLineEdit>
 #include <QTest>
 
 namespace dynakv::test {
@@ -76,6 +79,52 @@ void DaemonsWindowTest::write(const QByteArray &key, const QByteArray &json)
 void DaemonsWindowTest::connectWindow()
 {
     QVERIFY(m_driver->connectTo(m_cluster->node(0).address()));
+}
+
+void DaemonsWindowTest::command(const char *name)
+{
+    waitForJob();
+    m_driver->shortcut(Qt::Key_K);
+    enter("command", QLatin1String(name));
+}
+
+void DaemonsWindowTest::enter(const char *field, const QString &text)
+{
+    auto &input = m_driver->find<QWidget>(field);
+    VERIFY_SOON(QApplication::activeWindow() == input.window());
+    QTest::keyClick(&input, Qt::Key_A, Qt::ControlModifier);
+    QTest::keyClicks(&input, text);
+    QTest::keyClick(&input, Qt::Key_Return);
+}
+
+void DaemonsWindowTest::chooseFile(const QString &path)
+{
+    auto &field = m_driver->find<QLineEdit>("fileNameEdit");
+    VERIFY_SOON(QApplication::activeWindow() == field.window());
+    field.setText(path); // Typing would open a list of completions.
+    QTest::keyClick(&field, Qt::Key_Return);
+}
+
+void DaemonsWindowTest::confirm(const char *title, int choice)
+{
+    const QString asked = m_driver->questionTitle();
+    QVERIFY2(asked.contains(QLatin1String(title)), qPrintable(asked));
+    QVERIFY(m_driver->answer(choice));
+}
+
+void DaemonsWindowTest::waitForJob()
+{
+    VERIFY_SOON(!m_driver->window().findChild<QDialog *>());
+}
+
+QByteArray DaemonsWindowTest::label(const char *name)
+{
+    return m_driver->find<QLabel>(name).text().toUtf8();
+}
+
+bool DaemonsWindowTest::expires(const QByteArray &key)
+{
+    return rest().get("/key/" + key + "?meta&r=all").body.contains("expires_at");
 }
 
 } // namespace dynakv::test

@@ -49,6 +49,15 @@ protected:
     /// Stores a value on all nodes.
     void write(const QByteArray &key, const QByteArray &json);
     void connectWindow();
+    /// Runs a command through the palette.
+    void command(const char *name);
+    /// Types \a text over the text of a field and presses Enter.
+    void enter(const char *field, const QString &text);
+    void chooseFile(const QString &path);
+    void confirm(const char *title, int choice = 0);
+    void waitForJob();
+    QByteArray label(const char *name);
+    bool expires(const QByteArray &key);
 
     std::unique_ptr<Cluster> m_cluster;
     std::unique_ptr<WindowDriver> m_driver;
