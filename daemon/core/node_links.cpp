@@ -231,8 +231,11 @@ void Node::Impl::establish(Link &link)
 {
     const NodeId peer = link.theirs->node;
     const bool isStranger = m_node.members.find(peer) == nullptr;
-    if (m_node.readiness == Readiness::Ready && !isStranger && m_node.gap.linking(m_now.monoMs))
-        m_node.dialer.hurry(m_now.monoMs); // The other members are probably back too.
+    if (m_node.readiness == Readiness::Ready && !isStranger) {
+        if (!m_node.gap.reachesMajority())
+            m_node.dialer.hurry(m_now.monoMs); // The other members are probably back too.
+        m_node.gap.linking(m_now.monoMs);
+    }
     m_node.links.establish(link, isStranger, m_now.monoMs);
     m_mover.introduce(link.id, turn());
     m_catchUp.markBack(peer);

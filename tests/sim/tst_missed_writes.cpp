@@ -78,8 +78,10 @@ private Q_SLOTS:
     void bothSidesOfCutExchangeMissedWrites();
     void returningNodeListsNothingBeforeItHasCompared_data();
     void returningNodeListsNothingBeforeItHasCompared();
+    void returningNodeDialsAllAfterItsFirstLink();
     void listAvoidsNodesWhoseLinksAreComingBack();
     void writerIsCurrentDuringItsOwnReplay();
+    void restartedNodeWithFullDiskGivesItsWrites();
     void pushesOnDeadLinkBecomeHints();
     void comparisonRepairsWritesWithoutHints();
     void interruptedReplayContinues();
@@ -162,7 +164,6 @@ void TestMissedWrites::bothSidesOfCutExchangeMissedWrites()
     }
 }
 
-/// Pushes are lost until the node notices that the link has failed.
 void TestMissedWrites::returningNodeListsNothingBeforeItHasCompared_data()
 {
     QTest::addColumn<QByteArray>("writer");
@@ -205,6 +206,27 @@ void TestMissedWrites::returningNodeListsNothingBeforeItHasCompared()
         failed += page ? 0 : 1;
     }
     QCOMPARE_LE(failed, writer.isEmpty() ? 1 : 30);
+}
+
+/// Until it has all links, the node cannot know which writes it lacks.
+void TestMissedWrites::returningNodeDialsAllAfterItsFirstLink()
+{
+    int quick = 0;
+    for (quint64 seed = 1; seed <= 20; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(cluster.form(5));
+        isolate(cluster, 4);
+        cluster.run(120'000);
+        bool hasLink = false;
+        cluster.setDelay([&hasLink](int from, int, const Message &message) {
+            hasLink |= from == 4 && std::holds_alternative<Heartbeat>(message);
+            return 0;
+        });
+        isolate(cluster, 4, false);
+        QVERIFY(cluster.runUntil(30'000, [&] { return hasLink; }));
+        quick += cluster.runUntil(500, [&] { return cluster.isLinkedWithAll(4); }) ? 1 : 0;
+    }
+    QCOMPARE_GE(quick, 10); // A dial that began during the cut has to time out first.
 }
 
 /// Two of five nodes return, and at first they reach only one other node.
@@ -253,6 +275,38 @@ void TestMissedWrites::writerIsCurrentDuringItsOwnReplay()
     QVERIFY(cluster.runUntil(60'000, [&] { return cluster.records(1).recordCount() == 2000; }));
 }
 
+/// The others do not compare with a node that catches up, and its hints are gone.
+void TestMissedWrites::restartedNodeWithFullDiskGivesItsWrites()
+{
+    constexpr int kKeys = 2000;
+    HintingCluster cluster(1);
+    cluster.fill(10);
+    isolate(cluster, 2);
+    cluster.run(10'000);
+    for (int i = 0; i < kKeys; ++i) {
+        cluster.put(0, "majority" + keyOf(i), "1");
+        cluster.put(2, "minority" + keyOf(i), "1");
+        cluster.run(1);
+    }
+    cluster.run(500);
+    cluster.crash(2);
+    cluster.keepRoomForState(2);
+    cluster.setDiskFull(2, true);
+    cluster.healAll();
+    cluster.resetCounts();
+    cluster.start(2);
+    const auto hasAll = [&](int node) {
+        return cluster.records(node).recordCount() == 10 + 2 * kKeys;
+    };
+    QVERIFY(cluster.runUntil(20'000, [&] { return hasAll(0) && hasAll(1); }));
+    QCOMPARE(cluster.readiness(2), Readiness::CatchingUp);
+    // A comparison stops fetching after the first records that the disk refuses.
+    QCOMPARE_LT(cluster.sent<FetchRequest>(), kPartitionCount);
+    cluster.setDiskFull(2, false);
+    QVERIFY(converges(cluster, 30'000));
+}
+
+/// Pushes are lost until the node notices that the link has failed.
 void TestMissedWrites::pushesOnDeadLinkBecomeHints()
 {
     HintingCluster cluster(20);

@@ -24,16 +24,14 @@ void Gap::open(Cause cause, qint64 nowMs)
                         m_opening ? m_opening->fetchesUntilMs : 0};
 }
 
-bool Gap::linking(qint64 nowMs)
+void Gap::linking(qint64 nowMs)
 {
     // A majority may have taken writes while this node had too few links.
-    const bool returns = reachedReplicas() < majorityOf(m_members.replicaCount());
-    if (returns)
+    if (!reachesMajority())
         m_returnsUntilMs = nowMs + kSearchMs;
     // Links come back one by one, and the first peers may not have all partitions of this node.
     if (nowMs < m_returnsUntilMs)
         open(Cause::Away, nowMs);
-    return returns;
 }
 
 void Gap::fetching(NodeId peer, qint64 nowMs)
@@ -63,6 +61,11 @@ void Gap::visited(NodeId peer, quint64 beganId)
     if (!isOpen() && (!m_links.isLinked(source) || m_opening->visited.contains(source)) &&
         std::ranges::none_of(m_links.byPeer(), isUnheard))
         m_opening.reset();
+}
+
+bool Gap::reachesMajority() const
+{
+    return reachedReplicas() >= majorityOf(m_members.replicaCount());
 }
 
 bool Gap::isOpen() const

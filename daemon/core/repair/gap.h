@@ -33,9 +33,8 @@ public:
 
     /// Writes from before this call may be missing.
     void open(Cause cause, qint64 nowMs);
-    /// To be called before a link with a member is established. Returns whether this node had
-    /// no majority.
-    bool linking(qint64 nowMs);
+    /// To be called before a link with a member is established.
+    void linking(qint64 nowMs);
     /// A member has a link again, but it is a new process. So it has lost its hints.
     void sawRestart(qint64 nowMs) { m_restartMs = nowMs; }
     /// A comparison with \a peer is bringing records here. Either node may lead it.
@@ -48,6 +47,8 @@ public:
     /// No comparison is due before \a untilMs.
     void pause(qint64 untilMs) { m_pausedUntilMs = untilMs; }
 
+    /// Whether this node and the members that it has links with are a majority.
+    [[nodiscard]] bool reachesMajority() const;
     /// Whether a comparison with any peer is needed.
     [[nodiscard]] bool isOpen() const;
     /// Returns when to compare with the peer on \a link, or nothing if that is not needed.

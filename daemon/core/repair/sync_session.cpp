@@ -68,7 +68,7 @@ void SyncSession::handle(const LeavesReply &reply, const Turn &turn)
         partition.leaves[i] = mine[i] != reply.leaves[i];
         partition.isEmptyHere &= !partition.leaves[i] || mine[i] == 0;
     }
-    partition.hasMore = partition.leaves.any();
+    partition.hasMore = partition.leaves.any() && !(m_onlyGives && partition.isEmptyHere);
     proceed(at, turn);
 }
 
@@ -77,7 +77,7 @@ void SyncSession::proceed(Partitions::iterator at, const Turn &turn)
     Partition &partition = at->second;
     if (partition.awaited != 0 || m_state != State::Running)
         return;
-    if (m_node.placement.ownRole(partition.number) == Role::None)
+    if (m_onlyGives || m_node.placement.ownRole(partition.number) == Role::None)
         partition.wanted.clear();
     if (!partition.wanted.empty()) {
         if (partition.brought.empty())
@@ -336,10 +336,15 @@ bool SyncSession::committed(const Committed &event, const Turn &turn)
     if (event.result != Committed::Result::Done && at->second.isFetched)
         noteUnstored(at->first, turn);
     const bool isFull = event.result == Committed::Result::NoSpace;
-    if (isFull && at->second.isFetched && m_node.isGivingAway)
-        ++m_totals.refused; // Go on: the node has to give its own records before it can leave.
-    else if (event.result != Committed::Result::Done)
+    // The peers do not compare with a node that leaves or catches up, so it gives its records now.
+    const bool mustGive =
+        m_node.isGivingAway || (m_node.readiness == Readiness::CatchingUp && m_theirs.caughtUp);
+    if (isFull && at->second.isFetched && mustGive) {
+        ++m_totals.refused;
+        m_terms.mustGive = m_onlyGives = true;
+    } else if (event.result != Committed::Result::Done) {
         m_state = isFull ? State::Full : State::Failed;
+    }
     proceed(at, turn);
     return true;
 }
