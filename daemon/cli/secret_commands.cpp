@@ -87,8 +87,10 @@ ClusterFacts factsOf(Session &session)
     ClusterFacts facts{session.nodes(), QDateTime::currentMSecsSinceEpoch()};
     const Exchange exchange = session.askCluster();
     const auto status = client::readCluster(exchange);
-    if (!status || !isDone(exchange))
+    if (!status || !isDone(exchange)) {
+        printNote("no node could be asked, so the expiry follows the clock of this machine");
         return facts;
+    }
     std::erase_if(facts.nodes, [](const base::Endpoint &node) {
         return node.isLoopback() || !QHostAddress(QString::fromUtf8(node.host)).isNull();
     });

@@ -187,7 +187,12 @@ Result<QString> parseNewFile(const QByteArray &text)
     if (!file.exists() && file.isSymbolicLink())
         return {ErrorCode::Invalid,
                 text + " is a link to " + file.symLinkTarget().toUtf8() + ", which does not exist"};
-    return file.exists() ? file.canonicalFilePath() : file.absoluteFilePath();
+    if (!file.exists())
+        return file.absoluteFilePath();
+    const QString real = file.canonicalFilePath();
+    if (real.endsWith(u"/storage.db") && QFileInfo::exists(real + QLatin1String(".lock")))
+        return {ErrorCode::Invalid, text + " is the data file of a node; name another file"};
+    return real;
 }
 
 Result<QString> parseOutput(const QByteArray &text)

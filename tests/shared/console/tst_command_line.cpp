@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/console/command_line.h"
 
+#include <QFile>
+#include <QTemporaryDir>
 #include <QTest>
 
 using namespace dynakv;
@@ -19,6 +21,7 @@ private Q_SLOTS:
     void onlySomeValuesCanBeEmpty();
     void argumentsAreQuotedForTheShell();
     void fileNamesMustBeUtf8();
+    void dataFileOfNodeIsNotReplaced();
 };
 
 void TestCommandLine::typingErrorsAreRecognised_data()
@@ -120,6 +123,16 @@ void TestCommandLine::fileNamesMustBeUtf8()
         QVERIFY(!parse("caf\xe9"));
         QVERIFY(parse(":a")->endsWith(QLatin1String("/:a"))); // Qt would look in its resources.
     }
+}
+
+void TestCommandLine::dataFileOfNodeIsNotReplaced()
+{
+    const QTemporaryDir directory;
+    const QString path = directory.filePath(QStringLiteral("storage.db"));
+    QVERIFY(QFile(path).open(QIODevice::WriteOnly));
+    QVERIFY(console::parseOutput(path.toUtf8())); // A backup may have this name.
+    QVERIFY(QFile(path + QLatin1String(".lock")).open(QIODevice::WriteOnly));
+    QVERIFY(!console::parseOutput(path.toUtf8()));
 }
 
 QTEST_APPLESS_MAIN(TestCommandLine)
