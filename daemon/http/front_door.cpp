@@ -10,8 +10,6 @@
 #include <QRandomGenerator>
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <climits>
 #include <ctime>
 #include <functional>
@@ -57,8 +55,7 @@ FrontDoor::FrontDoor(FrontDoorConfig config, DoorMetrics &metrics, DoorCommons &
     , m_commons(commons)
 {
     m_clock.start();
-    m_requestIdPrefix =
-        QByteArray::number(QRandomGenerator::system()->generate(), 16).rightJustified(8, '0') + '-';
+    m_requestIdSeed = static_cast<std::size_t>(QRandomGenerator::system()->generate64()) | 1;
     setMaxPendingConnections(kPendingMax);
     setListenBacklogSize(1024);
     connect(&m_sweepTimer, &QTimer::timeout, this, &FrontDoor::sweep);
@@ -241,14 +238,12 @@ QByteArrayView FrontDoor::httpDate()
     return m_date;
 }
 
+/// A plain counter would tell strangers how many requests this node gets.
 QByteArray FrontDoor::nextRequestId()
 {
-    std::array<char, 16> digits;
-    char *const end = digits.data() + digits.size();
-    char *const last = std::to_chars(digits.data(), end, ++m_requestCount, 16).ptr;
-    QByteArray id;
-    id.reserve(m_requestIdPrefix.size() + (last - digits.data()));
-    return id.append(m_requestIdPrefix).append(digits.data(), last - digits.data());
+    ++m_requestCount;
+    const quint64 hash = qHashBits(&m_requestCount, sizeof(m_requestCount), m_requestIdSeed);
+    return QByteArray::number(hash, 16).rightJustified(16, '0');
 }
 
 bool FrontDoor::takeBodyBytes(qsizetype bytes, qsizetype held)

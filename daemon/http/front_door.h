@@ -171,7 +171,7 @@ private:
     bool m_hasManyStrangers = false; ///< At the last sweep.
     qint64 m_dateSeconds = -1;
     QByteArray m_date = {};
-    QByteArray m_requestIdPrefix = {};
+    std::size_t m_requestIdSeed = 0;
     quint64 m_requestCount = 0;
 };
 

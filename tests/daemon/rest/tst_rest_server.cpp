@@ -31,6 +31,7 @@ private Q_SLOTS:
     void keepsLargeValue();
     void passesKnownFieldsToHandlers();
     void keepsPlainRequestId();
+    void requestIdsDoNotCountRequests();
     void refusesRequestsForOtherClusters();
     void answersAllowedHostNames();
     void refusalNamesWhatItRefuses();
@@ -195,6 +196,21 @@ void TestRestServer::passesKnownFieldsToHandlers()
     client.send(putRequest("/key/k", "{\"value\":1}", "Content-Type: image/png\r\n"));
     QCOMPARE(client.answer().status, 415);
     QCOMPARE(client.ask(getWith("Accept: application/octet-stream")).body, "1");
+}
+
+void TestRestServer::requestIdsDoNotCountRequests()
+{
+    ServerFixture fixture;
+    RawClient client(fixture.server.port());
+    QByteArrayList starts;
+    for (int i = 0; i < 10; ++i) {
+        client.send("GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        const auto answer = client.receive();
+        QVERIFY(answer);
+        const QByteArray start = answer->header("x-request-id").chopped(4);
+        QVERIFY(!starts.contains(start));
+        starts += start;
+    }
 }
 
 void TestRestServer::keepsPlainRequestId()
