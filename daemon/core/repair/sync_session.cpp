@@ -68,7 +68,7 @@ void SyncSession::handle(const LeavesReply &reply, const Turn &turn)
         partition.leaves[i] = mine[i] != reply.leaves[i];
         partition.isEmptyHere &= !partition.leaves[i] || mine[i] == 0;
     }
-    partition.hasMore = partition.leaves.any() && !(m_onlyGives && partition.isEmptyHere);
+    partition.hasMore = partition.leaves.any();
     proceed(at, turn);
 }
 
@@ -79,6 +79,8 @@ void SyncSession::proceed(Partitions::iterator at, const Turn &turn)
         return;
     if (m_onlyGives || m_node.placement.ownRole(partition.number) == Role::None)
         partition.wanted.clear();
+    if (m_onlyGives && partition.isEmptyHere)
+        partition.hasMore = false; // The peer would send records instead of stamps.
     if (!partition.wanted.empty()) {
         if (partition.brought.empty())
             fetch(partition, turn);
@@ -336,12 +338,15 @@ bool SyncSession::committed(const Committed &event, const Turn &turn)
     if (event.result != Committed::Result::Done && at->second.isFetched)
         noteUnstored(at->first, turn);
     const bool isFull = event.result == Committed::Result::NoSpace;
-    // The peers do not compare with a node that leaves or catches up, so it gives its records now.
-    const bool mustGive =
+    // The peers do not compare with a node that leaves or catches up. So such a node goes on
+    // giving although its disk is full.
+    const bool goesOn =
         m_node.isGivingAway || (m_node.readiness == Readiness::CatchingUp && m_theirs.caughtUp);
-    if (isFull && at->second.isFetched && mustGive) {
+    if (isFull && at->second.isFetched && goesOn) {
         ++m_totals.refused;
         m_terms.mustGive = m_onlyGives = true;
+        m_terms.onlyFetches = false;
+        m_node.gap.open(Gap::Cause::Unstored, turn.now.monoMs); // It skips the other partitions.
     } else if (event.result != Committed::Result::Done) {
         m_state = isFull ? State::Full : State::Failed;
     }

@@ -63,7 +63,7 @@ public:
         qint64 fetched = 0;  ///< Records stored here.
         qint64 pushed = 0;   ///< Records that the peer has stored.
         qint64 declined = 0; ///< Records that the peer has refused, or that were postponed.
-        qint64 refused = 0;  ///< Fetched records that this node has not stored.
+        qint64 refused = 0;  ///< Fetched records that this node has not stored. Any means Full.
     };
 
     /// Adds the ticket of each of its Appends to \a appends.
@@ -154,7 +154,7 @@ private:
     Terms m_terms;
     std::set<Ticket> &m_appends;
     State m_state = State::Running;
-    bool m_onlyGives = false; ///< The disk has refused records of the peer.
+    bool m_onlyGives = false; ///< The disk has refused records, so no more are fetched.
     Totals m_totals;
     qint64 m_beganMs = 0;
     struct Progress
