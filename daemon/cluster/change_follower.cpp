@@ -12,6 +12,8 @@ namespace dynakv::cluster {
 void ChangeFollower::setView(const core::ClusterView &view)
 {
     m_self = view.self;
+    if (std::exchange(m_watchResets, view.watchResets) != view.watchResets)
+        addGap();
     if (!hasCaughtUp(view.readiness))
         m_caughtUpNs.reset();
     else if (!m_caughtUpNs)
@@ -63,7 +65,7 @@ void ChangeFollower::tick()
         m_coveredNs.fill(m_sinceNs);
     }
     if (const core::PartitionSet lost = cover(); lost.any()) {
-        m_table.addChanges({{.kind = store::ChangeKind::Gap, .isForeign = true}});
+        addGap();
         for (std::size_t i = 0; i < lost.size(); ++i)
             m_coveredNs[i] = lost[i] ? store::steadyNs() : m_coveredNs[i];
     }
@@ -116,7 +118,12 @@ void ChangeFollower::askAll()
 void ChangeFollower::interrupt(Stream &stream)
 {
     if (std::exchange(stream.isFarBehind, false))
-        m_table.addChanges({{.kind = store::ChangeKind::Gap, .isForeign = true}});
+        addGap();
+}
+
+void ChangeFollower::addGap()
+{
+    m_table.addChanges({{.kind = store::ChangeKind::Gap, .isForeign = true}});
 }
 
 void ChangeFollower::receive(core::NodeId member, const core::ChangesReply &reply)
@@ -163,6 +170,8 @@ void ChangeFollower::receive(core::NodeId member, const core::ChangesReply &repl
 }
 
 /// Returns false for a change that another member has reported, or has replaced by a later one.
+/// A late report counts again if a client has listed in between: the late member may have answered
+/// the list without the change, and the watch of the client begins after the first report.
 bool ChangeFollower::isNew(const store::KeyChange &change, quint64 stream)
 {
     // A voter reports its own changes, and those are not in m_added.
@@ -187,9 +196,12 @@ bool ChangeFollower::isNew(const store::KeyChange &change, quint64 stream)
     const bool takesBack = isSame && last.isExpiry && change.clock() == last.clock;
     const bool isLater =
         isExpiry ? isSame && !last.isExpiry : takesBack || change.clock() > last.clock;
-    if (stream != last.stream && change.version <= last.version && !isLater)
+    const bool mayBeUnlisted = isSame && !isExpiry && !last.isExpiry &&
+                               change.clock() == last.clock &&
+                               last.atNs < m_table.watchDemand().listedNs();
+    if (stream != last.stream && change.version <= last.version && !isLater && !mayBeUnlisted)
         return false;
-    last = {change.version, change.clock(), stream, isExpiry};
+    last = {change.version, change.clock(), stream, isExpiry, store::steadyNs()};
     return true;
 }
 

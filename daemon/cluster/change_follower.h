@@ -60,6 +60,7 @@ private:
         quint64 clock = 0;
         quint64 stream = 0;
         bool isExpiry = false;
+        qint64 atNs = 0;
     };
     using AddedKeys = std::unordered_map<quint64, Added>; ///< By the hash of the key.
 
@@ -67,6 +68,7 @@ private:
     void ask(core::NodeId member, Stream &stream, bool mayWait);
     void askAll();
     void interrupt(Stream &stream);
+    void addGap();
     bool isNew(const store::KeyChange &change, quint64 stream);
     /// Moves m_coveredNs forward. Returns the partitions for which that is not possible any more.
     core::PartitionSet cover();
@@ -76,6 +78,7 @@ private:
     SendMessage m_send;
 
     core::NodeId m_self = 0;
+    quint64 m_watchResets = 0;
     std::optional<qint64> m_caughtUpNs = {};
     std::map<core::NodeId, core::MemberState> m_members = {}; ///< The others that have not left.
     core::Groups m_groups = {};

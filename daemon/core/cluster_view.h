@@ -174,6 +174,9 @@ struct ClusterView
     bool isBehind = false;
     bool mayBeBehind = false; ///< It is not known yet, see Gap::isUnclear().
     bool hasStandIn = false;  ///< Whether this node forwards all writes, see Forwarder.
+    /// Grows when the watches need a `reset`: a list may have lacked keys that this node had
+    /// already, and no event would bring those.
+    quint64 watchResets = 0;
     CommonClock clock = {};
     quint64 heldUpTo = 0;    ///< This node has every change of all members up to this clock.
     qint64 purgedUpToMs = 0; ///< Keys deleted before this are purged. Unix ms, 0: none yet.

@@ -246,6 +246,7 @@ ClusterView Node::Impl::view() const
     m_mover.show(view, m_now.monoMs);
     view.isBehind = m_requests.isBehind(m_now.monoMs);
     view.mayBeBehind = m_node.gap.isUnclear(m_now.monoMs);
+    view.watchResets = m_requests.watchResets();
     view.clock = {m_now, m_node.clockVote.correctionMs()};
     view.heldUpTo = m_purger.watermark().holdsUpTo();
     view.purgedUpToMs = m_purger.purgedUpToMs(m_now);

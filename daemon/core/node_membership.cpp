@@ -35,6 +35,7 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
         return;
     }
     const bool isSameState = known != nullptr && known->state == update.state;
+    const bool wasDown = known != nullptr && known->state == MemberState::Down;
     // Who belongs to the cluster, and where, is stored at once. The members' states can wait.
     const bool isRosterChange = known == nullptr || update.state == MemberState::Left ||
                                 known->standing != update.standing ||
@@ -53,6 +54,8 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
                "this cluster was told to forget node " + toHex16(update.id));
     if (isSameState)
         return;
+    if (wasDown && update.state == MemberState::Alive && !m_node.links.isLinked(update.id))
+        m_node.dialer.hurry(update.id, m_now.monoMs); // Another member reaches it again.
     m_node.history[update.id].sinceMs = m_now.monoMs;
     const QByteArray news = "member " + toHex16(update.id) + " at " + update.api.toString() +
                             " is " + toText(update.state);

@@ -3,6 +3,7 @@
 
 #include "daemon/core/version.h"
 #include "daemon/rest/key_reply.h"
+#include "daemon/store/watch_demand.h"
 #include "shared/base/api/timestamp.h"
 
 #include <QRandomGenerator>
@@ -120,10 +121,11 @@ EventId idBeforeListing(const store::Table &table, const core::ClusterView &view
 {
     if (view.placement.groups.isEmpty())
         return {table.boot(), table.changes().lastSeq(), view.heldUpTo};
-    // The member that lists may get a write later than the one that reports it. If it lags longer
-    // than this, it is behind and does not list.
+    // The member that lists may get a write later than the one that reports it first. If it lags
+    // longer than this, cluster::ChangeFollower repeats the event when that member has the write.
     constexpr qint64 kLagNs = 2'000'000'000;
     const qint64 sinceNs = std::max<qint64>(1, store::steadyNs() - kLagNs);
+    table.watchDemand().listed(sinceNs);
     return {table.boot(), table.changes().placeAt(sinceNs), 0, sinceNs};
 }
 

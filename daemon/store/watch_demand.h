@@ -3,6 +3,7 @@
 
 #include "daemon/store/change_ring.h"
 
+#include <atomic>
 #include <mutex>
 
 namespace dynakv::store {
@@ -33,6 +34,10 @@ public:
     /// Records that this node has all partitions, so the ring lacks nothing up to now.
     void setComplete(qint64 nowNs);
     [[nodiscard]] Period period(qint64 nowNs) const;
+    /// Records that a client lists keys, and may then watch the changes after \a sinceNs.
+    void listed(qint64 sinceNs) { m_listedNs = sinceNs; }
+    /// The argument of the last listed(), or 0.
+    [[nodiscard]] qint64 listedNs() const { return m_listedNs; }
 
 private:
     mutable std::mutex m_mutex;
@@ -40,6 +45,7 @@ private:
     qint64 m_completeNs = 0;
     qint64 m_sinceNs = steadyNs();
     qint64 m_endNs = 0; ///< The period is active until then, also without watches.
+    std::atomic<qint64> m_listedNs = 0;
 };
 
 } // namespace dynakv::store

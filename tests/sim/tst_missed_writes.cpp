@@ -78,8 +78,11 @@ private Q_SLOTS:
     void bothSidesOfCutExchangeMissedWrites();
     void returningNodeListsNothingBeforeItHasCompared_data();
     void returningNodeListsNothingBeforeItHasCompared();
-    void returningNodeDialsAllAfterItsFirstLink();
+    void allLinksFollowTheFirstOne();
     void listAvoidsNodesWhoseLinksAreComingBack();
+    void listWaitsForLinksAfterEvenSplit();
+    void listOfSmallSideIsCompleteOrResetsWatches_data();
+    void listOfSmallSideIsCompleteOrResetsWatches();
     void writerIsCurrentDuringItsOwnReplay();
     void restartedNodeWithFullDiskGivesItsWrites();
     void pushesOnDeadLinkBecomeHints();
@@ -208,25 +211,31 @@ void TestMissedWrites::returningNodeListsNothingBeforeItHasCompared()
     QCOMPARE_LE(failed, writer.isEmpty() ? 1 : 30);
 }
 
-/// Until it has all links, the node cannot know which writes it lacks.
-void TestMissedWrites::returningNodeDialsAllAfterItsFirstLink()
+/// Until all links are back, nodes cannot know which writes they lack. The first link has to make
+/// both returning nodes dial.
+void TestMissedWrites::allLinksFollowTheFirstOne()
 {
     int quick = 0;
-    for (quint64 seed = 1; seed <= 20; ++seed) {
+    for (quint64 seed = 1; seed <= 40; ++seed) {
         SimCluster cluster(seed);
         QVERIFY(cluster.form(5));
+        isolate(cluster, 3);
         isolate(cluster, 4);
-        cluster.run(120'000);
+        cluster.setCutBothWays(3, 4, false);
+        cluster.run(30'000);
         bool hasLink = false;
-        cluster.setDelay([&hasLink](int from, int, const Message &message) {
-            hasLink |= from == 4 && std::holds_alternative<Heartbeat>(message);
+        cluster.setDelay([&hasLink](int from, int to, const Message &message) {
+            hasLink |= from >= 3 && to < 3 && std::holds_alternative<Heartbeat>(message);
             return 0;
         });
-        isolate(cluster, 4, false);
+        cluster.healAll();
         QVERIFY(cluster.runUntil(30'000, [&] { return hasLink; }));
-        quick += cluster.runUntil(500, [&] { return cluster.isLinkedWithAll(4); }) ? 1 : 0;
+        const auto hasAll = [&] {
+            return cluster.isLinkedWithAll(3) && cluster.isLinkedWithAll(4);
+        };
+        quick += cluster.runUntil(800, hasAll) ? 1 : 0;
     }
-    QCOMPARE_GE(quick, 10); // A dial that began during the cut has to time out first.
+    QCOMPARE_GE(quick, 22); // A dial that began during the cut has to time out first.
 }
 
 /// Two of five nodes return, and at first they reach only one other node.
@@ -252,6 +261,78 @@ void TestMissedWrites::listAvoidsNodesWhoseLinksAreComingBack()
             QCOMPARE(std::ssize(page->listing.keys), stored);
         }
     }
+}
+
+/// No side had a majority, so no copy can be asked first. Node 1 gets its links last.
+void TestMissedWrites::listWaitsForLinksAfterEvenSplit()
+{
+    for (quint64 seed = 1; seed <= 5; ++seed) {
+        split::Split cluster(seed);
+        QVERIFY(cluster.begin(4));
+        const auto setCut = [&cluster](int node, bool isCut) {
+            cluster.setCutBothWays(node, 2, isCut);
+            cluster.setCutBothWays(node, 3, isCut);
+        };
+        setCut(0, true);
+        setCut(1, true);
+        cluster.run(10'000);
+        QCOMPARE(cluster.fill(300), 300);
+        cluster.run(5000);
+        setCut(0, false);
+        QVERIFY(cluster.runUntil(30'000, [&] { return cluster.isLinkedWithAll(0); }));
+        std::vector<size_t> listings;
+        for (int step = 0; step < 40; ++step) {
+            setCut(1, step < 4);
+            listings.push_back(cluster.list(0, {{.limit = 1000}}));
+            cluster.run(25);
+        }
+        cluster.run(3000);
+        for (const size_t listing : listings) {
+            const auto &page = cluster.listingResult(listing).outcome.page;
+            QVERIFY(page);
+            QCOMPARE(std::ssize(page->listing.keys), 300);
+        }
+    }
+}
+
+void TestMissedWrites::listOfSmallSideIsCompleteOrResetsWatches_data()
+{
+    QTest::addColumn<bool>("isWriterLate");
+    QTest::newRow("the writer follows at once") << false;
+    QTest::newRow("the writer follows late") << true;
+}
+
+/// Nodes 3 and 4 have writes that the majority lacks. Node 4 returns before the writer does.
+void TestMissedWrites::listOfSmallSideIsCompleteOrResetsWatches()
+{
+    QFETCH(const bool, isWriterLate);
+    split::Split cluster;
+    QVERIFY(cluster.begin(5));
+    isolate(cluster, 3);
+    isolate(cluster, 4);
+    cluster.setCutBothWays(3, 4, false);
+    cluster.run(10'000);
+    const int stored = cluster.fill(300, "v", 3);
+    cluster.run(5000);
+    cluster.setCutBothWays(4, 0, false);
+    cluster.setCutBothWays(4, 1, false);
+    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.aliveSeenBy(4).size() > 2; }));
+    cluster.run(50);
+    const size_t listing = cluster.list(4, {{.limit = 1000}});
+    cluster.run(isWriterLate ? 3000 : 0);
+    QCOMPARE(cluster.view(4).watchResets, 0); // Another list would be short too.
+    cluster.healAll();
+    QVERIFY(converges(cluster, 15'000));
+    cluster.run(4000);
+    const auto &page = cluster.listingResult(listing).outcome.page;
+    QVERIFY(page);
+    if (isWriterLate) {
+        QCOMPARE_LT(std::ssize(page->listing.keys), stored);
+        QCOMPARE(cluster.view(4).watchResets, 1);
+    } else {
+        QCOMPARE(std::ssize(page->listing.keys), stored);
+    }
+    QCOMPARE(cluster.view(0).watchResets, 0);
 }
 
 /// A member is down, so the writer has to compare. It must not wait for its slow replay first.

@@ -338,8 +338,9 @@ void TestSlowMembers::memberThatMissedNothingIsNotBehind()
     isolate(cluster, 0);
     cluster.run(20'000);
     isolate(cluster, 0, false);
-    // Node 0 may count as behind until it has a link with each member.
+    // Node 0 may count as behind until it has a heartbeat of each member.
     QVERIFY(cluster.runUntil(30'000, [&] { return cluster.isLinkedWithAll(0); }));
+    cluster.run(100);
     for (int step = 0; step < 3000; ++step) {
         cluster.run(10);
         QVERIFY(!cluster.view(0).isBehind);

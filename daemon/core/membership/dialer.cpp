@@ -113,8 +113,21 @@ void Dialer::hurry(qint64 nowMs)
 {
     for (auto &[key, target] : m_targets) {
         target.failures = 0;
-        target.dueMs = std::min(target.dueMs, nowMs + kFirstRetryMs);
+        if (target.dial == 0 || target.isOpen) // Otherwise a second dial would follow its link.
+            target.dueMs = std::min(target.dueMs, nowMs + kFirstRetryMs);
     }
+    m_dueMs = nowMs;
+}
+
+void Dialer::hurry(NodeId member, qint64 nowMs)
+{
+    const auto it = m_targets.find({Key::Kind::Member, member});
+    if (it == m_targets.end())
+        return;
+    Target &target = it->second;
+    target.failures = 0;
+    if (target.dial == 0)
+        target.dueMs = std::min(target.dueMs, nowMs + kFirstRetryMs);
     m_dueMs = nowMs;
 }
 

@@ -60,6 +60,8 @@ public:
     void setJoinRetryMsMax(qint64 ms) { m_joinRetryMsMax = ms; }
     /// Has every target that is not linked dialled again soon.
     void hurry(qint64 nowMs);
+    /// Does the same for one member. A dial that is under way goes on.
+    void hurry(NodeId member, qint64 nowMs);
     /// Returns how often dials to \a key have failed in a row.
     [[nodiscard]] int failureCount(const Key &key) const;
     /// Returns why the last dial to \a key has led to no node, for an operator: " (timed out)".

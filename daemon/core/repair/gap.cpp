@@ -13,6 +13,12 @@ constexpr qint64 kUnclearMs = 2000;     ///< Enough for new links and the first 
 constexpr qint64 kSeriesMs = 1000;      ///< A shorter repair is over before it matters.
 constexpr qint64 kLongMs = 10'000;
 constexpr qint64 kSearchMs = 20'000; ///< Enough to find the first records on a saturated line.
+constexpr qint64 kLinksMs = 1000;    ///< Enough for a dial, and short enough for a list to wait.
+
+bool isWithin(std::optional<qint64> sinceMs, qint64 spanMs, qint64 nowMs)
+{
+    return sinceMs && nowMs - *sinceMs < spanMs;
+}
 
 } // namespace
 
@@ -28,9 +34,9 @@ void Gap::linking(qint64 nowMs)
 {
     // A majority may have taken writes while this node had too few links.
     if (!reachesMajority())
-        m_returnsUntilMs = nowMs + kSearchMs;
+        m_returnMs = nowMs;
     // Links come back one by one, and the first peers may not have all partitions of this node.
-    if (nowMs < m_returnsUntilMs)
+    if (isWithin(m_returnMs, kSearchMs, nowMs))
         open(Cause::Away, nowMs);
 }
 
@@ -82,7 +88,12 @@ bool Gap::isUnclear(qint64 nowMs) const
 
 bool Gap::isReturning(qint64 nowMs) const
 {
-    return nowMs < m_returnsUntilMs && reachedReplicas() < m_members.replicaCount();
+    return isWithin(m_returnMs, kSearchMs, nowMs) && reachedReplicas() < m_members.replicaCount();
+}
+
+bool Gap::awaitsLinks(qint64 nowMs) const
+{
+    return isWithin(m_returnMs, kLinksMs, nowMs) && isReturning(nowMs);
 }
 
 bool Gap::lacksWrites(qint64 nowMs) const
@@ -96,17 +107,17 @@ bool Gap::lacksWrites(qint64 nowMs) const
 /// has no link.
 bool Gap::mayLackHints(qint64 nowMs) const
 {
-    return nowMs - m_opening->atMs < kSearchMs &&
-           ((m_restartMs && nowMs - *m_restartMs < kSearchMs) ||
-            reachedReplicas() < m_members.replicaCount());
+    return nowMs - m_opening->atMs < kSearchMs && (isWithin(m_restartMs, kSearchMs, nowMs) ||
+                                                   reachedReplicas() < m_members.replicaCount());
 }
 
-/// Includes this node. Nodes that wait to join do not count.
+/// Includes this node. Nodes that wait to join do not count. A new link counts after the first
+/// heartbeat, which says whether this node is behind.
 int Gap::reachedReplicas() const
 {
     const auto counts = [this](const auto &each) {
         const MemberRecord *const member = m_members.find(each.first);
-        return member != nullptr && isReplica(*member);
+        return member != nullptr && isReplica(*member) && each.second->last.sequence != 0;
     };
     return 1 + static_cast<int>(std::ranges::count_if(m_links.byPeer(), counts));
 }

@@ -57,6 +57,8 @@ public:
     [[nodiscard]] bool isUnclear(qint64 nowMs) const;
     /// Whether this node had no majority a moment ago, and some members still have no link.
     [[nodiscard]] bool isReturning(qint64 nowMs) const;
+    /// Whether that return is so recent that the other links are probably about to follow.
+    [[nodiscard]] bool awaitsLinks(qint64 nowMs) const;
     /// Whether peers have records that this node has missed.
     [[nodiscard]] bool lacksWrites(qint64 nowMs) const;
     /// Whether those records are on their way.
@@ -86,7 +88,7 @@ private:
     const quint64 &m_ids;
     std::optional<Opening> m_opening = {};
     std::optional<qint64> m_restartMs = {};
-    qint64 m_returnsUntilMs = 0; ///< Until then, each new link opens the gap again.
+    std::optional<qint64> m_returnMs = {}; ///< When it last got a link while it had no majority.
     qint64 m_pausedUntilMs = 0;
     qint64 m_overdueSinceMs = 0; ///< Overdue writes have been arriving since then.
     qint64 m_overdueUntilMs = 0; ///< A later one begins a new series.

@@ -134,6 +134,11 @@ void ClientRequests::settleAt(NodeId home, Job<ReadRequest>::Answer answer, Foun
 
 void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &turn)
 {
+    // Wait for the other links: until then, peers do not know that they are behind. Keep enough
+    // time for the listing itself.
+    if (m_node.placement.hasLayout() && m_node.gap.awaitsLinks(turn.now.monoMs) &&
+        listing.what.timeoutMs > base::limits::kRequestTimeoutMsDefault / 2)
+        return m_heldListings.push_back(listing);
     std::deque<LinkId> links;
     if (m_node.readiness == Readiness::Ready &&
         (m_node.placement.hasLayout() || isBehind(turn.now.monoMs)))

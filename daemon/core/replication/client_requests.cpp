@@ -137,6 +137,10 @@ void ClientRequests::expire(const Turn &turn)
     m_inquiry.expire(turn);
     m_reader.expire(turn);
     m_listings.expire(turn);
+    for (Asked<ListingRequest> &listing : std::exchange(m_heldListings, {})) {
+        listing.what.timeoutMs -= kTickMs;
+        handle(listing, turn);
+    }
 }
 
 void ClientRequests::linkLost(const Link &lost, const Turn &turn)

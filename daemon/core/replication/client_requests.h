@@ -93,6 +93,7 @@ public:
     /// See Replicator::diskWaitMs().
     [[nodiscard]] qint64 diskWaitMs(qint64 nowMs) const { return m_replicator.diskWaitMs(nowMs); }
     [[nodiscard]] qint64 refusedRecords() const { return m_acceptor.refusedCount(); }
+    [[nodiscard]] quint64 watchResets() const { return m_listings.watchResets(); }
     [[nodiscard]] bool isBehind(qint64 nowMs) const { return m_missingWrites.isBehind(nowMs); }
     /// Whether each new link to \a peer breaks before it has brought the writes of that peer.
     [[nodiscard]] bool keepsLosing(NodeId peer, qint64 nowMs) const
@@ -170,6 +171,7 @@ private:
     QuorumReader m_reader{m_node, m_acceptor};
     MissingWrites m_missingWrites{m_node, m_acceptor};
     ListingReader m_listings{m_node, m_missingWrites};
+    std::vector<Asked<ListingRequest>> m_heldListings = {}; ///< Tried again at each tick.
     qint64 m_awakeMs = 0; ///< When writes are accepted again after a pause.
 };
 

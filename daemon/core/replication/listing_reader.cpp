@@ -8,6 +8,8 @@ namespace dynakv::core {
 namespace {
 
 constexpr const char *kOverloaded = "overloaded: too much is being listed";
+constexpr qint64 kNewLinkMs = 20'000;  ///< For so long after a cut, members may still lack writes.
+constexpr qint64 kResetMsMax = 20'000; ///< Longest delay of a reset while this node is behind.
 
 } // namespace
 
@@ -178,11 +180,26 @@ void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &tu
         m_weightOfValues =
             std::min(2 + static_cast<std::size_t>(bytes / kBytesPerWeight), kListingsMax / 2);
     }
+    if (link != kOwnLink && !at->what.acceptsGaps)
+        listedByPeer(at->questions.at(reply.id).partitions, turn.now.monoMs);
     at->questions.erase(reply.id);
     at->pages.push_back(reply.page);
     if (at->questions.empty())
         finish(at, "", turn);
     beginWaiting(turn);
+}
+
+/// After a cut, the peer may lack keys of this node without knowing it. A watch at this node would
+/// never bring those keys, so it needs a reset.
+void ListingReader::listedByPeer(const PartitionSet &partitions, qint64 nowMs)
+{
+    const auto isNew = [nowMs](const auto &each) {
+        return nowMs - each.second->openedMs < kNewLinkMs;
+    };
+    if (!m_doubtMs && m_node.readiness == Readiness::Ready &&
+        (partitions & partitionsAt(kOwnLink)).any() &&
+        std::ranges::any_of(m_node.links.byPeer(), isNew))
+        m_doubtMs = nowMs;
 }
 
 void ListingReader::linkLost(LinkId link, const Turn &turn)
@@ -197,7 +214,18 @@ void ListingReader::linkLost(LinkId link, const Turn &turn)
 
 void ListingReader::expire(const Turn &turn)
 {
-    passOn([&turn](quint64, const Question &question) { return turn.now.monoMs >= question.dueMs; },
+    // Clients list again after a reset. So it waits until this node can use its own table, or for
+    // kResetMsMax. While links keep breaking, each new list would only cause the next reset.
+    const qint64 nowMs = turn.now.monoMs;
+    const auto isCurrent = [&] {
+        return !m_missingWrites.isBehind(nowMs) && !m_node.gap.isReturning(nowMs);
+    };
+    if (m_doubtMs && !m_missingWrites.wasAnyLost(nowMs) &&
+        (isCurrent() || nowMs - *m_doubtMs >= kResetMsMax)) {
+        m_doubtMs.reset();
+        ++m_watchResets;
+    }
+    passOn([nowMs](quint64, const Question &question) { return nowMs >= question.dueMs; },
            "no member answered in time", turn);
 }
 

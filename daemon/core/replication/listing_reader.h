@@ -45,6 +45,8 @@ public:
     void linkLost(LinkId link, const Turn &turn);
     /// Asks the next member if one takes too long.
     void expire(const Turn &turn);
+    /// See ClusterView::watchResets.
+    [[nodiscard]] quint64 watchResets() const { return m_watchResets; }
 
 private:
     struct Question
@@ -77,12 +79,15 @@ private:
     void ask(Listings::iterator at, PartitionSet wanted, const char *fault, const Turn &turn);
     void askForLess(Listings::iterator at, PartitionSet wanted, const char *fault,
                     const Turn &turn);
+    void listedByPeer(const PartitionSet &partitions, qint64 nowMs);
     void finish(Listings::iterator at, const char *fault, const Turn &turn);
     void passOn(const std::function<bool(quint64, const Question &)> &isOver, const char *fault,
                 const Turn &turn);
 
     MissingWrites &m_missingWrites;
     Listings m_listings = {};
+    std::optional<qint64> m_doubtMs = {}; ///< Since when the watches need a reset.
+    quint64 m_watchResets = 0;
     std::size_t m_weightOfValues = 16; ///< High until a page has shown how large values are.
 };
 

@@ -34,24 +34,34 @@ void MissingWrites::wait(Demand demand, int timeoutMs, Done done, const Turn &tu
 {
     const qint64 nowMs = turn.now.monoMs;
     const quint64 id = ++m_node.ids;
-    Wait &wait = m_waits[id] = {std::move(done), demand, nowMs, nowMs + timeoutMs};
+    begin(id, m_waits[id] = {std::move(done), demand, nowMs + timeoutMs}, turn);
+}
+
+void MissingWrites::begin(quint64 id, Wait &wait, const Turn &turn)
+{
+    const qint64 nowMs = turn.now.monoMs;
+    const Demand demand = wait.demand;
+    wait.sinceMs = nowMs;
+    wait.awaitsLinks = false;
     if (m_node.readiness != Readiness::Ready || m_waits.size() > kWaitsMax)
         wait.result = false;
     else if (demand == Demand::Current && m_node.gap.isReturning(nowMs))
         wait.result = false; // Other copies are asked first: a writer may have no link yet.
+    else if (demand != Demand::None && m_node.gap.awaitsLinks(nowMs))
+        wait.awaitsLinks = true;
     else if (demand == Demand::All && !isBehind(nowMs))
         wait.awaitsComparison = true;
     else if (demand == Demand::None || !isBehind(nowMs))
         wait.result = true;
     else if (demand == Demand::Current)
         wait.result = false;
-    if (wait.result || wait.awaitsComparison)
+    if (wait.result || wait.awaitsLinks || wait.awaitsComparison)
         return;
     for (const auto &[peer, loss] : m_losses) {
         const Link *const link = m_node.links.to(peer);
         wait.skipsPeer |= nowMs < loss.untilMs && (!link || link->theirs->bootId != loss.bootId);
     }
-    wait.lastPush = id;
+    wait.lastPush = m_node.ids;
     for (const auto &[peer, link] : m_node.links.byPeer()) {
         const bool isLost = wasLost(peer, nowMs);
         if (!link->last.isReceiverBehind && !isLost)
@@ -75,6 +85,8 @@ void MissingWrites::answered(LinkId link, const FlushReply &reply)
 void MissingWrites::proceed(const Turn &turn)
 {
     for (auto at = m_waits.begin(); at != m_waits.end();) {
+        if (at->second.awaitsLinks)
+            begin(at->first, at->second, turn);
         if (const auto result = resultOf(at->second, turn.now.monoMs)) {
             const quint64 id = at->first;
             m_waits.extract(at).mapped().done(*result, turn); // It may add a wait.
@@ -90,6 +102,8 @@ std::optional<bool> MissingWrites::resultOf(Wait &wait, qint64 nowMs) const
 {
     if (wait.result)
         return wait.result;
+    if (wait.awaitsLinks)
+        return nowMs < wait.deadlineMs ? std::nullopt : std::optional(false);
     if (wait.awaitsComparison) {
         const bool mayWait =
             m_node.gap.isUnclear(nowMs) && !isBehind(nowMs) && nowMs < wait.deadlineMs;

@@ -57,12 +57,13 @@ private:
     {
         Done done = {};
         Demand demand = Demand::All;
-        qint64 sinceMs = 0;
         qint64 deadlineMs = 0;
+        qint64 sinceMs = 0;
         /// The links without a reply. True: Demand::Heard may skip that peer.
         std::map<LinkId, bool> awaited = {};
-        bool skipsPeer = false; ///< A lost or silent peer may have writes that this node lacks.
-        Ticket lastPush = 0;    ///< All pushes up to this ticket have to be stored.
+        bool skipsPeer = false;   ///< A lost or silent peer may have writes that this node lacks.
+        Ticket lastPush = 0;      ///< All pushes up to this ticket have to be stored.
+        bool awaitsLinks = false; ///< It begins again at each turn, see Gap::awaitsLinks().
         bool awaitsComparison = false; ///< The node is not behind, but see Gap::isUnclear().
         std::optional<bool> result = {};
     };
@@ -77,6 +78,7 @@ private:
         bool hasStopped = false;
     };
 
+    void begin(quint64 id, Wait &wait, const Turn &turn);
     [[nodiscard]] std::optional<bool> resultOf(Wait &wait, qint64 nowMs) const;
     [[nodiscard]] bool hearsMajority(const Wait &wait, qint64 nowMs) const;
 

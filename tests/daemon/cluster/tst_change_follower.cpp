@@ -31,11 +31,12 @@ public:
     }
 
     /// Gives all partitions to \a group.
-    void setGroup(const core::Group &group)
+    void setGroup(const core::Group &group, quint64 watchResets = 0)
     {
         core::ClusterView view{.self = kFollower, .readiness = core::Readiness::Ready};
         for (core::NodeId id = 1; id <= 4; ++id)
             view.members.push_back({.id = id});
+        view.watchResets = watchResets;
         view.placement.groups.fill(group, core::kPartitionCount);
         m_follower.setView(view);
     }
@@ -158,6 +159,31 @@ private Q_SLOTS:
         m_node->tableOf(2).tellExpired(500, 10);
         m_node->tableOf(3).tellExpired(500, 10);
         QCOMPARE(m_node->run(), "");
+    }
+
+    /// Members 2 and 3 lag, so they may have answered the list without these keys.
+    void lateChangeComesAgainAfterList()
+    {
+        follow();
+        m_node->put({1}, "late", 1);
+        m_node->put({1}, "replaced", 1);
+        m_node->put({1}, "replaced", 2);
+        QCOMPARE(m_node->run(), "put:late put:replaced put:replaced");
+        const qint64 listedNs = store::steadyNs() + 1;
+        m_node->table.watchDemand().listed(listedNs);
+        QTRY_VERIFY(store::steadyNs() > listedNs);
+        m_node->put({2, 3}, "late", 1);
+        m_node->put({2, 3}, "replaced", 1);
+        m_node->put({1, 2, 3}, "new", 1);
+        QCOMPARE(m_node->run(), "put:new put:late");
+    }
+
+    void nodeCanAskForOneReset()
+    {
+        follow();
+        m_node->setGroup({{1, 2, 3}}, 1);
+        m_node->setGroup({{1, 2, 3}}, 1);
+        QCOMPARE(m_node->run(), "gap:");
     }
 
     void anyMemberTakesAnExpiryBack()

@@ -57,6 +57,7 @@ struct Bench
             {"idle", [&] { QCOMPARE(awaitDial(), -1); }},
             {"open-unknown", [&] { QVERIFY(!dialer.opened(last.dial + 1)); }},
             {"close-unknown", [&] { QVERIFY(!dialer.closed(last.dial, nowMs, true, random)); }},
+            {"hurry-member", [&] { dialer.hurry(kMember.id, nowMs); }},
             {"hurry", [&] { dialer.hurry(nowMs); }}};
         for (const QByteArray &step : steps.split(' '))
             actions.at(step)();
@@ -173,6 +174,11 @@ void TestDialer::nextDialDependsOnThePast_data()
     row("failure after idle time", "want dial idle fail", 100, 600);
     row("answers to unknown dials", "want open-unknown close-unknown", 0, 0);
     row("hurry", dead + " hurry", 0, Dialer::kFirstRetryMs);
+    row("hurry one member", dead + " hurry-member", 0, Dialer::kFirstRetryMs);
+    for (const char *hurry : {"hurry", "hurry-member"})
+        row((QByteArray(hurry) + " during a dial").constData(),
+            "want dial " + QByteArray(hurry) + " open", Dialer::kForeignRetryMs,
+            Dialer::kForeignRetryMs);
     row("broken link", dead + " dial open unwanted hour unwanted close want", 0, 500);
     row("other cluster", "want dial open foreign", 21'000, 39'000);
     row("other node", "want dial open want", Dialer::kForeignRetryMs, Dialer::kForeignRetryMs);

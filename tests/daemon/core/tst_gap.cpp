@@ -88,13 +88,16 @@ void TestGap::laterLinksOfOneReturnOpenGapAgain()
     bench.node.members.setSelf({.id = 1});
     for (const NodeId id : {2U, 4U, 5U, 6U})
         bench.node.members.merge({.id = id});
-    QVERIFY(bench.gap.linking(0));
+    QVERIFY(!bench.gap.reachesMajority());
+    bench.gap.linking(0);
+    QVERIFY(bench.gap.awaitsLinks(900) && !bench.gap.awaitsLinks(1000));
     bench.node.members.merge({.id = kStartingPeer});
     bench.addLink(4, 3);
     bench.node.links.at(3).last.sequence = 1;
     for (const qint64 nowMs : {4000, 60'000}) {
         bench.gap.visited(kReadyPeer, bench.node.ids);
-        QVERIFY(!bench.gap.linking(nowMs));
+        QVERIFY(bench.gap.reachesMajority());
+        bench.gap.linking(nowMs);
         QCOMPARE(bench.gap.isOpen(), nowMs == 4000);
     }
 }
