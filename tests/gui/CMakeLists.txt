@@ -4,6 +4,7 @@ dynakv_library(dynakv_window_driver
         window_driver.h window_driver.cpp
         window_test.h window_test.cpp
     LINK dynakv_admin_app dynakv_fake_cluster dynakv_process_support)
+target_link_libraries(dynakv_window_driver PRIVATE dynakv_test_options)
 dynakv_optimize_less(-Og dynakv_window_driver)
 
 dynakv_tests(admin_tests
