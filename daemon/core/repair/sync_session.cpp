@@ -77,9 +77,9 @@ void SyncSession::proceed(Partitions::iterator at, const Turn &turn)
     Partition &partition = at->second;
     if (partition.awaited != 0 || m_state != State::Running)
         return;
-    if (m_onlyGives || m_node.placement.ownRole(partition.number) == Role::None)
+    if (m_node.placement.ownRole(partition.number) == Role::None)
         partition.wanted.clear();
-    if (m_onlyGives && partition.isEmptyHere)
+    if (m_isDiskFull && partition.isEmptyHere)
         partition.hasMore = false; // The peer would send records instead of stamps.
     if (!partition.wanted.empty()) {
         if (partition.brought.empty())
@@ -152,7 +152,7 @@ void SyncSession::compareSlice(quint8 number, Partition &partition)
     const std::vector<KeyStamp> &theirs = partition.theirs;
     std::size_t &their = partition.their;
     const auto wantUnknown = [&](const KeyStamp &unknown) {
-        if (unknown.stamp.version.clock > m_node.refusedUpTo(number))
+        if (!m_isDiskFull && unknown.stamp.version.clock > m_node.refusedUpTo(number))
             partition.wanted.push_back(unknown.key);
     };
     const StampSlice mine =
@@ -338,15 +338,16 @@ bool SyncSession::committed(const Committed &event, const Turn &turn)
     if (event.result != Committed::Result::Done && at->second.isFetched)
         noteUnstored(at->first, turn);
     const bool isFull = event.result == Committed::Result::NoSpace;
-    // The peers do not compare with a node that leaves or catches up. So such a node goes on
-    // giving although its disk is full.
-    const bool goesOn =
-        m_node.isGivingAway || (m_node.readiness == Readiness::CatchingUp && m_theirs.caughtUp);
-    if (isFull && at->second.isFetched && goesOn) {
+    const bool isLearner = m_node.placement.ownRole(at->first) == Role::Learner;
+    if (isFull && at->second.isFetched && !isLearner) {
+        // Go on: deletes still fit and make room, and the peer may lack records of this node.
         ++m_totals.refused;
-        m_terms.mustGive = m_onlyGives = true;
-        m_terms.onlyFetches = false;
-        m_node.gap.open(Gap::Cause::Unstored, turn.now.monoMs); // It skips the other partitions.
+        m_isDiskFull = true;
+        // A peer that is caught up does not compare with a node that is not.
+        if (m_node.readiness == Readiness::CatchingUp && m_theirs.caughtUp) {
+            m_terms.mustGive = true;
+            m_terms.onlyFetches = false;
+        }
     } else if (event.result != Committed::Result::Done) {
         m_state = isFull ? State::Full : State::Failed;
     }

@@ -30,6 +30,7 @@ private Q_SLOTS:
     void silentPeerEndsInTimeout();
     void slowPeerDoesNotTimeOut();
     void failingDiskFailsTheSession();
+    void fullDiskStillGetsAllDeletes();
     void appendIsOpenUntilItEnds();
     void recordsWithoutRoomAreSkipped();
     void fullPeerDoesNotStopSession();
@@ -369,6 +370,32 @@ void TestSyncSession::failingDiskFailsTheSession()
         pair.diskResult = result;
         QCOMPARE(pair.run(), result == Committed::Result::NoSpace ? State::Full : State::Failed);
     }
+}
+
+/// The storage takes the tombstones of an append whose values do not fit.
+void TestSyncSession::fullDiskStillGetsAllDeletes()
+{
+    constexpr int kKeys = 2000;
+    SyncPair pair;
+    for (int i = 0; i < kKeys; ++i) {
+        const QByteArray number = QByteArray::number(i);
+        pair.mine.apply(record("old" + number, {1, 1}));
+        pair.theirs.apply(record("old" + number, {2, 1}, {}, RecordKind::Tombstone));
+        pair.theirs.apply(record("new" + number, {2, 1}));
+    }
+    pair.diskResult = Committed::Result::NoSpace;
+    int deletes = 0;
+    int values = 0;
+    pair.tamper = [&](Message &message) {
+        if (const auto *reply = std::get_if<FetchReply>(&message)) {
+            for (const Record &each : reply->records)
+                ++(each.kind == RecordKind::Tombstone ? deletes : values);
+        }
+        return true;
+    };
+    QCOMPARE(pair.run(), State::Full);
+    QCOMPARE(deletes, kKeys);
+    QCOMPARE_LT(values, kKeys / 4);
 }
 
 /// Records that do not fit are skipped, and the session ends as Full instead of Complete.
