@@ -8,8 +8,8 @@ namespace dynakv::core {
 namespace {
 
 constexpr const char *kOverloaded = "overloaded: too much is being listed";
-constexpr qint64 kNewLinkMs = 20'000;  ///< For so long after a cut, members may still lack writes.
-constexpr qint64 kResetMsMax = 20'000; ///< Longest delay of a reset while this node is behind.
+constexpr qint64 kUnsettledMs = 20'000; ///< For so long after a cut, members may still lack writes.
+constexpr qint64 kResetMsMax = 20'000;  ///< Longest delay of a reset while this node is behind.
 
 } // namespace
 
@@ -193,12 +193,16 @@ void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &tu
 /// never bring those keys, so it needs a reset.
 void ListingReader::listedByPeer(const PartitionSet &partitions, qint64 nowMs)
 {
-    const auto isNew = [nowMs](const auto &each) {
-        return nowMs - each.second->openedMs < kNewLinkMs;
+    // A short cut or a pause keeps the link, but makes the member suspect for a moment.
+    const auto hasReturned = [this, nowMs](const auto &each) {
+        const auto &[peer, link] = each;
+        const auto known = m_node.history.find(peer);
+        const qint64 stateMs = known == m_node.history.end() ? 0 : known->second.sinceMs;
+        return nowMs - std::max(link->openedMs, stateMs) < kUnsettledMs;
     };
     if (!m_doubtMs && m_node.readiness == Readiness::Ready &&
         (partitions & partitionsAt(kOwnLink)).any() &&
-        std::ranges::any_of(m_node.links.byPeer(), isNew))
+        std::ranges::any_of(m_node.links.byPeer(), hasReturned))
         m_doubtMs = nowMs;
 }
 
