@@ -71,7 +71,12 @@ bool DiskReserve::take(qint64 bytes, bool mayUseReserve)
 /// another program has taken a part of the reserve, this holds for the rest.
 bool DiskReserve::mayLend(qint64 bytes) const
 {
-    return bytes <= m_roomBytes + m_reserveBytes / 4 || m_lentBytes + bytes <= m_space.free / 4;
+    // If the keys were deleted already, only a compaction makes room. So it has to stay possible.
+    const qint64 live = liveBytes();
+    const qint64 spare = spareOn(m_space);
+    const qint64 bytesMax = m_fileBytes - live > qMax(live / 8, spare) ? spare / 4 : m_space.total;
+    return bytes <= m_roomBytes + qMin(m_reserveBytes / 4, bytesMax) ||
+           m_lentBytes + bytes <= qMin(m_space.free / 4, bytesMax);
 }
 
 void DiskReserve::makeRoomForStart()
@@ -135,8 +140,11 @@ base::Result<void> DiskReserve::check(int copies) const
     if (!space || space->total <= 0)
         return {};
     // Two copies are a backup and the reserve. The reserve includes twice the spare space, see
-    // measure().
-    const qint64 needed = copies * liveBytes() + (2 * copies - 1) * spareOn(*space);
+    // measure(). A compaction needs less than a running one keeps free, so that a failed one can be
+    // tried again.
+    const qint64 spare = spareOn(*space);
+    const qint64 needed =
+        copies * liveBytes() + (copies == 1 ? spare / 2 : (2 * copies - 1) * spare);
     if (space->free >= needed)
         return {};
     return {base::ErrorCode::NoSpace,

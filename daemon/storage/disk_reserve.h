@@ -11,7 +11,7 @@ namespace dynakv::storage {
 
 /// Keeps space free on the disk for a second copy of the data, which a compaction writes. Clients'
 /// values must not use this reserve. Values of other members and renewals of small values may use a
-/// quarter of it, deletes all.
+/// quarter of it, deletes all. If a compaction would free much space, values get far less of it.
 ///
 /// Thread: the storage thread; the setters, liveBytes() and the checks may be called on any.
 class DiskReserve
@@ -31,6 +31,8 @@ public:
     /// compaction is running.
     void setCopied(std::optional<qint64> bytes) { m_copiedBytes = bytes.value_or(-1); }
 
+    /// Sets the size of the data file, which shows how much a compaction would free.
+    void setFileBytes(qint64 bytes) { m_fileBytes = bytes; }
     /// Measures again if \a bytes may not fit. Call it before a group commit, not between its calls
     /// of take(): a measurement does not see what is not written yet.
     void expect(qint64 bytes);
@@ -72,6 +74,7 @@ private:
     QString m_directory;
     base::DiskSpace m_space = {}; ///< As last measured; `total` is 0 if it is not known.
     std::atomic<qint64> m_copiedBytes = -1;
+    std::atomic<qint64> m_fileBytes = 0;
     qint64 m_reserveBytes = 0;
     qint64 m_lentBytes = 0; ///< What values have taken of the reserve since the disk became full.
     qint64 m_roomBytes = 0; ///< Free space beyond the reserve.

@@ -232,6 +232,7 @@ void StorageWorker::doPeriodicWork()
     if (now >= m_nextMeasurement) {
         m_nextMeasurement = now + kMeasureInterval;
         m_rewrites->setWaiting(true);
+        m_reserve.setFileBytes(m_engine->logEnd());
         m_reserve.measure();
         m_engine->checkFile();
         m_rewrites->setWaiting(false);
@@ -275,6 +276,7 @@ void StorageWorker::commitBatch(Batch batch)
     const bool wasSyncDue = m_engine->isSyncDue();
     std::vector<CommitRequest> requests;
     requests.reserve(batch.size());
+    m_reserve.setFileBytes(m_engine->logEnd());
     m_reserve.expect(std::transform_reduce(batch.begin(), batch.end(), qint64{0}, std::plus(),
                                            [](const Job &job) { return job.bytes; }));
     const auto isValue = [](const auto &each) { return each.kind == core::RecordKind::Value; };

@@ -25,6 +25,7 @@ private Q_SLOTS:
     void valuesLeaveRoomForASecondCopy();
     void fullDiskNeedsAGapToBeFreeAgain();
     void tooLargeValueFillsTheDiskUntilTheNextMeasurement();
+    void copiesLeaveRoomForDueCompaction();
     void unknownDiskRefusesNothing();
     void downloadLeavesRoomForWrites();
 
@@ -68,6 +69,26 @@ void TestDiskReserve::downloadLeavesRoomForWrites()
     QVERIFY(m_reserve->checkDownload());
     measure(4 * kMib);
     QVERIFY(m_reserve->checkBackup().error().message.contains("download it instead"));
+}
+
+/// A returning node gets deletes and new values in turn. More deletes will not come.
+void TestDiskReserve::copiesLeaveRoomForDueCompaction()
+{
+    hold(5 * kMib);
+    m_reserve->setFileBytes(9 * kMib);
+    m_reserve->setCopied(0);
+    const qint64 freeBytes = m_reserve->liveBytes() + kMib;
+    measure(freeBytes); // The running compaction leaves no room.
+    qint64 taken = 0;
+    while (m_reserve->take(kMib / 16, true))
+        taken += kMib / 16;
+    QVERIFY(taken > 0);
+    m_reserve->setCopied({});       // It has failed.
+    measure(freeBytes - 2 * taken); // The values are in the file, and need room in the copy.
+    QVERIFY(m_reserve->checkCopy());
+    QVERIFY(!m_reserve->take(kMib / 16, true));
+    m_reserve->setFileBytes(5 * kMib); // Without dead bytes, a compaction would not help.
+    QVERIFY(m_reserve->take(kMib / 16, true));
 }
 
 void TestDiskReserve::valuesLeaveRoomForASecondCopy()

@@ -45,11 +45,11 @@ private Q_SLOTS:
     {
         constexpr qint64 spare = (qint64{1} << 20) / 16;
         Bench bench;
-        bench.disk.setSpace({spare - 1, qint64{1} << 20});
+        bench.disk.setSpace({spare / 2 - 1, qint64{1} << 20});
         QVERIFY(bench.open());
         QCOMPARE(bench.worker->keeper().compact().error().code, base::ErrorCode::NoSpace);
         QCOMPARE(bench.worker->keeper().backup("b").error().code, base::ErrorCode::NoSpace);
-        bench.disk.setSpace({spare, qint64{1} << 20});
+        bench.disk.setSpace({spare / 2, qint64{1} << 20});
         QVERIFY(bench.worker->keeper().compact());
     }
 
