@@ -62,6 +62,8 @@ void Node::Impl::on(const Received &received)
         return refuse(link, Refusal::Reason::Protocol, "a message came before the greeting");
     if (!isGreeting) {
         m_node.detector.heard(link.theirs->node, m_now.monoMs);
+        if (link.isSilent(m_now.monoMs))
+            link.resumedMs = m_now.monoMs;
         link.heardMs = m_now.monoMs;
     }
     dispatch(link, received.message);

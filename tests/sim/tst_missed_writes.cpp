@@ -83,6 +83,7 @@ private Q_SLOTS:
     void listWaitsForLinksAfterEvenSplit();
     void listOfSmallSideIsCompleteOrResetsWatches_data();
     void listOfSmallSideIsCompleteOrResetsWatches();
+    void listOfPeerResetsWatchesOnlyAfterSilence();
     void writerIsCurrentDuringItsOwnReplay();
     void restartedNodeWithFullDiskGivesItsWrites();
     void pushesOnDeadLinkBecomeHints();
@@ -333,6 +334,26 @@ void TestMissedWrites::listOfSmallSideIsCompleteOrResetsWatches()
         QCOMPARE(std::ssize(page->listing.keys), stored);
     }
     QCOMPARE(cluster.view(0).watchResets, 0);
+}
+
+/// Node 0 is behind, so its peers list for it. The cut is too short to close a link.
+void TestMissedWrites::listOfPeerResetsWatchesOnlyAfterSilence()
+{
+    for (const bool isCut : {false, true}) {
+        split::Split cluster;
+        QVERIFY(cluster.begin(4));
+        cluster.run(30'000);
+        cluster.setCutBothWays(0, 3, isCut);
+        cluster.run(2200);
+        cluster.healAll();
+        cluster.setSyncMs(0, 5000);
+        QVERIFY(cluster.fill(100, "v", 1) > 0);
+        QVERIFY(cluster.runUntil(3000, [&] { return cluster.view(0).isBehind; }));
+        QVERIFY(cluster.pageAt(0, {.limit = 1000}).page);
+        cluster.setSyncMs(0, 0);
+        cluster.run(15'000);
+        QCOMPARE(cluster.view(0).watchResets, isCut ? 1U : 0U);
+    }
 }
 
 /// A member is down, so the writer has to compare. It must not wait for its slow replay first.

@@ -52,6 +52,7 @@ struct Link
     qint64 peerSentMs = 0;     ///< The peer's time in that heartbeat, which the next one echoes.
     qint64 peerSentAtMs = 0;   ///< When that heartbeat arrived.
     qint64 heardMs = 0;        ///< When the last message arrived.
+    qint64 resumedMs = 0;      ///< When the first message arrived, or the first after a silence.
     qint64 clockOffsetMs = 0;  ///< The peer's wall clock minus this node's, about.
     static constexpr qint64 kClockErrorUnknownMs = 1'000'000;
     /// By how much clockOffsetMs can be wrong: half a round trip.
@@ -65,6 +66,11 @@ struct Link
     std::optional<qint64> comparedMs = {}; ///< When either node last began a comparison.
     std::optional<Rival> rival = {};
 
+    /// Whether messages are overdue, as in a cut or while one of the two nodes is paused.
+    [[nodiscard]] bool isSilent(qint64 nowMs) const
+    {
+        return heardMs == 0 || nowMs - heardMs > qint64{last.intervalMs} + 1500;
+    }
     [[nodiscard]] bool isClockOff() const { return std::abs(clockOffsetMs) > kClockOffMsMax; }
     /// Takes a measurement of clockOffsetMs, unless a better one is less than a minute old and
     /// agrees with it: on a full line, one direction can take seconds longer than the other.

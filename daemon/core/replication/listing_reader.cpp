@@ -189,20 +189,16 @@ void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &tu
     beginWaiting(turn);
 }
 
-/// After a cut, the peer may lack keys of this node without knowing it. A watch at this node would
-/// never bring those keys, so it needs a reset.
+/// After a cut or a pause, the peer may lack keys of this node without knowing it. A watch at this
+/// node would never bring those keys, so it needs a reset.
 void ListingReader::listedByPeer(const PartitionSet &partitions, qint64 nowMs)
 {
-    // A short cut or a pause keeps the link, but makes the member suspect for a moment.
-    const auto hasReturned = [this, nowMs](const auto &each) {
-        const auto &[peer, link] = each;
-        const auto known = m_node.history.find(peer);
-        const qint64 stateMs = known == m_node.history.end() ? 0 : known->second.sinceMs;
-        return nowMs - std::max(link->openedMs, stateMs) < kUnsettledMs;
+    const auto isUnsettled = [nowMs](const auto &each) {
+        return each.second->isSilent(nowMs) || nowMs - each.second->resumedMs < kUnsettledMs;
     };
     if (!m_doubtMs && m_node.readiness == Readiness::Ready &&
         (partitions & partitionsAt(kOwnLink)).any() &&
-        std::ranges::any_of(m_node.links.byPeer(), hasReturned))
+        std::ranges::any_of(m_node.links.byPeer(), isUnsettled))
         m_doubtMs = nowMs;
 }
 
