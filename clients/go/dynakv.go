@@ -486,7 +486,7 @@ func (c *Client) Watch(ctx context.Context, prefix string, onChange func(string,
 	go func() {
 		for err := error(nil); ctx.Err() == nil; err = c.atAnyNode(ctx, false, load) {
 			if err == nil {
-				err = cache.follow(ctx, node, stream)
+				err = cache.follow(ctx, node, prefix, stream)
 			}
 			cache.setErr(err)
 			sleepUpTo(ctx, time.Second)
@@ -529,20 +529,28 @@ func (c *Cache) setErr(err error) {
 
 // load begins the watch before it lists the keys, so no change is missed.
 func (c *Cache) load(ctx context.Context, node, prefix string) (io.ReadCloser, error) {
-	// A node that is behind answers listings through other nodes, but its events are late.
-	if err := c.client.send(ctx, "GET", node+"/readyz?reads&current", nil, nil); err != nil {
-		return nil, err
-	}
 	stream, err := c.client.open(ctx, "GET", node+"/v1/watch?after=list&prefix="+escape(prefix), nil, nil)
 	if err != nil {
 		return nil, err
+	}
+	if err := c.list(ctx, node, prefix); err != nil {
+		stream.Close()
+		return nil, err
+	}
+	return stream, nil
+}
+
+// list replaces all keys.
+func (c *Cache) list(ctx context.Context, node, prefix string) error {
+	// A node that is behind answers listings through other nodes, but its events are late.
+	if err := c.client.send(ctx, "GET", node+"/readyz?reads&current", nil, nil); err != nil {
+		return err
 	}
 	// A listed key may have had its `expire` before the watch. Read it again.
 	c.rereads = map[string]row{}
 	listed, err := c.client.list(ctx, node, prefix, func(key string) { c.rereads[key] = row{Key: key} })
 	if err != nil {
-		stream.Close()
-		return nil, err
+		return err
 	}
 	c.floor = c.newest
 	c.setErr(nil)
@@ -554,7 +562,7 @@ func (c *Cache) load(ctx context.Context, node, prefix string) (io.ReadCloser, e
 		keys[key] = row{}
 	}
 	c.apply(ctx, node, keys, listed)
-	return stream, nil
+	return nil
 }
 
 // monitor checks the watched node. After an error, it returns as soon as any node is healthy.
@@ -575,7 +583,7 @@ func (c *Cache) monitor(ctx context.Context, node string) {
 	}
 }
 
-func (c *Cache) follow(ctx context.Context, node string, stream io.ReadCloser) error {
+func (c *Cache) follow(ctx context.Context, node, prefix string, stream io.ReadCloser) error {
 	defer stream.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -605,7 +613,7 @@ func (c *Cache) follow(ctx context.Context, node string, stream io.ReadCloser) e
 			event := <-events
 			keys[event.Key] = event
 		}
-		if err := c.refresh(ctx, node, keys); ctx.Err() != nil {
+		if err := c.refresh(ctx, node, prefix, keys); ctx.Err() != nil {
 			return interrupted
 		} else if err != nil {
 			return err
@@ -623,18 +631,20 @@ func (c *Cache) follow(ctx context.Context, node string, stream io.ReadCloser) e
 	}
 }
 
-// readEvents sends the changes of a watch to events. It closes events when the watch ends or has missed changes.
+// readEvents sends the changes of a watch to events, and closes events when the watch ends.
+// An event without a key means that changes are missing.
 func readEvents(ctx context.Context, stream io.ReadCloser, events chan<- row) {
 	defer close(events)
 	silence := time.AfterFunc(silenceTime, func() { stream.Close() })
 	defer silence.Stop()
 	for reader := bufio.NewReaderSize(stream, eventBytesMax); ctx.Err() == nil; silence.Reset(silenceTime) {
 		line, err := reader.ReadSlice('\n')
-		if err != nil || string(line) == "event: reset\n" {
+		if err != nil {
 			return
 		}
 		var event row
-		if bytes.HasPrefix(line, []byte("data:")) && json.Unmarshal(line[5:], &event) == nil && event.Key != "" {
+		if string(line) == "event: reset\n" ||
+			bytes.HasPrefix(line, []byte("data:")) && json.Unmarshal(line[5:], &event) == nil && event.Key != "" {
 			select {
 			case events <- event:
 			case <-ctx.Done():
@@ -643,7 +653,13 @@ func readEvents(ctx context.Context, stream io.ReadCloser, events chan<- row) {
 	}
 }
 
-func (c *Cache) refresh(ctx context.Context, node string, events map[string]row) error {
+func (c *Cache) refresh(ctx context.Context, node, prefix string, events map[string]row) error {
+	if _, isReset := events[""]; isReset {
+		delete(events, "")
+		if err := c.list(ctx, node, prefix); err != nil {
+			return err
+		}
+	}
 	var reads []read
 	for key := range events {
 		reads = append(reads, read{"get", key, ""})

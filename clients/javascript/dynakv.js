@@ -244,18 +244,21 @@ export class Client {
   // Loads all keys in its first step. The second step applies changes until the watch fails.
   // An event only says which key to read again, so a late event cannot bring back an old value.
   async *#follow(node, prefix, cache, apply, signal) {
-    // A node that is behind answers listings through other nodes, but its events are late.
-    if (!signal.aborted) await join(this.#stream(node, "/readyz?reads&current"));
     if (signal.aborted) return;
     const ending = new AbortController();
     const end = () => ending.abort();
     signal.addEventListener("abort", end);
     const watch = target("/v1/watch", { prefix, after: "list" });
     const parts = this.#stream(node, watch, { signal: ending.signal, silenceMs: SILENCE_MS });
+    const rereads = new Map(); // A listed key may have had its `expire` before the watch. Read it again.
+    const list = async () => {
+      // A node that is behind answers listings through other nodes, but its events are late.
+      await join(this.#stream(node, "/readyz?reads&current"));
+      await apply(node, await this.#list(node, prefix, (key) => rereads.set(key, { key, version: "" })));
+    };
     try {
       await parts.next(); // The watch begins before the listing, so no change is missed.
-      const rereads = new Map(); // A listed key may have had its `expire` before the watch. Read it again.
-      await apply(node, await this.#list(node, prefix, (key) => rereads.set(key, { key, version: "" })));
+      await list();
       this.#monitor(node, cache, ending.signal).then(end);
       yield;
       let rest = "";
@@ -263,7 +266,8 @@ export class Client {
       for await (const part of gathered(parts)) {
         const lines = (rest + part).split("\n");
         rest = lines.pop();
-        if (lines.includes("event: reset") || rest.length > EVENT_LENGTH_MAX) break;
+        if (rest.length > EVENT_LENGTH_MAX) break;
+        if (lines.includes("event: reset")) await list();
         const events = lines.filter((line) => line.startsWith("data:")).map((line) => JSON.parse(line.slice(5)));
         const isDue = performance.now() - checkedMs >= 1000;
         if (isDue) checkedMs = performance.now();

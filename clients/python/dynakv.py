@@ -94,12 +94,14 @@ def _interrupt(sock):
 
 
 def _read_events(stream, events, ended):
-    """Puts the changes of a watch into a queue. Puts None when the watch ends or has missed changes."""
+    """Puts the changes of a watch into a queue. Puts {} if changes are missing, and None when the watch ends."""
     with contextlib.suppress(Exception), stream:
-        while (line := stream.readline(_EVENT_BYTES_MAX)).endswith(b"\n") and line != b"event: reset\n":
+        while (line := stream.readline(_EVENT_BYTES_MAX)).endswith(b"\n"):
             if ended.is_set():
                 return
-            if line.startswith(b"data:") and "key" in (event := json.loads(line[5:])):
+            if line == b"event: reset\n":
+                events.put({})
+            elif line.startswith(b"data:") and "key" in (event := json.loads(line[5:])):
                 events.put(event)
     events.put(None)
 
@@ -335,11 +337,19 @@ class Cache:
                 self._closed.wait(random.uniform(0.1, 1))
 
     def _load(self, node):
-        # A node that is behind answers listings through other nodes, but its events are late.
-        self._client._send(node, "GET", "/readyz?reads&current")
         steps = self._follow(node)
         next(steps, None)
         return steps
+
+    def _list(self, node):
+        """Replaces all keys. Returns those to read again: they may have had their `expire` before the watch."""
+        # A node that is behind answers listings through other nodes, but its events are late.
+        self._client._send(node, "GET", "/readyz?reads&current")
+        rereads = {}
+        listed = self._client._list(node, self._prefix, lambda key: rereads.update({key: {"version": ""}}))
+        self.error, self._floor = None, self._newest
+        self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed)
+        return rereads
 
     def _follow(self, node):
         """Loads all keys in its first step. Each further step applies some changes."""
@@ -354,11 +364,7 @@ class Cache:
                     raise _error_of(stream.status, stream.read(_EVENT_BYTES_MAX))
             sock.settimeout(_SILENCE_SECONDS)
             threading.Thread(target=_read_events, args=[stream, events, ended], daemon=True).start()
-            # The watch has begun before the listing, so no change is missed.
-            rereads = {}  # A listed key may have had its `expire` before the watch. Read it again.
-            listed = self._client._list(node, self._prefix, lambda key: rereads.update({key: {"version": ""}}))
-            self.error, self._floor = None, self._newest
-            self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed)
+            rereads = self._list(node)  # The watch has begun before the listing, so no change is missed.
             threading.Thread(target=self._monitor, args=[node, sock, ended], daemon=True).start()
             checked = time.monotonic()
             while True:
@@ -366,7 +372,9 @@ class Cache:
                 # One request for each event would be too slow, so take all that have arrived.
                 if None in (arrived := _take_all(events, 1)):
                     raise ValueError("the watch was interrupted")
-                last = {event["key"]: event for event in arrived}
+                if {} in arrived:
+                    rereads = self._list(node)
+                last = {event["key"]: event for event in arrived if event}
                 if time.monotonic() - checked >= 1:
                     last, checked = {**rereads, **last}, time.monotonic()
                 self._apply(node, last, self._client._read_many(node, dict.fromkeys(last, "")))

@@ -28,9 +28,10 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         if not self.path.startswith("/v1/watch"):
             return self.answer(200, {"members": []} if self.path == "/v1/cluster" else self.server.stored)
+        self.server.watches += 1
         self.wfile.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n\n\r\n")
-        self.wfile.write(b"".join(b"%x\r\n%s\r\n" % (len(chunk), chunk) for chunk in self.server.events.get()))
-        self.rfile.read()  # The client must end the connection.
+        while True:  # The client must end the connection.
+            self.wfile.write(b"".join(b"%x\r\n%s\r\n" % (len(chunk), chunk) for chunk in self.server.events.get()))
 
     def do_POST(self):
         gets = [json.loads(line) for line in self.rfile.read(int(self.headers["Content-Length"])).splitlines()]
@@ -88,7 +89,7 @@ class ClientTests:
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), ScriptedNode)
         server.replies, server.writes, server.events = list(replies), [], queue.Queue()
         server.stored = {"value": 1, "version": "a"}
-        server.stale, server.current, server.batches = {}, {}, 0
+        server.stale, server.current, server.batches, server.watches = {}, {}, 0, 0
         threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
@@ -126,6 +127,7 @@ class ClientTests:
         server.stored = {"keys": [b]}
         server.events.put([b"event: reset\ndata: {}\n\n"])
         wait_for(lambda: self.call("snapshot"), {"b": 1})
+        self.assertEqual(server.watches, 1)  # A reset is no error.
         server.stale, server.current = {"b": b, "c": c}, {"c": {**c, "value": 2, "version": "w"}}
         server.events.put([b'event: delete\ndata: {"key":"b","version":"u"}\n\n'
                           b'event: put\ndata: {"key":"c","version":"w","size":1}\n\n'])
