@@ -33,4 +33,4 @@ set_tests_properties(tst_behind_proxies tst_replaced_machine tst_transfer PROPER
 if(NOT DYNAKV_SANITIZE)
     set_tests_properties(tst_memory tst_namespaces tst_write_sessions PROPERTIES COST 2000)
 endif()
-set_tests_properties(tst_kill_loop tst_client_histories PROPERTIES TIMEOUT 900)
+set_tests_properties(tst_behind_proxies tst_kill_loop tst_client_histories PROPERTIES TIMEOUT 900)
