@@ -65,7 +65,10 @@ void Node::Impl::updateReadiness()
     if (isAlone || (m_catchUp.hasAskedAny() && m_catchUp.hasHeardAll(sinceStartMs)) ||
         m_catchUp.mayReturnAlone(sinceStartMs))
         return setReadiness(Readiness::Ready, {});
-    setReadiness(Readiness::CatchingUp, "returned: comparing its data with the other members");
+    const QByteArray whyFull = m_node.disk.whyFull();
+    setReadiness(Readiness::CatchingUp,
+                 "returned: comparing its data with the other members" +
+                     (whyFull.isEmpty() ? whyFull : "; " + whyFull));
 }
 
 /// A new member first copies what every majority holds. Then it announces that it belongs to N, and
