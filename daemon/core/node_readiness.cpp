@@ -66,9 +66,8 @@ void Node::Impl::updateReadiness()
         m_catchUp.mayReturnAlone(sinceStartMs))
         return setReadiness(Readiness::Ready, {});
     const QByteArray whyFull = m_node.disk.whyFull();
-    setReadiness(Readiness::CatchingUp,
-                 "returned: comparing its data with the other members" +
-                     (whyFull.isEmpty() ? whyFull : "; " + whyFull));
+    setReadiness(Readiness::CatchingUp, "returned: comparing its data with the other members" +
+                                            (whyFull.isEmpty() ? whyFull : "; " + whyFull));
 }
 
 /// A new member first copies what every majority holds. Then it announces that it belongs to N, and

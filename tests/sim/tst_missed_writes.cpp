@@ -402,6 +402,7 @@ void TestMissedWrites::restartedNodeWithFullDiskGivesItsWrites()
     };
     QVERIFY(cluster.runUntil(20'000, [&] { return hasAll(0) && hasAll(1); }));
     QCOMPARE(cluster.readiness(2), Readiness::CatchingUp);
+    QVERIFY(cluster.view(2).detail.contains("the disk is full"));
     // A comparison stops fetching after the first records that the disk refuses.
     QCOMPARE_LT(cluster.sent<FetchRequest>(), kPartitionCount);
     cluster.setDiskFull(2, false);

@@ -178,6 +178,7 @@ private Q_SLOTS:
         m_node->table.addChanges({{.version = {1, 7}, .key = "a", .isForeign = true}});
         const rest::EventId early = startOf("/v1/watch?after=list").value();
         QVERIFY(early.sinceNs <= store::steadyNs() - 2'000'000'000);
+        QCOMPARE(m_node->table.watchDemand().listedNs(), early.sinceNs);
         const quint64 last = m_node->table.changes().lastSeq();
         QVERIFY(early.seq < last || early.sinceNs > beforeNs); // The latter on a slow machine.
         QCOMPARE(startOf("/v1/watch").value().seq, last);

@@ -93,6 +93,24 @@ private Q_SLOTS:
         QVERIFY(bench.worker->keeper().compact());
     }
 
+    void valuesOfOtherMembersGetLessRoomAfterDeletes()
+    {
+        Bench bench;
+        QVERIFY(bench.open());
+        const auto put = [&](const char *key, qsizetype bytes) {
+            const core::Record record = makeRecord(key, 1, QByteArray(bytes, 'v'));
+            return bench.worker->commitAndWait({{record}, {}}).ok();
+        };
+        QVERIFY(put("a", 2 << 20) && put("b", 2 << 20) && put("c", 2 << 20));
+        bench.disk.setSpace({4 << 20, 16 << 20}); // Too little for a compaction.
+        QTRY_VERIFY_WITH_TIMEOUT(!bench.worker->keeper().status().whyFull.isEmpty(), 60'000);
+        QVERIFY(put("d", 160 << 10));
+        core::Record tombstone = makeRecord("c", 2, {});
+        tombstone.kind = core::RecordKind::Tombstone;
+        QVERIFY(bench.worker->commitAndWait({{tombstone}, {}}));
+        QVERIFY(!put("e", 160 << 10));
+    }
+
     void dropWorksOnAFullDiskAndCompactionFreesTheSpace()
     {
         Bench bench;
