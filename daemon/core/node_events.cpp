@@ -158,7 +158,7 @@ void Node::Impl::on(const Tick &tick)
     m_purger.raiseFloor(m_now);
     renewClockMark();
     updateReadiness();
-    m_purger.tick(m_node.readiness == Readiness::Ready, turn());
+    m_purger.tick(turn());
     m_isViewDirty = m_clusterMemory.tick(turn()) || m_isViewDirty;
     m_isViewDirty |= m_node.disk.tick(tick.disk, m_health.diskWaitMs(m_now), turn());
     if (m_now.monoMs - m_viewMs >= kViewPeriodMs)

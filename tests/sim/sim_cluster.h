@@ -104,7 +104,7 @@ public:
     void setDiskRoom(int node, qint64 bytes) { m_nodes[at(node)].diskRoomBytes = bytes; }
     void setDiskUsed(int node, quint32 permille) { m_nodes[at(node)].diskUsedPermille = permille; }
     void setDiskFull(int node, bool isFull) { m_nodes[at(node)].isDiskFull = isFull; }
-    /// Even while its disk is full, \a node can store its state and drop partitions.
+    /// Even while its disk is full, \a node can store its state and deletes, and drop partitions.
     void keepRoomForState(int node) { m_nodes[at(node)].hasRoomForState = true; }
     /// Each write to the disk takes \a ms from now on. 0: 1 to 5 ms.
     void setSyncMs(int node, qint64 ms) { m_nodes[at(node)].syncMs = ms; }

@@ -188,7 +188,9 @@ void SimCluster::append(Machine &machine, core::Append append)
             return; // It crashed before the sync.
         if (on.store)
             on.unfinished.pop_front();
-        const bool isFull = on.isDiskFull && !(on.hasRoomForState && append.records.empty());
+        const bool hasValues =
+            std::ranges::count(append.records, core::RecordKind::Value, &core::Record::kind) > 0;
+        const bool isFull = on.isDiskFull && (hasValues || !on.hasRoomForState);
         if (isFull || (on.store && !on.store->commit(append.records, append.dropped))) {
             deliver(node, boot, core::Committed{append.ticket, core::Committed::Result::NoSpace});
             return;

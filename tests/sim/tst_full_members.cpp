@@ -53,6 +53,8 @@ private Q_SLOTS:
     void valuesFromBeforeTheOutageMakeRoomToo();
     void returningMemberDropsExpiredValuesAtOnce();
     void expiredValuesMakeRoomOnTheDisk();
+    void expiredValuesMakeRoomBeforeNodeIsReady();
+    void smallMemberCatchesUpOnExpiredValues();
     void purgedValuesStayAwayAfterRestart();
     void smallClockStepsDoNotStopPurging();
     void clockThatIsAheadForAMinuteCostsNoValue();
@@ -219,6 +221,42 @@ void TestFullMembers::expiredValuesMakeRoomOnTheDisk()
     cluster.setDiskUsed(0, 850);
     cluster.run(5000);
     QVERIFY(cluster.records(0).byteCount() < 2000);
+}
+
+void TestFullMembers::expiredValuesMakeRoomBeforeNodeIsReady()
+{
+    SimCluster cluster(53);
+    cluster.setPurgeDelay(20'000);
+    QVERIFY(cluster.form(3));
+    QCOMPARE(writeSessions(cluster, "old", 60'000), 30);
+    addTombstone(cluster);
+    cluster.run(1000);
+    cluster.crash(2);
+    QVERIFY(succeeds(cluster, cluster.put(0, "missed", "1")));
+    cluster.keepRoomForState(2);
+    cluster.setDiskFull(2, true);
+    cluster.setDiskUsed(2, 1000);
+    cluster.start(2);
+    cluster.run(200'000);
+    QCOMPARE(cluster.readiness(2), Readiness::CatchingUp);
+    QCOMPARE_LT(cluster.records(2).byteCount(), 2000);
+}
+
+void TestFullMembers::smallMemberCatchesUpOnExpiredValues()
+{
+    SimCluster cluster(54);
+    cluster.setPurgeDelay(20'000);
+    QVERIFY(formWithMemory(cluster, 100'000));
+    cluster.crash(2);
+    addTombstone(cluster);
+    cluster.run(10'000);
+    QCOMPARE(writeSessions(cluster, "old", 1000), 30);
+    cluster.setMemoryMax(2, 30'000);
+    cluster.start(2);
+    QVERIFY(cluster.runUntil(120'000, [&] { return cluster.readiness(2) == Readiness::Ready; }));
+    cluster.run(5000);
+    QVERIFY(succeeds(cluster, cluster.put(0, "new", "1")));
+    QCOMPARE(cluster.violation(), "");
 }
 
 void TestFullMembers::purgedValuesStayAwayAfterRestart()

@@ -94,13 +94,16 @@ SyncSession::Terms Purger::syncTerms(Time now)
     return terms;
 }
 
-void Purger::tick(bool isReady, const Turn &turn)
+void Purger::tick(const Turn &turn)
 {
     while (!m_steps.empty() &&
            turn.now.monoMs - m_steps.front().first >= m_node.config.purgeDelayMs)
         m_steps.pop_front();
     m_purging.follow(m_node.members, m_node.placement.hash());
-    if (!isReady)
+    // A node that catches up may need this room to become ready.
+    if (m_node.readiness != Readiness::Leaving && m_node.readiness != Readiness::Left)
+        deleteExpired(turn);
+    if (m_node.readiness != Readiness::Ready)
         return;
     if (m_node.members.memberCount() <= 1)
         m_purging.promised(promise(turn.now));
@@ -110,7 +113,6 @@ void Purger::tick(bool isReady, const Turn &turn)
     if (agreed >= m_node.state.watermark + purgeStep())
         m_node.saver.edit().watermark = agreed;
     purge(m_purged.clock, turn);
-    deleteExpired(turn);
 }
 
 /// An expired value keeps its memory until it is purged, and nothing is purged while a member is

@@ -27,7 +27,7 @@ public:
     void start(const Turn &turn);
     /// Raises the stored clock floor. Promises must stay below it.
     void raiseFloor(Time now);
-    void tick(bool isReady, const Turn &turn);
+    void tick(const Turn &turn);
     /// Forgets every comparison, since this node is new in its cluster or may lack records.
     void reset();
     /// The step does not count for purging until the purge delay is over, because it may be wrong.
