@@ -81,7 +81,7 @@ inline base::Result<QByteArray> asBytes(const QByteArray &text)
 base::Result<QString> asPath(const QByteArray &text);
 
 /// Parses the name of a file to write and returns its absolute path. Refuses `-`. Also refuses
-/// devices, directories and broken links, because the new file would replace them.
+/// devices, directories, broken links and a node's data file: the new file would replace them.
 base::Result<QString> parseNewFile(const QByteArray &text);
 /// The same, but returns an empty path for standard output: `-`, `/dev/stdout`, or any name of
 /// the file that the shell redirects it to. Others still write to that file.
