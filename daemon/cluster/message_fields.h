@@ -208,6 +208,7 @@ void describe(Of<core::FetchRequest> auto &m, auto &&visit)
 {
     visit(1, m.id);
     visit(2, List{m.keys, core::kFetchKeysMax});
+    visit(3, m.onlyTombstones);
 }
 
 void describe(Of<core::FetchReply> auto &m, auto &&visit)

@@ -220,6 +220,7 @@ struct FetchRequest
 {
     quint64 id = 0;
     std::vector<QByteArray> keys = {};
+    bool onlyTombstones = false; ///< The sender has no room for values.
     bool operator==(const FetchRequest &) const = default;
 };
 struct FetchReply

@@ -86,6 +86,7 @@ private Q_SLOTS:
     void listOfPeerResetsWatchesOnlyAfterSilence();
     void writerIsCurrentDuringItsOwnReplay();
     void restartedNodeWithFullDiskGivesItsWrites();
+    void fullDiskGetsFewValuesAgain();
     void pushesOnDeadLinkBecomeHints();
     void comparisonRepairsWritesWithoutHints();
     void interruptedReplayContinues();
@@ -405,6 +406,36 @@ void TestMissedWrites::restartedNodeWithFullDiskGivesItsWrites()
     QVERIFY(cluster.view(2).detail.contains("the disk is full"));
     // A comparison stops fetching after the first records that the disk refuses.
     QCOMPARE_LT(cluster.sent<FetchRequest>(), kPartitionCount);
+    cluster.setDiskFull(2, false);
+    QVERIFY(converges(cluster, 30'000));
+}
+
+void TestMissedWrites::fullDiskGetsFewValuesAgain()
+{
+    constexpr int kKeys = 2000;
+    HintingCluster cluster(1);
+    cluster.fill(10);
+    const auto putAll = [&](const QByteArray &value) {
+        for (int i = 0; i < kKeys; ++i) {
+            cluster.put(0, keyOf(i), value);
+            cluster.run(1);
+        }
+        cluster.run(30'000);
+    };
+    putAll("1");
+    cluster.keepRoomForState(2);
+    cluster.setDiskFull(2, true);
+    putAll("2");
+    qint64 values = 0;
+    cluster.onSend([&](const Message &message) {
+        if (const auto *push = std::get_if<Push>(&message))
+            values += std::ssize(push->records);
+        if (const auto *reply = std::get_if<FetchReply>(&message))
+            values += std::ssize(reply->records);
+        return qint64{0};
+    });
+    cluster.run(60'000);
+    QCOMPARE_LT(values, 5 * kKeys); // About 18 comparisons have run.
     cluster.setDiskFull(2, false);
     QVERIFY(converges(cluster, 30'000));
 }

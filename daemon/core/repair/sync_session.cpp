@@ -242,7 +242,8 @@ void SyncSession::fetch(Partition &partition, const Turn &turn)
 {
     const auto first = partition.wanted.begin();
     const auto count = std::min<std::ptrdiff_t>(std::ssize(partition.wanted), kPieceRecords);
-    turn.send(m_link, FetchRequest{await(partition, Step::Fetch), {first, first + count}});
+    turn.send(m_link,
+              FetchRequest{await(partition, Step::Fetch), {first, first + count}, m_isDiskFull});
 }
 
 void SyncSession::handle(const FetchReply &reply, const Turn &turn)
@@ -264,7 +265,8 @@ void SyncSession::handle(const FetchReply &reply, const Turn &turn)
             news.push_back(record);
     }
     // A missing record was purged there since its stamp was sent. This node would miss the delete.
-    if (reply.records.size() < reply.answeredKeys && (m_terms.isRepairing || m_terms.isMerging))
+    if (reply.records.size() < reply.answeredKeys && !m_isDiskFull &&
+        (m_terms.isRepairing || m_terms.isMerging))
         return fail();
     partition.wanted.erase(partition.wanted.begin(), answeredEnd);
     store(at, std::move(news), turn);
@@ -373,6 +375,14 @@ void SyncSession::give(Partition &partition, const Turn &turn)
 {
     if (m_terms.onlyFetches)
         m_totals.declined += std::ssize(std::exchange(partition.given, {}));
+    // A full disk that has refused records takes only deletes.
+    if (const Link *const link = m_node.links.to(m_terms.peer);
+        m_totals.declined > 0 && link && (link->last.problems & kRefusesCopies) != 0) {
+        const auto isValue = [this](const QByteArray &key) {
+            return m_node.records.stateOf(key, 0).isLive;
+        };
+        m_totals.declined += static_cast<qint64>(std::erase_if(partition.given, isValue));
+    }
     // The keys that a new node brings along are not writes that the cluster has missed.
     Push push{.restores = m_node.refusedUpTo(partition.number) != 0,
               .wasMissed = !m_terms.isMerging};

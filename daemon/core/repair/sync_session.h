@@ -154,7 +154,7 @@ private:
     Terms m_terms;
     std::set<Ticket> &m_appends;
     State m_state = State::Running;
-    bool m_isDiskFull = false; ///< The disk has refused records. Unknown keys are skipped then.
+    bool m_isDiskFull = false; ///< The disk has refused records. Only deletes are fetched then.
     Totals m_totals;
     qint64 m_beganMs = 0;
     struct Progress

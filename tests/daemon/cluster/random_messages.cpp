@@ -292,7 +292,7 @@ core::Message RandomMessages::message(std::size_t index)
         return core::StampsReply{number(),       partition, stamps,
                                  bytes(0, 1024), number(),  coin() ? records : decltype(records)()};
     case 14:
-        return core::FetchRequest{number(), keys};
+        return core::FetchRequest{number(), keys, coin()};
     case 15:
         return core::FetchReply{number(), records, static_cast<quint32>(number())};
     case 16:

@@ -382,6 +382,8 @@ void TestSyncSession::fullDiskStillGetsAllDeletes()
         pair.mine.apply(record("old" + number, {1, 1}));
         pair.theirs.apply(record("old" + number, {2, 1}, {}, RecordKind::Tombstone));
         pair.theirs.apply(record("new" + number, {2, 1}));
+        pair.mine.apply(record("replaced" + number, {1, 1}));
+        pair.theirs.apply(record("replaced" + number, {2, 1}));
     }
     pair.diskResult = Committed::Result::NoSpace;
     int deletes = 0;
