@@ -382,22 +382,23 @@ void TestSyncSession::fullDiskStillGetsAllDeletes()
         pair.mine.apply(record("old" + number, {1, 1}));
         pair.theirs.apply(record("old" + number, {2, 1}, {}, RecordKind::Tombstone));
         pair.theirs.apply(record("new" + number, {2, 1}));
+        pair.theirs.apply(record("unknown" + number, {2, 1}, {}, RecordKind::Tombstone));
         pair.mine.apply(record("replaced" + number, {1, 1}));
         pair.theirs.apply(record("replaced" + number, {2, 1}));
     }
     pair.diskResult = Committed::Result::NoSpace;
     int deletes = 0;
-    int values = 0;
+    int useless = 0;
     pair.tamper = [&](Message &message) {
         if (const auto *reply = std::get_if<FetchReply>(&message)) {
             for (const Record &each : reply->records)
-                ++(each.kind == RecordKind::Tombstone ? deletes : values);
+                ++(each.key.startsWith("old") ? deletes : useless);
         }
         return true;
     };
     QCOMPARE(pair.run(), State::Full);
     QCOMPARE(deletes, kKeys);
-    QCOMPARE_LT(values, kKeys / 4);
+    QCOMPARE_LT(useless, kKeys / 2);
 }
 
 /// Records that do not fit are skipped, and the session ends as Full instead of Complete.
