@@ -50,9 +50,14 @@ void LogWriter::run()
     // Not `stderr`: the end of the process would wait for its lock.
     QFile file;
     const bool isOpen = file.open(2, QIODevice::WriteOnly | QIODevice::Unbuffered);
+    bool isTorn = false; // A full disk has taken only a part of the last line.
     // One call per line, so that lines of two processes on one terminal do not mix.
     const auto write = [&](const QByteArray &line) {
-        return isOpen && file.write(line) == line.size();
+        const QByteArray text = isTorn ? '\n' + line : line;
+        const qint64 written = isOpen ? file.write(text) : 0;
+        if (written > 0)
+            isTorn = text[written - 1] != '\n';
+        return written == text.size();
     };
     std::unique_lock lock(m_mutex);
     while (true) {

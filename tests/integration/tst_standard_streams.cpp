@@ -11,6 +11,7 @@
 
 #ifdef Q_OS_UNIX
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #endif
@@ -28,6 +29,7 @@ private Q_SLOTS:
     void nodeSurvivesEndOfLogReader();
 #ifdef Q_OS_UNIX
     void unreadLogDoesNotStopNode();
+    void tornLogLineIsEnded();
     void nodeReplacesClosedStreams();
     void clientReportsClosedStreams_data();
     void clientReportsClosedStreams();
@@ -126,6 +128,31 @@ void TestStandardStreams::unreadLogDoesNotStopNode()
     QVERIFY(m_node->waitForFinished(20'000));
     QCOMPARE(m_node->exitStatus(), QProcess::NormalExit);
     QCOMPARE(m_node->exitCode(), 0);
+}
+
+void TestStandardStreams::tornLogLineIsEnded()
+{
+#ifdef Q_OS_LINUX
+    constexpr qint64 kFullBytes = 300'000;
+    QFile log(m_directory->filePath(QStringLiteral("log")));
+    m_node->setStandardErrorFile(log.fileName(), QIODevice::Append);
+    m_node->start(QStringLiteral(DYNAKV_DAEMON_PATH), arguments());
+    QVERIFY(test::waitUntil([this] { return isServing(); }, 20'000));
+    const auto limitFiles = [this](rlim_t bytes) {
+        const rlimit limit = {bytes, RLIM_INFINITY};
+        const auto pid = static_cast<pid_t>(m_node->processId());
+        return ::prlimit(pid, RLIMIT_FSIZE, &limit, nullptr) == 0;
+    };
+    QVERIFY(limitFiles(kFullBytes) && logRequests(2000));
+    QVERIFY(test::waitUntil([&] { return log.size() == kFullBytes; }, 20'000));
+    QVERIFY(limitFiles(RLIM_INFINITY));
+    QCOMPARE(test::RestProbe(m_address).get("/key/afterwards").status, 404);
+    QVERIFY(test::waitUntil([&] { return log.size() > kFullBytes; }, 20'000));
+    QVERIFY(log.open(QIODevice::ReadOnly) && log.seek(kFullBytes - 1));
+    QCOMPARE(log.read(2).count('\n'), 1);
+#else
+    QSKIP("needs prlimit() of Linux");
+#endif
 }
 
 void TestStandardStreams::nodeReplacesClosedStreams()
