@@ -55,6 +55,7 @@ private Q_SLOTS:
     void expiredValuesMakeRoomOnTheDisk();
     void expiredValuesMakeRoomBeforeNodeIsReady();
     void smallMemberCatchesUpOnExpiredValues();
+    void fullDiskLearnsThatReplacedValuesHaveExpired();
     void purgedValuesStayAwayAfterRestart();
     void smallClockStepsDoNotStopPurging();
     void clockThatIsAheadForAMinuteCostsNoValue();
@@ -256,6 +257,20 @@ void TestFullMembers::smallMemberCatchesUpOnExpiredValues()
     QVERIFY(cluster.runUntil(120'000, [&] { return cluster.readiness(2) == Readiness::Ready; }));
     cluster.run(5000);
     QVERIFY(succeeds(cluster, cluster.put(0, "new", "1")));
+    QCOMPARE(cluster.violation(), "");
+}
+
+void TestFullMembers::fullDiskLearnsThatReplacedValuesHaveExpired()
+{
+    SimCluster cluster(55);
+    cluster.setPurgeDelay(20'000);
+    QVERIFY(cluster.form(3));
+    QCOMPARE(writeSessions(cluster, "old", 3'600'000), 30);
+    cluster.keepRoomForState(2);
+    cluster.setDiskFull(2, true);
+    QCOMPARE(writeSessions(cluster, "old", 1000), 30);
+    addTombstone(cluster);
+    QVERIFY(cluster.runUntil(200'000, [&] { return cluster.records(2).byteCount() < 2000; }));
     QCOMPARE(cluster.violation(), "");
 }
 

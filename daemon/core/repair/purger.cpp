@@ -123,8 +123,13 @@ void Purger::deleteExpired(const Turn &turn)
     constexpr quint32 kShortPermille = 800;
     const RecordSource &records = m_node.records;
     const bool isMemoryShort = m_node.ownMemory.usedPermille() >= kShortPermille;
-    if ((!isMemoryShort && m_node.disk.usedPermille() < kShortPermille) ||
-        records.recordCount() == records.liveCount() ||
+    // A full peer may hold older values of these keys, and takes only tombstones.
+    const auto isFull = [](const auto &each) {
+        return (each.second->last.problems & kRefusesCopies) != 0;
+    };
+    const bool isDiskShort = m_node.disk.usedPermille() >= kShortPermille ||
+                             std::ranges::any_of(m_node.links.byPeer(), isFull);
+    if ((!isMemoryShort && !isDiskShort) || records.recordCount() == records.liveCount() ||
         m_requests.diskWaitMs(turn.now.monoMs) >= kTickMs)
         return;
     const auto doubtMs = clockDoubtMs(turn.now);
