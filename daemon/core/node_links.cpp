@@ -337,6 +337,8 @@ void Node::Impl::forgetLink(LinkId id, Redial redial, const QByteArray &fault)
         m_sync.cancel(peer); // The next link with that peer plans a new one.
     m_waitingRoots.erase(id);
     m_node.dialer.outdate();
+    if (redial != Redial::Later && !m_node.gap.reachesMajority())
+        m_node.dialer.hurry(m_now.monoMs); // A name that led to a linked node may lead further now.
     m_requests.linkLost(*link, turn());
     m_responder.dropRequests(id);
     m_handoff.linkLost(peer);

@@ -63,6 +63,7 @@ private Q_SLOTS:
     void allMachinesMove();
     void twoOfThreeMachinesMove();
     void machinesSwapAddresses();
+    void machinesMoveSoonAfterSwap();
     void machinesMoveInQuickSuccession();
     void movedFounderWithoutJoinIsFoundByName();
     void addressOfMovedMachineIsReused();
@@ -140,6 +141,30 @@ void TestNewAddresses::machinesSwapAddresses()
         cluster.run(cluster.randomBelow(20'000));
         cluster.updateNames();
         QVERIFY2(cluster.runUntil(60'000, [&] { return isFoundAgain(cluster); }),
+                 QByteArray::number(seed).constData());
+    }
+}
+
+/// After the swap, the name has led to a linked node. The next dial of it must not wait for 30 s.
+void TestNewAddresses::machinesMoveSoonAfterSwap()
+{
+    constexpr int kCount = 6;
+    for (quint64 seed = 0; seed < 20; ++seed) {
+        SimCluster cluster(seed);
+        cluster.addNode({}, true);
+        for (int node = 1; node < kCount; ++node)
+            cluster.setJoinNames(cluster.addNode({}, true), {0});
+        cluster.startAll();
+        QVERIFY(cluster.runUntil(60'000, [&] { return isFoundAgain(cluster); }));
+        std::vector<QByteArray> hosts;
+        for (int node = 0; node < kCount; ++node)
+            hosts.push_back(cluster.hostOf((node + 1) % kCount));
+        cluster.moveTo(firstNodes(kCount), hosts);
+        cluster.updateNames();
+        cluster.run(3000 + cluster.randomBelow(9000));
+        cluster.moveTo(firstNodes(kCount), newHosts(kCount));
+        cluster.updateNames();
+        QVERIFY2(cluster.runUntil(20'000, [&] { return isFoundAgain(cluster); }),
                  QByteArray::number(seed).constData());
     }
 }
