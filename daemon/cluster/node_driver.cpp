@@ -111,11 +111,11 @@ void NodeDriver::tick()
     if (!m_isTreeRebuilding) {
         withEventsHeld([this] { m_follower.tick(); });
         storage::FileStatus file = m_storage.keeper().status();
-        enqueue(
-            core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken),
-                        std::move(file.whyNotCompacted), file.diskRoomBytes, file.refusesCopies},
-                       std::move(busyLinks),
-                       m_apiState()});
+        enqueue(core::Tick{{file.diskUsedPermille, std::move(file.whyFull), std::move(file.broken),
+                            std::move(file.whyNotCompacted), file.diskRoomBytes, file.refusesCopies,
+                            file.heldBytes},
+                           std::move(busyLinks),
+                           m_apiState()});
     }
     continueStop();
 }

@@ -26,6 +26,7 @@ struct DiskUse
     QByteArray whyNotCompacted = {}; ///< Why the last compaction failed. Empty: it did not.
     qint64 roomBytes = -1;           ///< Free space for values, in bytes. -1: not known.
     bool refusesCopies = false;      ///< Not even a small value of another member fits.
+    qint64 heldBytes = -1; ///< RecordSource::byteCount() at the time of roomBytes. -1: not known.
 };
 
 /// What needs attention at the REST API.

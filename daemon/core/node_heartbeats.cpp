@@ -115,7 +115,7 @@ void Node::Impl::sendHeartbeats()
     beat.caughtUp = m_node.readiness == Readiness::Ready;
     beat.memoryUsedPermille = m_node.ownMemory.usedPermille();
     beat.diskUsedPermille = m_node.disk.usedPermille();
-    beat.diskRoomBytes = m_node.disk.roomBytes();
+    beat.diskRoomBytes = m_node.disk.roomBytes(beat.bytes);
     beat.mayLack = m_node.state.mayLack;
     beat.holdings = m_purger.holdings();
     beat.confirmed = m_mover.confirmed();

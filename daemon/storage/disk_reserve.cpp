@@ -39,6 +39,7 @@ void DiskReserve::measure()
     m_reserveBytes =
         copied < 0 ? liveBytes() + 2 * spare : qMax<qint64>(0, liveBytes() - copied) + spare;
     m_roomBytes = m_space.free - m_reserveBytes;
+    m_passingBytes = copied < 0 ? 0 : spare;
     // Two different limits, so that the state does not alternate.
     m_isFull = m_roomBytes < (m_isFull ? spare : 0);
     if (!m_isFull)
@@ -125,7 +126,7 @@ quint32 DiskReserve::usedPermille() const
 
 qint64 DiskReserve::roomBytes() const
 {
-    return m_space.total == 0 ? -1 : qMax<qint64>(0, m_roomBytes / 2);
+    return m_space.total == 0 ? -1 : qMax<qint64>(0, (m_roomBytes - m_passingBytes) / 2);
 }
 
 qint64 DiskReserve::liveBytes() const

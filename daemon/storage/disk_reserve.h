@@ -52,6 +52,8 @@ public:
     [[nodiscard]] quint32 usedPermille() const;
     /// Returns how many more bytes of values fit. -1: not known.
     [[nodiscard]] qint64 roomBytes() const;
+    /// Returns the size of the keys and values in the table.
+    [[nodiscard]] qint64 heldBytes() const { return m_table.byteCount(); }
 
     /// Returns the estimated size of a file that holds only the current records.
     [[nodiscard]] qint64 liveBytes() const;
@@ -78,6 +80,7 @@ private:
     qint64 m_reserveBytes = 0;
     qint64 m_lentBytes = 0; ///< What values have taken of the reserve since the disk became full.
     qint64 m_roomBytes = 0; ///< Free space beyond the reserve.
+    qint64 m_passingBytes = 0; ///< What of that space is free only while a compaction runs.
     bool m_isFull = false;
 };
 

@@ -265,6 +265,7 @@ void StorageWorker::publishStatus()
     status.diskUsedPermille = m_reserve.usedPermille();
     status.refusesCopies = m_reserve.refusesCopies();
     status.diskRoomBytes = m_reserve.roomBytes();
+    status.heldBytes = m_reserve.heldBytes();
     status.whyFull = m_reserve.whyFull();
     m_rewrites->setStatus(std::move(status));
 }

@@ -361,7 +361,8 @@ void SimCluster::tick(int node, quint64 boot)
         m_nodes[at(node)].records->setTime(timeAt(m_nodes[at(node)]).wallMs);
         deliver(node, boot,
                 core::Tick{{.usedPermille = m_nodes[at(node)].diskUsedPermille,
-                            .roomBytes = m_nodes[at(node)].diskRoomBytes}});
+                            .roomBytes = m_nodes[at(node)].diskRoomBytes,
+                            .heldBytes = m_nodes[at(node)].diskHeldBytes}});
         tick(node, boot);
     });
 }

@@ -100,9 +100,14 @@ public:
     void setWallOffset(int node, qint64 offsetMs) { m_nodes[at(node)].wallOffsetMs = offsetMs; }
     /// Makes a machine's clocks too fast, by \a ppm millionths. Call it before the first start().
     void setDrift(int node, qint64 ppm) { m_nodes[at(node)].driftPpm = ppm; }
-    /// While the disk is full, every write to it fails.
-    void setDiskRoom(int node, qint64 bytes) { m_nodes[at(node)].diskRoomBytes = bytes; }
+    /// See core::DiskUse.
+    void setDiskRoom(int node, qint64 bytes, qint64 heldBytes = -1)
+    {
+        m_nodes[at(node)].diskRoomBytes = bytes;
+        m_nodes[at(node)].diskHeldBytes = heldBytes;
+    }
     void setDiskUsed(int node, quint32 permille) { m_nodes[at(node)].diskUsedPermille = permille; }
+    /// While the disk is full, every write to it fails.
     void setDiskFull(int node, bool isFull) { m_nodes[at(node)].isDiskFull = isFull; }
     /// Even while its disk is full, \a node can store its state and deletes, and drop partitions.
     void keepRoomForState(int node) { m_nodes[at(node)].hasRoomForState = true; }
@@ -324,6 +329,7 @@ private:
         bool isDiskFull = false;
         bool hasRoomForState = false;
         qint64 diskRoomBytes = -1;    ///< What the node is told. Writes do not change it.
+        qint64 diskHeldBytes = -1;    ///< The same.
         quint32 diskUsedPermille = 0; ///< The same.
         qint64 wallOffsetMs = 0;
         qint64 driftPpm = 0;

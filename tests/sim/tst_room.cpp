@@ -219,6 +219,25 @@ private Q_SLOTS:
         QVERIFY(cluster.operate(0, {OperatorRequest::Kind::Leave}).detail.contains("disk"));
     }
 
+    /// The limit of memory is so large that its per mille say nothing about the data. And the
+    /// storage has reported its room only before the move.
+    void newMemberFillsAtMost93PercentOfItsDisk()
+    {
+        constexpr qint64 kMemoryBytes = 10'000'000'000;
+        constexpr qint64 kRoomBytes = 400'000;
+        Split cluster;
+        QVERIFY(cluster.begin(4, kMemoryBytes));
+        QCOMPARE(cluster.fill(4000, QByteArray(1000, 'x')), 4000);
+        const int small = cluster.addNode({0});
+        cluster.setMemoryMax(small, kMemoryBytes);
+        cluster.setDiskRoom(small, kRoomBytes, 0);
+        cluster.start(small);
+        cluster.run(30'000);
+        const int placesMax = static_cast<int>(kRoomBytes * 256 / (4000 * 1000) * 93 / 100);
+        QCOMPARE_GT(cluster.placesOf(small), placesMax / 2);
+        QCOMPARE_LE(cluster.placesOf(small), placesMax);
+    }
+
     void roomIsCheckedBeforeDataMoves()
     {
         Split cluster;

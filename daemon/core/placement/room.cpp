@@ -21,21 +21,28 @@ Room::Room(const NodeContext &node)
             m_members.clear();
             return;
         }
-        // The per mille are rounded up, which can be much for a large machine.
+        // The per mille are rounded up, which can be much for a large machine. In memory and on the
+        // disk, a record takes at least this much beside its content.
+        constexpr double kRecordBytesMin = 30;
         const double used =
             link ? std::max(limit * (link->last.memoryUsedPermille - 1.0) / 1000,
-                            static_cast<double>(std::max<qint64>(link->last.bytes, 0)))
+                            static_cast<double>(std::max<qint64>(link->last.bytes, 0)) +
+                                kRecordBytesMin *
+                                    static_cast<double>(std::max<qint64>(link->last.keys, 0)))
                  : static_cast<double>(node.records.memoryBytes());
         usedBytes += used;
-        const qint64 diskRoom = link ? link->last.diskRoomBytes : node.disk.roomBytes();
-        if (diskRoom >= 0) // A small disk acts like a smaller limit.
-            limit = std::min(limit, (used + static_cast<double>(diskRoom)) * 1000 /
-                                        OwnMemory::kFullPermille);
+        const qint64 diskRoom =
+            link ? link->last.diskRoomBytes : node.disk.roomBytes(node.records.byteCount());
+        double full = limit * OwnMemory::kFullPermille / 1000;
+        if (diskRoom >= 0) { // A small disk acts like a smaller limit, but refuses only at its end.
+            limit = std::min(limit, used + static_cast<double>(diskRoom));
+            full = std::min(full, limit);
+        }
         const auto places =
             static_cast<double>(node.placement.partitionsOf(id, Role::Incoming).count());
         allPlaces += places;
         m_members.push_back(
-            {id, limit, places, link ? link->last.isGivingAway : node.isGivingAway});
+            {id, limit, full, places, link ? link->last.isGivingAway : node.isGivingAway});
     }
     m_dataBytes = usedBytes * kPartitionCount / std::max(allPlaces, 1.0);
 }
@@ -69,8 +76,7 @@ std::optional<PlacementView::Room> Room::summary(int copies) const
     double maxBytes = kBytesMax;
     for (const Member &member : m_members) {
         if (member.places > 0)
-            maxBytes = std::min(maxBytes, member.limitBytes * OwnMemory::kFullPermille / 1000 *
-                                              kPartitionCount / member.places);
+            maxBytes = std::min(maxBytes, member.fullBytes * kPartitionCount / member.places);
     }
     const NodeId largest = std::ranges::max_element(m_members, {}, &Member::limitBytes)->id;
     return PlacementView::Room{static_cast<qint64>(std::min(m_dataBytes, kBytesMax)),

@@ -28,6 +28,7 @@ private:
     {
         NodeId id = 0;
         double limitBytes = 0;
+        double fullBytes = 0; ///< Above this, it refuses values.
         double places = 0;
         bool isGivingAway = false;
     };

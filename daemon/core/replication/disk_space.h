@@ -37,7 +37,13 @@ public:
         return m_use.broken.isEmpty() ? m_fault : m_use.broken;
     }
     [[nodiscard]] quint32 usedPermille() const { return m_use.usedPermille; }
-    [[nodiscard]] qint64 roomBytes() const { return m_use.roomBytes; }
+    /// Returns the room that is left now that the table has \a heldBytes. -1: not known.
+    [[nodiscard]] qint64 roomBytes(qint64 heldBytes) const
+    {
+        if (m_use.roomBytes < 0 || m_use.heldBytes < 0)
+            return m_use.roomBytes;
+        return qBound<qint64>(0, m_use.roomBytes + m_use.heldBytes - heldBytes, m_use.roomBytes);
+    }
     [[nodiscard]] const QByteArray &whyNotCompacted() const { return m_use.whyNotCompacted; }
     /// Whether a write has waited for a second lately. Other members then judge conditional writes.
     [[nodiscard]] bool lags() const { return m_lag.has_value(); }

@@ -97,6 +97,11 @@ void TestDiskReserve::valuesLeaveRoomForASecondCopy()
     measure(8 * kMib); // 2 MiB more than the copy and the spare space need.
     QCOMPARE(m_reserve->usedPermille(), 875U);
     QCOMPARE(m_reserve->roomBytes() / 1024, 1023);
+    m_reserve->setCopied(kMib); // A running compaction does not change the room.
+    measure(7 * kMib);
+    QCOMPARE(m_reserve->roomBytes() / 1024, 1023);
+    m_reserve->setCopied({});
+    measure(8 * kMib);
     QVERIFY(m_reserve->checkCopy());
     QVERIFY(m_reserve->take(kMib / 2));
     QVERIFY(m_reserve->whyFull().isEmpty());
