@@ -238,6 +238,23 @@ private Q_SLOTS:
         QCOMPARE_LE(cluster.placesOf(small), placesMax);
     }
 
+    void fullDiskGivesPartitionsToMembersWithRoom()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4, 100'000'000));
+        QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
+        const int places = cluster.placesOf(3);
+        cluster.keepRoomForState(3);
+        cluster.setDiskRoom(3, 0);
+        cluster.setDiskFull(3, true);
+        cluster.fill(20); // A write finds that the disk is full.
+        QVERIFY(cluster.runUntil(60'000, [&] { return cluster.placesOf(3) < places * 95 / 100; }));
+        cluster.setDiskRoom(3, -1);
+        cluster.setDiskFull(3, false);
+        QVERIFY(becomesBalanced(cluster, 60'000));
+        QCOMPARE(cluster.recordsInAll(), 3000);
+    }
+
     void roomIsCheckedBeforeDataMoves()
     {
         Split cluster;

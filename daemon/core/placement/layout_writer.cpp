@@ -44,7 +44,7 @@ void LayoutWriter::write(quint64 epoch, bool haveAllConfirmed, qint64 nowMs)
     quint64 input = epoch ^ (static_cast<quint64>(placement.copies()) << 1) ^ (isAgreed ? 1 : 0);
     for (const auto &[id, offer] : offered)
         input = hashBytes(toHex16(id) + toHex16(static_cast<quint64>(offer.share)) + offer.zone,
-                          input + static_cast<quint64>(offer.placesMax));
+                          input + static_cast<quint64>(offer.placesMax + (offer.placesKept << 16)));
     if (std::exchange(m_planned, input) == input)
         return;
 
@@ -153,6 +153,7 @@ void LayoutWriter::limitPlaces(Offers &offers, qint64 nowMs)
         const bool takesNone =
             hasFullDisk || isResting() || (link ? link->last.isGivingAway : m_node.isGivingAway);
         offer.placesMax = takesNone ? 0 : room.placesMax(id);
+        offer.placesKept = hasFullDisk ? room.placesMax(id) : kAmplePlaces;
     }
 }
 

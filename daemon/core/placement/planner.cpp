@@ -175,8 +175,9 @@ bool Planner::exchange(Group &group, Balance balance)
             gain > kNoise && isAllowed &&
             (zones >= 0 || (voter->placesMax > 0 && voter->places > voter->placesMax));
         const bool isSpreading = zones > 0 && newcomer->hasRoomForZone();
-        const std::tuple rank(voter->share == 0, zones, gain, lotOf(*voter));
-        if ((voter->share == 0 || isSpreading || isBalancing) && (!bestRank || rank > *bestRank)) {
+        const bool mustGo = voter->share == 0 || voter->places > voter->placesKept;
+        const std::tuple rank(mustGo, zones, gain, lotOf(*voter));
+        if ((mustGo || isSpreading || isBalancing) && (!bestRank || rank > *bestRank)) {
             bestRank = rank;
             best = {newcomer, voter};
         }

@@ -20,6 +20,8 @@ struct Offer
     QByteArray zone = {}; ///< Empty: a zone of its own.
     int placesMax =
         kAmplePlaces; ///< The number of partitions that fit into its memory and on its disk.
+    int placesKept =
+        kAmplePlaces; ///< Its other places go to members with room, whatever the shares.
 };
 using Offers = std::map<NodeId, Offer>;
 
