@@ -111,12 +111,13 @@ std::optional<HttpReply> refusedForOtherCluster(const HttpRequest &request,
 {
     if (request.cluster.isEmpty())
         return std::nullopt;
-    const QByteArray own = core::toHex16(context.coordinator.clusterView()->clusterId);
-    if (request.cluster == own)
+    const quint64 own = context.coordinator.clusterView()->clusterId;
+    if (request.cluster == core::toHex16(own))
         return std::nullopt;
-    return problemReply(421, "other_cluster",
-                        "This node belongs to cluster " + own +
-                            ", and the request is for another one. Nothing was changed.");
+    const QByteArray why = own == 0 ? QByteArray("This node has not joined a cluster yet")
+                                    : "This node belongs to cluster " + core::toHex16(own) +
+                                          ", and the request is for another one";
+    return problemReply(421, "other_cluster", why + ". Nothing was changed.");
 }
 
 /// Returns the methods of \a path as a value for the Allow header. Empty for an unknown path.

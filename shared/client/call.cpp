@@ -465,7 +465,7 @@ void Call::tryNextOrReport(Exchange exchange)
                             !exchange.failure.outcomeUnknown && m_request.mayFailOver;
     if (isNotReady) {
         m_failed.emplace_back(exchange.node, isOtherCluster
-                                                 ? "it belongs to another cluster by now"
+                                                 ? "it is not in this cluster now"
                                                  : "it is not ready: " + exchange.failure.message);
         // A node of the right cluster that does not answer now is worth waiting for.
         if (!isOtherCluster || m_failed.size() == 1)

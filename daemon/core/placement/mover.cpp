@@ -242,7 +242,7 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
     };
     const bool isDue = placement.isMoving() || std::ranges::any_of(view.members, waits);
     for (MemberView &row : view.members)
-        row.holdsMovesBack &= isDue;
+        row.holdsMovesBack &= isDue && m_node.readiness != Readiness::Left;
     shown.full = static_cast<int>(full.count());
     shown.moving = static_cast<int>(std::ranges::count_if(shown.groups, &Group::isMoving));
     shown.copiesUp = std::numeric_limits<int>::max();
