@@ -7,6 +7,7 @@
 #include "daemon/core/membership/member_table.h"
 #include "daemon/core/node.h"
 #include "daemon/core/placement/placement.h"
+#include "daemon/core/purge_bound.h"
 #include "daemon/core/repair/gap.h"
 #include "daemon/core/replication/disk_space.h"
 #include "daemon/core/replication/hybrid_clock.h"
@@ -56,6 +57,7 @@ struct NodeContext
     ClockVote clockVote{links};
     Dialer dialer = {};
     Placement placement{state.node, config.copies, state.layout};
+    PurgeBound purgedEarly = {}; ///< See Purger::purgeEarly(). Clock 0: nothing.
 
     /// See PersistedState::refusedUpTo(). A node that gets \a partition still needs its old
     /// records.

@@ -79,7 +79,8 @@ void Node::Impl::beginSync()
     if (link == nullptr)
         return; // The next link with that peer plans a new one.
     const Heartbeat &heartbeat = link->last;
-    if (m_node.readiness == Readiness::Ready && !heartbeat.caughtUp) {
+    if (m_node.readiness == Readiness::Ready && !heartbeat.caughtUp &&
+        !m_purger.isAwaitedBy(peer)) {
         // The peer is catching up, or has sent no heartbeat yet. Compare with it later.
         const bool isUnknown = heartbeat.sequence == 0;
         scheduleSync(peer, isUnknown ? AntiEntropy::kSoonMs : AntiEntropy::kPeriodMs / 2);
@@ -113,6 +114,8 @@ void Node::Impl::finishSync()
     if (session.hasVisitedAll())
         m_node.gap.visited(peer, result->beganId);
     if (session.state() == SyncSession::State::Full) {
+        if (m_node.readiness != Readiness::Leaving)
+            m_purger.purgeEarly(turn());
         // A full node must serve after a restart, so that clients can delete keys.
         if (m_node.state.isSound() && !session.theirs().caughtUp)
             m_catchUp.compared(peer, false);

@@ -59,6 +59,21 @@ void form(SimCluster &cluster, int nodes = 3)
     QVERIFY(cluster.form(nodes));
 }
 
+/// Node 2 has room for about 90 tombstones of longKey().
+void formWithSmallMember(SimCluster &cluster)
+{
+    cluster.setPurgeDelay(kDelayMs);
+    for (int node = 0; node < 3; ++node)
+        cluster.setMemoryMax(cluster.addNode({0}), node == 2 ? 50'000 : 1'000'000);
+    cluster.startAll();
+    QVERIFY(cluster.runUntil(10'000, [&] { return cluster.isFormed(); }));
+}
+
+QByteArray longKey(int number)
+{
+    return QByteArray(500, 'j') + QByteArray::number(number);
+}
+
 } // namespace
 
 /// Tombstones and expired values are purged once all members have them. They never come back.
@@ -71,6 +86,9 @@ private Q_SLOTS:
     void absentMemberDelaysPurge();
     void forgottenMemberDoesNotDelayPurge();
     void isolatedMemberGetsMissedDelete();
+    void smallMemberCatchesUpWithMoreDeletesThanFit_data();
+    void smallMemberCatchesUpWithMoreDeletesThanFit();
+    void smallMemberKeepsTombstonesWhileAnotherIsAway();
     void newMemberDelaysPurge();
     void dataOfMergingNodeIsKept();
     void joiningNodeDropsItsOldWatermark();
@@ -168,6 +186,61 @@ void TestPurge::isolatedMemberGetsMissedDelete()
     QVERIFY(waitForPurge(cluster, "k", 120'000));
     cluster.run(30'000);
     QVERIFY(isPurged(cluster, "k"));
+}
+
+void TestPurge::smallMemberCatchesUpWithMoreDeletesThanFit_data()
+{
+    QTest::addColumn<bool>("restarts");
+    QTest::newRow("cut") << false;
+    QTest::newRow("restart") << true;
+}
+
+void TestPurge::smallMemberCatchesUpWithMoreDeletesThanFit()
+{
+    QFETCH(const bool, restarts);
+    SimCluster cluster(12);
+    formWithSmallMember(cluster);
+    QVERIFY(put(cluster, 0, "deleted", kAll));
+    restarts ? cluster.crash(2) : isolate(cluster, 2);
+    QVERIFY(waitForState(cluster, 0, cluster.idOf(2), MemberState::Down, 10'000));
+    QVERIFY(remove(cluster, 0, "deleted", kQuorum));
+    for (int i = 0; i < 400; ++i) {
+        QVERIFY(remove(cluster, 0, longKey(i), kQuorum));
+        QVERIFY(i % 10 != 0 || put(cluster, 0, "missed" + QByteArray::number(i), kQuorum));
+    }
+    cluster.run(10'000);
+    cluster.healAll();
+    cluster.startAll();
+    qint64 peakBytes = 0;
+    QVERIFY(cluster.runUntil(120'000, [&] {
+        peakBytes = std::max(peakBytes, cluster.records(2).memoryBytes());
+        return cluster.isConverged() && cluster.records(2).recordCount() == 40;
+    }));
+    QCOMPARE_GT(peakBytes, 50'000);
+    QCOMPARE_LE(peakBytes, 75'000); // The tombstones need three times as much.
+    QVERIFY(isPurged(cluster, "deleted"));
+    cluster.run(2000);
+    QVERIFY(put(cluster, 2, "new", kAll));
+    QCOMPARE(cluster.violation(), "");
+}
+
+void TestPurge::smallMemberKeepsTombstonesWhileAnotherIsAway()
+{
+    SimCluster cluster(13);
+    formWithSmallMember(cluster);
+    QVERIFY(put(cluster, 0, "deleted", kAll));
+    cluster.crash(1); // It keeps the value.
+    QVERIFY(remove(cluster, 0, "deleted", kQuorum));
+    isolate(cluster, 2);
+    for (int i = 0; i < 400; ++i)
+        QVERIFY(remove(cluster, 0, longKey(i), {}));
+    cluster.run(10'000);
+    cluster.healAll();
+    cluster.run(60'000);
+    QVERIFY(cluster.records(2).find("deleted"));
+    cluster.start(1);
+    QVERIFY(cluster.runUntil(120'000, [&] { return cluster.recordsAgree(); }));
+    QVERIFY(isPurged(cluster, "deleted"));
 }
 
 void TestPurge::newMemberDelaysPurge()

@@ -4,6 +4,7 @@
 #include "daemon/core/key_hash.h"
 
 #include <algorithm>
+#include <limits>
 
 namespace dynakv::core {
 namespace {
@@ -144,11 +145,9 @@ std::set<NodeId> PurgeWatermark::holders(const MemberTable &members, quint64 wat
     return away.empty() ? slow : away;
 }
 
-quint64 PurgeWatermark::agreed() const
+quint64 PurgeWatermark::othersUpTo() const
 {
-    if (m_agreed)
-        return *m_agreed; // Each tick asks for it.
-    quint64 least = m_storedUpTo;
+    quint64 least = std::numeric_limits<quint64>::max();
     auto told = m_told.begin(); // Both are sorted: no search is needed.
     for (const NodeId member : m_members) {
         if (least == 0)
@@ -160,9 +159,16 @@ quint64 PurgeWatermark::agreed() const
         const bool isTold = told != m_told.end() && told->first == member;
         least = std::min(least, isTold ? countedUpTo(told->second, m_membersHash) : 0);
     }
-    least = std::max(least, std::min(m_watermark, m_holdsUpTo));
-    m_agreed = least;
     return least;
+}
+
+quint64 PurgeWatermark::agreed() const
+{
+    if (!m_agreed) { // Each tick asks for it.
+        m_agreed = std::max(m_storedUpTo == 0 ? 0 : std::min(m_storedUpTo, othersUpTo()),
+                            std::min(m_watermark, m_holdsUpTo));
+    }
+    return *m_agreed;
 }
 
 } // namespace dynakv::core

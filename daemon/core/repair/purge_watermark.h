@@ -45,7 +45,7 @@ public:
     /// Forgets every comparison, since this node is new or may lack records.
     void reset();
 
-    /// A comparison with \a peer is complete, and neither node has left a record out. \a mine and
+    /// A comparison with \a peer is complete, and this node has left no record out. \a mine and
     /// \a theirs are the promises, \a members is membersHash() from when it began.
     void compared(NodeId peer, quint64 members, quint64 mine, quint64 theirs, const Holdings &told);
     /// Takes this node's own promise. A node without other members needs nothing else.
@@ -68,6 +68,8 @@ public:
     /// Returns the watermark that this node may use now: the one that it finds itself, or that
     /// another member has found, but never above holdsUpTo(). 0: none.
     [[nodiscard]] quint64 agreed() const;
+    /// Returns up to where all other members hold everything, as they said last.
+    [[nodiscard]] quint64 othersUpTo() const;
     /// Returns up to where \a member holds everything, as it said last.
     [[nodiscard]] quint64 upToOf(NodeId member) const;
     /// Returns the members that hold purging back: those that are away, or else those that are

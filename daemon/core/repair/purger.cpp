@@ -29,6 +29,7 @@ void Purger::reset()
 {
     m_purged.clock = std::min(m_purged.clock, m_node.state.watermark); // It is 0 in a new cluster.
     m_purging.reset();
+    m_node.purgedEarly = {};
 }
 
 void Purger::beginSave()
@@ -47,7 +48,7 @@ void Purger::saved(const Turn &turn)
 void Purger::compared(NodeId peer, const SyncSession &session, Time now)
 {
     // Learners and members with leftovers can lack deletes. So purging waits until the moves end.
-    if (session.totals().declined == 0 && !m_node.placement.isMoving() &&
+    if ((session.totals().declined == 0 || isAwaitedBy(peer)) && !m_node.placement.isMoving() &&
         m_node.placement.leftovers(m_node.records).none()) {
         m_purging.follow(m_node.members, m_node.placement.hash());
         m_purging.compared(peer, session.terms().membersHash, session.terms().promise,
@@ -59,6 +60,29 @@ void Purger::compared(NodeId peer, const SyncSession &session, Time now)
         state.heldUpTo = std::max(state.heldUpTo, session.theirs().promise);
         m_node.clock.observe(session.theirs().promise, now);
     }
+}
+
+bool Purger::isAwaitedBy(NodeId peer) const
+{
+    const Link *const link = m_node.links.to(peer);
+    const MemberRecord *const member = m_node.members.find(peer);
+    return !m_node.placement.hasLayout() && m_node.state.isSound() && link && member &&
+           member->standing == Standing::Sound && !link->last.mayLack &&
+           (link->last.memoryUsedPermille >= OwnMemory::kFullPermille ||
+            (link->last.problems & bitOf(ProblemKind::DiskFull)) != 0);
+}
+
+void Purger::purgeEarly(const Turn &turn)
+{
+    if (m_node.placement.hasLayout() || !m_node.state.isSound())
+        return;
+    m_purging.follow(m_node.members, m_node.placement.hash());
+    // The promise is below the records on their way to the table. One may be a deleted value.
+    const quint64 upTo = std::min(m_purging.othersUpTo(), promise(turn.now));
+    if (upTo <= m_node.state.watermark || upTo < m_node.purgedEarly.clock)
+        return;
+    m_node.purgedEarly = {upTo, expiredUpToMs(upTo, turn.now)};
+    turn.out.push_back(Purge{m_node.purgedEarly});
 }
 
 Holdings Purger::holdings()
@@ -147,7 +171,7 @@ void Purger::deleteExpired(const Turn &turn)
         auto at = slice.stamps.begin();
         for (; at != slice.stamps.end() && work < kVisitsMax; ++at, ++work) {
             m_walk.after = at->key;
-            if (!records.stateOf(at->key, 0).isLive || records.stateOf(at->key, wallMs).isLive)
+            if (!records.hasValue(at->key) || records.stateOf(at->key, wallMs).isLive)
                 continue;
             if (const auto value = records.find(at->key); value && value->isExpired(wallMs)) {
                 const Version next{value->version.clock, value->version.writer + 1};
@@ -174,13 +198,10 @@ void Purger::purge(quint64 watermark, const Turn &turn)
 {
     if (watermark > m_node.state.watermark)
         return; // It belonged to another cluster.
-    PurgeBound upTo{std::max(watermark, m_purged.clock), expiredUpToMs(turn.now)};
-    // A member that is away may hold an unfinished renewal, which only a tombstone can outbid. All
-    // members were compared at least a purge delay after the watermark.
-    if (m_node.members.memberCount() > 1) {
-        const qint64 comparedMs = purgedUpToMs(turn.now) + m_node.config.purgeDelayMs / 2;
-        upTo.expiredMs = std::min(upTo.expiredMs, comparedMs / 1000 * 1000);
-    }
+    const PurgeBound upTo{std::max(watermark, m_purged.clock),
+                          expiredUpToMs(m_node.state.watermark, turn.now)};
+    if (upTo.clock >= m_node.purgedEarly.clock || m_node.placement.hasLayout())
+        m_node.purgedEarly = {};
     // A bound that is too high would make the next start purge live values.
     StateSaver &saver = m_node.saver;
     (upTo.expiredMs < m_node.state.expiredMs ? saver.edit() : saver.editLazily()).expiredMs =
@@ -189,7 +210,7 @@ void Purger::purge(quint64 watermark, const Turn &turn)
         return;
     m_purged = upTo;
     m_hasNews = true;
-    turn.out.push_back(Purge{upTo});
+    turn.out.push_back(Purge{m_node.purgedEarly.clock != 0 ? m_node.purgedEarly : upTo});
 }
 
 bool Purger::isClockSteady(Time now) const
@@ -233,12 +254,21 @@ qint64 Purger::expiredUpToMs(Time now) const
                     doubtMs ? delayBefore(now.wallMs - *doubtMs) : 0);
 }
 
-/// Returns the Unix time up to which deletions are purged, 0 if none are.
-qint64 Purger::purgedUpToMs(Time now) const
+/// A member that is away may hold an unfinished renewal, which only a tombstone can outbid. All
+/// members were compared at least a purge delay after \a watermark.
+qint64 Purger::expiredUpToMs(quint64 watermark, Time now) const
+{
+    if (m_node.members.memberCount() <= 1)
+        return expiredUpToMs(now);
+    const qint64 comparedMs = wallMsOf(watermark, now) + m_node.config.purgeDelayMs / 2;
+    return std::min(expiredUpToMs(now), comparedMs / 1000 * 1000);
+}
+
+/// Returns the Unix time at which the hybrid clock was at \a clock, or an earlier one.
+qint64 Purger::wallMsOf(quint64 clock, Time now) const
 {
     const qint64 aheadMs = static_cast<qint64>(m_node.clock.at(now) >> 16) - now.wallMs;
-    const auto watermarkMs = static_cast<qint64>(m_node.state.watermark >> 16);
-    return std::max<qint64>(0, watermarkMs - std::max<qint64>(0, aheadMs));
+    return std::max<qint64>(0, static_cast<qint64>(clock >> 16) - std::max<qint64>(0, aheadMs));
 }
 
 } // namespace dynakv::core

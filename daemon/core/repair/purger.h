@@ -42,12 +42,22 @@ public:
     void heard(NodeId peer, const Holdings &told) { m_purging.heard(peer, told); }
     /// Takes a complete comparison.
     void compared(NodeId peer, const SyncSession &session, Time now);
+    /// Makes room after a comparison that did not fit. A small member may never hold all tombstones
+    /// at once. So it purges, and no longer stores, those that all other members hold: they cannot
+    /// send the deleted values any more. The others purge when it has caught up, as always.
+    void purgeEarly(const Turn &turn);
+    /// Whether \a peer may wait for this node to hold everything, so that it can purge early.
+    [[nodiscard]] bool isAwaitedBy(NodeId peer) const;
     [[nodiscard]] Holdings holdings();
     [[nodiscard]] quint64 promise(Time now);
     [[nodiscard]] SyncSession::Terms syncTerms(Time now);
 
     [[nodiscard]] const PurgeWatermark &watermark() const { return m_purging; }
-    [[nodiscard]] qint64 purgedUpToMs(Time now) const;
+    /// Returns the Unix time up to which deletions are purged, 0 if none are.
+    [[nodiscard]] qint64 purgedUpToMs(Time now) const
+    {
+        return wallMsOf(m_node.state.watermark, now);
+    }
     /// Returns whether a purge has begun since the last call.
     bool takeNews() { return std::exchange(m_hasNews, false); }
 
@@ -57,6 +67,8 @@ private:
     void deleteExpired(const Turn &turn);
     [[nodiscard]] std::optional<qint64> clockDoubtMs(Time now) const;
     [[nodiscard]] qint64 expiredUpToMs(Time now) const;
+    [[nodiscard]] qint64 expiredUpToMs(quint64 watermark, Time now) const;
+    [[nodiscard]] qint64 wallMsOf(quint64 clock, Time now) const;
 
     ClientRequests &m_requests;
     const AntiEntropy &m_sync;

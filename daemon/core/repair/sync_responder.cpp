@@ -74,7 +74,7 @@ FetchReply answer(const FetchRequest &request, const RecordSource &records)
         if (bytes >= kPushBytesTarget)
             break;
         ++reply.answeredKeys;
-        if (request.onlyTombstones && records.stateOf(key, 0).isLive) // No value expires at 0.
+        if (request.onlyTombstones && records.hasValue(key))
             continue;
         if (auto record = records.find(key)) {
             bytes += record->key.size() + record->value.size();

@@ -294,7 +294,9 @@ void SyncSession::takeBrought(Partitions::iterator at, const Turn &turn)
 bool SyncSession::isNews(quint8 number, const Record &record) const
 {
     const auto held = m_node.records.stampOf(record.key);
-    return held ? *held < stampOf(record) : record.version.clock > m_node.refusedUpTo(number);
+    return held ? *held < stampOf(record)
+                : record.version.clock > m_node.refusedUpTo(number) &&
+                      !isPurgeable(record, m_node.purgedEarly);
 }
 
 void SyncSession::store(Partitions::iterator at, std::vector<Record> records, const Turn &turn)
@@ -378,9 +380,7 @@ void SyncSession::give(Partition &partition, const Turn &turn)
     // A full disk that has refused records takes only deletes.
     if (const Link *const link = m_node.links.to(m_terms.peer);
         m_totals.declined > 0 && link && (link->last.problems & kRefusesCopies) != 0) {
-        const auto isValue = [this](const QByteArray &key) {
-            return m_node.records.stateOf(key, 0).isLive;
-        };
+        const auto isValue = [this](const QByteArray &key) { return m_node.records.hasValue(key); };
         m_totals.declined += static_cast<qint64>(std::erase_if(partition.given, isValue));
     }
     // The keys that a new node brings along are not writes that the cluster has missed.

@@ -32,7 +32,11 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
         }
         const auto held = m_node.records.stampOf(record.key);
         const bool isRestored = push.restores && record.isLive(turn.wallMs());
-        if (!isRestored && !held && record.version.clock <= m_node.refusedUpTo(group)) {
+        // It counts as stored and purged at once. But a value may be a late copy of a deleted one.
+        const bool isPurgedEarly = !held && isPurgeable(record, m_node.purgedEarly);
+        const quint64 refusedUpTo =
+            std::max(m_node.refusedUpTo(group), isPurgedEarly ? 0 : m_node.purgedEarly.clock);
+        if (!isRestored && !held && record.version.clock <= refusedUpTo) {
             m_refusedCount += link == kOwnLink ? 0 : 1;
             ack.isStored = false;
             continue;
@@ -40,7 +44,7 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
         const bool isAccepted = accepts(record.key, record.version);
         const bool isOther = held && held->version == record.version && stampOf(record) < *held;
         ack.isOutbid |= !isAccepted || isOther;
-        if (!held || *held < stampOf(record))
+        if (held ? *held < stampOf(record) : !isPurgedEarly)
             newer.emplace_back(record).isCopy = !isAccepted;
     }
     if (push.wasMissed)

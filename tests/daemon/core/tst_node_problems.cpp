@@ -210,8 +210,6 @@ void TestNodeProblems::reasonIsShownWhileNodeDoesNotServe()
     bench.tick(20); // The view is renewed once a second.
     QVERIFY(bench.row(testing::kSelf).problems.at(1).text.endsWith("0 MiB are free"));
     QVERIFY(bench.row(testing::kSelf).problems.at(2).text.contains("Many deleted keys"));
-    // Further deletes do not fit, so that advice would be wrong.
-    QVERIFY(!bench.row(testing::kSelf).problems.at(2).text.contains("delete keys"));
 }
 
 void TestNodeProblems::refusedWritesAreShown_data()
