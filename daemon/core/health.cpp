@@ -183,7 +183,8 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
     const qint64 disk = row.diskUsedPermille.value_or(0);
     if (memory > OwnMemory::kFullPermille && isReplica(member))
         addProblem(row, ProblemKind::MemoryFull,
-                   "uses " + percentText(memory) + " of its memory limit, so " + fullMemoryText());
+                   "uses " + percentText(memory) + " of its memory limit, so " +
+                       fullMemoryText(row));
     else if (memory >= kNearlyFullPermille)
         addProblem(row, ProblemKind::MemoryNearlyFull,
                    "uses " + percentText(memory) + " of its memory limit");
@@ -198,12 +199,23 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
 }
 
 /// Says what a member with full memory means for writes, and what helps.
-QByteArray Health::fullMemoryText() const
+QByteArray Health::fullMemoryText(const MemberView &row) const
 {
+    constexpr qint64 kNoRoomPermille = OwnMemory::kReservePermille - 10;
     const bool hasLayout = m_node.placement.hasLayout();
     const QByteArray effect =
         hasLayout ? "values of its partitions are refused; " : "all nodes refuse values; ";
     const bool hasManyDeleted = m_node.records.liveCount() < m_node.records.recordCount() * 9 / 10;
+    const auto hasNoRoom = [](const auto &each) {
+        return each.second->last.memoryUsedPermille >= kNoRoomPermille;
+    };
+    const auto withoutRoom = std::ranges::count_if(m_node.links.byPeer(), hasNoRoom) +
+                             (m_node.ownMemory.usedPermille() >= kNoRoomPermille ? 1 : 0);
+    const bool mayPurgeEarly = !hasLayout && !row.mayLack && withoutRoom <= 1;
+    if (hasManyDeleted && row.memoryUsedPermille >= kNoRoomPermille && !mayPurgeEarly) {
+        return effect + "restart it with a larger --max-memory. Many deleted keys take memory, and "
+                        "they are purged only after it has stored all of them";
+    }
     return effect +
            (hasLayout ? QByteArray("add a machine, delete keys, or raise --max-memory")
                       : "delete keys, raise --max-memory, or grow to more than " +

@@ -36,7 +36,7 @@ public:
                      Time now) const;
 
 private:
-    [[nodiscard]] QByteArray fullMemoryText() const;
+    [[nodiscard]] QByteArray fullMemoryText(const MemberView &row) const;
     [[nodiscard]] bool isCutOffFrom(const MemberRecord &member, Time now) const;
     [[nodiscard]] bool hasWrongAddress() const;
     [[nodiscard]] qint64 ownClockErrorMs() const;

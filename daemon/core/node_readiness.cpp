@@ -65,10 +65,7 @@ void Node::Impl::updateReadiness()
     if (isAlone || (m_catchUp.hasAskedAny() && m_catchUp.hasHeardAll(sinceStartMs)) ||
         m_catchUp.mayReturnAlone(sinceStartMs))
         return setReadiness(Readiness::Ready, {});
-    setReadiness(Readiness::CatchingUp,
-                 m_node.disk.whyFull().isEmpty()
-                     ? "returned: comparing its data with the other members"
-                     : "returned: the disk is full; it needs room for the writes that it missed");
+    setReadiness(Readiness::CatchingUp, "returned: comparing its data with the other members");
 }
 
 /// A new member first copies what every majority holds. Then it announces that it belongs to N, and

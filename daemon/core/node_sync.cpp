@@ -79,8 +79,7 @@ void Node::Impl::beginSync()
     if (link == nullptr)
         return; // The next link with that peer plans a new one.
     const Heartbeat &heartbeat = link->last;
-    if (m_node.readiness == Readiness::Ready && !heartbeat.caughtUp &&
-        !m_purger.isAwaitedBy(peer)) {
+    if (m_node.readiness == Readiness::Ready && !heartbeat.caughtUp) {
         // The peer is catching up, or has sent no heartbeat yet. Compare with it later.
         const bool isUnknown = heartbeat.sequence == 0;
         scheduleSync(peer, isUnknown ? AntiEntropy::kSoonMs : AntiEntropy::kPeriodMs / 2);
@@ -116,9 +115,12 @@ void Node::Impl::finishSync()
     if (session.state() == SyncSession::State::Full) {
         if (m_node.readiness != Readiness::Leaving)
             m_purger.purgeEarly(turn());
-        // A full node must serve after a restart, so that clients can delete keys.
-        if (m_node.state.isSound() && !session.theirs().caughtUp)
-            m_catchUp.compared(peer, false);
+        // A full node must serve after a restart: deletes, purging and moves make room only then.
+        // Its gap says that it lacks writes.
+        if (m_node.state.isSound() && (session.hasVisitedAll() || !session.theirs().caughtUp)) {
+            m_catchUp.compared(peer, session.theirs().caughtUp);
+            updateReadiness();
+        }
         return scheduleSync(peer, AntiEntropy::kPeriodMs); // Room does not appear at once.
     }
     if (session.state() != SyncSession::State::Complete) {

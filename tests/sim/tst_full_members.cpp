@@ -122,10 +122,12 @@ void TestFullMembers::returningMemberStoresWhatFits()
     }
     cluster.start(2);
     cluster.run(30'000);
-    // The node has filled its reserve too. It is not ready, because it lacks data.
+    // The node has filled its reserve too. It lacks data, so it lets others answer reads.
     QVERIFY(cluster.records(2).memoryBytes() > 9500);
     QVERIFY(cluster.records(2).memoryBytes() <= 11'000);
-    QVERIFY(!isReady(cluster, 2));
+    QVERIFY(cluster.view(2).isBehind && !cluster.view(2).takesWrites());
+    for (int i = 0; i < 60; ++i)
+        QVERIFY(readOutcomeOf(cluster, cluster.read(2, {keyOf(i)})).record);
     // The full node does not fetch the same records again and again.
     const qint64 appended = cluster.recordsAppended(2);
     const auto lines = cluster.log().size();
@@ -234,6 +236,7 @@ void TestFullMembers::expiredValuesMakeRoomBeforeNodeIsReady()
     cluster.run(1000);
     cluster.crash(2);
     QVERIFY(succeeds(cluster, cluster.put(0, "missed", "1")));
+    cluster.truncateDisk(2, cluster.diskWrites(2) - 1); // It needs a repair to become ready.
     cluster.keepRoomForState(2);
     cluster.setDiskFull(2, true);
     cluster.setDiskUsed(2, 1000);

@@ -378,7 +378,7 @@ void TestMissedWrites::writerIsCurrentDuringItsOwnReplay()
     QVERIFY(cluster.runUntil(60'000, [&] { return cluster.records(1).recordCount() == 2000; }));
 }
 
-/// The others do not compare with a node that catches up, and its hints are gone.
+/// Its hints are gone.
 void TestMissedWrites::restartedNodeWithFullDiskGivesItsWrites()
 {
     constexpr int kKeys = 2000;
@@ -402,8 +402,7 @@ void TestMissedWrites::restartedNodeWithFullDiskGivesItsWrites()
         return cluster.records(node).recordCount() == 10 + 2 * kKeys;
     };
     QVERIFY(cluster.runUntil(20'000, [&] { return hasAll(0) && hasAll(1); }));
-    QCOMPARE(cluster.readiness(2), Readiness::CatchingUp);
-    QVERIFY(cluster.view(2).detail.contains("the disk is full"));
+    QVERIFY(cluster.view(2).isBehind && !cluster.view(2).takesWrites());
     // A comparison stops fetching after the first records that the disk refuses.
     QCOMPARE_LT(cluster.sent<FetchRequest>(), kPartitionCount);
     cluster.setDiskFull(2, false);

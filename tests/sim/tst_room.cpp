@@ -161,6 +161,21 @@ private Q_SLOTS:
         QCOMPARE(cluster.view(0).placement.full, 0);
     }
 
+    void newMachineRelievesMemberThatReturnedToTooMuch()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(3, 2'000'000));
+        cluster.crash(2);
+        cluster.run(6000);
+        QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
+        cluster.setMemoryMax(2, 500'000);
+        cluster.start(2);
+        cluster.run(10'000);
+        cluster.join(2'000'000);
+        QVERIFY(cluster.runUntil(180'000, [&] { return cluster.isConverged(); }));
+        QCOMPARE(cluster.recordsInAll(), 3000);
+    }
+
     /// One sync for each of its partitions would take more than a minute.
     void nodeWithSlowDiskLeavesSoon()
     {

@@ -62,12 +62,11 @@ void Purger::compared(NodeId peer, const SyncSession &session, Time now)
     }
 }
 
+/// Whether \a peer may wait for this node to hold everything, so that it can purge early.
 bool Purger::isAwaitedBy(NodeId peer) const
 {
     const Link *const link = m_node.links.to(peer);
-    const MemberRecord *const member = m_node.members.find(peer);
-    return !m_node.placement.hasLayout() && m_node.state.isSound() && link && member &&
-           member->standing == Standing::Sound && !link->last.mayLack &&
+    return !m_node.placement.hasLayout() && m_node.state.isSound() && link && link->last.caughtUp &&
            (link->last.memoryUsedPermille >= OwnMemory::kFullPermille ||
             (link->last.problems & bitOf(ProblemKind::DiskFull)) != 0);
 }

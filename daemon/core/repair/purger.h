@@ -46,8 +46,6 @@ public:
     /// at once. So it purges, and no longer stores, those that all other members hold: they cannot
     /// send the deleted values any more. The others purge when it has caught up, as always.
     void purgeEarly(const Turn &turn);
-    /// Whether \a peer may wait for this node to hold everything, so that it can purge early.
-    [[nodiscard]] bool isAwaitedBy(NodeId peer) const;
     [[nodiscard]] Holdings holdings();
     [[nodiscard]] quint64 promise(Time now);
     [[nodiscard]] SyncSession::Terms syncTerms(Time now);
@@ -62,6 +60,7 @@ public:
     bool takeNews() { return std::exchange(m_hasNews, false); }
 
 private:
+    [[nodiscard]] bool isAwaitedBy(NodeId peer) const;
     [[nodiscard]] quint64 purgeStep() const;
     void purge(quint64 watermark, const Turn &turn);
     void deleteExpired(const Turn &turn);

@@ -347,11 +347,6 @@ bool SyncSession::committed(const Committed &event, const Turn &turn)
         // Go on: deletes still fit and make room, and the peer may lack records of this node.
         ++m_totals.refused;
         m_isDiskFull = true;
-        // A peer that is caught up does not compare with a node that is not.
-        if (m_node.readiness == Readiness::CatchingUp && m_theirs.caughtUp) {
-            m_terms.mustGive = true;
-            m_terms.onlyFetches = false;
-        }
     } else if (event.result != Committed::Result::Done) {
         m_state = isFull ? State::Full : State::Failed;
     }

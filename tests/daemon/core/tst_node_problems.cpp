@@ -71,6 +71,7 @@ class TestNodeProblems : public QObject
 
 private Q_SLOTS:
     void reasonIsShownWhileNodeDoesNotServe();
+    void membersThatWaitForEachOtherNeedMoreMemory();
     void hangingDiskIsShown();
     void diskThatIsTooSlowStopsWrites();
     void writeErrorEndsWithoutAnotherWrite();
@@ -210,6 +211,20 @@ void TestNodeProblems::reasonIsShownWhileNodeDoesNotServe()
     bench.tick(20); // The view is renewed once a second.
     QVERIFY(bench.row(testing::kSelf).problems.at(1).text.endsWith("0 MiB are free"));
     QVERIFY(bench.row(testing::kSelf).problems.at(2).text.contains("Many deleted keys"));
+}
+
+void TestNodeProblems::membersThatWaitForEachOtherNeedMoreMemory()
+{
+    Cluster cluster;
+    for (const char *key : {"a", "b"})
+        cluster.bench.records.apply({.key = key, .kind = RecordKind::Tombstone, .version = {2, 1}});
+    for (const bool areBothFull : {false, true}) {
+        cluster.beats[areBothFull ? 1 : 0].memoryUsedPermille = 1100;
+        cluster.pass(2000);
+        const QByteArray text = cluster.bench.row(20).problems.at(0).text;
+        QCOMPARE(text.contains("purged within minutes"), !areBothFull);
+        QCOMPARE(text.contains("restart it with a larger --max-memory"), areBothFull);
+    }
 }
 
 void TestNodeProblems::refusedWritesAreShown_data()
