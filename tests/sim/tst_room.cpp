@@ -270,6 +270,19 @@ private Q_SLOTS:
         QCOMPARE(cluster.recordsInAll(), 3000);
     }
 
+    void fullDiskDoesNotFillTheOthers()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4, 1'000'000));
+        QCOMPARE(cluster.fill(1000, QByteArray(950, 'x')), 1000);
+        cluster.keepRoomForState(3);
+        cluster.setDiskRoom(3, 0);
+        cluster.setDiskFull(3, true);
+        cluster.fill(20);
+        cluster.run(60'000);
+        QCOMPARE(cluster.placesOf(3), 192);
+    }
+
     void roomIsCheckedBeforeDataMoves()
     {
         Split cluster;

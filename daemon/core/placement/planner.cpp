@@ -37,8 +37,8 @@ private:
         {
             return share == 0 ? 0 : (places + more) / due;
         }
-        /// For a zone it may take more than its share, but it keeps room to grow.
-        [[nodiscard]] bool hasRoomForZone() const { return places < placesMax * 3 / 4; }
+        /// For a zone or a full disk it may take more than its share, but it keeps room to grow.
+        [[nodiscard]] bool hasSpareRoom() const { return places < placesMax * 3 / 4; }
     };
 
     [[nodiscard]] std::vector<Member *> votersOf(const Group &group);
@@ -110,7 +110,7 @@ Planner::Member *Planner::bestNewcomer(const Group &group, const Member *replace
     for (auto &[id, member] : m_members) {
         if (member.share == 0 || member.places >= member.placesMax || group.isVoter(id))
             continue;
-        const int mates = member.hasRoomForZone() ? zoneMates(member, voters, replaced) : m_copies;
+        const int mates = member.hasSpareRoom() ? zoneMates(member, voters, replaced) : m_copies;
         const std::tuple rank(-mates, -member.fullness(1), lotOf(member));
         if (best == nullptr || rank > bestRank) {
             best = &member;
@@ -174,8 +174,9 @@ bool Planner::exchange(Group &group, Balance balance)
         const bool isBalancing =
             gain > kNoise && isAllowed &&
             (zones >= 0 || (voter->placesMax > 0 && voter->places > voter->placesMax));
-        const bool isSpreading = zones > 0 && newcomer->hasRoomForZone();
-        const bool mustGo = voter->share == 0 || voter->places > voter->placesKept;
+        const bool isSpreading = zones > 0 && newcomer->hasSpareRoom();
+        const bool mustGo =
+            voter->share == 0 || (voter->places > voter->placesKept && newcomer->hasSpareRoom());
         const std::tuple rank(mustGo, zones, gain, lotOf(*voter));
         if ((mustGo || isSpreading || isBalancing) && (!bestRank || rank > *bestRank)) {
             bestRank = rank;
