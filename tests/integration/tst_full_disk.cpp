@@ -128,13 +128,16 @@ void TestFullDisk::fill()
 {
     while (put(200'000)) {
     }
-    m_ballastBytes = m_disk->fillUp();
+    // A compaction may still run, and frees megabytes when it ends.
+    const QString draft = file() + QStringLiteral(".new");
+    QVERIFY(test::waitUntil([&draft] { return !QFile::exists(draft); }, 60'000));
     for (const int bytes : {1000, 100, 10}) {
         HttpAnswer deleted;
-        do
+        do {
+            m_ballastBytes = m_disk->fillUp();
             deleted =
                 rest().del("/key/" + QByteArray::number(++m_lastKey).rightJustified(bytes, '0'));
-        while (deleted.status == 200);
+        } while (deleted.status == 200);
         expectDiskFull(deleted);
     }
     QVERIFY2(m_disk->freeBytes() < 4096 * 4, QByteArray::number(m_disk->freeBytes()).constData());
