@@ -274,14 +274,24 @@ QByteArray movesText(const ClusterStatus &status)
                    ? QByteArray()
                    : "Partitions cannot move until you start or forget " + down + '.';
     }
+    const auto isFull = [](const MemberStatus &each) {
+        return std::ranges::any_of(each.problems, [](const MemberProblem &problem) {
+            return problem.code == "disk_full" || problem.code == "memory_full";
+        });
+    };
+    const QByteArray waiting = " Waiting for " + busy + '.' +
+                               (std::ranges::count_if(status.members, isFull) > 1
+                                    ? " Two full nodes can stop all moves. If this lasts, delete "
+                                      "keys or give them more room."
+                                    : "");
     if (placement.moving == 0)
         return busy.isEmpty() ? unplacedText(status)
-                              : "Partitions have to move. Waiting for " + busy + '.';
+                              : QByteArray("Partitions have to move." + waiting);
     const QByteArray text =
         "Moving " + QByteArray::number(placement.moving) + " of 256 partitions.";
     if (!down.isEmpty())
         return text + " This waits until you start or forget " + down + '.';
-    return busy.isEmpty() ? text : QByteArray(text + " Waiting for " + busy + '.');
+    return busy.isEmpty() ? text : QByteArray(text + waiting);
 }
 
 } // namespace dynakv::base::api

@@ -143,6 +143,11 @@ void DataSafetyTest::movesNameWhomTheyWaitFor()
     QVERIFY(movesText(status).startsWith("The partitions of a:1 have not moved"));
     status.members.front().holdsMovesBack = true;
     QCOMPARE(movesText(status), "Partitions have to move. Waiting for a:1.");
+    ClusterStatus full = status;
+    full.members.front().problems = {{"disk_full"}};
+    QCOMPARE(movesText(full), movesText(status));
+    full.members.back().problems = {{"memory_full"}};
+    QVERIFY(movesText(full).endsWith("delete keys or give them more room."));
     status.members.front().holdsMovesBack = false;
     status.placement.moving = 9;
     for (MemberStatus &member : status.members)
