@@ -18,10 +18,10 @@ struct Offer
 {
     qint64 share = 1;     ///< Its places are in proportion to this. 0: it takes none.
     QByteArray zone = {}; ///< Empty: a zone of its own.
-    int placesMax =
-        kAmplePlaces; ///< The number of partitions that fit into its memory and on its disk.
-    int placesKept =
-        kAmplePlaces; ///< Its other places go to members with room, whatever the shares.
+    /// The number of partitions that fit into its memory and on its disk.
+    int placesMax = kAmplePlaces;
+    /// Places beyond this number go to members with spare room, whatever the shares are.
+    int placesKept = kAmplePlaces;
 };
 using Offers = std::map<NodeId, Offer>;
 

@@ -43,8 +43,8 @@ public:
     /// Takes a complete comparison.
     void compared(NodeId peer, const SyncSession &session, Time now);
     /// Makes room after a comparison that did not fit. A small member may never hold all tombstones
-    /// at once. So it purges, and no longer stores, those that all other members hold: they cannot
-    /// send the deleted values any more. The others purge when it has caught up, as always.
+    /// at once. So it purges, and no longer stores, those that all other members hold. Those
+    /// members cannot send the deleted values any more. They purge after this node has caught up.
     void purgeEarly(const Turn &turn);
     [[nodiscard]] Holdings holdings();
     [[nodiscard]] quint64 promise(Time now);

@@ -32,7 +32,8 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
         }
         const auto held = m_node.records.stampOf(record.key);
         const bool isRestored = push.restores && record.isLive(turn.wallMs());
-        // It counts as stored and purged at once. But a value may be a late copy of a deleted one.
+        // A tombstone below the early purge counts as stored. An unknown value there is refused,
+        // because it may be a late copy of a deleted one.
         const bool isPurgedEarly = !held && isPurgeable(record, m_node.purgedEarly);
         const quint64 refusedUpTo =
             std::max(m_node.refusedUpTo(group), isPurgedEarly ? 0 : m_node.purgedEarly.clock);
