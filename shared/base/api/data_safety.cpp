@@ -30,17 +30,19 @@ bool missesWrites(const MemberStatus &member)
     });
 }
 
-bool hasFullDisk(const MemberStatus &member)
+bool isFull(const MemberStatus &member)
 {
-    return std::ranges::count(member.problems, QByteArray("disk_full"), &MemberProblem::code) > 0;
+    return std::ranges::any_of(member.problems, [](const MemberProblem &each) {
+        return each.code == "disk_full" || each.code == "memory_full";
+    });
 }
 
-/// Returns whether \a member has a full disk and other data than \a peer. One of the two must be
+/// Returns whether \a member is full and has other data than \a peer. One of the two must be
 /// the answering node.
 bool isFullAndDiffers(const MemberStatus &member, const MemberStatus &peer)
 {
     const MemberStatus &compared = member.isSelf ? peer : member;
-    return hasFullDisk(member) && peer.state == "alive" &&
+    return isFull(member) && peer.state == "alive" &&
            (member.keys != peer.keys || member.bytes != peer.bytes ||
             compared.partitionsEqual.value_or(kPartitions) < kPartitions);
 }
@@ -53,7 +55,7 @@ QByteArray whyIncomplete(const MemberStatus &member, bool hasLackedRoom)
     if (missesWrites(member))
         return "does not store new writes in time.";
     if (hasLackedRoom)
-        return "has a full disk, and may lack new writes.";
+        return "is full, and may lack new writes.";
     if (member.mayLack || member.state == "joining" || member.hintsPending.value_or(0) > 0 ||
         member.areHintsDropped)
         return "is being brought up to date.";
@@ -114,7 +116,7 @@ DataSafety safetyWithLayout(const ClusterStatus &status, const MemberStatus &sel
     const qint64 up = status.placement.copiesUp;
     DataSafety safety{DataSafety::Level::AtRisk, {}, {}, {}};
     for (const MemberStatus &member : status.members) {
-        const QByteArray why = whyIncomplete(member, hasFullDisk(member));
+        const QByteArray why = whyIncomplete(member, isFull(member));
         if (member.partitions > 0 && !why.isEmpty())
             safety.reasons.push_back(member.address + ' ' + why);
     }
@@ -274,11 +276,6 @@ QByteArray movesText(const ClusterStatus &status)
                    ? QByteArray()
                    : "Partitions cannot move until you start or forget " + down + '.';
     }
-    const auto isFull = [](const MemberStatus &each) {
-        return std::ranges::any_of(each.problems, [](const MemberProblem &problem) {
-            return problem.code == "disk_full" || problem.code == "memory_full";
-        });
-    };
     const QByteArray waiting = " Waiting for " + busy + '.' +
                                (std::ranges::count_if(status.members, isFull) > 1
                                     ? " Two full nodes can stop all moves. If this lasts, delete "

@@ -100,6 +100,7 @@ private Q_SLOTS:
     void stoppingNodeEndsStream();
     void manyWatchersGetSameChanges();
     void nodeThatHasLeftEndsStream();
+    void nodeThatCannotStoreChangesEndsStream_data();
     void nodeThatCannotStoreChangesEndsStream();
     void watchesLeaveConnectionsForOtherRequests();
 };
@@ -536,14 +537,22 @@ void TestWatch::nodeThatHasLeftEndsStream()
     QVERIFY(stream.isEndedCleanly());
 }
 
+void TestWatch::nodeThatCannotStoreChangesEndsStream_data()
+{
+    QTest::addColumn<core::ProblemKind>("kind");
+    QTest::newRow("disk") << core::ProblemKind::DiskFull;
+    QTest::newRow("memory") << core::ProblemKind::MemoryFull;
+}
+
 void TestWatch::nodeThatCannotStoreChangesEndsStream()
 {
+    QFETCH(const core::ProblemKind, kind);
     Watched node;
     node.coordinator.setBehind(); // A slow node gets the changes a little later.
     EventStream stream = node.watchFromNow();
     QCOMPARE(node.metric("watchers"), 1);
     core::MemberView self{.isSelf = true};
-    self.problems = {{core::ProblemKind::DiskFull, "its disk is full"}};
+    self.problems = {{kind, "it is full"}};
     node.coordinator.setMembers({self});
     QTRY_COMPARE_WITH_TIMEOUT(node.metric("watchers"), 0, 30'000);
     QVERIFY(stream.isEndedCleanly());

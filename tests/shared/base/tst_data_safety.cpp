@@ -82,10 +82,12 @@ void DataSafetyTest::fullNodeWithOtherDataIsNoCopy()
     status.members[0].keys = 1;
     QCOMPARE(dataSafetyOf(status).headline, "The node in use may lack new writes.");
 
-    status = healthyCluster();
-    status.members[2].problems = {{"disk_full"}};
-    status.members[2].partitionsEqual = 255;
-    QCOMPARE(dataSafetyOf(status).headline, "All 23,008 keys are on 2 of 3 nodes.");
+    for (const char *code : {"disk_full", "memory_full"}) {
+        status = healthyCluster();
+        status.members[2].problems = {{code}};
+        status.members[2].partitionsEqual = 255;
+        QCOMPARE(dataSafetyOf(status).headline, "All 23,008 keys are on 2 of 3 nodes.");
+    }
 }
 
 void DataSafetyTest::layoutCountsCopiesOfPartitions()
