@@ -236,7 +236,10 @@ void TestFullMembers::expiredValuesMakeRoomBeforeNodeIsReady()
     cluster.run(1000);
     cluster.crash(2);
     QVERIFY(succeeds(cluster, cluster.put(0, "missed", "1")));
-    cluster.truncateDisk(2, cluster.diskWrites(2) - 1); // It needs a repair to become ready.
+    // Without comparisons it does not become ready, and gets no tombstones from the others.
+    cluster.setDelay([](int, int, const Message &message) {
+        return std::holds_alternative<RootsRequest>(message) ? std::nullopt : std::optional(0);
+    });
     cluster.keepRoomForState(2);
     cluster.setDiskFull(2, true);
     cluster.setDiskUsed(2, 1000);
