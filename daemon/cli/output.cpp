@@ -73,7 +73,10 @@ QByteArray keyText(const QByteArray &key)
         else
             text += c;
     }
-    return text;
+    // Many programs end a line at these too, for example splitlines() of Python.
+    return text.replace("\xc2\x85", "\\u0085")
+        .replace("\xe2\x80\xa8", "\\u2028")
+        .replace("\xe2\x80\xa9", "\\u2029");
 }
 
 QByteArray table(const std::vector<Row> &rows)

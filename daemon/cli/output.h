@@ -27,8 +27,8 @@ QByteArray safe(const QByteArray &text);
 
 /// Returns all of \a text so that it is one line.
 QByteArray oneLine(const QByteArray &text);
-/// Returns \a key for a list with one key per line. Only ASCII control characters are escaped, so
-/// that programs get all other keys exactly.
+/// Returns \a key for a list with one key per line. Only ASCII control characters and line breaks
+/// are escaped, so that programs get all other keys exactly.
 QByteArray keyText(const QByteArray &key);
 
 /// Returns rows as a text table. The first row has the titles.

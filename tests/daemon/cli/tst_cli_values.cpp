@@ -90,6 +90,8 @@ void TestCliValues::wrongTypesAreRefused()
 void TestCliValues::keysStayOnOneLine()
 {
     QCOMPARE(cli::keyText("a\nb\tc\x7f"), QByteArray("a\\u000ab\\u0009c\\u007f"));
+    QCOMPARE(cli::keyText("\xc2\x85 \xe2\x80\xa8 \xe2\x80\xa9"),
+             QByteArray("\\u0085 \\u2028 \\u2029"));
     // Programs get all other bytes as they are.
     QCOMPARE(cli::keyText("a\\b \xff\xc3\xa4\"'"), QByteArray("a\\b \xff\xc3\xa4\"'"));
 }
