@@ -19,7 +19,8 @@ QByteArray whyOutdated(const ClusterStatus &status)
         for (const base::api::MemberProblem &problem : member.problems) {
             if (member.isSelf && problem.code == "no_majority")
                 return "it is cut off from other members";
-            if (member.isSelf && (problem.code == "disk_full" || problem.code == "file_broken"))
+            if (member.isSelf && (problem.code == "disk_full" || problem.code == "memory_full" ||
+                                  problem.code == "file_broken"))
                 return "it cannot store changes";
         }
     }
@@ -153,7 +154,7 @@ void Session::handleAnswer(const client::Answer<ClusterStatus> &answer)
 {
     m_isPolling = false;
     const QString why = displaySentence(answer.failure.message);
-    m_isRefused = answer.hasStatus(401);
+    m_isRefused = answer.hasStatus(401) || answer.failure.isUntrusted;
     if (!answer.ok() && m_state == State::Connecting) {
         if (answer.failure.problem.status == 0 && useFallback())
             return;

@@ -47,7 +47,7 @@ public:
     void setPollIntervalMs(int ms) { m_pollIntervalMs = ms; }
 
     [[nodiscard]] State state() const { return m_state; }
-    /// Returns whether the state is Unreachable because the nodes refuse the token.
+    /// Returns whether the state is Unreachable because the access file is no longer valid.
     [[nodiscard]] bool isRefused() const { return m_isRefused; }
     [[nodiscard]] bool isOpen() const { return m_client && m_state != State::Connecting; }
     /// Returns the client, or null while idle. Do not store it, because connectTo() replaces it.

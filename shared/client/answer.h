@@ -30,6 +30,8 @@ struct Failure
     int retryAfterSeconds = 0;       ///< The `Retry-After` of the response; 0 if it had none.
     /// The write was sent and not confirmed. Read the key to find out whether it was stored.
     bool outcomeUnknown = false;
+    /// The certificate of a node does not match the access file, or the node has no TLS.
+    bool isUntrusted = false;
 
     /// Makes the message say that an earlier attempt, described by \a what, may have been stored.
     void noteEarlierAttempt(const QByteArray &what)

@@ -390,6 +390,7 @@ void Call::finishAttempt()
             return failAttempt(FailureKind::Unreachable,
                                "its certificate is not valid today: the clock of that node or of "
                                "this machine is wrong");
+        m_isUntrusted |= error == QNetworkReply::SslHandshakeFailedError;
         return failAttempt(FailureKind::Unreachable, describeError(error, reply->errorString()));
     }
     Exchange exchange{.status = status,
@@ -486,6 +487,7 @@ void Call::tryNextOrReport(Exchange exchange)
         exchange.failure.noteEarlierAttempt("a node did not answer");
     exchange.failure.outcomeUnknown =
         !succeeded && (exchange.failure.outcomeUnknown || m_outcomeUnknown);
+    exchange.failure.isUntrusted = m_isUntrusted && exchange.status == 0;
     exchange.wasRepeated = m_outcomeUnknown;
     exchange.failed = std::move(m_failed);
     if (exchange.status == 0 && exchange.failed.size() > 1)

@@ -88,6 +88,7 @@ private:
     bool m_isSinkDone = false;        ///< The sink has returned false.
     bool m_wasSent = false;           ///< The request of this attempt was sent completely.
     bool m_hasGivenUpConnecting = false;
+    bool m_isUntrusted = false;    ///< See Failure::isUntrusted.
     bool m_isClockWrong = false;   ///< The node's certificate is not valid at this time.
     bool m_hasRetried = false;     ///< This node has got its second attempt.
     bool m_outcomeUnknown = false; ///< An earlier attempt of a write may have reached a node.

@@ -421,6 +421,11 @@ void AdminDaemonsTest::renewedAccessFileIsUsed()
     QTRY_VERIFY_WITH_TIMEOUT(m_driver->isConnected(), kWaitMs);
     m_driver->shortcut(Qt::Key_S);
     QVERIFY(cluster.waitForValue("a", "2"));
+
+    cluster.node(0).killHard();
+    cluster.node(0).protect(dynakv::security::ClusterSecret::generate().toText());
+    QVERIFY(cluster.node(0).launch());
+    QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(u"secret has changed"), kWaitMs);
 }
 
 void AdminDaemonsTest::readOnlyConnectionShowsCompressedValue()

@@ -422,6 +422,9 @@ void SessionTest::nodeThatMissesWritesIsLeftUnlessChosen()
     m_cluster->setProblem(0, "no_majority");
     m_cluster->setProblem(1, "disk_full");
     QTRY_COMPARE(m_session->nodeInUse(), m_cluster->endpoint(2));
+    m_cluster->setProblem(1, "disk_nearly_full");
+    m_cluster->setProblem(2, "memory_full");
+    QTRY_COMPARE(m_session->nodeInUse(), m_cluster->endpoint(1));
     m_session->useNode(m_cluster->endpoint(0));
     const QSignalSpy polls(m_session.get(), &Session::clusterUpdated);
     QTRY_VERIFY(polls.size() > 5);
