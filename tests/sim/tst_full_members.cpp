@@ -49,6 +49,7 @@ class TestFullMembers : public QObject
 private Q_SLOTS:
     void fullMemberStopsWritesOnAllNodes();
     void returningMemberStoresWhatFits();
+    void fullMemoryGetsFewValuesAgain();
     void expiredValuesMakeRoomWhileMemberIsAway();
     void valuesFromBeforeTheOutageMakeRoomToo();
     void returningMemberDropsExpiredValuesAtOnce();
@@ -143,6 +144,39 @@ void TestFullMembers::returningMemberStoresWhatFits()
     QCOMPARE(cluster.records(2).liveCount(), 0);
     cluster.run(1000); // The next heartbeat reports the free memory.
     QCOMPARE(statusAfter(cluster, 100, cluster.put(0, "more", value)), WriteStatus::Done);
+}
+
+void TestFullMembers::fullMemoryGetsFewValuesAgain()
+{
+    constexpr int kKeys = 4000;
+    SimCluster cluster(56);
+    QVERIFY(cluster.form(3));
+    const auto putAll = [&](qsizetype bytes) {
+        cluster.crash(2);
+        cluster.run(10'000);
+        for (int i = 0; i < kKeys; ++i) {
+            cluster.put(0, keyOf(i), QByteArray(bytes, 'v'));
+            cluster.run(1);
+        }
+        cluster.start(2);
+    };
+    cluster.setMemoryMax(2, 500'000);
+    putAll(1000);
+    cluster.run(30'000);
+    qint64 values = 0;
+    cluster.onSend([&](const Message &message) {
+        if (const auto *push = std::get_if<Push>(&message))
+            values += std::ssize(push->records);
+        if (const auto *reply = std::get_if<FetchReply>(&message))
+            values += std::ssize(reply->records);
+        if (const auto *reply = std::get_if<StampsReply>(&message))
+            values += std::ssize(reply->records);
+        return qint64{0};
+    });
+    cluster.run(60'000);
+    QCOMPARE_LT(values, 5 * kKeys);
+    putAll(1); // Smaller values of its keys still arrive, and make room.
+    QVERIFY(converges(cluster, 60'000));
 }
 
 void TestFullMembers::expiredValuesMakeRoomWhileMemberIsAway()

@@ -79,7 +79,7 @@ void SyncSession::proceed(Partitions::iterator at, const Turn &turn)
         return;
     if (m_node.placement.ownRole(partition.number) == Role::None)
         partition.wanted.clear();
-    if (m_isDiskFull && partition.isEmptyHere)
+    if (partition.isEmptyHere && !takesNewKeys())
         partition.hasMore = false; // The peer would send records instead of stamps.
     if (!partition.wanted.empty()) {
         if (partition.brought.empty())
@@ -99,6 +99,13 @@ void SyncSession::proceed(Partitions::iterator at, const Turn &turn)
         m_open.erase(at);
         openNext(turn);
     }
+}
+
+/// A full node that has refused records fetches only the keys that it has. Those can make room.
+bool SyncSession::takesNewKeys() const
+{
+    return !m_isDiskFull &&
+           (m_totals.refused == 0 || m_node.ownMemory.usedPermille() <= OwnMemory::kLimitPermille);
 }
 
 bool SyncSession::isWellFormed(quint8 number, const Partition &partition,
@@ -151,8 +158,9 @@ void SyncSession::compareSlice(quint8 number, Partition &partition)
     const QByteArray &end = partition.end;
     const std::vector<KeyStamp> &theirs = partition.theirs;
     std::size_t &their = partition.their;
+    const bool hasRoom = takesNewKeys();
     const auto wantUnknown = [&](const KeyStamp &unknown) {
-        if (!m_isDiskFull && unknown.stamp.version.clock > m_node.refusedUpTo(number))
+        if (hasRoom && unknown.stamp.version.clock > m_node.refusedUpTo(number))
             partition.wanted.push_back(unknown.key);
     };
     const StampSlice mine =
@@ -372,9 +380,11 @@ void SyncSession::give(Partition &partition, const Turn &turn)
 {
     if (m_terms.onlyFetches)
         m_totals.declined += std::ssize(std::exchange(partition.given, {}));
-    // A full disk that has refused records takes only deletes.
-    if (const Link *const link = m_node.links.to(m_terms.peer);
-        m_totals.declined > 0 && link && (link->last.problems & kRefusesCopies) != 0) {
+    // A full peer that has refused records gets only deletes. It fetches the values that fit.
+    const Link *const link = m_node.links.to(m_terms.peer);
+    const bool isPeerFull = link && ((link->last.problems & kRefusesCopies) != 0 ||
+                                     link->last.memoryUsedPermille > OwnMemory::kLimitPermille);
+    if (isPeerFull && m_totals.declined > 0) {
         const auto isValue = [this](const QByteArray &key) { return m_node.records.hasValue(key); };
         m_totals.declined += static_cast<qint64>(std::erase_if(partition.given, isValue));
     }

@@ -134,6 +134,7 @@ private:
     void takeBrought(Partitions::iterator at, const Turn &turn);
     void store(Partitions::iterator at, std::vector<Record> records, const Turn &turn);
     void noteUnstored(quint8 number, const Turn &turn);
+    [[nodiscard]] bool takesNewKeys() const;
     [[nodiscard]] bool isNews(quint8 number, const Record &record) const;
     void give(Partition &partition, const Turn &turn);
     /// Gives a new version to own records that the others would refuse as purged, or that would

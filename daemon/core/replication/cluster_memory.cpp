@@ -36,7 +36,7 @@ std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write) co
     const quint8 group = m_node.placement.groupOf(write.key);
     // The delete of an unknown key needs memory, so it passes only up to the limit itself.
     if (write.kind == RecordKind::Tombstone &&
-        (!fullMember(1000, group) || m_node.records.stampOf(write.key)))
+        (!fullMember(OwnMemory::kLimitPermille, group) || m_node.records.stampOf(write.key)))
         return std::nullopt;
     if (const auto full = fullMember(OwnMemory::kFullPermille, group)) {
         return "the memory is full: " + *full +

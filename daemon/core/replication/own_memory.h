@@ -16,6 +16,7 @@ public:
     static constexpr quint32 kFullPermille = 950; ///< Above this, clients' values are refused.
     /// Below this the node no longer counts as full. The gap keeps it from alternating.
     static constexpr quint32 kEasedPermille = 930;
+    static constexpr quint32 kLimitPermille = 1000; ///< Above this, the reserve is in use.
     /// Limit for records of other nodes, which were acknowledged there and must find room.
     static constexpr quint32 kReservePermille = 1100;
 
