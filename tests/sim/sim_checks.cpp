@@ -130,8 +130,11 @@ void SimCluster::answered(const core::Answered<core::WriteRequest> &reply)
         else if (dropped != machine.handedOver.end() && !(dropped->second < reply.outcome.version))
             ++formerHolders;
     }
-    const bool areTooFew =
-        holders < reply.outcome.required || holders + formerHolders < reply.outcome.acked;
+    // After a hand-over the group is smaller, and each of its majorities needs one holder.
+    const int required = formerHolders == 0
+                             ? reply.outcome.required
+                             : std::min(reply.outcome.required, reply.outcome.replicas / 2);
+    const bool areTooFew = holders < required || holders + formerHolders < reply.outcome.acked;
     // A disk that lost data since then may have had it when the member acknowledged.
     if ((areTooFew && result.diskLosses == m_diskLosses) ||
         reply.outcome.acked < reply.outcome.required)

@@ -224,4 +224,13 @@ inline bool isApart(const SimCluster &cluster, int node)
     return std::ranges::count(problems, core::ProblemKind::NotJoined, &core::Problem::kind) > 0;
 }
 
+/// Lets the disks of the nodes in \a full refuse values, and gives all others space.
+inline void fillDisks(SimCluster &cluster, const std::set<int> &full)
+{
+    for (int node = 0; node < cluster.count(); ++node) {
+        cluster.keepRoomForState(node);
+        cluster.setDiskFull(node, full.contains(node));
+    }
+}
+
 } // namespace dynakv::sim

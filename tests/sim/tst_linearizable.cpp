@@ -80,6 +80,7 @@ public:
         : m_cluster(seed)
         , m_hasFaults(hasFaults)
         , m_hasMoves(hasMoves)
+        , m_hasFullDisks(hasMoves && seed % 3 == 0)
         , m_counts(counts)
     {
         if (seed % 8 == 0)
@@ -122,7 +123,10 @@ public:
                 injectFault();
             if (m_hasMoves && random(1500) == 0)
                 beginMoves();
+            if (m_hasFullDisks && random(4000) == 0)
+                fillDisks(m_cluster, {random(m_cluster.count()), random(m_cluster.count())});
         }
+        fillDisks(m_cluster, {});
         m_cluster.setDelay({});
         heal();
         if (!converges(m_cluster, 120'000))
@@ -331,6 +335,7 @@ private:
     SimCluster m_cluster;
     bool m_hasFaults;
     bool m_hasMoves;
+    bool m_hasFullDisks;
     Counts &m_counts;
     std::array<Key, 4> m_keys{
         {{"blind", 4}, {"mixed", 1}, {"mixed with ttl", 2, true}, {"lock", 0, true}}};

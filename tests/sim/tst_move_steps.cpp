@@ -103,6 +103,48 @@ private Q_SLOTS:
             QCOMPARE(valueOn(move, voter, move.key), "new");
     }
 
+    /// Without the outgoing voter, the two that lack the write would be a majority.
+    void outgoingVoterStaysWhileNewVoterAndAnotherAreFull()
+    {
+        Move move;
+        QVERIFY(move.begin());
+        move.keepRoomForState(move.staying);
+        move.setDiskFull(move.staying, true);
+        move.losePushesTo(move.incoming);
+        QVERIFY(succeeds(move, move.put(move.outgoing, move.key, "new", kQuorum)));
+        QVERIFY(move.step(move.incoming));
+        move.keepRoomForState(move.incoming);
+        move.setDiskFull(move.incoming, true);
+        move.setDelay({});
+        ++move.lastStep;
+        const auto hasGone = [&] { return move.stepAt(0) == move.lastStep; };
+        QVERIFY(!move.runUntil(60'000, hasGone));
+        QCOMPARE(valueOn(move, move.incoming, move.key), "old");
+        move.setDiskFull(move.incoming, false);
+        QVERIFY(move.runUntil(60'000, hasGone));
+    }
+
+    void lastCopyIsKeptWhileAllVotersAreFull()
+    {
+        Move move;
+        QVERIFY(move.begin() && move.step(move.outgoing));
+        move.run(3000);
+        for (int node = 0; node < move.count(); ++node) {
+            move.keepRoomForState(node);
+            move.setDiskFull(node, node != move.outgoing);
+        }
+        Record newer = *move.records(move.outgoing).find(move.key);
+        ++newer.version.clock;
+        newer.value = "new";
+        move.storeLocally(move.outgoing, newer);
+        QVERIFY(move.step(move.outgoing));
+        move.run(60'000);
+        QCOMPARE(valueOn(move, move.outgoing, move.key), "new");
+        move.setDiskFull(move.staying, false);
+        QVERIFY(
+            move.runUntil(60'000, [&] { return valueOn(move, move.staying, move.key) == "new"; }));
+    }
+
     void memberConfirmsAfterItsOlderWrites()
     {
         Move move;

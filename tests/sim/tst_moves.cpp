@@ -31,6 +31,7 @@ public:
         , m_nodes(nodes)
         , m_hasFaults(hasFaults)
         , m_hasRealParts(seed % 10 == 0 && nodes < 10)
+        , m_hasFullDisks(hasFaults && seed % 3 == 0 && !m_hasRealParts)
         , m_counts(counts)
     {
     }
@@ -71,12 +72,15 @@ private:
             ask(randomNode(), keyOf(random(1 + random(kKeys))), random(3) == 0);
             if (random(400) == 0)
                 changeMembers();
-            if (m_hasFaults && random(m_isMoving ? 40 : 200) == 0)
+            if (m_hasFaults && random(m_isMoving && !m_hasFullDisks ? 40 : 200) == 0)
                 injectFault();
+            if (m_hasFullDisks && random(300) == 0)
+                fillDisks(m_cluster, m_full = {randomNode(), randomNode()});
             m_cluster.run(random(20));
             proceed();
         }
         m_cluster.setDelay({});
+        fillDisks(m_cluster, m_full = {});
         heal();
         const qint64 healedMs = m_cluster.nowMs();
         if (!m_cluster.runUntil(kSettleMsMax, [this] { return proceed(), isSettled(); }))
@@ -241,8 +245,10 @@ private:
         bool isNew = false;
         for (int node = 0; node < m_cluster.count(); ++node)
             isNew |= m_layout.merge(m_cluster.diskState(node).layout);
-        if (isNew)
+        if (isNew) {
             m_isMoving = std::ranges::any_of(m_layout.groups, &Group::isMoving);
+            m_counts["layouts with two full disks"] += m_full.size() == 2 ? 1 : 0;
+        }
         for (auto at = m_newest.begin(); isNew && at != m_newest.end(); ++at)
             checkHolders(at->second);
         for (auto at = m_requests.begin(); at != m_requests.end();)
@@ -347,6 +353,7 @@ private:
     int m_nodes;
     bool m_hasFaults;
     bool m_hasRealParts; ///< The daemon's frames, and its file for nodes that join.
+    bool m_hasFullDisks;
     Counts &m_counts;
     Layout m_layout; ///< The newest one on any disk.
     std::list<Request> m_requests;
@@ -356,6 +363,7 @@ private:
     std::set<int> m_gone;
     std::set<int> m_lost; ///< Gone, but not forgotten yet.
     std::set<int> m_paused;
+    std::set<int> m_full;
     std::optional<int> m_leaving;
     std::size_t m_leave = 0;
     int m_losses = 0;
@@ -388,6 +396,7 @@ private Q_SLOTS:
     {
         runSeeds(environmentOr("DYNAKV_SIM_SEEDS", 20), 0, true);
         QVERIFY(m_counts["faults during a move"] > 0 && m_counts["lost disks"] > 0);
+        QVERIFY(m_counts["layouts with two full disks"] > 0);
     }
 
     void largeClusterLosesNothing()

@@ -367,24 +367,69 @@ private Q_SLOTS:
                     .detail.contains("full or failing disk"));
     }
 
-    /// A majority of a group could consist of the two members that lack a write.
-    void twoOverfullVotersStopTheMoves()
+    void newMachinesRelieveOverfullVoters_data()
     {
+        QTest::addColumn<int>("nodes");
+        QTest::addColumn<int>("added");
+        QTest::newRow("with a layout") << 4 << 6;
+        QTest::newRow("without a layout") << 3 << 4;
+    }
+
+    /// The machines come one by one, so the first ones become full too.
+    void newMachinesRelieveOverfullVoters()
+    {
+        QFETCH(const int, nodes);
+        QFETCH(const int, added);
         Split cluster;
-        QVERIFY(cluster.begin(4, 2'000'000));
+        QVERIFY(cluster.begin(nodes, 2'000'000));
         isolate(cluster, 2);
-        isolate(cluster, 3);
         cluster.run(6000);
-        for (int i = 0; i < 1000; ++i)
-            cluster.put(0, keyOf(i), QByteArray(1000, 'x'));
-        cluster.overfill(2);
-        cluster.overfill(3);
+        std::vector<std::size_t> writes;
+        for (int i = 0; i < 1600 * nodes / 3; ++i) {
+            for (const int node : {0, 2})
+                writes.push_back(cluster.put(node, keyOf(3 * i + node), QByteArray(1000, 'x')));
+            cluster.run(1);
+        }
+        cluster.run(3000);
+        const auto stored = std::ranges::count_if(
+            writes, [&](std::size_t write) { return succeeds(cluster, write); });
         cluster.healAll();
         cluster.run(30'000);
-        const quint64 step = cluster.view(0).placement.step;
-        cluster.join(2'000'000);
+        QCOMPARE(cluster.view(0).placement.full, kPartitionCount);
+        QVERIFY(cluster.view(0).isBehind && cluster.view(1).isBehind);
+        for (int i = 0; i < added; ++i) {
+            cluster.join(2'000'000);
+            cluster.run(30'000);
+        }
+        QVERIFY(becomesBalanced(cluster, 300'000));
+        QCOMPARE(cluster.recordsInAll(), 3 * stored);
+    }
+
+    void newMachinesRelieveTwoFullDisks()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4));
+        fillDisks(cluster, {2, 3});
+        cluster.fill();
+        cluster.join();
+        cluster.join();
+        QVERIFY(cluster.runUntil(120'000, [&] { return cluster.placesOf(3) <= 128; }));
+    }
+
+    /// With three voters, the two that lack a write would be a majority.
+    void groupWithTwoFullVotersDoesNotShrink()
+    {
+        Split cluster;
+        cluster.setCopies(5);
+        QVERIFY(cluster.form(5));
+        cluster.run(2000);
+        fillDisks(cluster, {3, 4});
+        QCOMPARE(cluster.fill(), kKeys);
+        cluster.operate(0, settingCopies(3));
         cluster.run(60'000);
-        QCOMPARE(cluster.view(0).placement.step, step);
+        QCOMPARE(cluster.placesOf(0), kPartitionCount);
+        cluster.setDiskFull(3, false);
+        QVERIFY(cluster.runUntil(120'000, [&] { return cluster.placesOf(0) < 160; }));
     }
 };
 

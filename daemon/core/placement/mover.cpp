@@ -104,26 +104,53 @@ void Mover::confirm(const Turn &turn)
         return;
     m_isConfirmed = true;
     m_node.links.beatToAll(nowMs);
+    noteSpareCopies();
 }
 
-/// A member with full memory must not stop the moves that would relieve it. So one voter of a group
-/// may lack records: each majority still has another one.
+void Mover::noteSpareCopies()
+{
+    const auto hasLeft = [this](NodeId id) { return m_node.members.hasLeft(id); };
+    for (std::size_t i = 0; i < m_spare.size(); ++i) {
+        const Group &group = m_node.placement.layout().groups[static_cast<qsizetype>(i)];
+        const Role role = group.roleOf(m_node.state.node);
+        m_spare[i] = (role == Role::None || (role == Role::Learner && m_spare[i])) &&
+                     std::ranges::none_of(group.voters, hasLeft) && !group.voters.empty();
+    }
+}
+
 bool Mover::hasGivenEnough() const
 {
     if (m_partners != m_decliners)
         return false;
     for (std::size_t i = 0; i < m_given.size() && !m_decliners.empty(); ++i) {
-        const Group &group = m_node.placement.layout().groups[static_cast<qsizetype>(i)];
-        const auto count = [&group](auto isSo) {
-            return std::ranges::count_if(group.voters, isSo);
-        };
-        const auto lacking = count([this](NodeId id) { return m_decliners.contains(id); });
-        const auto staying =
-            count([&](NodeId id) { return id != group.outgoing && !m_node.members.hasLeft(id); });
-        if (m_given[i] && lacking > (staying > 1 ? 1 : 0))
+        if (m_given[i] && !allowsDecliners(static_cast<quint8>(i)))
             return false;
     }
     return true;
+}
+
+/// Returns whether each majority of the next layout has the quorum writes of \a partition, although
+/// some voters have declined records. Full members must not stop the moves that would relieve them.
+bool Mover::allowsDecliners(quint8 partition) const
+{
+    const Group &group = m_node.placement.layout().groups[partition];
+    const auto count = [&group](auto isSo) { return std::ranges::count_if(group.voters, isSo); };
+    const auto hasLeft = [this](NodeId id) { return m_node.members.hasLeft(id); };
+    const auto lacking = count([this](NodeId id) { return m_decliners.contains(id); });
+    const auto lost = count(hasLeft);
+    const auto staying = count([&](NodeId id) { return id != group.outgoing && !hasLeft(id); });
+    if (lacking <= (staying > 1 ? 1 : 0))
+        return true;
+    // This node is about to drop the partition, so each of its records must be on a voter.
+    if (m_node.placement.ownRole(partition) == Role::None)
+        return lacking + lost < std::ssize(group.voters) || (m_spare[partition] && lost == 0);
+    // No write loses a holder if each voter that goes is replaced by one that has everything. A
+    // learner makes sure of that before it confirms.
+    const bool isReplaced =
+        group.incoming != 0 && !hasLeft(group.incoming) &&
+        !(group.isVoter(group.incoming) && m_decliners.contains(group.incoming));
+    const auto going = lost == 0 && group.outgoing != 0 ? 1 : lost; // See advanceMoves().
+    return going <= (isReplaced ? 1 : 0);
 }
 
 void Mover::compared(const AntiEntropy::Comparison &ended, const Turn &turn)

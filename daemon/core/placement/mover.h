@@ -13,7 +13,7 @@ namespace dynakv::core {
 /// Moves partitions between members. The rules are in docs/decisions/0023-layout.md:
 ///
 /// 1. **Confirm.** A member confirms a layout when its older writes have ended, and it has since
-///    compared each of its partitions with each other voter. One of them may be full.
+///    compared each of its partitions with each other voter. Full voters may decline records.
 /// 4. **The layout comes first.** A member sends a new layout on each link before anything else.
 ///    So a request is always counted by a layout that is not older than those of its answers.
 /// 5. **Drop last.** A member empties a partition only after it has confirmed a layout without it.
@@ -56,6 +56,8 @@ private:
     void followEpoch();
     void confirm(const Turn &turn);
     [[nodiscard]] bool hasGivenEnough() const;
+    [[nodiscard]] bool allowsDecliners(quint8 partition) const;
+    void noteSpareCopies();
     void dropNext(const Turn &turn);
     [[nodiscard]] bool hasConfirmed(const MemberRecord &member) const;
 
@@ -70,6 +72,9 @@ private:
     std::set<NodeId> m_partners;        ///< Voters that were not compared since then.
     std::set<NodeId> m_decliners;       ///< Those of them that had no room for some records.
     PartitionSet m_given = {};          ///< The partitions that this node had then.
+    /// Partitions whose records this node has given to the voters, or copied from them as a
+    /// learner.
+    PartitionSet m_spare = {};
     bool m_isConfirmed = false;
     std::set<Ticket> m_drops = {}; ///< Under way.
 };

@@ -276,11 +276,11 @@ QByteArray movesText(const ClusterStatus &status)
                    ? QByteArray()
                    : "Partitions cannot move until you start or forget " + down + '.';
     }
-    const QByteArray waiting = " Waiting for " + busy + '.' +
-                               (std::ranges::count_if(status.members, isFull) > 1
-                                    ? " Two full nodes can stop all moves. If this lasts, delete "
-                                      "keys or give them more room."
-                                    : "");
+    const QByteArray waiting =
+        " Waiting for " + busy + '.' +
+        (std::ranges::count_if(status.members, isFull) > 1
+             ? " If this lasts, delete keys or give the full nodes more room."
+             : "");
     if (placement.moving == 0)
         return busy.isEmpty() ? unplacedText(status)
                               : QByteArray("Partitions have to move." + waiting);
