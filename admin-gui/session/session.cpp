@@ -3,6 +3,8 @@
 
 #include "admin-gui/models/display_text.h"
 
+#include <QSslCertificate>
+
 #include <utility>
 
 namespace dynakv::admin {
@@ -80,7 +82,9 @@ bool Session::useFallback()
 
 bool Session::renewAccess(std::shared_ptr<const client::Credentials> credentials)
 {
-    if (!m_client || !credentials || (m_credentials && credentials->token == m_credentials->token))
+    if (!m_client || !credentials ||
+        (m_credentials && credentials->token == m_credentials->token &&
+         credentials->tls.caCertificates() == m_credentials->tls.caCertificates()))
         return false;
     m_credentials = credentials;
     m_tokenRights = credentials->rights;

@@ -33,7 +33,7 @@ public:
                    std::shared_ptr<const client::Credentials> credentials = {});
     /// If the node of connectTo() does not answer, tries these \a members of \a cluster.
     void setFallback(std::vector<base::Endpoint> members, const QByteArray &cluster);
-    /// Uses a renewed access file from now on. Returns false if it has the token that is in use.
+    /// Uses a renewed access file from now on. Returns false if the file has not changed.
     bool renewAccess(std::shared_ptr<const client::Credentials> credentials);
     void disconnectFromCluster();
     /// Forbids all changes, even if the token allows them.

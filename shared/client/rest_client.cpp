@@ -12,6 +12,7 @@
 #include <QRandomGenerator>
 
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::client {
 namespace {
@@ -62,6 +63,13 @@ RestClient::RestClient(std::vector<base::Endpoint> seeds, QObject *parent)
     , m_network(makeNetwork())
     , m_nodes(std::move(seeds))
 {
+}
+
+void RestClient::setCredentials(std::shared_ptr<const Credentials> credentials)
+{
+    // Qt keeps the trusted authorities of its first request to each node.
+    if (std::exchange(m_credentials, std::move(credentials)))
+        m_network = makeNetwork();
 }
 
 void RestClient::use(const base::Endpoint &node)

@@ -56,10 +56,7 @@ public:
     /// because a node may wait three seconds for its replicas before it answers.
     void setSilenceTimeoutMs(int ms) { m_silenceTimeoutMs = ms; }
     /// Sets what a protected cluster wants. Null, the default, means HTTP without a token.
-    void setCredentials(std::shared_ptr<const Credentials> credentials)
-    {
-        m_credentials = std::move(credentials);
-    }
+    void setCredentials(std::shared_ptr<const Credentials> credentials);
 
     /// Asks only nodes of the cluster \a id: an address can belong to another one by now.
     void setCluster(const QByteArray &id) { m_cluster = id; }

@@ -29,9 +29,10 @@ namespace {
 constexpr int kWaitMs = 30'000;
 
 /// Writes an access file for the cluster of \a node. Each has a token of its own.
-void writeAccess(const QString &path, const DaemonProcess &node, dynakv::security::Rights rights)
+void writeAccess(const QString &path, const DaemonProcess &node, dynakv::security::Rights rights,
+                 const QByteArray &secret = kTestSecret)
 {
-    const auto secrets = dynakv::security::parseSecrets(kTestSecret);
+    const auto secrets = dynakv::security::parseSecrets(secret);
     QVERIFY(secrets);
     rights.id = QRandomGenerator::global()->generate64();
     rights.untilSeconds = QDateTime::currentSecsSinceEpoch() + 86'400;
@@ -423,9 +424,12 @@ void AdminDaemonsTest::renewedAccessFileIsUsed()
     QVERIFY(cluster.waitForValue("a", "2"));
 
     cluster.node(0).killHard();
-    cluster.node(0).protect(dynakv::security::ClusterSecret::generate().toText());
+    const QByteArray secret = dynakv::security::ClusterSecret::generate().toText();
+    cluster.node(0).protect(secret);
     QVERIFY(cluster.node(0).launch());
     QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(u"secret has changed"), kWaitMs);
+    writeAccess(file, cluster.node(0), {.writePrefixes = {""}}, secret);
+    QTRY_VERIFY_WITH_TIMEOUT(m_driver->isConnected(), kWaitMs);
 }
 
 void AdminDaemonsTest::readOnlyConnectionShowsCompressedValue()
