@@ -124,6 +124,34 @@ private Q_SLOTS:
         QVERIFY(move.runUntil(60'000, hasGone));
     }
 
+    void lostMemberDoesNotStopMovesOfFullVoters_data()
+    {
+        QTest::addColumn<bool>("isVoter");
+        QTest::addColumn<int>("lost");
+        QTest::newRow("the learner") << false << 4;
+        QTest::newRow("the new voter") << true << 4;
+        QTest::newRow("an old voter beside a learner") << false << 3;
+        QTest::newRow("an old voter beside a new one") << true << 3;
+    }
+
+    void lostMemberDoesNotStopMovesOfFullVoters()
+    {
+        QFETCH(const bool, isVoter);
+        QFETCH(const int, lost);
+        Move move;
+        QVERIFY(move.begin());
+        fillDisks(move, {1, 2});
+        move.fill(kKeys, "new");
+        QVERIFY(!isVoter || move.step(0));
+        move.crash(lost);
+        move.run(10'000);
+        QCOMPARE(forget(move, 0, move.idOf(lost)).status, OperatorStatus::Done);
+        move.lastStep += 100;
+        const int added = move.join();
+        move.run(5000);
+        QVERIFY(move.runUntil(120'000, [&] { return move.placesOf(added) > 128; }));
+    }
+
     void lastCopyIsKeptWhileAllVotersAreFull()
     {
         Move move;

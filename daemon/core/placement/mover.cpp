@@ -138,7 +138,10 @@ bool Mover::allowsDecliners(quint8 partition) const
     const auto hasLeft = [this](NodeId id) { return m_node.members.hasLeft(id); };
     const auto lacking = count([this](NodeId id) { return m_decliners.contains(id); });
     const auto lost = count(hasLeft);
-    const auto staying = count([&](NodeId id) { return id != group.outgoing && !hasLeft(id); });
+    // A group that has lost a member keeps its outgoing voter, see advanceMoves().
+    const bool isIncomingLost = group.incoming != 0 && hasLeft(group.incoming);
+    const NodeId outgoing = lost > 0 || isIncomingLost ? 0 : group.outgoing;
+    const auto staying = count([&](NodeId id) { return id != outgoing && !hasLeft(id); });
     if (lacking <= (staying > 1 ? 1 : 0))
         return true;
     // This node is about to drop the partition, so each of its records must be on a voter.
@@ -147,9 +150,10 @@ bool Mover::allowsDecliners(quint8 partition) const
     // No write loses a holder if each voter that goes is replaced by one that has everything. A
     // learner makes sure of that before it confirms.
     const bool isReplaced =
-        group.incoming != 0 && !hasLeft(group.incoming) &&
+        group.incoming != 0 && !isIncomingLost &&
         !(group.isVoter(group.incoming) && m_decliners.contains(group.incoming));
-    const auto going = lost == 0 && group.outgoing != 0 ? 1 : lost; // See advanceMoves().
+    const auto going =
+        count([&](NodeId id) { return id != group.incoming && (id == outgoing || hasLeft(id)); });
     return going <= (isReplaced ? 1 : 0);
 }
 
