@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/persisted_state_codec.h"
 
-#include "daemon/cluster/cbor_fields.h"
+#include "daemon/cluster/message_fields.h"
 
 #include <algorithm>
 #include <functional>
@@ -29,6 +29,7 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(22, state.expiredMs);
     visit(23, state.clockMark.clock);
     visit(24, state.clockMark.wallMs);
+    visit(25, state.owedPartitions);
 }
 
 } // namespace dynakv::cluster::cbor

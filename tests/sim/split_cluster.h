@@ -120,7 +120,11 @@ struct Move : Split
             return message;
         });
         lastStep = stepAt(0) + 1;
-        incoming = join(memoryBytes);
+        incoming = addNode({0, 1, 2});
+        while (first() == incoming)
+            wipe(incoming); // Draws another id, so that an old member writes the layouts.
+        setMemoryMax(incoming, memoryBytes);
+        start(incoming);
         run(5000);
         for (int i = 0; i < kKeys && groupOf(key).incoming == 0; ++i)
             key = keyOf(i);

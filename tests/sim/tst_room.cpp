@@ -375,7 +375,7 @@ private Q_SLOTS:
         QTest::newRow("without a layout") << 3 << 4;
     }
 
-    /// The machines come one by one, so the first ones become full too.
+    /// The machines come one by one, so the first ones become full too. Each restarts once.
     void newMachinesRelieveOverfullVoters()
     {
         QFETCH(const int, nodes);
@@ -398,7 +398,10 @@ private Q_SLOTS:
         QCOMPARE(cluster.view(0).placement.full, kPartitionCount);
         QVERIFY(cluster.view(0).isBehind && cluster.view(1).isBehind);
         for (int i = 0; i < added; ++i) {
-            cluster.join(2'000'000);
+            const int node = cluster.join(2'000'000);
+            cluster.runUntil(10'000, [&] { return cluster.records(node).byteCount() > 500'000; });
+            cluster.crash(node);
+            cluster.start(node);
             cluster.run(30'000);
         }
         QVERIFY(becomesBalanced(cluster, 300'000));

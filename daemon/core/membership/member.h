@@ -135,6 +135,8 @@ struct PersistedState
     Layout layout = {};
     qint64 expiredMs = 0; ///< Of the last purge, see PurgeBound. A start repeats that purge.
     ClockMark clockMark = {};
+    /// Partitions of which this node may hold the only copy of a record, see Mover.
+    PartitionSet owedPartitions = {};
 
     /// Whether this node has Standing::Sound.
     [[nodiscard]] bool isSound() const { return caughtUpOnce && !mayLack; }

@@ -102,20 +102,29 @@ void Mover::confirm(const Turn &turn)
     }
     if (!hasGivenEnough() || m_node.saver.stored().layout.number() < placement.layout().number())
         return;
+    const PartitionSet owed = owedPartitions();
+    if (owed != m_node.state.owedPartitions)
+        m_node.saver.edit().owedPartitions = owed;
+    if ((owed & ~m_node.saver.stored().owedPartitions).any())
+        return;
     m_isConfirmed = true;
     m_node.links.beatToAll(nowMs);
-    noteSpareCopies();
 }
 
-void Mover::noteSpareCopies()
+/// Returns the partitions of which this node may still hold the only copy of a record after it has
+/// confirmed. A learner has only copies, unless it was a voter just before or a voter is lost.
+PartitionSet Mover::owedPartitions() const
 {
     const auto hasLeft = [this](NodeId id) { return m_node.members.hasLeft(id); };
-    for (std::size_t i = 0; i < m_spare.size(); ++i) {
+    PartitionSet owed;
+    for (std::size_t i = 0; i < owed.size(); ++i) {
         const Group &group = m_node.placement.layout().groups[static_cast<qsizetype>(i)];
         const Role role = group.roleOf(m_node.state.node);
-        m_spare[i] = (role == Role::None || (role == Role::Learner && m_spare[i])) &&
-                     std::ranges::none_of(group.voters, hasLeft) && !group.voters.empty();
+        owed[i] = role > Role::Learner ||
+                  (role == Role::Learner && m_node.state.owedPartitions[i]) ||
+                  group.voters.empty() || std::ranges::any_of(group.voters, hasLeft);
     }
+    return owed & m_given;
 }
 
 bool Mover::hasGivenEnough() const
@@ -146,7 +155,8 @@ bool Mover::allowsDecliners(quint8 partition) const
         return true;
     // This node is about to drop the partition, so each of its records must be on a voter.
     if (m_node.placement.ownRole(partition) == Role::None)
-        return lacking + lost < std::ssize(group.voters) || (m_spare[partition] && lost == 0);
+        return lacking + lost < std::ssize(group.voters) ||
+               (!m_node.state.owedPartitions[partition] && lost == 0);
     // No write loses a holder if each voter that goes is replaced by one that has everything. A
     // learner makes sure of that before it confirms.
     const bool isReplaced =

@@ -57,7 +57,7 @@ private:
     void confirm(const Turn &turn);
     [[nodiscard]] bool hasGivenEnough() const;
     [[nodiscard]] bool allowsDecliners(quint8 partition) const;
-    void noteSpareCopies();
+    [[nodiscard]] PartitionSet owedPartitions() const;
     void dropNext(const Turn &turn);
     [[nodiscard]] bool hasConfirmed(const MemberRecord &member) const;
 
@@ -72,9 +72,6 @@ private:
     std::set<NodeId> m_partners;        ///< Voters that were not compared since then.
     std::set<NodeId> m_decliners;       ///< Those of them that had no room for some records.
     PartitionSet m_given = {};          ///< The partitions that this node had then.
-    /// Partitions whose records this node has given to the voters, or copied from them as a
-    /// learner.
-    PartitionSet m_spare = {};
     bool m_isConfirmed = false;
     std::set<Ticket> m_drops = {}; ///< Under way.
 };

@@ -26,6 +26,7 @@ core::PersistedState sampleState(quint32 seed)
     state.isMerging = seed % 5 == 1;
     state.claim = static_cast<quint64>(seed) << 20;
     state.founders = seed % 2 == 0 ? 0 : ~quint64{seed};
+    state.owedPartitions.set(seed % 256);
     state.clockMark = {quint64{seed} << 30, qint64{seed}};
     RandomMessages random(seed);
     for (quint32 i = 0; i < seed; ++i)
@@ -83,7 +84,7 @@ void TestPersistedStateCodec::unknownKeyIsIgnored()
     const core::PersistedState state = sampleState(4);
     QByteArray bytes = encodeState(state);
     // 50: [{1: 'x'}], 99999: "abc"
-    bytes.replace(0, 1, QByteArray("\xb8") + static_cast<char>((bytes[0] & 0x1f) + 2));
+    bytes[1] = static_cast<char>(bytes[1] + 2); // The number of fields.
     bytes += QByteArray::fromHex("183281a10141781a0001869f63616263");
     const auto back = decodeState(bytes);
     QVERIFY(back);
@@ -101,8 +102,9 @@ void TestPersistedStateCodec::stateMatchesGoldenBytes()
     state.mayLack = true;
     state.claim = 9;
     QCOMPARE(encodeState(state).toHex(),
-             QByteArray("b8180118a102030305040705f5068007f508f409000af40b090c000d000e800f00"
-                        "10001100120013401400150016001700181800"));
+             QByteArray("b8190118a102030305040705f5068007f508f409000af40b090c000d000e800f00"
+                        "1000110012001340140015001600170018180018195820") +
+                 QByteArray(64, '0'));
 }
 
 void TestPersistedStateCodec::unsortedMembersAreRefused()

@@ -149,7 +149,7 @@ void DataSafetyTest::movesNameWhomTheyWaitFor()
     full.members.front().problems = {{"disk_full"}};
     QCOMPARE(movesText(full), movesText(status));
     full.members.back().problems = {{"memory_full"}};
-    QVERIFY(movesText(full).endsWith("delete keys or give them more room."));
+    QVERIFY(movesText(full).endsWith("delete keys or give the full nodes more room."));
     status.members.front().holdsMovesBack = false;
     status.placement.moving = 9;
     for (MemberStatus &member : status.members)
