@@ -71,6 +71,8 @@ inline constexpr quint32 kAddressFails = 1U << 30;
 inline constexpr quint32 kRefusesCopies = 1U << 29;
 /// Another one. See Gap::isFetchingLong().
 inline constexpr quint32 kFetchesLong = 1U << 27;
+/// Another one. See Gap::needsRoom().
+inline constexpr quint32 kNeedsRoom = 1U << 26;
 /// Returns the name in snake_case.
 QByteArray toText(ProblemKind kind);
 

@@ -134,7 +134,7 @@ quint32 Health::ownProblems(Time now) const
            (m_node.disk.refusesCopies(now.monoMs) || !diskFault(now).isEmpty() ? kRefusesCopies
                                                                                : 0) |
            (m_node.gap.isFetchingLong(now.monoMs) ? kFetchesLong : 0) |
-           (m_node.disk.lags() ? kDiskLags : 0);
+           (m_node.gap.needsRoom() ? kNeedsRoom : 0) | (m_node.disk.lags() ? kDiskLags : 0);
 }
 
 /// A conditional write can wait for a save of the state, before it has any record to store.

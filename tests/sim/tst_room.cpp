@@ -419,20 +419,57 @@ private Q_SLOTS:
         QVERIFY(cluster.runUntil(120'000, [&] { return cluster.placesOf(3) <= 128; }));
     }
 
-    /// With three voters, the two that lack a write would be a majority.
-    void groupWithTwoFullVotersDoesNotShrink()
+    void shrinkingGroupsLoseFullVotersFirst()
     {
         Split cluster;
-        cluster.setCopies(5);
-        QVERIFY(cluster.form(5));
-        cluster.run(2000);
-        fillDisks(cluster, {3, 4});
-        QCOMPARE(cluster.fill(), kKeys);
+        QVERIFY(missWritesOfFourCopies(cluster, {2, 3}));
+        cluster.operate(0, settingCopies(3));
+        QVERIFY(cluster.runUntil(
+            60'000, [&] { return cluster.placesOf(2) + cluster.placesOf(3) == kPartitionCount; }));
+    }
+
+    void groupThatCannotShrinkStillMoves()
+    {
+        Split cluster;
+        QVERIFY(missWritesOfFourCopies(cluster, {1, 2, 3}));
+        cluster.operate(0, settingCopies(3));
+        cluster.run(30'000);
+        QCOMPARE(cluster.placesOf(3), kPartitionCount);
+        const int added = cluster.join();
+        cluster.run(60'000);
+        QCOMPARE_GT(cluster.placesOf(added), 100);
+        fillDisks(cluster, {});
+        QVERIFY(becomesBalanced(cluster, 120'000));
+    }
+
+    /// The layout is planned before the full members have said that they lack writes.
+    void fullVotersDoNotShrinkToAMajority()
+    {
+        Split cluster;
+        cluster.setCodec([](LinkId, Message message) {
+            if (auto *const beat = std::get_if<Heartbeat>(&message))
+                beat->problems &= ~kNeedsRoom;
+            return message;
+        });
+        QVERIFY(missWritesOfFourCopies(cluster, {1, 2, 3}));
         cluster.operate(0, settingCopies(3));
         cluster.run(60'000);
-        QCOMPARE(cluster.placesOf(0), kPartitionCount);
-        cluster.setDiskFull(3, false);
-        QVERIFY(cluster.runUntil(120'000, [&] { return cluster.placesOf(0) < 160; }));
+        QCOMPARE(cluster.view(0).placement.moving, kPartitionCount);
+        QCOMPARE(cluster.placesOf(3), kPartitionCount);
+    }
+
+private:
+    /// Forms a cluster of four members with all keys. Those in \a full cannot store the writes.
+    static bool missWritesOfFourCopies(Split &cluster, const std::set<int> &full)
+    {
+        cluster.setCopies(4);
+        if (!cluster.form(4))
+            return false;
+        cluster.run(2000);
+        fillDisks(cluster, full);
+        const int stored = cluster.fill();
+        cluster.run(2000);
+        return stored == kKeys;
     }
 };
 

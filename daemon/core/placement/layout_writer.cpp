@@ -44,7 +44,8 @@ void LayoutWriter::write(quint64 epoch, bool haveAllConfirmed, qint64 nowMs)
     quint64 input = epoch ^ (static_cast<quint64>(placement.copies()) << 1) ^ (isAgreed ? 1 : 0);
     for (const auto &[id, offer] : offered)
         input = hashBytes(toHex16(id) + toHex16(static_cast<quint64>(offer.share)) + offer.zone,
-                          input + static_cast<quint64>(offer.placesMax + (offer.placesKept << 16)));
+                          input + static_cast<quint64>(offer.placesMax + (offer.placesKept << 16) +
+                                                       (offer.needsRoom ? 1 << 15 : 0)));
     if (std::exchange(m_planned, input) == input)
         return;
 
@@ -137,8 +138,9 @@ void LayoutWriter::limitPlaces(Offers &offers, qint64 nowMs)
         const Link *const link = m_node.links.to(id);
         if (link == nullptr && id != m_node.state.node)
             continue;
-        const bool hasFullDisk =
-            ((link ? link->last.problems : m_node.problems) & bitOf(ProblemKind::DiskFull)) != 0;
+        const quint32 problems = link ? link->last.problems : m_node.problems;
+        offer.needsRoom = (problems & kNeedsRoom) != 0;
+        const bool hasFullDisk = (problems & bitOf(ProblemKind::DiskFull)) != 0;
         const bool hasFullMemory =
             (link ? link->last.memoryUsedPermille : m_node.ownMemory.usedPermille()) >=
             OwnMemory::kFullPermille;

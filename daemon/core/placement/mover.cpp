@@ -112,7 +112,7 @@ void Mover::confirm(const Turn &turn)
 }
 
 /// Returns the partitions of which this node may still hold the only copy of a record after it has
-/// confirmed. A learner has only copies, unless it was a voter just before or a voter is lost.
+/// confirmed. A learner has only copies, unless it was a voter just before or most voters are lost.
 PartitionSet Mover::owedPartitions() const
 {
     const auto hasLeft = [this](NodeId id) { return m_node.members.hasLeft(id); };
@@ -122,7 +122,7 @@ PartitionSet Mover::owedPartitions() const
         const Role role = group.roleOf(m_node.state.node);
         owed[i] = role > Role::Learner ||
                   (role == Role::Learner && m_node.state.owedPartitions[i]) ||
-                  group.voters.empty() || std::ranges::any_of(group.voters, hasLeft);
+                  group.voters.empty() || mayLoseWrites(group, hasLeft);
     }
     return owed & m_given;
 }
@@ -145,25 +145,25 @@ bool Mover::allowsDecliners(quint8 partition) const
     const Group &group = m_node.placement.layout().groups[partition];
     const auto count = [&group](auto isSo) { return std::ranges::count_if(group.voters, isSo); };
     const auto hasLeft = [this](NodeId id) { return m_node.members.hasLeft(id); };
-    const auto lacking = count([this](NodeId id) { return m_decliners.contains(id); });
-    const auto lost = count(hasLeft);
+    const auto declines = [this](NodeId id) { return m_decliners.contains(id); };
+    // This node is about to drop the partition. Records that only it has must reach a voter first.
+    if (m_node.placement.ownRole(partition) == Role::None) {
+        const bool isOwed = m_node.state.owedPartitions[partition] || mayLoseWrites(group, hasLeft);
+        return !isOwed || count(declines) == 0 ||
+               count(declines) + count(hasLeft) < std::ssize(group.voters);
+    }
     // A group that has lost a member keeps its outgoing voter, see advanceMoves().
     const bool isIncomingLost = group.incoming != 0 && hasLeft(group.incoming);
-    const NodeId outgoing = lost > 0 || isIncomingLost ? 0 : group.outgoing;
-    const auto staying = count([&](NodeId id) { return id != outgoing && !hasLeft(id); });
-    if (lacking <= (staying > 1 ? 1 : 0))
+    const NodeId outgoing = count(hasLeft) > 0 || isIncomingLost ? 0 : group.outgoing;
+    const auto stays = [&](NodeId id) { return id != outgoing && !hasLeft(id); };
+    const auto lacking = count([&](NodeId id) { return stays(id) && declines(id); });
+    if (lacking <= count(stays) / 2)
         return true;
-    // This node is about to drop the partition, so each of its records must be on a voter.
-    if (m_node.placement.ownRole(partition) == Role::None)
-        return lacking + lost < std::ssize(group.voters) ||
-               (!m_node.state.owedPartitions[partition] && lost == 0);
     // No write loses a holder if each voter that goes is replaced by one that has everything. A
     // learner makes sure of that before it confirms.
-    const bool isReplaced =
-        group.incoming != 0 && !isIncomingLost &&
-        !(group.isVoter(group.incoming) && m_decliners.contains(group.incoming));
-    const auto going =
-        count([&](NodeId id) { return id != group.incoming && (id == outgoing || hasLeft(id)); });
+    const bool isReplaced = group.incoming != 0 && !isIncomingLost &&
+                            !(group.isVoter(group.incoming) && declines(group.incoming));
+    const auto going = count([&](NodeId id) { return id != group.incoming && !stays(id); });
     return going <= (isReplaced ? 1 : 0);
 }
 

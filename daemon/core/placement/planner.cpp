@@ -147,9 +147,14 @@ bool Planner::shrink(Group &group)
     const std::vector<Member *> voters = votersOf(group);
     if (voters.size() < 2)
         return false;
+    // Voters that lack writes must not become a majority. So one of them goes, or the group waits.
+    const auto surplus =
+        std::ranges::count_if(voters, &Member::needsRoom) - (std::ssize(voters) - 1) / 2;
+    if (surplus > 1)
+        return false;
     Member *const worst = *std::ranges::max_element(voters, {}, [&](const Member *each) {
-        return std::tuple(each->share == 0, zoneMates(*each, voters), each->fullness(0),
-                          lotOf(*each));
+        return std::tuple(surplus > 0 && each->needsRoom, each->share == 0,
+                          zoneMates(*each, voters), each->fullness(0), lotOf(*each));
     });
     const bool isSpare = std::ssize(voters) > m_copies || (worst->share == 0 && m_isHandedOver);
     return isSpare && begin(group, nullptr, worst);

@@ -22,6 +22,7 @@ struct Offer
     int placesMax = kAmplePlaces;
     /// Places beyond this number go to members with spare room, whatever the shares are.
     int placesKept = kAmplePlaces;
+    bool needsRoom = false; ///< It lacks writes that it could not store.
 };
 using Offers = std::map<NodeId, Offer>;
 
