@@ -74,7 +74,12 @@ void Node::Impl::updateJoining()
 {
     if (!m_joinRefusal.isEmpty() && m_node.members.all().size() == 1)
         return setReadiness(Readiness::Joining, "cannot join: " + m_joinRefusal);
-    if (m_catchUp.holdsWhatMajoritiesHold()) {
+    // If this node replaces one of two members, the other one has all that is left.
+    const bool replacesOneOfTwo =
+        m_node.members.self().standing == Standing::New && m_node.members.replicaCount() == 2 &&
+        m_catchUp.hasAskedAllThatAreUp() &&
+        m_replacement.replacedMember(m_now.monoMs - m_started.monoMs, m_now) != nullptr;
+    if (replacesOneOfTwo || m_catchUp.holdsWhatMajoritiesHold()) {
         if (m_node.members.self().standing == Standing::Entering)
             return setReadiness(Readiness::Ready, {}); // The second round has ended.
         // The first round has ended. A node that replaces a lost member may have to wait.

@@ -42,6 +42,8 @@ class TestForget : public QObject
 private Q_SLOTS:
     void minorityForgetsOnlyByForce();
     void forgottenMemberIsNotCounted();
+    void newMemberCopiesFromBothThatRemain();
+    void oneOfTwoThatRemainIsReplaced();
     void answerReportsLastContact();
     void restartedNodeDoesNotKnowLastContact();
     void wipedNodeReturnsWithoutItsOldData();
@@ -53,6 +55,36 @@ private Q_SLOTS:
     void absentMemberLearnsOfForgetting();
     void repairComparesWithConnectedMembers();
 };
+
+/// Otherwise the new member and the full one would be a majority without the write.
+void TestForget::newMemberCopiesFromBothThatRemain()
+{
+    SimCluster cluster(1);
+    QVERIFY(cluster.form(kNodes));
+    fillDisks(cluster, {0});
+    QVERIFY(succeeds(cluster, cluster.put(1, "k", "1", kQuorum)));
+    QVERIFY(crashAndForget(cluster, 2) != 0);
+    cluster.crash(1);
+    const int added = cluster.addNode({0});
+    cluster.start(added);
+    cluster.run(30'000);
+    QCOMPARE(cluster.readiness(added), Readiness::Joining);
+    QVERIFY(cluster.view(added).detail.contains("Start the others"));
+    cluster.start(1);
+    QVERIFY(cluster.runUntil(30'000, [&] { return isReady(cluster, added); }));
+    QCOMPARE(valueOn(cluster, added, "k"), "1");
+}
+
+void TestForget::oneOfTwoThatRemainIsReplaced()
+{
+    SimCluster cluster(1);
+    QVERIFY(cluster.form(kNodes));
+    QVERIFY(crashAndForget(cluster, 2) != 0);
+    cluster.crash(1);
+    cluster.wipe(1);
+    cluster.start(1);
+    QVERIFY(cluster.runUntil(90'000, [&] { return isReady(cluster, 1); }));
+}
 
 void TestForget::forgottenMemberIsNotCounted()
 {

@@ -110,9 +110,15 @@ bool CatchUp::isPartOfEveryMajority(const std::function<bool(NodeId)> &isAmong) 
 {
     // For example, 2 of 3 members hold a write. So a new node needs more than 1 of them. A damaged
     // member needs both others, because only 1 of them may hold the write.
-    const auto isCovered = [](const Others &others) {
+    // If a group has shrunk or grown, only half of it may hold a write: 1 of 2, or 2 of 4.
+    const auto hasLeft = [](const auto &each) { return each.second.state == MemberState::Left; };
+    const bool mayHaveChanged =
+        m_node.placement.hasLayout() || std::ranges::any_of(m_node.members.all(), hasLeft);
+    const auto isCovered = [mayHaveChanged](const Others &others) {
         const int self = others.isWithSelf ? 1 : 0;
-        const int holders = majorityOf(others.all + self) - self;
+        const int size = others.all + self;
+        const int holders =
+            std::max((mayHaveChanged ? (size + 1) / 2 : majorityOf(size)) - self, 1);
         return others.among > std::max(others.all - holders, 0);
     };
     return std::ranges::any_of(m_node.members.all(),
