@@ -21,6 +21,31 @@ private Q_SLOTS:
         QCOMPARE(move.stepAt(0), move.lastStep);
     }
 
+    /// Otherwise the others would keep the node as a member that is down, and nothing would move.
+    void leaveIsAnnouncedAgainAfterACut()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4));
+        bool wasLost = false;
+        cluster.setDelay([&](int from, int, const Message &message) {
+            const auto *const gossip = std::get_if<Gossip>(&message);
+            wasLost |= gossip != nullptr && std::ranges::count(gossip->members, MemberState::Left,
+                                                               &MemberRecord::state) > 0;
+            return wasLost && from == 3 ? std::nullopt : std::optional(0);
+        });
+        cluster.beginOperation(3, {OperatorRequest::Kind::Leave});
+        QVERIFY(cluster.runUntil(30'000, [&] { return wasLost; }));
+        isolate(cluster, 3);
+        cluster.run(10'000);
+        QCOMPARE(cluster.readiness(3), Readiness::Leaving);
+        cluster.setDelay({});
+        cluster.healAll();
+        QVERIFY(cluster.runUntil(30'000, [&] { return cluster.readiness(3) == Readiness::Left; }));
+        cluster.crash(3);
+        cluster.run(2000);
+        QCOMPARE(stateSeenBy(cluster, 0, cluster.idOf(3)), MemberState::Left);
+    }
+
     void newVoterDoesNotAnswerAlone()
     {
         Move move;

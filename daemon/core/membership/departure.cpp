@@ -12,7 +12,7 @@ namespace {
 constexpr qint64 kLeavePatienceMs = 10'000;
 /// After this time a node that could hand over nothing stays in the cluster.
 constexpr qint64 kLeaveMsMax = 60'000;
-constexpr qint64 kRefusalMs = 2000; ///< Longest wait for a member to confirm the leave.
+constexpr qint64 kRefusalMs = 2000; ///< Wait for a member to confirm each announcement.
 /// Delay before giving up when all members leave, so that every member notices.
 constexpr qint64 kAllLeaveMs = 2000;
 /// After this time a node stays if its disk takes no writes.
@@ -64,8 +64,18 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
     }
     // A member that has forgotten this node refuses its link. Until then the operator must not stop
     // the node, or the others would keep it as a member.
-    if (m_leave->announcedMs)
-        return turn.now.monoMs - *m_leave->announcedMs < kRefusalMs ? Step::None : Step::Left;
+    // The announcement is repeated, because a cut may have lost it.
+    const auto announce = [&] {
+        m_leave->announcedMs = turn.now.monoMs;
+        for (const LinkId link : m_node.links.established())
+            turn.send(link, Gossip{{asForgotten(m_node.members.self())}, false});
+        return Step::None;
+    };
+    if (m_leave->announcedMs) {
+        if (turn.now.monoMs - *m_leave->announcedMs < kRefusalMs)
+            return Step::None;
+        return tookMs < kLeaveMsMax - kLeavePatienceMs ? announce() : Step::Left;
+    }
     if (tookMs >= kLeaveMsMax) {
         end({OperatorOutcome::Status::NotInTime,
              "no member that is caught up could take over in time what this node holds; it stays"},
@@ -80,12 +90,8 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
         m_leave->isDrained = true;
         m_sync.abandon(); // It may have missed what was written since it began.
     }
-    if (!m_leave->handedTo.empty() && (isHandedToAll() || tookMs >= kLeavePatienceMs)) {
-        m_leave->announcedMs = turn.now.monoMs;
-        for (const LinkId link : m_node.links.established())
-            turn.send(link, Gossip{{asForgotten(m_node.members.self())}, false});
-        return Step::None;
-    }
+    if (!m_leave->handedTo.empty() && (isHandedToAll() || tookMs >= kLeavePatienceMs))
+        return announce();
     for (const auto &[peer, link] : m_node.links.byPeer()) {
         if (link->last.caughtUp && !m_leave->handedTo.contains(peer) && !m_sync.isRunningWith(peer))
             m_sync.plan(peer, turn.now.monoMs);
