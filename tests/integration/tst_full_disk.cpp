@@ -128,19 +128,23 @@ void TestFullDisk::fill()
 {
     while (put(200'000)) {
     }
-    // A compaction may still run, and frees megabytes when it ends.
-    const QString draft = file() + QStringLiteral(".new");
-    QVERIFY(test::waitUntil([&draft] { return !QFile::exists(draft); }, 60'000));
-    for (const int bytes : {1000, 100, 10}) {
-        HttpAnswer deleted;
-        do {
-            m_ballastBytes = m_disk->fillUp();
-            deleted =
-                rest().del("/key/" + QByteArray::number(++m_lastKey).rightJustified(bytes, '0'));
-        } while (deleted.status == 200);
-        expectDiskFull(deleted);
-    }
-    QVERIFY2(m_disk->freeBytes() < 4096 * 4, QByteArray::number(m_disk->freeBytes()).constData());
+    const auto isIdle = [this] {
+        return rest().get("/metrics").body.contains("\ndynakv_storage_jobs_running 0\n");
+    };
+    const auto isFilled = [&, this] {
+        for (const int bytes : {1000, 100, 10}) {
+            HttpAnswer deleted;
+            do {
+                m_ballastBytes = m_disk->fillUp();
+                const QByteArray key = QByteArray::number(++m_lastKey).rightJustified(bytes, '0');
+                deleted = rest().del("/key/" + key);
+            } while (deleted.status == 200);
+            expectDiskFull(deleted);
+        }
+        // A compaction frees the old file only at its very end, after it has renamed the new one.
+        return isIdle() && m_disk->freeBytes() < 4096 * 4;
+    };
+    QVERIFY(test::waitUntil([&] { return isIdle() && isFilled(); }, 60'000));
 }
 
 bool TestFullDisk::isWritable() const
