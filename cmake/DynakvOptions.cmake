@@ -42,7 +42,7 @@ endif()
 cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 math(EXPR wanted_mib "${cores} * 1800")
-if(DYNAKV_LARGE_UNITS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND memory_mib GREATER wanted_mib)
+if(DYNAKV_JOIN_SOURCES AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND memory_mib GREATER wanted_mib)
     target_compile_options(dynakv_options INTERFACE --param=ggc-min-heapsize=1000000)
 endif()
 

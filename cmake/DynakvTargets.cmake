@@ -1,10 +1,9 @@
 include(DynakvPrecompiled)
 
-# Most of the time of a compile goes into reading headers. The presets for tests enable this option. The
-# preset for the address sanitizer does not, so it finds sources with missing includes.
-option(DYNAKV_JOIN_SOURCES "Compile eight sources of a library at a time" OFF)
-# Each compile spends seconds on the same templates of Qt. So the preset `release` joins even more.
-option(DYNAKV_LARGE_UNITS "Compile up to 32 sources of a library, or a whole test program, at a time" OFF)
+# Each compile spends seconds on the same headers and templates, so most presets join sources. `dev` and
+# `clang` do not, so they find missing includes.
+option(DYNAKV_JOIN_SOURCES "Compile up to 32 sources of a library, or a whole test program, at a time" OFF)
+set(DYNAKV_MUTATED_SOURCES "" CACHE STRING "Sources that are compiled alone and may have warnings")
 
 # One folder = one library = one namespace: the link lists are the architecture.
 #   dynakv_library(<name> SOURCES <files...> LINK <public targets...>)
@@ -14,8 +13,11 @@ function(dynakv_library name)
     qt_add_library(${name} STATIC ${ARG_SOURCES})
     target_link_libraries(${name} PUBLIC dynakv_options ${ARG_LINK})
     dynakv_precompile(${name})
-    set_target_properties(${name} PROPERTIES UNITY_BUILD ${DYNAKV_JOIN_SOURCES} UNITY_BUILD_BATCH_SIZE 8)
-    if(DYNAKV_LARGE_UNITS)
+    foreach(source IN LISTS DYNAKV_MUTATED_SOURCES)
+        set_source_files_properties("${CMAKE_SOURCE_DIR}/${source}" PROPERTIES
+            SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -Wno-error)
+    endforeach()
+    if(DYNAKV_JOIN_SOURCES)
         # CMake compiles the output of AUTOMOC alone. Include it in a source that can be joined.
         set(mocs "${CMAKE_CURRENT_BINARY_DIR}/${name}_autogen/mocs_compilation.cpp")
         set_source_files_properties("${mocs}" PROPERTIES HEADER_FILE_ONLY ON)
@@ -78,7 +80,7 @@ int main(int argc, char **argv)
     target_include_directories(${program} PRIVATE "${generated}")
     dynakv_precompile(${program})
     dynakv_optimize_less(-Og ${program})
-    set_target_properties(${program} PROPERTIES AUTOMOC OFF UNITY_BUILD ${DYNAKV_LARGE_UNITS}
+    set_target_properties(${program} PROPERTIES AUTOMOC OFF UNITY_BUILD ${DYNAKV_JOIN_SOURCES}
         UNITY_BUILD_BATCH_SIZE 32)
 
     set(rest ${ARG_TESTS})

@@ -66,8 +66,8 @@ fi
 
 export DYNAKV_SIM_SEEDS="${DYNAKV_SIM_SEEDS:-60}"
 tree=build/mutants/tree
-build=build/mutants/build
-mkdir -p "$tree"
+build=$tree/build/release
+mkdir -p "$build"
 
 # Unchanged files keep their time, so that only changed ones are built again.
 git ls-files -z --cached --others --exclude-standard | while IFS= read -r -d '' file; do
@@ -78,13 +78,7 @@ git ls-files -z --cached --others --exclude-standard | while IFS= read -r -d '' 
     fi
 done
 
-cmake -S "$tree" -B "$build" -G Ninja -DCMAKE_BUILD_TYPE=Release -DDYNAKV_BUILD_ADMIN=OFF \
-    -DDYNAKV_WARNINGS_AS_ERRORS=OFF -DDYNAKV_PRECOMPILE=ON >"$build.log" 2>&1 ||
-    {
-        cat "$build.log" >&2
-        exit 1
-    }
-
+filesOf() { sed -n 's|^+++ b/||p' "$here/$1.patch"; }
 testsOf() { sed -n 's/^Tests: //p' "$here/$1.patch"; }
 
 # Prints the first test that fails and the function that failed; nothing if all pass. Ends a test at
@@ -113,6 +107,7 @@ firstFailure() {
 }
 
 all=()
+mutated=
 for name in "${names[@]}"; do
     if [[ ! -f "$here/$name.patch" ]]; then
         echo "run.sh: there is no mutant $name; see --list" >&2
@@ -120,7 +115,17 @@ for name in "${names[@]}"; do
     fi
     read -r -a tests <<<"$(testsOf "$name")"
     all+=("${tests[@]}")
+    mutated+=$(filesOf "$name" | tr '\n' ';')
 done
+# With the options of the preset, ccache has most of the build already. But a mutated header can cause
+# warnings in any source.
+strict=ON
+if [[ "$mutated" == *'.h;'* ]]; then strict=OFF; fi
+cmake -S "$tree" --preset release "-DDYNAKV_MUTATED_SOURCES=${mutated%;}" \
+    -DDYNAKV_WARNINGS_AS_ERRORS=$strict >"$build.log" 2>&1 || {
+    cat "$build.log" >&2
+    exit 1
+}
 mapfile -t all < <(printf '%s\n' "${all[@]}" | sort -u)
 cmake --build "$build" --target "${all[@]}" >"$build.log" 2>&1 || {
     tail -n 30 "$build.log" >&2
@@ -147,7 +152,7 @@ for name in "${names[@]}"; do
         verdict=${caught:+"caught by $caught"}
     fi
     # Restore the files from the repository, in case the patch was applied only in part.
-    sed -n 's|^+++ b/||p' "$here/$name.patch" | while IFS= read -r file; do
+    filesOf "$name" | while IFS= read -r file; do
         cp "$file" "$tree/$file"
         rm -f "$tree/$file.rej" "$tree/$file.orig"
     done
