@@ -208,7 +208,9 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
     if (safety.level == DataSafety::Level::Unknown)
         safety.comparedAgoMs.reset(); // Not all were.
     if (*self->keys == 0)
-        safety.headline = "There are no keys yet.";
+        safety.headline = copies < nodes && safety.level == DataSafety::Level::AtRisk
+                              ? "The node in use has no keys."
+                              : "There are no keys yet.";
     else if (safety.level == DataSafety::Level::Repaired)
         safety.headline = "The nodes had small differences, which were repaired.";
     else if (safety.level == DataSafety::Level::Unknown)

@@ -202,7 +202,7 @@ void DataSafetyTest::problemIsReported_data()
                 member.keys = 2;
             }
         });
-    row("no keys", Level::AtRisk, "There are no keys yet.", "c:1 is down.",
+    row("no keys", Level::AtRisk, "The node in use has no keys.", "c:1 is down.",
         [](ClusterStatus &status) {
             status.members[0].keys = 0;
             status.members[2].state = "down";
