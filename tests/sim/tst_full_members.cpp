@@ -49,6 +49,7 @@ class TestFullMembers : public QObject
 private Q_SLOTS:
     void fullMemberStopsWritesOnAllNodes();
     void returningMemberStoresWhatFits();
+    void quorumReadsAndRenewalsKeepTheLimit();
     void fullMemoryGetsFewValuesAgain();
     void expiredValuesMakeRoomWhileMemberIsAway();
     void valuesFromBeforeTheOutageMakeRoomToo();
@@ -144,6 +145,50 @@ void TestFullMembers::returningMemberStoresWhatFits()
     QCOMPARE(cluster.records(2).liveCount(), 0);
     cluster.run(1000); // The next heartbeat reports the free memory.
     QCOMPARE(statusAfter(cluster, 100, cluster.put(0, "more", value)), WriteStatus::Done);
+}
+
+void TestFullMembers::quorumReadsAndRenewalsKeepTheLimit()
+{
+    SimCluster cluster(43);
+    cluster.addNode({});
+    cluster.addNode({0});
+    cluster.setMemoryMax(cluster.addNode({0}), 10'000);
+    cluster.startAll();
+    QVERIFY(converges(cluster));
+    cluster.crash(2);
+    QVERIFY(cluster.runUntil(5000, [&] { return cluster.membershipsAgree(); }));
+    const QByteArray value(300, 'v');
+    for (int i = 0; i < 60; ++i)
+        QCOMPARE(statusAfter(cluster, 20, cluster.put(0, keyOf(i), value)), WriteStatus::Done);
+    cluster.start(2);
+    cluster.run(30'000);
+    const qint64 held = cluster.records(2).recordCount();
+    QVERIFY(held < 40);
+    const auto read = [&](int i) {
+        return readOutcomeOf(cluster, cluster.read(2, {keyOf(i), kQuorum}));
+    };
+    const auto renew = [&](int i) {
+        WriteRequest renewal{.key = keyOf(i), .ttlMs = 3'600'000, .concern = kQuorum};
+        renewal.keepsValue = true;
+        return statusAfter(cluster, 1000, cluster.write(2, renewal));
+    };
+    // The two other members are a majority.
+    for (int i = 0; i < 60; i += 2) {
+        QVERIFY(read(i).record);
+        QCOMPARE(renew(i), WriteStatus::Done);
+    }
+    QCOMPARE(cluster.records(2).recordCount(), held);
+
+    cluster.crash(1);
+    cluster.run(10'000);
+    for (int i = 1; i < 60; i += 2) {
+        const bool isHeld = cluster.records(2).find(keyOf(i)).has_value();
+        const ReadOutcome outcome = read(i);
+        QCOMPARE(outcome.status == ReadStatus::Done, isHeld);
+        QVERIFY2(isHeld || outcome.detail.contains("--max-memory"), outcome.detail.constData());
+        QVERIFY(isHeld || renew(i) != WriteStatus::Done);
+    }
+    QCOMPARE(cluster.records(2).recordCount(), held);
 }
 
 void TestFullMembers::fullMemoryGetsFewValuesAgain()

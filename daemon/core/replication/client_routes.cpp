@@ -234,8 +234,8 @@ bool ClientRequests::mayJudge(quint8 partition, NodeId member) const
 }
 
 /// Returns the member that judges conditional writes of \a key: the one that ranks highest for it
-/// (rendezvous hashing) among its voters that are up. Members that refuse writes come last, after
-/// slow ones.
+/// (rendezvous hashing) among its voters that are up. Members that refuse writes or exceed their
+/// memory limit come last, after slow ones.
 NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
 {
     const auto isGood = [&](const auto &each) { return !hasBadLine(each.first, nowMs); };
@@ -250,8 +250,11 @@ NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
                                  : link != nullptr       ? link->last.problems
                                                          : 0;
         const bool isPrompt = (problems & kSlow) == 0 && (isOwnLineBad || !hasBadLine(id, nowMs));
-        highest =
-            std::max(highest, {(problems & kRefusesWrites) == 0, isPrompt, hashBytes(key, id), id});
+        const quint32 used = id == m_node.state.node ? m_node.ownMemory.usedPermille()
+                             : link != nullptr       ? link->last.memoryUsedPermille
+                                                     : 0;
+        const bool stores = (problems & kRefusesWrites) == 0 && used <= OwnMemory::kLimitPermille;
+        highest = std::max(highest, {stores, isPrompt, hashBytes(key, id), id});
     }
     return std::get<3>(highest);
 }

@@ -22,6 +22,18 @@ WriteRequest takeOverOf(const Record &record, const Turn &turn)
     return write;
 }
 
+/// Returns why \a record cannot be stored again. It needs memory if this node has missed it.
+std::optional<WriteOutcome> refusalToKeep(const Record &record, const OwnMemory &memory,
+                                          const Turn &turn)
+{
+    if (std::vector kept{record}; memory.dropUnfit(kept) == 0)
+        return std::nullopt;
+    return WriteOutcome{.status = WriteOutcome::Status::NoSpace,
+                        .replicas = turn.replicas,
+                        .detail = "a majority must store this key first, and the memory of a "
+                                  "member is full (--max-memory); delete keys, or raise it"};
+}
+
 } // namespace
 
 void ConditionJudge::add(Job<WriteRequest> write, const Turn &turn)
@@ -89,7 +101,10 @@ void ConditionJudge::decide(Queues::iterator at, RequestId question, const Found
         } else {
             WriteRequest write = holds ? first.what : takeOverOf(*record, turn);
             write.timeoutMs = static_cast<int>(first.deadlineMs - turn.now.monoMs);
-            if (auto refused = m_refusal(write, turn))
+            auto refused = m_refusal(write, turn);
+            if (!refused && write.keepsValue)
+                refused = refusalToKeep(*record, m_node.ownMemory, turn);
+            if (refused)
                 answerFirst(queue, *std::move(refused), turn);
             else if (found.isPromised && propose(at, std::move(write), found, holds, turn))
                 return;

@@ -25,7 +25,8 @@ void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool ma
     constexpr quint32 kCannotStore = bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken);
     const bool canStore =
         (m_node.problems & kCannotStore) == 0 &&
-        (home != kNoHome || m_node.ownMemory.usedPermille() <= OwnMemory::kFullPermille);
+        m_node.ownMemory.usedPermille() <=
+            (home != kNoHome ? OwnMemory::kLimitPermille : OwnMemory::kFullPermille);
     // Reachable can replace Quorum only for a conditional write, which needs a majority anyway.
     Kind &kind = first.concern.kind;
     const bool mayWaitForAll = kind == Kind::Reachable || (kind == Kind::Quorum && home != kNoHome);
