@@ -21,9 +21,17 @@ private Q_SLOTS:
         QCOMPARE(move.stepAt(0), move.lastStep);
     }
 
+    void leaveIsAnnouncedAgainAfterACut_data()
+    {
+        QTest::addColumn<bool>("heals");
+        QTest::newRow("short cut") << true;
+        QTest::newRow("lasting cut") << false;
+    }
+
     /// Otherwise the others would keep the node as a member that is down, and nothing would move.
     void leaveIsAnnouncedAgainAfterACut()
     {
+        QFETCH(bool, heals);
         Split cluster;
         QVERIFY(cluster.begin(4));
         bool wasLost = false;
@@ -33,17 +41,21 @@ private Q_SLOTS:
                                                                &MemberRecord::state) > 0;
             return wasLost && from == 3 ? std::nullopt : std::optional(0);
         });
-        cluster.beginOperation(3, {OperatorRequest::Kind::Leave});
+        const auto leave = cluster.beginOperation(3, {OperatorRequest::Kind::Leave});
         QVERIFY(cluster.runUntil(30'000, [&] { return wasLost; }));
         isolate(cluster, 3);
         cluster.run(10'000);
         QCOMPARE(cluster.readiness(3), Readiness::Leaving);
-        cluster.setDelay({});
-        cluster.healAll();
-        QVERIFY(cluster.runUntil(30'000, [&] { return cluster.readiness(3) == Readiness::Left; }));
+        if (heals) {
+            cluster.setDelay({});
+            cluster.healAll();
+        }
+        QVERIFY(cluster.runUntil(60'000, [&] { return cluster.readiness(3) == Readiness::Left; }));
+        QCOMPARE(cluster.operationOutcome(leave)->detail.contains("dynakv forget"), !heals);
         cluster.crash(3);
         cluster.run(2000);
-        QCOMPARE(stateSeenBy(cluster, 0, cluster.idOf(3)), MemberState::Left);
+        QCOMPARE(stateSeenBy(cluster, 0, cluster.idOf(3)),
+                 heals ? MemberState::Left : MemberState::Down);
     }
 
     void newVoterDoesNotAnswerAlone()

@@ -74,7 +74,8 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
     if (m_leave->announcedMs) {
         if (turn.now.monoMs - *m_leave->announcedMs < kRefusalMs)
             return Step::None;
-        return tookMs < kLeaveMsMax - kLeavePatienceMs ? announce() : Step::Left;
+        m_leave->isUnconfirmed = tookMs >= kLeaveMsMax - kLeavePatienceMs;
+        return m_leave->isUnconfirmed ? Step::Left : announce();
     }
     if (tookMs >= kLeaveMsMax) {
         end({OperatorOutcome::Status::NotInTime,
@@ -147,6 +148,9 @@ void Departure::forgotten(const Turn &turn)
         detail += ", except for " + QByteArray::number(lacking) +
                   " that could not take it yet; see `dynakv status`";
     }
+    if (m_leave->isUnconfirmed)
+        detail += ". No member has confirmed the leave. If the others show this node as down, run "
+                  "`dynakv forget` there";
     end({OperatorOutcome::Status::Done,
          detail + ". Stop it now. To use its data directory for a new node, run `dynakvd "
                   "set-aside` there",

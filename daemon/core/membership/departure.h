@@ -54,6 +54,7 @@ private:
         std::optional<qint64> announcedMs = {};  ///< When it told the others to forget it.
         std::optional<qint64> allLeaveMs = {};   ///< When it saw that all members are leaving.
         std::optional<qint64> diskWorkedMs = {}; ///< When the disk last took writes.
+        bool isUnconfirmed = false; ///< No member has answered the announcement in time.
     };
 
     Step giveUp(const QByteArray &why, const Turn &turn);
