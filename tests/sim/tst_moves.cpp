@@ -62,7 +62,7 @@ public:
 private:
     QByteArray runRound()
     {
-        m_mayLoseDisk = true;
+        m_victim.reset();
         if (m_hasFaults)
             losePushes(random(3) * 20);
         const qint64 endMs = m_cluster.nowMs() + (m_nodes > 6 ? 15'000 : 40'000);
@@ -194,12 +194,12 @@ private:
     /// reads would seldom ask just the members that lack it.
     void checkHolders(const WriteResult &write)
     {
-        if (m_losses > 0 || m_layout.groups.isEmpty() || write.key.isEmpty())
+        if (m_layout.groups.isEmpty() || write.key.isEmpty())
             return;
         const Group &group = m_layout.groups.at(slotOf(write.key).partition);
         int lacking = 0;
         for (int node = 0; node < m_cluster.count(); ++node) {
-            if (group.isVoter(m_cluster.idOf(node)))
+            if (group.isVoter(m_cluster.idOf(node)) && node != m_victim)
                 lacking += mayHold(m_cluster.records(node).find(write.key), write) ? 0 : 1;
         }
         if (lacking >= majorityOf(static_cast<int>(group.voters.size())))
@@ -316,7 +316,7 @@ private:
             m_cluster.setCutBothWays(node, other, true);
         } else if (fault == 5) {
             m_cluster.resetLinks(node, other);
-        } else if (m_mayLoseDisk && isReady(m_cluster, node) &&
+        } else if (!m_victim && isReady(m_cluster, node) &&
                    m_cluster.diskState(node).layout.step > 0) {
             loseDisk(node, fault == 6);
         }
@@ -327,7 +327,7 @@ private:
     void loseDisk(int node, bool isWhole)
     {
         ++m_losses;
-        m_mayLoseDisk = false;
+        m_victim = node;
         m_cluster.crash(node);
         if (isWhole) {
             m_gone.insert(node);
@@ -335,6 +335,7 @@ private:
         }
         const std::size_t writes = m_cluster.diskWrites(node);
         m_cluster.truncateDisk(node, writes - m_cluster.random().below(writes / 2));
+        m_counts["losses beside a full disk"] += m_full.empty() ? 0 : 1;
         ++m_counts[isWhole ? "lost disks" : "truncated disks"];
     }
 
@@ -367,7 +368,7 @@ private:
     std::optional<int> m_leaving;
     std::size_t m_leave = 0;
     int m_losses = 0;
-    bool m_mayLoseDisk = true;
+    std::optional<int> m_victim; ///< The node that has lost data in this round.
     bool m_isMoving = false;
     QByteArray m_wrong;
 };
