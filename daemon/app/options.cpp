@@ -26,6 +26,15 @@ Result<QByteArray> parsePrefix(const QByteArray &text)
     return text;
 }
 
+/// Parses the name of a data file or a backup. These are never read or written as a stream.
+Result<QString> parseDataFile(const QByteArray &text)
+{
+    if (text == "-")
+        return {ErrorCode::Invalid,
+                "this command cannot use standard input or output; name a file"};
+    return asPath(text);
+}
+
 /// Returns whether \a text looks like the name of a command. A LISTEN address has a port.
 bool isWord(const QByteArray &text)
 {
@@ -49,7 +58,7 @@ std::vector<Task> allTasks(Options &options, QByteArray &configFile)
         return Option{name, Option::Switch, into(field, always(value))};
     };
     const auto word = [](const char *name, QString &field) {
-        return Option{name, Option::Word, into(field, asPath), true};
+        return Option{name, Option::Word, into(field, parseDataFile), true};
     };
     const Option dataDir{"data-dir", Option::Value, into(file.dataDir, asPath), true};
     return {
@@ -71,7 +80,7 @@ std::vector<Task> allTasks(Options &options, QByteArray &configFile)
         {Action::Export,
          {"dynakvd export",
           "monday.db --output keys.ndjson",
-          {{"file", Option::Words, into(file.inputs, asPath), true},
+          {{"file", Option::Words, into(file.inputs, parseDataFile), true},
            toggle("partial", file.allowsPartial, true),
            {"output", Option::Value, into(file.output, console::parseOutput)},
            {"prefix", Option::Value, into(file.prefix, parsePrefix)}}}},
