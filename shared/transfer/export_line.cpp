@@ -164,8 +164,12 @@ void readValue(MemberReader &reader, ExportRecord &record, bool isEncoded)
 
 void checkKey(MemberReader &reader, const QByteArray &key)
 {
-    if (key.isEmpty() || key.size() > limits::kKeyBytesMax)
-        reader.fail("a key has 1 to 1024 bytes");
+    if (key.isEmpty())
+        reader.fail("its key is empty");
+    // The number of the line is not enough, because etcd prints all keys on one line.
+    if (key.size() > limits::kKeyBytesMax)
+        reader.fail("the key that begins with '" + key.first(64).toPercentEncoding("/:") +
+                    "' has more than 1024 bytes; remove or rename it");
 }
 
 /// Reads the members that a record always has.
