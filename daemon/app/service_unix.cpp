@@ -38,6 +38,7 @@ void returnFreeMemory()
 void prepareProcess()
 {
     ::signal(SIGPIPE, SIG_IGN);
+    ::signal(SIGTTOU, SIG_IGN); // After `stty tostop`, a log line would stop a background job.
     ::signal(SIGXFSZ, SIG_IGN); // A write above the limit of a file's size fails instead.
 #ifdef __GLIBC__
     // Otherwise the heap raises both limits after a large request, and then each thread keeps up to

@@ -29,6 +29,7 @@ private Q_SLOTS:
     void nodeSurvivesEndOfLogReader();
 #ifdef Q_OS_UNIX
     void unreadLogDoesNotStopNode();
+    void terminalDoesNotStopBackgroundNode();
     void tornLogLineIsEnded();
     void nodeReplacesClosedStreams();
     void clientReportsClosedStreams_data();
@@ -128,6 +129,21 @@ void TestStandardStreams::unreadLogDoesNotStopNode()
     QVERIFY(m_node->waitForFinished(20'000));
     QCOMPARE(m_node->exitStatus(), QProcess::NormalExit);
     QCOMPARE(m_node->exitCode(), 0);
+}
+
+/// After `stty tostop`, a terminal sends SIGTTOU to a background job that writes to it.
+void TestStandardStreams::terminalDoesNotStopBackgroundNode()
+{
+    // The system does not stop an orphaned process group, and that of the test may be one.
+    m_node->setChildProcessModifier([before = m_node->childProcessModifier()] {
+        if (before)
+            before();
+        ::setpgid(0, 0);
+    });
+    m_node->start(QStringLiteral(DYNAKV_DAEMON_PATH), arguments());
+    QVERIFY(test::waitUntil([this] { return isServing(); }, 20'000));
+    QCOMPARE(::kill(static_cast<pid_t>(m_node->processId()), SIGTTOU), 0);
+    QVERIFY(logRequests(100));
 }
 
 void TestStandardStreams::tornLogLineIsEnded()
