@@ -106,8 +106,8 @@ QByteArray DiskReserve::whyFull() const
     const auto mib = [](qint64 bytes) { return QByteArray::number(bytes >> 20) + " MiB"; };
     return "the disk is full: " + mib(m_space.free) + " of " + mib(m_space.total) +
            " are free, and the node needs " + mib(liveBytes() + 3 * spareOn(m_space)) +
-           " to compact its data file; values are refused until keys were deleted or there is more "
-           "space";
+           " to compact its data file, plus twice the size of each new value; delete keys or "
+           "free space";
 }
 
 bool DiskReserve::isTight() const
