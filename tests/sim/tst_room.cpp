@@ -24,6 +24,24 @@ private Q_SLOTS:
         QVERIFY(becomesBalanced(move, 40'000));
     }
 
+    /// A regular comparison with that member can be minutes away in a large cluster.
+    void memberIsNotBehindAfterItHasRoomAgain()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(10));
+        cluster.run(120'000);
+        fillDisks(cluster, {9});
+        for (int i = 0; i < 200; ++i)
+            cluster.put(i % 9, keyOf(i), "v", kDefaultWriteConcern);
+        cluster.run(500);
+        fillDisks(cluster, {});
+        cluster.run(15'000);
+        for (int node = 0; node < 9; ++node) {
+            const MemberView member = memberSeenBy(cluster, node, cluster.idOf(9));
+            QCOMPARE(member.problems.empty() ? QByteArray() : member.problems[0].text, "");
+        }
+    }
+
     void placesFollowMemoryAndZones()
     {
         Split cluster;

@@ -115,9 +115,10 @@ void HintedHandoff::acknowledged(NodeId peer, const PushAck &ack, const Turn &tu
         if (ack.isStored)
             settle(member, *push);
         else
-            hint(member, *push); // The push counts as pending until the next comparison.
+            hint(member, *push);
         link.pushedKeys -= std::exchange(push->keys, {}).size();
         push->isStored |= ack.isStored;
+        push->isRefused = !push->isStored;
         link.dropPushes(0);
     } else if (ack.id != 0 && ack.id == link.batch.number) {
         const Sent batch = std::exchange(link.batch, {});
@@ -210,7 +211,7 @@ std::vector<NodeId> HintedHandoff::tick(const Turn &turn)
         if (link.batch.number != 0 && nowMs > link.repeatMs)
             link.batch = {}; // The batch or its answer was dropped.
         proceed(member, turn);
-        if (link.id != 0 && member.dropped != 0 && member.hints.empty() &&
+        if (link.id != 0 && member.awaitsComparison() && member.hints.empty() &&
             nowMs >= link.compareMs) {
             link.compareMs = nowMs + kPauseMs;
             toCompare.push_back(id);
@@ -219,7 +220,8 @@ std::vector<NodeId> HintedHandoff::tick(const Turn &turn)
             member.lacksSinceMs = 0;
         else if (member.lacksSinceMs == 0)
             member.lacksSinceMs = nowMs;
-        m_isIdle &= !member.lacks() && link.batch.number == 0 && !link.isLossy && !link.lateMs;
+        m_isIdle &= !member.lacks() && !member.awaitsComparison() && link.batch.number == 0 &&
+                    !link.isLossy && !link.lateMs;
     }
     return toCompare;
 }

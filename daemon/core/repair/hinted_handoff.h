@@ -69,7 +69,8 @@ public:
     /// was at \a beganId. \a isWhole: the peer has stored all of it.
     void compared(NodeId peer, qint64 beganMs, quint64 beganId, bool isWhole);
     /// Continues the replays. Hints for nodes that are no longer members are dropped.
-    /// Returns the members that need a comparison now, because not all their hints found room.
+    /// Returns the members that need a comparison now, because not all their hints found room, or
+    /// because they have refused a push and now store records again.
     std::vector<NodeId> tick(const Turn &turn);
     /// Sends the next batch. Returns false if \a event is not for a replay.
     bool resumed(const Resumed &event, const Turn &turn);
@@ -100,6 +101,7 @@ private:
         qint64 atMs = 0;
         std::vector<QByteArray> keys = {};
         bool isStored = false;
+        bool isRefused = false; ///< It stays pending until the next comparison.
     };
     /// State that ends with the link.
     struct OnLink
@@ -130,6 +132,10 @@ private:
         OnLink link = {};
 
         [[nodiscard]] bool lacks() const { return !hints.empty() || dropped != 0; }
+        [[nodiscard]] bool awaitsComparison() const
+        {
+            return dropped != 0 || (!link.pushes.empty() && link.pushes.front().isRefused);
+        }
     };
 
     [[nodiscard]] const Member &at(NodeId peer) const;
