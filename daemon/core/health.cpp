@@ -402,7 +402,11 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     const qint64 offsetMs = row.clockOffsetMs.value_or(0);
     if (isClockOffset(offsetMs, link) && !m_node.clockVote.isOff() && ownClockErrorMs() == 0)
         addClockOffset(row, offsetMs, "the node that answers");
-    if (row.pushLagMs.value_or(0) >= kPushLagMs)
+    // Without a link, the peer may have got the writes from another member.
+    if (row.pushLagMs.value_or(0) >= kPushLagMs && link == nullptr)
+        addProblem(row, ProblemKind::Behind,
+                   "has not confirmed writes for " + durationText(*row.pushLagMs));
+    else if (row.pushLagMs.value_or(0) >= kPushLagMs)
         addProblem(row, ProblemKind::Behind,
                    "is " + durationText(*row.pushLagMs) + " behind with writes");
     else if ((told & (kFetchesLong | bitOf(ProblemKind::Behind))) == kFetchesLong)

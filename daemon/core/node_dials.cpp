@@ -63,8 +63,10 @@ void Node::Impl::endCheck(NodeId member, const LinkOpened &opened)
 bool Node::Impl::needsCheck(const MemberRecord &member, const Link &link) const
 {
     const auto known = m_node.history.find(member.id);
-    const bool wasDialledThere =
-        link.sent.wanted == member.id || (link.isOutgoing && link.peerHost == member.cluster.host);
+    // A member that does not advertise its address may have changed it since the dial.
+    const bool isAdvertised = !link.theirs->advertisedHost.isEmpty();
+    const bool wasDialledThere = (link.sent.wanted == member.id && isAdvertised) ||
+                                 (link.isOutgoing && link.peerHost == member.cluster.host);
     return !wasDialledThere &&
            (known == m_node.history.end() || known->second.answeredAt != member.cluster);
 }

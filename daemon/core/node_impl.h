@@ -109,7 +109,10 @@ private:
     void refusedBy(Link &link, const Refusal &refusal);
     bool settleDuplicate(Link &link, const Hello &hello);
     void establish(Link &link);
+    [[nodiscard]] bool learnsHost() const;
     void learnHost();
+    void tryOtherIpVersion(const Link &link);
+    void useHost(const QByteArray &host);
     void refuse(Link &link, Refusal::Reason reason, const QByteArray &text, quint64 claim = 0);
     enum class Redial : quint8 { Soon, Later };
     void dropLink(LinkId id, Redial redial = Redial::Soon, const QByteArray &fault = {});
@@ -197,6 +200,7 @@ private:
 
     static constexpr const char *kUnknownHost = "127.0.0.1"; ///< Until a link shows the address.
     QByteArray m_selfHost;
+    QByteArray m_failedHost; ///< The last address that tryOtherIpVersion() gave up.
     /// Requests for a comparison that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;
     bool m_isSyncUrgent = false;       ///< At the end of this turn the next comparison begins.

@@ -22,6 +22,12 @@ QByteArray otherProtocol(const Hello &mine, const Hello &theirs)
            protocolOf(theirs) + "; upgrade node " + toHex16(older.node);
 }
 
+/// Returns whether other machines can use \a host, the address at this end of a link.
+bool isUsableByOthers(const QByteArray &host)
+{
+    return !host.isEmpty() && !base::Endpoint{host, 0}.isLoopback();
+}
+
 } // namespace
 
 void Node::Impl::on(const LinkOpened &opened)
@@ -269,17 +275,22 @@ void Node::Impl::establish(Link &link)
     m_isViewDirty = true;
 }
 
+bool Node::Impl::learnsHost() const
+{
+    return m_node.config.advertisedHost.isEmpty() && m_node.config.api.isWildcard();
+}
+
 /// A node that listens on all addresses learns its own from its links. It keeps one as long as a
 /// link uses it. It goes back to the loopback only when all other members have left: no link would
 /// show a new address then, and clients replace the loopback with the address that they asked.
 void Node::Impl::learnHost()
 {
-    if (!m_node.config.advertisedHost.isEmpty() || !m_node.config.api.isWildcard())
+    if (!learnsHost())
         return;
     QByteArray learned;
     for (const auto &[peer, link] : m_node.links.byPeer()) {
         const QByteArray &host = link->localHost;
-        if (host.isEmpty() || base::Endpoint{host, 0}.isLoopback())
+        if (!isUsableByOthers(host))
             continue;
         if (host == m_selfHost)
             return;
@@ -287,13 +298,29 @@ void Node::Impl::learnHost()
     }
     const bool isLast = m_node.members.all().size() > 1 && m_node.members.memberCount() == 1 &&
                         m_node.members.self().state != MemberState::Left;
-    if (!learned.isEmpty()) {
-        m_selfHost = learned;
+    if (!learned.isEmpty())
+        useHost(learned);
+    else if (isLast && std::exchange(m_selfHost, kUnknownHost) != kUnknownHost)
         updateSelf();
-        info("reachable at " + base::Endpoint{learned, m_node.config.api.port}.toString());
-    } else if (isLast && std::exchange(m_selfHost, kUnknownHost) != kUnknownHost) {
-        updateSelf();
-    }
+}
+
+/// The peer of \a link does not reach this node's address. If the link uses the other IP version,
+/// the peer may have only that one. A firewall can block both, so the node does not change back.
+void Node::Impl::tryOtherIpVersion(const Link &link)
+{
+    const QByteArray &host = link.localHost;
+    if (!learnsHost() || !isUsableByOthers(host) || host == m_failedHost ||
+        host.contains(':') == m_selfHost.contains(':'))
+        return;
+    m_failedHost = m_selfHost;
+    useHost(host);
+}
+
+void Node::Impl::useHost(const QByteArray &host)
+{
+    m_selfHost = host;
+    updateSelf();
+    info("reachable at " + base::Endpoint{host, m_node.config.api.port}.toString());
 }
 
 void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &text, quint64 claim)

@@ -35,6 +35,7 @@ struct NodeBench
     std::vector<core::Log> logs = {};
     std::vector<core::Answered<core::OperatorRequest>> operated = {};
     core::LinkId lastLink = 0;
+    QByteArray localHost = "10.0.0.10"; ///< The node's address on the links that open() makes.
     struct Peer
     {
         core::LinkId link = 0;
@@ -124,7 +125,7 @@ struct NodeBench
         peer.hello.apiPort = 6660;
         peer.hello.clusterPort = 16660;
         peer.hello.memberCount = memberCount;
-        feed(core::LinkOpened{peer.link, isOutgoing, 0, "10.0.0.10", "10.0.0.1"});
+        feed(core::LinkOpened{peer.link, isOutgoing, 0, localHost, "10.0.0.1"});
         return peer;
     }
     void receive(const Peer &peer, core::Message message)

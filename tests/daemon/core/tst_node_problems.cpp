@@ -93,7 +93,9 @@ private Q_SLOTS:
     void tooFewMembersForTheDefaultsAreShown();
     void tooFewDisksAreShown();
     void diskThatRefusesCopiesIsTold();
+    void memberWithoutLinkIsNotSaidToLackWrites();
     void memberBehindFirewallIsShown();
+    void nodeBehindFirewallChangesItsIpVersionOnce();
 };
 
 /// The member dials this node from its own address. After its restart, nothing can dial the member.
@@ -117,6 +119,30 @@ void TestNodeProblems::memberBehindFirewallIsShown()
         QCOMPARE(std::ranges::count(bench.row(1).problems, Kind::WrongAddress, &Problem::kind),
                  hasFirewall ? 1 : 0);
         bench.feed(LinkClosed{peer.link});
+    }
+}
+
+/// One member is linked over IPv4 and one over IPv6. Neither reaches this node at any address.
+void TestNodeProblems::nodeBehindFirewallChangesItsIpVersionOnce()
+{
+    Bench bench;
+    bench.config.api.host = "::";
+    bench.start();
+    std::array peers{bench.join(20), Bench::Peer()};
+    bench.localHost = "fd00::10";
+    peers[1] = bench.join(21);
+    QCOMPARE(bench.row(kSelf).address, "10.0.0.10:6660");
+    for (int round = 0; round < 3; ++round) {
+        for (Bench::Peer &peer : peers) {
+            Heartbeat beat;
+            beat.sequence = ++peer.sequence;
+            beat.wallMs = bench.now.wallMs;
+            beat.problems = kAddressFails;
+            bench.receive(peer, beat);
+            bench.tick(1);
+            if (round > 0)
+                QCOMPARE(bench.row(kSelf).address, "[fd00::10]:6660");
+        }
     }
 }
 
@@ -399,6 +425,17 @@ void TestNodeProblems::ownProblemIsNotShownForMemberWithoutLink()
     cluster.isCutOff = true;
     cluster.pass(8000);
     QCOMPARE(cluster.problemsOf(21), std::vector{Kind::ConnectionBroken});
+}
+
+/// The member may have got the writes from the third one.
+void TestNodeProblems::memberWithoutLinkIsNotSaidToLackWrites()
+{
+    Cluster cluster;
+    cluster.isCutOff = true;
+    cluster.bench.feed(LinkClosed{cluster.peers[1].link});
+    (void)cluster.bench.write("key");
+    cluster.pass(12'000);
+    QVERIFY(cluster.bench.row(21).problems.back().text.contains("has not confirmed writes for"));
 }
 
 void TestNodeProblems::hangingDiskIsShownWithoutOwnClients()
