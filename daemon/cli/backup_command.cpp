@@ -40,11 +40,6 @@ constexpr const char *kCurrentTarget = "/readyz?reads&current";
 
 using Sink = std::function<bool(const QByteArray &)>;
 
-enum class Extent : quint8 {
-    AllKeys,  ///< The only file of a backup.
-    OneMember ///< One file of a directory. Other files have the writes that its node lacks.
-};
-
 /// The partitions of one node.
 struct Share
 {
@@ -125,7 +120,7 @@ bool isSeal(const QByteArray &tail)
     return tail.size() == kSealBytes && tail.startsWith("DYKF") && tail[kTypeOffset] == kSealType;
 }
 
-Exchange downloadFile(Session &session, const base::Endpoint &node, const char *target,
+Exchange downloadFile(Session &session, const base::Endpoint &node, const QByteArray &target,
                       const Sink &sink)
 {
     client::Request wanted = request(Method::Post, target);
@@ -179,16 +174,20 @@ Exchange downloadWhole(Session &session, const base::Endpoint &node, const Sink 
 /// Downloads a backup into \a sink, from a node that is up to date and can write a copy of its
 /// data. Waits while that node compacts its data file. If a download breaks off, \a rewind empties
 /// the sink for the next node, or returns false.
+///
+/// With the id of a \a member, downloads only that member's keys, even if it lacks writes.
 Exchange download(Access access, const Sink &sink, const std::function<bool()> &rewind,
-                  Extent extent)
+                  const QByteArray &member = {})
 {
+    QByteArray memberTarget = "/v1/backup?force";
+    addParameter(memberTarget, "node", member);
     QElapsedTimer waited;
     waited.start();
     bool hasWaited = false;
     while (true) {
         Session session(access);
         base::Endpoint node = access.nodes.front();
-        if (extent == Extent::AllKeys) {
+        if (member.isEmpty()) {
             // This finds a node that has all data. A dead one would be waited for too long.
             Exchange found = session.ask(request(Method::Get, kCurrentTarget));
             if (QByteArray &why = found.failure.message;
@@ -204,9 +203,8 @@ Exchange download(Access access, const Sink &sink, const std::function<bool()> &
             hasBegun = true;
             return sink(piece);
         };
-        Exchange exchange = extent == Extent::AllKeys
-                                ? downloadWhole(session, node, take)
-                                : downloadFile(session, node, "/v1/backup?force", take);
+        Exchange exchange = member.isEmpty() ? downloadWhole(session, node, take)
+                                             : downloadFile(session, node, memberTarget, take);
         if (hasBegun && (exchange.status != 0 || !rewind()))
             return exchange;
         const QByteArray &code = exchange.failure.problem.code;
@@ -249,8 +247,7 @@ ExitCode printBackup(Session &session)
         size += piece.size();
         return print(piece) == ExitCode::Done;
     };
-    const Exchange exchange = download(
-        session.access(), sink, [] { return false; }, Extent::AllKeys);
+    const Exchange exchange = download(session.access(), sink, [] { return false; });
     if (!isDone(exchange))
         return fail(fail(exchange), "the backup is incomplete");
     printNote(summaryOf(size, exchange, "standard output"));
@@ -274,7 +271,9 @@ public:
     Q_DISABLE_COPY_MOVE(Drafts)
 
     /// Downloads a backup that publish() will call \a path. An error is one of the local disk.
-    base::Result<Exchange> add(const QString &path, const Access &access, Extent extent)
+    /// See download() for \a member.
+    base::Result<Exchange> add(const QString &path, const Access &access,
+                               const QByteArray &member = {})
     {
         auto file = m_files.open(draftOf(path), base::FileSystem::OpenMode::New);
         if (!file)
@@ -291,7 +290,7 @@ public:
             draft.bytes = 0;
             return draft.file->truncate(0).ok();
         };
-        Exchange exchange = download(access, sink, rewind, extent);
+        Exchange exchange = download(access, sink, rewind, member);
         if (error)
             return *error;
         return exchange;
@@ -339,7 +338,7 @@ private:
 ExitCode saveBackup(Session &session, const QString &path)
 {
     Drafts drafts;
-    const auto exchange = drafts.add(path, session.access(), Extent::AllKeys);
+    const auto exchange = drafts.add(path, session.access());
     if (exchange && !isDone(*exchange))
         return fail(*exchange);
     const auto size = exchange ? drafts.publish() : exchange.error();
@@ -366,12 +365,11 @@ base::Result<std::vector<Share>> downloadMembers(const Access &members, const QD
         const qint64 step = shares.empty() ? share.step : shares.front().step;
         if (isDone(share.answer) && share.step == step) {
             // The name comes from the network, so it must not be able to be a path.
-            const QString name =
-                QString::fromLatin1(share.node.toUtf8().toPercentEncoding() + ".db");
+            const QByteArray id = share.node.toUtf8();
+            const QString name = QString::fromLatin1(id.toPercentEncoding() + ".db");
             const Exchange current =
                 session.askOnly(node, request(Method::Get, kCurrentTarget), kStatusPatienceMs);
-            const auto exchange =
-                drafts.add(directory.absoluteFilePath(name), access, Extent::OneMember);
+            const auto exchange = drafts.add(directory.absoluteFilePath(name), access, id);
             if (!exchange)
                 return {base::ErrorCode::Io, exchange.error().message};
             // A backup from memory breaks off if partitions move.
@@ -379,6 +377,8 @@ base::Result<std::vector<Share>> downloadMembers(const Access &members, const QD
             share.isBehind = current.failure.problem.code == "catching_up";
             if (!isDone(*exchange) && (!isDone(share.answer) || share.step == step))
                 share = Share{*exchange};
+            else if (isDone(share.answer) && share.node.toUtf8() != id)
+                share = Share{{.failure = {.message = "this address leads to several members"}}};
         }
         if (!isDone(share.answer))
             printNote("warning: no file from " + node.toString() + ": " +
@@ -428,6 +428,31 @@ ExitCode finishDirectory(const std::vector<Share> &shares, std::size_t members, 
                  "; `dynakvd export` and `dynakv import` fill a new cluster with it\n");
 }
 
+/// Returns an address for each member. If this machine does not reach a member at the address in
+/// \a status, one that the user has named may lead there: a forwarded port, or another network.
+std::vector<base::Endpoint> routesToMembers(Session &session,
+                                            const base::api::ClusterStatus &status,
+                                            const base::Endpoint &asked)
+{
+    const auto idAt = [&session](const base::Endpoint &node) {
+        const Exchange answer = session.askOnly(node, request(Method::Get, "/v1/cluster"));
+        return objectIn(answer).value(u"node_id").toString().toUtf8();
+    };
+    std::vector<base::Endpoint> routes = client::addressesOf(status, asked);
+    for (const base::Endpoint &named : session.nodes()) {
+        if (std::ranges::count(routes, named) > 0)
+            continue;
+        const auto member =
+            std::ranges::find(status.members, idAt(named), &base::api::MemberStatus::id);
+        if (member == status.members.end() || member->state == "left")
+            continue;
+        const auto route = std::ranges::find(routes, member->address, &base::Endpoint::toString);
+        if (route != routes.end() && idAt(*route) != member->id)
+            *route = named;
+    }
+    return routes;
+}
+
 ExitCode saveDirectory(Session &session, const QString &path)
 {
     // Files of an older backup would bring deleted keys back.
@@ -444,7 +469,7 @@ ExitCode saveDirectory(Session &session, const QString &path)
         if (!isDone(found) || !status)
             return isDone(found) ? failToRead(found, status.error()) : fail(found);
         Access members = session.access();
-        members.nodes = client::addressesOf(*status, found.node);
+        members.nodes = routesToMembers(session, *status, found.node);
         members.cluster = status->clusterId;
         Drafts drafts;
         const auto shares = downloadMembers(members, directory, drafts);

@@ -53,7 +53,7 @@ constexpr std::array kRoutes{
     Route{Method::Get, "/v1/revoked-tokens", getRevokedTokens},
     Route{Method::Post, "/v1/admin/leave", postLeave, Need::Everything, {"node"}},
     // Not GET, which every web page can make a browser send.
-    Route{Method::Post, "/v1/backup", postNewBackup, Need::Everything, {"force"}},
+    Route{Method::Post, "/v1/backup", postNewBackup, Need::Everything, {"force", "node"}},
     Route{Method::Get, "/v1/backups", getBackups},
     Route{Method::Get, "/v1/backups/{name}", getKeptBackup},
     Route{Method::Delete, "/v1/backups/{name}", deleteBackup, Need::Everything, {"node"}},

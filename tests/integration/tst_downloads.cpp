@@ -199,6 +199,7 @@ void TestDownloads::memberThatIsBehindGivesWarning()
         return nodeAnswer(200, request.method == "POST" ? QByteArray("data")
                                                         : QJsonDocument(toJson(status)).toJson());
     });
+    status.nodeId = "00000000000000a1";
     status.members = {{.address = node.endpoint().toString(), .state = "alive"}};
     const ExitResult result =
         runWithFakes("backup behind/ --node " + node.endpoint().toString(), m_directory.path());

@@ -55,6 +55,7 @@ private Q_SLOTS:
     void wrongAddressIsReported();
     void clusterPortFollowsAdvertisedPort();
     void listedAddressesAreReachable();
+    void membersChooseTheIpVersionThatAllReach();
     void nameWithDeadAddressIsReached();
     void sharedNameMayHideACluster_data();
     void sharedNameMayHideACluster();
@@ -333,6 +334,14 @@ void TestHostNames::wrongAddressIsReported()
     for (const int node : {0, 1})
         QTRY_VERIFY_WITH_TIMEOUT(
             m_cluster->ask(node, "GET", "/v1/cluster").body.contains("wrong_address"), 30'000);
+    // A backup still reaches the member, at the address that the user has named.
+    const LocalNetwork::OnMachine at(network(), 2);
+    const QTemporaryDir backups;
+    const test::ExitResult backup =
+        test::runClient({QStringLiteral("backup"), QStringLiteral("all/"),
+                         QStringLiteral("--node=10.89.0.1:6660,10.89.0.2:6660")},
+                        backups.path(), {}, 90'000);
+    QVERIFY2(backup.out.contains("from 2 of 2 members"), (backup.out + backup.err).constData());
 }
 
 /// Otherwise containers with published ports on one host would replace each other.
@@ -371,6 +380,30 @@ void TestHostNames::listedAddressesAreReachable()
     };
     for (int machine = 0; machine < kMachines; ++machine)
         QTRY_VERIFY_WITH_TIMEOUT(areReachable(machine), 30'000);
+}
+
+/// Two members meet over IPv6. The third machine has only IPv4.
+void TestHostNames::membersChooseTheIpVersionThatAllReach()
+{
+    for (int machine = 0; machine < kMachines; ++machine)
+        writeHosts(machine, {});
+    if (!addIpv6())
+        QSKIP("this system has no IPv6");
+    network().setAddresses(0, {QStringLiteral("10.89.0.1/24")});
+    QVERIFY(launch(1, "::", {}));
+    QVERIFY(launch(2, "::", {"[fd89::2]:6660"}));
+    const QList<QByteArray> ipv4{"10.89.0.1:6660", "10.89.0.2:6660", "10.89.0.3:6660"};
+    // In the second round, the third node dials the addresses that it has stored.
+    for (int round = 0; round < 2; ++round) {
+        QTRY_VERIFY_WITH_TIMEOUT(membersAt(1, "127.0.0.1").contains("[fd89::2]:6660") &&
+                                     membersAt(1, "127.0.0.1").contains("[fd89::3]:6660"),
+                                 60'000);
+        QVERIFY(launch(0, "0.0.0.0", {"10.89.0.2:6660"}));
+        QTRY_COMPARE_WITH_TIMEOUT(membersAt(0, "127.0.0.1"), ipv4, 60'000);
+        QTRY_VERIFY_WITH_TIMEOUT(
+            !m_cluster->ask(0, "GET", "/v1/cluster").body.contains("wrong_address"), 30'000);
+        QCOMPARE(m_cluster->node(0).terminate(), 0);
+    }
 }
 
 /// Each name has an IPv6 address at which no machine answers. The system prefers it.

@@ -93,6 +93,7 @@ void TestBackups::nodeThatIsBehindSendsBackupOnlyWithForce()
     m_server->coordinator.setBehind();
     QVERIFY(answerTo("POST /v1/backup HTTP/1.1").startsWith("HTTP/1.1 503 "));
     QVERIFY(answerTo("POST /v1/backup?force HTTP/1.1").endsWith("\r\n\r\ncontent"));
+    QVERIFY(answerTo("POST /v1/backup?force&node=other HTTP/1.1").startsWith("HTTP/1.1 409 "));
     m_server->coordinator.setReadiness(core::Readiness::Joining);
     QVERIFY(answerTo("POST /v1/backup?force HTTP/1.1").startsWith("HTTP/1.1 503 "));
 }
