@@ -200,7 +200,7 @@ private:
 
     static constexpr const char *kUnknownHost = "127.0.0.1"; ///< Until a link shows the address.
     QByteArray m_selfHost;
-    QByteArray m_failedHost; ///< The last address that tryOtherIpVersion() gave up.
+    QByteArray m_failedHost; ///< The last IPv6 address that tryOtherIpVersion() gave up.
     /// Requests for a comparison that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;
     bool m_isSyncUrgent = false;       ///< At the end of this turn the next comparison begins.

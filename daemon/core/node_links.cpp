@@ -305,14 +305,16 @@ void Node::Impl::learnHost()
 }
 
 /// The peer of \a link does not reach this node's address. If the link uses the other IP version,
-/// the peer may have only that one. A firewall can block both, so the node does not change back.
+/// the peer may have only that one. A firewall can block both. Then the node stays with IPv4,
+/// which most machines have.
 void Node::Impl::tryOtherIpVersion(const Link &link)
 {
     const QByteArray &host = link.localHost;
     if (!learnsHost() || !isUsableByOthers(host) || host == m_failedHost ||
         host.contains(':') == m_selfHost.contains(':'))
         return;
-    m_failedHost = m_selfHost;
+    if (m_selfHost.contains(':'))
+        m_failedHost = m_selfHost;
     useHost(host);
 }
 

@@ -95,7 +95,7 @@ private Q_SLOTS:
     void diskThatRefusesCopiesIsTold();
     void memberWithoutLinkIsNotSaidToLackWrites();
     void memberBehindFirewallIsShown();
-    void nodeBehindFirewallChangesItsIpVersionOnce();
+    void nodeBehindFirewallStaysWithIpv4();
 };
 
 /// The member dials this node from its own address. After its restart, nothing can dial the member.
@@ -123,7 +123,7 @@ void TestNodeProblems::memberBehindFirewallIsShown()
 }
 
 /// One member is linked over IPv4 and one over IPv6. Neither reaches this node at any address.
-void TestNodeProblems::nodeBehindFirewallChangesItsIpVersionOnce()
+void TestNodeProblems::nodeBehindFirewallStaysWithIpv4()
 {
     Bench bench;
     bench.config.api.host = "::";
@@ -132,6 +132,7 @@ void TestNodeProblems::nodeBehindFirewallChangesItsIpVersionOnce()
     bench.localHost = "fd00::10";
     peers[1] = bench.join(21);
     QCOMPARE(bench.row(kSelf).address, "10.0.0.10:6660");
+    bool hasTriedIpv6 = false;
     for (int round = 0; round < 3; ++round) {
         for (Bench::Peer &peer : peers) {
             Heartbeat beat;
@@ -140,10 +141,12 @@ void TestNodeProblems::nodeBehindFirewallChangesItsIpVersionOnce()
             beat.problems = kAddressFails;
             bench.receive(peer, beat);
             bench.tick(1);
+            hasTriedIpv6 |= bench.row(kSelf).address == "[fd00::10]:6660";
             if (round > 0)
-                QCOMPARE(bench.row(kSelf).address, "[fd00::10]:6660");
+                QCOMPARE(bench.row(kSelf).address, "10.0.0.10:6660");
         }
     }
+    QVERIFY(hasTriedIpv6);
 }
 
 void TestNodeProblems::hangingDiskIsShown()
