@@ -203,6 +203,7 @@ private:
     QByteArray m_failedHost; ///< The last IPv6 address that tryOtherIpVersion() gave up.
     /// Requests for a comparison that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;
+    qint64 m_syncPausedUntilMs = 0;    ///< While the disk fails, no comparison begins before.
     bool m_isSyncUrgent = false;       ///< At the end of this turn the next comparison begins.
     bool m_isLost = false;             ///< See isLostToOtherCluster().
     base::Endpoint m_joinAddress = {}; ///< Its address when it joined. Empty after a restart.

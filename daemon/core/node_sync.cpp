@@ -76,6 +76,10 @@ void Node::Impl::beginSync()
         m_node.gap.fetching(peer, m_now.monoMs);
         return scheduleSync(peer, AntiEntropy::kSoonMs);
     }
+    // A failing disk refuses all fetched records, so quick repeats would only fill the network.
+    if (!m_node.disk.broken().isEmpty() && m_node.readiness != Readiness::Leaving &&
+        m_now.monoMs < m_syncPausedUntilMs)
+        return scheduleSync(peer, AntiEntropy::kSoonMs);
     if (link == nullptr)
         return; // The next link with that peer plans a new one.
     const Heartbeat &heartbeat = link->last;
@@ -126,6 +130,7 @@ void Node::Impl::finishSync()
     if (session.state() != SyncSession::State::Complete) {
         info("comparing with " + toHex16(peer) + " broke off; it is tried again");
         m_node.gap.pause(m_now.monoMs + AntiEntropy::kSoonMs);
+        m_syncPausedUntilMs = m_now.monoMs + AntiEntropy::kPeriodMs;
         return scheduleSync(peer, AntiEntropy::kSoonMs);
     }
     m_purger.compared(peer, session, m_now);

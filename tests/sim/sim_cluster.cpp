@@ -361,6 +361,7 @@ void SimCluster::tick(int node, quint64 boot)
         m_nodes[at(node)].records->setTime(timeAt(m_nodes[at(node)]).wallMs);
         deliver(node, boot,
                 core::Tick{{.usedPermille = m_nodes[at(node)].diskUsedPermille,
+                            .broken = m_nodes[at(node)].isDiskBroken ? "I/O error" : "",
                             .roomBytes = m_nodes[at(node)].diskRoomBytes,
                             .heldBytes = m_nodes[at(node)].diskHeldBytes}});
         tick(node, boot);

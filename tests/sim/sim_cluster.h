@@ -108,6 +108,8 @@ public:
     }
     void setDiskUsed(int node, quint32 permille) { m_nodes[at(node)].diskUsedPermille = permille; }
     /// While the disk is full, every write to it fails.
+    /// Makes all appends fail, as after an I/O error.
+    void setDiskBroken(int node, bool isBroken) { m_nodes[at(node)].isDiskBroken = isBroken; }
     void setDiskFull(int node, bool isFull) { m_nodes[at(node)].isDiskFull = isFull; }
     /// Even while its disk is full, \a node can store its state and deletes, and drop partitions.
     void keepRoomForState(int node) { m_nodes[at(node)].hasRoomForState = true; }
@@ -327,6 +329,7 @@ private:
         bool isPaused = false;
         bool isHostUp = true;
         bool isDiskFull = false;
+        bool isDiskBroken = false;
         bool hasRoomForState = false;
         qint64 diskRoomBytes = -1;    ///< What the node is told. Writes do not change it.
         qint64 diskHeldBytes = -1;    ///< The same.

@@ -188,6 +188,10 @@ void SimCluster::append(Machine &machine, core::Append append)
             return; // It crashed before the sync.
         if (on.store)
             on.unfinished.pop_front();
+        if (on.isDiskBroken)
+            return deliver(
+                node, boot,
+                core::Committed{append.ticket, core::Committed::Result::Failed, {}, "I/O error"});
         const bool hasValues =
             std::ranges::count(append.records, core::RecordKind::Value, &core::Record::kind) > 0;
         const bool isFull = on.isDiskFull && (hasValues || !on.hasRoomForState);

@@ -87,6 +87,7 @@ private Q_SLOTS:
     void writerIsCurrentDuringItsOwnReplay();
     void restartedNodeWithFullDiskGivesItsWrites();
     void fullDiskGetsFewValuesAgain();
+    void failingDiskFetchesSeldom();
     void pushesOnDeadLinkBecomeHints();
     void comparisonRepairsWritesWithoutHints();
     void interruptedReplayContinues();
@@ -437,6 +438,27 @@ void TestMissedWrites::fullDiskGetsFewValuesAgain()
     QCOMPARE_LT(values, 5 * kKeys); // About 18 comparisons have run.
     cluster.setDiskFull(2, false);
     QVERIFY(converges(cluster, 30'000));
+}
+
+void TestMissedWrites::failingDiskFetchesSeldom()
+{
+    HintingCluster cluster(1);
+    cluster.fill(10);
+    cluster.setDiskBroken(2, true);
+    for (int i = 0; i < 2000; ++i) {
+        cluster.put(0, keyOf(i), "1");
+        cluster.run(1);
+    }
+    cluster.run(30'000);
+    int comparisons = 0;
+    cluster.onSend([&](const Message &message) {
+        comparisons += std::holds_alternative<RootsRequest>(message) ? 1 : 0;
+        return qint64{0};
+    });
+    cluster.run(60'000);
+    QCOMPARE_LT(comparisons, 40); // Of all three nodes.
+    cluster.setDiskBroken(2, false);
+    QVERIFY(converges(cluster, 15'000));
 }
 
 /// Pushes are lost until the node notices that the link has failed.
