@@ -21,6 +21,7 @@
 #include <array>
 #include <bitset>
 #include <cstdlib>
+#include <map>
 #include <memory>
 #include <optional>
 
@@ -439,15 +440,21 @@ std::vector<base::Endpoint> routesToMembers(Session &session,
         return objectIn(answer).value(u"node_id").toString().toUtf8();
     };
     std::vector<base::Endpoint> routes = client::addressesOf(status, asked);
+    std::map<QByteArray, QByteArray> unreached; // The address of each member, by its id.
+    for (const base::api::MemberStatus &member : status.members) {
+        const auto route = std::ranges::find(routes, member.address, &base::Endpoint::toString);
+        if (member.state != "left" && route != routes.end() && idAt(*route) != member.id)
+            unreached[member.id] = member.address;
+    }
+    const std::vector<base::Endpoint> listed = routes;
     for (const base::Endpoint &named : session.nodes()) {
-        if (std::ranges::count(routes, named) > 0)
+        if (unreached.empty() || std::ranges::count(listed, named) > 0)
             continue;
-        const auto member =
-            std::ranges::find(status.members, idAt(named), &base::api::MemberStatus::id);
-        if (member == status.members.end() || member->state == "left")
+        const auto member = unreached.extract(idAt(named));
+        if (!member)
             continue;
-        const auto route = std::ranges::find(routes, member->address, &base::Endpoint::toString);
-        if (route != routes.end() && idAt(*route) != member->id)
+        const auto route = std::ranges::find(routes, member.mapped(), &base::Endpoint::toString);
+        if (route != routes.end())
             *route = named;
     }
     return routes;
