@@ -107,9 +107,9 @@ public:
         m_nodes[at(node)].diskHeldBytes = heldBytes;
     }
     void setDiskUsed(int node, quint32 permille) { m_nodes[at(node)].diskUsedPermille = permille; }
-    /// While the disk is full, every write to it fails.
     /// Makes all appends fail, as after an I/O error.
     void setDiskBroken(int node, bool isBroken) { m_nodes[at(node)].isDiskBroken = isBroken; }
+    /// While the disk is full, every write to it fails.
     void setDiskFull(int node, bool isFull) { m_nodes[at(node)].isDiskFull = isFull; }
     /// Even while its disk is full, \a node can store its state and deletes, and drop partitions.
     void keepRoomForState(int node) { m_nodes[at(node)].hasRoomForState = true; }

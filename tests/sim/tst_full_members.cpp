@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/hybrid_clock.h"
 #include "tests/sim/sim_questions.h"
 
 #include <QTest>
@@ -55,6 +56,7 @@ private Q_SLOTS:
     void valuesFromBeforeTheOutageMakeRoomToo();
     void returningMemberDropsExpiredValuesAtOnce();
     void expiredValuesMakeRoomOnTheDisk();
+    void tombstoneOfExpiredValueHasARealDate();
     void expiredValuesMakeRoomBeforeNodeIsReady();
     void smallMemberCatchesUpOnExpiredValues();
     void fullDiskLearnsThatReplacedValuesHaveExpired();
@@ -288,6 +290,26 @@ void TestFullMembers::returningMemberDropsExpiredValuesAtOnce()
     cluster.start(2);
     cluster.run(10'000);
     QVERIFY(cluster.records(2).byteCount() < 56'000);
+}
+
+void TestFullMembers::tombstoneOfExpiredValueHasARealDate()
+{
+    SimCluster cluster(52);
+    cluster.setPurgeDelay(20'000);
+    QVERIFY(cluster.form(3));
+    cluster.crash(2);
+    addTombstone(cluster);
+    const qint64 writtenMs = cluster.wallMs(0);
+    Record value{.key = "k",
+                 .version = {clockAt(writtenMs + 86'400'000), 1},
+                 .expiresAtMs = writtenMs + 1000,
+                 .value = "v"};
+    value.setUpdatedAt(writtenMs);
+    cluster.storeLocally(0, value);
+    cluster.setDiskUsed(0, 850);
+    cluster.run(125'000);
+    QCOMPARE(valueOn(cluster, 0, "k"), "(deleted)");
+    QCOMPARE(updatedAtMsOf(*cluster.records(0).find("k")), writtenMs);
 }
 
 void TestFullMembers::expiredValuesMakeRoomOnTheDisk()

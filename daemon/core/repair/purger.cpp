@@ -175,6 +175,7 @@ void Purger::deleteExpired(const Turn &turn)
             if (const auto value = records.find(at->key); value && value->isExpired(wallMs)) {
                 const Version next{value->version.clock, value->version.writer + 1};
                 tombstones.push_back({at->key, RecordKind::Tombstone, next, value->expiresAtMs});
+                tombstones.back().setUpdatedAt(updatedAtMsOf(*value));
                 work += value->value.size() / 1024;
             }
         }
