@@ -2,6 +2,7 @@
 #include "daemon/cli/import_writer.h"
 
 #include "daemon/cli/transfer_command.h"
+#include "shared/base/limits.h"
 #include "shared/client/request.h"
 
 #include <utility>
@@ -83,6 +84,8 @@ void ImportWriter::collect(qint64 number)
     const qint64 wallMs = m_wallMs();
     if (record.expiresAtMs && *record.expiresAtMs <= wallMs)
         return close(number, &ImportCounts::expired);
+    if (record.key.isEmpty() || record.key.size() > base::limits::kKeyBytesMax)
+        return onAnswer(number, {kBadRequest, {}, "a key has 1 to 1024 bytes", false}, 0);
     const client::Value value{record.value,
                               !record.contentType.isEmpty(),
                               record.contentType,

@@ -162,16 +162,6 @@ void readValue(MemberReader &reader, ExportRecord &record, bool isEncoded)
                     " bytes");
 }
 
-void checkKey(MemberReader &reader, const QByteArray &key)
-{
-    if (key.isEmpty())
-        reader.fail("its key is empty");
-    // The number of the line is not enough, because etcd prints all keys on one line.
-    if (key.size() > limits::kKeyBytesMax)
-        reader.fail("the key that begins with '" + key.first(64).toPercentEncoding("/:") +
-                    "' has more than 1024 bytes; remove or rename it");
-}
-
 /// Reads the members that a record always has.
 ExportRecord readKeyAndValue(MemberReader &reader, bool isEncoded = false)
 {
@@ -180,7 +170,8 @@ ExportRecord readKeyAndValue(MemberReader &reader, bool isEncoded = false)
     readValue(reader, record, isEncoded);
     if (reader.has("expires_at"))
         record.expiresAtMs = reader.timestamp("expires_at");
-    checkKey(reader, record.key);
+    if (record.key.isEmpty() || record.key.size() > limits::kKeyBytesMax)
+        reader.fail("a key has 1 to 1024 bytes");
     return record;
 }
 
@@ -220,7 +211,6 @@ ExportRecord readUntyped(MemberReader &reader, const QByteArray &key)
     // etcd leaves out empty values.
     const QByteArray bytes = reader.has("value") ? reader.bytes("value") : QByteArray();
     const auto json = text::jsonFor(bytes);
-    checkKey(reader, key);
     return {key, json.value_or(bytes), json ? "" : "application/octet-stream"};
 }
 

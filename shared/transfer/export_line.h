@@ -65,7 +65,8 @@ QByteArray toLine(const ExportLine &line);
 base::Result<ExportLine> parseExportLine(QByteArrayView line);
 
 /// Parses an object with the members of a record, of which only the key and the value are needed,
-/// or an entry that `consul kv export` or `etcdctl get -w json` has printed.
+/// or an entry that `consul kv export` or `etcdctl get -w json` has printed. The key of such an
+/// entry can have any length, because those stores have other limits.
 base::Result<OtherRecord> parseOtherRecord(QByteArrayView object);
 
 } // namespace dynakv::transfer

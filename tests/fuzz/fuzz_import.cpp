@@ -18,8 +18,6 @@ using namespace dynakv;
 
 void checkRecord(const transfer::ExportRecord &record)
 {
-    if (record.key.isEmpty() || record.key.size() > base::limits::kKeyBytesMax)
-        std::abort();
     if (!record.contentType.isEmpty())
         return;
     const auto envelope = text::parsePutBody("{\"value\":" + record.value + "}");
@@ -38,8 +36,11 @@ void checkLine(QByteArrayView line)
     const auto again = transfer::parseExportLine(QByteArrayView(text).chopped(1));
     if (!again || *again != *parsed)
         std::abort();
-    if (const auto *record = std::get_if<transfer::ExportRecord>(&*parsed))
+    if (const auto *record = std::get_if<transfer::ExportRecord>(&*parsed)) {
+        if (record->key.isEmpty() || record->key.size() > base::limits::kKeyBytesMax)
+            std::abort();
         checkRecord(*record);
+    }
 }
 
 } // namespace

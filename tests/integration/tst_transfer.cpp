@@ -306,6 +306,15 @@ void TestTransfer::filesOfOtherProgramsAreImported()
              told.constData());
     QCOMPARE(to.get(targetOf("\xff") + "&raw").body, QByteArray("\0\xff", 2));
 
+    // etcd allows longer keys. The import names such a key, and goes on.
+    const ExitResult tooLong =
+        import(R"({"kvs":[{"key":")" + QByteArray("app/").leftJustified(1025, 'x').toBase64() +
+               R"(","mod_revision":3},{"key":"eg==","mod_revision":4,"value":"Nw=="}]})");
+    QVERIFY2(tooLong.code == 1 && tooLong.err.contains("key app/xxx") &&
+                 tooLong.err.contains("1024 bytes"),
+             tooLong.err.constData());
+    QCOMPARE(to.value("z"), QByteArray("7"));
+
     // A part of an export needs no header and no trailer.
     QVERIFY(m_from->rest(0).putValue("p:1", "1") && m_from->rest(0).putValue("q:1", "1"));
     const QByteArray exported = run({"export", "--node", address(*m_from)}).out;

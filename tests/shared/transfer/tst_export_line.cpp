@@ -146,9 +146,8 @@ void TestExportLine::malformedLinesAreRefused_data()
     row("Latin-1", with("\"key\":\"\xe4\",\"value\":1"), "UTF-8");
     row("no key", with(R"("value":1)"), "'key' and 'key_b64'");
     row("both keys", with(R"("key":"a","key_b64":"YQ==","value":1)"), "'key' and 'key_b64'");
-    row("an empty key", with(R"("key":"","value":1)"), "key is empty");
-    row("a long key", with(R"("key":")" + QByteArray(1025, 'k') + R"(","value":1)"),
-        "more than 1024");
+    row("an empty key", with(R"("key":"","value":1)"), "1 to 1024");
+    row("a long key", with(R"("key":")" + QByteArray(1025, 'k') + R"(","value":1)"), "1 to 1024");
     row("a number for a key", with(R"("key":1,"value":1)"), "'key' is not a string");
     row("no base64 key", with(R"("key_b64":"!","value":1)"), "'key_b64' is not base64");
     row("no value", with(R"("key":"a")"), "'value' and 'value_b64'");

@@ -146,11 +146,7 @@ void TestImportSource::errorsNameTheLine_data()
         "line 2: its member 'value'");
     row("flags that are not Consul's", R"({"key":"a","value":"test","flags":["x"]})",
         "line 1: its member 'flags'");
-    row("an empty key", good + R"({"key":"","value":1})", "line 3: its key is empty");
-    row("a long key of etcd",
-        R"({"kvs":[{"key":")" + QByteArray("app/").leftJustified(1025, 'x').toBase64() +
-            R"(","mod_revision":3}]})",
-        "line 1: the key that begins with 'app/xxx");
+    row("an empty key", good + R"({"key":"","value":1})", "line 3: a key has 1 to 1024 bytes");
     row("a header in the middle", good + R"({"dynakv_export":1})", "line 3: ");
 }
 
