@@ -358,6 +358,8 @@ base::Result<std::vector<Share>> downloadMembers(const Access &members, const QD
         access.nodes = {node};
         Session session(access);
         Share share = shareOf(session, node);
+        if (isDone(share.answer) && share.node.isEmpty())
+            share = Share{{.failure = {.message = "its answer has no node id"}}};
         if (std::ranges::count(shares, share.node, &Share::node) > 0) {
             printNote("warning: no file from one member: its address " + node.toString() +
                       " leads to another one");

@@ -36,6 +36,8 @@ private Q_SLOTS:
     void cutBackupBeginsAgainAtAnotherNode();
     void backupWithoutLengthNeedsItsSeal();
     void backupPassesOverFullNode();
+    void directoryGetsNoFileOfUnknownMember_data();
+    void directoryGetsNoFileOfUnknownMember();
     void backupPassesOverNodeThatFailsOrVanishes();
     void commandsWaitWhileProxyHasNoNode();
     void backupWaitsNoLongerThanOtherCommands();
@@ -85,6 +87,32 @@ void TestDownloads::backupWithoutLengthNeedsItsSeal()
         runWithFakes("backup unsealed --node " + node.endpoint().toString(), m_directory.path());
     QVERIFY2(cut.code == 7 && cut.err.contains("end of the backup"), cut.err.constData());
     QVERIFY(!QFileInfo::exists(m_directory.filePath(QStringLiteral("unsealed"))));
+}
+
+void TestDownloads::directoryGetsNoFileOfUnknownMember_data()
+{
+    QTest::addColumn<QByteArray>("firstId");
+    QTest::addColumn<QByteArray>("warning");
+    QTest::newRow("a load balancer") << QByteArray("01") << QByteArray("leads to several members");
+    QTest::newRow("no id") << QByteArray() << QByteArray("has no node id");
+}
+
+void TestDownloads::directoryGetsNoFileOfUnknownMember()
+{
+    QFETCH(const QByteArray, firstId);
+    QFETCH(const QByteArray, warning);
+    base::api::ClusterStatus status;
+    status.nodeId = firstId;
+    const test::FakeNode node([&status](const test::FakeRequest &request) {
+        if (request.method == "POST")
+            status.nodeId = "02";
+        return nodeAnswer(200, QJsonDocument(toJson(status)).toJson());
+    });
+    const QByteArray address = node.endpoint().toString();
+    status.members = {{.id = "01", .address = address, .state = "alive"}};
+    const ExitResult result = runWithFakes("backup all/ --node " + address, m_directory.path());
+    QVERIFY2(result.code != 0 && result.err.contains(warning), result.err.constData());
+    QVERIFY(QDir(m_directory.filePath(QStringLiteral("all"))).isEmpty());
 }
 
 void TestDownloads::backupPassesOverFullNode()
