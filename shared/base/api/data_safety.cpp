@@ -37,6 +37,13 @@ bool isFull(const MemberStatus &member)
     });
 }
 
+/// Returns whether \a member is up, but has no connection to the answering node.
+bool isUnreached(const MemberStatus &member)
+{
+    return !member.isSelf && !member.rttMs &&
+           std::ranges::count(member.problems, "connection_broken", &MemberProblem::code) > 0;
+}
+
 /// Returns whether \a member is full and has other data than \a peer. One of the two must be
 /// the answering node.
 bool isFullAndDiffers(const MemberStatus &member, const MemberStatus &peer)
@@ -52,6 +59,8 @@ QByteArray whyIncomplete(const MemberStatus &member, bool hasLackedRoom)
 {
     if (member.state == "down")
         return "is down. Start it again; it then catches up by itself.";
+    if (isUnreached(member))
+        return "cannot be checked from the node in use. Ask a node that reaches it.";
     if (missesWrites(member))
         return "does not store new writes in time.";
     if (hasLackedRoom)
@@ -215,6 +224,9 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
         safety.headline = "The nodes had small differences, which were repaired.";
     else if (safety.level == DataSafety::Level::Unknown)
         safety.headline = "The nodes are being compared.";
+    else if (std::ranges::any_of(status.members, isUnreached))
+        safety.headline =
+            allKeysAre(*self->keys) + " on at least " + shareText(copies, nodes) + '.';
     else
         safety.headline = allKeysAre(*self->keys) + " on " + shareText(copies, nodes) + '.';
     return safety;

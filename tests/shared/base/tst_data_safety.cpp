@@ -178,6 +178,10 @@ void DataSafetyTest::problemIsReported_data()
         [](ClusterStatus &status) { status.members[2].state = "down"; });
     row("a disk hangs", Level::AtRisk, "All 23,008 keys are on 2 of 3 nodes.", "b:1 does not store",
         [](ClusterStatus &status) { status.members[1].problems = {{"file_broken"}}; });
+    row("a connection is broken", Level::AtRisk, "All 23,008 keys are on at least 2 of 3 nodes.",
+        "b:1 cannot be checked", [](ClusterStatus &status) {
+            status.members[1].problems = {{"connection_broken"}, {"behind"}};
+        });
     row("one joins", Level::AtRisk, "All 23,008 keys are on 2 of 3 nodes.", "b:1 is being brought",
         [](ClusterStatus &status) { status.members[1].state = "joining"; });
     row("one was damaged", Level::AtRisk, "All 23,008 keys are on 2 of 3 nodes.",
