@@ -48,6 +48,7 @@ dynakv_library(dynakv_core
         membership/liveness.h membership/liveness.cpp
         membership/member.h
         membership/member_table.h membership/member_table.cpp
+        membership/own_address.h membership/own_address.cpp
         membership/replacement.h membership/replacement.cpp
         membership/revocations.h membership/revocations.cpp
 

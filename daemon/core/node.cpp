@@ -110,19 +110,13 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
         if (member.state == MemberState::Down)
             m_catchUp.markGone(member.id);
     }
-    m_selfHost = !m_node.config.advertisedHost.isEmpty() ? m_node.config.advertisedHost
-                 : m_node.config.api.isWildcard()        ? QByteArray(kUnknownHost)
-                                                         : m_node.config.api.host;
     MemberRecord self{.id = m_node.state.node, .generation = m_node.state.generation};
     self.programVersion = m_node.config.programVersion;
     const auto stored = std::ranges::find(m_node.state.members, self.id, &MemberRecord::id);
-    if (stored != m_node.state.members.end()) {
+    const bool hasRun = stored != m_node.state.members.end();
+    if (hasRun)
         self.name = stored->name;
-        // If there are other members, keep the address that they know until a link shows another.
-        if (m_node.config.advertisedHost.isEmpty() && m_node.config.api.isWildcard() &&
-            m_node.members.memberCount() > 0)
-            m_selfHost = stored->api.host;
-    }
+    m_address.start(hasRun && m_node.members.memberCount() > 0 ? stored->api.host : QByteArray());
     m_node.members.setSelf(self);
     updateSelf();
     if (m_node.config.clusterSize > 1)

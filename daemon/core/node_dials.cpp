@@ -166,7 +166,8 @@ void Node::Impl::dialDue()
     if (m_node.state.isForgotten || isSilent())
         return;
     if (m_node.dialer.isOutdated(m_node.members.hash()) || m_node.state.clusterId == 0) {
-        learnHost(); // The links that used the last address may be gone.
+        if (m_address.followLinks(turn())) // The links that used the last address may be gone.
+            updateSelf();
         m_node.dialer.want(wantedDials(), m_now.monoMs);
     }
     for (Dial &dial : m_node.dialer.due(m_now.monoMs))

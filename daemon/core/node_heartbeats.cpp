@@ -38,8 +38,8 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
     link.last = heartbeat;
     if ((heartbeat.problems & kIsStopping) != 0)
         m_requests.peerStops(link, turn());
-    if ((heartbeat.problems & kAddressFails) != 0)
-        tryOtherIpVersion(link);
+    if ((heartbeat.problems & kAddressFails) != 0 && m_address.tryOtherIpVersion(link, turn()))
+        updateSelf();
     if (!m_node.links.isStranger(link.theirs->node))
         m_purger.heard(link.theirs->node, heartbeat.holdings);
     heardWatermark(link, heartbeat.holdings.watermark);

@@ -6,6 +6,7 @@
 #include "daemon/core/membership/dissemination.h"
 #include "daemon/core/membership/founding.h"
 #include "daemon/core/membership/identity_guard.h"
+#include "daemon/core/membership/own_address.h"
 #include "daemon/core/membership/replacement.h"
 #include "daemon/core/membership/revocations.h"
 #include "daemon/core/placement/mover.h"
@@ -109,10 +110,6 @@ private:
     void refusedBy(Link &link, const Refusal &refusal);
     bool settleDuplicate(Link &link, const Hello &hello);
     void establish(Link &link);
-    [[nodiscard]] bool learnsHost() const;
-    void learnHost();
-    void tryOtherIpVersion(const Link &link);
-    void useHost(const QByteArray &host);
     void refuse(Link &link, Refusal::Reason reason, const QByteArray &text, quint64 claim = 0);
     enum class Redial : quint8 { Soon, Later };
     void dropLink(LinkId id, Redial redial = Redial::Soon, const QByteArray &fault = {});
@@ -182,6 +179,7 @@ private:
 
     Founding m_founding{m_node};             ///< Decides who founds the cluster.
     SingleNode m_single{m_node, m_founding}; ///< Decides who leads nodes that have run alone.
+    OwnAddress m_address{m_node};            ///< Finds the address of this node.
     Dissemination m_dissemination{m_node};   ///< Spreads the member table.
     Liveness m_liveness{m_node};             ///< Finds members that are down.
     Replacement m_replacement{m_node};       ///< Lets a new node replace a lost machine.
@@ -198,9 +196,6 @@ private:
     Departure m_departure{m_node, m_requests, m_sync};
     Health m_health{m_node, m_requests, m_single};
 
-    static constexpr const char *kUnknownHost = "127.0.0.1"; ///< Until a link shows the address.
-    QByteArray m_selfHost;
-    QByteArray m_failedHost; ///< The last IPv6 address that tryOtherIpVersion() gave up.
     /// Requests for a comparison that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;
     qint64 m_syncPausedUntilMs = 0;    ///< While the disk fails, no comparison begins before.

@@ -22,12 +22,6 @@ QByteArray otherProtocol(const Hello &mine, const Hello &theirs)
            protocolOf(theirs) + "; upgrade node " + toHex16(older.node);
 }
 
-/// Returns whether other machines can use \a host, the address at this end of a link.
-bool isUsableByOthers(const QByteArray &host)
-{
-    return !host.isEmpty() && !base::Endpoint{host, 0}.isLoopback();
-}
-
 } // namespace
 
 void Node::Impl::on(const LinkOpened &opened)
@@ -254,7 +248,8 @@ void Node::Impl::establish(Link &link)
     m_founding.forgetForeign();
     if (m_founding.foreignJoin())
         m_node.dialer.hurry(m_now.monoMs); // The peer may have come over from the other cluster.
-    learnHost();
+    if (m_address.followLinks(turn()))
+        updateSelf();
     m_node.dialer.outdate();
     m_identity.acceptedBy(peer);
     m_node.detector.heard(peer, m_now.monoMs);
@@ -273,56 +268,6 @@ void Node::Impl::establish(Link &link)
                        : m_node.state.node < peer ? AntiEntropy::kSoonMs
                                                   : AntiEntropy::kPeriodMs / 2);
     m_isViewDirty = true;
-}
-
-bool Node::Impl::learnsHost() const
-{
-    return m_node.config.advertisedHost.isEmpty() && m_node.config.api.isWildcard();
-}
-
-/// A node that listens on all addresses learns its own from its links. It keeps one as long as a
-/// link uses it. It goes back to the loopback only when all other members have left: no link would
-/// show a new address then, and clients replace the loopback with the address that they asked.
-void Node::Impl::learnHost()
-{
-    if (!learnsHost())
-        return;
-    QByteArray learned;
-    for (const auto &[peer, link] : m_node.links.byPeer()) {
-        const QByteArray &host = link->localHost;
-        if (!isUsableByOthers(host))
-            continue;
-        if (host == m_selfHost)
-            return;
-        learned = host;
-    }
-    const bool isLast = m_node.members.all().size() > 1 && m_node.members.memberCount() == 1 &&
-                        m_node.members.self().state != MemberState::Left;
-    if (!learned.isEmpty())
-        useHost(learned);
-    else if (isLast && std::exchange(m_selfHost, kUnknownHost) != kUnknownHost)
-        updateSelf();
-}
-
-/// The peer of \a link does not reach this node's address. If the link uses the other IP version,
-/// the peer may have only that one. A firewall can block both. Then the node stays with IPv4,
-/// which most machines have.
-void Node::Impl::tryOtherIpVersion(const Link &link)
-{
-    const QByteArray &host = link.localHost;
-    if (!learnsHost() || !isUsableByOthers(host) || host == m_failedHost ||
-        host.contains(':') == m_selfHost.contains(':'))
-        return;
-    if (m_selfHost.contains(':'))
-        m_failedHost = m_selfHost;
-    useHost(host);
-}
-
-void Node::Impl::useHost(const QByteArray &host)
-{
-    m_selfHost = host;
-    updateSelf();
-    info("reachable at " + base::Endpoint{host, m_node.config.api.port}.toString());
 }
 
 void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &text, quint64 claim)

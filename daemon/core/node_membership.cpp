@@ -89,8 +89,8 @@ void Node::Impl::updateSelf()
                               : m_node.state.caughtUpOnce ? Standing::Lacking
                               : m_isAnnounced             ? Standing::Entering
                                                           : Standing::New;
-    const base::Endpoint api{m_selfHost, m_node.config.api.port};
-    const base::Endpoint cluster{m_selfHost, m_node.config.cluster.port};
+    const base::Endpoint api{m_address.host(), m_node.config.api.port};
+    const base::Endpoint cluster{m_address.host(), m_node.config.cluster.port};
     const base::Endpoint name = m_founding.ownName(before.name);
     // Of two records with one incarnation the others keep the one with the higher state. Any other
     // change needs a higher incarnation to replace the record that they have.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/membership/own_address.h"
 #include "tests/daemon/core/node_bench.h"
 
 #include <QTest>
@@ -132,21 +133,31 @@ void TestNodeProblems::nodeBehindFirewallStaysWithIpv4()
     bench.localHost = "fd00::10";
     peers[1] = bench.join(21);
     QCOMPARE(bench.row(kSelf).address, "10.0.0.10:6660");
+    const auto hear = [&bench](Bench::Peer &peer, quint32 problems) {
+        Heartbeat beat;
+        beat.sequence = ++peer.sequence;
+        beat.wallMs = bench.now.wallMs;
+        beat.problems = problems;
+        bench.receive(peer, beat);
+        bench.tick(1);
+    };
     bool hasTriedIpv6 = false;
     for (int round = 0; round < 3; ++round) {
         for (Bench::Peer &peer : peers) {
-            Heartbeat beat;
-            beat.sequence = ++peer.sequence;
-            beat.wallMs = bench.now.wallMs;
-            beat.problems = kAddressFails;
-            bench.receive(peer, beat);
-            bench.tick(1);
+            hear(peer, kAddressFails);
             hasTriedIpv6 |= bench.row(kSelf).address == "[fd00::10]:6660";
             if (round > 0)
                 QCOMPARE(bench.row(kSelf).address, "10.0.0.10:6660");
         }
     }
     QVERIFY(hasTriedIpv6);
+
+    // The firewall is open now, but the second member has only IPv6.
+    for (qint64 ms = 0; ms < OwnAddress::kRetryMs; ms += 2 * kTickMs) {
+        hear(peers[0], 0);
+        hear(peers[1], kAddressFails);
+    }
+    QCOMPARE(bench.row(kSelf).address, "[fd00::10]:6660");
 }
 
 void TestNodeProblems::hangingDiskIsShown()
