@@ -115,6 +115,7 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(26, m.isClockConfirmed);
     visit(27, m.isClockSteady);
     visit(28, m.lastForwarded);
+    visit(29, List{m.unreached, core::kLinkedMax});
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

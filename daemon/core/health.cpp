@@ -62,6 +62,19 @@ bool Health::isCutOffFrom(const MemberRecord &member, Time now) const
            m_node.detector.isSilent(member.id, now.monoMs);
 }
 
+std::vector<NodeId> Health::unreachedMembers(Time now) const
+{
+    constexpr qint64 kLinkingMs = 3000; // Time for a member that has returned to get its links.
+    std::vector<NodeId> unreached;
+    for (const auto &[id, history] : m_node.history) {
+        const MemberRecord *const member = m_node.members.find(id);
+        if (member != nullptr && isCutOffFrom(*member, now) &&
+            now.monoMs - history.sinceMs >= kLinkingMs && unreached.size() < kLinkedMax)
+            unreached.push_back(id);
+    }
+    return unreached;
+}
+
 QByteArray Health::addressFault(NodeId member) const
 {
     const Dialer::Key check{Dialer::Key::Kind::Check, member};

@@ -17,7 +17,8 @@ namespace dynakv::core {
 /// Nodes with different numbers refuse each other. A new field or message does not change it, since
 /// the receiver skips what it does not know.
 inline constexpr quint16 kProtocol = 1;
-inline constexpr std::size_t kLinkedMax = 256; ///< Limit for Hello::linked.
+inline constexpr std::size_t kLinkedMax =
+    256; ///< Limit for Hello::linked and Heartbeat::unreached.
 
 /// The first message on a link, in both directions. Nothing else is accepted before it.
 struct Hello
@@ -115,6 +116,7 @@ struct Heartbeat
     /// The id of the last ForwardedWrite that it has taken on this link. With kIsStopping, it takes
     /// no later one.
     quint64 lastForwarded = 0;
+    std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
     bool operator==(const Heartbeat &) const = default;
 };
 

@@ -53,6 +53,7 @@ struct NodeContext
     std::map<NodeId, MemberHistory> history = {};
     FailureDetector detector = {};
     Links links = {};
+    std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
     Gap gap{links, members, ids};
     ClockVote clockVote{links};
     Dialer dialer = {};

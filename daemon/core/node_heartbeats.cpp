@@ -124,6 +124,7 @@ void Node::Impl::sendHeartbeats()
     beat.isGivingAway = m_node.isGivingAway;
     beat.isClockConfirmed = m_node.clockVote.isConfirmed();
     beat.isClockSteady = m_purger.isClockSteady(m_now);
+    beat.unreached = m_node.unreached;
     const TreeRoots roots = m_node.records.treeRoots();
     while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
         link->isSeldom = !m_node.links.isMonitor(link->theirs->node);
@@ -156,8 +157,12 @@ void Node::Impl::tellProblems()
 {
     const quint32 problems = m_health.ownProblems(m_now);
     const quint32 added = problems & ~m_node.problems;
-    if (std::exchange(m_node.problems, problems) == problems)
+    const bool isCutOff = (problems & bitOf(ProblemKind::ConnectionBroken)) != 0;
+    auto unreached = isCutOff ? m_health.unreachedMembers(m_now) : std::vector<NodeId>();
+    if (problems == m_node.problems && unreached == m_node.unreached)
         return;
+    m_node.problems = problems;
+    m_node.unreached = std::move(unreached);
     m_node.links.beatToAll(m_now.monoMs);
     if ((added & bitOf(ProblemKind::ClockWrong)) != 0)
         warn("refusing writes: " + m_requests.clockFault());

@@ -214,7 +214,7 @@ void TestConditionalWrites::writePassesBrokenConnection()
     const int home = homeOf(cluster, "k0");
     const int asked = (home + 1) % kNodes;
     cluster.setCutBothWays(asked, home, true);
-    cluster.run(kNoticedMs);
+    cluster.run(3000); // The third member passes the first writes on, and then becomes the home.
     for (int i = 0; i < 20; ++i) {
         const QByteArray key = keyOf(i);
         const qint64 beganMs = cluster.nowMs();

@@ -74,7 +74,7 @@ private Q_SLOTS:
         QVERIFY(cluster.begin(5));
         cluster.setCutBothWays(0, 1, true);
         cluster.setCutBothWays(2, 3, isSecondBroken);
-        cluster.run(10'000);
+        cluster.run(3000); // Later, the homes avoid the broken connections.
         for (int i = 0; i < 200; ++i) {
             const WriteRequest create{
                 .key = keyOf(i), .value = "v", .condition = {.ifNoneMatch = VersionSet{true, {}}}};

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 #include <memory>
+#include <set>
 #include <tuple>
 
 /// Chooses the node that does the work for a request.
@@ -45,6 +46,26 @@ void scatter(Job<WriteGroup> group, auto partOf, auto handle)
         };
         handle(name, part);
     }
+}
+
+/// Returns both ends of each broken connection between the voters of \a partition. One end's report
+/// is enough, because \a node may not hear the other end.
+std::multiset<NodeId> brokenEndsOf(const NodeContext &node, quint8 partition)
+{
+    std::set<std::pair<NodeId, NodeId>> connections;
+    std::multiset<NodeId> ends;
+    const auto add = [&](NodeId reporter, const std::vector<NodeId> &unreached) {
+        for (const NodeId other : unreached) {
+            if (node.placement.isVoter(partition, reporter) &&
+                node.placement.isVoter(partition, other) &&
+                connections.emplace(std::minmax(reporter, other)).second)
+                ends.insert({reporter, other});
+        }
+    };
+    add(node.state.node, node.unreached);
+    for (const auto &[peer, link] : node.links.byPeer())
+        add(peer, link->last.unreached);
+    return ends;
 }
 
 } // namespace
@@ -235,13 +256,15 @@ bool ClientRequests::mayJudge(quint8 partition, NodeId member) const
 
 /// Returns the member that judges conditional writes of \a key: the one that ranks highest for it
 /// (rendezvous hashing) among its voters that are up. Members that refuse writes or exceed their
-/// memory limit come last, after slow ones.
+/// memory limit come last. Before them come those with broken connections, and before those slow
+/// ones.
 NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
 {
     const auto isGood = [&](const auto &each) { return !hasBadLine(each.first, nowMs); };
     const bool isOwnLineBad = std::ranges::none_of(m_node.links.byPeer(), isGood);
-    std::tuple<bool, bool, quint64, NodeId> highest;
+    std::tuple<bool, std::size_t, bool, quint64, NodeId> highest;
     const quint8 group = m_node.placement.groupOf(key);
+    const auto brokenEnds = brokenEndsOf(m_node, group);
     for (const auto &[id, member] : m_node.members.all()) {
         if (!isUp(member) || !mayJudge(group, id))
             continue;
@@ -254,14 +277,13 @@ NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
                              : link != nullptr       ? link->last.memoryUsedPermille
                                                      : 0;
         const bool stores = (problems & kRefusesWrites) == 0 && used <= OwnMemory::kLimitPermille;
-        highest = std::max(highest, {stores, isPrompt, hashBytes(key, id), id});
+        const std::size_t reach = brokenEnds.size() - brokenEnds.count(id);
+        highest = std::max(highest, {stores, reach, isPrompt, hashBytes(key, id), id});
     }
-    return std::get<3>(highest);
+    return std::get<4>(highest);
 }
 
-/// Returns whether writes do not reach \a member although it has a link, or had one lately. A
-/// member that this node does not reach at all stays the home, and other members pass writes on to
-/// it.
+/// Returns whether writes do not reach \a member although it has a link, or had one lately.
 bool ClientRequests::hasBadLine(NodeId member, qint64 nowMs) const
 {
     if (!m_handoff.lagsLately(member, nowMs))
@@ -284,14 +306,15 @@ std::vector<const Link *> ClientRequests::linksOf(quint8 partition, qint64 nowMs
         return links;
     }
     const Group &group = m_node.placement.layout().groups[partition];
-    QVarLengthArray<std::tuple<bool, bool, bool, bool, double, std::size_t, const Link *>, 8>
-        ranked;
+    const auto brokenEnds = brokenEndsOf(m_node, partition);
+    using Rank = std::tuple<bool, bool, bool, std::size_t, bool, double, std::size_t, const Link *>;
+    QVarLengthArray<Rank, 8> ranked;
     for (std::size_t i = 0; i < group.voters.size(); ++i) {
         const NodeId voter = group.voters[(partition + i) % group.voters.size()];
         if (const Link *const link = m_node.links.to(voter)) {
             ranked.append({!m_node.detector.isOnTime(voter, nowMs),
                            group.roleOf(voter) != Role::Reader,
-                           (link->last.problems & kRefusesWrites) != 0,
+                           (link->last.problems & kRefusesWrites) != 0, brokenEnds.count(voter),
                            (link->last.problems & kSlow) != 0 || m_handoff.isSlow(voter) ||
                                hasBadLine(voter, nowMs),
                            std::floor(link->rttMs.value_or(0) / kNearMs), i, link});

@@ -260,7 +260,13 @@ core::Message RandomMessages::message(std::size_t index)
                                number(),
                                static_cast<quint32>(number()),
                                number(),
-                               coin()};
+                               coin(),
+                               signedNumber(),
+                               coin(),
+                               coin(),
+                               coin(),
+                               number(),
+                               std::vector(m_random.bounded(3U), number())};
     case 3:
         return core::Gossip{members, coin()};
     case 4:

@@ -121,12 +121,12 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
     beat.diskUsedPermille = 900;
     beat.replaceable = 7;
     beat.problems = 4;
-    QCOMPARE(encodeMessage(beat).toHex(), "0000006b0300b81c"
+    QCOMPARE(encodeMessage(beat).toHex(), "0000006e0300b81d"
                                           "0107021b0123456789abcdef031bfffffffffffffffe"
                                           "041b0000018bcfe56800051913880600072008030919012c0af5"
                                           "0b1903b70cf50d1901f40e1b11223344556677890f0710081109"
                                           "12f413190384"
-                                          "14071504160017f41818201819f4181af4181bf4181c00");
+                                          "14071504160017f41818201819f4181af4181bf4181c00181d80");
 }
 
 void TestMessageCodec::copyMessagesMatchGoldenBytes()
