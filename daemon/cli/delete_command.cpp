@@ -86,7 +86,8 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
     Exchange exchange = session.ask(wanted);
     if (exchange.failure.outcomeUnknown && !isDone(exchange))
         return fail(ExitCode::OutcomeUnknown,
-                    "it may have deleted only some of the keys: " + exchange.failure.message);
+                    exchange.node.toString() +
+                        " may have deleted only some of the keys: " + exchange.failure.message);
     if (!isDone(exchange))
         return fail(exchange);
     const bool isJob = exchange.status == kAccepted;

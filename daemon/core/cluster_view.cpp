@@ -76,10 +76,9 @@ const Problem *ClusterView::readRefusal() const
     return findOwn(members, &Problem::stopsReads);
 }
 
-const Problem *ClusterView::lackOfMajority() const
+const Problem *ClusterView::ownProblem(ProblemKind kind) const
 {
-    return findOwn(members,
-                   [](const Problem &each) { return each.kind == ProblemKind::NoMajority; });
+    return findOwn(members, [kind](const Problem &each) { return each.kind == kind; });
 }
 
 void ClusterView::setStopping(const QByteArray &why)

@@ -195,8 +195,8 @@ struct ClusterView
     [[nodiscard]] const Problem *writeRefusal() const;
     /// The same for reads.
     [[nodiscard]] const Problem *readRefusal() const;
-    /// Returns the problem that this node reaches too few members, or null.
-    [[nodiscard]] const Problem *lackOfMajority() const;
+    /// Returns this node's problem of that \a kind, or null.
+    [[nodiscard]] const Problem *ownProblem(ProblemKind kind) const;
     /// The node stops, which only its driver knows.
     void setStopping(const QByteArray &why);
     bool operator==(const ClusterView &) const = default;

@@ -84,14 +84,9 @@ bool canRead(const core::ClusterView &view, QByteArrayView key)
 
 bool missesChanges(const core::ClusterView &view)
 {
-    const auto cannotStore = [](const core::MemberView &member) {
-        return member.isSelf && std::ranges::any_of(member.problems, [](const core::Problem &each) {
-                   return each.kind == core::ProblemKind::DiskFull ||
-                          each.kind == core::ProblemKind::MemoryFull ||
-                          each.kind == core::ProblemKind::FileBroken;
-               });
-    };
-    return view.isBehind && std::ranges::any_of(view.members, cannotStore);
+    using Kind = core::ProblemKind;
+    return view.isBehind && (view.ownProblem(Kind::DiskFull) || view.ownProblem(Kind::MemoryFull) ||
+                             view.ownProblem(Kind::FileBroken));
 }
 
 qsizetype copiesOf(const core::ClusterView &view)

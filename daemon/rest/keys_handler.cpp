@@ -331,6 +331,9 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
         return *std::move(refused);
 
     const auto view = context.coordinator.clusterView();
+    // Refuse before other members delete their keys, so that the client can try another node.
+    if (const auto *fault = view->ownProblem(core::ProblemKind::FileBroken); fault && !*isDryRun)
+        return unavailableReply("not_ready", fault->text + "; nothing was changed");
     const PrefixDeletions::Order order{.prefix = *prefix,
                                        .options = options,
                                        .token = request.rights->id,

@@ -194,7 +194,8 @@ Answer getReadiness(const HttpRequest &request, const Query &query, const ApiCon
     const auto refusedIfCutOff = [&context, isForReads = *isForReads,
                                   isStranger = !request.rights]() -> std::optional<HttpReply> {
         const auto view = context.coordinator.clusterView();
-        const core::Problem *const cut = isForReads ? nullptr : view->lackOfMajority();
+        const core::Problem *const cut =
+            isForReads ? nullptr : view->ownProblem(core::ProblemKind::NoMajority);
         if (cut == nullptr)
             return std::nullopt;
         return unavailableReply("not_ready", isStranger ? "This node is not ready." : cut->text);

@@ -168,7 +168,7 @@ void TestCtrlC::deletionIsNotSentTwice()
     const QByteArray nodes = silent.endpoint().toString() + ',' + other.endpoint().toString();
     const test::ExitResult result =
         test::runWithFakes("delete --all --yes --node " + nodes, m_directory.path());
-    QVERIFY2(result.err.contains("it may have deleted only some"), result.err.constData());
+    QVERIFY2(result.err.contains(" may have deleted only some"), result.err.constData());
     QVERIFY(other.seen().empty());
 }
 

@@ -158,6 +158,17 @@ private Q_SLOTS:
         QCOMPARE(liveKeys(), 0);
     }
 
+    void nodeWithFailingDiskDeletesNothing()
+    {
+        fill("a", 3);
+        m_api->coordinator.setMembers(
+            {{.isSelf = true, .problems = {{core::ProblemKind::FileBroken}}}});
+        const HttpReply reply = remove("?prefix=a");
+        QCOMPARE(reply.status, 503);
+        QVERIFY(!reply.body.contains("unknown"));
+        QCOMPARE(remove("?prefix=a&dry_run").body, "{\"count\":3}");
+    }
+
     void dryRunOnlyCounts()
     {
         fill("a", 1000);
