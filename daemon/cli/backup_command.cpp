@@ -21,7 +21,6 @@
 #include <array>
 #include <bitset>
 #include <cstdlib>
-#include <map>
 #include <memory>
 #include <optional>
 
@@ -77,16 +76,11 @@ Share shareOf(Session &session, const base::Endpoint &node)
 
 /// Sends \a wanted to \a node, and waits for its answer to begin while the node is alive. Nothing
 /// closes the connection to a machine that has vanished.
-Exchange askWhileAlive(Access access, const base::Endpoint &node, client::Request wanted,
+Exchange askWhileAlive(const Access &access, const base::Endpoint &node, client::Request wanted,
                        const bool &hasBegun)
 {
-    access.nodes = {node};
-    const auto download = makeClient(access);
-    download->setFailover(false);
-    download->setSilenceTimeoutMs(kBackupPatienceMs);
-    const auto probe = makeClient(access);
-    probe->setFailover(false);
-    probe->setSilenceTimeoutMs(kStatusPatienceMs);
+    const auto download = makeClient(access, node, kBackupPatienceMs);
+    const auto probe = makeClient(access, node, kStatusPatienceMs);
     QEventLoop loop;
     std::optional<Exchange> result;
     const auto finish = [&](const Exchange &exchange) {
@@ -383,9 +377,11 @@ base::Result<std::vector<Share>> downloadMembers(const Access &members, const QD
             else if (isDone(share.answer) && share.node.toUtf8() != id)
                 share = Share{{.failure = {.message = "this address leads to several members"}}};
         }
+        const QByteArray source = node.toString() + ": ";
+        const QByteArray &why = share.answer.failure.message;
         if (!isDone(share.answer))
-            printNote("warning: no file from " + node.toString() + ": " +
-                      share.answer.failure.message);
+            printNote("warning: no file from " +
+                      (why.startsWith(source) ? why : QByteArray(source + why)));
         else if (share.step != step)
             return moved;
         else
@@ -437,27 +433,23 @@ std::vector<base::Endpoint> routesToMembers(Session &session,
                                             const base::api::ClusterStatus &status,
                                             const base::Endpoint &asked)
 {
-    const auto idAt = [&session](const base::Endpoint &node) {
-        const Exchange answer = session.askOnly(node, request(Method::Get, "/v1/cluster"));
-        return objectIn(answer).value(u"node_id").toString().toUtf8();
-    };
-    std::vector<base::Endpoint> routes = client::addressesOf(status, asked);
-    std::map<QByteArray, QByteArray> unreached; // The address of each member, by its id.
+    const std::vector<base::Endpoint> listed = client::addressesOf(status, asked);
+    std::vector<base::Endpoint> named = session.nodes();
+    std::erase_if(named, [&](const auto &each) { return std::ranges::count(listed, each) > 0; });
+    std::vector<base::Endpoint> routes = listed;
+    if (named.empty())
+        return routes;
+    const std::vector<QByteArray> listedIds = session.idsAt(listed);
+    std::vector<QByteArray> namedIds; // Asked only if needed, because a dead address takes time.
     for (const base::api::MemberStatus &member : status.members) {
         const auto route = std::ranges::find(routes, member.address, &base::Endpoint::toString);
-        if (member.state != "left" && route != routes.end() && idAt(*route) != member.id)
-            unreached[member.id] = member.address;
-    }
-    const std::vector<base::Endpoint> listed = routes;
-    for (const base::Endpoint &named : session.nodes()) {
-        if (unreached.empty() || std::ranges::count(listed, named) > 0)
+        if (member.state == "left" || route == routes.end() ||
+            *(listedIds.begin() + (route - routes.begin())) == member.id)
             continue;
-        const auto member = unreached.extract(idAt(named));
-        if (!member)
-            continue;
-        const auto route = std::ranges::find(routes, member.mapped(), &base::Endpoint::toString);
-        if (route != routes.end())
-            *route = named;
+        if (namedIds.empty())
+            namedIds = session.idsAt(named);
+        if (const auto id = std::ranges::find(namedIds, member.id); id != namedIds.end())
+            *route = *(named.begin() + (id - namedIds.begin()));
     }
     return routes;
 }

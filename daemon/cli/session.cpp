@@ -62,6 +62,16 @@ std::unique_ptr<client::RestClient> makeClient(const Access &access)
     return client;
 }
 
+std::unique_ptr<client::RestClient> makeClient(Access access, const base::Endpoint &node,
+                                               int patienceMs)
+{
+    access.nodes = {node};
+    auto client = makeClient(access);
+    client->setFailover(false);
+    client->setSilenceTimeoutMs(patienceMs);
+    return client;
+}
+
 Session::Session(Access access)
     : m_access(std::move(access))
     , m_client(makeClient(m_access))
@@ -133,12 +143,27 @@ void Session::keepToCluster(const Exchange &status)
 
 Exchange Session::askOnly(const base::Endpoint &node, client::Request request, int patienceMs)
 {
-    Access access = m_access;
-    access.nodes = {node};
-    const auto client = makeClient(access);
-    client->setFailover(false);
-    client->setSilenceTimeoutMs(patienceMs);
-    return askAndWait(*client, std::move(request));
+    return askAndWait(*makeClient(m_access, node, patienceMs), std::move(request));
+}
+
+std::vector<QByteArray> Session::idsAt(const std::vector<base::Endpoint> &nodes) const
+{
+    constexpr int kPatienceMs = 3000;
+    std::vector<QByteArray> ids(nodes.size());
+    std::size_t answered = 0;
+    QEventLoop loop;
+    std::vector<std::unique_ptr<client::RestClient>> clients(nodes.size());
+    for (std::size_t i = 0; i < nodes.size(); ++i) {
+        clients[i] = makeClient(m_access, nodes[i], kPatienceMs);
+        clients[i]->ask(request(Method::Get, "/v1/cluster"), &loop, [&, i](const Exchange &answer) {
+            ids[i] = objectIn(answer).value(u"node_id").toString().toUtf8();
+            if (++answered == nodes.size())
+                loop.quit();
+        });
+    }
+    if (answered < nodes.size())
+        loop.exec();
+    return ids;
 }
 
 Exchange Session::askMember(const base::Endpoint &node, const client::Request &request,

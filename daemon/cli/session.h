@@ -32,6 +32,9 @@ struct Access
 
 /// Returns a client for the cluster of \a access. All clients of this program come from here.
 std::unique_ptr<client::RestClient> makeClient(const Access &access);
+/// Returns a client that asks only \a node, which may be silent for \a patienceMs.
+std::unique_ptr<client::RestClient> makeClient(Access access, const base::Endpoint &node,
+                                               int patienceMs);
 
 /// How long a command tries again after a 503. The members notice a dead node within this time.
 inline constexpr qint64 kUnavailableMs = 15'000;
@@ -57,6 +60,8 @@ public:
     /// other members refuse the request. Then it is sent again.
     Exchange askMember(const base::Endpoint &node, const client::Request &request,
                        int patienceMs = 3000);
+    /// Asks all \a nodes for their ids at the same time. The id of a node that fails is empty.
+    [[nodiscard]] std::vector<QByteArray> idsAt(const std::vector<base::Endpoint> &nodes) const;
     /// Returns the node for a command that asks only one: \a named, or else the first. As with
     /// `--node`, a named node need not belong to the saved cluster.
     base::Endpoint chooseNode(const base::Endpoint &named);
