@@ -81,6 +81,27 @@ struct ClusterFacts
     qint64 nowMs = 0;                       ///< The clock that decides when a token expires.
 };
 
+/// Returns whether \a node is an IP address or `localhost`.
+bool isAddress(const base::Endpoint &node)
+{
+    return node.isLoopback() || !QHostAddress(QString::fromUtf8(node.host)).isNull();
+}
+
+/// Returns whether \a asked is a way to the cluster that its \a status does not list: an address in
+/// another network, or a forwarded port.
+bool isOtherRoute(const Session &session, const base::api::ClusterStatus &status,
+                  const base::Endpoint &asked)
+{
+    if (!isAddress(asked) || std::ranges::count(client::addressesOf(status, asked), asked) > 0)
+        return false;
+    if (!asked.isLoopback())
+        return true;
+    // On the machine of the node, its listed address works too.
+    const auto self = std::ranges::find(status.members, true, &base::api::MemberStatus::isSelf);
+    const auto listed = base::parseEndpoint(self != status.members.end() ? self->address : "");
+    return !listed || session.idsAt({*listed}).front() != status.nodeId;
+}
+
 /// If no node answers, returns the known nodes and the time of this machine.
 ClusterFacts factsOf(Session &session)
 {
@@ -91,9 +112,8 @@ ClusterFacts factsOf(Session &session)
         printNote("no node could be asked, so the expiry follows the clock of this machine");
         return facts;
     }
-    std::erase_if(facts.nodes, [](const base::Endpoint &node) {
-        return node.isLoopback() || !QHostAddress(QString::fromUtf8(node.host)).isNull();
-    });
+    if (!isOtherRoute(session, *status, exchange.node))
+        std::erase_if(facts.nodes, isAddress); // They may be old, or mean only this machine.
     addMembers(facts.nodes, *status, exchange.node);
     return {facts.nodes.empty() ? session.nodes() : facts.nodes, status->timeMs};
 }

@@ -27,6 +27,28 @@ bool hasResolverFiles()
            QFile::exists(QStringLiteral("/etc/nsswitch.conf"));
 }
 
+/// Waits for the protected node on the first machine, and asks it at \a host for the file
+/// `t.access`. Returns the content of that file, or the messages of `dynakv token`.
+QByteArray makeAccessFile(const QTemporaryDir &directory, const QString &host)
+{
+    const test::RestProbe node({"10.89.0.1", 6660}, test::kTestToken);
+    if (!test::waitUntil([&] { return node.get("/livez").status == 200; }, 30'000))
+        return "the node does not answer";
+    QFile secret(directory.filePath(QStringLiteral("secret")));
+    if (!secret.open(QIODevice::WriteOnly, QFile::ReadOwner | QFile::WriteOwner) ||
+        secret.write(test::kTestSecret) <= 0)
+        return "the secret was not written";
+    secret.close();
+    QFile access(directory.filePath(QStringLiteral("t.access")));
+    access.remove();
+    const QString line = QStringLiteral("token t.access --access-file secret --node %1:6660");
+    const test::ExitResult made =
+        test::runClient(QProcess::splitCommand(line.arg(host)), directory.path());
+    return made.code == 0 && made.err.isEmpty() && access.open(QIODevice::ReadOnly)
+               ? access.readAll()
+               : made.err;
+}
+
 } // namespace
 
 /// Tests three machines that know each other by name. Each has its own /etc/hosts.
@@ -49,6 +71,8 @@ private Q_SLOTS:
     void leaveTakesOnlyTheNamedMember();
     void ownNameMayBeLoopback();
     void accessFileAndCertificateHaveHostName();
+    void accessFileKeepsOtherRoutes_data();
+    void accessFileKeepsOtherRoutes();
     void nodeOnLoopbackSaysSo();
     void nodeOnLoopbackJoinsNoOtherMachine();
     void wrongAddressIsReported_data();
@@ -274,23 +298,43 @@ void TestHostNames::accessFileAndCertificateHaveHostName()
     m_cluster->node(0).protect();
     QVERIFY(launch(0, "10.89.0.1"));
     const LocalNetwork::OnMachine at(network(), 0);
-    QTRY_COMPARE_WITH_TIMEOUT(
-        test::RestProbe({"10.89.0.1", 6660}, test::kTestToken).get("/livez").status, 200, 30'000);
-    QFile secret(m_directory.filePath(QStringLiteral("secret")));
-    QVERIFY(secret.open(QIODevice::WriteOnly) && secret.write(test::kTestSecret) > 0);
-    secret.close();
-    QVERIFY(secret.setPermissions(QFile::ReadOwner | QFile::WriteOwner));
-    const auto words = QProcess::splitCommand(u"token t.access --access-file secret --node a:6660");
-    const test::ExitResult made = test::runClient(words, m_directory.path());
-    QVERIFY2(made.code == 0 && made.err.isEmpty(), made.err.constData());
-    QFile access(m_directory.filePath(QStringLiteral("t.access")));
-    QVERIFY(access.open(QIODevice::ReadOnly));
-    QVERIFY(access.readAll().contains("DynaKV-Nodes: a:6660"));
+    const QByteArray access = makeAccessFile(m_directory, QStringLiteral("a"));
+    QVERIFY2(access.contains("DynaKV-Nodes: a:6660"), access.constData());
     QCOMPARE(
         QProcess::execute(QStringLiteral("curl"),
                           QProcess::splitCommand(u"-sS --noproxy a https://a:6660/livez --cacert")
-                              << access.fileName()),
+                              << m_directory.filePath(QStringLiteral("t.access"))),
         0);
+}
+
+void TestHostNames::accessFileKeepsOtherRoutes_data()
+{
+    QTest::addColumn<QString>("advertised");
+    QTest::addColumn<QString>("asked");
+    QTest::addColumn<QString>("first");
+    QTest::newRow("another network") << "10.89.0.22"
+                                     << "10.89.0.1"
+                                     << "10.89.0.1";
+    QTest::newRow("a published port") << "10.89.0.22"
+                                      << "127.0.0.1"
+                                      << "127.0.0.1";
+    QTest::newRow("the machine of the node") << "10.89.0.1"
+                                             << "127.0.0.1"
+                                             << "10.89.0.1";
+}
+
+void TestHostNames::accessFileKeepsOtherRoutes()
+{
+    QFETCH(const QString, advertised);
+    QFETCH(const QString, asked);
+    QFETCH(const QString, first);
+    writeHosts(0, {});
+    m_cluster->node(0).setOptions({QStringLiteral("--advertise=") + advertised});
+    m_cluster->node(0).protect();
+    QVERIFY(launch(0, "0.0.0.0"));
+    const LocalNetwork::OnMachine at(network(), 0);
+    const QByteArray access = makeAccessFile(m_directory, asked);
+    QVERIFY2(access.contains("DynaKV-Nodes: " + first.toUtf8() + ":6660"), access.constData());
 }
 
 void TestHostNames::nodeOnLoopbackSaysSo()
