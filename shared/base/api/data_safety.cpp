@@ -23,25 +23,25 @@ QByteArray allKeysAre(qint64 count)
                         : "All " + QLocale(QLocale::English).toString(count).toUtf8() + " keys are";
 }
 
+bool has(const MemberStatus &member, const char *problem)
+{
+    return std::ranges::count(member.problems, problem, &MemberProblem::code) > 0;
+}
+
 bool missesWrites(const MemberStatus &member)
 {
-    return std::ranges::any_of(member.problems, [](const MemberProblem &each) {
-        return each.code == "file_broken" || each.code == "behind";
-    });
+    return has(member, "file_broken") || has(member, "behind");
 }
 
 bool isFull(const MemberStatus &member)
 {
-    return std::ranges::any_of(member.problems, [](const MemberProblem &each) {
-        return each.code == "disk_full" || each.code == "memory_full";
-    });
+    return has(member, "disk_full") || has(member, "memory_full");
 }
 
 /// Returns whether \a member is up, but has no connection to the answering node.
 bool isUnreached(const MemberStatus &member)
 {
-    return !member.isSelf && !member.rttMs &&
-           std::ranges::count(member.problems, "connection_broken", &MemberProblem::code) > 0;
+    return !member.isSelf && !member.rttMs && has(member, "connection_broken");
 }
 
 /// Returns whether \a member is full and has other data than \a peer. One of the two must be
@@ -131,8 +131,12 @@ DataSafety safetyWithLayout(const ClusterStatus &status, const MemberStatus &sel
     }
     if (up == 0) {
         safety.headline = "Some keys are on no node that answers.";
+    } else if (up < wanted && std::ranges::any_of(status.members, isUnreached)) {
+        safety.headline = "Some keys may be on only " + shareText(up, nodes) + '.';
     } else if (up < wanted) {
         safety.headline = "Some keys are on only " + shareText(up, nodes) + '.';
+        if (up > 1 && std::ranges::any_of(status.members, missesWrites))
+            safety.headline += " New writes may be on fewer.";
     } else if (!safety.reasons.empty()) {
         safety.headline = "Some keys may be on fewer than " + countText(wanted, "node") + '.';
     } else {
@@ -165,6 +169,23 @@ QByteArray unplacedText(const ClusterStatus &status)
     return unused.isEmpty() ? unused
                             : "No partitions are on " + unused +
                                   ". If that stays so, check disk and memory there.";
+}
+
+/// Says what moves wait for. The \a busy members may themselves wait for one that has a fault.
+QByteArray waitingText(const ClusterStatus &status, const QByteArray &busy)
+{
+    const auto having = [&status](const char *problem) {
+        return addressesOf(status, [problem](const auto &each) { return has(each, problem); });
+    };
+    if (const QByteArray broken = having("file_broken"); !broken.isEmpty())
+        return " This waits until you repair the disk of " + broken +
+               ", or stop and forget that node.";
+    if (!having("connection_broken").isEmpty())
+        return " This waits until all nodes reach each other.";
+    return " Waiting for " + busy + '.' +
+           (std::ranges::count_if(status.members, isFull) > 1
+                ? " If this lasts, delete keys or give the full nodes more room."
+                : "");
 }
 
 } // namespace
@@ -290,11 +311,7 @@ QByteArray movesText(const ClusterStatus &status)
                    ? QByteArray()
                    : "Partitions cannot move until you start or forget " + down + '.';
     }
-    const QByteArray waiting =
-        " Waiting for " + busy + '.' +
-        (std::ranges::count_if(status.members, isFull) > 1
-             ? " If this lasts, delete keys or give the full nodes more room."
-             : "");
+    const QByteArray waiting = waitingText(status, busy);
     if (placement.moving == 0)
         return busy.isEmpty() ? unplacedText(status)
                               : QByteArray("Partitions have to move." + waiting);

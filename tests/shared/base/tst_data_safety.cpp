@@ -105,6 +105,10 @@ void DataSafetyTest::layoutCountsCopiesOfPartitions()
     status.placement.copiesUp = 2; // A lost member was forgotten.
     QCOMPARE(dataSafetyOf(status).level, Level::AtRisk);
     QCOMPARE(dataSafetyOf(status).headline, "Some keys are on only 2 of 6 nodes.");
+    status.members[5].problems = {{"file_broken"}};
+    QVERIFY(dataSafetyOf(status).headline.endsWith("nodes. New writes may be on fewer."));
+    status.members[5].problems = {{"connection_broken"}};
+    QCOMPARE(dataSafetyOf(status).headline, "Some keys may be on only 2 of 6 nodes.");
     status.placement.copiesUp = 0;
     QCOMPARE(dataSafetyOf(status).headline, "Some keys are on no node that answers.");
     status.placement.copiesUp = 2;
@@ -156,6 +160,10 @@ void DataSafetyTest::movesNameWhomTheyWaitFor()
         member.holdsMovesBack = !member.isSelf;
     QCOMPARE(movesText(status),
              "Moving 9 of 256 partitions. Waiting for b:1, c:1, d:1 and 2 more.");
+    status.members[4].problems = {{"connection_broken"}};
+    QVERIFY(movesText(status).endsWith("until all nodes reach each other."));
+    status.members[4].problems = {{"file_broken"}};
+    QVERIFY(movesText(status).contains("until you repair the disk of e:1,"));
     status.members[5].state = "down";
     QCOMPARE(movesText(status),
              "Moving 9 of 256 partitions. This waits until you start or forget f:1.");
