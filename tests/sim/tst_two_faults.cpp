@@ -38,7 +38,7 @@ struct SecondFault
 
 } // namespace
 
-/// A broken connection and one more fault must stop only the writes that have too few members.
+/// Two faults at the same time must stop only the writes that have too few members.
 class TestTwoFaults : public QObject
 {
     Q_OBJECT
@@ -120,6 +120,23 @@ private Q_SLOTS:
                             QByteArray::number(tried) + " failed, first " + failures.value(0))
                      .constData());
         QCOMPARE(cluster.violation(), "");
+    }
+
+    void conditionalWriteDoesNotWaitForFailingDisk()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(3));
+        QVERIFY(succeeds(cluster, cluster.put(0, "old", "v", kAll)));
+        cluster.crash(1);
+        cluster.setDiskBroken(2, true);
+        cluster.setDiskFull(2, true); // It cannot store a promise either.
+        cluster.run(60'000);
+        WriteRequest create{
+            .key = "new", .value = "v", .condition = {.ifNoneMatch = VersionSet{true, {}}}};
+        QVERIFY(
+            outcomeAfter(cluster, 200, cluster.write(0, create)).detail.contains("failing disk"));
+        create.key = "old";
+        QCOMPARE(statusAfter(cluster, 200, cluster.write(0, create)), WriteStatus::ConditionFailed);
     }
 
     void nodeWithoutTheKeyReadsFromVoterThatReachesAll()

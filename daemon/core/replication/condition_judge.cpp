@@ -59,9 +59,11 @@ void ConditionJudge::ask(Queues::iterator at, const Turn &turn)
     const Waiting &first = queue.writes.front();
     ReadRequest read{at->first, {ReadConcern::Kind::Quorum}};
     read.timeoutMs = static_cast<int>(first.deadlineMs - turn.now.monoMs);
-    // A promise disturbs other writers, and a condition that fails usually needs none.
+    // A promise disturbs other writers, and a condition that fails usually needs none. A write
+    // that will be refused must not wait for the promise of a failing disk.
     if (++queue.rounds > 1 ||
-        first.what.condition.holds(liveTagOf(m_node.records.find(at->first), turn)))
+        (first.what.condition.holds(liveTagOf(m_node.records.find(at->first), turn)) &&
+         !m_refusal(first.what, turn)))
         read.ballot = m_replicator.newBallot(turn.now);
     const auto then = [this, at, question = ++m_lastId](const Found &found, const Turn &later) {
         decide(at, question, found, later);
