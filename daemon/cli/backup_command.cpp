@@ -407,9 +407,10 @@ ExitCode finishDirectory(const std::vector<Share> &shares, std::size_t members, 
         thin += files < needed ? 1 : 0;
     }
     if (missing > 0)
-        return fail(ExitCode::Refused, "no backup was written: no member gave " +
-                                           QByteArray::number(missing) +
-                                           " of 256 partitions; see `dynakv status`");
+        return fail(ExitCode::Refused,
+                    "no backup was written: no member gave " + QByteArray::number(missing) +
+                        " of 256 partitions; see the warnings. If this machine reaches a member at "
+                        "another address, name it with --node");
     if (thin > 0)
         printNote("warning: the files have too few copies of " + QByteArray::number(thin) +
                   " of 256 partitions, so they may lack recent writes, even those with w=quorum");

@@ -31,20 +31,6 @@ QByteArray packagedSecret()
 #endif
 }
 
-Result<void> addNodes(std::vector<Endpoint> &nodes, const QByteArray &list)
-{
-    for (const QByteArray &text : QByteArray(list).replace(',', ' ').simplified().split(' ')) {
-        const auto node = console::parseTarget(text);
-        if (!node)
-            return node.error();
-        if (nodes.size() >= base::limits::kMembersMax)
-            return {ErrorCode::Invalid, "more than 1024 nodes"};
-        if (std::ranges::find(nodes, *node) == nodes.end())
-            nodes.push_back(*node);
-    }
-    return {};
-}
-
 /// Reads the file of `dynakv use`. Returns an empty target if there is none. A directory that
 /// cannot be read is an error only if the file \a isNeeded.
 Result<Target> readSaved(const console::Surroundings &surroundings, const QString &savedPath,
@@ -95,6 +81,20 @@ Result<void> useOwnNode(Target &target, const console::Surroundings &surrounding
 }
 
 } // namespace
+
+Result<void> addNodes(std::vector<Endpoint> &nodes, const QByteArray &list)
+{
+    for (const QByteArray &text : QByteArray(list).replace(',', ' ').simplified().split(' ')) {
+        const auto node = console::parseTarget(text);
+        if (!node)
+            return node.error();
+        if (nodes.size() >= base::limits::kMembersMax)
+            return {ErrorCode::Invalid, "more than 1024 nodes"};
+        if (std::ranges::find(nodes, *node) == nodes.end())
+            nodes.push_back(*node);
+    }
+    return {};
+}
 
 std::vector<Option> targetOptions(Target &target)
 {

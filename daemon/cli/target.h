@@ -24,6 +24,9 @@ struct Target
     QByteArray pipedText = {};  ///< Of accessFile, if that is a pipe and was read already.
 };
 
+/// Adds the addresses in \a list, which has commas or spaces between them.
+base::Result<void> addNodes(std::vector<base::Endpoint> &nodes, const QByteArray &list);
+
 /// Returns the options that all commands have. They store their values in \a target.
 std::vector<console::Option> targetOptions(Target &target);
 

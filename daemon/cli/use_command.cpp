@@ -6,7 +6,6 @@
 #include "daemon/cli/target.h"
 #include "shared/base/file_system.h"
 #include "shared/client/answer_reader.h"
-#include "shared/console/address.h"
 
 #include <QFileInfo>
 
@@ -93,7 +92,10 @@ Command useCommand()
                        "has precedence.",
             .options = {{.name = "address",
                          .form = Option::Words,
-                         .store = into(options->nodes, console::parseTarget),
+                         .store =
+                             [options](const QByteArray &list) {
+                                 return addNodes(options->nodes, list);
+                             },
                          .help = "HOST:PORT of a node"},
                         toggle("clear", options->isCleared, "forget the saved nodes")},
             .examples = {{"use 10.0.0.1:6660", "remember a cluster"},

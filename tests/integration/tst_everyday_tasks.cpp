@@ -76,6 +76,7 @@ void TestEverydayTasks::twentyTasksWorkWhileNodeDies()
     const QByteArray dead = m_cluster.node(2).address().toString();
 
     // 1 Connect to the cluster, once for all following commands.
+    QVERIFY(done(("use " + first + ',' + dead).constData()).contains(first + ", " + dead));
     QVERIFY(done(("use " + dead).constData()).contains(first));
     // 2 See whether it is healthy.
     QVERIFY(done("status").contains("3 of 3 up"));
