@@ -209,6 +209,15 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
                         " keys were deleted, the others were not. Repeat the request.");
 }
 
+/// Returns why the disk of this node would not store its part of a deletion, or null.
+const core::Problem *diskFaultFor(const core::WriteRequest &options, const core::ClusterView &view)
+{
+    const core::Problem *const slow = view.ownProblem(core::ProblemKind::DiskSlow);
+    const bool isTooSlow = slow && slow->stopsWrites && !view.placement.groups.isEmpty() &&
+                           options.timeoutMs <= base::limits::kRequestTimeoutMsDefault;
+    return isTooSlow ? slow : view.ownProblem(core::ProblemKind::FileBroken);
+}
+
 /// Deletes the keys of \a listing, which is the first page of the prefix.
 Answer firstStep(const store::Listing &listing, PrefixDeletions::Order order,
                  const ApiContext &context)
@@ -332,7 +341,7 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
 
     const auto view = context.coordinator.clusterView();
     // Refuse before other members delete their keys, so that the client can try another node.
-    if (const auto *fault = view->ownProblem(core::ProblemKind::FileBroken); fault && !*isDryRun)
+    if (const auto *fault = diskFaultFor(options, *view); fault && !*isDryRun)
         return unavailableReply("not_ready", fault->text + "; nothing was changed");
     const PrefixDeletions::Order order{.prefix = *prefix,
                                        .options = options,

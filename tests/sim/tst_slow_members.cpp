@@ -62,6 +62,7 @@ private Q_SLOTS:
     void slowMemberIsToldWhenTheClientIsAnswered();
     void slowMemberServesWhenItsOnlyPeerStops();
     void memberWithSlowDiskJudgesNoConditions();
+    void idleDiskStaysTooSlowUntilItIsFast();
     void memberBehindBadLineJudgesNoConditions();
     void memberWhoseLineStallsNowAndThenJudgesNoConditions();
     void nodeThatCannotStoreDoesNotWaitForItsCopy();
@@ -400,8 +401,39 @@ void TestSlowMembers::memberWithSlowDiskJudgesNoConditions()
         QCOMPARE(countProblems(node), 1U);
         QCOMPARE(slow->problems.at(0).kind, ProblemKind::DiskSlow);
     }
+    // A time without writes does not show that the disk is fast.
+    QVERIFY(!cluster.runUntil(90'000, [&] { return countProblems(0) == 0; }));
     cluster.setSyncMs(2, 0);
-    QVERIFY(cluster.runUntil(15'000, [&] { return countProblems(0) == 0; }));
+    QVERIFY(cluster.runUntil(35'000, [&] { return countProblems(0) == 0; }));
+}
+
+void TestSlowMembers::idleDiskStaysTooSlowUntilItIsFast()
+{
+    SimCluster cluster(4);
+    QVERIFY(cluster.form(3));
+    cluster.run(5000);
+    const auto takesWrites = [&] { return cluster.view(2).writeRefusal() == nullptr; };
+    cluster.setSyncMs(2, 3500);
+    cluster.put(2, "first", "v");
+    cluster.run(15'000);
+    QVERIFY(!cluster.runUntil(60'000, takesWrites));
+    const auto isOnlySlow = [&] {
+        return cluster.view(2).ownProblem(ProblemKind::DiskSlow) != nullptr;
+    };
+    QVERIFY(cluster.runUntil(10'000, isOnlySlow));
+    QCOMPARE(statusAfter(cluster, 10, cluster.put(2, "refused", "v")), WriteStatus::NotReady);
+    const WriteRequest patient{.key = "patient", .value = "v", .timeoutMs = 20'000};
+    QCOMPARE(statusAfter(cluster, 20'000, cluster.write(2, patient)), WriteStatus::Done);
+
+    // Without a faster member, a write is worth a try.
+    isolate(cluster, 2);
+    cluster.run(20'000);
+    QVERIFY(cluster.runUntil(10'000, isOnlySlow));
+    cluster.put(2, "tried", "v");
+    cluster.setSyncMs(2, 0);
+    QVERIFY(cluster.runUntil(20'000, takesWrites));
+    QCOMPARE(valueOn(cluster, 2, "tried"), "v");
+    QCOMPARE(valueOn(cluster, 2, "refused"), "(none)");
 }
 
 /// As with a wrong MTU: a large message blocks its connection for ever, and then each new one.

@@ -3,12 +3,15 @@
 
 #include "shared/base/limits.h"
 
+#include <utility>
+
 namespace dynakv::core {
 namespace {
 
 /// The disk has space again if it was not full for this time. A small record may fit although a
 /// large one did not.
 constexpr qint64 kCalmMs = 5000;
+constexpr qint64 kLongWaitMs = 1000;
 
 } // namespace
 
@@ -23,6 +26,8 @@ void DiskSpace::refused(const QByteArray &why, const Turn &turn)
 
 void DiskSpace::wrote(const QByteArray &fault, const Turn &turn)
 {
+    if (m_lag && turn.now.monoMs - m_lag->lastMs >= kLongWaitMs)
+        m_lag->wasQuick = true;
     if (fault.isEmpty() == m_fault.isEmpty())
         return;
     m_fault = fault;
@@ -34,7 +39,6 @@ void DiskSpace::wrote(const QByteArray &fault, const Turn &turn)
 
 bool DiskSpace::tick(const DiskUse &use, qint64 waitMs, const Turn &turn)
 {
-    constexpr qint64 kLongWaitMs = 1000;
     const qint64 nowMs = turn.now.monoMs;
     m_use = use;
     if (!use.whyFull.isEmpty()) {
@@ -47,12 +51,22 @@ bool DiskSpace::tick(const DiskUse &use, qint64 waitMs, const Turn &turn)
     if (waitMs >= kLongWaitMs) {
         m_lag = m_lag.value_or(Lag{nowMs});
         m_lag->lastMs = nowMs;
+        m_lag->isProbed = m_lag->wasQuick = false;
         if (waitMs >= base::limits::kRequestTimeoutMsDefault - kTickMs)
             m_lag->tooLongMs = nowMs;
-    } else if (m_lag && nowMs - m_lag->lastMs >= kLagMs) {
+    } else if (m_lag && m_lag->wasQuick && nowMs - m_lag->lastMs >= kLagMs) {
         m_lag.reset();
     }
     return lags() != hasLagged;
+}
+
+bool DiskSpace::takeProbe(qint64 nowMs)
+{
+    if (!m_lag || m_lag->wasQuick)
+        return false;
+    // A probe can delay the write of a client. So probes are rare while writes still end in time.
+    const qint64 idleMs = m_lag->isTooLong() ? 6000 : 30'000;
+    return nowMs - m_lag->lastMs >= idleMs && !std::exchange(m_lag->isProbed, true);
 }
 
 } // namespace dynakv::core

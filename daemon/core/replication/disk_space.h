@@ -22,6 +22,9 @@ public:
     /// To be called at each tick. \a waitMs: for how long the oldest write has waited for the disk.
     /// Returns whether lags() has changed.
     bool tick(const DiskUse &use, qint64 waitMs, const Turn &turn);
+    /// Returns true once if a disk that lags has been idle for some time. The caller must then
+    /// write to it, because only a quick write ends the lag.
+    bool takeProbe(qint64 nowMs);
 
     /// Returns why clients' values are refused. Empty: the disk has space.
     [[nodiscard]] const QByteArray &whyFull() const { return m_whyFull; }
@@ -50,13 +53,10 @@ public:
     /// Whether the disk has lagged for so long that an operator should know.
     [[nodiscard]] bool isSlow() const { return m_lag && m_lag->lastMs - m_lag->firstMs >= kLagMs; }
     /// Whether the disk is slow, and a write has lately waited for the whole default time-out.
-    [[nodiscard]] bool isTooSlow() const
-    {
-        return isSlow() && m_lag->tooLongMs && m_lag->lastMs - *m_lag->tooLongMs < kLagMs;
-    }
+    [[nodiscard]] bool isTooSlow() const { return isSlow() && m_lag->isTooLong(); }
 
 private:
-    /// The disk lags until no write has waited long for this time.
+    /// The disk lags until no write has waited long for this time, and one was quick.
     static constexpr qint64 kLagMs = 10'000;
     /// A small value may fit although a large one did not. So the members try again after this
     /// time.
@@ -66,6 +66,10 @@ private:
         qint64 firstMs = 0;
         qint64 lastMs = 0;
         std::optional<qint64> tooLongMs = {}; ///< When a request has last run out of time.
+        bool isProbed = false;                ///< Since lastMs.
+        bool wasQuick = false;                ///< A write since lastMs.
+
+        [[nodiscard]] bool isTooLong() const { return tooLongMs && lastMs - *tooLongMs < kLagMs; }
     };
 
     std::optional<Lag> m_lag;

@@ -208,7 +208,7 @@ void TestNodeProblems::diskThatIsTooSlowStopsWrites()
         bench.tick(20);
         QCOMPARE(bench.row(kSelf).problems.at(0).kind, Kind::DiskSlow);
         QCOMPARE(bench.node->view().takesWrites(), ticksPerWrite == 20);
-        bench.tick(110);
+        bench.tick(ticksPerWrite == 20 ? 310 : 110); // The disk is idle until the next probe.
         QVERIFY(bench.row(kSelf).problems.empty());
     }
 }

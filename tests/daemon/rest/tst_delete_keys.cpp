@@ -169,6 +169,18 @@ private Q_SLOTS:
         QCOMPARE(remove("?prefix=a&dry_run").body, "{\"count\":3}");
     }
 
+    void nodeWithSlowDiskAndLayoutNeedsLongerTimeout()
+    {
+        fill("a", 3);
+        core::PlacementView placement;
+        placement.groups.resize(core::kPartitionCount);
+        m_api->coordinator.setLayout(placement);
+        m_api->coordinator.setMembers(
+            {{.isSelf = true, .problems = {{core::ProblemKind::DiskSlow, "slow", true}}}});
+        QCOMPARE(remove("?prefix=a").status, 503);
+        QCOMPARE(remove("?prefix=a&timeout=10000").body, "{\"deleted\":3}");
+    }
+
     void dryRunOnlyCounts()
     {
         fill("a", 1000);
