@@ -87,19 +87,38 @@ bool isAddress(const base::Endpoint &node)
     return node.isLoopback() || !QHostAddress(QString::fromUtf8(node.host)).isNull();
 }
 
-/// Returns whether \a asked is a way to the cluster that its \a status does not list: an address in
-/// another network, or a forwarded port.
-bool isOtherRoute(const Session &session, const base::api::ClusterStatus &status,
-                  const base::Endpoint &asked)
+/// Returns whether the session has an IP address that leads to a member, but is not \a listed in
+/// \a status: an address in another network, or a forwarded port.
+bool hasOtherRoute(const Session &session, const base::api::ClusterStatus &status,
+                   const std::vector<base::Endpoint> &listed)
 {
-    if (!isAddress(asked) || std::ranges::count(client::addressesOf(status, asked), asked) > 0)
-        return false;
-    if (!asked.isLoopback())
-        return true;
-    // On the machine of the node, its listed address works too.
-    const auto self = std::ranges::find(status.members, true, &base::api::MemberStatus::isSelf);
-    const auto listed = base::parseEndpoint(self != status.members.end() ? self->address : "");
-    return !listed || session.idsAt({*listed}).front() != status.nodeId;
+    const auto leadToMember = [&](const std::vector<base::Endpoint> &nodes) {
+        return std::ranges::any_of(session.idsAt(nodes), [&](const QByteArray &id) {
+            return std::ranges::count(status.members, id, &base::api::MemberStatus::id) > 0;
+        });
+    };
+    std::vector<base::Endpoint> others = session.nodes();
+    std::erase_if(others, [&](const auto &each) {
+        return !isAddress(each) || std::ranges::count(listed, each) > 0;
+    });
+    // On the machine of a node, the loopback works, but so do the listed addresses.
+    return leadToMember(others) &&
+           !(std::ranges::all_of(others, &base::Endpoint::isLoopback) && leadToMember(listed));
+}
+
+/// Takes addresses from both lists in turn. A client that reaches only those of one list must find
+/// one before its time is up.
+std::vector<base::Endpoint> interleave(const std::vector<base::Endpoint> &first,
+                                       const std::vector<base::Endpoint> &second)
+{
+    std::vector<base::Endpoint> all;
+    for (std::size_t i = 0; i < std::max(first.size(), second.size()); ++i) {
+        for (const auto *list : {&first, &second}) {
+            if (i < list->size() && std::ranges::count(all, list->at(i)) == 0)
+                all.push_back(list->at(i));
+        }
+    }
+    return all;
 }
 
 /// If no node answers, returns the known nodes and the time of this machine.
@@ -112,8 +131,13 @@ ClusterFacts factsOf(Session &session)
         printNote("no node could be asked, so the expiry follows the clock of this machine");
         return facts;
     }
-    if (!isOtherRoute(session, *status, exchange.node))
-        std::erase_if(facts.nodes, isAddress); // They may be old, or mean only this machine.
+    const std::vector<base::Endpoint> listed = client::addressesOf(*status, exchange.node);
+    if (hasOtherRoute(session, *status, listed)) {
+        printNote("the file will name your addresses and those that the members list. If its user "
+                  "does not reach some, remove them from its line DynaKV-Nodes");
+        return {interleave(facts.nodes, listed), status->timeMs};
+    }
+    std::erase_if(facts.nodes, isAddress); // They may be old, or mean only this machine.
     addMembers(facts.nodes, *status, exchange.node);
     return {facts.nodes.empty() ? session.nodes() : facts.nodes, status->timeMs};
 }

@@ -44,9 +44,7 @@ QByteArray makeAccessFile(const QTemporaryDir &directory, const QString &host)
     const QString line = QStringLiteral("token t.access --access-file secret --node %1:6660");
     const test::ExitResult made =
         test::runClient(QProcess::splitCommand(line.arg(host)), directory.path());
-    return made.code == 0 && made.err.isEmpty() && access.open(QIODevice::ReadOnly)
-               ? access.readAll()
-               : made.err;
+    return made.code == 0 && access.open(QIODevice::ReadOnly) ? access.readAll() : made.err;
 }
 
 } // namespace
@@ -311,30 +309,27 @@ void TestHostNames::accessFileKeepsOtherRoutes_data()
 {
     QTest::addColumn<QString>("advertised");
     QTest::addColumn<QString>("asked");
-    QTest::addColumn<QString>("first");
-    QTest::newRow("another network") << "10.89.0.22"
-                                     << "10.89.0.1"
-                                     << "10.89.0.1";
-    QTest::newRow("a published port") << "10.89.0.22"
-                                      << "127.0.0.1"
-                                      << "127.0.0.1";
-    QTest::newRow("the machine of the node") << "10.89.0.1"
-                                             << "127.0.0.1"
-                                             << "10.89.0.1";
+    QTest::addColumn<QString>("nodes");
+    const auto row = [](const char *name, const char *advertised, const char *asked,
+                        const char *nodes) { QTest::newRow(name) << advertised << asked << nodes; };
+    row("another network", "10.89.0.22", "a,10.89.0.1", "a:6660, 10.89.0.22:6660, 10.89.0.1:6660");
+    row("a published port", "10.89.0.22", "127.0.0.1", "127.0.0.1:6660, 10.89.0.22:6660");
+    row("the machine of the node", "10.89.0.1", "127.0.0.1", "10.89.0.1:6660");
+    row("an old address", "10.89.0.1", "10.89.0.1,10.89.0.2", "10.89.0.1:6660");
 }
 
 void TestHostNames::accessFileKeepsOtherRoutes()
 {
     QFETCH(const QString, advertised);
     QFETCH(const QString, asked);
-    QFETCH(const QString, first);
-    writeHosts(0, {});
+    QFETCH(const QString, nodes);
+    writeHosts(0, "10.89.0.1 a\n");
     m_cluster->node(0).setOptions({QStringLiteral("--advertise=") + advertised});
     m_cluster->node(0).protect();
     QVERIFY(launch(0, "0.0.0.0"));
     const LocalNetwork::OnMachine at(network(), 0);
     const QByteArray access = makeAccessFile(m_directory, asked);
-    QVERIFY2(access.contains("DynaKV-Nodes: " + first.toUtf8() + ":6660"), access.constData());
+    QVERIFY2(access.contains("DynaKV-Nodes: " + nodes.toUtf8() + '\n'), access.constData());
 }
 
 void TestHostNames::nodeOnLoopbackSaysSo()
