@@ -14,8 +14,8 @@
 /// The messages of the cluster protocol. daemon/cluster/message_codec.h encodes them.
 namespace dynakv::core {
 
-/// Nodes with different numbers refuse each other. A new field or message does not change it, since
-/// the receiver skips what it does not know.
+/// Nodes with different numbers refuse each other. A receiver skips unknown fields and messages.
+/// But a missing field is an error, so a field that is added after a release must be made optional.
 inline constexpr quint16 kProtocol = 1;
 inline constexpr std::size_t kLinkedMax =
     256; ///< Limit for Hello::linked and Heartbeat::unreached.

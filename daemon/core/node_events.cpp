@@ -191,13 +191,15 @@ void Node::Impl::on(const Committed &committed)
     // Clients must not read what this node could not replace.
     m_isViewDirty |= committed.result != Committed::Result::Done;
     m_isViewDirty |= (m_node.problems & bitOf(ProblemKind::FileBroken)) != 0; // It may work again.
-    if (!m_requests.committed(committed, turn()) && !m_mover.committed(committed, turn()) &&
-        m_sync.committed(committed, turn()))
+    if (m_requests.committed(committed, turn()))
+        m_node.disk.waitEnded(m_now.monoMs);
+    else if (!m_mover.committed(committed, turn()) && m_sync.committed(committed, turn()))
         finishSync();
 }
 
 void Node::Impl::on(const StateSaved &saved)
 {
+    m_node.disk.waitEnded(m_now.monoMs);
     if (saved.isSaved)
         m_node.disk.wrote({}, turn());
     if (saved.isDiskFull)

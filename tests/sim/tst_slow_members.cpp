@@ -401,6 +401,15 @@ void TestSlowMembers::memberWithSlowDiskJudgesNoConditions()
         QCOMPARE(countProblems(node), 1U);
         QCOMPARE(slow->problems.at(0).kind, ProblemKind::DiskSlow);
     }
+    // The clients of the slow member do not wait for its disk either, and still read their writes.
+    for (int i = 200; i < 205; ++i) {
+        const qint64 beganMs = cluster.nowMs();
+        QCOMPARE(outcomeAtOnce(cluster, cluster.write(2, creating(i))).status, WriteStatus::Done);
+        QCOMPARE_LT(cluster.nowMs() - beganMs, 500);
+        QVERIFY(cluster.view(2).isBehind);
+        QVERIFY(readOutcomeOf(cluster, cluster.read(2, {creating(i).key})).record);
+        cluster.run(20'000);
+    }
     // A time without writes does not show that the disk is fast.
     QVERIFY(!cluster.runUntil(90'000, [&] { return countProblems(0) == 0; }));
     cluster.setSyncMs(2, 0);
@@ -434,6 +443,7 @@ void TestSlowMembers::idleDiskStaysTooSlowUntilItIsFast()
     QVERIFY(cluster.runUntil(20'000, takesWrites));
     QCOMPARE(valueOn(cluster, 2, "tried"), "v");
     QCOMPARE(valueOn(cluster, 2, "refused"), "(none)");
+    QVERIFY(isLogged(cluster, "the disk is slow") && isLogged(cluster, "the disk is fast again"));
 }
 
 /// As with a wrong MTU: a large message blocks its connection for ever, and then each new one.

@@ -139,6 +139,19 @@ private Q_SLOTS:
         QCOMPARE(statusAfter(cluster, 200, cluster.write(0, create)), WriteStatus::ConditionFailed);
     }
 
+    void plainWritesAvoidSlowDiskThatReachesAll()
+    {
+        Split cluster;
+        QVERIFY(cluster.begin(4));
+        cluster.setCutBothWays(0, 1, true);
+        cluster.setSyncMs(2, 3500);
+        cluster.fill();
+        for (int round = 0; round < 10; ++round) {
+            cluster.run(21'000);
+            QCOMPARE(cluster.fill(100, "v", 3), 100);
+        }
+    }
+
     void nodeWithoutTheKeyReadsFromVoterThatReachesAll()
     {
         Split cluster;

@@ -307,17 +307,17 @@ std::vector<const Link *> ClientRequests::linksOf(quint8 partition, qint64 nowMs
     }
     const Group &group = m_node.placement.layout().groups[partition];
     const auto brokenEnds = brokenEndsOf(m_node, partition);
-    using Rank = std::tuple<bool, bool, bool, std::size_t, bool, double, std::size_t, const Link *>;
+    using Rank = std::tuple<bool, bool, bool, bool, std::size_t, double, std::size_t, const Link *>;
     QVarLengthArray<Rank, 8> ranked;
     for (std::size_t i = 0; i < group.voters.size(); ++i) {
         const NodeId voter = group.voters[(partition + i) % group.voters.size()];
         if (const Link *const link = m_node.links.to(voter)) {
-            ranked.append({!m_node.detector.isOnTime(voter, nowMs),
-                           group.roleOf(voter) != Role::Reader,
-                           (link->last.problems & kRefusesWrites) != 0, brokenEnds.count(voter),
-                           (link->last.problems & kSlow) != 0 || m_handoff.isSlow(voter) ||
-                               hasBadLine(voter, nowMs),
-                           std::floor(link->rttMs.value_or(0) / kNearMs), i, link});
+            ranked.append(
+                {!m_node.detector.isOnTime(voter, nowMs), group.roleOf(voter) != Role::Reader,
+                 (link->last.problems & kRefusesWrites) != 0,
+                 (link->last.problems & kSlow) != 0 || m_handoff.isSlow(voter) ||
+                     hasBadLine(voter, nowMs),
+                 brokenEnds.count(voter), std::floor(link->rttMs.value_or(0) / kNearMs), i, link});
         }
     }
     std::ranges::sort(ranked);

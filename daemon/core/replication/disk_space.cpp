@@ -26,8 +26,6 @@ void DiskSpace::refused(const QByteArray &why, const Turn &turn)
 
 void DiskSpace::wrote(const QByteArray &fault, const Turn &turn)
 {
-    if (m_lag && turn.now.monoMs - m_lag->lastMs >= kLongWaitMs)
-        m_lag->wasQuick = true;
     if (fault.isEmpty() == m_fault.isEmpty())
         return;
     m_fault = fault;
@@ -54,10 +52,20 @@ bool DiskSpace::tick(const DiskUse &use, qint64 waitMs, const Turn &turn)
         m_lag->isProbed = m_lag->wasQuick = false;
         if (waitMs >= base::limits::kRequestTimeoutMsDefault - kTickMs)
             m_lag->tooLongMs = nowMs;
+        if ((isSlow() || m_lag->isTooLong()) && !std::exchange(m_lag->isLogged, true))
+            turn.warn("the disk is slow or hangs: writes wait for more than a second");
     } else if (m_lag && m_lag->wasQuick && nowMs - m_lag->lastMs >= kLagMs) {
+        if (m_lag->isLogged)
+            turn.info("the disk is fast again");
         m_lag.reset();
     }
     return lags() != hasLagged;
+}
+
+void DiskSpace::waitEnded(qint64 nowMs)
+{
+    if (m_lag && nowMs - m_lag->lastMs >= kLongWaitMs)
+        m_lag->wasQuick = true;
 }
 
 bool DiskSpace::takeProbe(qint64 nowMs)

@@ -22,6 +22,8 @@ public:
     /// To be called at each tick. \a waitMs: for how long the oldest write has waited for the disk.
     /// Returns whether lags() has changed.
     bool tick(const DiskUse &use, qint64 waitMs, const Turn &turn);
+    /// A write has ended whose wait was passed to tick(). The writes of comparisons are not timed.
+    void waitEnded(qint64 nowMs);
     /// Returns true once if a disk that lags has been idle for some time. The caller must then
     /// write to it, because only a quick write ends the lag.
     bool takeProbe(qint64 nowMs);
@@ -68,6 +70,7 @@ private:
         std::optional<qint64> tooLongMs = {}; ///< When a request has last run out of time.
         bool isProbed = false;                ///< Since lastMs.
         bool wasQuick = false;                ///< A write since lastMs.
+        bool isLogged = false;
 
         [[nodiscard]] bool isTooLong() const { return tooLongMs && lastMs - *tooLongMs < kLagMs; }
     };

@@ -31,7 +31,7 @@ void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool ma
     Kind &kind = first.concern.kind;
     const bool mayWaitForAll = kind == Kind::Reachable || (kind == Kind::Quorum && home != kNoHome);
     const bool needsCopy = canStore || !mayWaitForAll;
-    if (!needsCopy)
+    if (!needsCopy || (mayWaitForAll && m_node.disk.lags()))
         kind = Kind::Reachable;
     turn.send(link,
               ForwardedWrite{++m_node.ids, group.what.writes, home, m_node.clock.at(turn.now)},
@@ -64,9 +64,14 @@ std::optional<Forwarder::Forwarded> Forwarder::receive(LinkId link, const Forwar
     return std::nullopt;
 }
 
-/// Returns the last key whose write is done, but not stored here. Null: there is none.
+/// Returns the last key whose write is done, but cannot be read here yet, or null.
 const QByteArray *Forwarder::missingKey(const Outgoing &group) const
 {
+    // Do not wait for a slow disk once this node is behind: other members answer its reads then.
+    const auto link = m_node.links.all().find(group.link);
+    if (m_node.disk.lags() && link != m_node.links.all().end() &&
+        link->second.last.isReceiverBehind)
+        return nullptr;
     for (std::size_t i = group.outcomes.size(); group.needsCopy && i-- > 0;) {
         const QByteArray &key = group.what.writes[i].key;
         if (group.outcomes[i].status == Status::Done &&
