@@ -4,6 +4,7 @@
 #include "daemon/cli/key_options.h"
 #include "daemon/cli/output.h"
 #include "daemon/cli/session.h"
+#include "shared/base/job.h"
 #include "shared/client/answer_reader.h"
 #include "shared/console/stop_signals.h"
 
@@ -46,6 +47,65 @@ ExitCode deleteKeys(Session &session, const DeleteOptions &options)
     return ExitCode::Done;
 }
 
+/// The result of a deletion by prefix at one node.
+struct Attempt
+{
+    ExitCode code = ExitCode::Done;
+    base::Endpoint node = {};
+    bool hasGivenUp = false; ///< The node has said that it cannot delete the rest.
+    qint64 deleted = 0;      ///< Can be too low after a failure.
+};
+
+/// Sends the deletion \a wanted, waits for its end, and prints why it has failed.
+Attempt attemptDeletion(Session &session, const client::Request &wanted)
+{
+    Exchange exchange = session.ask(wanted);
+    const base::Endpoint node = exchange.node;
+    if (exchange.failure.outcomeUnknown && !isDone(exchange)) {
+        printNote(node.toString() +
+                  " may have deleted only some of the keys: " + exchange.failure.message);
+        // With `catching_up`, the node has deleted all keys that it found.
+        const bool hasGivenUp = exchange.status == client::kUnavailable &&
+                                !exchange.requestId.isEmpty() &&
+                                exchange.failure.problem.code != "catching_up";
+        return {ExitCode::OutcomeUnknown, node, hasGivenUp};
+    }
+    if (!isDone(exchange))
+        return {fail(exchange), node};
+    const bool isJob = exchange.status == kAccepted;
+    const ExitCode code = isJob ? followJob(session, exchange, "deleted") : ExitCode::Done;
+    const qint64 deleted =
+        objectIn(exchange)[QLatin1String(isJob ? "records" : "deleted")].toInteger();
+    if (code != ExitCode::Refused)
+        return {code, node, false, deleted};
+    printNote("it has deleted at least " + countText(deleted, "key"));
+    const QByteArray why = objectIn(exchange).value(u"detail").toString().toUtf8();
+    return {ExitCode::OutcomeUnknown, node, why.endsWith(base::Job::kRepeatAdvice), deleted};
+}
+
+/// If a node gives up, for example with a full disk, another member deletes the remaining keys.
+ExitCode finishDeletion(Session &session, const client::Request &wanted, bool isJson)
+{
+    constexpr std::size_t kAttemptsMax = 3;
+    std::vector<base::Endpoint> tried;
+    qint64 deleted = 0;
+    while (true) {
+        const Attempt attempt = attemptDeletion(session, wanted);
+        deleted += attempt.deleted;
+        if (attempt.code == ExitCode::Done)
+            break;
+        tried.push_back(attempt.node);
+        if (!attempt.hasGivenUp || tried.size() == kAttemptsMax || !session.useOtherMember(tried) ||
+            session.isStopped())
+            return tried.size() > 1 ? ExitCode::OutcomeUnknown : attempt.code;
+        printNote("going on at another node");
+    }
+    if (isJson)
+        return print("{\"deleted\":" + QByteArray::number(deleted) + "}\n");
+    return print((tried.empty() ? "deleted " : "deleted at least ") + countText(deleted, "key") +
+                 '\n');
+}
+
 ExitCode deleteGroup(Session &session, const DeleteOptions &options)
 {
     QByteArray target = "/v1/keys";
@@ -83,24 +143,7 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
         printNote("stopping the deletion; after another Ctrl-C, the node may go on with it");
         session.stop();
     });
-    Exchange exchange = session.ask(wanted);
-    if (exchange.failure.outcomeUnknown && !isDone(exchange))
-        return fail(ExitCode::OutcomeUnknown,
-                    exchange.node.toString() +
-                        " may have deleted only some of the keys: " + exchange.failure.message);
-    if (!isDone(exchange))
-        return fail(exchange);
-    const bool isJob = exchange.status == kAccepted;
-    const ExitCode code = isJob ? followJob(session, exchange, "deleted") : ExitCode::Done;
-    const qint64 deleted =
-        objectIn(exchange)[QLatin1String(isJob ? "records" : "deleted")].toInteger();
-    if (code == ExitCode::Refused)
-        return fail(ExitCode::OutcomeUnknown,
-                    "it has deleted at least " + countText(deleted, "key"));
-    if (code != ExitCode::Done)
-        return code;
-    return print(options.isJson ? "{\"deleted\":" + QByteArray::number(deleted) + "}\n"
-                                : "deleted " + countText(deleted, "key") + '\n');
+    return finishDeletion(session, wanted, options.isJson);
 }
 
 ExitCode runDelete(Session &session, const DeleteOptions &options)

@@ -166,6 +166,23 @@ std::vector<QByteArray> Session::idsAt(const std::vector<base::Endpoint> &nodes)
     return ids;
 }
 
+bool Session::useOtherMember(const std::vector<base::Endpoint> &tried)
+{
+    std::vector<base::Endpoint> others = m_access.nodes;
+    std::erase_if(others, [&](const auto &each) { return std::ranges::count(tried, each) > 0; });
+    if (others.empty())
+        return false;
+    const std::vector<QByteArray> triedIds = idsAt(tried);
+    const std::vector<QByteArray> ids = idsAt(others);
+    for (std::size_t i = 0; i < others.size(); ++i) {
+        if (!ids[i].isEmpty() && std::ranges::count(triedIds, ids[i]) == 0) {
+            m_client->use(others[i]);
+            return true;
+        }
+    }
+    return false;
+}
+
 Exchange Session::askMember(const base::Endpoint &node, const client::Request &request,
                             int patienceMs)
 {

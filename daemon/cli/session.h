@@ -62,6 +62,9 @@ public:
                        int patienceMs = 3000);
     /// Asks all \a nodes for their ids at the same time. The id of a node that fails is empty.
     [[nodiscard]] std::vector<QByteArray> idsAt(const std::vector<base::Endpoint> &nodes) const;
+    /// Makes ask() begin at a member that none of the addresses in \a tried leads to. Returns false
+    /// if no such member answers.
+    bool useOtherMember(const std::vector<base::Endpoint> &tried);
     /// Returns the node for a command that asks only one: \a named, or else the first. As with
     /// `--node`, a named node need not belong to the saved cluster.
     base::Endpoint chooseNode(const base::Endpoint &named);

@@ -12,7 +12,7 @@ namespace dynakv::rest {
 namespace {
 
 constexpr int kDeletionsMax = 16;
-constexpr char kNodeStopped[] = "the node stopped";
+constexpr char kNodeStopped[] = "the node stopped; repeat the request to delete the rest";
 
 } // namespace
 
@@ -107,7 +107,7 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
         query.wallMs = m_wallMs();
         const core::ListingOutcome found = list(query, order.options.timeoutMs);
         if (!found.page)
-            return found.detail + "; repeat the request";
+            return found.detail + (found.detail == kNodeStopped ? "" : base::Job::kRepeatAdvice);
         const store::Listing &page = found.page->listing;
         hasMore = page.hasMore;
         mayHaveGaps |= found.mayHaveGaps;
@@ -121,10 +121,13 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
             continue;
         const auto outcomes = submitAndWait(core::WriteGroup{std::move(group)});
         if (!outcomes)
-            return QByteArray(kNodeStopped) + "; repeat the request";
+            return kNodeStopped;
         for (const core::WriteOutcome &outcome : *outcomes) {
             if (outcome.status != core::WriteOutcome::Status::Done)
-                return outcome.detail + "; repeat the request";
+                return outcome.detail +
+                       (m_coordinator.clusterView()->readiness == core::Readiness::Stopping
+                            ? ""
+                            : base::Job::kRepeatAdvice);
             ++job.records;
         }
         job.recordsExpected = std::max(job.recordsExpected, job.records);

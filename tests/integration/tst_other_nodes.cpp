@@ -48,6 +48,8 @@ private Q_SLOTS:
     void commandNamesClusterOfFirstAnswer();
     void exportWarnsIfNextNodeIsCutOff();
     void importWarnsIfNodeIsCutOff();
+    void deletionGoesOnOnlyAfterFault_data();
+    void deletionGoesOnOnlyAfterFault();
     void repeatedDeleteDoesNotDenyTheKey();
     void veryLargeValueGetsMoreTime();
     void useSaysThatAccessFileHasPrecedence();
@@ -55,6 +57,46 @@ private Q_SLOTS:
 private:
     QTemporaryDir m_directory;
 };
+
+void TestOtherNodes::deletionGoesOnOnlyAfterFault_data()
+{
+    QTest::addColumn<QByteArray>("jobDetail");
+    QTest::addColumn<QByteArray>("out");
+    const auto row = [](const char *name, const QByteArray &jobDetail, const QByteArray &out) {
+        QTest::newRow(name) << jobDetail << out;
+    };
+    row("the first keys fail", "", "deleted at least 7 keys\n");
+    row("the job fails", "the disk is full; repeat the request", "deleted at least 12 keys\n");
+    row("an operator stops the job", "it was stopped on request", "");
+}
+
+void TestOtherNodes::deletionGoesOnOnlyAfterFault()
+{
+    QFETCH(const QByteArray, jobDetail);
+    QFETCH(const QByteArray, out);
+    const auto member = [&jobDetail](const QByteArray &id, const QByteArray &deletion) {
+        return [=](const FakeRequest &request) {
+            if (request.target == "/v1/cluster")
+                return test::nodeWith({.nodeId = id})(request);
+            if (request.target.startsWith("/v1/jobs/"))
+                return nodeAnswer(200, R"({"state":"failed","records":5,"detail":")" + jobDetail +
+                                           "\"}");
+            return request.target.contains("dry_run") ? nodeAnswer(200, "{}") : deletion;
+        };
+    };
+    const FakeNode full(
+        member("a", jobDetail.isEmpty()
+                        ? nodeAnswer(503, R"({"status":503,"code":"full","outcome":"unknown"})")
+                        : nodeAnswer(202, R"({"job":{"id":"d1","state":"running"}})")));
+    const FakeNode sameMember(member("a", nodeAnswer(200, R"({"deleted":99})")));
+    const FakeNode healthy(member("b", nodeAnswer(200, R"({"deleted":7})")));
+    const QByteArray nodes = full.endpoint().toString() + ',' + sameMember.endpoint().toString() +
+                             ',' + healthy.endpoint().toString();
+    const auto result =
+        test::runWithFakes("delete --prefix a --yes --node " + nodes, m_directory.path());
+    QCOMPARE(result.out, out);
+    QCOMPARE(result.code, out.isEmpty() ? 5 : 0);
+}
 
 void TestOtherNodes::initTestCase()
 {
