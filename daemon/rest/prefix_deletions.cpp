@@ -98,6 +98,12 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
     query.prefix = order.prefix;
     query.after = order.after;
     query.limit = base::limits::kPageKeysMax;
+    const auto failure = [this](const QByteArray &why) -> QByteArray {
+        if (why == kNodeStopped ||
+            m_coordinator.clusterView()->readiness == core::Readiness::Stopping)
+            return kNodeStopped;
+        return why + base::Job::kRepeatAdvice;
+    };
     bool mayHaveGaps = order.wasBehind;
     for (bool hasMore = true; hasMore;) {
         if (core::isRevoked(m_coordinator.clusterView()->revokedTokens, order.token))
@@ -107,7 +113,7 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
         query.wallMs = m_wallMs();
         const core::ListingOutcome found = list(query, order.options.timeoutMs);
         if (!found.page)
-            return found.detail + (found.detail == kNodeStopped ? "" : base::Job::kRepeatAdvice);
+            return failure(found.detail);
         const store::Listing &page = found.page->listing;
         hasMore = page.hasMore;
         mayHaveGaps |= found.mayHaveGaps;
@@ -124,10 +130,7 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
             return kNodeStopped;
         for (const core::WriteOutcome &outcome : *outcomes) {
             if (outcome.status != core::WriteOutcome::Status::Done)
-                return outcome.detail +
-                       (m_coordinator.clusterView()->readiness == core::Readiness::Stopping
-                            ? ""
-                            : base::Job::kRepeatAdvice);
+                return failure(outcome.detail);
             ++job.records;
         }
         job.recordsExpected = std::max(job.recordsExpected, job.records);

@@ -429,18 +429,21 @@ void TestSlowMembers::largeWritesAvoidLineThatLosesThem()
         sent += isOnLine ? 1 : 0;
         return isOnLine && isLossy ? std::nullopt : std::optional(0);
     });
-    const auto countFailures = [&cluster](int firstKey) {
+    const auto countFailures = [&cluster](int firstKey, int timeoutMs = 3000) {
         int failures = 0;
         for (int i = firstKey; i < firstKey + 20; ++i) {
             WriteRequest write = creating(i);
             write.value = QByteArray(4000, 'v');
+            write.timeoutMs = timeoutMs;
             failures += statusAfter(cluster, 15'000, cluster.write(0, write)) != WriteStatus::Done;
         }
         return failures;
     };
+    QCOMPARE_GT(countFailures(100, 500), 2); // A short time-out says nothing about the line.
     QCOMPARE(countFailures(0), 2);
     QVERIFY(isLogged(cluster, "large writes do not reach 10.0.0.2"));
     isLossy = false;
+    sent = 0;
     cluster.run(300'000);
     QCOMPARE(countFailures(20), 0);
     QCOMPARE_GT(sent, 2);

@@ -255,9 +255,8 @@ bool ClientRequests::mayJudge(quint8 partition, NodeId member) const
 }
 
 /// Returns the member that judges conditional writes of \a key: the one that ranks highest for it
-/// (rendezvous hashing) among its voters that are up. Members that refuse writes or exceed their
-/// memory limit come last. Before them come those with broken connections, and before those slow
-/// ones.
+/// (rendezvous hashing) among its voters that are up. Voters with a problem rank lower, from bad to
+/// worst: a slow one, one with broken connections, one that cannot store.
 NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
 {
     const auto isGood = [&](const auto &each) { return !hasBadLine(each.first, nowMs); };

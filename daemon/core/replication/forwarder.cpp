@@ -196,7 +196,9 @@ bool Forwarder::losesWritesTo(NodeId peer, qint64 nowMs) const
 void Forwarder::noteLoss(const Outgoing &group, const Turn &turn)
 {
     const MemberRecord *const peer = m_node.members.find(group.peer);
-    if (peer == nullptr || !isLarge(group.what))
+    // A short time-out can run out twice before one cut is noticed.
+    const bool isShort = group.what.writes.front().timeoutMs < FailureDetector::kProbeAfterMs;
+    if (peer == nullptr || isShort || !isLarge(group.what))
         return;
     const auto [at, isFirst] = m_losses.try_emplace(group.peer, Losses{turn.now.monoMs});
     if (isFirst || group.sentMs <= at->second.lastMs)
