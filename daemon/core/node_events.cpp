@@ -161,7 +161,10 @@ void Node::Impl::on(const Tick &tick)
     m_purger.tick(turn());
     m_isViewDirty = m_clusterMemory.tick(turn()) || m_isViewDirty;
     m_isViewDirty |= m_node.disk.tick(tick.disk, m_health.diskWaitMs(m_now), turn());
-    if (m_node.disk.takeProbe(m_now.monoMs))
+    // A probe always syncs. If most writes do not, a time without waits counts as a quick write.
+    if (m_node.config.durability != Durability::Sync)
+        m_node.disk.waitEnded(m_now.monoMs);
+    else if (m_node.disk.takeProbe(m_now.monoMs))
         m_node.saver.edit();
     if (m_now.monoMs - m_viewMs >= kViewPeriodMs)
         m_isViewDirty = true; // Round trips and key counts are worth showing once a second.

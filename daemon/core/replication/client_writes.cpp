@@ -168,7 +168,9 @@ std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
     if ((m_node.problems & bitOf(ProblemKind::FileBroken)) != 0)
         return refusal("the disk of this node fails; nothing was changed");
     // The outcome would be unknown. After a refusal, the client can try a faster member.
-    if (m_node.disk.isTooSlow() && write.timeoutMs <= base::limits::kRequestTimeoutMsDefault &&
+    if (m_node.disk.isTooSlow() &&
+        write.durability.value_or(m_node.config.durability) == Durability::Sync &&
+        write.timeoutMs <= base::limits::kRequestTimeoutMsDefault &&
         votersWithout(kDiskLags | kRefusesWrites, group, turn.now.monoMs) > 1)
         return refusal("the disk of this node is too slow; nothing was changed, ask another node");
     if (const QByteArray fault = clockFault(); !fault.isEmpty())

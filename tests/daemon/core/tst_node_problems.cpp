@@ -75,6 +75,7 @@ private Q_SLOTS:
     void membersThatWaitForEachOtherNeedMoreMemory();
     void hangingDiskIsShown();
     void diskThatIsTooSlowStopsWrites();
+    void diskIsProbedOnlyIfWritesSync();
     void writeErrorEndsWithoutAnotherWrite();
     void fullQuotaIsShownUntilItEnds();
     void refusedWritesAreShown_data();
@@ -210,6 +211,24 @@ void TestNodeProblems::diskThatIsTooSlowStopsWrites()
         QCOMPARE(bench.node->view().takesWrites(), ticksPerWrite == 20);
         bench.tick(ticksPerWrite == 20 ? 310 : 110); // The disk is idle until the next probe.
         QVERIFY(bench.row(kSelf).problems.empty());
+    }
+}
+
+void TestNodeProblems::diskIsProbedOnlyIfWritesSync()
+{
+    for (const Durability durability : {Durability::Sync, Durability::Os}) {
+        Bench bench;
+        bench.config.durability = durability;
+        bench.start();
+        bench.tick(10);
+        bench.isDiskHeld = true;
+        bench.feed(Asked<WriteRequest>{1, {.key = "k", .value = "1"}});
+        bench.tick(40);
+        bench.isDiskHeld = false;
+        bench.releaseDisk();
+        bench.isStateHeld = true; // A probe would hang.
+        bench.tick(120);
+        QCOMPARE(bench.node->view().takesWrites(), durability == Durability::Os);
     }
 }
 
