@@ -148,13 +148,13 @@ Exchange Session::askOnly(const base::Endpoint &node, client::Request request, i
 
 std::vector<QByteArray> Session::idsAt(const std::vector<base::Endpoint> &nodes) const
 {
-    constexpr int kPatienceMs = 3000;
+    constexpr int kIdPatienceMs = 3000;
     std::vector<QByteArray> ids(nodes.size());
     std::size_t answered = 0;
     QEventLoop loop;
     std::vector<std::unique_ptr<client::RestClient>> clients(nodes.size());
     for (std::size_t i = 0; i < nodes.size(); ++i) {
-        clients[i] = makeClient(m_access, nodes[i], kPatienceMs);
+        clients[i] = makeClient(m_access, nodes[i], kIdPatienceMs);
         clients[i]->ask(request(Method::Get, "/v1/cluster"), &loop, [&, i](const Exchange &answer) {
             ids[i] = objectIn(answer).value(u"node_id").toString().toUtf8();
             if (++answered == nodes.size())
