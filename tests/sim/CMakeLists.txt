@@ -19,7 +19,8 @@ dynakv_tests(sim_tests
     LABELS sim
     TIMEOUT 600)
 # These take longest. ctest starts them after the tests that mostly wait, but before the short ones.
-set(longest tst_false_downs tst_large_cluster tst_lone_accuser tst_moves tst_purge_faults tst_random_faults)
+set(longest tst_false_downs tst_large_cluster tst_lone_accuser tst_moves tst_purge_faults tst_random_faults
+    tst_two_faults)
 set_tests_properties(${longest} PROPERTIES COST 500 TIMEOUT 1200)
 # Qt Test has a limit of its own, which must not come first.
 set_property(TEST ${longest} APPEND PROPERTY ENVIRONMENT QTEST_FUNCTION_TIMEOUT=1800000)
