@@ -4,7 +4,6 @@
 #include "daemon/cli/key_options.h"
 #include "daemon/cli/output.h"
 #include "daemon/cli/session.h"
-#include "shared/base/job.h"
 #include "shared/client/answer_reader.h"
 #include "shared/console/stop_signals.h"
 
@@ -79,8 +78,7 @@ Attempt attemptDeletion(Session &session, const client::Request &wanted)
     if (code != ExitCode::Refused)
         return {code, node, false, deleted};
     printNote("it has deleted at least " + countText(deleted, "key"));
-    const QByteArray why = objectIn(exchange).value(u"detail").toString().toUtf8();
-    return {ExitCode::OutcomeUnknown, node, why.endsWith(base::Job::kRepeatAdvice), deleted};
+    return {ExitCode::OutcomeUnknown, node, objectIn(exchange).value(u"gave_up").toBool(), deleted};
 }
 
 /// If a node gives up, for example with a full disk, another member deletes the remaining keys.

@@ -53,6 +53,8 @@ QJsonObject toJson(const PrefixDeletion &job)
 {
     QJsonObject object = progressOf(job, QChar::fromLatin1(kDeletionMark), "delete_prefix");
     base::api::putBytes(object, QLatin1String("prefix"), job.prefix);
+    if (job.hasGivenUp)
+        object.insert(QStringLiteral("gave_up"), true);
     return object;
 }
 

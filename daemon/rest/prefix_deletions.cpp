@@ -98,11 +98,12 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
     query.prefix = order.prefix;
     query.after = order.after;
     query.limit = base::limits::kPageKeysMax;
-    const auto failure = [this](const QByteArray &why) -> QByteArray {
+    const auto failure = [this, &job](const QByteArray &why) -> QByteArray {
         if (why == kNodeStopped ||
             m_coordinator.clusterView()->readiness == core::Readiness::Stopping)
             return kNodeStopped;
-        return why + base::Job::kRepeatAdvice;
+        job.hasGivenUp = true;
+        return why + "; repeat the request";
     };
     bool mayHaveGaps = order.wasBehind;
     for (bool hasMore = true; hasMore;) {

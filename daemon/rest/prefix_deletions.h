@@ -22,6 +22,9 @@ namespace dynakv::rest {
 struct PrefixDeletion : base::Job
 {
     QByteArray prefix = {};
+    /// The node has failed to delete keys, and another one may succeed. False if the job was
+    /// stopped, also with its node.
+    bool hasGivenUp = false;
 };
 
 /// A node that is behind still deletes the keys that it has: its disk may be full.

@@ -15,10 +15,6 @@ struct Job
 {
     enum class State : quint8 { Running, Done, Failed };
 
-    /// The end of the detail of a job that another node may finish. A job that was stopped, also
-    /// with its node, never has it.
-    static constexpr const char *kRepeatAdvice = "; repeat the request";
-
     quint64 id = 0; ///< Counts from 1 in each JobList.
     State state = State::Running;
     qint64 startedMs = 0;        ///< Unix ms.

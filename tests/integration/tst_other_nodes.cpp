@@ -60,32 +60,31 @@ private:
 
 void TestOtherNodes::deletionGoesOnOnlyAfterFault_data()
 {
-    QTest::addColumn<QByteArray>("jobDetail");
+    QTest::addColumn<QByteArray>("jobField");
     QTest::addColumn<QByteArray>("out");
-    const auto row = [](const char *name, const QByteArray &jobDetail, const QByteArray &out) {
-        QTest::newRow(name) << jobDetail << out;
+    const auto row = [](const char *name, const QByteArray &jobField, const QByteArray &out) {
+        QTest::newRow(name) << jobField << out;
     };
     row("the first keys fail", "", "deleted at least 7 keys\n");
-    row("the job fails", "the disk is full; repeat the request", "deleted at least 12 keys\n");
-    row("an operator stops the job", "it was stopped on request", "");
+    row("the job fails", R"("gave_up":true)", "deleted at least 12 keys\n");
+    row("an operator stops the job", R"("detail":"it was stopped on request")", "");
 }
 
 void TestOtherNodes::deletionGoesOnOnlyAfterFault()
 {
-    QFETCH(const QByteArray, jobDetail);
+    QFETCH(const QByteArray, jobField);
     QFETCH(const QByteArray, out);
-    const auto member = [&jobDetail](const QByteArray &id, const QByteArray &deletion) {
+    const auto member = [&jobField](const QByteArray &id, const QByteArray &deletion) {
         return [=](const FakeRequest &request) {
             if (request.target == "/v1/cluster")
                 return test::nodeWith({.nodeId = id})(request);
             if (request.target.startsWith("/v1/jobs/"))
-                return nodeAnswer(200, R"({"state":"failed","records":5,"detail":")" + jobDetail +
-                                           "\"}");
+                return nodeAnswer(200, R"({"state":"failed","records":5,)" + jobField + '}');
             return request.target.contains("dry_run") ? nodeAnswer(200, "{}") : deletion;
         };
     };
     const FakeNode full(
-        member("a", jobDetail.isEmpty()
+        member("a", jobField.isEmpty()
                         ? nodeAnswer(503, R"({"status":503,"code":"full","outcome":"unknown"})")
                         : nodeAnswer(202, R"({"job":{"id":"d1","state":"running"}})")));
     const FakeNode sameMember(member("a", nodeAnswer(200, R"({"deleted":99})")));

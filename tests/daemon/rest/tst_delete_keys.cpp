@@ -298,6 +298,7 @@ private Q_SLOTS:
         QCOMPARE(ask(Method::Delete, "/v1/jobs/d1").status, 200);
         m_api->coordinator.release();
         QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));
+        QVERIFY(!job("d1").contains(QLatin1String("gave_up")));
         QCOMPARE_GE(liveKeys(), 2000);
         QCOMPARE(job("d1").value(QLatin1String("records")).toInt(), 4000 - liveKeys());
     }
@@ -350,6 +351,7 @@ private Q_SLOTS:
                     .value(QLatin1String("detail"))
                     .toString()
                     .startsWith(QLatin1String("the disk is full")));
+        QVERIFY(job("d1").value(QLatin1String("gave_up")).toBool());
         QCOMPARE(job("d1").value(QLatin1String("records")).toInt(), 1000);
         const HttpReply refused = remove("?prefix=a");
         QCOMPARE(refused.status, 503);
