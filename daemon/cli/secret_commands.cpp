@@ -217,7 +217,7 @@ ExitCode runRevoke(Session &session, const QByteArray &name)
         others += ' ' + each.toString().toUtf8();
     if (!others.isEmpty())
         printNote("not reached:" + safe(others) +
-                  "; these nodes accept the token until they are connected again");
+                  "; these nodes accept the token until they reach a node that refuses it");
     const QByteArray detail = answer[QLatin1String("detail")].toString().toUtf8();
     if (detail.isEmpty())
         return ExitCode::Done;

@@ -156,8 +156,13 @@ QByteArray unplacedText(const ClusterStatus &status)
     qint64 places = 0;
     for (const MemberStatus &member : status.members)
         places += member.partitions;
-    if (places < kPartitions * std::min(status.placement.copies, countNodes(status)))
+    if (places < kPartitions * std::min(status.placement.copies, countNodes(status))) {
+        const QByteArray joining =
+            addressesOf(status, [](const MemberStatus &each) { return each.state == "joining"; });
+        if (!joining.isEmpty())
+            return "Some copies are missing until " + joining + " has joined.";
         return "Some copies are missing. If that stays so, no node has room for them: add one.";
+    }
     const QByteArray leaving = addressesOf(
         status, [](const MemberStatus &each) { return each.isGivingAway && each.partitions > 0; });
     if (!leaving.isEmpty())

@@ -142,7 +142,10 @@ void DataSafetyTest::movesNameWhomTheyWaitFor()
     ClusterStatus status = clusterWithLayout();
     QCOMPARE(movesText(status), "");
     status.members.back().partitions = 0;
-    QVERIFY(movesText(status).startsWith("Some copies are missing"));
+    QVERIFY(movesText(status).endsWith("no node has room for them: add one."));
+    status.members.back().state = "joining";
+    QCOMPARE(movesText(status), "Some copies are missing until f:1 has joined.");
+    status.members.back().state = "alive";
     status.members.front().partitions = 256;
     QVERIFY(movesText(status).startsWith("No partitions are on f:1."));
     status.members.front().isGivingAway = true;
