@@ -33,6 +33,12 @@ QByteArray hostText(const QHostAddress &address)
     return (isV4 ? QHostAddress(v4) : address).toString().toLatin1();
 }
 
+/// Returns the first bytes that this side sends.
+QByteArray opening()
+{
+    return kPreamble.toByteArray() + paddingFrame();
+}
+
 } // namespace
 
 Link::Link(core::LinkId id, QTcpSocket *socket, std::unique_ptr<LinkCipher> cipher,
@@ -77,7 +83,7 @@ void Link::start()
             closeNow("it sent no Hello within 3 s");
     });
     m_deadline.start(kHelloTimeoutMs);
-    m_socket->write(m_cipher ? m_cipher->takeHandshake() : kPreamble.toByteArray());
+    m_socket->write(m_cipher ? m_cipher->takeHandshake() : opening());
     // Data that arrived before the signals were connected causes no signal, so read it here.
     QMetaObject::invokeMethod(
         this,
@@ -144,9 +150,9 @@ void Link::drop(const core::Message &message)
 
 void Link::write()
 {
-    if (m_phase == Phase::Closed || (m_cipher && !m_cipher->isReady()))
+    if (m_phase == Phase::Closed)
         return;
-    while (m_socket->bytesToWrite() < kSocketBytesMax) {
+    while (m_hasFrame && m_socket->bytesToWrite() < kSocketBytesMax) {
         const QByteArrayView piece = m_queue.front(kWritePieceBytes);
         if (piece.isEmpty())
             break;
@@ -159,7 +165,8 @@ void Link::write()
     }
     if (m_queue.dataBytes() < kDataLaneBytesMax / 2)
         m_isOverflowing = false;
-    if (m_phase == Phase::Flushing && m_queue.isEmpty() && m_socket->bytesToWrite() == 0)
+    const bool isFlushed = (m_queue.isEmpty() || !m_hasFrame) && m_socket->bytesToWrite() == 0;
+    if (m_phase == Phase::Flushing && isFlushed)
         m_socket->disconnectFromHost();
 }
 
@@ -240,10 +247,8 @@ std::optional<QByteArray> Link::decrypt(const QByteArray &bytes)
         closeNow(plain.error().message);
         return std::nullopt;
     }
-    if (m_cipher->isReady() && !wasReady) {
-        writeNow(kPreamble);
-        write(); // Frames may have waited for the end of the handshake.
-    }
+    if (m_cipher->isReady() && !wasReady)
+        writeNow(opening());
     return *std::move(plain);
 }
 
@@ -252,6 +257,8 @@ void Link::handleFrame(const Frame &frame)
     const auto message = decodeMessage(frame);
     if (!message)
         return closeNow(message.error().message);
+    if (!std::exchange(m_hasFrame, true))
+        write(); // The Hello has waited for the peer's padding.
     if (!message->has_value())
         return;
     if (!m_hasHello) {

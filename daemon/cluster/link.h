@@ -22,10 +22,13 @@ inline constexpr int kFlushTimeoutMs = 1000;
 
 /// One connection to a peer. It owns the socket, parses incoming messages and queues outgoing ones.
 ///
-/// The peer must first send the preamble and a Hello of at most 4 KiB, within 3 s. Malformed input
-/// closes the link. If the send queue is full, data messages wait in a Backlog. If the peer reads
-/// too slowly for that, the link drops them (overflowed() tells if one is a Push). The link closes
-/// if a control message has no room.
+/// Each side first sends the preamble and paddingFrame(). Messages wait for the first frame of the
+/// peer. So if large packets are lost in either direction, neither side gets a Hello.
+///
+/// The peer must send a Hello of at most 4 KiB within 3 s. Malformed input closes the link. If the
+/// send queue is full, data messages wait in a Backlog. If the peer reads too slowly for that, the
+/// link drops them (overflowed() tells if one is a Push). The link closes if a control message has
+/// no room.
 ///
 /// Thread: the node thread, also for the signals. After closed() the owner calls deleteLater().
 class Link final : public QObject
@@ -37,7 +40,7 @@ public:
     Link(core::LinkId id, QTcpSocket *socket, std::unique_ptr<LinkCipher> cipher,
          std::shared_ptr<BacklogPool> backlogPool, QObject *parent);
 
-    /// Sends the preamble and starts to read.
+    /// Sends the preamble and the padding, and starts to read.
     void start();
     /// See core::Send for \a waitMs.
     void send(const core::Message &message, qint64 waitMs = 0);
@@ -83,6 +86,7 @@ private:
     QTcpSocket *m_socket;
     QByteArray m_peerText;
     Phase m_phase = Phase::Open;
+    bool m_hasFrame = false; ///< The first frame of the peer has arrived.
     bool m_hasHello = false;
     bool m_isPaused = false;
     bool m_isOverflowing = false; ///< overflowed() was emitted. Reset when the queue has room.

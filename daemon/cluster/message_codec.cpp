@@ -63,6 +63,13 @@ QByteArray encodeMessage(const Message &message)
     return frame;
 }
 
+QByteArray paddingFrame()
+{
+    // A map whose field 1 has 1,500 zero bytes.
+    return encodeFrame({static_cast<quint8>(MessageType::Padding), 0,
+                        "\xa1\x01\x59\x05\xdc" + QByteArray(1500, '\0')});
+}
+
 Decoded decodeMessage(const Frame &frame)
 {
     return decodeAny(frame, std::make_index_sequence<core::kMessageKinds>());

@@ -19,6 +19,7 @@ enum class MessageType : quint8 {
     Gossip = 4,
     ProbeRequest = 5,
     ProbeReply = 6,
+    Padding = 7, ///< No message, see paddingFrame().
     Push = 16,
     PushAck = 17,
     RootsRequest = 18,
@@ -46,6 +47,10 @@ enum class MessageType : quint8 {
 
 /// Encodes \a message as one frame. Receivers refuse more than core::kFrameBytesMax.
 QByteArray encodeMessage(const core::Message &message);
+
+/// Returns the first frame of a link. It fills at least one packet, so it does not pass a network
+/// that loses large packets. IS-IS pads its Hellos for the same reason (RFC 3719, section 6).
+QByteArray paddingFrame();
 
 /// Decodes a frame and checks every field. Returns nullopt for an unknown type that can be ignored.
 /// Fails with Unsupported for any other unknown type, and with Corrupt for a malformed frame.

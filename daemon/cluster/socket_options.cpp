@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/socket_options.h"
 
+#include <QTcpServer>
 #include <QTcpSocket>
 
 #ifdef Q_OS_LINUX
@@ -37,6 +38,15 @@ void tuneLinkSocket(QTcpSocket &socket)
     socket.setSocketOption(QAbstractSocket::LowDelayOption, 1);
     socket.setSocketOption(QAbstractSocket::KeepAliveOption, 1);
     tunePlatform(socket.socketDescriptor());
+}
+
+void limitPacketSize([[maybe_unused]] QTcpServer &server)
+{
+#ifdef Q_OS_LINUX
+    const int segmentBytes = 1280 - 60; // Without the headers of IPv6 and TCP.
+    ::setsockopt(static_cast<int>(server.socketDescriptor()), IPPROTO_TCP, TCP_MAXSEG,
+                 &segmentBytes, sizeof segmentBytes);
+#endif
 }
 
 } // namespace dynakv::cluster

@@ -3,6 +3,7 @@
 
 #include "daemon/cluster/link.h"
 #include "daemon/cluster/node_clock.h"
+#include "daemon/cluster/socket_options.h"
 #include "shared/base/accept_errors.h"
 #include "shared/base/limits.h"
 
@@ -106,6 +107,8 @@ base::Result<void> Transport::listen(const base::Endpoint &address)
                                               "'; use one of this machine's addresses"};
     if (!m_server.listen(host, address.port))
         return listenError(m_server, address);
+    if (!address.isLoopback())
+        limitPacketSize(m_server);
     base::AcceptErrors::watch(m_server, [this] {
         logWarning(QByteArray("the cluster port ") + base::AcceptErrors::kText);
         QTimer::singleShot(kAcceptPauseMs, &m_server, &QTcpServer::resumeAccepting);

@@ -270,7 +270,7 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
     if (m_requests.failsReads(now.monoMs)) {
         addProblem(row, ProblemKind::Behind,
                    "cannot answer reads: it lacks writes and has no steady connection to another "
-                   "member; check the network and its MTU");
+                   "member; check that the others run, and the network");
         row.problems.back().stopsReads = true;
     } else if (m_node.gap.isFetchingLong(now.monoMs)) {
         addProblem(row, ProblemKind::Behind, kFetching);
@@ -404,7 +404,8 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,
-                   "is up, but cannot be reached from " + m_node.members.self().api.toString());
+                   "is up, but cannot be reached from " + m_node.members.self().api.toString() +
+                       m_node.dialer.faultOf({Dialer::Key::Kind::Member, member.id}));
     else if (m_requests.keepsLosing(member.id, now.monoMs))
         addProblem(row, ProblemKind::ConnectionBroken,
                    "keeps losing its connection to " + m_node.members.self().api.toString() +

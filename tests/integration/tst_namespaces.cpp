@@ -105,6 +105,8 @@ private Q_SLOTS:
     void oneWayLossAffectsOnlyOneNode_data();
     void oneWayLossAffectsOnlyOneNode();
     void disconnectedPairStaysInCluster();
+    void largeValuesPassTunnelWithWrongMtu();
+    void lineThatLosesLargePacketsIsReported();
     void emptyDirectoryJoinsAsNewNode();
     void copiedDirectoryIsRefused_data();
     void copiedDirectoryIsRefused();
@@ -115,6 +117,8 @@ private:
     /// other.
     void waitUntilOthersMiss(int gone);
     [[nodiscard]] bool othersListEachOther(int gone);
+    /// Returns how many of 20 large conditional writes through machine 0 succeed.
+    int createLargeValues();
 
     QString m_setupError;
     std::unique_ptr<NetworkCluster> m_cluster;
@@ -346,6 +350,49 @@ void TestNamespaces::disconnectedPairStaysInCluster()
     network().unblockFromTo(0, 1);
     QVERIFY(m_cluster->waitForLinks(kAll, 20'000));
     QVERIFY(test::waitUntil([&] { return std::ranges::none_of(kAll, showsProblem); }, 10'000));
+}
+
+int TestNamespaces::createLargeValues()
+{
+    const QByteArray body = R"({"value":")" + QByteArray(20'000, 'v') + R"("})";
+    const test::LocalNetwork::OnMachine at(network(), 0);
+    int created = 0;
+    for (int i = 0; i < 20; ++i) {
+        const HttpAnswer answer =
+            m_cluster->node(0)
+                .rest()
+                .begin("PUT", "/key/" + keyOf("large", i), body, "If-None-Match: *\r\n")
+                .finish();
+        created += answer.status == 200 ? 1 : 0;
+    }
+    return created;
+}
+
+void TestNamespaces::largeValuesPassTunnelWithWrongMtu()
+{
+    network().setMtu(1, 1280);
+    QVERIFY2(network().failure().isEmpty(), qPrintable(network().failure()));
+    QCOMPARE(createLargeValues(), 20);
+    QVERIFY(m_cluster->waitForEqual(kAll));
+}
+
+void TestNamespaces::lineThatLosesLargePacketsIsReported()
+{
+    network().setMtu(1, 1000);
+    QVERIFY2(network().failure().isEmpty(), qPrintable(network().failure()));
+    // Large values break the old links. New links fail without any write.
+    Expected expected(*m_cluster);
+    for (const int machine : kAll)
+        expected.put(machine, keyOf("from", machine), QByteArray(5000, 'v'));
+    const auto namesMtu = [this] {
+        const QByteArray status = m_cluster->ask(0, "GET", "/v1/cluster").body;
+        return status.contains("has been down") && status.contains("MTU");
+    };
+    QVERIFY(test::waitUntil(namesMtu, 60'000));
+    QCOMPARE(createLargeValues(), 20);
+    network().setMtu(1, 1500);
+    QVERIFY(m_cluster->waitForLinks(kAll));
+    QVERIFY(m_cluster->waitForEqual(kAll));
 }
 
 void TestNamespaces::emptyDirectoryJoinsAsNewNode()

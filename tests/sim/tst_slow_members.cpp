@@ -62,7 +62,6 @@ private Q_SLOTS:
     void slowMemberIsToldWhenTheClientIsAnswered();
     void slowMemberServesWhenItsOnlyPeerStops();
     void memberWithSlowDiskJudgesNoConditions();
-    void largeWritesAvoidLineThatLosesThem();
     void idleDiskStaysTooSlowUntilItIsFast();
     void memberBehindBadLineJudgesNoConditions();
     void memberWhoseLineStallsNowAndThenJudgesNoConditions();
@@ -415,38 +414,6 @@ void TestSlowMembers::memberWithSlowDiskJudgesNoConditions()
     QVERIFY(!cluster.runUntil(90'000, [&] { return countProblems(0) == 0; }));
     cluster.setSyncMs(2, 0);
     QVERIFY(cluster.runUntil(35'000, [&] { return countProblems(0) == 0; }));
-}
-
-void TestSlowMembers::largeWritesAvoidLineThatLosesThem()
-{
-    SimCluster cluster(4);
-    QVERIFY(cluster.form(3));
-    cluster.run(5000);
-    bool isLossy = true;
-    int sent = 0;
-    cluster.setDelay([&](int, int to, const Message &message) {
-        const bool isOnLine = to == 1 && std::holds_alternative<ForwardedWrite>(message);
-        sent += isOnLine ? 1 : 0;
-        return isOnLine && isLossy ? std::nullopt : std::optional(0);
-    });
-    const auto countFailures = [&cluster](int firstKey, int timeoutMs = 3000) {
-        int failures = 0;
-        for (int i = firstKey; i < firstKey + 20; ++i) {
-            WriteRequest write = creating(i);
-            write.value = QByteArray(4000, 'v');
-            write.timeoutMs = timeoutMs;
-            failures += statusAfter(cluster, 15'000, cluster.write(0, write)) != WriteStatus::Done;
-        }
-        return failures;
-    };
-    QCOMPARE_GT(countFailures(100, 500), 2); // A short time-out says nothing about the line.
-    QCOMPARE(countFailures(0), 2);
-    QVERIFY(isLogged(cluster, "large writes do not reach 10.0.0.2"));
-    isLossy = false;
-    sent = 0;
-    cluster.run(300'000);
-    QCOMPARE(countFailures(20), 0);
-    QCOMPARE_GT(sent, 2);
 }
 
 void TestSlowMembers::idleDiskStaysTooSlowUntilItIsFast()

@@ -182,6 +182,14 @@ void LocalNetwork::unblockFromTo(int from, int to)
     runAt(from, "ip",
           words("neighbour delete") << QString::fromLatin1(hostOf(to)) << words("dev eth0"));
 }
+
+void LocalNetwork::setMtu(int machine, int bytes)
+{
+    run("ip", words("link set dev") << portOf(machine) << words("mtu") << QString::number(bytes));
+    // A virtual cable does not check packets that the sender has left unsplit.
+    for (int each = 0; each < std::ssize(m_machines); ++each)
+        runAt(each, "ip", words("link set dev eth0 gso_max_segs 1"));
+}
 #else
 LocalNetwork::LocalNetwork(int)
     : m_failure(QStringLiteral("needs Linux"))
@@ -209,6 +217,7 @@ void LocalNetwork::blockOutgoing(int) {}
 void LocalNetwork::unblock(int) {}
 void LocalNetwork::blockFromTo(int, int) {}
 void LocalNetwork::unblockFromTo(int, int) {}
+void LocalNetwork::setMtu(int, int) {}
 #endif
 
 } // namespace dynakv::test

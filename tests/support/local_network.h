@@ -57,6 +57,8 @@ public:
     /// Drops the packets from one machine to another one.
     void blockFromTo(int from, int to);
     void unblockFromTo(int from, int to);
+    /// Silently drops larger packets to and from a machine, as a tunnel with a wrong MTU does.
+    void setMtu(int machine, int bytes);
 
 private:
     void run(const char *program, const QStringList &arguments);

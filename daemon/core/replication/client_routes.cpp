@@ -285,8 +285,6 @@ NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
 /// Returns whether writes do not reach \a member although it has a link, or had one lately.
 bool ClientRequests::hasBadLine(NodeId member, qint64 nowMs) const
 {
-    if (m_forwarder.losesWritesTo(member, nowMs))
-        return true;
     if (!m_handoff.lagsLately(member, nowMs))
         return false;
     const auto &contactMs = m_node.history[member].contactMs;

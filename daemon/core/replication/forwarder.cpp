@@ -15,17 +15,6 @@ constexpr qint64 kReturnMs = 250;
 constexpr const char *kPeerStops =
     "the node that should store this write is stopping; nothing was changed, try again";
 
-/// Returns whether \a group may need a packet of the full size.
-bool isLarge(const WriteGroup &group)
-{
-    constexpr qsizetype kFieldsBytes = 40;
-    constexpr qsizetype kSmallBytesMax = 1000;
-    qsizetype bytes = 0;
-    for (const WriteRequest &write : group.writes)
-        bytes += write.key.size() + write.value.size() + kFieldsBytes;
-    return bytes > kSmallBytesMax;
-}
-
 } // namespace
 
 void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool mayReturn,
@@ -47,12 +36,10 @@ void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool ma
     turn.send(link,
               ForwardedWrite{++m_node.ids, group.what.writes, home, m_node.clock.at(turn.now)},
               first.timeoutMs);
-    m_outgoing.emplace(m_node.ids, Outgoing{{std::move(group), home, turn.now.monoMs},
-                                            link,
-                                            deadlineMs,
-                                            mayReturn,
-                                            needsCopy,
-                                            m_node.links.at(link).theirs->node});
+    m_outgoing.emplace(
+        m_node.ids,
+        Outgoing{
+            {std::move(group), home, turn.now.monoMs}, link, deadlineMs, mayReturn, needsCopy});
 }
 
 std::optional<Forwarder::Forwarded> Forwarder::receive(LinkId link, const ForwardedOutcome &told,
@@ -66,8 +53,6 @@ std::optional<Forwarder::Forwarded> Forwarder::receive(LinkId link, const Forwar
     group.outcomes = told.outcomes;
     for (const WriteOutcome &outcome : told.outcomes)
         m_node.clock.observe(outcome.version.clock, turn.now);
-    if (m_losses.contains(group.peer) && isLarge(group.what))
-        m_losses.erase(group.peer);
     int &leftMs = group.what.writes.front().timeoutMs;
     leftMs = static_cast<int>(group.deadlineMs - kReturnMs - turn.now.monoMs);
     const Status status = group.outcomes.front().status;
@@ -185,30 +170,6 @@ void Forwarder::expire(const Turn &turn)
     giveUp(isLate, "did not answer in time", turn);
 }
 
-bool Forwarder::losesWritesTo(NodeId peer, qint64 nowMs) const
-{
-    constexpr qint64 kAvoidedMs = 300'000;
-    const auto at = m_losses.find(peer);
-    return at != m_losses.end() && at->second.areRepeated && nowMs - at->second.lastMs < kAvoidedMs;
-}
-
-/// One cut or crash loses all writes that are under way. So only a later write is a second loss.
-void Forwarder::noteLoss(const Outgoing &group, const Turn &turn)
-{
-    const MemberRecord *const peer = m_node.members.find(group.peer);
-    // A short time-out can run out twice before one cut is noticed.
-    const bool isShort = group.what.writes.front().timeoutMs < FailureDetector::kProbeAfterMs;
-    if (peer == nullptr || isShort || !isLarge(group.what))
-        return;
-    const auto [at, isFirst] = m_losses.try_emplace(group.peer, Losses{turn.now.monoMs});
-    if (isFirst || group.sentMs <= at->second.lastMs)
-        return;
-    if (!losesWritesTo(group.peer, turn.now.monoMs))
-        turn.warn("large writes do not reach " + peer->api.toString() +
-                  ", so this node prefers other members; check the network and its MTU");
-    at->second = {turn.now.monoMs, true};
-}
-
 /// Answers the writes for which \a isLost is true: their outcome is unknown.
 void Forwarder::giveUp(const std::function<bool(const Outgoing &)> &isLost, const QByteArray &why,
                        const Turn &turn)
@@ -218,7 +179,6 @@ void Forwarder::giveUp(const std::function<bool(const Outgoing &)> &isLost, cons
     std::erase_if(m_outgoing, [&](const auto &each) {
         if (!isLost(each.second))
             return false;
-        noteLoss(each.second, turn);
         each.second.answer(std::vector(each.second.what.writes.size(), unknown), turn);
         return true;
     });

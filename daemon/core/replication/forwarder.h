@@ -46,9 +46,6 @@ public:
     std::optional<Job<WriteGroup>> accept(LinkId link, const ForwardedWrite &sent,
                                           const Turn &turn);
 
-    /// Whether two large writes to \a peer were lost one after the other, the last within five
-    /// minutes. A line with a wrong MTU loses them, although its heartbeats arrive.
-    [[nodiscard]] bool losesWritesTo(NodeId peer, qint64 nowMs) const;
     [[nodiscard]] bool hasWrites() const { return !m_outgoing.empty(); }
     [[nodiscard]] bool hasIncoming() const { return m_incomingBytes > 0; }
     /// Returns the answers that the stopping member on \a link would give to the writes that it has
@@ -65,24 +62,15 @@ private:
         qint64 deadlineMs = 0;
         bool mayReturn = false;
         bool needsCopy = true;
-        NodeId peer = 0;
-    };
-    /// The large writes that were lost since a peer last answered one.
-    struct Losses
-    {
-        qint64 lastMs = 0;
-        bool areRepeated = false;
     };
 
     [[nodiscard]] const QByteArray *missingKey(const Outgoing &group) const;
     void awaitCopies(Outgoing group, const Turn &turn);
-    void noteLoss(const Outgoing &group, const Turn &turn);
     void giveUp(const std::function<bool(const Outgoing &)> &isLost, const QByteArray &why,
                 const Turn &turn);
 
     std::map<quint64, Outgoing> m_outgoing;
     std::multimap<QByteArray, Outgoing> m_done; ///< By the key whose record they wait for.
-    std::map<NodeId, Losses> m_losses;
     qsizetype m_incomingBytes = 0;
 };
 

@@ -57,6 +57,8 @@ void RawPeer::read()
     while (m_isReading && m_socket.bytesAvailable() > 0) {
         m_parser.feed(m_socket.readAll());
         while (const auto frame = m_parser.next()) {
+            if (frame->type == static_cast<quint8>(MessageType::Padding))
+                continue;
             auto message = decodeMessage(*frame);
             QVERIFY(message && message->has_value());
             m_messages.push_back(std::move(**message));

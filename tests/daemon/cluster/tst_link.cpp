@@ -83,6 +83,7 @@ private Q_SLOTS:
     void controlMessageOvertakesWaitingData();
     void fullControlLaneClosesLink();
     void pausedLinkMakesPeerWait();
+    void messagesWaitForPeersPadding();
     void peerWithoutHelloIsDisconnected();
     void malformedBytesBeforeHelloCloseLink_data();
     void malformedBytesBeforeHelloCloseLink();
@@ -288,6 +289,20 @@ void TestLink::pausedLinkMakesPeerWait()
     QTRY_COMPARE_WITH_TIMEOUT(pair.received.size(), kCount + 1, 10'000);
 }
 
+void TestLink::messagesWaitForPeersPadding()
+{
+    const QByteArray padding = paddingFrame();
+    QCOMPARE(padding.first(11).toHex(), "000005e30700a1015905dc"); // As in cluster_wire.md.
+    Pair pair;
+    pair.link->send(core::ProbeRequest{1, 2});
+    pair.peer->write(kPreamble.toByteArray() + padding.chopped(1));
+    QTRY_COMPARE(pair.link->bytesReceived(), kPreamble.size() + padding.size() - 1);
+    QCOMPARE(pair.link->bytesSent(), 0);
+    pair.peer->write(padding.last(1));
+    QTRY_COMPARE(pair.peer->messages().size(), 1);
+    QVERIFY(pair.received.empty());
+}
+
 void TestLink::peerWithoutHelloIsDisconnected()
 {
     Pair pair;
@@ -343,7 +358,7 @@ void TestLink::refusedPeerStillReceivesPreamble()
     link.start();
     QTRY_COMPARE(closed.size(), 1);
     QTRY_COMPARE(peer.state(), QAbstractSocket::UnconnectedState);
-    QCOMPARE(peer.readAll(), kPreamble.toByteArray());
+    QCOMPARE(peer.readAll(), kPreamble.toByteArray() + paddingFrame());
     QCOMPARE(peer.error(), QAbstractSocket::RemoteHostClosedError);
 }
 

@@ -271,6 +271,7 @@ void TestNodeService::generationRisesWithEachStart()
         QVERIFY(node.start());
         QVERIFY(node.takesWrites()); // A node sends no Hello before it has stored its cluster id.
         RawPeer peer(node.service->clusterPort());
+        peer.write(kPreamble.toByteArray() + paddingFrame());
         QTRY_COMPARE(peer.count<core::Hello>(), 1);
         const auto hello = std::get<core::Hello>(peer.messages()[0]);
         QCOMPARE(hello.generation, start);
@@ -311,6 +312,7 @@ void TestNodeService::incompleteDirectoryRaisesGenerationByALeap()
         node.service = std::make_unique<NodeService>(config, node.table, node.storage);
         QVERIFY(node.service->start());
         RawPeer peer(node.service->clusterPort());
+        peer.write(kPreamble.toByteArray() + paddingFrame());
         QTRY_COMPARE(peer.count<core::Hello>(), 1);
         QCOMPARE(std::get<core::Hello>(peer.messages()[0]).generation, 5 + (quint64{1} << 20));
         QTest::qWait(200);
