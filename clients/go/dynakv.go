@@ -38,6 +38,7 @@ const (
 	checkTime        = 3 * time.Second
 	soonTime         = 10 * time.Second // The clock of this machine may be behind.
 	rereadsMax       = 60               // How often a key is read again if it is missing after its `put`.
+	nodesTriedMin    = 6                // Also after the time is up: an access file can name two networks.
 	answerBytesMax   = 32 << 20
 	eventBytesMax    = 64 << 10
 	batchKeysMax     = 500
@@ -262,6 +263,7 @@ func (c *Client) atAnyNode(ctx context.Context, isRepeatable bool, attempt func(
 	}
 	deadline := time.Now().Add(c.RetryTime)
 	var last *Error // An unknown outcome stays.
+	tried := 0
 	for pause := 20 * time.Millisecond; ctx.Err() == nil; sleepUpTo(ctx, pause) {
 		index, began := c.current.Load(), time.Now()
 		err := attempt(strings.TrimSuffix(c.Nodes[index], "/"))
@@ -282,7 +284,9 @@ func (c *Client) atAnyNode(ctx context.Context, isRepeatable bool, attempt func(
 		if last == nil || !last.Is(ErrOutcomeUnknown) && (ctx.Err() == nil || failure.Is(ErrOutcomeUnknown)) {
 			last = failure
 		}
-		if last.Is(ErrOutcomeUnknown) && !isRepeatable || time.Now().After(deadline) {
+		tried++
+		isLate := (tried >= len(c.Nodes) || tried >= nodesTriedMin) && time.Now().After(deadline)
+		if last.Is(ErrOutcomeUnknown) && !isRepeatable || isLate {
 			return last
 		}
 		if pause < time.Second {

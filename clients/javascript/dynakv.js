@@ -6,6 +6,7 @@ const LOOKUP_MS = 2000; // A look-up waits 5 seconds for a dead name server.
 const UPLOAD_BYTES_PER_MS = 16; // fetch() does not tell how far an upload is, so allow for a slow line.
 const SILENCE_MS = 35000; // A watch sends something every 15 seconds.
 const CHECK_MS = 3000;
+const NODES_TRIED_MIN = 6; // Also after the time is up: an access file can name two networks.
 const PROBE_AFTER_MS = 1000;
 const ANSWER_LENGTH_MAX = 32 << 20;
 const SOON_MS = 10_000; // The clock of this machine may be behind.
@@ -332,6 +333,7 @@ export class Client {
 
   async #atAnyNode(attempt, isRepeatable = false) {
     const deadline = performance.now() + this.#retryMs;
+    let untried = Math.min(this.#nodes.length, NODES_TRIED_MIN);
     let failure;
     for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
       const index = this.#current;
@@ -342,7 +344,8 @@ export class Client {
         this.#current = (index + 1) % this.#nodes.length;
         if (!(failure instanceof OutcomeUnknown)) failure = error;
       }
-      if ((failure instanceof OutcomeUnknown && !isRepeatable) || performance.now() >= deadline) throw failure;
+      const isLate = --untried <= 0 && performance.now() >= deadline;
+      if ((failure instanceof OutcomeUnknown && !isRepeatable) || isLate) throw failure;
       await sleepUpTo(pauseMs);
     }
   }

@@ -21,6 +21,7 @@ _ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
 _SILENCE_SECONDS = 35  # A watch sends something every 15 seconds.
 _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _CHECK_SECONDS = 3
+_NODES_TRIED_MIN = 6  # Also after the time is up: an access file can name two networks.
 _REREADS_MAX = 60  # How often a key is read again if it is missing after its `put`.
 _SOON_SECONDS = 10  # The clock of this machine may be behind.
 _UPLOAD_BYTES_PER_SECOND = 16_000  # A socket does not tell how far an upload is, so allow for a slow line.
@@ -197,7 +198,7 @@ class Client:
 
     def _at_any_node(self, attempt, is_repeatable=False):
         deadline = time.monotonic() + self._retry_seconds
-        pause, failure = 0.02, None
+        pause, failure, untried = 0.02, None, min(len(self._nodes), _NODES_TRIED_MIN)
         while True:
             index = self._current
             try:
@@ -207,7 +208,9 @@ class Client:
                     raise
                 self._current = (index + 1) % len(self._nodes)
                 failure = failure if isinstance(failure, OutcomeUnknown) else error
-            if isinstance(failure, OutcomeUnknown) and not is_repeatable or time.monotonic() >= deadline:
+            untried -= 1
+            is_late = untried <= 0 and time.monotonic() >= deadline
+            if isinstance(failure, OutcomeUnknown) and not is_repeatable or is_late:
                 raise failure
             time.sleep(random.uniform(pause / 2, pause))
             pause = min(2 * pause, 1)

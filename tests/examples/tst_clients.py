@@ -104,6 +104,11 @@ class ClientTests:
         self.assertEqual(results, ["v", "unknown", "unknown", "unknown"])
         self.assertEqual([value for value, _ in server.writes], [0, 0, 1, 2, 3])
 
+    def test_next_node_is_tried_although_time_is_up(self):
+        self.command = ["env", "NO_RETRY=1", *self.command]
+        self.connect_to_script((200, {"version": "v"}))
+        self.assertEqual(self.call("put", "k", value=1), "v")
+
     def test_node_of_other_cluster_is_passed_over(self):
         refusal = (421, {"code": "other_cluster", "request_id": "1"})
         self.connect_to_script(refusal, refusal, (200, {"version": "v"}))  # fetch() asks twice by itself.

@@ -20,6 +20,9 @@ func main() {
 		client, _ = dynakv.FromAccessFile(os.Args[1])
 	}
 	client.RetryTime = 2 * time.Minute
+	if os.Getenv("NO_RETRY") != "" {
+		client.RetryTime = 0
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	var cache *dynakv.Cache

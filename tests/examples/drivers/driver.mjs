@@ -4,7 +4,7 @@ import { createInterface } from "node:readline";
 import { Client, Conflict, OutcomeUnknown } from "../../../clients/javascript/dynakv.js";
 
 const nodes = process.argv.slice(2);
-const patient = { retrySeconds: 120 };
+const patient = { retrySeconds: process.env.NO_RETRY ? 0 : 120 };
 const client = nodes[0].endsWith(".access") ? await Client.fromAccessFile(nodes[0], patient) : new Client(nodes, patient);
 const changes = [];
 function onChange(key, entry) {

@@ -2,16 +2,18 @@
 """Lets tst_clients.py call the Python client."""
 
 import json
+import os
 import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[3] / "clients/python"))
 import dynakv
 
+retry_seconds = 0 if "NO_RETRY" in os.environ else 120
 if sys.argv[1].endswith(".access"):
-    client = dynakv.Client.from_access_file(sys.argv[1], retry_seconds=120)
+    client = dynakv.Client.from_access_file(sys.argv[1], retry_seconds=retry_seconds)
 else:
-    client = dynakv.Client(sys.argv[1:], retry_seconds=120)
+    client = dynakv.Client(sys.argv[1:], retry_seconds=retry_seconds)
 caches, changes = [], []
 for line in sys.stdin:
     call = json.loads(line)
