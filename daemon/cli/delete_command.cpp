@@ -12,6 +12,9 @@
 namespace dynakv::cli {
 namespace {
 
+/// Limit for the members at which a deletion by prefix is tried.
+constexpr std::size_t kDeletersMax = 3;
+
 struct DeleteOptions
 {
     std::vector<QByteArray> keys = {};
@@ -63,10 +66,8 @@ Attempt attemptDeletion(Session &session, const client::Request &wanted)
     if (exchange.failure.outcomeUnknown && !isDone(exchange)) {
         printNote(node.toString() +
                   " may have deleted only some of the keys: " + exchange.failure.message);
-        // With `catching_up`, the node has deleted all keys that it found.
-        const bool hasGivenUp = exchange.status == client::kUnavailable &&
-                                !exchange.requestId.isEmpty() &&
-                                exchange.failure.problem.code != "catching_up";
+        const bool hasGivenUp =
+            exchange.status == client::kUnavailable && !exchange.requestId.isEmpty();
         return {ExitCode::OutcomeUnknown, node, hasGivenUp};
     }
     if (!isDone(exchange))
@@ -84,7 +85,6 @@ Attempt attemptDeletion(Session &session, const client::Request &wanted)
 /// If a node gives up, for example with a full disk, another member deletes the remaining keys.
 ExitCode finishDeletion(Session &session, const client::Request &wanted, bool isJson)
 {
-    constexpr std::size_t kAttemptsMax = 3;
     std::vector<base::Endpoint> tried;
     qint64 deleted = 0;
     while (true) {
@@ -93,15 +93,31 @@ ExitCode finishDeletion(Session &session, const client::Request &wanted, bool is
         if (attempt.code == ExitCode::Done)
             break;
         tried.push_back(attempt.node);
-        if (!attempt.hasGivenUp || tried.size() == kAttemptsMax || !session.useOtherMember(tried) ||
+        if (!attempt.hasGivenUp || tried.size() == kDeletersMax || !session.useOtherMember(tried) ||
             session.isStopped())
             return tried.size() > 1 ? ExitCode::OutcomeUnknown : attempt.code;
-        printNote("going on at another node");
+        printNote("starting again at another node; it also deletes the keys written until now");
     }
     if (isJson)
         return print("{\"deleted\":" + QByteArray::number(deleted) + "}\n");
     return print((tried.empty() ? "deleted " : "deleted at least ") + countText(deleted, "key") +
                  '\n');
+}
+
+/// A node that is cut off would count and delete too few keys. So this changes to another member,
+/// or warns. \a answer is the status of the node in use.
+void avoidCutOffNode(Session &session, Exchange answer)
+{
+    std::vector<base::Endpoint> tried;
+    while (true) {
+        const auto status = client::readCluster(answer);
+        if (!status || !client::isCutOff(*status))
+            return;
+        tried.push_back(answer.node);
+        if (tried.size() == kDeletersMax || !session.useOtherMember(tried))
+            return warnIfCutOff(*status);
+        answer = session.askCluster();
+    }
 }
 
 ExitCode deleteGroup(Session &session, const DeleteOptions &options)
@@ -118,6 +134,7 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
     if (status.status == 0)
         return fail(status);
     session.keepToCluster(status);
+    avoidCutOffNode(session, status);
     const Exchange counted = session.ask(dryRun);
     if (!isDone(counted))
         return fail(counted);

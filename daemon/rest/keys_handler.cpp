@@ -352,7 +352,7 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
         PrefixDeletions::Order found = order;
         found.wasBehind |= mayHaveGaps;
         if (isDryRun)
-            return countReply(listing, mayHaveGaps);
+            return countReply(listing, found.wasBehind);
         return firstStep(listing, found, context);
     };
     const store::ListQuery list{

@@ -137,6 +137,7 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
         job.recordsExpected = std::max(job.recordsExpected, job.records);
         publish(job);
     }
+    job.hasGivenUp = mayHaveGaps;
     return mayHaveGaps ? kKeysMayRemain : "";
 }
 

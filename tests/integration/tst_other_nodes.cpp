@@ -50,6 +50,7 @@ private Q_SLOTS:
     void importWarnsIfNodeIsCutOff();
     void deletionGoesOnOnlyAfterFault_data();
     void deletionGoesOnOnlyAfterFault();
+    void deletionAvoidsNodeThatIsCutOff();
     void repeatedDeleteDoesNotDenyTheKey();
     void veryLargeValueGetsMoreTime();
     void useSaysThatAccessFileHasPrecedence();
@@ -83,10 +84,10 @@ void TestOtherNodes::deletionGoesOnOnlyAfterFault()
             return request.target.contains("dry_run") ? nodeAnswer(200, "{}") : deletion;
         };
     };
-    const FakeNode full(
-        member("a", jobField.isEmpty()
-                        ? nodeAnswer(503, R"({"status":503,"code":"full","outcome":"unknown"})")
-                        : nodeAnswer(202, R"({"job":{"id":"d1","state":"running"}})")));
+    const FakeNode full(member(
+        "a", jobField.isEmpty()
+                 ? nodeAnswer(503, R"({"status":503,"code":"catching_up","outcome":"unknown"})")
+                 : nodeAnswer(202, R"({"job":{"id":"d1","state":"running"}})")));
     const FakeNode sameMember(member("a", nodeAnswer(200, R"({"deleted":99})")));
     const FakeNode healthy(member("b", nodeAnswer(200, R"({"deleted":7})")));
     const QByteArray nodes = full.endpoint().toString() + ',' + sameMember.endpoint().toString() +
@@ -147,6 +148,21 @@ void TestOtherNodes::importWarnsIfNodeIsCutOff()
 }
 
 /// The node behind the proxy may have deleted the key before it failed.
+void TestOtherNodes::deletionAvoidsNodeThatIsCutOff()
+{
+    const FakeNode cutOff(cutOffNode(R"({"count":0})"));
+    const FakeNode healthy([](const FakeRequest &request) {
+        return request.target == "/v1/cluster" ? test::nodeWith({.nodeId = "b"})(request)
+                                               : nodeAnswer(200, R"({"count":7})");
+    });
+    const QByteArray line = "delete --prefix a --dry-run --node " + cutOff.endpoint().toString();
+    QVERIFY(test::runWithFakes(line, m_directory.path()).err.contains("cut off"));
+    const auto result =
+        test::runWithFakes(line + ',' + healthy.endpoint().toString(), m_directory.path());
+    QCOMPARE(result.out, "7 keys with the prefix a\n");
+    QCOMPARE(result.err, "");
+}
+
 void TestOtherNodes::repeatedDeleteDoesNotDenyTheKey()
 {
     const FakeNode first([](const FakeRequest &) {

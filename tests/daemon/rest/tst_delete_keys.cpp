@@ -100,6 +100,7 @@ private Q_SLOTS:
             QVERIFY(remove(query).body.contains(R"("outcome":"unknown")"));
         QCOMPARE(remove("?prefix=b").status, 202);
         QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));
+        QVERIFY(job("d1").value(QLatin1String("gave_up")).toBool());
         QCOMPARE(liveKeys(), 0);
     }
 
