@@ -28,6 +28,8 @@ constexpr int kFirstProbeMs = 300; ///< Commands that end sooner skip the probe.
 /// Time for the cluster to answer a client that does not wait for the lock.
 constexpr qint64 kNoWaitPatienceMs = 15'000;
 constexpr int kReleaseAttemptsMax = 8;
+/// A request in a slow cluster gets up to this many times the usual time.
+constexpr qint64 kSlowFactor = 4;
 
 bool isMismatch(const Exchange &exchange)
 {
@@ -95,7 +97,7 @@ QByteArray Lease::renewalProblem() const
 void Lease::setTimeoutMs(qint64 wantedMs)
 {
     const qint64 leastMs = std::clamp<qint64>(m_options.ttlSeconds * 100, 1000, 3000);
-    m_timeoutMs = static_cast<int>(std::clamp(wantedMs, leastMs, 3 * leastMs));
+    m_timeoutMs = static_cast<int>(std::clamp(wantedMs, leastMs, kSlowFactor * leastMs));
     m_client->setSilenceTimeoutMs(m_timeoutMs);
 }
 
@@ -146,6 +148,7 @@ void Lease::send(client::Request wanted, Handler handler)
     m_client->ask(std::move(wanted), this, [this, handler](const Exchange &exchange) {
         m_hasReachedNode = m_hasReachedNode || !exchange.requestId.isEmpty();
         m_wasRefused = exchange.status == client::kUnavailable;
+        m_mayBeStored |= handler == &Lease::onCreated && exchange.failure.outcomeUnknown;
         if (!isDone(exchange) && !isMismatch(exchange))
             return onFailure(exchange);
         if (exchange.status != 404) // Otherwise the write that follows decides.
@@ -156,11 +159,9 @@ void Lease::send(client::Request wanted, Handler handler)
 
 void Lease::onCreated(const Exchange &exchange)
 {
-    if (exchange.failure.outcomeUnknown)
-        return m_next.start(0); // An attempt at another node may have taken the lock.
     if (!isDone(exchange)) {
         m_spreadMs = std::min(m_spreadMs * 2, kLockSpreadMsMax);
-        return waitForRelease();
+        return m_mayBeStored ? m_next.start(0) : waitForRelease(); // A read shows who has it.
     }
     const auto receipt = client::readReceipt(exchange);
     if (!receipt) {
@@ -224,8 +225,10 @@ void Lease::onFailure(const Exchange &exchange)
     if (!m_version.isEmpty())
         m_client->probeMembers(); // A member that was unreachable may be back.
     m_connectMsMax = std::min(m_connectMsMax * 3 / 2, m_timeoutMs); // The others may be far away.
+    // An attempt that runs out of time still occupies slow disks. So the next one must be enough.
+    const bool wasTooShort = m_options.clockMs() - m_sentMs >= m_timeoutMs;
     if (exchange.status != 0 && m_state != State::Releasing)
-        setTimeoutMs(qint64{2} * m_timeoutMs);
+        setTimeoutMs((wasTooShort ? kSlowFactor : 2) * m_timeoutMs);
     m_hasFailed = true;
     m_next.start(kLockRetryMs);
 }

@@ -81,7 +81,8 @@ private:
     QTimer m_next;    ///< Calls sendNext(). It does not run while a request is under way.
     QTimer m_members; ///< Keeps the nodes for failover up to date.
     State m_state = State::Waiting;
-    QByteArray m_version = {}; ///< Empty unless the key is known to have m_value.
+    QByteArray m_version = {};  ///< Empty unless the key is known to have m_value.
+    bool m_mayBeStored = false; ///< An attempt to take the lock had an unknown outcome.
     qint64 m_sentMs = 0;
     qint64 m_confirmedMs = 0;
     bool m_seemsFree = true;

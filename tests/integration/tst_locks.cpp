@@ -66,6 +66,7 @@ private Q_SLOTS:
     void commandEndsWithKilledClient();
     void unknownOutcomeIsLookedUp_data();
     void unknownOutcomeIsLookedUp();
+    void lateWriteOfOwnValueIsRecognised();
     void commandEndsWithoutRenewal();
     void slowClusterGetsMoreTime();
     void lockOutlivesItsNodeButNotItsKey();
@@ -263,6 +264,21 @@ void TestLocks::unknownOutcomeIsLookedUp()
     QCOMPARE(codeOf(*start("lock k --ttl 1h --no-wait --holder one -- true", node.endpoint())),
              isStored ? 0 : 3);
     QCOMPARE(changes.join(' '), QByteArray(isStored ? R"(PATCH "v1" DELETE "v1")" : ""));
+}
+
+/// The first write takes effect only after a read has found nothing.
+void TestLocks::lateWriteOfOwnValueIsRecognised()
+{
+    QByteArray stored;
+    int writes = 0;
+    const test::FakeNode node([&](const test::FakeRequest &request) {
+        if (request.method != "PUT")
+            return writes < 2 ? fakeAnswer(404) : fakeAnswer(200, stored);
+        stored = request.body;
+        return ++writes == 1 ? fakeAnswer(503, R"({"status":503,"outcome":"unknown"})")
+                             : fakeAnswer(412);
+    });
+    QCOMPARE(codeOf(*start("lock k --ttl 1h --no-wait -- true", node.endpoint())), 0);
 }
 
 void TestLocks::commandEndsWithoutRenewal()
