@@ -63,6 +63,7 @@ private Q_SLOTS:
     void slowMemberServesWhenItsOnlyPeerStops();
     void memberWithSlowDiskJudgesNoConditions();
     void idleDiskStaysTooSlowUntilItIsFast();
+    void probeOfSlowDiskMissesRegularWrites();
     void memberBehindBadLineJudgesNoConditions();
     void memberWhoseLineStallsNowAndThenJudgesNoConditions();
     void nodeThatCannotStoreDoesNotWaitForItsCopy();
@@ -444,6 +445,17 @@ void TestSlowMembers::idleDiskStaysTooSlowUntilItIsFast()
     QCOMPARE(valueOn(cluster, 2, "tried"), "v");
     QCOMPARE(valueOn(cluster, 2, "refused"), "(none)");
     QVERIFY(isLogged(cluster, "the disk is slow") && isLogged(cluster, "the disk is fast again"));
+}
+
+void TestSlowMembers::probeOfSlowDiskMissesRegularWrites()
+{
+    SimCluster cluster(4);
+    QVERIFY(cluster.form(1));
+    cluster.setSyncMs(0, 2000);
+    for (const int pauseMs : {10'000, 15'000, 20'000, 30'100, 60'100, 0}) {
+        QCOMPARE(statusAfter(cluster, 2200, cluster.put(0, "k", "v")), WriteStatus::Done);
+        cluster.run(pauseMs);
+    }
 }
 
 /// As with a wrong MTU: a large message blocks its connection for ever, and then each new one.

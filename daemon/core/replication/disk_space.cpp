@@ -73,7 +73,8 @@ bool DiskSpace::takeProbe(qint64 nowMs)
     if (!m_lag || m_lag->wasQuick)
         return false;
     // A probe can delay the write of a client. So probes are rare while writes still end in time.
-    const qint64 idleMs = m_lag->isTooLong() ? 6000 : 30'000;
+    // The odd interval keeps them apart from clients that write every 30 or 60 seconds.
+    const qint64 idleMs = m_lag->isTooLong() ? 6000 : 23'000;
     return nowMs - m_lag->lastMs >= idleMs && !std::exchange(m_lag->isProbed, true);
 }
 
