@@ -216,6 +216,8 @@ void Lease::onFailure(const Exchange &exchange)
         const qint64 limitMs =
             m_options.waitSeconds == 0 ? kNoWaitPatienceMs : m_options.waitSeconds * 1000;
         if (!mayPass || (limitMs > 0 && m_options.clockMs() - m_startMs >= limitMs)) {
+            if (m_mayBeStored || !m_version.isEmpty())
+                printNote("an attempt may have taken the lock; it then stays until it expires");
             Q_EMIT failed(fail(exchange));
             return;
         }

@@ -128,7 +128,8 @@ ClusterFacts factsOf(Session &session)
     const Exchange exchange = session.askCluster();
     const auto status = client::readCluster(exchange);
     if (!status || !isDone(exchange)) {
-        printNote("no node could be asked, so the expiry follows the clock of this machine");
+        printNote("no node could be asked, so the expiry follows the clock of this machine: " +
+                  (isDone(exchange) ? status.error().message : exchange.failure.message));
         return facts;
     }
     const std::vector<base::Endpoint> listed = client::addressesOf(*status, exchange.node);

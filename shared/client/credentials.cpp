@@ -70,7 +70,7 @@ std::vector<base::Endpoint> nodesIn(const QByteArray &text)
         if (!line.startsWith(kNodesField))
             continue;
         for (const QByteArray &address : line.mid(kNodesField.size()).split(',')) {
-            const auto node = base::parseEndpoint(address.trimmed());
+            const auto node = base::parseEndpoint(address.trimmed(), base::limits::kApiPortDefault);
             if (node && nodes.size() < base::limits::kMembersMax)
                 nodes.push_back(*node);
         }

@@ -2,6 +2,7 @@
 #include "shared/client/node_list.h"
 
 #include "shared/base/limits.h"
+#include "shared/client/credentials.h"
 
 #include <QTest>
 
@@ -26,6 +27,7 @@ private Q_SLOTS:
     void seedsAndNodeInUseAreKept();
     void numberOfNodesIsLimited();
     void singleNodeMayBeBehindForwardedPort();
+    void addressInAccessFileNeedsNoPort();
 };
 
 void NodeListTest::singleNodeMayBeBehindForwardedPort()
@@ -72,6 +74,11 @@ void NodeListTest::seedsAndNodeInUseAreKept()
     list.use(kA);
     list.setMembers({kC});
     QCOMPARE(list.candidates({}), (Nodes{kA, kC}));
+}
+
+void NodeListTest::addressInAccessFileNeedsNoPort()
+{
+    QVERIFY(nodesIn("DynaKV-Nodes: a:1, b\n") == (Nodes{kA, {"b", 6660}}));
 }
 
 void NodeListTest::numberOfNodesIsLimited()
