@@ -7,6 +7,7 @@
 #include "shared/client/answer_reader.h"
 #include "shared/console/stop_signals.h"
 
+#include <algorithm>
 #include <memory>
 
 namespace dynakv::cli {
@@ -89,7 +90,7 @@ ExitCode finishDeletion(Session &session, const client::Request &wanted, bool is
     qint64 deleted = 0;
     while (true) {
         const Attempt attempt = attemptDeletion(session, wanted);
-        deleted += attempt.deleted;
+        deleted = std::max(deleted, attempt.deleted); // Two nodes can count the same key.
         if (attempt.code == ExitCode::Done)
             break;
         tried.push_back(attempt.node);

@@ -67,7 +67,7 @@ void TestOtherNodes::deletionGoesOnOnlyAfterFault_data()
         QTest::newRow(name) << jobField << out;
     };
     row("the first keys fail", "", "deleted at least 7 keys\n");
-    row("the job fails", R"("gave_up":true)", "deleted at least 12 keys\n");
+    row("the job fails", R"("gave_up":true)", "deleted at least 7 keys\n");
     row("an operator stops the job", R"("detail":"it was stopped on request")", "");
 }
 
