@@ -59,7 +59,10 @@ LockedCommand::LockedCommand(const Access &access, const LeaseOptions &options,
     m_command.setInputChannelMode(QProcess::ForwardedInputChannel);
     m_check.setInterval(static_cast<int>(std::min<qint64>(options.ttlSeconds * 10, 250)));
     connect(&m_check, &QTimer::timeout, this, &LockedCommand::checkLease);
-    connect(&m_check, &QTimer::timeout, this, [this] { m_group.reapOrphans(m_command); });
+    connect(&m_check, &QTimer::timeout, this, [this] {
+        m_group.undoSuspend();
+        m_group.reapOrphans(m_command);
+    });
     connect(&m_signals, &console::StopSignals::stopRequested, this,
             &LockedCommand::onStopRequested);
     connect(&m_lease, &Lease::acquired, this, &LockedCommand::start);

@@ -22,6 +22,9 @@ public:
     /// Sends SIGTERM to all processes. Does nothing on Windows, which has no such signal.
     void terminate();
     void kill();
+    /// Continues all processes if Ctrl-Z has stopped the command. Call it often. Does nothing on
+    /// Windows.
+    void undoSuspend() const;
     /// The first process of a container inherits the orphans of \a command. Removes those that have
     /// ended, so that they do not stay as zombies. Does nothing on Windows.
     void reapOrphans(const QProcess &command) const;

@@ -76,7 +76,7 @@ base::Result<void> ProcessGroup::start(QProcess &command)
 {
     if (!m_impl->guard.waitForStarted())
         return {base::ErrorCode::Io, "/bin/sh: " + m_impl->guard.errorString().toUtf8()};
-    // The terminal must not stop this process while the command goes on, or the other way round.
+    // The terminal must not stop this process while the command goes on.
     for (const int number : {SIGTSTP, SIGTTIN, SIGTTOU})
         std::signal(number, SIG_IGN);
     // Only one group can read from the terminal. In a pipeline, a pager may need it.
@@ -91,6 +91,9 @@ base::Result<void> ProcessGroup::start(QProcess &command)
         (void)!::write(m_impl->pipe[1], line.data(), static_cast<std::size_t>(end - line.data()));
         if (m_impl->hasTerminal)
             ::tcsetpgrp(STDIN_FILENO, ::getpid());
+        // Programs such as Node.js stop although their parent ignores Ctrl-Z. If the command stops
+        // too, undoSuspend() notices that.
+        std::signal(SIGTSTP, SIG_DFL);
     });
     useShellForPlainScript(command);
     command.start();
@@ -115,6 +118,15 @@ void ProcessGroup::kill()
     m_impl->guard.kill();
     if (std::exchange(m_impl->hasTerminal, false))
         ::tcsetpgrp(STDIN_FILENO, ::getpgrp());
+}
+
+void ProcessGroup::undoSuspend() const
+{
+    siginfo_t stop = {};
+    if (m_impl->id != 0 &&
+        ::waitid(P_PID, static_cast<id_t>(m_impl->id), &stop, WSTOPPED | WNOHANG) == 0 &&
+        stop.si_pid != 0 && stop.si_status == SIGTSTP)
+        ::killpg(m_impl->id, SIGCONT);
 }
 
 void ProcessGroup::reapOrphans(const QProcess &command) const

@@ -53,6 +53,8 @@ void ProcessGroup::kill()
     ::TerminateJobObject(m_impl->job, 1);
 }
 
+void ProcessGroup::undoSuspend() const {}
+
 void ProcessGroup::reapOrphans(const QProcess &) const {}
 
 void ProcessGroup::passOnInterrupt(const QProcess &) const {}

@@ -63,6 +63,7 @@ private Q_SLOTS:
     void holdersNeverOverlap();
     void signalEndsCommandAndReleasesLock();
     void interruptIsPassedOnAfterRelease();
+    void suspendedCommandGoesOn();
     void commandEndsWithKilledClient();
     void unknownOutcomeIsLookedUp_data();
     void unknownOutcomeIsLookedUp();
@@ -223,6 +224,13 @@ void TestLocks::interruptIsPassedOnAfterRelease()
     QCOMPARE(holder->exitStatus(), QProcess::CrashExit);
     QCOMPARE(holder->exitCode(), 2); // SIGINT.
     QCOMPARE(codeOf(*start("leader interrupt", address(1))), 1);
+}
+
+/// As after Ctrl-Z, with a script that runs a program which does not ignore it.
+void TestLocks::suspendedCommandGoesOn()
+{
+    const char *const script = R"(perl -e '$SIG{TSTP} = "DEFAULT"; kill "TSTP", 0' && exit 42)";
+    QCOMPARE(codeOf(*start("lock suspended --ttl 1h", address(0), script)), 42);
 }
 
 void TestLocks::commandEndsWithKilledClient()
