@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <fcntl.h>
+#include <netinet/in.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
@@ -231,6 +232,20 @@ int undeliveredBytes(qintptr descriptor)
     ::ioctl(static_cast<int>(descriptor), TIOCOUTQ, &bytes);
 #endif
     return bytes;
+}
+
+void dropUndeliveredOnClose(quint16 port)
+{
+    constexpr int kDescriptorsMax = 1024; // Clients have far fewer, and get the smallest numbers.
+    const linger reset{1, 0};
+    for (int each = 0; each < kDescriptorsMax; ++each) {
+        sockaddr_in6 peer = {}; // An IPv4 address has its family and port at the same places.
+        socklen_t size = sizeof peer;
+        if (::getpeername(each, reinterpret_cast<sockaddr *>(&peer), &size) == 0 &&
+            (peer.sin6_family == AF_INET || peer.sin6_family == AF_INET6) &&
+            ntohs(peer.sin6_port) == port && undeliveredBytes(each) > 0)
+            ::setsockopt(each, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    }
 }
 
 void keepEventLoopFair(QObject &)

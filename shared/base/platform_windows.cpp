@@ -193,6 +193,8 @@ int undeliveredBytes(qintptr)
     return 0;
 }
 
+void dropUndeliveredOnClose(quint16) {}
+
 void keepEventLoopFair(QObject &owner)
 {
     if (QAbstractEventDispatcher *const dispatcher = QAbstractEventDispatcher::instance())

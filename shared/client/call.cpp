@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/call.h"
 
+#include "shared/base/platform.h"
 #include "shared/client/send_once.h"
 
 #include <QHostAddress>
@@ -241,7 +242,7 @@ void Call::attempt()
     m_reply = startRequest(*m_network, request, m_request);
     if (m_request.sink)
         m_reply->setReadBufferSize(kStreamBufferBytes);
-    if (m_request.connectMsMax > 0 && (m_request.wasRefused || m_failure.status != 0)) {
+    if (m_request.connectMsMax > 0 && (m_request.wasRefused || m_next > 0)) {
         QTimer::singleShot(m_request.connectMsMax, this, [this, reply = m_reply] {
             if (reply && reply == m_reply && !m_wasSent)
                 abortAttempt(FailureKind::TimedOut, "it did not answer in time");
@@ -341,6 +342,8 @@ void Call::abortAttempt(FailureKind kind, const QByteArray &why)
 {
     m_abortKind = kind;
     m_abortReason = why;
+    if (m_request.isWrite()) // If the write arrived later, it would replace newer values.
+        base::platform::dropUndeliveredOnClose(m_nodes[m_next].port);
     if (m_reply)
         m_reply->abort(); // Emits finished().
 }

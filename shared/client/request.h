@@ -30,8 +30,8 @@ struct Request
     base::Endpoint node = {};    ///< The only node to ask. Empty: any.
     qsizetype answerBytesMax = qsizetype{1} << 20;
     int extraWaitMs = 0; ///< The node may be silent for so much longer than usual.
-    /// Once a node has answered 503, further nodes get only this time to take the request. Then the
-    /// caller can soon ask the first one again. 0: the usual time.
+    /// Once a node has failed, further nodes get only this time to take the request. So several
+    /// dead addresses cost little. 0: the usual time.
     int connectMsMax = 0;
     bool wasRefused = false; ///< A node has just refused it, so connectMsMax counts from the start.
     bool mayFailOver = true; ///< Another node may be asked if the first one fails.

@@ -4,9 +4,16 @@
 #include "tests/shared/client/fake_cluster.h"
 
 #include <QSignalSpy>
+#include <QScopeGuard>
 #include <QTest>
 
 #include <algorithm>
+
+#ifdef Q_OS_LINUX
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#endif
 
 using namespace dynakv::client;
 using namespace dynakv::test;
@@ -50,6 +57,7 @@ private Q_SLOTS:
     void answerToSingleWriteIsChecked_data();
     void answerToSingleWriteIsChecked();
     void urgentRequestPassesOverDeadAddress();
+    void abandonedWriteIsNotDeliveredLater();
     void probeFindsUnreachableMembers();
     void watchOutlastsNodeOfOtherCluster();
     void unsentWriteHasKnownOutcome();
@@ -424,17 +432,38 @@ void ClientFailoverTest::urgentRequestPassesOverDeadAddress()
     std::array<QTcpSocket, 4> queued;
     for (QTcpSocket &each : queued)
         each.connectToHost(QHostAddress::LocalHost, dead.serverPort());
-    const dynakv::test::FakeNode busy([](const auto &) {
+    dynakv::test::FakeNode busy([](const auto &) {
         return dynakv::test::FakeNode::response(503, R"({"status":503,"code":"catching_up"})",
                                                 "X-Request-Id: 1\r\n");
     });
     m_client = clientOf({busy.endpoint(), {"127.0.0.1", dead.serverPort()}});
     m_client->setSilenceTimeoutMs(3'600'000);
     QCOMPARE(ask({.target = "/livez", .connectMsMax = 100}).failed.size(), std::size_t{2});
+    busy.kill();
+    QCOMPARE(ask({.target = "/livez", .connectMsMax = 100}).failed.size(), std::size_t{2});
     m_client->use({"127.0.0.1", dead.serverPort()});
     m_client->setFailover(false);
     const Exchange again = ask({.target = "/livez", .connectMsMax = 100, .wasRefused = true});
     QCOMPARE(again.failure.kind, FailureKind::TimedOut);
+}
+
+void ClientFailoverTest::abandonedWriteIsNotDeliveredLater()
+{
+#ifdef Q_OS_LINUX
+    QTcpServer stalled;
+    QVERIFY(stalled.listen(QHostAddress::LocalHost));
+    stalled.pauseAccepting();
+    m_client = clientOf({{"127.0.0.1", stalled.serverPort()}});
+    m_client->setSilenceTimeoutMs(2000);
+    const Request write{Method::Post, "/v1/batch", QByteArray(qsizetype{16} << 20, 'v')};
+    QVERIFY(ask(write).failure.outcomeUnknown);
+    const int listener = static_cast<int>(stalled.socketDescriptor());
+    pollfd connection{::accept(listener, nullptr, nullptr), 0, 0};
+    const auto closing = qScopeGuard([&connection] { ::close(connection.fd); });
+    QTRY_COMPARE_WITH_TIMEOUT(::poll(&connection, 1, 0), 1, 20'000); // The client has reset it.
+#else
+    QSKIP("only Linux keeps a connection that was reset before it was accepted");
+#endif
 }
 
 void ClientFailoverTest::probeFindsUnreachableMembers()
