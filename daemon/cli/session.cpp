@@ -138,6 +138,7 @@ void Session::keepToCluster(const Exchange &status)
     if (const auto cluster = client::readCluster(status)) {
         m_access.cluster = cluster->clusterId;
         m_client->setCluster(m_access.cluster);
+        addMembers(m_access.nodes, *cluster, status.node);
     }
 }
 

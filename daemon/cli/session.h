@@ -53,6 +53,7 @@ public:
     /// Asks for the status of the cluster. Prefers a node that has not left it.
     Exchange askCluster();
     /// Makes later requests pass over nodes of other clusters than the one that gave \a status.
+    /// useOtherMember() can then choose any member of that cluster.
     void keepToCluster(const Exchange &status);
     /// Sends \a request to \a node only, which may be silent for \a patienceMs.
     Exchange askOnly(const base::Endpoint &node, client::Request request, int patienceMs = 3000);

@@ -150,15 +150,19 @@ void TestOtherNodes::importWarnsIfNodeIsCutOff()
 /// The node behind the proxy may have deleted the key before it failed.
 void TestOtherNodes::deletionAvoidsNodeThatIsCutOff()
 {
-    const FakeNode cutOff(cutOffNode(R"({"count":0})"));
     const FakeNode healthy([](const FakeRequest &request) {
         return request.target == "/v1/cluster" ? test::nodeWith({.nodeId = "b"})(request)
                                                : nodeAnswer(200, R"({"count":7})");
     });
+    base::api::ClusterStatus status{.members = {{.isSelf = true, .problems = {{"no_majority"}}}}};
+    const FakeNode cutOff([&status](const FakeRequest &request) {
+        return request.target == "/v1/cluster" ? test::nodeWith(status)(request)
+                                               : nodeAnswer(200, R"({"count":0})");
+    });
     const QByteArray line = "delete --prefix a --dry-run --node " + cutOff.endpoint().toString();
     QVERIFY(test::runWithFakes(line, m_directory.path()).err.contains("cut off"));
-    const auto result =
-        test::runWithFakes(line + ',' + healthy.endpoint().toString(), m_directory.path());
+    status.members.push_back({.address = healthy.endpoint().toString()});
+    const auto result = test::runWithFakes(line, m_directory.path());
     QCOMPARE(result.out, "7 keys with the prefix a\n");
     QCOMPARE(result.err, "");
 }
