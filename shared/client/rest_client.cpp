@@ -89,9 +89,15 @@ void RestClient::moveTo(const base::Endpoint &node, const QByteArray &reason)
 
 void RestClient::useOtherNode()
 {
-    const auto nodes = m_nodes.candidates(NodeList::Time::clock::now());
-    if (const auto count = static_cast<quint32>(nodes.size()); count > 1)
-        use(nodes[QRandomGenerator::global()->bounded(1U, count)]);
+    // A frozen process accepts connections, so only an answer shows that a node runs.
+    auto others = m_answeredProbe;
+    std::erase(others, m_nodes.inUse());
+    if (others.empty()) {
+        others = m_nodes.candidates(NodeList::Time::clock::now());
+        std::erase(others, m_nodes.inUse());
+    }
+    if (!others.empty())
+        use(others[QRandomGenerator::global()->bounded(static_cast<quint32>(others.size()))]);
 }
 
 void RestClient::probeMembers()
@@ -100,6 +106,7 @@ void RestClient::probeMembers()
     constexpr int kHandshakeMs = 1000;
     if (m_openProbes > 0)
         return;
+    m_answeredProbe.clear();
     // A connection, or the address of a name in Qt's cache, may be stale when a request needs it.
     // So the probes have connections of their own, and skip names.
     const auto network = makeNetwork();
@@ -112,7 +119,10 @@ void RestClient::probeMembers()
                                     m_silenceTimeoutMs + kHandshakeMs, this);
         call->start([this, node = nodes[i]](const Exchange &exchange) {
             --m_openProbes;
-            exchange.status == 0 ? m_nodes.markUnreachable(node) : m_nodes.markAnswered(node);
+            if (exchange.status == 0)
+                return m_nodes.markUnreachable(node);
+            m_nodes.markAnswered(node);
+            m_answeredProbe.push_back(node);
         });
     }
 }

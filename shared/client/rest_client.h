@@ -44,7 +44,7 @@ public:
     /// Does the same and emits nodeChanged().
     void moveTo(const base::Endpoint &node, const QByteArray &reason);
     /// Does the same as use() with a random other node, if there is one. Call it if the node in use
-    /// answers, but cannot do the work.
+    /// answers, but cannot do the work. It prefers nodes that have answered probeMembers().
     void useOtherNode();
     /// Finds out in the background which members this client cannot reach. Requests skip those
     /// until a later probe reaches them. Probes only IP addresses, and not while an earlier probe
@@ -117,6 +117,7 @@ private:
     bool m_isReadOnly = false;
     int m_silenceTimeoutMs = 3000;
     int m_openProbes = 0;
+    std::vector<base::Endpoint> m_answeredProbe = {}; ///< The nodes that answered the last probe.
 };
 
 } // namespace dynakv::client

@@ -58,6 +58,7 @@ private Q_SLOTS:
     void answerToSingleWriteIsChecked();
     void urgentRequestPassesOverDeadAddress();
     void abandonedWriteIsNotDeliveredLater();
+    void otherNodeIsOneThatAnsweredProbe();
     void probeFindsUnreachableMembers();
     void watchOutlastsNodeOfOtherCluster();
     void unsentWriteHasKnownOutcome();
@@ -464,6 +465,24 @@ void ClientFailoverTest::abandonedWriteIsNotDeliveredLater()
 #else
     QSKIP("only Linux keeps a connection that was reset before it was accepted");
 #endif
+}
+
+void ClientFailoverTest::otherNodeIsOneThatAnsweredProbe()
+{
+    const FakeNode frozen([](const auto &) { return QByteArray(); });
+    m_client = clientOf({m_cluster->endpoint(0), frozen.endpoint(), m_cluster->endpoint(1)});
+    m_client->setSilenceTimeoutMs(3'600'000);
+    m_client->probeMembers();
+    const auto avoidsFrozenNode = [this] {
+        bool avoids = true;
+        for (int i = 0; i < 64; ++i) {
+            m_client->use(m_cluster->endpoint(0));
+            m_client->useOtherNode();
+            avoids = avoids && m_client->nodeInUse() == m_cluster->endpoint(1);
+        }
+        return avoids;
+    };
+    QVERIFY(QTest::qWaitFor(avoidsFrozenNode, 60'000));
 }
 
 void ClientFailoverTest::probeFindsUnreachableMembers()
