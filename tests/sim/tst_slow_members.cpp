@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/disk_space.h"
 #include "tests/sim/real_wire.h"
 #include "tests/sim/sim_questions.h"
 
@@ -447,15 +448,15 @@ void TestSlowMembers::idleDiskStaysTooSlowUntilItIsFast()
     QVERIFY(isLogged(cluster, "the disk is slow") && isLogged(cluster, "the disk is fast again"));
 }
 
+/// The simulated disk lets writes overlap, so this test asks DiskSpace directly.
 void TestSlowMembers::probeOfSlowDiskMissesRegularWrites()
 {
-    SimCluster cluster(4);
-    QVERIFY(cluster.form(1));
-    cluster.setSyncMs(0, 2000);
-    for (const int pauseMs : {10'000, 15'000, 20'000, 30'100, 60'100, 0}) {
-        QCOMPARE(statusAfter(cluster, 2200, cluster.put(0, "k", "v")), WriteStatus::Done);
-        cluster.run(pauseMs);
-    }
+    constexpr qint64 kSyncMs = 2000;
+    Effects effects;
+    DiskSpace disk;
+    disk.tick({}, kSyncMs, {{0, 0}, effects});
+    QVERIFY(!disk.takeProbe(20'000 + kSyncMs));
+    QVERIFY(disk.takeProbe(30'000 - 2 * kSyncMs));
 }
 
 /// As with a wrong MTU: a large message blocks its connection for ever, and then each new one.
