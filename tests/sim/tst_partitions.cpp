@@ -114,8 +114,11 @@ private Q_SLOTS:
             return to == 1 && isLarge ? std::nullopt : std::optional(0);
         });
         cluster.fill(100);
-        cluster.run(2000);
-        QCOMPARE(cluster.fill(100), 100);
+        // In the first rounds, node 0 can prefer other members by chance.
+        for (int round = 0; round < 4; ++round) {
+            cluster.run(2000);
+            QCOMPARE(cluster.fill(100), 100);
+        }
     }
 
     void quorumIsThatOfTheKey()
