@@ -126,6 +126,8 @@ Result<QByteArray> readSmallFile(const QString &path)
     }
     if (!isOpen || file.error() != QFileDevice::NoError)
         return {ErrorCode::Io, path.toUtf8() + " cannot be read: " + file.errorString().toUtf8()};
+    if (text.startsWith("\xEF\xBB\xBF")) // Editors on Windows add this byte order mark.
+        text.remove(0, 3);
     return text;
 }
 

@@ -25,6 +25,7 @@ private Q_SLOTS:
     void fileIsRead_data();
     void fileIsRead();
     void readableFileIsRefused();
+    void byteOrderMarkIsIgnored();
 };
 
 void TestClusterSecretText::secretTextRoundTrips()
@@ -105,6 +106,15 @@ void TestClusterSecretText::readableFileIsRefused()
     QVERIFY(file.setPermissions(QFileDevice::ReadOwner | QFileDevice::ReadOther));
     const auto refused = security::readSecrets(file.fileName());
     QVERIFY(!refused && refused.error().message.contains("chmod o="));
+}
+
+void TestClusterSecretText::byteOrderMarkIsIgnored()
+{
+    const QTemporaryDir directory;
+    QFile file(directory.filePath(QStringLiteral("access")));
+    QVERIFY(file.open(QIODevice::WriteOnly) && file.write("\xEF\xBB\xBFtext") > 0);
+    file.close();
+    QCOMPARE(*security::readSmallFile(file.fileName()), "text");
 }
 
 QTEST_APPLESS_MAIN(TestClusterSecretText)
