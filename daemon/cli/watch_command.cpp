@@ -72,6 +72,7 @@ private:
     bool printEvents(const base::Result<std::vector<Event>> &events);
     void onEnd(const Exchange &exchange);
     void check(std::size_t step);
+    [[nodiscard]] bool hasOtherNode(const base::api::ClusterStatus &status) const;
     void warn(const QByteArray &why);
     void end(ExitCode code) { m_loop.exit(static_cast<int>(code)); }
 
@@ -85,6 +86,7 @@ private:
     std::size_t m_index = 0;                   ///< The watched node.
     std::optional<std::size_t> m_lastStreamed; ///< The node that has sent the last stream.
     std::size_t m_otherClusters = 0;           ///< Tries in a row that reached another cluster.
+    QByteArray m_nodeId;                       ///< Of the watched node, from its first check.
     QByteArray m_lastId;
     bool m_isStreaming = false;
     bool m_wasSilent = false; ///< The watched node has missed a check, and sent no event since.
@@ -127,6 +129,7 @@ void ChangePrinter::follow(std::size_t index)
 {
     m_context = std::make_unique<QObject>();
     m_index = index;
+    m_nodeId.clear();
     m_isStreaming = m_wasSilent = false;
     client::Request wanted = request(Method::Get, "/v1/watch");
     addParameter(wanted.target, "prefix", m_options.prefix);
@@ -203,8 +206,10 @@ void ChangePrinter::check(std::size_t step)
             if (isHealthy)
                 learnMembers(*status, exchange.node);
             m_wasSilent = m_wasSilent || (step == 0 && m_isStreaming && exchange.status == 0);
+            if (step == 0 && status && m_nodeId.isEmpty())
+                m_nodeId = status->nodeId;
             // A node that was silent may have a new address, while the stream waits at the old one.
-            if (isHealthy && (step > 0 || m_wasSilent))
+            if (isHealthy && (step > 0 || m_wasSilent || hasOtherNode(*status)))
                 return follow(index);
             if (step == 0 && m_isStreaming && isHealthy && std::exchange(m_hasWarned, false))
                 printNote("watching at " + m_nodes[m_index].toString());
@@ -216,6 +221,13 @@ void ChangePrinter::check(std::size_t step)
                 return check(step + 1);
             QTimer::singleShot(kNodeCheckMs, m_context.get(), [this] { check(0); });
         });
+}
+
+/// Returns whether the watched address now belongs to another member. The address of a load
+/// balancer belongs to no member.
+bool ChangePrinter::hasOtherNode(const base::api::ClusterStatus &status) const
+{
+    return status.nodeId != m_nodeId && std::ranges::count(m_members, m_nodes[m_index]) > 0;
 }
 
 void ChangePrinter::warn(const QByteArray &why)

@@ -21,6 +21,7 @@ private Q_SLOTS:
     void watchLeavesNodeThatIsCutOff();
     void watchGoesOnAtAnotherMember();
     void watchBeginsAgainAfterItsNodeWasSilent();
+    void watchBeginsAgainIfAnotherMemberHasTheAddress();
     void watchEndsWhenAnotherMemberRefusesTheToken();
 
 private:
@@ -115,6 +116,23 @@ void TestWatchAndEdit::watchBeginsAgainAfterItsNodeWasSilent()
     const ExitResult result =
         runWithFakes("watch --count 1 --node " + node.endpoint().toString(), m_cluster.directory());
     // Usually it takes two checks. Waiting for the time-out of the stream would take twelve.
+    QVERIFY2(result.code == 0 && checks <= 6, result.err.constData());
+}
+
+void TestWatchAndEdit::watchBeginsAgainIfAnotherMemberHasTheAddress()
+{
+    int streams = 0;
+    int checks = 0;
+    base::api::ClusterStatus status{.state = "ready"};
+    const test::FakeNode node([&](const test::FakeRequest &request) {
+        ++(request.target == "/v1/cluster" ? checks : streams);
+        status.nodeId = checks <= 2 ? "a" : "b";
+        const QByteArray name = streams == 1 ? "bookmark" : "put";
+        return nodeWith(status, "event: " + name + "\nid: 1\ndata: {}\n\n")(request);
+    });
+    status.members.emplace_back().address = node.endpoint().toString();
+    const ExitResult result =
+        runWithFakes("watch --count 1 --node " + node.endpoint().toString(), m_cluster.directory());
     QVERIFY2(result.code == 0 && checks <= 6, result.err.constData());
 }
 
