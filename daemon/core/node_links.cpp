@@ -297,8 +297,8 @@ void Node::Impl::forgetLink(LinkId id, Redial redial, const QByteArray &fault)
     if (!link)
         return;
     constexpr qint64 kSilentMs = 2500; // A little less than the time limit for a Hello.
-    constexpr const char *kSilent =
-        "connects, but sends nothing; the node hangs, or the MTU of the network is wrong";
+    constexpr const char *kSilent = "connects, but sends nothing; the node hangs, or the network "
+                                    "is too slow or has a wrong MTU";
     const bool wasSilent = !link->theirs && m_now.monoMs - link->openedMs >= kSilentMs;
     if (link->isOutgoing)
         m_node.dialer.closed(link->dial, m_now.monoMs, redial == Redial::Later, m_node.random,
