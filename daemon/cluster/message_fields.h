@@ -152,6 +152,7 @@ void describe(Of<core::PushAck> auto &m, auto &&visit)
     visit(3, AtMost{m.durability, core::Durability::Sync});
     visit(4, m.isOutbid);
     visit(5, m.replicas);
+    visit(6, List{m.outbidDeletes, core::kPushRecordsMax});
 }
 
 void describe(Of<core::RootsRequest> auto &m, auto &&visit)

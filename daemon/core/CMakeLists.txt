@@ -60,6 +60,7 @@ dynakv_library(dynakv_core
         placement/room.h placement/room.cpp
 
         replication/acceptor.h replication/acceptor.cpp
+        replication/client_deletes.cpp
         replication/client_reads.cpp
         replication/client_requests.h replication/client_requests.cpp
         replication/client_routes.cpp

@@ -163,6 +163,8 @@ struct PushAck
     Durability durability = Durability::Sync;
     bool isOutbid = false; ///< A record is not accepted, see Acceptor.
     quint32 replicas = 0;  ///< N as the sender knows it.
+    /// Indexes of the tombstones that a renewal of their key may replace.
+    std::vector<quint64> outbidDeletes = {};
     bool operator==(const PushAck &) const = default;
 };
 

@@ -76,6 +76,7 @@ struct WriteRequest
     bool keepsValue = false;
     /// Clock to use instead of a new one, for deletions by prefix. Only an older record is
     /// replaced. If the key has a newer one, nothing is written, and the outcome has no version.
+    /// With `isForHome`, it is a condition instead: the value is older, and was renewed since.
     std::optional<quint64> asOfClock = {};
     /// Whether the value gets the expiry of the one that it replaces. Needs `condition.ifMatch`.
     bool keepsExpiry = false;
@@ -120,6 +121,8 @@ struct WriteOutcome
     int replicas = 1; ///< N, see Placement::replicasOf().
     QByteArray detail = {};
     std::optional<Version> tag = {}; ///< If set, clients get it instead of `version`, see tagOf().
+    /// A renewal may bring the deleted value back. Only the coordinator knows that.
+    bool isOutbid = false;
     bool operator==(const WriteOutcome &) const = default;
 };
 /// Returns the name in snake_case.

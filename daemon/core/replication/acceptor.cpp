@@ -47,6 +47,11 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
         ack.isOutbid |= !isAccepted || isOther;
         if (held ? *held < stampOf(record) : !isPurgedEarly)
             newer.emplace_back(record).isCopy = !isAccepted;
+        if (!isAccepted && record.kind == RecordKind::Tombstone &&
+            ack.outbidDeletes.size() < kPushRecordsMax &&
+            (m_node.promises.isOutbid(record.key, record.version) ||
+             (held && record.version < held->version)))
+            ack.outbidDeletes.push_back(static_cast<quint64>(&record - push.records.data()));
     }
     if (push.wasMissed)
         m_node.noteMissed(m_node.links.at(link).theirs->node, newer, turn);

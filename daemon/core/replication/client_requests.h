@@ -131,6 +131,9 @@ private:
     void distribute(Job<WriteGroup> group, const Turn &turn);
     void write(Job<WriteGroup> group, const Turn &turn);
     void coordinate(Job<WriteGroup> group, const Turn &turn);
+    void guardDeletes(Job<WriteGroup> &group, const Turn &turn);
+    void repeatOutbidDeletes(const Job<WriteGroup> &asked, WriteGroup::Outcome outcomes,
+                             qint64 deadlineMs, const Turn &turn);
     void judge(Job<WriteGroup> write, bool mayReturn, const Turn &turn);
     void judgeAt(NodeId home, const Link *link, Job<WriteGroup> write, bool mayReturn,
                  const Turn &turn);

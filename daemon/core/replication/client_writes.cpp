@@ -31,6 +31,7 @@ void ClientRequests::coordinate(Job<WriteGroup> group, const Turn &turn)
     const auto refusal = [&](const WriteRequest &each) {
         return refusalForSpace(each, false, turn);
     };
+    guardDeletes(group, turn);
     m_replicator.write(std::move(group), refusal, turn);
 }
 

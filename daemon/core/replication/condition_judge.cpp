@@ -36,6 +36,15 @@ std::optional<WriteOutcome> refusalToKeep(const Record &record, const OwnMemory 
 
 } // namespace
 
+bool ConditionJudge::isMet(const WriteRequest &write, const std::optional<Record> &record,
+                           const Turn &turn)
+{
+    const auto live = liveTagOf(record, turn);
+    if (write.asOfClock)
+        return live && live->clock < write.asOfClock && write.asOfClock <= record->version.clock;
+    return write.condition.holds(live) && (live || !write.keepsValue);
+}
+
 void ConditionJudge::add(Job<WriteRequest> write, const Turn &turn)
 {
     const auto [at, isNew] = m_queues.try_emplace(write.what.key);
@@ -62,8 +71,7 @@ void ConditionJudge::ask(Queues::iterator at, const Turn &turn)
     // A promise disturbs other writers, and a condition that fails usually needs none. A write
     // that will be refused must not wait for the promise of a failing disk.
     if (++queue.rounds > 1 ||
-        (first.what.condition.holds(liveTagOf(m_node.records.find(at->first), turn)) &&
-         !m_refusal(first.what, turn)))
+        (isMet(first.what, m_node.records.find(at->first), turn) && !m_refusal(first.what, turn)))
         read.ballot = m_replicator.newBallot(turn.now);
     const auto then = [this, at, question = ++m_lastId](const Found &found, const Turn &later) {
         decide(at, question, found, later);
@@ -80,12 +88,12 @@ void ConditionJudge::decide(Queues::iterator at, RequestId question, const Found
     const bool isFinal = found.outcome.isSettled && !(record && record->isExpired(turn.wallMs()));
     while (!queue.writes.empty() && queue.writes.front().arrived < question) {
         const Waiting &first = queue.writes.front();
-        const bool holds = first.what.condition.holds(live) && (live || !first.what.keepsValue);
+        const bool holds = isMet(first.what, record, turn);
         if (found.outcome.status != ReadOutcome::Status::Done) {
             if (turn.now.monoMs >= found.deadlineMs && first.deadlineMs > found.deadlineMs)
                 break; // It has more time than the write for which the question was asked.
             answerFirst(queue, noMajority(found.outcome.detail, turn), turn);
-        } else if (!holds && isFinal) {
+        } else if (!holds && (isFinal || first.what.asOfClock)) {
             answerFirst(queue,
                         {.status = WriteOutcome::Status::ConditionFailed,
                          .version = record ? record->version : Version{},

@@ -17,7 +17,8 @@ namespace dynakv::core {
 /// - The condition holds: the new record is written, with the ballot as its version.
 /// - It does not hold, and the record is settled: the answer is ConditionFailed.
 /// - Else the record is *taken over*: written again under the ballot, or deleted if it has expired.
-///   Then the judge asks again.
+///   Then the judge asks again. A delete with `asOfClock` fails instead, because its key may get
+///   weaker writes, which a take-over can replace.
 ///
 /// Usually one member, the home of the key, does this. Two at once are safe, but outbid each other.
 /// The driver and the Forwarder limit the number of writes.
@@ -33,6 +34,10 @@ public:
         , m_refusal(std::move(refusal))
     {
     }
+
+    /// Returns whether the condition of \a write holds for \a record.
+    static bool isMet(const WriteRequest &write, const std::optional<Record> &record,
+                      const Turn &turn);
 
     void add(Job<WriteRequest> write, const Turn &turn);
     /// Takes the reads that have to be begun.

@@ -13,11 +13,16 @@ bool Promises::allows(QByteArrayView key, const Version &version) const
 {
     if (!m_saver.state().isSound() || version < m_floor)
         return false;
+    return !isOutbid(key, version);
+}
+
+bool Promises::isOutbid(QByteArrayView key, const Version &version) const
+{
     const auto isOutbidIn = [&](const auto &promises) {
         const auto at = promises.find(hashBytes(key, 0));
         return at != promises.end() && version < at->second;
     };
-    return version >= m_greatest || !(isOutbidIn(m_recent) || isOutbidIn(m_old));
+    return version < m_greatest && (isOutbidIn(m_recent) || isOutbidIn(m_old));
 }
 
 bool Promises::give(QByteArrayView key, const Version &ballot)

@@ -115,7 +115,8 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
     if (asked.asOfClock && newest.version.clock >= *asked.asOfClock) {
         // A newer value stays, but not an old one that was only taken over.
         const auto held = m_node.records.find(asked.key);
-        if (!held || held->version != newest.version || tagOf(*held).clock >= *asked.asOfClock)
+        outcome.isOutbid = !held || held->version != newest.version; // Its tag is not known yet.
+        if (outcome.isOutbid || tagOf(*held).clock >= *asked.asOfClock)
             return;
     }
     if (asked.asOfClock && *asked.asOfClock <= m_purgePromise)
@@ -136,6 +137,7 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
     Record &record =
         pending.records.emplace_back(recordOf(std::move(asked), outcome.version, turn));
     record.isCopy = asOfClock.has_value(); // An old clock can be below a promise.
+    outcome.isOutbid = asOfClock && m_node.promises.isOutbid(record.key, record.version);
     m_acceptor.enter(record);
 }
 
@@ -209,7 +211,7 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
         for (const Recipient &to : recipients) {
             const quint64 id = ++m_node.ids;
             if (isAwaited) {
-                m_awaited.emplace(id, Awaited{to.link, write->first});
+                m_awaited.emplace(id, Awaited{to.link, write->first, count - records.size()});
                 Share &share = pending.shares[to.link];
                 ++share.pushes;
                 share.pace = to.pace;
@@ -230,8 +232,10 @@ void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, con
     if (it == m_awaited.end() || it->second.link != link)
         return;
     const auto write = m_pending.find(it->second.write);
-    m_awaited.erase(it);
     Pending &pending = write->second;
+    for (const quint64 index : ack.outbidDeletes)
+        pending.outbidDeletes.insert(it->second.firstRecord + index);
+    m_awaited.erase(it);
     updateReplicas(pending, static_cast<int>(std::min(ack.replicas, kReplicasMax)));
     const auto at = pending.shares.find(link);
     if (at == pending.shares.end())
@@ -301,11 +305,17 @@ void Replicator::answer(Pending &pending, WriteOutcome::Status status, const QBy
 {
     pending.shared.status = status;
     pending.shared.detail = detail;
+    if (pending.isStrong && status == WriteOutcome::Status::Done)
+        pending.outbidDeletes.clear(); // A majority has accepted them.
+    quint64 record = 0;
     for (WriteOutcome &each : pending.outcomes) {
         if (each.status != WriteOutcome::Status::Done)
             continue; // Refused.
         pending.shared.version = each.version;
         pending.shared.existed = each.existed;
+        pending.shared.isOutbid = each.isOutbid;
+        if (each.version != Version{}) // Otherwise the write has no record.
+            pending.shared.isOutbid |= pending.outbidDeletes.contains(record++);
         each = pending.shared;
     }
     pending.answer(std::move(pending.outcomes), turn);

@@ -148,12 +148,14 @@ private:
         QVarLengthArray<Holder, 4> holders = {};
         std::map<LinkId, Share> shares = {};
         std::pair<quint64, quint64> pushIds = {}; ///< Above the first, up to the second.
+        std::set<quint64> outbidDeletes = {};     ///< Indexes in `records`, see PushAck.
     };
     using Writes = std::map<Ticket, Pending>;
     struct Awaited
     {
         LinkId link = 0;
         Ticket write = 0;
+        std::size_t firstRecord = 0; ///< Index in Pending::records.
     };
 
     /// A deletion by prefix may continue for this long after its last write, see `asOfClock`.

@@ -276,8 +276,12 @@ core::Message RandomMessages::message(std::size_t index)
     case 6:
         return core::Push{number(), records, coin(), coin()};
     case 7:
-        return core::PushAck{number(), coin(), static_cast<core::Durability>(m_random.bounded(4)),
-                             coin(), static_cast<quint32>(number())};
+        return core::PushAck{number(),
+                             coin(),
+                             static_cast<core::Durability>(m_random.bounded(4)),
+                             coin(),
+                             static_cast<quint32>(number()),
+                             {number(), number()}};
     case 8:
         return core::RootsRequest{number()};
     case 9:
