@@ -72,7 +72,7 @@ private:
     bool printEvents(const base::Result<std::vector<Event>> &events);
     void onEnd(const Exchange &exchange);
     void check(std::size_t step);
-    [[nodiscard]] bool hasOtherNode(const base::api::ClusterStatus &status) const;
+    bool hasMoved(const base::api::ClusterStatus &status);
     void warn(const QByteArray &why);
     void end(ExitCode code) { m_loop.exit(static_cast<int>(code)); }
 
@@ -86,7 +86,7 @@ private:
     std::size_t m_index = 0;                   ///< The watched node.
     std::optional<std::size_t> m_lastStreamed; ///< The node that has sent the last stream.
     std::size_t m_otherClusters = 0;           ///< Tries in a row that reached another cluster.
-    QByteArray m_nodeId;                       ///< Of the watched node, from its first check.
+    std::optional<base::api::MemberStatus> m_member; ///< The watched one, at its first check.
     QByteArray m_lastId;
     bool m_isStreaming = false;
     bool m_wasSilent = false; ///< The watched node has missed a check, and sent no event since.
@@ -129,7 +129,7 @@ void ChangePrinter::follow(std::size_t index)
 {
     m_context = std::make_unique<QObject>();
     m_index = index;
-    m_nodeId.clear();
+    m_member.reset();
     m_isStreaming = m_wasSilent = false;
     client::Request wanted = request(Method::Get, "/v1/watch");
     addParameter(wanted.target, "prefix", m_options.prefix);
@@ -206,10 +206,8 @@ void ChangePrinter::check(std::size_t step)
             if (isHealthy)
                 learnMembers(*status, exchange.node);
             m_wasSilent = m_wasSilent || (step == 0 && m_isStreaming && exchange.status == 0);
-            if (step == 0 && status && m_nodeId.isEmpty())
-                m_nodeId = status->nodeId;
             // A node that was silent may have a new address, while the stream waits at the old one.
-            if (isHealthy && (step > 0 || m_wasSilent || hasOtherNode(*status)))
+            if (isHealthy && (step > 0 || m_wasSilent || hasMoved(*status)))
                 return follow(index);
             if (step == 0 && m_isStreaming && isHealthy && std::exchange(m_hasWarned, false))
                 printNote("watching at " + m_nodes[m_index].toString());
@@ -223,11 +221,16 @@ void ChangePrinter::check(std::size_t step)
         });
 }
 
-/// Returns whether the watched address now belongs to another member. The address of a load
-/// balancer belongs to no member.
-bool ChangePrinter::hasOtherNode(const base::api::ClusterStatus &status) const
+/// Returns whether the watched member has another address than at its first check.
+bool ChangePrinter::hasMoved(const base::api::ClusterStatus &status)
 {
-    return status.nodeId != m_nodeId && std::ranges::count(m_members, m_nodes[m_index]) > 0;
+    for (const base::api::MemberStatus &member : status.members) {
+        if (!m_member && member.isSelf)
+            m_member = member;
+        if (m_member && member.id == m_member->id)
+            return member.address != m_member->address;
+    }
+    return false;
 }
 
 void ChangePrinter::warn(const QByteArray &why)

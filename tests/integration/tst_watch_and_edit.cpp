@@ -126,11 +126,13 @@ void TestWatchAndEdit::watchBeginsAgainIfAnotherMemberHasTheAddress()
     base::api::ClusterStatus status{.state = "ready"};
     const test::FakeNode node([&](const test::FakeRequest &request) {
         ++(request.target == "/v1/cluster" ? checks : streams);
-        status.nodeId = checks <= 2 ? "a" : "b";
+        status.members = {{.id = "a", .address = "one:1"}, {.id = "b", .address = "two:1"}};
+        status.members[0].isSelf = true;
+        if (checks > 2)
+            std::swap(status.members[0].id, status.members[1].id);
         const QByteArray name = streams == 1 ? "bookmark" : "put";
         return nodeWith(status, "event: " + name + "\nid: 1\ndata: {}\n\n")(request);
     });
-    status.members.emplace_back().address = node.endpoint().toString();
     const ExitResult result =
         runWithFakes("watch --count 1 --node " + node.endpoint().toString(), m_cluster.directory());
     QVERIFY2(result.code == 0 && checks <= 6, result.err.constData());
