@@ -39,6 +39,11 @@ public:
     void awaitTurn() { await({false, true}); }
     /// Whether read() would not have to wait.
     [[nodiscard]] bool hasInput() const { return isOpen() && native::hasInput(m_descriptor); }
+    /// See native::isAbandoned().
+    [[nodiscard]] bool isAbandoned(int ageMs) const
+    {
+        return native::isAbandoned(m_descriptor, ageMs);
+    }
 
     /// The send buffer: append to it, then call flush().
     [[nodiscard]] QByteArray &unsent() { return m_unsent; }

@@ -36,6 +36,9 @@ constexpr Refusal kTooMuchUnsent{503, "overload",
 constexpr Refusal kTokenBusy{503, "overload",
                              "Half of all connections use this token already. Give each program a "
                              "token of its own, or raise --max-connections."};
+constexpr Refusal kAbandoned{
+    503, "overload",
+    "The client closed the connection while the request waited; nothing was changed."};
 constexpr Refusal kNotDispatched{500, "internal", "The server lost this request."};
 
 } // namespace
@@ -224,6 +227,10 @@ bool Connection::readMore()
 
 void Connection::deliver(HttpRequest &request)
 {
+    // The client may have written a newer value through another node since it gave up.
+    if (request.method != Method::Get && !m_isPipelined &&
+        m_client.isAbandoned(m_door.config().abandonedMs))
+        return refuse(kAbandoned);
     const quint64 token = request.rights ? request.rights->id : 0;
     if (token != m_token && !m_door.changeToken(m_token, token))
         return refuse(kTokenBusy);
@@ -395,6 +402,7 @@ void Connection::expectRequest()
     m_phase = Phase::Reading;
     returnBodyBytes();
     m_reader.startNext();
+    m_isPipelined = !m_reader.isIdle();
     m_deadlineMs = m_door.nowMs() + (m_reader.isIdle() ? m_door.config().idleTimeoutMs
                                                        : m_door.config().headTimeoutMs);
 }

@@ -135,6 +135,7 @@ private:
     bool m_hasSentLarge = false;  ///< A large answer takes time to make, so it ends the turn.
     bool m_isRead = false;        ///< The current request is a GET or HEAD.
     bool m_hasInput = false;      ///< The socket may have unread input.
+    bool m_isPipelined = false;   ///< The current request began before the last one was answered.
     bool m_hasInputEnded = false; ///< The client has closed its side.
     qint64 m_deadlineMs = 0;
     qint64 m_writeDeadlineMs = 0; ///< 0 while nothing waits to be sent.

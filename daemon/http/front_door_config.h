@@ -65,6 +65,9 @@ struct FrontDoorConfig
     int idleTimeoutMs = 75'000;       ///< Not a minute: many clients write exactly that often.
     int crowdedIdleMs = 1000;         ///< The same while all connections are in use.
     int writeStallMs = 30'000;
+    /// A write that has waited unread for this long is refused if its client has closed the
+    /// connection. Some clients close their sending side at once, and still wait for the answer.
+    int abandonedMs = 500;
     int answerTimeoutMs = 75'000; ///< Longer than any time-out that a client can ask for.
     int lingerMs = 2000;
 };

@@ -226,4 +226,16 @@ bool isShortOfDescriptors(int spare)
 #endif
 }
 
+bool isAbandoned([[maybe_unused]] qintptr descriptor, [[maybe_unused]] int ageMs)
+{
+#ifdef Q_OS_LINUX
+    tcp_info info = {};
+    socklen_t size = sizeof info;
+    return ::getsockopt(static_cast<int>(descriptor), IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+           info.tcpi_state != TCP_ESTABLISHED && qint64{info.tcpi_last_data_recv} >= ageMs;
+#else
+    return false;
+#endif
+}
+
 } // namespace dynakv::http::native

@@ -35,6 +35,9 @@ struct Ends
 [[nodiscard]] Transfer receive(qintptr descriptor, char *data, qsizetype bytesMax);
 /// Whether receive() would not return WouldBlock.
 [[nodiscard]] bool hasInput(qintptr descriptor);
+/// Whether the peer has closed or reset the connection, and its last data arrived at least \a ageMs
+/// ago. Always false on other systems than Linux.
+[[nodiscard]] bool isAbandoned(qintptr descriptor, int ageMs);
 [[nodiscard]] Transfer send(qintptr descriptor, QByteArrayView bytes);
 /// Tells the peer that no more follows. Without this, closing a socket that still has unread input
 /// makes the system reset the connection, and the client may lose the answer.

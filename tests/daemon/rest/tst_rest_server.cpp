@@ -7,6 +7,11 @@
 #include <QLoggingCategory>
 #include <QTest>
 
+#ifdef Q_OS_LINUX
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#endif
+
 using namespace dynakv;
 using test::getRequest;
 using test::putRequest;
@@ -23,6 +28,7 @@ private Q_SLOTS:
     void routesByMethodAndExactPath();
     void answersPipelinedRequestsInOrder();
     void answersHalfClosedClient();
+    void refusesWriteWhoseClientHasGivenUp();
     void survivesClientThatLeavesEarly();
     void headAnswerHasLengthButNoBody();
     void sends100Continue();
@@ -63,7 +69,7 @@ void TestRestServer::answersPipelinedRequestsInOrder()
 /// answer.
 void TestRestServer::answersHalfClosedClient()
 {
-    ServerFixture fixture;
+    ServerFixture fixture(test::withDoor([](auto &door) { door.abandonedMs = 600'000; }));
     fixture.coordinator.hold();
     RawClient client(fixture.server.port());
     client.send(putRequest("/key/a", "{\"value\":1}") + putRequest("/key/b", "{\"value\":2}") +
@@ -74,6 +80,31 @@ void TestRestServer::answersHalfClosedClient()
     for (int i = 0; i < 3; ++i)
         QCOMPARE(client.answer().status, 200);
     QVERIFY(client.isClosedByServer());
+}
+
+void TestRestServer::refusesWriteWhoseClientHasGivenUp()
+{
+#ifdef Q_OS_LINUX
+    ServerFixture fixture(test::withDoor([](auto &door) { door.abandonedMs = 0; }));
+    const auto statusAfterClose = [&](const QByteArray &requests, int answers) {
+        RawClient client(fixture.server.port());
+        const int on = 1; // The requests and the end of the connection come in one packet.
+        ::setsockopt(static_cast<int>(client.socket().socketDescriptor()), IPPROTO_TCP, TCP_CORK,
+                     &on, sizeof on);
+        client.send(requests);
+        client.closeWriting();
+        while (--answers > 0)
+            (void)client.answer();
+        return client.answer().status;
+    };
+    const QByteArray put = putRequest("/key/a", "{\"value\":1}");
+    QCOMPARE(statusAfterClose(put, 1), 503);
+    QCOMPARE(fixture.coordinator.submittedCount(), 0);
+    QCOMPARE(statusAfterClose(getRequest("/livez") + put, 2), 200);
+    QCOMPARE(RawClient(fixture.server.port()).ask(put).status, 200);
+#else
+    QSKIP("only Linux tells how long a request has waited");
+#endif
 }
 
 void TestRestServer::survivesClientThatLeavesEarly()
