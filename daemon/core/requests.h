@@ -76,7 +76,7 @@ struct WriteRequest
     bool keepsValue = false;
     /// Clock to use instead of a new one, for deletions by prefix. Only an older record is
     /// replaced. If the key has a newer one, nothing is written, and the outcome has no version.
-    /// With `isForHome`, it is a condition instead: the value is older, and was renewed since.
+    /// With a condition, it is part of that: the value is older, and was renewed since.
     std::optional<quint64> asOfClock = {};
     /// Whether the value gets the expiry of the one that it replaces. Needs `condition.ifMatch`.
     bool keepsExpiry = false;

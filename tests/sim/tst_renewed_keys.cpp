@@ -40,6 +40,7 @@ private Q_SLOTS:
     void deletedKeyStaysDeleted();
     void groupDeletesTheRenewedKeyAgain();
     void laterValueSurvivesDeletionByPrefix();
+    void secondDeleteKeepsValueThatIsOnItsWay();
     void outcomeIsUnknownIfRenewedKeyRemains();
 };
 
@@ -72,6 +73,8 @@ void TestRenewedKeys::deletedKeyStaysDeleted()
             prefixDeleteAfter(key, outcomeOf(cluster, cluster.put(0, key, "v", kQuorum)).version);
         if (round % 2 == 0)
             removal.asOfClock.reset();
+        if (round % 3 == 0)
+            removal.concern = kQuorum;
         std::size_t deletion = 0;
         for (int step = 0; step < 5; ++step) {
             if (step == round % 5)
@@ -79,7 +82,8 @@ void TestRenewedKeys::deletedKeyStaysDeleted()
             cluster.write(cluster.randomBelow(nodes), renewalOf(key));
             cluster.run(cluster.randomBelow(15));
         }
-        QCOMPARE(outcomeAtOnce(cluster, deletion).status, WriteStatus::Done);
+        const bool isStrongDelete = round % 6 == 0; // Its outcome can be unknown.
+        QVERIFY(outcomeAtOnce(cluster, deletion).status == WriteStatus::Done || isStrongDelete);
         QVERIFY2(!exists(cluster, key), key.constData());
     }
     QCOMPARE(cluster.violation(), "");
@@ -127,6 +131,25 @@ void TestRenewedKeys::laterValueSurvivesDeletionByPrefix()
         cluster.run(round / 3);
         QVERIFY(succeeds(cluster, cluster.write(round % 3, prefixDeleteAfter(key, old))));
         QVERIFY2(exists(cluster, key), key.constData());
+    }
+}
+
+void TestRenewedKeys::secondDeleteKeepsValueThatIsOnItsWay()
+{
+    SimCluster cluster(1);
+    QVERIFY(cluster.form(3));
+    cluster.setSyncMs(0, 20);
+    cluster.setSyncMs(2, 100);
+    for (int round = 0; round < 60; ++round) {
+        const QByteArray key = keyOf(round);
+        const Version old = outcomeOf(cluster, cluster.put(0, key, "old", kAll)).version;
+        const std::size_t renewal = cluster.write(1, renewalOf(key));
+        cluster.run(round);
+        const std::size_t deletion = cluster.write(0, prefixDeleteAfter(key, old));
+        outcomeAtOnce(cluster, renewal);
+        QVERIFY(succeeds(cluster, cluster.put(2, key, "new")) && succeeds(cluster, deletion));
+        QVERIFY(converges(cluster));
+        QCOMPARE(valueOn(cluster, 0, key), "new");
     }
 }
 

@@ -35,6 +35,8 @@ void ClientRequests::repeatOutbidDeletes(const Job<WriteGroup> &asked, WriteGrou
             continue;
         WriteRequest &write = again.writes.emplace_back(first);
         write.isForHome = true;
+        if (!first.asOfClock && isStrong(first.concern, turn.replicas))
+            write.condition.ifMatch = VersionSet{true}; // A strong delete needs a ballot.
         write.asOfClock = first.asOfClock.value_or(outcomes[place].version.clock);
         write.timeoutMs = std::max(timeoutMs, 1);
         places.push_back(place);
@@ -46,9 +48,10 @@ void ClientRequests::repeatOutbidDeletes(const Job<WriteGroup> &asked, WriteGrou
         for (std::size_t i = 0; i < places.size(); ++i) {
             WriteOutcome &outcome = outcomes[places[i]];
             const WriteRequest &write = again.writes[i];
-            if (verdicts[i].status == Status::Done) {
+            if (verdicts[i].status == Status::Done && verdicts[i].version != Version{}) {
                 outcome = verdicts[i];
-            } else if (verdicts[i].status != Status::ConditionFailed &&
+            } else if (verdicts[i].status != Status::Done &&
+                       verdicts[i].status != Status::ConditionFailed &&
                        ConditionJudge::isMet(write, m_node.records.find(write.key), later)) {
                 outcome.status = Status::TooFewReplicas;
                 outcome.acked = 0;

@@ -34,6 +34,12 @@ std::optional<WriteOutcome> refusalToKeep(const Record &record, const OwnMemory 
                                   "member is full (--max-memory); delete keys, or raise it"};
 }
 
+/// Returns whether \a write only needs its place in the queue of its key.
+bool needsNoBallot(const WriteRequest &write)
+{
+    return write.asOfClock && write.condition.isEmpty();
+}
+
 } // namespace
 
 bool ConditionJudge::isMet(const WriteRequest &write, const std::optional<Record> &record,
@@ -57,6 +63,12 @@ void ConditionJudge::add(Job<WriteRequest> write, const Turn &turn)
 void ConditionJudge::ask(Queues::iterator at, const Turn &turn)
 {
     Queue &queue = at->second;
+    while (!queue.writes.empty() && needsNoBallot(queue.writes.front().what)) {
+        Waiting next = std::move(queue.writes.front());
+        queue.writes.pop_front();
+        const auto refusal = [&](const WriteRequest &write) { return m_refusal(write, turn); };
+        m_replicator.write(groupOf(std::move(next.what), std::move(next.answer)), refusal, turn);
+    }
     if (queue.writes.empty()) {
         m_queues.erase(at);
         return;
@@ -86,14 +98,15 @@ void ConditionJudge::decide(Queues::iterator at, RequestId question, const Found
     const auto &record = found.outcome.record;
     const auto live = liveTagOf(record, turn);
     const bool isFinal = found.outcome.isSettled && !(record && record->isExpired(turn.wallMs()));
-    while (!queue.writes.empty() && queue.writes.front().arrived < question) {
+    while (!queue.writes.empty() && queue.writes.front().arrived < question &&
+           !needsNoBallot(queue.writes.front().what)) {
         const Waiting &first = queue.writes.front();
         const bool holds = isMet(first.what, record, turn);
         if (found.outcome.status != ReadOutcome::Status::Done) {
             if (turn.now.monoMs >= found.deadlineMs && first.deadlineMs > found.deadlineMs)
                 break; // It has more time than the write for which the question was asked.
             answerFirst(queue, noMajority(found.outcome.detail, turn), turn);
-        } else if (!holds && (isFinal || first.what.asOfClock)) {
+        } else if (!holds && isFinal) {
             answerFirst(queue,
                         {.status = WriteOutcome::Status::ConditionFailed,
                          .version = record ? record->version : Version{},

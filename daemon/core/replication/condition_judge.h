@@ -17,8 +17,10 @@ namespace dynakv::core {
 /// - The condition holds: the new record is written, with the ballot as its version.
 /// - It does not hold, and the record is settled: the answer is ConditionFailed.
 /// - Else the record is *taken over*: written again under the ballot, or deleted if it has expired.
-///   Then the judge asks again. A delete with `asOfClock` fails instead, because its key may get
-///   weaker writes, which a take-over can replace.
+///   Then the judge asks again.
+///
+/// A delete with `asOfClock` and no condition only waits for its turn. It gets no ballot, which
+/// could replace a later plain write.
 ///
 /// Usually one member, the home of the key, does this. Two at once are safe, but outbid each other.
 /// The driver and the Forwarder limit the number of writes.
