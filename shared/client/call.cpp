@@ -450,7 +450,7 @@ void Call::failAttempt(FailureKind kind, const QByteArray &why)
     if (m_failure.status == 0)
         m_failure = std::move(exchange);
     const bool isConnecting = kind == FailureKind::TimedOut && !m_wasSent;
-    m_hasGivenUpConnecting = m_hasGivenUpConnecting || isConnecting;
+    m_hasLeftConnections |= isConnecting;
     if (isConnecting && m_lookup && m_lookup->addresses) {
         // Qt has tried only the first address of the name. The others may belong to other nodes.
         auto at = m_nodes.begin() + static_cast<std::ptrdiff_t>(m_next);
@@ -468,6 +468,7 @@ void Call::tryNextOrReport(Exchange exchange)
     const bool isNotReady = (exchange.status == kUnavailable || isOtherCluster) &&
                             !exchange.failure.outcomeUnknown && m_request.mayFailOver;
     if (isNotReady) {
+        m_hasLeftConnections |= m_nodes.size() > 1;
         m_failed.emplace_back(exchange.node, isOtherCluster
                                                  ? "it is not in this cluster now"
                                                  : "it is not ready: " + exchange.failure.message);

@@ -38,11 +38,13 @@ public:
     void start(Done done);
     /// Ends a request with a sink, as if the sink had returned false.
     void endStream();
-    /// Whether this call has given up a connection that \a network may still try to open. Qt does
-    /// that for up to two minutes, and lets new requests for the same node wait for it.
-    [[nodiscard]] bool hasBlocked(const QNetworkAccessManager &network) const
+    /// Whether this call has left connections in \a network that would delay later requests:
+    /// - One that it has given up. Qt tries to open it for up to two minutes, and lets new requests
+    ///   for the same node wait for it.
+    /// - Idle ones to several nodes. After a change of address, each costs a whole time-out.
+    [[nodiscard]] bool hasLeftConnectionsIn(const QNetworkAccessManager &network) const
     {
-        return m_hasGivenUpConnecting && m_network.get() == &network;
+        return m_hasLeftConnections && m_network.get() == &network;
     }
 
 private:
@@ -87,7 +89,7 @@ private:
     qint64 m_deliveredBytes = 0;      ///< Bytes of the answer that the sink has got.
     bool m_isSinkDone = false;        ///< The sink has returned false.
     bool m_wasSent = false;           ///< The request of this attempt was sent completely.
-    bool m_hasGivenUpConnecting = false;
+    bool m_hasLeftConnections = false;
     bool m_isUntrusted = false;    ///< See Failure::isUntrusted.
     bool m_isClockWrong = false;   ///< The node's certificate is not valid at this time.
     bool m_hasRetried = false;     ///< This node has got its second attempt.

@@ -147,7 +147,7 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
     call->start([this, call, context = QPointer<QObject>(context),
                  done = std::move(done)](const Exchange &exchange) {
         const QPointer<RestClient> alive(this);
-        if (call->hasBlocked(*m_network))
+        if (call->hasLeftConnectionsIn(*m_network))
             m_network = makeNetwork();
         updateNodeInUse(exchange);
         if (alive && context)

@@ -10,6 +10,7 @@
 #include <QTcpServer>
 #include <QTcpSocket>
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 #include <vector>
@@ -51,6 +52,11 @@ public:
     void closeAtNextRequest() { m_closesAtNextRequest = true; }
     /// Returns all requests so far.
     [[nodiscard]] const std::vector<FakeRequest> &seen() const { return m_seen; }
+    [[nodiscard]] qsizetype openConnections() const
+    {
+        return std::ranges::count(m_server.findChildren<QTcpSocket *>(), QTcpSocket::ConnectedState,
+                                  &QTcpSocket::state);
+    }
     void forgetSeen() { m_seen.clear(); }
 
     static QByteArray response(int status, const QByteArray &body,

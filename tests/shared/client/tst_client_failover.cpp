@@ -58,6 +58,7 @@ private Q_SLOTS:
     void answerToSingleWriteIsChecked();
     void urgentRequestPassesOverDeadAddress();
     void abandonedWriteIsNotDeliveredLater();
+    void connectionToNodeThatRefusedIsClosed();
     void otherNodeIsOneThatAnsweredProbe();
     void probeFindsUnreachableMembers();
     void watchOutlastsNodeOfOtherCluster();
@@ -465,6 +466,19 @@ void ClientFailoverTest::abandonedWriteIsNotDeliveredLater()
 #else
     QSKIP("only Linux keeps a connection that was reset before it was accepted");
 #endif
+}
+
+void ClientFailoverTest::connectionToNodeThatRefusedIsClosed()
+{
+    int status = 200;
+    const FakeNode first([&status](const auto &) { return FakeNode::response(status, "{}"); });
+    m_client = clientOf({first.endpoint(), m_cluster->endpoint(0)});
+    m_client->setSilenceTimeoutMs(3'600'000);
+    QCOMPARE(ask({.target = "/livez"}).status, 200);
+    QCOMPARE(first.openConnections(), 1);
+    status = 503;
+    QVERIFY(ask({.target = "/livez"}).node == m_cluster->endpoint(0));
+    QTRY_COMPARE_WITH_TIMEOUT(first.openConnections(), 0, 20'000);
 }
 
 void ClientFailoverTest::otherNodeIsOneThatAnsweredProbe()
