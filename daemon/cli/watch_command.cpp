@@ -26,6 +26,7 @@ using client::Event;
 constexpr int kReconnectPauseMs = 500;
 /// Interval of checks of the watched node. A node that is cut off or dead keeps the stream open.
 constexpr int kNodeCheckMs = 3000;
+constexpr std::size_t kChecksAtOnceMax = 8;
 
 struct WatchOptions
 {
@@ -72,7 +73,6 @@ private:
     bool printEvents(const base::Result<std::vector<Event>> &events);
     void onEnd(const Exchange &exchange);
     void check(std::size_t step);
-    bool hasMoved(const base::api::ClusterStatus &status);
     void warn(const QByteArray &why);
     void end(ExitCode code) { m_loop.exit(static_cast<int>(code)); }
 
@@ -82,11 +82,12 @@ private:
     std::vector<std::unique_ptr<client::RestClient>> m_clients; ///< One for each node.
     std::vector<base::Endpoint> m_members; ///< As the last healthy node has named them.
     std::size_t m_memberTurn = 0;
+    std::size_t m_checkTurn = 0;
     QEventLoop m_loop;
     std::size_t m_index = 0;                   ///< The watched node.
     std::optional<std::size_t> m_lastStreamed; ///< The node that has sent the last stream.
     std::size_t m_otherClusters = 0;           ///< Tries in a row that reached another cluster.
-    std::optional<base::api::MemberStatus> m_member; ///< The watched one, at its first check.
+    client::MemberTracker m_tracker;
     QByteArray m_lastId;
     bool m_isStreaming = false;
     bool m_wasSilent = false; ///< The watched node has missed a check, and sent no event since.
@@ -129,7 +130,7 @@ void ChangePrinter::follow(std::size_t index)
 {
     m_context = std::make_unique<QObject>();
     m_index = index;
-    m_member.reset();
+    m_tracker = {};
     m_isStreaming = m_wasSilent = false;
     client::Request wanted = request(Method::Get, "/v1/watch");
     addParameter(wanted.target, "prefix", m_options.prefix);
@@ -194,7 +195,8 @@ void ChangePrinter::onEnd(const Exchange &exchange)
                        [this, wasStreaming] { follow(wasStreaming ? m_index : nextNode()); });
 }
 
-/// Checks the watched node. If it has a problem, looks for a healthy one, \a step places further.
+/// Checks the node \a step places after the watched one. If the watched node has a problem, several
+/// others are checked at once, because each dead address costs a time-out.
 void ChangePrinter::check(std::size_t step)
 {
     const std::size_t index = (m_index + step) % m_nodes.size();
@@ -207,30 +209,22 @@ void ChangePrinter::check(std::size_t step)
                 learnMembers(*status, exchange.node);
             m_wasSilent = m_wasSilent || (step == 0 && m_isStreaming && exchange.status == 0);
             // A node that was silent may have a new address, while the stream waits at the old one.
-            if (isHealthy && (step > 0 || m_wasSilent || hasMoved(*status)))
+            if (isHealthy &&
+                (step > 0 || m_wasSilent || m_tracker.hasRestartedOrMoved(*status, exchange.node)))
                 return follow(index);
-            if (step == 0 && m_isStreaming && isHealthy && std::exchange(m_hasWarned, false))
+            if (step > 0)
+                return;
+            if (m_isStreaming && isHealthy && std::exchange(m_hasWarned, false))
                 printNote("watching at " + m_nodes[m_index].toString());
-            if (step == 0 && exchange.status == 0)
+            if (exchange.status == 0)
                 warn(exchange.failure.message);
-            if (step == 0 && status && isCutOff(*status))
+            if (status && isCutOff(*status))
                 warn(m_nodes[m_index].toString() + " is cut off from other members");
-            if (!isHealthy && step + 1 < m_nodes.size())
-                return check(step + 1);
+            const std::size_t others = isHealthy ? 0 : m_nodes.size() - 1;
+            for (std::size_t i = 0; i < std::min(others, kChecksAtOnceMax); ++i)
+                check(1 + m_checkTurn++ % others);
             QTimer::singleShot(kNodeCheckMs, m_context.get(), [this] { check(0); });
         });
-}
-
-/// Returns whether the watched member has another address than at its first check.
-bool ChangePrinter::hasMoved(const base::api::ClusterStatus &status)
-{
-    for (const base::api::MemberStatus &member : status.members) {
-        if (!m_member && member.isSelf)
-            m_member = member;
-        if (m_member && member.id == m_member->id)
-            return member.address != m_member->address;
-    }
-    return false;
 }
 
 void ChangePrinter::warn(const QByteArray &why)

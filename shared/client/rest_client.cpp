@@ -218,6 +218,8 @@ void RestClient::cluster(QObject *context, Callback<ClusterStatus> done)
                 m_nodes.setMembers(addressesOf(*answer.value, answer.node));
             if (answer.ok() && m_cluster.isEmpty())
                 m_cluster = answer.value->clusterId;
+            if (answer.ok() && m_tracker.hasRestartedOrMoved(*answer.value, answer.node))
+                Q_EMIT nodeRestartedOrMoved();
             done(answer);
         },
         readCluster);

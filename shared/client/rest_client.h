@@ -98,6 +98,8 @@ public:
 Q_SIGNALS:
     /// Emitted when use() has chosen another node.
     void nodeChosen();
+    /// cluster() has found that the node in use has restarted or has another address.
+    void nodeRestartedOrMoved();
     /// Emitted when \a to became the node in use. \a reason says why \a from failed, for people.
     void nodeChanged(const dynakv::base::Endpoint &from, const dynakv::base::Endpoint &to,
                      const QByteArray &reason);
@@ -113,6 +115,7 @@ private:
     std::shared_ptr<const Credentials> m_credentials;
     QByteArray m_cluster = {};
     NodeList m_nodes;
+    MemberTracker m_tracker;
     bool m_failover = true;
     bool m_isReadOnly = false;
     int m_silenceTimeoutMs = 3000;

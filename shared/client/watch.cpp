@@ -20,6 +20,7 @@ Watch::Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handl
     const auto restart = [this] { m_timer.start(kWatchDelayMs); };
     connect(&client, &RestClient::nodeChanged, this, restart);
     connect(&client, &RestClient::nodeChosen, this, restart);
+    connect(&client, &RestClient::nodeRestartedOrMoved, this, restart);
     m_timer.start(kWatchDelayMs);
 }
 

@@ -4,6 +4,7 @@
 #include "tests/shared/client/fake_cluster.h"
 
 #include <QSignalSpy>
+#include <QJsonDocument>
 #include <QScopeGuard>
 #include <QTest>
 
@@ -59,6 +60,8 @@ private Q_SLOTS:
     void urgentRequestPassesOverDeadAddress();
     void abandonedWriteIsNotDeliveredLater();
     void connectionToNodeThatRefusedIsClosed();
+    void watchBeginsAgainAfterRestartOfItsNode();
+    void loadBalancerDoesNotCountAsRestart();
     void otherNodeIsOneThatAnsweredProbe();
     void probeFindsUnreachableMembers();
     void watchOutlastsNodeOfOtherCluster();
@@ -479,6 +482,40 @@ void ClientFailoverTest::connectionToNodeThatRefusedIsClosed()
     status = 503;
     QVERIFY(ask({.target = "/livez"}).node == m_cluster->endpoint(0));
     QTRY_COMPARE_WITH_TIMEOUT(first.openConnections(), 0, 20'000);
+}
+
+void ClientFailoverTest::watchBeginsAgainAfterRestartOfItsNode()
+{
+    ClusterStatus status{.state = "ready"};
+    status.members = {{.id = "a", .address = "one:1", .isSelf = true}};
+    int streams = 0;
+    const FakeNode node([&](const auto &request) {
+        if (request.target == "/v1/cluster")
+            return FakeNode::response(200, QJsonDocument(toJson(status)).toJson());
+        ++streams;
+        return QByteArray();
+    });
+    m_client = clientOf({node.endpoint()});
+    m_client->setSilenceTimeoutMs(3'600'000);
+    const Watch watch(*m_client, "", false, [](const Event &) {});
+    for (int start = 1; start <= 2; ++start) {
+        status.members[0].sinceMs = qint64{start} * 60'000;
+        int answers = 0;
+        m_client->cluster(m_client.get(), [&answers](const auto &) { ++answers; });
+        QTRY_VERIFY_WITH_TIMEOUT(answers == 1 && streams == start, 20'000);
+    }
+}
+
+void ClientFailoverTest::loadBalancerDoesNotCountAsRestart()
+{
+    MemberTracker tracker;
+    for (const bool isFirst : {true, false, true}) {
+        ClusterStatus status;
+        status.members = {
+            {.id = "a", .address = "one:1", .sinceMs = isFirst ? 0 : 60'000, .isSelf = isFirst},
+            {.id = "b", .address = "two:1", .isSelf = !isFirst}};
+        QVERIFY(!tracker.hasRestartedOrMoved(status, {"balancer", 1}));
+    }
 }
 
 void ClientFailoverTest::otherNodeIsOneThatAnsweredProbe()
