@@ -209,8 +209,9 @@ void ChangePrinter::check(std::size_t step)
                 learnMembers(*status, exchange.node);
             m_wasSilent = m_wasSilent || (step == 0 && m_isStreaming && exchange.status == 0);
             // A node that was silent may have a new address, while the stream waits at the old one.
-            if (isHealthy &&
-                (step > 0 || m_wasSilent || m_tracker.hasRestartedOrMoved(*status, exchange.node)))
+            if (step > 0 ? isHealthy
+                         : status && (m_wasSilent ||
+                                      m_tracker.hasRestartedOrMoved(*status, exchange.node)))
                 return follow(index);
             if (step > 0)
                 return;
