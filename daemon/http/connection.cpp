@@ -92,6 +92,7 @@ void Connection::onReadable()
         // Keep reading, up to a limit, to notice when the client leaves.
         while (m_reader.unreadBytes() < kAheadBytesMax && readMore()) {
         }
+        m_hasInput |= m_reader.unreadBytes() >= kAheadBytesMax; // So pump() resumes the reading.
         return m_client.setReading(m_reader.unreadBytes() < kAheadBytesMax && !m_hasInputEnded);
     case Phase::Streaming:
     case Phase::Lingering:

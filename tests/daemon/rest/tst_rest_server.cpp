@@ -27,6 +27,7 @@ private Q_SLOTS:
     void routesByMethodAndExactPath_data();
     void routesByMethodAndExactPath();
     void answersPipelinedRequestsInOrder();
+    void readsAgainAfterLongPipeline();
     void answersHalfClosedClient();
     void refusesWriteWhoseClientHasGivenUp();
     void survivesClientThatLeavesEarly();
@@ -63,6 +64,24 @@ void TestRestServer::answersPipelinedRequestsInOrder()
         QCOMPARE(answer->status, 200);
         QVERIFY2(answer->body.startsWith(start), answer->body.constData());
     }
+}
+
+/// A connection stops reading if 64 KiB wait behind the current request.
+void TestRestServer::readsAgainAfterLongPipeline()
+{
+    ServerFixture fixture;
+    fixture.coordinator.hold();
+    RawClient client(fixture.server.port());
+    const QByteArray large = putRequest("/key/b?raw", QByteArray(qsizetype{64} << 10, 'v'));
+    client.send(putRequest("/key/a", "{\"value\":1}") + large.chopped(1000));
+    QTRY_COMPARE(fixture.coordinator.submittedCount(), 1);
+    QVERIFY(!client.receive(true, 50));
+    client.send(large.last(1000));
+    QVERIFY(!client.receive(true, 50));
+    fixture.coordinator.release();
+    QCOMPARE(client.answer().status, 200);
+    QCOMPARE(client.answer().status, 200);
+    QCOMPARE(client.ask(getRequest("/livez")).status, 200);
 }
 
 /// `nc -N` and some load balancers close their end after the request. They must still get an
