@@ -269,7 +269,10 @@ void Call::noteSilence()
 {
     if (!m_wasSent && !m_lookup && QHostAddress(QString::fromUtf8(m_nodes[m_next].host)).isNull())
         lookUpName();
-    if (++m_silentSteps < kLimitSteps)
+    // All machines may have new addresses, and an urgent request has no time to try the old ones.
+    if (++m_silentSteps == kLimitSteps - 1 && m_request.connectMsMax > 0)
+        std::for_each_n(m_nodes.begin(), std::min(m_nodes.size(), kAttemptsMax), renewAddresses);
+    if (m_silentSteps < kLimitSteps)
         return;
     if (m_wasSent || !m_lookup || m_lookup->addresses)
         return abortAttempt(FailureKind::TimedOut, "it did not answer in time");
