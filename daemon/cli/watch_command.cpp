@@ -211,7 +211,7 @@ void ChangePrinter::check(std::size_t step)
             // A node that was silent may have a new address, while the stream waits at the old one.
             if (step > 0 ? isHealthy
                          : status && (m_wasSilent ||
-                                      m_tracker.hasRestartedOrMoved(*status, exchange.node)))
+                                      m_tracker.hasRestartedOrMoved(*status, m_nodes[index])))
                 return follow(index);
             if (step > 0)
                 return;

@@ -131,7 +131,7 @@ bool MemberTracker::hasRestartedOrMoved(const base::api::ClusterStatus &status,
     // Behind a load balancer, any member can answer.
     const auto known = std::ranges::find(status.members, m_member.id, &Member::id);
     const bool isKnown = asked == m_asked && known != status.members.end();
-    if (isKnown && known->address == m_member.address &&
+    if (isKnown && known->state != "down" && known->address == m_member.address &&
         (!known->isSelf || std::abs(known->sinceMs - m_member.sinceMs) <= kJitterMs))
         return false;
     const auto self = std::ranges::find_if(status.members, &Member::isSelf);

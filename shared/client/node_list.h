@@ -56,8 +56,8 @@ private:
     base::Endpoint m_inUse;
 };
 
-/// Notices if the member at an address restarts or gets another address. A stream from that member
-/// may then be dead, although its connection seems open.
+/// Notices if the member at an address goes down, restarts or gets another address. A stream from
+/// that member may then be dead, although its connection seems open.
 class MemberTracker
 {
 public:

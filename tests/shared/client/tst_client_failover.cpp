@@ -61,7 +61,7 @@ private Q_SLOTS:
     void abandonedWriteIsNotDeliveredLater();
     void connectionToNodeThatRefusedIsClosed();
     void watchBeginsAgainAfterRestartOfItsNode();
-    void loadBalancerDoesNotCountAsRestart();
+    void trackerFollowsOneMemberBehindLoadBalancer();
     void otherNodeIsOneThatAnsweredProbe();
     void probeFindsUnreachableMembers();
     void watchOutlastsNodeOfOtherCluster();
@@ -506,16 +506,19 @@ void ClientFailoverTest::watchBeginsAgainAfterRestartOfItsNode()
     }
 }
 
-void ClientFailoverTest::loadBalancerDoesNotCountAsRestart()
+void ClientFailoverTest::trackerFollowsOneMemberBehindLoadBalancer()
 {
     MemberTracker tracker;
-    for (const bool isFirst : {true, false, true}) {
-        ClusterStatus status;
+    ClusterStatus status;
+    for (const bool isFirst : {true, false, true, false}) {
         status.members = {
             {.id = "a", .address = "one:1", .sinceMs = isFirst ? 0 : 60'000, .isSelf = isFirst},
             {.id = "b", .address = "two:1", .isSelf = !isFirst}};
         QVERIFY(!tracker.hasRestartedOrMoved(status, {"balancer", 1}));
     }
+    status.members[0].state = "down";
+    QVERIFY(tracker.hasRestartedOrMoved(status, {"balancer", 1}));
+    QVERIFY(!tracker.hasRestartedOrMoved(status, {"balancer", 1}));
 }
 
 void ClientFailoverTest::otherNodeIsOneThatAnsweredProbe()
