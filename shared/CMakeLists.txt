@@ -1,4 +1,5 @@
 add_subdirectory(base)
+add_subdirectory(net)
 add_subdirectory(security)
 add_subdirectory(text)
 add_subdirectory(client)

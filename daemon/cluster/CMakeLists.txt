@@ -14,7 +14,6 @@ dynakv_library(dynakv_cluster
         link_cipher.h link_cipher.cpp
         message_codec.h message_codec.cpp
         message_fields.h message_fields.cpp
-        name_lookup.h name_lookup.cpp
         node_clock.h
         node_driver.h node_driver.cpp
         node_service.h node_service.cpp
@@ -23,7 +22,7 @@ dynakv_library(dynakv_cluster
         socket_options.h socket_options.cpp
         transport.h transport.cpp
         write_window.h write_window.cpp
-    LINK dynakv_core dynakv_store dynakv_storage Qt6::Core Qt6::Network OpenSSL::SSL)
+    LINK dynakv_core dynakv_net dynakv_store dynakv_storage Qt6::Core Qt6::Network OpenSSL::SSL)
 if(WIN32)
     target_link_libraries(dynakv_cluster PRIVATE ws2_32)
 endif()

@@ -85,7 +85,7 @@ public:
     using Done = std::function<void(const Result &)>;
 
     /// \a ownAddress: see DialPool::setOwnAddress().
-    Dial(const core::Dial &dial, NameLookup &names, const QHostAddress &ownAddress, Done done,
+    Dial(const core::Dial &dial, net::NameLookup &names, const QHostAddress &ownAddress, Done done,
          QObject *parent)
         : QObject(parent)
         , m_target(dial.target)
@@ -111,7 +111,7 @@ public:
             m_untried = {address};
             return tryNext();
         }
-        connect(&m_names, &NameLookup::found, this, &Dial::found);
+        connect(&m_names, &net::NameLookup::found, this, &Dial::found);
         m_names.start(m_target.host);
     }
 
@@ -185,7 +185,7 @@ private:
 
     base::Endpoint m_target;
     int m_turn;
-    NameLookup &m_names;
+    net::NameLookup &m_names;
     QHostAddress m_ownAddress;
     Done m_done;
     Result m_result = {};

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/cluster/name_lookup.h"
 #include "daemon/core/effect.h"
 #include "daemon/core/event.h"
+#include "shared/net/name_lookup.h"
 
 #include <deque>
 
@@ -36,7 +36,7 @@ private:
     void startNext();
     void start(const core::Dial &next);
 
-    NameLookup m_names;
+    net::NameLookup m_names;
     QHostAddress m_ownAddress = {};
     std::deque<core::Dial> m_pending = {};
     int m_activeDials = 0;

@@ -2,7 +2,6 @@
 dynakv_library(dynakv_http
     SOURCES
         audit_log.h audit_log.cpp
-        chunked_decoder.h chunked_decoder.cpp
         client_socket.h client_socket.cpp
         connection.h connection.cpp connection_streams.cpp
         door_metrics.h
@@ -11,7 +10,6 @@ dynakv_library(dynakv_http
         head_parser.h head_parser.cpp
         host_rule.h host_rule.cpp
         http_message.h http_message.cpp
-        native_socket.h native_socket.cpp
         problem_reply.h problem_reply.cpp
         qt_router.h qt_router.cpp
         request_reader.h request_reader.cpp
@@ -19,7 +17,7 @@ dynakv_library(dynakv_http
         socket_poller.h socket_poller.cpp
         tls_identity.h tls_identity.cpp
         tls_session.h tls_session.cpp
-    LINK dynakv_base dynakv_security dynakv_text Qt6::Network OpenSSL::SSL)
+    LINK dynakv_base dynakv_net dynakv_security dynakv_text Qt6::Network OpenSSL::SSL)
 if(DYNAKV_MINIMAL_QT)
     target_compile_definitions(dynakv_http PUBLIC DYNAKV_MINIMAL_QT)
 else()

@@ -17,7 +17,7 @@ ClientSocket::ClientSocket(qintptr descriptor, SocketPoller &poller, TlsIdentity
     : m_descriptor(descriptor)
     , m_poller(poller)
 {
-    if (!native::prepare(m_descriptor)) {
+    if (!net::prepare(m_descriptor)) {
         close();
         return;
     }
@@ -50,11 +50,11 @@ void ClientSocket::await(SocketEvents events)
         fail();
 }
 
-native::Transfer ClientSocket::read(char *data, qsizetype bytesMax)
+net::Transfer ClientSocket::read(char *data, qsizetype bytesMax)
 {
     if (!isOpen())
         return {};
-    return m_tls ? m_tls->receive(data, bytesMax) : native::receive(m_descriptor, data, bytesMax);
+    return m_tls ? m_tls->receive(data, bytesMax) : net::receive(m_descriptor, data, bytesMax);
 }
 
 void ClientSocket::setReading(bool isOn)
@@ -87,9 +87,8 @@ bool ClientSocket::sendMore()
 void ClientSocket::sendSome()
 {
     const QByteArrayView unsent = QByteArrayView(m_unsent).sliced(m_sentBytes);
-    const native::Transfer transfer =
-        m_tls ? m_tls->send(unsent) : native::send(m_descriptor, unsent);
-    if (transfer.outcome == native::Outcome::Failed)
+    const net::Transfer transfer = m_tls ? m_tls->send(unsent) : net::send(m_descriptor, unsent);
+    if (transfer.outcome == net::Outcome::Failed)
         return fail();
     m_sentBytes += transfer.bytes;
     const bool isAllSent = bytesToWrite() == 0;
@@ -115,13 +114,13 @@ void ClientSocket::closeWriting()
         return;
     if (m_tls)
         m_tls->closeWriting();
-    native::closeWriting(m_descriptor);
+    net::closeWriting(m_descriptor);
 }
 
 void ClientSocket::limitSendBuffer(int bytes)
 {
     if (isOpen())
-        native::limitSendBuffer(m_descriptor, bytes);
+        net::limitSendBuffer(m_descriptor, bytes);
 }
 
 void ClientSocket::fail()
@@ -134,13 +133,13 @@ void ClientSocket::fail()
 void ClientSocket::close()
 {
     if (isOpen())
-        native::close(release());
+        net::close(release());
 }
 
 void ClientSocket::cut()
 {
     if (isOpen())
-        native::setResetOnClose(m_descriptor);
+        net::setResetOnClose(m_descriptor);
     close();
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/native_socket.h"
 #include "daemon/http/socket_poller.h"
 #include "daemon/http/tls_session.h"
+#include "shared/net/native_socket.h"
 
 #include <QByteArray>
 #include <QObject>
@@ -26,10 +26,10 @@ public:
 
     /// False if the system refused the descriptor, and after close().
     [[nodiscard]] bool isOpen() const { return m_descriptor >= 0; }
-    [[nodiscard]] native::Ends ends() const { return native::endsOf(m_descriptor); }
+    [[nodiscard]] net::Ends ends() const { return net::endsOf(m_descriptor); }
 
     /// Reads what has arrived, without waiting.
-    [[nodiscard]] native::Transfer read(char *data, qsizetype bytesMax);
+    [[nodiscard]] net::Transfer read(char *data, qsizetype bytesMax);
     /// Starts or stops emitting readable(), which repeats as long as there is something to read.
     void setReading(bool isOn);
     /// Sets whether other clients of this thread are served first if they are ready too.
@@ -38,11 +38,11 @@ public:
     /// until then.
     void awaitTurn() { await({false, true}); }
     /// Whether read() would not have to wait.
-    [[nodiscard]] bool hasInput() const { return isOpen() && native::hasInput(m_descriptor); }
-    /// See native::isAbandoned().
+    [[nodiscard]] bool hasInput() const { return isOpen() && net::hasInput(m_descriptor); }
+    /// See net::isAbandoned().
     [[nodiscard]] bool isAbandoned(int ageMs) const
     {
-        return native::isAbandoned(m_descriptor, ageMs);
+        return net::isAbandoned(m_descriptor, ageMs);
     }
 
     /// The send buffer: append to it, then call flush().

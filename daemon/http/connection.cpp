@@ -54,7 +54,7 @@ Connection::Connection(qintptr descriptor, FrontDoor &door)
         m_phase = Phase::Closed;
         return;
     }
-    const native::Ends ends = m_client.ends();
+    const net::Ends ends = m_client.ends();
     setPeerAddress(ends.peer);
     setPeerPort(ends.peerPort);
     setLocalAddress(ends.local);
@@ -213,13 +213,13 @@ bool Connection::readMore()
         return false;
     std::vector<char> &buffer = m_door.readBuffer();
     const auto bytesMax = static_cast<qsizetype>(buffer.size());
-    const native::Transfer transfer = m_client.read(buffer.data(), bytesMax);
+    const net::Transfer transfer = m_client.read(buffer.data(), bytesMax);
     m_hasInput = transfer.hasMore;
-    if (transfer.outcome == native::Outcome::Ended)
+    if (transfer.outcome == net::Outcome::Ended)
         m_hasInputEnded = true;
-    if (transfer.outcome == native::Outcome::Failed)
+    if (transfer.outcome == net::Outcome::Failed)
         leave();
-    if (transfer.outcome != native::Outcome::Done)
+    if (transfer.outcome != net::Outcome::Done)
         return false;
     m_reader.append(QByteArrayView(buffer.data(), transfer.bytes));
     m_door.metrics().bytesReceived.add(transfer.bytes);

@@ -3,8 +3,8 @@
 
 #include "daemon/http/connection.h"
 #include "daemon/http/http_message.h"
-#include "daemon/http/native_socket.h"
 #include "shared/base/accept_errors.h"
+#include "shared/net/native_socket.h"
 
 #include <QLoggingCategory>
 #include <QRandomGenerator>
@@ -83,7 +83,7 @@ void FrontDoor::incomingConnection(qintptr descriptor)
                       "--max-connections and the limit on open files if this persists",
                       m_config.connectionsMax);
         setMaxPendingConnections(0);
-    } else if (native::isShortOfDescriptors(descriptor, m_config.descriptorsSpare)) {
+    } else if (net::isShortOfDescriptors(descriptor, m_config.descriptorsSpare)) {
         m_metrics.descriptorPauses.add();
         qCWarning(lcDoor) << "fewer than" << m_config.descriptorsSpare
                           << "descriptors are left: no further connection is accepted until there "
@@ -135,7 +135,7 @@ void FrontDoor::resume()
 {
     if (!isListening() || m_commons.connections >= m_config.connectionsMax)
         return;
-    if (native::isShortOfDescriptors(m_config.descriptorsSpare))
+    if (net::isShortOfDescriptors(m_config.descriptorsSpare))
         return m_acceptTimer.start(kAcceptRetryMs);
     setMaxPendingConnections(kPendingMax);
     resumeAccepting();

@@ -22,13 +22,6 @@ constexpr Refusal kHeadTooLarge{431, "head_too_large",
                                 "The request head is over 16 KiB, or one field over 8 KiB."};
 constexpr Refusal kTooManyFields{431, "head_too_large", "The request has over 100 fields."};
 
-/// Whether a field value may hold \a c: visible characters, space, tab and bytes above 127.
-bool isFieldChar(char c)
-{
-    const auto u = static_cast<unsigned char>(c);
-    return (u >= 0x20 && u != 0x7f) || c == '\t';
-}
-
 std::optional<Method> methodFrom(QByteArrayView text)
 {
     for (const Method each : {Method::Get, Method::Put, Method::Delete, Method::Head, Method::Post,
@@ -219,7 +212,7 @@ Parse::Fault Parse::fieldLine(QByteArrayView line)
                        "token with no space before the colon."};
     const QByteArrayView value = text::trimmedWhiteSpace(line.sliced(colon + 1));
     for (const char c : value) {
-        if (!isFieldChar(c))
+        if (!text::isFieldChar(c))
             return c == '\r' ? kBareLineEnd : kControl;
     }
     if (m_head.fields.size() == static_cast<std::size_t>(m_limits.fieldsMax))
@@ -374,13 +367,6 @@ QByteArrayView RequestHead::value(QByteArrayView name) const
 HeadResult parseHead(QByteArrayView bytes, const HeadLimits &limits)
 {
     return Parse(bytes, limits).run();
-}
-
-bool isFieldLine(QByteArrayView line)
-{
-    const qsizetype colon = line.indexOf(':');
-    return colon > 0 && text::isToken(line.first(colon)) &&
-           std::ranges::all_of(line.sliced(colon + 1), isFieldChar);
 }
 
 } // namespace dynakv::http

@@ -64,8 +64,6 @@ using HeadResult = std::variant<NeedMore, Refusal, RequestHead>;
 /// result is final. It is enough to parse again when a line feed has arrived or a limit is passed.
 HeadResult parseHead(QByteArrayView bytes, const HeadLimits &limits);
 
-/// Whether \a line, without its line end, is a valid field: `name: value`.
-bool isFieldLine(QByteArrayView line);
 /// Whether \a c is a letter, a digit, `-`, `_` or `.`, which are never delimiters.
 inline bool isNameByte(char c)
 {

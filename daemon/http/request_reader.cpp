@@ -209,12 +209,12 @@ RequestReader::Result RequestReader::readBody()
     QByteArrayView rest(m_input);
     bool isWhole = false;
     if (m_chunks) {
-        const ChunkedDecoder::Status status = m_chunks->feed(rest, body);
-        if (status == ChunkedDecoder::Status::Malformed)
+        const text::ChunkedDecoder::Status status = m_chunks->feed(rest, body);
+        if (status == text::ChunkedDecoder::Status::Malformed)
             return kBadChunk;
-        if (status == ChunkedDecoder::Status::TooLarge)
+        if (status == text::ChunkedDecoder::Status::TooLarge)
             return bodyTooLarge(*m_bodyLimit);
-        isWhole = status == ChunkedDecoder::Status::Done;
+        isWhole = status == text::ChunkedDecoder::Status::Done;
     } else {
         const auto part =
             static_cast<qsizetype>(std::min<qint64>(m_contentLength - body.size(), rest.size()));

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/chunked_decoder.h"
 #include "daemon/http/front_door_config.h"
 #include "daemon/http/head_parser.h"
 #include "daemon/http/http_message.h"
+#include "shared/text/chunked_decoder.h"
 
 #include <functional>
 #include <variant>
@@ -71,7 +71,7 @@ private:
     const BodyLimit *m_bodyLimit = nullptr; ///< In m_config.
     qint64 m_contentLength = 0;
     qint64 m_bodyWireBytes = 0;
-    std::optional<ChunkedDecoder> m_chunks = {}; ///< Only for a chunked body.
+    std::optional<text::ChunkedDecoder> m_chunks = {}; ///< Only for a chunked body.
 };
 
 } // namespace dynakv::http

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/http/server.h"
 
-#include "daemon/http/native_socket.h"
+#include "shared/net/native_socket.h"
 
 #include <QThread>
 
@@ -134,7 +134,7 @@ Server::Server(FrontDoorConfig config)
             if (next.parts)
                 next.parts->door->adopt(descriptor);
             else
-                native::close(descriptor);
+                net::close(descriptor);
         });
     };
     m_commons.resume = [this] {

@@ -9,8 +9,8 @@
 namespace dynakv::http {
 namespace {
 
-using native::Outcome;
-using native::Transfer;
+using net::Outcome;
+using net::Transfer;
 
 /// Unencrypted answer to a client that uses plain HTTP.
 constexpr QByteArrayView kNotEncrypted =
@@ -66,7 +66,7 @@ int finish(BIO *socket, const Transfer &transfer, int retryFlag, std::size_t *by
 int writeSocket(BIO *socket, const char *data, std::size_t size, std::size_t *written)
 {
     const QByteArrayView bytes(data, static_cast<qsizetype>(size));
-    return finish(socket, native::send(wireOf(socket).descriptor, bytes), BIO_FLAGS_WRITE, written);
+    return finish(socket, net::send(wireOf(socket).descriptor, bytes), BIO_FLAGS_WRITE, written);
 }
 
 int readSocket(BIO *socket, char *data, std::size_t size, std::size_t *read)
@@ -79,7 +79,7 @@ int readSocket(BIO *socket, char *data, std::size_t size, std::size_t *read)
     // The poller calls again as long as there is something to read.
     const Transfer transfer = wire.readBytes >= kBytesPerCall
                                   ? Transfer{Outcome::WouldBlock, 0}
-                                  : native::receive(wire.descriptor, data, bytesMax);
+                                  : net::receive(wire.descriptor, data, bytesMax);
     if (wire.guard && !wire.guard->allows({data, transfer.bytes})) {
         wire.handshakeRoom = 0;
         return finish(socket, {Outcome::Failed, 0}, BIO_FLAGS_READ, read);
@@ -166,7 +166,7 @@ Transfer TlsSession::receive(char *data, qsizetype bytesMax)
 {
     if (m_isRefused) {
         // Wait until the client closes. Closing first could destroy the answer on its way.
-        const Transfer ignored = native::receive(m_wire->descriptor, data, bytesMax);
+        const Transfer ignored = net::receive(m_wire->descriptor, data, bytesMax);
         return ignored.outcome == Outcome::Done ? Transfer{Outcome::WouldBlock, 0} : ignored;
     }
     m_wire->readBytes = 0;
@@ -222,8 +222,8 @@ Transfer TlsSession::failure(int result)
         break;
     }
     if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST) {
-        (void)native::send(m_wire->descriptor, kNotEncrypted);
-        native::closeWriting(m_wire->descriptor);
+        (void)net::send(m_wire->descriptor, kNotEncrypted);
+        net::closeWriting(m_wire->descriptor);
         m_isRefused = true;
         return {Outcome::WouldBlock, 0};
     }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/native_socket.h"
 #include "daemon/http/tls_identity.h"
 #include "shared/base/limits.h"
+#include "shared/net/native_socket.h"
 
 #include <optional>
 
@@ -57,13 +57,13 @@ public:
 
     /// Whether the TLS handshake has not been completed yet.
     [[nodiscard]] bool isHandshaking() const;
-    [[nodiscard]] native::Transfer receive(char *data, qsizetype bytesMax);
-    [[nodiscard]] native::Transfer send(QByteArrayView bytes);
+    [[nodiscard]] net::Transfer receive(char *data, qsizetype bytesMax);
+    [[nodiscard]] net::Transfer send(QByteArrayView bytes);
     /// Sends the close message of TLS, which tells the client that the answer is complete.
     void closeWriting();
 
 private:
-    [[nodiscard]] native::Transfer failure(int result);
+    [[nodiscard]] net::Transfer failure(int result);
 
     std::unique_ptr<ssl_st, void (*)(ssl_st *)> m_tls;
     std::unique_ptr<Wire> m_wire;

@@ -1,8 +1,9 @@
 find_path(RAPIDJSON_INCLUDE_DIR rapidjson/reader.h REQUIRED)
 
-# Strict readers for texts from outside: JSON, numbers and header fields.
+# Strict readers for texts from outside: JSON, numbers, header fields and chunked bodies.
 dynakv_library(dynakv_text
     SOURCES
+        chunked_decoder.h chunked_decoder.cpp
         field_text.h field_text.cpp
         json_fault.h json_fault.cpp
         name_scopes.h

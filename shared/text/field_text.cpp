@@ -30,6 +30,13 @@ bool isToken(QByteArrayView text)
     return !text.isEmpty() && std::ranges::all_of(text, isTokenChar);
 }
 
+bool isFieldLine(QByteArrayView line)
+{
+    const qsizetype colon = line.indexOf(':');
+    return colon > 0 && isToken(line.first(colon)) &&
+           std::ranges::all_of(line.sliced(colon + 1), isFieldChar);
+}
+
 bool equalsIgnoringCase(QByteArrayView name, QByteArrayView lowerCase)
 {
     return name.size() == lowerCase.size() && name.compare(lowerCase, Qt::CaseInsensitive) == 0;

@@ -11,6 +11,14 @@ namespace dynakv::text {
 bool isTokenChar(char c);
 /// Whether \a text is a token (RFC 9110, 5.6.2).
 bool isToken(QByteArrayView text);
+/// Whether a field value may hold \a c: visible characters, space, tab and bytes above 127.
+inline bool isFieldChar(char c)
+{
+    const auto u = static_cast<unsigned char>(c);
+    return (u >= 0x20 && u != 0x7f) || c == '\t';
+}
+/// Whether \a line, without its line end, is a valid field: `name: value`.
+bool isFieldLine(QByteArrayView line);
 /// Whether \a name is \a lowerCase, in upper or lower case.
 bool equalsIgnoringCase(QByteArrayView name, QByteArrayView lowerCase);
 QByteArrayView trimmedWhiteSpace(QByteArrayView text);

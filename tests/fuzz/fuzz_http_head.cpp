@@ -2,30 +2,32 @@
 
 // Fuzzes the parsers for request heads and chunked bodies. They must not read beyond the input, and
 // the result must not depend on the size of the pieces. Handlers must get the target unchanged.
-#include "daemon/http/chunked_decoder.h"
 #include "daemon/http/head_parser.h"
 #include "daemon/http/host_rule.h"
 #include "daemon/http/request_reader.h"
+#include "shared/text/chunked_decoder.h"
 #include "tests/fuzz/require.h"
 
 #include <cstdint>
 
+using namespace dynakv;
 using namespace dynakv::http;
 
 namespace {
 
 struct Decoded
 {
-    ChunkedDecoder::Status status;
+    text::ChunkedDecoder::Status status;
     QByteArray body;
     qsizetype taken;
 };
 
 Decoded decode(QByteArrayView bytes, qsizetype pieceBytes)
 {
-    ChunkedDecoder decoder(4096);
-    Decoded decoded{ChunkedDecoder::Status::NeedMore, {}, 0};
-    while (decoded.status == ChunkedDecoder::Status::NeedMore && decoded.taken < bytes.size()) {
+    text::ChunkedDecoder decoder(4096);
+    Decoded decoded{text::ChunkedDecoder::Status::NeedMore, {}, 0};
+    while (decoded.status == text::ChunkedDecoder::Status::NeedMore &&
+           decoded.taken < bytes.size()) {
         QByteArrayView piece =
             bytes.sliced(decoded.taken, qMin(pieceBytes, bytes.size() - decoded.taken));
         const qsizetype before = piece.size();
@@ -62,7 +64,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t *data, std::size_t size
     const Decoded piecewise = decode(bytes, 3);
     require(whole.body.size() <= 4096);
     require(whole.status == piecewise.status);
-    if (whole.status == ChunkedDecoder::Status::Done)
+    if (whole.status == text::ChunkedDecoder::Status::Done)
         require(whole.body == piecewise.body && whole.taken == piecewise.taken);
     return 0;
 }

@@ -151,9 +151,9 @@ void TestTransport::slowAnswerOfNameServerIsKeptForTheNextDial()
         answers->acquire();
         return QList{QHostAddress(QHostAddress::LocalHost)};
     };
-    cluster::NameLookup names(resolve, 0);
+    net::NameLookup names(resolve, 0);
     int found = 0;
-    connect(&names, &cluster::NameLookup::found, this, [&found] { ++found; });
+    connect(&names, &net::NameLookup::found, this, [&found] { ++found; });
     names.start("n1");
     QTRY_COMPARE(found, 1);
     names.start("n1"); // The name server does not answer now.

@@ -15,6 +15,7 @@
 #include <array>
 #include <functional>
 
+using namespace dynakv;
 using namespace dynakv::http;
 
 namespace {
@@ -56,9 +57,9 @@ struct Ends
         QObject::connect(server.get(), &ClientSocket::readable, server.get(), [this] {
             ++readableCount;
             std::array<char, 4096> buffer;
-            const native::Transfer transfer = server->read(buffer.data(), buffer.size());
+            const net::Transfer transfer = server->read(buffer.data(), buffer.size());
             received.append(buffer.data(), transfer.bytes);
-            hasEnded = hasEnded || transfer.outcome == native::Outcome::Ended;
+            hasEnded = hasEnded || transfer.outcome == net::Outcome::Ended;
             if (hasEnded)
                 server->setReading(false);
         });
@@ -131,7 +132,7 @@ void TestClientSocket::carriesBytesBothWays()
 void TestClientSocket::returnsAddressesOfBothEnds()
 {
     Ends ends(*m_poller);
-    const native::Ends told = ends.server->ends();
+    const net::Ends told = ends.server->ends();
     QCOMPARE(told.peer, QHostAddress(QHostAddress::LocalHost));
     QCOMPARE(told.peerPort, ends.client.localPort());
     QCOMPARE(told.local, QHostAddress(QHostAddress::LocalHost));
@@ -191,7 +192,7 @@ void TestClientSocket::halfClosedClientCanStillRead()
     Ends ends(*m_poller);
     ends.client.write("all");
     QVERIFY(ends.client.waitForBytesWritten(5000));
-    native::closeWriting(ends.client.socketDescriptor());
+    net::closeWriting(ends.client.socketDescriptor());
     QTRY_VERIFY(ends.hasEnded);
     QCOMPARE(ends.received, "all");
     ends.server->write("answer");
@@ -266,7 +267,7 @@ void TestClientSocket::refusesInvalidDescriptor()
     QTcpSocket client;
     client.connectToHost(QHostAddress::LocalHost, listener.serverPort());
     const qintptr descriptor = listener.take();
-    native::close(descriptor);
+    net::close(descriptor);
     const ClientSocket socket(descriptor, *m_poller, nullptr);
     QVERIFY(!socket.isOpen());
 }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/chunked_decoder.h"
 #include "daemon/http/head_parser.h"
 #include "daemon/http/http_message.h"
 #include "daemon/http/request_reader.h"
+#include "shared/text/chunked_decoder.h"
 
 #include <QTest>
 
+using namespace dynakv;
 using namespace dynakv::http;
 
 /// Tests the functions that read requests and write answers, without a connection.
@@ -182,18 +183,18 @@ void TestFraming::decodesChunksCutAnywhere()
 {
     const QByteArray wire = "5;x=y\r\nhello\r\n00006\r\n world\r\n0\r\nA: b\r\nC: d\r\n\r\nnext";
     for (qsizetype pieceBytes = 1; pieceBytes <= wire.size(); ++pieceBytes) {
-        ChunkedDecoder decoder(11);
+        text::ChunkedDecoder decoder(11);
         QByteArray body;
         QByteArrayView rest(wire);
-        auto status = ChunkedDecoder::Status::NeedMore;
-        while (status == ChunkedDecoder::Status::NeedMore) {
+        auto status = text::ChunkedDecoder::Status::NeedMore;
+        while (status == text::ChunkedDecoder::Status::NeedMore) {
             QVERIFY(!rest.isEmpty());
             QByteArrayView piece = rest.first(qMin(pieceBytes, rest.size()));
             const qsizetype given = piece.size();
             status = decoder.feed(piece, body);
             rest = rest.sliced(given - piece.size());
         }
-        QCOMPARE(status, ChunkedDecoder::Status::Done);
+        QCOMPARE(status, text::ChunkedDecoder::Status::Done);
         QCOMPARE(body, "hello world");
         QCOMPARE(rest, "next");
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/native_socket.h"
+#include "shared/net/native_socket.h"
 #include "tests/daemon/rest/raw_client.h"
 #include "tests/daemon/rest/server_fixture.h"
 
@@ -93,7 +93,7 @@ void TestRestServer::answersHalfClosedClient()
     RawClient client(fixture.server.port());
     client.send(putRequest("/key/a", "{\"value\":1}") + putRequest("/key/b", "{\"value\":2}") +
                 getRequest("/livez"));
-    http::native::closeWriting(client.socket().socketDescriptor());
+    net::closeWriting(client.socket().socketDescriptor());
     QTRY_COMPARE(fixture.coordinator.submittedCount(), 1);
     fixture.coordinator.release();
     for (int i = 0; i < 3; ++i)

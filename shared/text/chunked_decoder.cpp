@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/chunked_decoder.h"
+#include "shared/text/chunked_decoder.h"
 
-#include "daemon/http/head_parser.h"
+#include "shared/text/field_text.h"
 
-namespace dynakv::http {
+namespace dynakv::text {
 namespace {
 
 constexpr int kSizeDigitsMax = 15; // 15 hex digits fit in 63 bits. Leading zeros count.
@@ -69,10 +69,8 @@ ChunkedDecoder::Status ChunkedDecoder::sizeByte(char c)
         m_place = Place::SizeEnd;
         return m_sizeDigits > 0 ? Status::NeedMore : Status::Malformed;
     }
-    if (m_place == Place::Extension) {
-        const auto u = static_cast<unsigned char>(c);
-        return (u >= 0x20 && u != 0x7f) || c == '\t' ? Status::NeedMore : Status::Malformed;
-    }
+    if (m_place == Place::Extension)
+        return isFieldChar(c) ? Status::NeedMore : Status::Malformed;
     if (c == ';' && m_sizeDigits > 0) {
         m_place = Place::Extension;
         return Status::NeedMore;
@@ -106,4 +104,4 @@ ChunkedDecoder::Status ChunkedDecoder::trailerByte(char c)
     return Status::NeedMore;
 }
 
-} // namespace dynakv::http
+} // namespace dynakv::text

@@ -11,7 +11,7 @@
 #include <memory>
 #include <set>
 
-namespace dynakv::cluster {
+namespace dynakv::net {
 
 /// Finds the IP addresses of host names without blocking.
 ///
@@ -53,4 +53,4 @@ private:
     std::map<QByteArray, QList<QHostAddress>> m_slowAnswers = {};
 };
 
-} // namespace dynakv::cluster
+} // namespace dynakv::net

@@ -3,7 +3,7 @@
 
 #include <QByteArray>
 
-namespace dynakv::http {
+namespace dynakv::text {
 
 /// Decodes one chunked body (RFC 9112, 7.1) from pieces of any size. Extensions and trailer fields
 /// are checked and dropped. A size line, and all trailers together, have at most 4 KiB.
@@ -38,4 +38,4 @@ private:
     QByteArray m_trailerLine = {};
 };
 
-} // namespace dynakv::http
+} // namespace dynakv::text

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/cluster/name_lookup.h"
+#include "shared/net/name_lookup.h"
 
-#include "daemon/cluster/node_clock.h"
 #include "shared/base/limits.h"
+#include "shared/base/monotonic_clock.h"
 
 #ifdef Q_OS_WIN
 #include <winsock2.h>
@@ -15,7 +15,7 @@
 #include <system_error>
 #include <thread>
 
-namespace dynakv::cluster {
+namespace dynakv::net {
 
 QList<QHostAddress> NameLookup::askSystem(const QByteArray &name)
 {
@@ -52,10 +52,10 @@ void NameLookup::start(const QByteArray &name)
     if (m_running.size() >= kRunningMax || !m_running.insert(name).second)
         return;
     const auto answer = [this, name,
-                         beganMs = monotonicMs()](const QList<QHostAddress> &addresses) {
+                         beganMs = base::monotonicMs()](const QList<QHostAddress> &addresses) {
         m_running.erase(name);
         m_slowAnswers.erase(name);
-        if (monotonicMs() - beganMs >= m_slowMs && !addresses.isEmpty() &&
+        if (base::monotonicMs() - beganMs >= m_slowMs && !addresses.isEmpty() &&
             m_slowAnswers.size() < base::limits::kMembersMax)
             m_slowAnswers[name] = addresses;
         Q_EMIT found(name, addresses);
@@ -69,4 +69,4 @@ void NameLookup::start(const QByteArray &name)
     }
 }
 
-} // namespace dynakv::cluster
+} // namespace dynakv::net

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/http/native_socket.h"
+#include "shared/net/native_socket.h"
 
 #ifdef Q_OS_WIN
 #include <winsock2.h>
@@ -17,7 +17,7 @@
 #include <algorithm>
 #include <limits>
 
-namespace dynakv::http::native {
+namespace dynakv::net {
 namespace {
 
 #ifdef Q_OS_WIN
@@ -238,4 +238,4 @@ bool isAbandoned([[maybe_unused]] qintptr descriptor, [[maybe_unused]] int ageMs
 #endif
 }
 
-} // namespace dynakv::http::native
+} // namespace dynakv::net

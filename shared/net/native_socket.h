@@ -5,7 +5,7 @@
 #include <QHostAddress>
 
 /// System calls on connected, non-blocking stream sockets, for all platforms.
-namespace dynakv::http::native {
+namespace dynakv::net {
 
 enum class Outcome : quint8 {
     Done,       ///< At least one byte.
@@ -53,4 +53,4 @@ void setResetOnClose(qintptr descriptor);
 /// The same, without knowing the newest descriptor.
 [[nodiscard]] bool isShortOfDescriptors(int spare);
 
-} // namespace dynakv::http::native
+} // namespace dynakv::net
