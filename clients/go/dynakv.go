@@ -32,7 +32,8 @@ import (
 const (
 	answerTime       = 5 * time.Second  // A node gives up after 3 seconds.
 	connectTime      = 7 * time.Second  // A look-up waits 5 seconds for a dead name server.
-	silenceTime      = 35 * time.Second // A watch sends something every 15 seconds.
+	silenceTime      = 35 * time.Second // For a pause within an answer.
+	watchSilenceTime = 10 * time.Second // A watch asks for a heartbeat every 2 seconds.
 	slowTime         = 500 * time.Millisecond
 	idleTime         = 30 * time.Second // A node closes an idle connection after 75 seconds.
 	checkTime        = 3 * time.Second
@@ -533,7 +534,7 @@ func (c *Cache) setErr(err error) {
 
 // load begins the watch before it lists the keys, so no change is missed.
 func (c *Cache) load(ctx context.Context, node, prefix string) (io.ReadCloser, error) {
-	stream, err := c.client.open(ctx, "GET", node+"/v1/watch?after=list&prefix="+escape(prefix), nil, nil)
+	stream, err := c.client.open(ctx, "GET", node+"/v1/watch?after=list&heartbeat=2&prefix="+escape(prefix), nil, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -639,9 +640,9 @@ func (c *Cache) follow(ctx context.Context, node, prefix string, stream io.ReadC
 // An event without a key means that changes are missing.
 func readEvents(ctx context.Context, stream io.ReadCloser, events chan<- row) {
 	defer close(events)
-	silence := time.AfterFunc(silenceTime, func() { stream.Close() })
+	silence := time.AfterFunc(watchSilenceTime, func() { stream.Close() })
 	defer silence.Stop()
-	for reader := bufio.NewReaderSize(stream, eventBytesMax); ctx.Err() == nil; silence.Reset(silenceTime) {
+	for reader := bufio.NewReaderSize(stream, eventBytesMax); ctx.Err() == nil; silence.Reset(watchSilenceTime) {
 		line, err := reader.ReadSlice('\n')
 		if err != nil {
 			return

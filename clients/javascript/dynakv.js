@@ -4,7 +4,7 @@
 const ANSWER_MS = 5000; // A node gives up after 3 seconds.
 const LOOKUP_MS = 2000; // A look-up waits 5 seconds for a dead name server.
 const UPLOAD_BYTES_PER_MS = 16; // fetch() does not tell how far an upload is, so allow for a slow line.
-const SILENCE_MS = 35000; // A watch sends something every 15 seconds.
+const SILENCE_MS = 10000; // A watch asks for a heartbeat every 2 seconds.
 const CHECK_MS = 3000;
 const NODES_TRIED_MIN = 6; // Also after the time is up: an access file can name two networks.
 const PROBE_AFTER_MS = 1000;
@@ -249,7 +249,7 @@ export class Client {
     const ending = new AbortController();
     const end = () => ending.abort();
     signal.addEventListener("abort", end);
-    const watch = target("/v1/watch", { prefix, after: "list" });
+    const watch = target("/v1/watch", { prefix, after: "list", heartbeat: 2 });
     const parts = this.#stream(node, watch, { signal: ending.signal, silenceMs: SILENCE_MS });
     const rereads = new Map(); // A listed key may have had its `expire` before the watch. Read it again.
     const list = async () => {

@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from urllib.parse import quote, urlencode, urlsplit
 
 _ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
-_SILENCE_SECONDS = 35  # A watch sends something every 15 seconds.
+_SILENCE_SECONDS = 10  # A watch asks for a heartbeat every 2 seconds.
 _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _CHECK_SECONDS = 3
 _NODES_TRIED_MIN = 6  # Also after the time is up: an access file can name two networks.
@@ -360,7 +360,7 @@ class Cache:
         self._socket = sock = connection.sock
         ended, events = threading.Event(), queue.Queue(_EVENTS_WAITING_MAX)
         try:
-            target = _target("/v1/watch", prefix=self._prefix, after="list")
+            target = _target("/v1/watch", prefix=self._prefix, after="list", heartbeat="2")
             connection.request("GET", target, headers=self._client._headers)
             if (stream := connection.getresponse()).status != 200:
                 with stream:

@@ -6,7 +6,7 @@
 #include "daemon/cli/value_text.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/client/answer_reader.h"
-#include "shared/client/event_reader.h"
+#include "shared/client/watch.h"
 
 #include <QDateTime>
 #include <QEventLoop>
@@ -24,7 +24,7 @@ namespace {
 using client::Event;
 
 constexpr int kReconnectPauseMs = 500;
-/// Interval of checks of the watched node. A node that is cut off or dead keeps the stream open.
+/// Interval of checks of the watched node. A node that is cut off keeps the stream open.
 constexpr int kNodeCheckMs = 3000;
 constexpr std::size_t kChecksAtOnceMax = 8;
 
@@ -87,10 +87,8 @@ private:
     std::size_t m_index = 0;                   ///< The watched node.
     std::optional<std::size_t> m_lastStreamed; ///< The node that has sent the last stream.
     std::size_t m_otherClusters = 0;           ///< Tries in a row that reached another cluster.
-    client::MemberTracker m_tracker;
     QByteArray m_lastId;
     bool m_isStreaming = false;
-    bool m_wasSilent = false; ///< The watched node has missed a check, and sent no event since.
     bool m_hasWarned = false;
     std::unique_ptr<QObject> m_context; ///< Deleting it ends the stream and its checks.
 };
@@ -130,12 +128,8 @@ void ChangePrinter::follow(std::size_t index)
 {
     m_context = std::make_unique<QObject>();
     m_index = index;
-    m_tracker = {};
-    m_isStreaming = m_wasSilent = false;
-    client::Request wanted = request(Method::Get, "/v1/watch");
-    addParameter(wanted.target, "prefix", m_options.prefix);
-    addParameter(wanted.target, "values", m_options.hasValues ? "true" : "");
-    addParameter(wanted.target, "after", m_lastId);
+    m_isStreaming = false;
+    auto wanted = client::watchRequest(m_options.prefix, m_options.hasValues, m_lastId);
     wanted.sink = [this, reader = client::EventReader()](const QByteArray &piece) mutable {
         return printEvents(reader.read(piece));
     };
@@ -163,7 +157,6 @@ bool ChangePrinter::printEvents(const base::Result<std::vector<Event>> &events)
     }
     m_isStreaming = true;
     m_lastStreamed = m_index;
-    m_wasSilent = false;
     for (const Event &event : *events) {
         m_lastId = event.id;
         if (event.name == "bookmark" || m_options.count == 0)
@@ -207,11 +200,7 @@ void ChangePrinter::check(std::size_t step)
             const bool isHealthy = status && status->state == "ready" && !isCutOff(*status);
             if (isHealthy)
                 learnMembers(*status, exchange.node);
-            m_wasSilent = m_wasSilent || (step == 0 && m_isStreaming && exchange.status == 0);
-            // A node that was silent may have a new address, while the stream waits at the old one.
-            if (step > 0 ? isHealthy
-                         : status && (m_wasSilent ||
-                                      m_tracker.hasRestartedOrMoved(*status, m_nodes[index])))
+            if (step > 0 && isHealthy)
                 return follow(index);
             if (step > 0)
                 return;

@@ -90,6 +90,7 @@ struct PendingWatch
     QByteArray prefix = {};
     bool hasValues = false;
     std::optional<QByteArray> after = {}; ///< The last event id that the client has seen.
+    int heartbeatMs = 0;                  ///< Interval of additional comments; 0 for none.
 };
 
 /// A backup that is sent as the body after \a head.

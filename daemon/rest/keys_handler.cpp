@@ -298,6 +298,9 @@ Answer getWatch(const HttpRequest &request, const Query &query, const ApiContext
     const auto hasValues = query.flag("values");
     if (!hasValues)
         return problemReply(400, "bad_parameter", hasValues.error().message);
+    const auto heartbeatSeconds = query.number("heartbeat", 0, 1, 15);
+    if (!heartbeatSeconds)
+        return problemReply(400, "bad_parameter", heartbeatSeconds.error().message);
     const QByteArray prefix = query.value("prefix").value_or(QByteArray());
     if (prefix.size() > base::limits::kKeyBytesMax) {
         return problemReply(400, "bad_parameter",
@@ -323,7 +326,7 @@ Answer getWatch(const HttpRequest &request, const Query &query, const ApiContext
         if (!view->placement.groups.isEmpty())
             after = idBeforeListing(context.table, *view).toText();
     }
-    return PendingWatch{prefix, *hasValues, after};
+    return PendingWatch{prefix, *hasValues, after, static_cast<int>(*heartbeatSeconds) * 1000};
 }
 
 Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiContext &context)

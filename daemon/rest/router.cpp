@@ -39,7 +39,11 @@ constexpr std::array kRoutes{
     Route{Method::Get, "/", getIndex, Need::Nothing},
     Route{
         Method::Post, "/v1/batch", postBatch, Need::AnyToken, {"r", "w", "durability", "timeout"}},
-    Route{Method::Get, "/v1/watch", getWatch, Need::ReadPrefix, {"prefix", "values", "after"}},
+    Route{Method::Get,
+          "/v1/watch",
+          getWatch,
+          Need::ReadPrefix,
+          {"prefix", "values", "after", "heartbeat"}},
     Route{Method::Get, "/v1/stats", getStats, Need::Monitoring},
     Route{Method::Get, "/v1/key-replicas/{key}", getKeyReplicas, Need::Everything, {"timeout"}},
     Route{Method::Get, "/v1/key-replicas", getKeyReplicas, Need::Everything, {"k64", "timeout"}},

@@ -59,9 +59,12 @@ public:
     quint64 sentSeq = 0;   ///< Position in the last event id that was sent.
     quint64 sentClock = 0; ///< Clock in the last bookmark that was sent.
     qint64 nextBeatMs = 0;
+    int heartbeatMs = 0; ///< See PendingWatch.
+    qint64 nextCommentMs = 0;
     QByteArray greeting = {};              ///< Its first event.
     std::shared_ptr<const Part> part = {}; ///< Its next part, while that waits for values.
-    bool isBeatDue = false;
+    bool isBeatDue = false;                ///< A bookmark is due, or a comment if nothing is new.
+    bool isCommentDue = false;
     bool isQueued = false;
 
 private:
@@ -94,6 +97,8 @@ void WatchHub::watch(const PendingWatch &request, http::Connection &connection)
     Watcher &watcher = *made;
     begin(watcher, request.after);
     watcher.nextBeatMs = m_clock.elapsed() + m_beatMs;
+    watcher.heartbeatMs = request.heartbeatMs;
+    watcher.nextCommentMs = m_clock.elapsed() + request.heartbeatMs;
     if (m_watchers.empty()) {
         // The value is out of date, because it is not updated without clients.
         m_passSeq = m_changes.lastSeq();
@@ -243,11 +248,18 @@ void WatchHub::beat()
     const qint64 nowMs = m_clock.elapsed();
     updateHeld();
     for (Watcher *watcher : m_watchers) {
-        if (nowMs < watcher->nextBeatMs)
-            continue;
-        watcher->nextBeatMs = nowMs + m_beatMs;
-        watcher->isBeatDue = true;
-        enqueue(*watcher);
+        if (nowMs >= watcher->nextBeatMs) {
+            watcher->nextBeatMs = nowMs + m_beatMs;
+            watcher->isBeatDue = true;
+            enqueue(*watcher);
+        }
+        // Half a tick early, so that jitter of the timer does not cost a whole tick.
+        if (watcher->heartbeatMs > 0 &&
+            nowMs + m_beatTimer.interval() / 2 >= watcher->nextCommentMs) {
+            watcher->nextCommentMs = nowMs + watcher->heartbeatMs;
+            watcher->isCommentDue = true;
+            enqueue(*watcher);
+        }
     }
 }
 
@@ -264,13 +276,14 @@ void WatchHub::serve(Watcher &watcher)
     if (goesOn)
         appendChanges(text, watcher);
     const bool isBeatDue = std::exchange(watcher.isBeatDue, false);
+    const bool isCommentDue = std::exchange(watcher.isCommentDue, false);
     const quint64 unsent = watcher.cursor.seq - watcher.sentSeq;
     const EventId id = idAt(watcher.cursor.seq);
     if (unsent >= kBookmarkChanges || (isBeatDue && (unsent > 0 || id.clock > watcher.sentClock))) {
         watcher.sentSeq = id.seq;
         watcher.sentClock = id.clock;
         appendBookmark(text, id);
-    } else if (isBeatDue) {
+    } else if (isBeatDue || isCommentDue) {
         appendComment(text);
     }
     if (goesOn && watcher.cursor.seq < m_passSeq)

@@ -30,14 +30,6 @@ void clearLastError();
 /// content is lost. The block stays allocated and can be written again.
 void releaseMemory(void *block, std::size_t bytes);
 
-/// Returns how many bytes the system still has to deliver for the TCP socket \a descriptor. 0 if
-/// the system does not tell.
-int undeliveredBytes(qintptr descriptor);
-/// Marks this process's TCP connections to \a port that have undelivered bytes: closing them drops
-/// these bytes. Otherwise the system keeps sending them for minutes, also after the process has
-/// ended. QNetworkAccessManager does not show its sockets. Does nothing on Windows.
-void dropUndeliveredOnClose(quint16 port);
-
 /// Lets the event loop of this thread run timers and posted events even if its sockets are always
 /// ready. The effect ends when \a owner is destroyed.
 void keepEventLoopFair(QObject &owner);

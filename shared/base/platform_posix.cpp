@@ -8,11 +8,8 @@
 #include <cstdint>
 #include <cstdio>
 #include <fcntl.h>
-#include <netinet/in.h>
 #include <sys/file.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -220,32 +217,6 @@ void releaseMemory(void *block, std::size_t bytes)
     const std::size_t end = (address + bytes) % pageBytes;
     if (bytes > skipped + end)
         ::madvise(static_cast<char *>(block) + skipped, bytes - skipped - end, advice);
-}
-
-int undeliveredBytes(qintptr descriptor)
-{
-    int bytes = 0;
-#ifdef SO_NWRITE
-    socklen_t size = sizeof bytes;
-    ::getsockopt(static_cast<int>(descriptor), SOL_SOCKET, SO_NWRITE, &bytes, &size);
-#else
-    ::ioctl(static_cast<int>(descriptor), TIOCOUTQ, &bytes);
-#endif
-    return bytes;
-}
-
-void dropUndeliveredOnClose(quint16 port)
-{
-    constexpr int kDescriptorsMax = 1024; // Clients have far fewer, and get the smallest numbers.
-    const linger reset{1, 0};
-    for (int each = 0; each < kDescriptorsMax; ++each) {
-        sockaddr_in6 peer = {}; // An IPv4 address has its family and port at the same places.
-        socklen_t size = sizeof peer;
-        if (::getpeername(each, reinterpret_cast<sockaddr *>(&peer), &size) == 0 &&
-            (peer.sin6_family == AF_INET || peer.sin6_family == AF_INET6) &&
-            ntohs(peer.sin6_port) == port && undeliveredBytes(each) > 0)
-            ::setsockopt(each, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
-    }
 }
 
 void keepEventLoopFair(QObject &)

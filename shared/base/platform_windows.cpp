@@ -188,13 +188,6 @@ void releaseMemory(void *block, std::size_t bytes)
         ::VirtualUnlock(pages, length); // Takes pages that are not locked out of the working set.
 }
 
-int undeliveredBytes(qintptr)
-{
-    return 0;
-}
-
-void dropUndeliveredOnClose(quint16) {}
-
 void keepEventLoopFair(QObject &owner)
 {
     if (QAbstractEventDispatcher *const dispatcher = QAbstractEventDispatcher::instance())

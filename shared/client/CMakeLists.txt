@@ -4,12 +4,15 @@ dynakv_library(dynakv_client
         answer.h
         answer_reader.h answer_reader.cpp
         call.h call.cpp
+        connection_pool.h connection_pool.cpp
         credentials.h credentials.cpp
+        dial.h dial.cpp
         event_reader.h event_reader.cpp
         node_job.h node_job.cpp
         node_list.h node_list.cpp
         request.h request.cpp
+        response_reader.h response_reader.cpp
         rest_client.h rest_client.cpp
-        send_once.h send_once.cpp
+        round_trip.h round_trip.cpp
         watch.h watch.cpp
-    LINK dynakv_security dynakv_text dynakv_base Qt6::Core Qt6::Network)
+    LINK dynakv_net dynakv_security dynakv_text dynakv_base Qt6::Core Qt6::Network)

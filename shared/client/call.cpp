@@ -1,20 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/call.h"
 
-#include "shared/base/platform.h"
-#include "shared/client/send_once.h"
-
-#include <QHostAddress>
-#include <QHostInfo>
-#include <QNetworkAccessManager>
-#include <QNetworkReply>
-#include <QSet>
-#include <QSslError>
-#include <QThreadPool>
+#include <QPointer>
 
 #include <algorithm>
 #include <array>
-#include <mutex>
 #include <utility>
 
 namespace dynakv::client {
@@ -33,95 +23,10 @@ constexpr int kLimitSteps = 4;
 constexpr int kLookupMsMax = 12'000;
 constexpr int kExtraForWritesMs = 1000;
 constexpr int kRetryAfterSecondsMax = 3600;
-/// How long a stream may be silent. A node sends something every 15 s.
-constexpr int kStreamSilenceMs = 40'000;
-/// Limits how much arrives before the sink has taken it.
-constexpr qint64 kStreamBufferBytes = qint64{1} << 20;
-
-QNetworkRequest networkRequest(const base::Endpoint &node, const Request &request,
-                               const Credentials *credentials)
-{
-    const QByteArray scheme = credentials ? "https://" : "http://";
-    QNetworkRequest result(
-        QUrl::fromEncoded(scheme + node.toString() + request.target, QUrl::StrictMode));
-    if (credentials) {
-        result.setSslConfiguration(credentials->tls);
-        // Each node has this name besides its own, which can differ behind a translated address.
-        result.setPeerVerifyName(QString::fromLatin1(security::kNodeName));
-        result.setRawHeader("Authorization", "Bearer " + credentials->token);
-    }
-    result.setRawHeader("User-Agent", "dynakv-client/" DYNAKV_VERSION);
-    result.setRawHeader("Accept", "application/json, application/problem+json");
-    // Without this, Qt unpacks compressed answers, and they could exceed the size limit.
-    result.setRawHeader("Accept-Encoding", "identity");
-    // Some proxies refuse a PUT or POST without a length. Qt sets none if there is no body.
-    if (request.method == Method::Put || request.method == Method::Post)
-        result.setHeader(QNetworkRequest::ContentLengthHeader, request.body.size());
-    if (!request.contentType.isEmpty() || request.method == Method::Post)
-        result.setHeader(QNetworkRequest::ContentTypeHeader,
-                         request.contentType.isEmpty() ? "application/json" : request.contentType);
-    if (!request.ifMatch.isEmpty())
-        result.setRawHeader("If-Match", request.ifMatch);
-    if (!request.ifNoneMatch.isEmpty())
-        result.setRawHeader("If-None-Match", request.ifNoneMatch);
-    if (!request.cluster.isEmpty())
-        result.setRawHeader("DynaKV-Cluster", request.cluster);
-    result.setAttribute(QNetworkRequest::RedirectPolicyAttribute,
-                        QNetworkRequest::ManualRedirectPolicy);
-    result.setAttribute(QNetworkRequest::Http2AllowedAttribute, false);
-    result.setAttribute(QNetworkRequest::CacheLoadControlAttribute, QNetworkRequest::AlwaysNetwork);
-    result.setAttribute(QNetworkRequest::CacheSaveControlAttribute, false);
-    result.setAttribute(QNetworkRequest::CookieLoadControlAttribute, QNetworkRequest::Manual);
-    result.setAttribute(QNetworkRequest::CookieSaveControlAttribute, QNetworkRequest::Manual);
-    result.setAttribute(QNetworkRequest::AuthenticationReuseAttribute, QNetworkRequest::Manual);
-    return result;
-}
-
-QNetworkReply *startRequest(QNetworkAccessManager &network, const QNetworkRequest &head,
-                            const Request &request)
-{
-    if (request.method == Method::Get)
-        return network.get(head);
-    const char *const method = request.method == Method::Put     ? "PUT"
-                               : request.method == Method::Post  ? "POST"
-                               : request.method == Method::Patch ? "PATCH"
-                                                                 : "DELETE";
-    // A node refuses a large value before it has read it. With TLS, Qt drops such an early answer.
-    constexpr qsizetype kLargeBytes = qsizetype{64} << 10;
-    if (!request.mayRepeat || (request.method == Method::Put && request.body.size() > kLargeBytes))
-        return sendOnce(head, method, request.body, &network);
-    // With an empty body, Qt would not emit requestSent().
-    return request.body.isEmpty() ? network.sendCustomRequest(head, method)
-                                  : network.sendCustomRequest(head, method, request.body);
-}
-
-int statusOf(const QNetworkReply &reply)
-{
-    return reply.attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
-}
-
-qint64 announcedBytes(const QNetworkReply &reply)
-{
-    return reply.header(QNetworkRequest::ContentLengthHeader).toLongLong();
-}
 
 bool isSuccess(int status)
 {
     return status >= 200 && status < 300;
-}
-
-QByteArray describeError(QNetworkReply::NetworkError error, const QString &fallback)
-{
-    if (error == QNetworkReply::ConnectionRefusedError)
-        return "the connection was refused";
-    if (error == QNetworkReply::HostNotFoundError)
-        return "the host name is not known";
-    if (error == QNetworkReply::RemoteHostClosedError)
-        return "the connection was closed before the answer came";
-    if (error == QNetworkReply::SslHandshakeFailedError)
-        return "it does not know the secret of this cluster, has none, or is a proxy with its own "
-               "certificate";
-    return fallback.toUtf8();
 }
 
 QByteArray describeFailures(const std::vector<std::pair<base::Endpoint, QByteArray>> &failed)
@@ -175,40 +80,20 @@ bool isFromProxyWithoutAnswer(const Exchange &exchange)
            (exchange.status == 502 || exchange.status == 504);
 }
 
-/// Qt repeats the addresses of a name for a minute, although its machine may have a new one. Only
-/// the blocking QHostInfo::fromName() asks the system again, and Qt then repeats that answer.
-void renewAddresses(const base::Endpoint &node)
-{
-    const QString name = QString::fromUtf8(node.host);
-    static std::mutex mutex;
-    static QSet<QString> asked; // Each name is in the queue of the pool at most once.
-    const std::scoped_lock lock(mutex);
-    if (!QHostAddress(name).isNull() || asked.contains(name))
-        return;
-    asked.insert(name);
-    QThreadPool::globalInstance()->start([name] {
-        QHostInfo::fromName(name);
-        const std::scoped_lock endLock(mutex);
-        asked.remove(name);
-    });
-}
-
 } // namespace
 
-Call::Call(std::shared_ptr<QNetworkAccessManager> network,
-           std::shared_ptr<const Credentials> credentials, Request request,
-           std::vector<base::Endpoint> nodes, int silenceTimeoutMs, QObject *parent)
+Call::Call(std::shared_ptr<ConnectionPool> pool, Request request, std::vector<base::Endpoint> nodes,
+           int silenceTimeoutMs, QObject *parent)
     : QObject(parent)
-    , m_network(std::move(network))
-    , m_credentials(std::move(credentials))
+    , m_pool(std::move(pool))
     , m_request(std::move(request))
     , m_nodes(std::move(nodes))
     , m_silenceTimeoutMs(silenceTimeoutMs)
 {
     connect(&m_silence, &QTimer::timeout, this, &Call::noteSilence);
     connect(&m_total, &QTimer::timeout, this, [this] {
-        if (++m_totalSteps >= kLimitSteps &&
-            m_elapsed.elapsed() >= (m_request.body.size() + m_body.size()) / kBytesPerMsMin)
+        const qint64 bytes = m_request.body.size() + m_trip->body().size();
+        if (++m_totalSteps >= kLimitSteps && m_elapsed.elapsed() >= bytes / kBytesPerMsMin)
             abortAttempt(FailureKind::TimedOut, "its answer took too long");
     });
 }
@@ -222,16 +107,11 @@ void Call::start(Done done)
 void Call::endStream()
 {
     m_isSinkDone = true;
-    if (m_reply)
-        m_reply->abort(); // Emits finished().
+    m_trip->abort();
 }
 
 void Call::attempt()
 {
-    const QNetworkRequest request = networkRequest(m_nodes[m_next], m_request, m_credentials.get());
-    m_wasSent = false;
-    m_lookup.reset();
-    m_body.clear();
     m_abortReason.clear();
     m_elapsed.start();
     m_silentSteps = m_totalSteps = 0;
@@ -239,42 +119,26 @@ void Call::attempt()
     m_silence.start((m_silenceTimeoutMs + extraMs) / kLimitSteps);
     m_total.start((std::max(kAttemptTotalMs, m_silenceTimeoutMs) + m_request.extraWaitMs) /
                   kLimitSteps);
-    m_reply = startRequest(*m_network, request, m_request);
-    if (m_request.sink)
-        m_reply->setReadBufferSize(kStreamBufferBytes);
+    if (m_trip)
+        m_trip->deleteLater();
+    m_trip = new RoundTrip(*m_pool, m_nodes[m_next], this);
+    connect(m_trip, &RoundTrip::progressed, this, &Call::noteProgress);
+    connect(m_trip, &RoundTrip::finished, this, &Call::finishAttempt);
     if (m_request.connectMsMax > 0 && (m_request.wasRefused || m_next > 0)) {
-        QTimer::singleShot(m_request.connectMsMax, this, [this, reply = m_reply] {
-            if (reply && reply == m_reply && !m_wasSent)
+        QTimer::singleShot(m_request.connectMsMax, this, [this, trip = QPointer(m_trip)] {
+            if (trip == m_trip && !trip->wasSent())
                 abortAttempt(FailureKind::TimedOut, "it did not answer in time");
         });
     }
-    connect(m_reply, &QNetworkReply::requestSent, this, [this] {
-        // The second time, the connection has broken, and Qt has sent the request again.
-        m_outcomeUnknown = m_outcomeUnknown || (m_wasSent && m_request.isWrite());
-        m_wasSent = true;
-    });
-    connect(m_reply, &QNetworkReply::uploadProgress, this, &Call::noteProgress);
-    connect(m_reply, &QNetworkReply::metaDataChanged, this, &Call::noteProgress);
-    connect(m_reply, &QNetworkReply::readyRead, this, &Call::noteProgress);
-    connect(m_reply, &QNetworkReply::sslErrors, this, [this](const QList<QSslError> &errors) {
-        m_isClockWrong = std::ranges::any_of(errors, [](const QSslError &each) {
-            return each.error() == QSslError::CertificateNotYetValid ||
-                   each.error() == QSslError::CertificateExpired;
-        });
-    });
-    connect(m_reply, &QNetworkReply::finished, this, &Call::finishAttempt);
+    m_trip->start(m_request);
 }
 
 void Call::noteSilence()
 {
-    if (!m_wasSent && !m_lookup && QHostAddress(QString::fromUtf8(m_nodes[m_next].host)).isNull())
-        lookUpName();
-    // All machines may have new addresses, and an urgent request has no time to try the old ones.
-    if (++m_silentSteps == kLimitSteps - 1 && m_request.connectMsMax > 0)
-        std::for_each_n(m_nodes.begin(), std::min(m_nodes.size(), kAttemptsMax), renewAddresses);
+    m_silentSteps = m_trip->isDraining() ? 0 : m_silentSteps + 1;
     if (m_silentSteps < kLimitSteps)
         return;
-    if (m_wasSent || !m_lookup || m_lookup->addresses)
+    if (!m_trip->waitsForNameServer())
         return abortAttempt(FailureKind::TimedOut, "it did not answer in time");
     // A slow name server is worth a long wait only if no other node remains.
     const bool isLast = !m_request.mayFailOver || m_next + 1 == m_nodes.size();
@@ -282,150 +146,87 @@ void Call::noteSilence()
         abortAttempt(FailureKind::TimedOut, "the name server did not answer in time");
 }
 
-/// Finds out whether the name server or the node is silent. Qt shares the look-up with the request.
-void Call::lookUpName()
-{
-    m_lookup = std::make_unique<Lookup>();
-    renewAddresses(m_nodes[m_next]); // In time for the next request.
-    const auto found = [this](const QHostInfo &info) {
-        m_lookup->addresses = info.addresses();
-        m_silentSteps = std::min(m_silentSteps, 1); // The node has had no time yet.
-    };
-    QHostInfo::lookupHost(QString::fromUtf8(m_nodes[m_next].host), &m_lookup->receiver, found);
-}
-
 void Call::noteProgress()
 {
     m_silentSteps = 0;
-    if (m_request.sink && isSuccess(statusOf(*m_reply))) {
+    QByteArray &body = m_trip->body();
+    if (m_request.sink && isSuccess(m_trip->response().status())) {
         m_total.stop();
-        m_silence.start(kStreamSilenceMs / kLimitSteps);
-        passOn();
+        m_silence.start(m_request.streamSilenceMs / kLimitSteps);
+        m_deliveredBytes += body.size();
+        if (!body.isEmpty() && !m_request.sink(std::exchange(body, {})))
+            endStream();
         return;
     }
     m_silence.start();
-    const qint64 announced = announcedBytes(*m_reply);
-    if (std::max(announced, m_body.size() + m_reply->bytesAvailable()) > m_request.answerBytesMax) {
-        abortAttempt(FailureKind::TooLarge, "its answer is larger than " +
-                                                QByteArray::number(m_request.answerBytesMax) +
-                                                " bytes");
-        return;
+    const qint64 announced = m_trip->response().announcedBytes();
+    if (std::max<qint64>(announced, body.size()) > m_request.answerBytesMax) {
+        return abortAttempt(FailureKind::TooLarge,
+                            "its answer is larger than " +
+                                QByteArray::number(m_request.answerBytesMax) + " bytes");
     }
-    // Piece by piece. To copy a large answer at the end would hold up the thread.
-    m_body.reserve(announced);
-    takeBody();
-}
-
-/// Appends what has arrived to the body, without another copy on the way.
-void Call::takeBody()
-{
-    if (!m_reply->isOpen())
-        return; // It was aborted.
-    const qsizetype before = m_body.size();
-    const qint64 available =
-        std::min<qint64>(m_reply->bytesAvailable(), m_request.answerBytesMax - before);
-    m_body.resize(before + available);
-    m_body.resize(before + std::max<qint64>(m_reply->read(m_body.data() + before, available), 0));
-}
-
-/// Passes the part of the answer that has arrived to the sink.
-void Call::passOn()
-{
-    const bool isOpen = !m_isSinkDone && m_reply->isOpen();
-    const QByteArray piece = isOpen ? m_reply->readAll() : QByteArray();
-    if (piece.isEmpty())
-        return;
-    m_deliveredBytes += piece.size();
-    m_isSinkDone = !m_request.sink(piece);
-    if (m_isSinkDone)
-        m_reply->abort(); // Emits finished().
+    if (announced > body.capacity()) // To copy a large answer later would hold up the thread.
+        body.reserve(announced);
 }
 
 void Call::abortAttempt(FailureKind kind, const QByteArray &why)
 {
+    if (m_trip->hasEnded())
+        return;
     m_abortKind = kind;
     m_abortReason = why;
-    if (m_request.isWrite()) // If the write arrived later, it would replace newer values.
-        base::platform::dropUndeliveredOnClose(m_nodes[m_next].port);
-    if (m_reply)
-        m_reply->abort(); // Emits finished().
+    m_trip->abort();
 }
 
 void Call::finishAttempt()
 {
     m_silence.stop();
     m_total.stop();
-    const int status = statusOf(*m_reply);
-    if (m_request.sink && isSuccess(status))
-        passOn();
+    if (!m_trip->fault() || m_isSinkDone)
+        return takeAnswer();
+    const SocketFault fault = *m_trip->fault();
+    m_pool->noteFailure(m_trip->peer());
+    m_outcomeUnknown = m_outcomeUnknown || (m_request.isWrite() && m_trip->wasSent());
+    m_isUntrusted |= fault.error == QAbstractSocket::SslHandshakeFailedError;
+    // The node may have closed an idle connection. That is normal, so try it once more.
+    if (fault.error == QAbstractSocket::RemoteHostClosedError && retry())
+        return;
+    if (m_abortReason.isEmpty())
+        failAttempt(FailureKind::Unreachable, fault.message);
     else
-        takeBody();
-    QNetworkReply *reply = m_reply;
-    m_reply = nullptr;
-    reply->disconnect(this); // An aborted reply still reports a head that was on its way.
-    reply->deleteLater();
-    // Qt sometimes takes a connection that was closed too early for the end of the answer.
-    const bool isCut = reply->error() == QNetworkReply::NoError && status != 304 &&
-                       m_deliveredBytes + m_body.size() < announcedBytes(*reply);
-    const auto error = isCut ? QNetworkReply::RemoteHostClosedError : reply->error();
-    // Qt reports status codes from 400 up as errors above UnknownProxyError. They are answers too.
-    const bool isAnswer =
-        m_isSinkDone ||
-        (m_abortReason.isEmpty() && status >= 200 &&
-         (error == QNetworkReply::NoError || error > QNetworkReply::UnknownProxyError) &&
-         error != QNetworkReply::ProtocolFailure && error != QNetworkReply::ProtocolUnknownError);
-    if (!isAnswer) {
-        const bool wasClosed =
-            m_abortReason.isEmpty() && error == QNetworkReply::RemoteHostClosedError;
-        // Also after "connection refused": Qt connects again by itself if the node has died.
-        m_outcomeUnknown = m_outcomeUnknown || (m_request.isWrite() && m_wasSent);
-        if (wasClosed && !m_hasRetried && maySendAgain()) {
-            // The node may have closed an idle connection. That is normal, so try it once more.
-            m_hasRetried = true;
-            return attempt();
-        }
-        // Qt does not remember a look-up that has failed. lookUpName() has renewed a slow one.
-        if (error != QNetworkReply::HostNotFoundError && (!m_lookup || m_lookup->addresses))
-            renewAddresses(m_nodes[m_next]);
-        if (!m_abortReason.isEmpty())
-            return failAttempt(m_abortKind, m_abortReason);
-        if (error == QNetworkReply::HostNotFoundError && m_lookup) // The look-up was slow.
-            return failAttempt(FailureKind::Unreachable,
-                               "the host name is not known, or the name server does not answer");
-        if (std::exchange(m_isClockWrong, false))
-            return failAttempt(FailureKind::Unreachable,
-                               "its certificate is not valid today: the clock of that node or of "
-                               "this machine is wrong");
-        m_isUntrusted |= error == QNetworkReply::SslHandshakeFailedError;
-        return failAttempt(FailureKind::Unreachable, describeError(error, reply->errorString()));
-    }
-    Exchange exchange{.status = status,
-                      .body = std::exchange(m_body, {}),
-                      .etag = reply->rawHeader("ETag"),
-                      .ttlSeconds = reply->rawHeader("DynaKV-TTL").toLongLong(),
-                      .requestId = reply->rawHeader("X-Request-Id"),
-                      .durability = reply->rawHeader("DynaKV-Durability"),
-                      .backupFrom = reply->rawHeader("DynaKV-Backup-From"),
+        failAttempt(m_abortKind, m_abortReason);
+}
+
+void Call::takeAnswer()
+{
+    const ResponseReader &response = m_trip->response();
+    Exchange exchange{.status = response.status(),
+                      .body = std::exchange(m_trip->body(), {}),
+                      .etag = response.field("etag"),
+                      .ttlSeconds = response.field("dynakv-ttl").toLongLong(),
+                      .requestId = response.field("x-request-id"),
+                      .durability = response.field("dynakv-durability"),
+                      .backupFrom = response.field("dynakv-backup-from"),
                       .node = m_nodes[m_next],
                       .latencyMs = static_cast<int>(m_elapsed.elapsed())};
-    if (status >= 300) {
+    if (exchange.status >= 300) {
         exchange.failure = failureFromResponse(exchange);
-        const int seconds = reply->rawHeader("Retry-After").toInt();
+        const int seconds = response.field("retry-after").toInt();
         exchange.failure.retryAfterSeconds = std::clamp(seconds, 0, kRetryAfterSecondsMax);
     }
     const bool mayBeWritten = m_request.isWrite() && isRefusalOfProxy(exchange);
     m_outcomeUnknown = m_outcomeUnknown || mayBeWritten;
     if (isFromProxyWithoutAnswer(exchange) || (mayBeWritten && !m_request.mayRepeat)) {
         m_outcomeUnknown = m_outcomeUnknown || m_request.isWrite();
-        if (maySendAgain() && !std::exchange(m_hasRetried, true))
-            return attempt(); // The proxy may choose another node now.
+        if (retry()) // The proxy may choose another node now.
+            return;
         return failAttempt(FailureKind::Unreachable,
                            "it is a proxy, and no node has answered it (HTTP status " +
-                               QByteArray::number(status) + ')');
+                               QByteArray::number(exchange.status) + ')');
     }
     // The address of a node that is gone can be given to any other server.
     if (!m_request.cluster.isEmpty() && isFromStranger(exchange)) {
-        renewAddresses(m_nodes[m_next]);
+        m_pool->noteFailure(m_trip->peer());
         return failAttempt(FailureKind::Unreachable, exchange.failure.problem.code.isEmpty()
                                                          ? "it is not a DynaKV node"
                                                          : "it needs a secret or an access file");
@@ -440,6 +241,26 @@ bool Call::maySendAgain() const
     return m_deliveredBytes == 0 && (m_request.mayRepeat || !m_outcomeUnknown) && !isAbandoned();
 }
 
+/// Returns whether the name of the node stands for several machines. One machine often has two
+/// addresses too, but of different IP versions.
+bool Call::nameHasOtherMachine() const
+{
+    const QHostAddress &peer = m_trip->peer();
+    return std::ranges::any_of(m_pool->addressesOf(m_nodes[m_next].host),
+                               [&peer](const QHostAddress &each) {
+                                   return each != peer && each.protocol() == peer.protocol();
+                               });
+}
+
+/// Gives the node its second attempt. Returns false if that is not allowed.
+bool Call::retry()
+{
+    if (!maySendAgain() || std::exchange(m_hasRetried, true))
+        return false;
+    attempt();
+    return true;
+}
+
 void Call::failAttempt(FailureKind kind, const QByteArray &why)
 {
     const base::Endpoint node = m_nodes[m_next];
@@ -449,18 +270,11 @@ void Call::failAttempt(FailureKind kind, const QByteArray &why)
     // Every node would send the same large answer.
     if (kind == FailureKind::TooLarge || !maySendAgain())
         return tryNextOrReport(std::move(exchange)); // Reports it.
+    if (m_request.mayFailOver && nameHasOtherMachine() && retry())
+        return;
     m_failed.emplace_back(node, why);
     if (m_failure.status == 0)
         m_failure = std::move(exchange);
-    const bool isConnecting = kind == FailureKind::TimedOut && !m_wasSent;
-    m_hasLeftConnections |= isConnecting;
-    if (isConnecting && m_lookup && m_lookup->addresses) {
-        // Qt has tried only the first address of the name. The others may belong to other nodes.
-        auto at = m_nodes.begin() + static_cast<std::ptrdiff_t>(m_next);
-        const quint16 port = at->port;
-        for (const QHostAddress &address : m_lookup->addresses->mid(1))
-            at = m_nodes.insert(at + 1, {address.toString().toUtf8(), port});
-    }
     tryNextOrReport({});
 }
 
@@ -471,7 +285,10 @@ void Call::tryNextOrReport(Exchange exchange)
     const bool isNotReady = (exchange.status == kUnavailable || isOtherCluster) &&
                             !exchange.failure.outcomeUnknown && m_request.mayFailOver;
     if (isNotReady) {
-        m_hasLeftConnections |= m_nodes.size() > 1;
+        if (m_nodes.size() > 1 || nameHasOtherMachine())
+            m_pool->noteFailure(m_trip->peer());
+        if (nameHasOtherMachine() && retry())
+            return;
         m_failed.emplace_back(exchange.node, isOtherCluster
                                                  ? "it is not in this cluster now"
                                                  : "it is not ready: " + exchange.failure.message);

@@ -4,7 +4,6 @@
 #include "shared/base/limits.h"
 
 #include <algorithm>
-#include <cstdlib>
 
 namespace dynakv::client {
 
@@ -121,23 +120,6 @@ std::vector<base::Endpoint> NodeList::candidates(Time now, bool withUnreachable)
             ordered.push_back(node.address);
     }
     return ordered;
-}
-
-bool MemberTracker::hasRestartedOrMoved(const base::api::ClusterStatus &status,
-                                        const base::Endpoint &asked)
-{
-    using Member = base::api::MemberStatus;
-    constexpr qint64 kJitterMs = 1000; // A node computes the time of its state from two clocks.
-    // Behind a load balancer, any member can answer.
-    const auto known = std::ranges::find(status.members, m_member.id, &Member::id);
-    const bool isKnown = asked == m_asked && known != status.members.end();
-    if (isKnown && known->state != "down" && known->address == m_member.address &&
-        (!known->isSelf || std::abs(known->sinceMs - m_member.sinceMs) <= kJitterMs))
-        return false;
-    const auto self = std::ranges::find_if(status.members, &Member::isSelf);
-    m_member = self != status.members.end() ? *self : Member{};
-    m_asked = asked;
-    return isKnown;
 }
 
 } // namespace dynakv::client

@@ -56,17 +56,4 @@ private:
     base::Endpoint m_inUse;
 };
 
-/// Notices if the member at an address goes down, restarts or gets another address. A stream from
-/// that member may then be dead, although its connection seems open.
-class MemberTracker
-{
-public:
-    /// Returns whether that has happened since the last call. \a status is the answer of \a asked.
-    bool hasRestartedOrMoved(const base::api::ClusterStatus &status, const base::Endpoint &asked);
-
-private:
-    base::Endpoint m_asked;
-    base::api::MemberStatus m_member; ///< As it has described itself.
-};
-
 } // namespace dynakv::client

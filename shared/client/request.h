@@ -42,6 +42,7 @@ struct Request
     /// Gets the body of a successful answer piece by piece, without a limit for its size. Returns
     /// false to end the request. As soon as it has got a piece, no other node is asked.
     std::function<bool(const QByteArray &piece)> sink = {};
+    int streamSilenceMs = 40'000; ///< Limit for a pause within an answer for the sink.
 
     [[nodiscard]] bool isWrite() const { return method != Method::Get && !isDryRun; }
 };

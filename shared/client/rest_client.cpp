@@ -7,7 +7,6 @@
 #include "shared/text/strict_json.h"
 
 #include <QHostAddress>
-#include <QNetworkProxy>
 #include <QPointer>
 #include <QRandomGenerator>
 
@@ -27,14 +26,6 @@ constexpr qsizetype kValueAnswerMax = base::limits::kValueBytesMax / 3 * 4 + kSm
 constexpr qsizetype kLinesAnswerMax = 2 * base::limits::kBatchBytesMax;
 /// A page of values is limited to kListAnswerMax, but always has room for its first value.
 constexpr qsizetype kValuesAnswerMax = std::max(kListAnswerMax, kValueAnswerMax);
-
-std::shared_ptr<QNetworkAccessManager> makeNetwork()
-{
-    auto network = std::make_shared<QNetworkAccessManager>();
-    network->setProxy(QNetworkProxy(QNetworkProxy::NoProxy));
-    network->setAutoDeleteReplies(false);
-    return network;
-}
 
 QByteArray tagOf(const QByteArray &version)
 {
@@ -60,16 +51,15 @@ QByteArray listTarget(const ListQuery &query)
 
 RestClient::RestClient(std::vector<base::Endpoint> seeds, QObject *parent)
     : QObject(parent)
-    , m_network(makeNetwork())
+    , m_pool(std::make_shared<ConnectionPool>(nullptr))
     , m_nodes(std::move(seeds))
 {
 }
 
 void RestClient::setCredentials(std::shared_ptr<const Credentials> credentials)
 {
-    // Qt keeps the trusted authorities of its first request to each node.
-    if (std::exchange(m_credentials, std::move(credentials)))
-        m_network = makeNetwork();
+    m_credentials = std::move(credentials);
+    m_pool = std::make_shared<ConnectionPool>(m_credentials);
 }
 
 void RestClient::use(const base::Endpoint &node)
@@ -107,15 +97,14 @@ void RestClient::probeMembers()
     if (m_openProbes > 0)
         return;
     m_answeredProbe.clear();
-    // A connection, or the address of a name in Qt's cache, may be stale when a request needs it.
-    // So the probes have connections of their own, and skip names.
-    const auto network = makeNetwork();
+    // An idle connection may be dead when a request needs it, so the probes have their own pool.
+    const auto pool = std::make_shared<ConnectionPool>(m_credentials);
     const auto nodes = m_nodes.candidates(NodeList::Time::clock::now(), true);
     for (std::size_t i = 1; i < nodes.size() && i <= kProbesMax; ++i) {
         if (QHostAddress(QString::fromUtf8(nodes[i].host)).isNull())
-            continue;
+            continue; // A name can get a new address at any time.
         ++m_openProbes;
-        auto *const call = new Call(network, m_credentials, {.target = "/livez"}, {nodes[i]},
+        auto *const call = new Call(pool, {.target = "/livez"}, {nodes[i]},
                                     m_silenceTimeoutMs + kHandshakeMs, this);
         call->start([this, node = nodes[i]](const Exchange &exchange) {
             --m_openProbes;
@@ -140,15 +129,12 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
     const bool isStream = request.sink && context;
     auto nodes = request.node.isEmpty() ? m_nodes.candidates(NodeList::Time::clock::now())
                                         : std::vector{request.node};
-    auto *call = new Call(m_network, m_credentials, std::move(request), std::move(nodes),
-                          m_silenceTimeoutMs, this);
+    auto *call = new Call(m_pool, std::move(request), std::move(nodes), m_silenceTimeoutMs, this);
     if (isStream)
         connect(context, &QObject::destroyed, call, &Call::endStream);
-    call->start([this, call, context = QPointer<QObject>(context),
+    call->start([this, context = QPointer<QObject>(context),
                  done = std::move(done)](const Exchange &exchange) {
         const QPointer<RestClient> alive(this);
-        if (call->hasLeftConnectionsIn(*m_network))
-            m_network = makeNetwork();
         updateNodeInUse(exchange);
         if (alive && context)
             done(exchange);
@@ -218,8 +204,6 @@ void RestClient::cluster(QObject *context, Callback<ClusterStatus> done)
                 m_nodes.setMembers(addressesOf(*answer.value, answer.node));
             if (answer.ok() && m_cluster.isEmpty())
                 m_cluster = answer.value->clusterId;
-            if (answer.ok() && m_tracker.hasRestartedOrMoved(*answer.value, answer.node))
-                Q_EMIT nodeRestartedOrMoved();
             done(answer);
         },
         readCluster);

@@ -8,13 +8,14 @@
 #include "shared/client/node_list.h"
 #include "shared/client/request.h"
 
-#include <QNetworkAccessManager>
 #include <QObject>
 
 #include <functional>
 #include <vector>
 
 namespace dynakv::client {
+
+class ConnectionPool;
 
 /// Client for the REST API of a cluster. It starts with one node and finds the others.
 ///
@@ -98,8 +99,6 @@ public:
 Q_SIGNALS:
     /// Emitted when use() has chosen another node.
     void nodeChosen();
-    /// cluster() has found that the node in use has restarted or has another address.
-    void nodeRestartedOrMoved();
     /// Emitted when \a to became the node in use. \a reason says why \a from failed, for people.
     void nodeChanged(const dynakv::base::Endpoint &from, const dynakv::base::Endpoint &to,
                      const QByteArray &reason);
@@ -111,11 +110,10 @@ private:
     void updateNodeInUse(const Exchange &exchange);
     bool leaveNode(const base::Endpoint &node);
 
-    std::shared_ptr<QNetworkAccessManager> m_network; ///< Shared with the calls that use it.
+    std::shared_ptr<ConnectionPool> m_pool; ///< Shared with the calls that use it.
     std::shared_ptr<const Credentials> m_credentials;
     QByteArray m_cluster = {};
     NodeList m_nodes;
-    MemberTracker m_tracker;
     bool m_failover = true;
     bool m_isReadOnly = false;
     int m_silenceTimeoutMs = 3000;

@@ -9,9 +9,22 @@ namespace dynakv::client {
 constexpr int kWatchDelayMs = 100;
 constexpr int kWatchRetryMs = 1000;
 
+Request watchRequest(const QByteArray &prefix, bool hasValues, const QByteArray &lastId)
+{
+    // After a reboot or a change of address, nothing closes the old connection.
+    Request request{.target = "/v1/watch?heartbeat=2&prefix=" + prefix.toPercentEncoding(),
+                    .streamSilenceMs = 6000};
+    if (hasValues)
+        request.target += "&values=true";
+    if (!lastId.isEmpty())
+        request.target += "&after=" + lastId.toPercentEncoding();
+    return request;
+}
+
 Watch::Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handler handler)
     : m_client(&client)
-    , m_target("/v1/watch?prefix=" + prefix.toPercentEncoding() + (hasValues ? "&values=true" : ""))
+    , m_prefix(prefix)
+    , m_hasValues(hasValues)
     , m_handler(std::move(handler))
 {
     m_timer.setSingleShot(true);
@@ -20,7 +33,6 @@ Watch::Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handl
     const auto restart = [this] { m_timer.start(kWatchDelayMs); };
     connect(&client, &RestClient::nodeChanged, this, restart);
     connect(&client, &RestClient::nodeChosen, this, restart);
-    connect(&client, &RestClient::nodeRestartedOrMoved, this, restart);
     m_timer.start(kWatchDelayMs);
 }
 
@@ -29,9 +41,8 @@ void Watch::request()
     if (!m_client)
         return;
     m_stream = std::make_unique<QObject>();
-    Request request{.target = m_target, .mayFailOver = false};
-    if (!m_lastId.isEmpty())
-        request.target += "&after=" + m_lastId.toPercentEncoding();
+    Request request = watchRequest(m_prefix, m_hasValues, m_lastId);
+    request.mayFailOver = false;
     request.sink = [this, reader = EventReader()](const QByteArray &piece) mutable {
         const auto events = reader.read(piece);
         if (!events)

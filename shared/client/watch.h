@@ -2,6 +2,7 @@
 #pragma once
 
 #include "shared/client/event_reader.h"
+#include "shared/client/request.h"
 
 #include <QObject>
 #include <QPointer>
@@ -13,6 +14,10 @@
 namespace dynakv::client {
 
 class RestClient;
+
+/// Returns the request for the changes under \a prefix after the event \a lastId, which may be
+/// empty. It fails if the stream is silent for three heartbeats, which is six seconds.
+Request watchRequest(const QByteArray &prefix, bool hasValues, const QByteArray &lastId);
 
 /// Follows the changes under a prefix until it is deleted. After a lost connection, it goes on
 /// from the last event at the node that the client uses then.
@@ -29,7 +34,8 @@ private:
     void request();
 
     QPointer<RestClient> m_client;
-    QByteArray m_target;
+    QByteArray m_prefix;
+    bool m_hasValues;
     QByteArray m_lastId;
     Handler m_handler;
     QTimer m_timer;

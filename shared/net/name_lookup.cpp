@@ -19,6 +19,13 @@ namespace dynakv::net {
 
 QList<QHostAddress> NameLookup::askSystem(const QByteArray &name)
 {
+#ifdef Q_OS_WIN
+    // Qt starts Winsock only with its first socket.
+    [[maybe_unused]] static const int started = [] {
+        WSADATA data;
+        return ::WSAStartup(MAKEWORD(2, 2), &data);
+    }();
+#endif
     addrinfo hints = {};
     hints.ai_socktype = SOCK_STREAM;
     addrinfo *first = nullptr;

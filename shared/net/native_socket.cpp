@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -191,12 +192,24 @@ void close(qintptr descriptor)
 #endif
 }
 
-void setResetOnClose(qintptr descriptor)
+void setResetOnClose(qintptr descriptor, bool isOn)
 {
     linger option = {};
-    option.l_onoff = 1;
+    option.l_onoff = isOn;
     ::setsockopt(handleOf(descriptor), SOL_SOCKET, SO_LINGER,
                  reinterpret_cast<const char *>(&option), sizeof(option));
+}
+
+int undeliveredBytes([[maybe_unused]] qintptr descriptor)
+{
+    int bytes = 0;
+#if defined(SO_NWRITE)
+    socklen_t size = sizeof bytes;
+    ::getsockopt(handleOf(descriptor), SOL_SOCKET, SO_NWRITE, &bytes, &size);
+#elif !defined(Q_OS_WIN)
+    ::ioctl(handleOf(descriptor), TIOCOUTQ, &bytes);
+#endif
+    return bytes;
 }
 
 bool isShortOfDescriptors(qintptr latest, int spare)

@@ -45,7 +45,9 @@ void closeWriting(qintptr descriptor);
 void limitSendBuffer(qintptr descriptor, int bytes);
 void close(qintptr descriptor);
 /// Makes a close reset the connection: unsent data is dropped, and the peer gets an error.
-void setResetOnClose(qintptr descriptor);
+void setResetOnClose(qintptr descriptor, bool isOn = true);
+/// Returns how many bytes the system still has to deliver. Always 0 on Windows.
+[[nodiscard]] int undeliveredBytes(qintptr descriptor);
 
 /// Whether fewer than \a spare descriptors are left. \a latest is the newest one: Unix always hands
 /// out the lowest free number. Always false on Windows, which has no such limit.

@@ -7,6 +7,7 @@
 #include "shared/base/limits.h"
 #include "shared/client/answer_reader.h"
 #include "shared/client/request.h"
+#include "shared/client/response_reader.h"
 #include "shared/text/field_text.h"
 #include "shared/text/strict_json.h"
 #include "tests/fuzz/require.h"
@@ -34,6 +35,21 @@ void checkReaders(const QByteArray &text)
         require(page->keys.size() == withValues->keys.size() && page->next == withValues->next);
 }
 
+/// The result must not depend on where the input is split.
+void checkResponse(QByteArrayView bytes)
+{
+    client::ResponseReader whole;
+    client::ResponseReader split;
+    QByteArray wholeBody;
+    QByteArray splitBody;
+    const qsizetype half = bytes.size() / 2;
+    auto progress = split.read(bytes.first(half), splitBody);
+    if (progress == client::ResponseReader::Progress::NeedMore)
+        progress = split.read(bytes.sliced(half), splitBody);
+    require(whole.read(bytes, wholeBody) == progress && wholeBody == splitBody);
+    require(whole.status() == split.status() && whole.field("etag") == split.field("etag"));
+}
+
 void checkLine(const QByteArray &key, const client::Value &value)
 {
     const auto line = client::batchLine(key, value, false);
@@ -54,6 +70,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t *data, std::size_t size
 {
     const QByteArray text(reinterpret_cast<const char *>(data), static_cast<qsizetype>(size));
     checkReaders(text);
+    checkResponse(text);
+    checkResponse(QByteArray("HTTP/1.1 200 OK\r\n" + text));
     const QByteArray key = text.isEmpty() ? QByteArray("k") : text.right(1024);
     checkLine(key, {text, false, {}, {}});
     checkLine(key, {text, true, text::isMediaType(key) ? key : QByteArray(), {}});

@@ -90,6 +90,7 @@ private Q_SLOTS:
     void watchContinuesAtAnotherNode();
     void otherNodeWithoutTheChangesSendsReset();
     void sendsKeepAliveAndBookmarks();
+    void heartbeatAddsOnlyComments();
     void refusesInvalidParameters();
     void streamWorksWithEachHttpVersion();
     void headRequestGetsNoStream();
@@ -346,6 +347,17 @@ void TestWatch::sendsKeepAliveAndBookmarks()
     QCOMPARE(bookmark->id, idOf(1));
 }
 
+void TestWatch::heartbeatAddsOnlyComments()
+{
+    Watched node(withBeat(3'600'000));
+    EventStream stream = node.watchFromNow("?prefix=mine/&heartbeat=1");
+    node.put("others", "1");
+    for (int i = 0; i < 2; ++i) {
+        const auto comment = stream.next(60'000, true);
+        QVERIFY(comment && comment->name.isEmpty());
+    }
+}
+
 void TestWatch::refusesInvalidParameters()
 {
     Watched node;
@@ -357,6 +369,8 @@ void TestWatch::refusesInvalidParameters()
     };
     QCOMPARE(statusOf("GET /v1/watch?prefx=a"), 400);
     QCOMPARE(statusOf("GET /v1/watch?values=maybe"), 400);
+    QCOMPARE(statusOf("GET /v1/watch?heartbeat=0"), 400);
+    QCOMPARE(statusOf("GET /v1/watch?heartbeat=16"), 400);
     QCOMPARE(statusOf("GET /v1/watch?prefix=" + QByteArray(1025, 'x')), 400);
     QCOMPARE(statusOf("DELETE /v1/watch"), 405);
     node.coordinator.setReadiness(core::Readiness::CatchingUp);

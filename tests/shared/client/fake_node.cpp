@@ -29,14 +29,15 @@ bool takeRequest(QByteArray &buffer, FakeRequest &request)
 
 } // namespace
 
-FakeNode::FakeNode(Handler handler)
+FakeNode::FakeNode(Handler handler, const QHostAddress &address, quint16 port)
     : m_handler(std::move(handler))
+    , m_address(address)
 {
     connect(&m_server, &QTcpServer::newConnection, this, [this] {
         while (QTcpSocket *socket = m_server.nextPendingConnection())
             serve(socket);
     });
-    if (m_server.listen(QHostAddress::LocalHost))
+    if (m_server.listen(address, port))
         m_port = m_server.serverPort();
 }
 
@@ -47,7 +48,7 @@ FakeNode::~FakeNode()
 
 base::Endpoint FakeNode::endpoint() const
 {
-    return {"127.0.0.1", m_port};
+    return {m_address.toString().toLatin1(), m_port};
 }
 
 void FakeNode::kill()
@@ -63,7 +64,7 @@ void FakeNode::kill()
 
 bool FakeNode::revive()
 {
-    return m_server.listen(QHostAddress::LocalHost, m_port);
+    return m_server.listen(m_address, m_port);
 }
 
 void FakeNode::setHolding(bool isHolding)
@@ -78,6 +79,7 @@ void FakeNode::setHolding(bool isHolding)
 
 void FakeNode::serve(QTcpSocket *socket)
 {
+    ++m_acceptedConnections;
     connect(socket, &QTcpSocket::disconnected, socket, &QObject::deleteLater);
     connect(socket, &QTcpSocket::readyRead, this, [this, socket, buffer = QByteArray()]() mutable {
         buffer += socket->readAll();
@@ -108,9 +110,8 @@ QByteArray FakeNode::response(int status, const QByteArray &body, const QByteArr
 
 QByteArray FakeNode::cutResponse(const QByteArray &part)
 {
-    return "HTTP/1.1 200 OK\r\nX-Request-Id: 1\r\nTransfer-Encoding: chunked\r\nContent-Length: " +
-           QByteArray::number(2 * part.size()) + "\r\n\r\n" + QByteArray::number(part.size(), 16) +
-           "\r\n" + part + "\r\n0\r\n\r\n";
+    return "HTTP/1.1 200 OK\r\nX-Request-Id: 1\r\nTransfer-Encoding: chunked\r\n\r\n" +
+           QByteArray::number(part.size(), 16) + "\r\n" + part + "\r\nno chunk";
 }
 
 } // namespace dynakv::test

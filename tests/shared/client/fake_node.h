@@ -34,7 +34,8 @@ public:
     /// Returns the bytes to send. If they are empty, the request gets no answer.
     using Handler = std::function<QByteArray(const FakeRequest &)>;
 
-    explicit FakeNode(Handler handler);
+    explicit FakeNode(Handler handler, const QHostAddress &address = QHostAddress::LocalHost,
+                      quint16 port = 0);
     ~FakeNode() override;
 
     [[nodiscard]] base::Endpoint endpoint() const;
@@ -57,13 +58,13 @@ public:
         return std::ranges::count(m_server.findChildren<QTcpSocket *>(), QTcpSocket::ConnectedState,
                                   &QTcpSocket::state);
     }
+    [[nodiscard]] int acceptedConnections() const { return m_acceptedConnections; }
     void forgetSeen() { m_seen.clear(); }
 
     static QByteArray response(int status, const QByteArray &body,
                                const QByteArray &extraHeaders = {},
                                const QByteArray &contentType = "application/json");
-    /// Returns an answer with \a part, which is less than it announces. Qt reports no error for it.
-    /// Qt does the same with a closed connection, but only in a rare race.
+    /// Returns an answer that breaks off after \a part.
     static QByteArray cutResponse(const QByteArray &part);
 
 private:
@@ -71,7 +72,9 @@ private:
 
     Handler m_handler;
     QTcpServer m_server;
+    QHostAddress m_address;
     quint16 m_port = 0;
+    int m_acceptedConnections = 0;
     bool m_isSilent = false;
     bool m_isHolding = false;
     std::vector<std::pair<QPointer<QTcpSocket>, QByteArray>> m_held; ///< Delayed answers, in order.

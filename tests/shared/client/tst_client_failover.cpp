@@ -4,7 +4,6 @@
 #include "tests/shared/client/fake_cluster.h"
 
 #include <QSignalSpy>
-#include <QJsonDocument>
 #include <QScopeGuard>
 #include <QTest>
 
@@ -60,8 +59,7 @@ private Q_SLOTS:
     void urgentRequestPassesOverDeadAddress();
     void abandonedWriteIsNotDeliveredLater();
     void connectionToNodeThatRefusedIsClosed();
-    void watchBeginsAgainAfterRestartOfItsNode();
-    void trackerFollowsOneMemberBehindLoadBalancer();
+    void silentWatchBeginsAgainAfterItsLastEvent();
     void otherNodeIsOneThatAnsweredProbe();
     void probeFindsUnreachableMembers();
     void watchOutlastsNodeOfOtherCluster();
@@ -331,7 +329,7 @@ void ClientFailoverTest::refusalAfterUnansweredWriteIsExplained()
                         "changed nothing"));
 }
 
-/// Qt connects again by itself, and reports only that the connection was refused.
+/// The second attempt is refused, which says nothing about the first.
 void ClientFailoverTest::writeThatKillsNodeHasUnknownOutcome()
 {
     FakeNode node([&node](const FakeRequest &) {
@@ -359,7 +357,6 @@ void ClientFailoverTest::singleWriteFailsOverOnlyIfUnsent()
     }
 }
 
-/// Qt would send a request again by itself if the node closes the connection and still listens.
 void ClientFailoverTest::writeIsNotRepeatedUnnoticed()
 {
     FakeNode node([](const FakeRequest &) { return FakeNode::response(200, "{}"); });
@@ -484,41 +481,16 @@ void ClientFailoverTest::connectionToNodeThatRefusedIsClosed()
     QTRY_COMPARE_WITH_TIMEOUT(first.openConnections(), 0, 20'000);
 }
 
-void ClientFailoverTest::watchBeginsAgainAfterRestartOfItsNode()
+/// After a reboot or a change of address, the old stream stays open and silent.
+void ClientFailoverTest::silentWatchBeginsAgainAfterItsLastEvent()
 {
-    ClusterStatus status{.state = "ready"};
-    status.members = {{.id = "a", .address = "one:1", .isSelf = true}};
-    int streams = 0;
-    const FakeNode node([&](const auto &request) {
-        if (request.target == "/v1/cluster")
-            return FakeNode::response(200, QJsonDocument(toJson(status)).toJson());
-        ++streams;
-        return QByteArray();
+    const FakeNode node([](const auto &) {
+        return QByteArray("HTTP/1.1 200 OK\r\n\r\nevent: bookmark\nid: 7\ndata: {}\n\n");
     });
     m_client = clientOf({node.endpoint()});
-    m_client->setSilenceTimeoutMs(3'600'000);
     const Watch watch(*m_client, "", false, [](const Event &) {});
-    for (int start = 1; start <= 2; ++start) {
-        status.members[0].sinceMs = qint64{start} * 60'000;
-        int answers = 0;
-        m_client->cluster(m_client.get(), [&answers](const auto &) { ++answers; });
-        QTRY_VERIFY_WITH_TIMEOUT(answers == 1 && streams == start, 20'000);
-    }
-}
-
-void ClientFailoverTest::trackerFollowsOneMemberBehindLoadBalancer()
-{
-    MemberTracker tracker;
-    ClusterStatus status;
-    for (const bool isFirst : {true, false, true, false}) {
-        status.members = {
-            {.id = "a", .address = "one:1", .sinceMs = isFirst ? 0 : 60'000, .isSelf = isFirst},
-            {.id = "b", .address = "two:1", .isSelf = !isFirst}};
-        QVERIFY(!tracker.hasRestartedOrMoved(status, {"balancer", 1}));
-    }
-    status.members[0].state = "down";
-    QVERIFY(tracker.hasRestartedOrMoved(status, {"balancer", 1}));
-    QVERIFY(!tracker.hasRestartedOrMoved(status, {"balancer", 1}));
+    QTRY_VERIFY_WITH_TIMEOUT(node.seen().size() > 1, 35'000); // Other streams get 40 s.
+    QCOMPARE(node.seen()[1].target, QByteArray("/v1/watch?heartbeat=2&prefix=&after=7"));
 }
 
 void ClientFailoverTest::otherNodeIsOneThatAnsweredProbe()

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/client/call.h"
+#include "shared/net/native_socket.h"
+#include "tests/shared/client/fake_node.h"
+
+#include <QTest>
+
+#include <mutex>
+
+using namespace dynakv;
+using client::Exchange;
+using client::Method;
+using client::Request;
+using test::FakeNode;
+
+namespace {
+
+/// The answer for every name. A test holds the mutex to make the name server hang.
+struct NameServer
+{
+    std::mutex mutex;
+    QList<QHostAddress> addresses;
+};
+
+FakeNode::Handler answering(int status, const QByteArray &body)
+{
+    return [=](const auto &) { return FakeNode::response(status, body, "X-Request-Id: 1\r\n"); };
+}
+
+} // namespace
+
+/// Tests how the client finds addresses, and which connections it keeps.
+class ConnectionPoolTest final : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void init();
+
+    void requestsShareOneConnection();
+    void connectionThatTheNodeHasClosedIsNotUsed();
+    void failureClosesIdleConnectionsToAllNodes();
+    void callbackMayWaitForAnotherRequest();
+    void lineBreaksAddNoFields();
+    void unknownNameFails();
+    void lastAddressesOutlastTheNameServer();
+    void newAddressOfANameIsUsedAtOnce();
+    void nameLeadsToItsOtherMachine_data();
+    void nameLeadsToItsOtherMachine();
+
+private:
+    void start(const base::Endpoint &node, const Request &request, client::Call::Done done);
+    Exchange ask(const base::Endpoint &node, const Request &request = {.target = "/"});
+    void setAddresses(const QList<QHostAddress> &addresses);
+
+    const QHostAddress m_first{QHostAddress::LocalHost};
+    const QHostAddress m_second{QStringLiteral("127.0.0.2")};
+    std::shared_ptr<NameServer> m_names;
+    std::shared_ptr<client::ConnectionPool> m_pool;
+};
+
+void ConnectionPoolTest::init()
+{
+    m_names = std::make_shared<NameServer>();
+    m_pool = std::make_shared<client::ConnectionPool>(nullptr, [names = m_names](const auto &) {
+        const std::scoped_lock lock(names->mutex);
+        return names->addresses;
+    });
+}
+
+void ConnectionPoolTest::start(const base::Endpoint &node, const Request &request,
+                               client::Call::Done done)
+{
+    (new client::Call(m_pool, request, {node}, 3'600'000, this))->start(std::move(done));
+}
+
+Exchange ConnectionPoolTest::ask(const base::Endpoint &node, const Request &request)
+{
+    const auto result = std::make_shared<std::optional<Exchange>>();
+    start(node, request, [result](const Exchange &each) { *result = each; });
+    return QTest::qWaitFor([&] { return result->has_value(); }, 60'000) ? **result : Exchange{};
+}
+
+void ConnectionPoolTest::setAddresses(const QList<QHostAddress> &addresses)
+{
+    const std::scoped_lock lock(m_names->mutex);
+    m_names->addresses = addresses;
+}
+
+void ConnectionPoolTest::requestsShareOneConnection()
+{
+    const FakeNode node(answering(200, "a"));
+    for (int i = 0; i < 3; ++i)
+        QCOMPARE(ask(node.endpoint()).status, 200);
+    QCOMPARE(node.acceptedConnections(), 1);
+}
+
+void ConnectionPoolTest::connectionThatTheNodeHasClosedIsNotUsed()
+{
+    FakeNode node(answering(200, "a"));
+    QCOMPARE(ask(node.endpoint()).status, 200);
+    QTcpSocket *const idle = m_pool->findChild<QTcpSocket *>();
+    node.kill();
+    // Only the system knows of the close, because no event loop runs.
+    const QDeadlineTimer deadline(60'000);
+    while (!net::hasInput(idle->socketDescriptor()))
+        QVERIFY(!deadline.hasExpired());
+    QVERIFY(node.revive());
+    const Exchange write = ask(node.endpoint(), {Method::Put, "/key/k", "1"});
+    QVERIFY(write.status == 200 && !write.wasRepeated);
+}
+
+void ConnectionPoolTest::failureClosesIdleConnectionsToAllNodes()
+{
+    const FakeNode node(answering(200, "a"));
+    QCOMPARE(ask(node.endpoint()).status, 200);
+    QCOMPARE(ask({"127.0.0.1", 1}).status, 0);
+    QTRY_COMPARE_WITH_TIMEOUT(node.openConnections(), 0, 60'000);
+}
+
+/// The window does that when it opens a dialog.
+void ConnectionPoolTest::callbackMayWaitForAnotherRequest()
+{
+    const FakeNode node(answering(200, "a"));
+    int status = -1;
+    start(node.endpoint(), {.target = "/"},
+          [&](const Exchange &) { status = ask(node.endpoint()).status; });
+    QTRY_COMPARE_WITH_TIMEOUT(status, 200, 120'000);
+}
+
+void ConnectionPoolTest::lineBreaksAddNoFields()
+{
+    const FakeNode node(answering(200, "a"));
+    QCOMPARE(ask(node.endpoint(), {.target = "/a b\r\nX: 1", .ifMatch = "v\r\nY: 1"}).status, 200);
+    const test::FakeRequest &seen = node.seen().front();
+    QCOMPARE(seen.target, QByteArray("/a%20b%0D%0AX:%201"));
+    QVERIFY(!seen.headers.contains("x") && !seen.headers.contains("y"));
+}
+
+void ConnectionPoolTest::unknownNameFails()
+{
+    const client::Failure failure = ask({"name", 1}, {Method::Put, "/key/k", "1"}).failure;
+    QVERIFY(failure.message.contains("the host name is not known") && !failure.outcomeUnknown);
+}
+
+void ConnectionPoolTest::lastAddressesOutlastTheNameServer()
+{
+    const FakeNode node(answering(200, "a"));
+    const base::Endpoint name{"name", node.endpoint().port};
+    const Request onNewConnection{.target = "/", .mayRepeat = false};
+    setAddresses({m_first});
+    QCOMPARE(ask(name, onNewConnection).status, 200);
+    setAddresses({});
+    QCOMPARE(ask(name, onNewConnection).status, 200);
+    const std::scoped_lock hanging(m_names->mutex);
+    QCOMPARE(ask(name, onNewConnection).status, 200);
+}
+
+void ConnectionPoolTest::newAddressOfANameIsUsedAtOnce()
+{
+#ifdef Q_OS_MACOS
+    QSKIP("macOS has only one loopback address");
+#endif
+    FakeNode before(answering(200, "before"));
+    const base::Endpoint name{"name", before.endpoint().port};
+    const FakeNode after(answering(200, "after"), m_second, name.port);
+    setAddresses({m_first});
+    QCOMPARE(ask(name).body, QByteArray("before"));
+    before.kill();
+    setAddresses({m_second});
+    QCOMPARE(ask(name).body, QByteArray("after"));
+}
+
+void ConnectionPoolTest::nameLeadsToItsOtherMachine_data()
+{
+    QTest::addColumn<QByteArray>("answer");
+    QTest::newRow("not ready") << FakeNode::response(503, R"({"status":503,"code":"starting"})");
+    QTest::newRow("other cluster") << FakeNode::response(421, "{}");
+    QTest::newRow("web server") << FakeNode::response(404, "<html>");
+    QTest::newRow("no HTTP") << QByteArray("SSH-2.0\r\n");
+}
+
+void ConnectionPoolTest::nameLeadsToItsOtherMachine()
+{
+#ifdef Q_OS_MACOS
+    QSKIP("macOS has only one loopback address");
+#endif
+    QFETCH(const QByteArray, answer);
+    const FakeNode bad([&answer](const auto &) { return answer; });
+    const base::Endpoint name{"name", bad.endpoint().port};
+    const FakeNode good(answering(200, "good"), m_second, name.port);
+    setAddresses({m_first, m_second});
+    // Each request opens a connection, and only the first one meets the bad machine.
+    for (int i = 0; i < 3; ++i)
+        QCOMPARE(ask(name, {.target = "/", .cluster = "c", .mayRepeat = false}).status, 200);
+    QVERIFY(bad.seen().size() <= 1);
+}
+
+QTEST_GUILESS_MAIN(ConnectionPoolTest)
+#include "tst_connection_pool.moc"
