@@ -67,6 +67,8 @@ std::unique_ptr<client::RestClient> makeClient(Access access, const base::Endpoi
 {
     access.nodes = {node};
     auto client = makeClient(access);
+    if (node == access.machine.first)
+        client->keepToMachine(access.machine.second);
     client->setFailover(false);
     client->setSilenceTimeoutMs(patienceMs);
     return client;
@@ -96,7 +98,7 @@ Exchange Session::ask(const client::Request &request)
     QElapsedTimer elapsed;
     elapsed.start();
     for (bool mayHaveArrived = false;;) {
-        Exchange exchange = askAndWait(*m_client, request);
+        Exchange exchange = noteMachine(askAndWait(*m_client, request));
         const bool mayRetry = isTemporary(exchange, request);
         if (mayHaveArrived && !isDone(exchange) && !exchange.failure.outcomeUnknown)
             exchange.failure.noteEarlierAttempt("a proxy may have passed the request on");
@@ -144,7 +146,14 @@ void Session::keepToCluster(const Exchange &status)
 
 Exchange Session::askOnly(const base::Endpoint &node, client::Request request, int patienceMs)
 {
-    return askAndWait(*makeClient(m_access, node, patienceMs), std::move(request));
+    return noteMachine(askAndWait(*makeClient(m_access, node, patienceMs), std::move(request)));
+}
+
+Exchange Session::noteMachine(Exchange exchange)
+{
+    if (isDone(exchange) && !exchange.machine.isEmpty())
+        m_access.machine = {exchange.node, exchange.machine};
+    return exchange;
 }
 
 std::vector<QByteArray> Session::idsAt(const std::vector<base::Endpoint> &nodes) const

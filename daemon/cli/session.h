@@ -28,11 +28,14 @@ struct Access
     bool areNodesNamed = false; ///< The same for the nodes, which the file can name too.
     bool isInArguments = false; ///< The command line has --node or --access-file.
     QByteArray cluster = {}; ///< Its id, if it is known: nodes of other clusters are passed over.
+    /// The last name with several machines that has answered, and the address of that answer.
+    std::pair<base::Endpoint, QByteArray> machine = {};
 };
 
 /// Returns a client for the cluster of \a access. All clients of this program come from here.
 std::unique_ptr<client::RestClient> makeClient(const Access &access);
-/// Returns a client that asks only \a node, which may be silent for \a patienceMs.
+/// Returns a client that asks only \a node, which may be silent for \a patienceMs. If a name
+/// has several machines, it asks the one that has answered last: only that one has the job.
 std::unique_ptr<client::RestClient> makeClient(Access access, const base::Endpoint &node,
                                                int patienceMs);
 
@@ -81,6 +84,8 @@ public:
     [[nodiscard]] bool isStopped() const;
 
 private:
+    Exchange noteMachine(Exchange exchange);
+
     bool m_isStopped = false;
     Access m_access;
     const std::unique_ptr<client::RestClient> m_client;

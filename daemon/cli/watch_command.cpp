@@ -58,6 +58,13 @@ QByteArray lineOf(const Event &event, const WatchOptions &options)
     return line + '\n';
 }
 
+bool isDown(const QByteArray &id, const base::api::ClusterStatus &status)
+{
+    return std::ranges::any_of(status.members, [&id](const base::api::MemberStatus &member) {
+        return member.id == id && member.state == "down";
+    });
+}
+
 /// Prints the changes at one node. Moves to another node if that one fails or is cut off.
 class ChangePrinter
 {
@@ -87,6 +94,7 @@ private:
     std::size_t m_index = 0;                   ///< The watched node.
     std::optional<std::size_t> m_lastStreamed; ///< The node that has sent the last stream.
     std::size_t m_otherClusters = 0;           ///< Tries in a row that reached another cluster.
+    QByteArray m_streamingId;                  ///< The node at the other end of the stream.
     QByteArray m_lastId;
     bool m_isStreaming = false;
     bool m_hasWarned = false;
@@ -130,6 +138,7 @@ void ChangePrinter::follow(std::size_t index)
     m_index = index;
     m_isStreaming = false;
     auto wanted = client::watchRequest(m_options.prefix, m_options.hasValues, m_lastId);
+    wanted.onStream = [this](const QByteArray &nodeId) { m_streamingId = nodeId; };
     wanted.sink = [this, reader = client::EventReader()](const QByteArray &piece) mutable {
         return printEvents(reader.read(piece));
     };
@@ -200,7 +209,8 @@ void ChangePrinter::check(std::size_t step)
             const bool isHealthy = status && status->state == "ready" && !isCutOff(*status);
             if (isHealthy)
                 learnMembers(*status, exchange.node);
-            if (step > 0 && isHealthy)
+            // Behind a load balancer, the stream may come from another node than this answer.
+            if (isHealthy && (step > 0 || (m_isStreaming && isDown(m_streamingId, *status))))
                 return follow(index);
             if (step > 0)
                 return;

@@ -91,11 +91,14 @@ void ApiService::carryOut(Answer &&made, http::Connection *client, const Request
     if (auto *watch = std::get_if<PendingWatch>(&made)) {
         m_watches.watch(*watch, *client);
         // nginx would otherwise hold back events until they fill a buffer.
-        answer(client, trace,
-               HttpReply{200,
-                         "text/event-stream",
-                         {},
-                         {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}});
+        answer(
+            client, trace,
+            HttpReply{200,
+                      "text/event-stream",
+                      {},
+                      {{"Cache-Control", "no-store"},
+                       {"X-Accel-Buffering", "no"},
+                       {"DynaKV-Node", core::toHex16(m_context.coordinator.clusterView()->self)}}});
         return;
     }
     if (backup != nullptr) {

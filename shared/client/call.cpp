@@ -136,14 +136,39 @@ void Call::attempt()
 void Call::noteSilence()
 {
     m_silentSteps = m_trip->isDraining() ? 0 : m_silentSteps + 1;
-    if (m_silentSteps < kLimitSteps)
-        return;
-    if (!m_trip->waitsForNameServer())
-        return abortAttempt(FailureKind::TimedOut, "it did not answer in time");
-    // A slow name server is worth a long wait only if no other node remains.
-    const bool isLast = !m_request.mayFailOver || m_next + 1 == m_nodes.size();
-    if (!isLast || m_elapsed.hasExpired(kLookupMsMax))
-        abortAttempt(FailureKind::TimedOut, "the name server did not answer in time");
+    if (m_silentSteps == 1 && m_trip->waitsForNameServer()) { // The other names will be slow too.
+        for (const base::Endpoint &node : laterNodes())
+            m_pool->lookUp(node.host);
+    }
+    if (m_silentSteps >= kLimitSteps && !isWorthWaiting()) {
+        abortAttempt(FailureKind::TimedOut, m_trip->waitsForNameServer()
+                                                ? "the name server did not answer in time"
+                                                : "it did not answer in time");
+    }
+}
+
+/// Returns the nodes that may be asked after the current one.
+std::span<const base::Endpoint> Call::laterNodes() const
+{
+    const std::size_t count = m_request.mayFailOver ? std::min(m_nodes.size(), kAttemptsMax) : 1;
+    return std::span(m_nodes).first(count).subspan(m_next + 1);
+}
+
+/// Returns whether the silence may have a harmless cause, and no other node would be faster.
+bool Call::isWorthWaiting() const
+{
+    const bool isLast = laterNodes().empty();
+    const auto hasAddress = [this](const base::Endpoint &node) {
+        return !m_pool->addressesOf(node.host).isEmpty();
+    };
+    if (m_trip->waitsForNameServer()) {
+        return (isLast || (m_next == 0 && std::ranges::none_of(laterNodes(), hasAddress))) &&
+               !m_elapsed.hasExpired(kLookupMsMax);
+    }
+    // A tunnel takes a large request at once, and may pass it on over a slow line.
+    const bool mayBeTunnel = m_nodes[m_next].isLoopback() && !m_nodes.back().isLoopback();
+    return (isLast || mayBeTunnel) && m_trip->isDelivered() &&
+           !m_elapsed.hasExpired(m_request.body.size() / kBytesPerMsMin);
 }
 
 void Call::noteProgress()
@@ -153,6 +178,8 @@ void Call::noteProgress()
     if (m_request.sink && isSuccess(m_trip->response().status())) {
         m_total.stop();
         m_silence.start(m_request.streamSilenceMs / kLimitSteps);
+        if (m_deliveredBytes == 0 && m_request.onStream)
+            m_request.onStream(m_trip->response().field("dynakv-node"));
         m_deliveredBytes += body.size();
         if (!body.isEmpty() && !m_request.sink(std::exchange(body, {})))
             endStream();
@@ -209,6 +236,8 @@ void Call::takeAnswer()
                       .backupFrom = response.field("dynakv-backup-from"),
                       .node = m_nodes[m_next],
                       .latencyMs = static_cast<int>(m_elapsed.elapsed())};
+    if (nameHasOtherMachine())
+        exchange.machine = m_trip->peer().toString().toUtf8();
     if (exchange.status >= 300) {
         exchange.failure = failureFromResponse(exchange);
         const int seconds = response.field("retry-after").toInt();
@@ -298,11 +327,11 @@ void Call::tryNextOrReport(Exchange exchange)
     }
     const bool isNoAnswer = exchange.status == 0 && exchange.node.isEmpty();
     if (isNoAnswer || isNotReady) {
-        ++m_next;
-        m_hasRetried = false;
-        if (m_request.mayFailOver && m_next < std::min(m_nodes.size(), kAttemptsMax) &&
-            !isAbandoned())
+        if (!laterNodes().empty() && !isAbandoned()) {
+            ++m_next;
+            m_hasRetried = false;
             return attempt();
+        }
         exchange = std::move(m_failure);
     }
     const bool succeeded = isSuccess(exchange.status);

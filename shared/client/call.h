@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <span>
 #include <vector>
 
 namespace dynakv::client {
@@ -33,6 +34,8 @@ public:
 private:
     void attempt();
     void noteSilence();
+    [[nodiscard]] std::span<const base::Endpoint> laterNodes() const;
+    [[nodiscard]] bool isWorthWaiting() const;
     void noteProgress();
     void abortAttempt(FailureKind kind, const QByteArray &why);
     void finishAttempt();

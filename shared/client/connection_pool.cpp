@@ -70,6 +70,10 @@ void ConnectionPool::noteFailure(const QHostAddress &peer)
 
 QList<QHostAddress> ConnectionPool::addressesOf(const QByteArray &name) const
 {
+    if (const QHostAddress literal(QString::fromUtf8(name)); !literal.isNull())
+        return {literal};
+    if (!m_onlyAddress.isNull())
+        return {m_onlyAddress};
     const auto known = m_addresses.find(name);
     QList<QHostAddress> addresses;
     if (known != m_addresses.end())

@@ -32,7 +32,10 @@ public:
 
     /// Asks the system for the addresses of \a name, and then emits lookedUp().
     void lookUp(const QByteArray &name) { m_names.start(name); }
+    /// Makes \a address the only address of all names from now on.
+    void keepTo(const QHostAddress &address) { m_onlyAddress = address; }
     /// Returns the last addresses that were found for \a name, in the order to try them.
+    /// \a name can also be an IP address.
     [[nodiscard]] QList<QHostAddress> addressesOf(const QByteArray &name) const;
 
 Q_SIGNALS:
@@ -48,6 +51,7 @@ private:
     const std::shared_ptr<const Credentials> m_credentials;
     net::NameLookup m_names;
     std::map<QByteArray, QList<QHostAddress>> m_addresses = {};
+    QHostAddress m_onlyAddress = {};
     QList<QHostAddress> m_failed = {}; ///< The latest failure comes last.
     std::deque<Idle> m_idle = {};
 };

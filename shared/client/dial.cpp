@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/dial.h"
 
+#include "shared/net/native_socket.h"
+
 #include <QNetworkProxy>
 #include <QSslSocket>
 
@@ -12,6 +14,8 @@ namespace {
 
 constexpr int kHeadStartMs = 250;
 constexpr qsizetype kAddressesMax = 16;
+/// A slow sink must finish each piece before the node takes the client for gone.
+constexpr qint64 kReadBufferBytes = qint64{64} << 10;
 
 /// Returns how much \a error says about the node. Of several addresses, one may have no route.
 int weightOf(QAbstractSocket::SocketError error)
@@ -30,7 +34,7 @@ SocketFault faultOf(const QTcpSocket &socket)
     if (error == QAbstractSocket::ConnectionRefusedError)
         return {error, "the connection was refused"};
     if (error == QAbstractSocket::RemoteHostClosedError)
-        return {error, "the connection was closed before the answer came"};
+        return {error, "the connection was closed before the answer was complete"};
     if (error == QAbstractSocket::SslHandshakeFailedError)
         return {error, "it does not know the secret of this cluster, has none, or is a proxy with "
                        "its own certificate"};
@@ -75,8 +79,7 @@ void Dial::stop()
 
 void Dial::tryNext()
 {
-    const QHostAddress literal(QString::fromUtf8(m_node.host));
-    auto untried = literal.isNull() ? m_pool.addressesOf(m_node.host) : QList{literal};
+    QList<QHostAddress> untried = m_pool.addressesOf(m_node.host);
     untried.removeIf([this](const QHostAddress &each) { return m_tried.contains(each); });
     if (untried.isEmpty() || m_tried.size() == kAddressesMax) {
         if (m_sockets.isEmpty() && !m_isLookingUp) {
@@ -110,6 +113,8 @@ QTcpSocket *Dial::makeSocket()
         forget();
         stop();
         socket->setSocketOption(QAbstractSocket::LowDelayOption, 1);
+        socket->setReadBufferSize(kReadBufferBytes);
+        net::keepAlive(socket->socketDescriptor());
         Q_EMIT opened(socket);
     };
     connect(socket, &QTcpSocket::errorOccurred, this, [this, socket, forget] {

@@ -42,6 +42,8 @@ struct Request
     /// Gets the body of a successful answer piece by piece, without a limit for its size. Returns
     /// false to end the request. As soon as it has got a piece, no other node is asked.
     std::function<bool(const QByteArray &piece)> sink = {};
+    /// Optional. Gets the `DynaKV-Node` header before the sink gets its first piece.
+    std::function<void(const QByteArray &nodeId)> onStream = {};
     int streamSilenceMs = 40'000; ///< Limit for a pause within an answer for the sink.
 
     [[nodiscard]] bool isWrite() const { return method != Method::Get && !isDryRun; }
@@ -59,6 +61,8 @@ struct Exchange
     QByteArray backupFrom = {}; ///< The `DynaKV-Backup-From` header.
     Failure failure = {};
     base::Endpoint node = {};
+    /// The IP address that has answered, if the name of `node` stands for several machines.
+    QByteArray machine = {};
     int latencyMs = 0;
     bool wasRepeated = false; ///< An earlier attempt of this write got no answer.
     /// The nodes that failed, in the order they were asked, each with the reason.

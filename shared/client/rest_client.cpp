@@ -62,6 +62,11 @@ void RestClient::setCredentials(std::shared_ptr<const Credentials> credentials)
     m_pool = std::make_shared<ConnectionPool>(m_credentials);
 }
 
+void RestClient::keepToMachine(const QByteArray &machine)
+{
+    m_pool->keepTo(QHostAddress(QString::fromUtf8(machine)));
+}
+
 void RestClient::use(const base::Endpoint &node)
 {
     const bool isOther = node != m_nodes.inUse();

@@ -58,6 +58,9 @@ public:
     void setSilenceTimeoutMs(int ms) { m_silenceTimeoutMs = ms; }
     /// Sets what a protected cluster wants. Null, the default, means HTTP without a token.
     void setCredentials(std::shared_ptr<const Credentials> credentials);
+    /// For a client with one node: reaches its name only at \a machine, which is an
+    /// Exchange::machine. Call it after setCredentials().
+    void keepToMachine(const QByteArray &machine);
 
     /// Asks only nodes of the cluster \a id: an address can belong to another one by now.
     void setCluster(const QByteArray &id) { m_cluster = id; }

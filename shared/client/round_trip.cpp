@@ -41,6 +41,14 @@ QByteArray headOf(const Request &request, const base::Endpoint &node,
     return head + "\r\n";
 }
 
+/// Returns whether the system has taken all that was written to \a socket.
+bool isWritten(const QTcpSocket &socket)
+{
+    const auto *const tls = qobject_cast<const QSslSocket *>(&socket);
+    return socket.state() == QTcpSocket::ConnectedState && socket.bytesToWrite() == 0 &&
+           (!tls || tls->encryptedBytesToWrite() == 0);
+}
+
 } // namespace
 
 RoundTrip::RoundTrip(ConnectionPool &pool, const base::Endpoint &node, QObject *parent)
@@ -70,6 +78,12 @@ bool RoundTrip::isDraining()
     return left < std::exchange(m_undeliveredBytes, left);
 }
 
+bool RoundTrip::isDelivered() const
+{
+    return m_socket && isWritten(*m_socket) &&
+           net::undeliveredBytes(m_socket->socketDescriptor()) == 0;
+}
+
 void RoundTrip::send(QTcpSocket *socket)
 {
     m_socket = socket;
@@ -80,6 +94,13 @@ void RoundTrip::send(QTcpSocket *socket)
     connect(socket, &QTcpSocket::bytesWritten, this, &RoundTrip::progressed);
     if (const auto *tls = qobject_cast<QSslSocket *>(socket))
         connect(tls, &QSslSocket::encryptedBytesWritten, this, &RoundTrip::progressed);
+    // On a slow line, one TLS record takes seconds. Only the inner socket shows that it arrives.
+    if (const auto *inner = socket->findChild<QTcpSocket *>()) {
+        connect(inner, &QTcpSocket::readyRead, this, [this] {
+            if (!m_hasEnded)
+                Q_EMIT progressed();
+        });
+    }
     connect(socket, &QTcpSocket::readyRead, this, &RoundTrip::receive);
     connect(socket, &QTcpSocket::errorOccurred, this, [this, socket] {
         const SocketFault fault = faultOf(*socket);
@@ -114,13 +135,10 @@ void RoundTrip::end(std::optional<SocketFault> fault)
         return;
     socket->disconnect(this);
     // A node can refuse a request before it has read all of it.
-    const auto *const tls = qobject_cast<QSslSocket *>(socket);
-    const bool isDelivered = !m_fault && socket->state() == QTcpSocket::ConnectedState &&
-                             socket->bytesToWrite() == 0 &&
-                             (!tls || tls->encryptedBytesToWrite() == 0);
-    if (isDelivered)
+    const bool isComplete = !m_fault && isWritten(*socket);
+    if (isComplete)
         net::setResetOnClose(socket->socketDescriptor(), false);
-    if (isDelivered && m_response.keepsConnection())
+    if (isComplete && m_response.keepsConnection())
         m_pool.keep(m_node, socket);
     else
         discard(socket);

@@ -34,6 +34,8 @@ public:
     /// Returns whether the system has delivered a part of the request since the last call. On a
     /// slow line, its buffer takes many seconds to drain.
     bool isDraining();
+    /// Returns whether the peer, which may be a proxy, has the whole request.
+    [[nodiscard]] bool isDelivered() const;
 
     [[nodiscard]] const ResponseReader &response() const { return m_response; }
     /// The body so far. The owner may take it piece by piece.

@@ -178,6 +178,20 @@ void closeWriting(qintptr descriptor)
 #endif
 }
 
+void keepAlive(qintptr descriptor)
+{
+    setNumber(descriptor, SOL_SOCKET, SO_KEEPALIVE, 1);
+#if defined(TCP_KEEPIDLE)
+    setNumber(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, 5);
+#elif defined(TCP_KEEPALIVE) // Its name on macOS.
+    setNumber(descriptor, IPPROTO_TCP, TCP_KEEPALIVE, 5);
+#endif
+#ifdef TCP_KEEPINTVL
+    setNumber(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, 5);
+    setNumber(descriptor, IPPROTO_TCP, TCP_KEEPCNT, 11);
+#endif
+}
+
 void limitSendBuffer(qintptr descriptor, int bytes)
 {
     setNumber(descriptor, SOL_SOCKET, SO_SNDBUF, bytes);

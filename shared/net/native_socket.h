@@ -42,6 +42,9 @@ struct Ends
 /// Tells the peer that no more follows. Without this, closing a socket that still has unread input
 /// makes the system reset the connection, and the client may lose the answer.
 void closeWriting(qintptr descriptor);
+/// Probes a silent peer every 5 seconds. The connection then fails at once if the peer's machine
+/// has rebooted, and after a minute if it has vanished.
+void keepAlive(qintptr descriptor);
 void limitSendBuffer(qintptr descriptor, int bytes);
 void close(qintptr descriptor);
 /// Makes a close reset the connection: unsent data is dropped, and the peer gets an error.

@@ -66,6 +66,7 @@ private Q_SLOTS:
     void cleanup();
     void machinesWithNewAddressesFindEachOther();
     void runningCommandFollowsAName();
+    void backupStaysAtTheMachineThatAnswers();
     void leaveTakesOnlyTheNamedMember();
     void ownNameMayBeLoopback();
     void accessFileAndCertificateHaveHostName();
@@ -246,6 +247,18 @@ void TestHostNames::runningCommandFollowsAName()
         QVERIFY(m_cluster->node(0).launch({}));
     }
     QVERIFY(test::waitUntil([&] { return shows("after"); }, 45'000));
+}
+
+void TestHostNames::backupStaysAtTheMachineThatAnswers()
+{
+    QVERIFY(m_cluster->start(kMachines));
+    QVERIFY(replaceFile(QStringLiteral("hosts"), "10.89.0.1 all\n10.89.0.2 all\n"));
+    m_cluster->node(0).pause();
+    const LocalNetwork::OnMachine at(network(), 2);
+    const test::ExitResult backup = test::runClient(
+        QProcess::splitCommand(u"backup all.db --node all:6660"), m_directory.path(), {}, 90'000);
+    m_cluster->node(0).resume();
+    QVERIFY2(backup.code == 0, backup.err.constData());
 }
 
 void TestHostNames::leaveTakesOnlyTheNamedMember()

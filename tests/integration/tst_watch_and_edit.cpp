@@ -3,6 +3,7 @@
 #include "tests/support/cluster_fixture.h"
 
 #include <QTest>
+#include <QTimer>
 
 using namespace dynakv;
 using test::ExitResult;
@@ -19,6 +20,7 @@ private Q_SLOTS:
     void editKeepsTextAndExpiry();
     void emptyVisualCountsAsUnset();
     void watchLeavesNodeThatIsCutOff();
+    void watchLeavesMemberThatIsDownBehindALoadBalancer();
     void watchGoesOnAtAnotherMember();
     void silentWatchBeginsAgain();
     void watchEndsWhenAnotherMemberRefusesTheToken();
@@ -78,6 +80,31 @@ void TestWatchAndEdit::watchLeavesNodeThatIsCutOff()
                          healthy.endpoint().toString(),
                      m_cluster.directory());
     QVERIFY2(result.code == 0 && result.out.endsWith("news\n"), result.err.constData());
+}
+
+void TestWatchAndEdit::watchLeavesMemberThatIsDownBehindALoadBalancer()
+{
+    base::api::ClusterStatus status{.state = "ready"};
+    status.members = {{.id = "a", .state = "down"}, {.id = "b", .state = "alive", .isSelf = true}};
+    int streams = 0;
+    QPointer<QTcpSocket> first;
+    const test::FakeNode balancer([&](const test::FakeRequest &request) -> QByteArray {
+        if (request.target == "/v1/cluster")
+            return nodeWith(status)(request);
+        if (++streams > 1)
+            return nodeWith(status, "event: put\nid: 1\ndata: {}\n\n")(request);
+        first = request.socket;
+        return "HTTP/1.1 200 OK\r\nDynaKV-Node: a\r\n\r\n";
+    });
+    QTimer heartbeat;
+    connect(&heartbeat, &QTimer::timeout, this, [&] {
+        if (first)
+            first->write(":\n\n");
+    });
+    heartbeat.start(200);
+    const ExitResult result = runWithFakes(
+        "watch --count 1 --node " + balancer.endpoint().toString(), m_cluster.directory());
+    QVERIFY2(result.code == 0 && streams == 2, result.err.constData());
 }
 
 void TestWatchAndEdit::watchGoesOnAtAnotherMember()

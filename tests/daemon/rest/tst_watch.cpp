@@ -351,6 +351,7 @@ void TestWatch::heartbeatAddsOnlyComments()
 {
     Watched node(withBeat(3'600'000));
     EventStream stream = node.watchFromNow("?prefix=mine/&heartbeat=1");
+    QVERIFY(stream.head().contains("\r\nDynaKV-Node: "));
     node.put("others", "1");
     for (int i = 0; i < 2; ++i) {
         const auto comment = stream.next(60'000, true);

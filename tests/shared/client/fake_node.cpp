@@ -84,6 +84,7 @@ void FakeNode::serve(QTcpSocket *socket)
     connect(socket, &QTcpSocket::readyRead, this, [this, socket, buffer = QByteArray()]() mutable {
         buffer += socket->readAll();
         for (FakeRequest request; takeRequest(buffer, request); request = {}) {
+            request.socket = socket;
             m_seen.push_back(request);
             if (m_isClosing || std::exchange(m_closesAtNextRequest, false)) {
                 socket->abort();

@@ -23,6 +23,7 @@ struct FakeRequest
     QByteArray target = {};
     QHash<QByteArray, QByteArray> headers = {}; ///< Names in lower case.
     QByteArray body = {};
+    QPointer<QTcpSocket> socket = {}; ///< Lets a test send more later.
 };
 
 /// A small HTTP server on the loopback. It sends the bytes that its handler returns, so a test can

@@ -57,6 +57,7 @@ private Q_SLOTS:
     void answerToSingleWriteIsChecked_data();
     void answerToSingleWriteIsChecked();
     void urgentRequestPassesOverDeadAddress();
+    void largeWriteGetsTimeToPassATunnel();
     void abandonedWriteIsNotDeliveredLater();
     void connectionToNodeThatRefusedIsClosed();
     void silentWatchBeginsAgainAfterItsLastEvent();
@@ -447,6 +448,20 @@ void ClientFailoverTest::urgentRequestPassesOverDeadAddress()
     m_client->setFailover(false);
     const Exchange again = ask({.target = "/livez", .connectMsMax = 100, .wasRefused = true});
     QCOMPARE(again.failure.kind, FailureKind::TimedOut);
+}
+
+void ClientFailoverTest::largeWriteGetsTimeToPassATunnel()
+{
+    FakeNode tunnel([](const auto &) { return FakeNode::response(200, "{}"); });
+    const std::vector<std::vector<Endpoint>> lists{{tunnel.endpoint()},
+                                                   {tunnel.endpoint(), {"member.invalid", 1}}};
+    for (const auto &nodes : lists) {
+        m_client = clientOf(nodes);
+        m_client->setSilenceTimeoutMs(1000);
+        tunnel.setHolding(true);
+        QTimer::singleShot(4000, &tunnel, [&tunnel] { tunnel.setHolding(false); });
+        QCOMPARE(ask({Method::Put, "/key/k", QByteArray(900'000, 'v')}).status, 200);
+    }
 }
 
 void ClientFailoverTest::abandonedWriteIsNotDeliveredLater()

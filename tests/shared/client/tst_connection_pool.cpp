@@ -43,6 +43,7 @@ private Q_SLOTS:
     void lineBreaksAddNoFields();
     void unknownNameFails();
     void lastAddressesOutlastTheNameServer();
+    void slowNameServerCostsNoNode();
     void newAddressOfANameIsUsedAtOnce();
     void nameLeadsToItsOtherMachine_data();
     void nameLeadsToItsOtherMachine();
@@ -92,6 +93,8 @@ void ConnectionPoolTest::requestsShareOneConnection()
     for (int i = 0; i < 3; ++i)
         QCOMPARE(ask(node.endpoint()).status, 200);
     QCOMPARE(node.acceptedConnections(), 1);
+    // Otherwise a request that waits for a backup would not notice a reboot.
+    QVERIFY(m_pool->findChild<QTcpSocket *>()->socketOption(QTcpSocket::KeepAliveOption).toBool());
 }
 
 void ConnectionPoolTest::connectionThatTheNodeHasClosedIsNotUsed()
@@ -153,6 +156,20 @@ void ConnectionPoolTest::lastAddressesOutlastTheNameServer()
     QCOMPARE(ask(name, onNewConnection).status, 200);
     const std::scoped_lock hanging(m_names->mutex);
     QCOMPARE(ask(name, onNewConnection).status, 200);
+}
+
+void ConnectionPoolTest::slowNameServerCostsNoNode()
+{
+    const FakeNode node(answering(200, "a"));
+    setAddresses({m_first});
+    std::unique_lock hanging(m_names->mutex);
+    const std::vector<base::Endpoint> nodes{{"up", node.endpoint().port}, {"down", 1}};
+    int status = -1;
+    auto *const call = new client::Call(m_pool, {.target = "/"}, nodes, 2000, this);
+    call->start([&status](const Exchange &exchange) { status = exchange.status; });
+    QTest::qWait(3000);
+    hanging.unlock();
+    QTRY_COMPARE_WITH_TIMEOUT(status, 200, 60'000);
 }
 
 void ConnectionPoolTest::newAddressOfANameIsUsedAtOnce()

@@ -17,7 +17,7 @@ class TestStreamedAnswers : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void init();
-    void sinkGetsAnswerOfAnySize();
+    void sinkGetsLargeAnswerInSmallPieces();
     void sinkCanEndTheRequest();
     void errorsDoNotReachTheSink();
     void cutAnswerIsNotStartedAgain();
@@ -59,14 +59,20 @@ Exchange TestStreamedAnswers::ask(std::vector<base::Endpoint> nodes)
     return *answer;
 }
 
-void TestStreamedAnswers::sinkGetsAnswerOfAnySize()
+void TestStreamedAnswers::sinkGetsLargeAnswerInSmallPieces()
 {
     const QByteArray body(3'000'000, 'x');
     const FakeNode node([&](const FakeRequest &) { return FakeNode::response(200, body); });
+    qsizetype before = 0;
+    qsizetype largest = 0;
+    m_onPiece = [&] {
+        largest = std::max(largest, m_received.size() - std::exchange(before, m_received.size()));
+    };
     const Exchange exchange = ask({node.endpoint()});
     QCOMPARE(exchange.status, 200);
     QVERIFY(exchange.failure.message.isEmpty());
     QVERIFY(exchange.body.isEmpty() && m_received == body);
+    QVERIFY(largest <= 64 << 10); // While a slow sink works on a piece, nothing is read.
 }
 
 void TestStreamedAnswers::sinkCanEndTheRequest()
