@@ -19,8 +19,9 @@ setup=$(compgen -G "$build/dynakv-*-x64.exe") || {
 cmake/install-dependencies.sh windows windows-test
 
 work=$(mktemp -d)
-# Wine would offer to download the first two. The third would wait for a click after a crash.
-export WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,mshtml,winedbg.exe="
+# Wine would offer to download the first two. The third would wait for a click after a crash. The
+# last would add DynaKV Admin to the menu of this machine.
+export WINEDEBUG=-all WINEDLLOVERRIDES="mscoree,mshtml,winedbg.exe,winemenubuilder.exe="
 finish() {
     for machine in first second; do
         WINEPREFIX=$work/$machine wineserver -k || true
@@ -66,7 +67,11 @@ service() { timeout 180 wine net "$1" dynakvd </dev/null; }
 registry() { timeout 60 wine reg query "$1" /v "$2" </dev/null; }
 uninstall() { # OPTION...
     timeout 180 wine "$files/uninstall.exe" /S "$@" </dev/null
-    within 60 test ! -e "$files" # It goes on in a process of its own.
+    if ! within 60 test ! -e "$files"; then # It goes on in a process of its own.
+        ls -m "$files"
+        pgrep -af '\.exe' | tail -n 8
+        return 1
+    fi
 }
 readonly uninstall_key='HKLM\Software\Microsoft\Windows\CurrentVersion\Uninstall\DynaKV'
 readonly service_key='HKLM\SYSTEM\CurrentControlSet\Services\dynakvd'

@@ -8,8 +8,12 @@
 
 ; Returns only when the process has ended, because Windows locks its file until then.
 !macro StopService
-  !insertmacro Run '"$SYSDIR\net.exe" stop dynakvd'
-  ${For} $1 1 240
+  ${For} $1 0 239
+    ; Every five seconds, because a service refuses to stop while it starts.
+    IntOp $0 $1 % 10
+    ${If} $0 = 0
+      !insertmacro Run '"$SYSDIR\net.exe" stop dynakvd'
+    ${EndIf}
     ${IfNot} ${FileExists} "$INSTDIR\dynakvd.exe"
       ${Break}
     ${EndIf}
