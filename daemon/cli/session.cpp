@@ -250,7 +250,7 @@ ExitCode fail(const Exchange &exchange)
                     exchange.node.toString() +
                         " is not a DynaKV node, or is a proxy that answered with status " +
                         QByteArray::number(exchange.status));
-    if (exchange.status == client::kOtherCluster)
+    if (exchange.status == client::kOtherCluster && failure.problem.code != "wrong_host")
         printNote(failure.message + " To go on with its cluster, run: dynakv use " +
                   exchange.node.toString());
     else if (exchange.status == 0 && failure.kind != client::FailureKind::Refused)

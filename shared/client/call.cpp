@@ -14,14 +14,17 @@ namespace {
 constexpr std::size_t kAttemptsMax = 6;
 /// Limit for a whole attempt. It stops a node that sends its answer byte by byte.
 constexpr int kAttemptTotalMs = 30'000;
-/// The limit grows with the bytes of request and answer, so that 64 kbit/s are enough.
+/// The limits grow with the bytes of request and answer, so that 64 kbit/s are enough.
 constexpr qint64 kBytesPerMsMin = 8;
+/// Requests that may share that line, as those of an import do.
+constexpr qint64 kSharingRequests = 4;
 /// Time limits pass in steps. If this process is blocked or suspended, for example by a full pipe,
 /// that counts as one step only, and the node is not blamed for it.
 constexpr int kLimitSteps = 4;
 /// The usual resolver waits 5 s for each dead name server, and there may be two.
 constexpr int kLookupMsMax = 12'000;
-constexpr int kExtraForWritesMs = 1000;
+/// A node may wait three seconds for other members before it answers.
+constexpr int kExtraForReplicasMs = 1000;
 constexpr int kRetryAfterSecondsMax = 3600;
 
 bool isSuccess(int status)
@@ -93,7 +96,8 @@ Call::Call(std::shared_ptr<ConnectionPool> pool, Request request, std::vector<ba
     connect(&m_silence, &QTimer::timeout, this, &Call::noteSilence);
     connect(&m_total, &QTimer::timeout, this, [this] {
         const qint64 bytes = m_request.body.size() + m_trip->body().size();
-        if (++m_totalSteps >= kLimitSteps && m_elapsed.elapsed() >= bytes / kBytesPerMsMin)
+        if (++m_totalSteps >= kLimitSteps &&
+            m_elapsed.elapsed() >= bytes * kSharingRequests / kBytesPerMsMin)
             abortAttempt(FailureKind::TimedOut, "its answer took too long");
     });
 }
@@ -115,7 +119,9 @@ void Call::attempt()
     m_abortReason.clear();
     m_elapsed.start();
     m_silentSteps = m_totalSteps = 0;
-    const int extraMs = m_request.extraWaitMs + (m_request.isWrite() ? kExtraForWritesMs : 0);
+    const bool asksReplicas =
+        m_request.isWrite() || m_request.target.contains("?r=") || m_request.target.contains("&r=");
+    const int extraMs = m_request.extraWaitMs + (asksReplicas ? kExtraForReplicasMs : 0);
     m_silence.start((m_silenceTimeoutMs + extraMs) / kLimitSteps);
     m_total.start((std::max(kAttemptTotalMs, m_silenceTimeoutMs) + m_request.extraWaitMs) /
                   kLimitSteps);

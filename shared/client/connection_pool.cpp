@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/connection_pool.h"
 
+#include "shared/base/monotonic_clock.h"
 #include "shared/net/native_socket.h"
 
 #include <QTcpSocket>
@@ -12,6 +13,8 @@ namespace dynakv::client {
 namespace {
 
 constexpr std::size_t kIdleMax = 8;
+/// An older connection is not used: this machine may be in another network by now.
+constexpr qint64 kIdleMsMax = 10'000;
 constexpr qsizetype kFailedAddressesMax = 16;
 
 } // namespace
@@ -36,11 +39,12 @@ QTcpSocket *ConnectionPool::take(const base::Endpoint &node)
         if (found == m_idle.end())
             return nullptr;
         QTcpSocket *const socket = found->socket;
+        const bool isRecent = base::monotonicMs() - found->sinceMs < kIdleMsMax;
         m_idle.erase(found);
         socket->disconnect(this);
         // Ask the system too: the node may have closed it while this thread was blocked.
-        if (socket->state() == QTcpSocket::ConnectedState && socket->bytesAvailable() == 0 &&
-            !net::hasInput(socket->socketDescriptor()))
+        if (isRecent && socket->state() == QTcpSocket::ConnectedState &&
+            socket->bytesAvailable() == 0 && !net::hasInput(socket->socketDescriptor()))
             return socket;
         discard(socket);
     }
@@ -51,7 +55,7 @@ void ConnectionPool::keep(const base::Endpoint &node, QTcpSocket *socket)
     socket->setParent(this);
     // No request has asked for these bytes, and the socket would collect them without a limit.
     connect(socket, &QTcpSocket::readyRead, this, [socket] { socket->abort(); });
-    m_idle.push_back({node, socket});
+    m_idle.push_back({node, socket, base::monotonicMs()});
     if (m_idle.size() > kIdleMax) {
         discard(m_idle.front().socket);
         m_idle.pop_front();

@@ -46,6 +46,7 @@ private:
     {
         base::Endpoint node;
         QTcpSocket *socket = nullptr;
+        qint64 sinceMs = 0;
     };
 
     const std::shared_ptr<const Credentials> m_credentials;

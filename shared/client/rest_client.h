@@ -53,8 +53,8 @@ public:
     void probeMembers();
     /// Turns failover off or on (default: on). Without it, only the node in use is asked.
     void setFailover(bool isOn) { m_failover = isOn; }
-    /// Sets how long a node may be silent before the next one is asked. Writes get one more second,
-    /// because a node may wait three seconds for its replicas before it answers.
+    /// Sets how long a node may be silent before the next one is asked. Writes and quorum reads get
+    /// one more second, because a node may wait three seconds for its replicas before it answers.
     void setSilenceTimeoutMs(int ms) { m_silenceTimeoutMs = ms; }
     /// Sets what a protected cluster wants. Null, the default, means HTTP without a token.
     void setCredentials(std::shared_ptr<const Credentials> credentials);
