@@ -14,10 +14,10 @@ namespace {
 constexpr std::size_t kAttemptsMax = 6;
 /// Limit for a whole attempt. It stops a node that sends its answer byte by byte.
 constexpr int kAttemptTotalMs = 30'000;
-/// The limits grow with the bytes of request and answer, so that 64 kbit/s are enough.
-constexpr qint64 kBytesPerMsMin = 8;
-/// Requests that may share that line, as those of an import do.
-constexpr qint64 kSharingRequests = 4;
+/// The limit grows with the bytes of request and answer, so that four requests can share 64 kbit/s.
+constexpr qint64 kBytesPerMsMin = 2;
+/// The slowest line behind a tunnel: 256 kbit/s. A frozen node costs the same time.
+constexpr qint64 kTunnelBytesPerMs = 32;
 /// Time limits pass in steps. If this process is blocked or suspended, for example by a full pipe,
 /// that counts as one step only, and the node is not blamed for it.
 constexpr int kLimitSteps = 4;
@@ -96,8 +96,7 @@ Call::Call(std::shared_ptr<ConnectionPool> pool, Request request, std::vector<ba
     connect(&m_silence, &QTimer::timeout, this, &Call::noteSilence);
     connect(&m_total, &QTimer::timeout, this, [this] {
         const qint64 bytes = m_request.body.size() + m_trip->body().size();
-        if (++m_totalSteps >= kLimitSteps &&
-            m_elapsed.elapsed() >= bytes * kSharingRequests / kBytesPerMsMin)
+        if (++m_totalSteps >= kLimitSteps && m_elapsed.elapsed() >= bytes / kBytesPerMsMin)
             abortAttempt(FailureKind::TimedOut, "its answer took too long");
     });
 }
@@ -174,7 +173,7 @@ bool Call::isWorthWaiting() const
     // A tunnel takes a large request at once, and may pass it on over a slow line.
     const bool mayBeTunnel = m_nodes[m_next].isLoopback() && !m_nodes.back().isLoopback();
     return (isLast || mayBeTunnel) && m_trip->isDelivered() &&
-           !m_elapsed.hasExpired(m_request.body.size() / kBytesPerMsMin);
+           !m_elapsed.hasExpired(m_request.body.size() / kTunnelBytesPerMs);
 }
 
 void Call::noteProgress()
