@@ -304,7 +304,7 @@ func (c *Client) atAnyNode(ctx context.Context, isRepeatable bool, attempt func(
 // uploadTime allows for a slow line, because a socket does not tell how far an upload is.
 func uploadTime(body []byte) time.Duration { return time.Duration(len(body)/16) * time.Millisecond }
 
-func (c *Client) open(ctx context.Context, method, url string, header map[string]string, body []byte) (io.ReadCloser, error) {
+func (c *Client) open(ctx context.Context, method, url string, header map[string]string, body []byte) (*answerBody, error) {
 	request, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -329,7 +329,7 @@ func (c *Client) open(ctx context.Context, method, url string, header map[string
 		return nil, err
 	}
 	if answer.StatusCode == 200 {
-		return answer.Body, nil
+		return &answerBody{answer.Body, answer.Header.Get("DynaKV-Node")}, nil
 	}
 	defer answer.Body.Close()
 	refusal := &Error{Status: answer.StatusCode}
@@ -440,9 +440,11 @@ func (c *Client) readMany(ctx context.Context, node, r string, reads []read, fou
 }
 
 // problemOf returns why a node may lack recent writes, or nil.
-func (c *Client) problemOf(ctx context.Context, node string) error {
+func (c *Client) problemOf(ctx context.Context, node, watchedID string) error {
 	var cluster struct {
 		Members []struct {
+			ID       string
+			State    string
 			Self     bool
 			Problems []struct{ Code string }
 		}
@@ -452,13 +454,21 @@ func (c *Client) problemOf(ctx context.Context, node string) error {
 		err = c.send(ctx, "GET", node+"/v1/cluster", nil, nil, &cluster)
 	}
 	for _, member := range cluster.Members {
+		// The watch may be at another machine of the node's name.
+		isCutOff := member.ID == watchedID && member.State == "down"
 		for _, problem := range member.Problems {
-			if member.Self && problem.Code == "no_majority" {
-				return &Error{Status: 503, Code: problem.Code, Detail: node + " reaches too few members"}
-			}
+			isCutOff = isCutOff || member.Self && problem.Code == "no_majority"
+		}
+		if isCutOff {
+			return &Error{Status: 503, Code: "no_majority", Detail: node + " reaches too few members"}
 		}
 	}
 	return err
+}
+
+type answerBody struct {
+	io.ReadCloser
+	nodeID string // Only a watch has one.
 }
 
 // Cache is a copy of all keys with a prefix, which a goroutine keeps current.
@@ -479,7 +489,7 @@ type Cache struct {
 func (c *Client) Watch(ctx context.Context, prefix string, onChange func(string, Entry)) (*Cache, error) {
 	cache := &Cache{client: c, onChange: onChange, entries: map[string]Entry{}}
 	var node string
-	var stream io.ReadCloser
+	var stream *answerBody
 	load := func(next string) (err error) {
 		node = next
 		stream, err = cache.load(ctx, node, prefix)
@@ -533,7 +543,7 @@ func (c *Cache) setErr(err error) {
 }
 
 // load begins the watch before it lists the keys, so no change is missed.
-func (c *Cache) load(ctx context.Context, node, prefix string) (io.ReadCloser, error) {
+func (c *Cache) load(ctx context.Context, node, prefix string) (*answerBody, error) {
 	stream, err := c.client.open(ctx, "GET", node+"/v1/watch?after=list&heartbeat=2&prefix="+escape(prefix), nil, nil)
 	if err != nil {
 		return nil, err
@@ -571,16 +581,16 @@ func (c *Cache) list(ctx context.Context, node, prefix string) error {
 }
 
 // monitor checks the watched node. After an error, it returns as soon as any node is healthy.
-func (c *Cache) monitor(ctx context.Context, node string) {
+func (c *Cache) monitor(ctx context.Context, node, watchedID string) {
 	nodes := c.client.Nodes
 	for sleepUpTo(ctx, checkTime); ctx.Err() == nil; sleepUpTo(ctx, checkTime) {
-		if err := c.client.problemOf(ctx, node); err != nil && ctx.Err() == nil {
+		if err := c.client.problemOf(ctx, node, watchedID); err != nil && ctx.Err() == nil {
 			c.setErr(err)
 		}
 		current := int(c.client.current.Load())
 		for step := 1; step <= len(nodes) && c.Err() != nil; step++ {
 			index := (current + step) % len(nodes)
-			if c.client.problemOf(ctx, strings.TrimSuffix(nodes[index], "/")) == nil {
+			if c.client.problemOf(ctx, strings.TrimSuffix(nodes[index], "/"), "") == nil {
 				c.client.current.Store(int32(index))
 				return
 			}
@@ -588,12 +598,12 @@ func (c *Cache) monitor(ctx context.Context, node string) {
 	}
 }
 
-func (c *Cache) follow(ctx context.Context, node, prefix string, stream io.ReadCloser) error {
+func (c *Cache) follow(ctx context.Context, node, prefix string, stream *answerBody) error {
 	defer stream.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
-		c.monitor(ctx, node)
+		c.monitor(ctx, node, stream.nodeID)
 		cancel()
 		stream.Close()
 	}()

@@ -98,13 +98,13 @@ async function* gathered(parts) {
   await reading;
 }
 
-// A transport returns the status of the answer, and a function that reads the next part of its body.
+// A transport returns the status of the answer, its node id, and a function that reads the next part of its body.
 async function fetchTransport(url, request) {
   // With `redirect: "error"`, Node.js no longer aborts the body after a garbage collection.
   const answer = await fetch(url, { ...request, redirect: "manual", cache: "no-store" });
   if (answer.status < 400 && !answer.ok) throw new Error("unexpected redirect");
   const reader = answer.body.getReader();
-  return { status: answer.status, read: () => reader.read() };
+  return { status: answer.status, nodeId: answer.headers.get("DynaKV-Node"), read: () => reader.read() };
 }
 
 // fetch() cannot trust a certificate authority for one server only.
@@ -114,7 +114,7 @@ function httpsTransport(https, ca) {
     new Promise((resolve, reject) => {
       const onAnswer = (answer) => {
         const parts = answer[Symbol.asyncIterator]();
-        resolve({ status: answer.statusCode, read: () => parts.next() });
+        resolve({ status: answer.statusCode, nodeId: answer.headers["dynakv-node"], read: () => parts.next() });
       };
       https.request(url, { ...request, agent }, onAnswer).on("error", reject).end(body);
     });
@@ -250,7 +250,9 @@ export class Client {
     const end = () => ending.abort();
     signal.addEventListener("abort", end);
     const watch = target("/v1/watch", { prefix, after: "list", heartbeat: 2 });
-    const parts = this.#stream(node, watch, { signal: ending.signal, silenceMs: SILENCE_MS });
+    let watchedId;
+    const onNodeId = (id) => (watchedId = id);
+    const parts = this.#stream(node, watch, { signal: ending.signal, onNodeId, silenceMs: SILENCE_MS });
     const rereads = new Map(); // A listed key may have had its `expire` before the watch. Read it again.
     const list = async () => {
       // A node that is behind answers listings through other nodes, but its events are late.
@@ -260,7 +262,7 @@ export class Client {
     try {
       await parts.next(); // The watch begins before the listing, so no change is missed.
       await list();
-      this.#monitor(node, cache, ending.signal).then(end);
+      this.#monitor(node, watchedId, cache, ending.signal).then(end);
       yield;
       let rest = "";
       let checkedMs = performance.now();
@@ -294,12 +296,12 @@ export class Client {
   }
 
   // Checks the watched node. After an error, it returns as soon as any node is healthy.
-  async #monitor(node, cache, ended) {
+  async #monitor(node, watchedId, cache, ended) {
     let timer;
     ended.addEventListener("abort", () => clearTimeout(timer));
     while (!ended.aborted) {
       await new Promise((resolve) => (timer = setTimeout(resolve, CHECK_MS)));
-      const problem = await this.#problemOf(node, ended);
+      const problem = await this.#problemOf(node, ended, watchedId);
       if (problem && !ended.aborted) cache.error = problem;
       for (let step = 1; step <= this.#nodes.length && cache.error && !ended.aborted; step++) {
         const index = (this.#nodes.indexOf(node) + step) % this.#nodes.length;
@@ -310,12 +312,13 @@ export class Client {
     }
   }
 
-  // Returns why a node may lack recent writes, or undefined.
-  async #problemOf(node, signal) {
+  // Returns why a node may lack recent writes, or undefined. The watch may be at another machine of its name.
+  async #problemOf(node, signal, watchedId) {
     try {
       await join(this.#stream(node, "/readyz?reads&current", { signal }));
       const { members } = JSON.parse(await join(this.#stream(node, "/v1/cluster", { signal })));
-      if (members.some((each) => each.self && each.problems?.some(({ code }) => code === "no_majority")))
+      const isDown = members.some((each) => each.id === watchedId && each.state === "down");
+      if (isDown || members.some((each) => each.self && each.problems?.some(({ code }) => code === "no_majority")))
         return new DynaKVError("no_majority", `${node.url} reaches too few members`);
     } catch (error) {
       return error;
@@ -351,7 +354,7 @@ export class Client {
   }
 
   // Sends a request. Yields an empty text when the head of the answer has arrived, then the body in parts.
-  async *#stream(node, path, { headers, isWrite, signal, silenceMs = ANSWER_MS, ...request } = {}) {
+  async *#stream(node, path, { headers, isWrite, signal, onNodeId, silenceMs = ANSWER_MS, ...request } = {}) {
     const controller = new AbortController();
     const abort = () => controller.abort();
     const within = (ms, promise) => {
@@ -371,6 +374,7 @@ export class Client {
       // fetch() repeats a request after a 421, so the next write needs the probe.
       node.answeredMs = answer.status === 421 ? -Infinity : performance.now();
       if (answer.status !== 200) throw errorOf(answer.status, await join(textOf(answer)));
+      onNodeId?.(answer.nodeId);
       yield "";
       yield* textOf(answer);
     } catch (error) {

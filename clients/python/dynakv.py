@@ -283,13 +283,14 @@ class Client:
             found.update(self._read_many(node, gone, "quorum"))
         return found
 
-    def _problem_of(self, node):
-        """Returns why a node may lack recent writes, or None."""
+    def _problem_of(self, node, watched_id=None):
+        """Returns why a node may lack recent writes, or None. The watch may be at another machine of its name."""
         try:
             self._send(node, "GET", "/readyz?reads&current")
             members = json.loads(self._send(node, "GET", "/v1/cluster"))["members"]
             codes = [problem["code"] for each in members if each["self"] for problem in each.get("problems", [])]
-            if "no_majority" in codes:
+            is_down = any(each["id"] == watched_id and each["state"] == "down" for each in members)
+            if "no_majority" in codes or is_down:
                 return Error("no_majority", f"{node.netloc} reaches too few members")
         except Exception as error:
             return error
@@ -368,7 +369,8 @@ class Cache:
             sock.settimeout(_SILENCE_SECONDS)
             threading.Thread(target=_read_events, args=[stream, events, ended], daemon=True).start()
             rereads = self._list(node)  # The watch has begun before the listing, so no change is missed.
-            threading.Thread(target=self._monitor, args=[node, sock, ended], daemon=True).start()
+            watched_id = stream.getheader("DynaKV-Node")
+            threading.Thread(target=self._monitor, args=[node, watched_id, sock, ended], daemon=True).start()
             checked = time.monotonic()
             while True:
                 yield
@@ -390,11 +392,11 @@ class Cache:
             _take_all(events, 0)  # The reader may wait for room in the queue.
             connection.close()
 
-    def _monitor(self, node, sock, ended):
+    def _monitor(self, node, watched_id, sock, ended):
         """Checks the watched node. After an error, it ends the watch as soon as any node is healthy."""
         nodes = self._client._nodes
         while not ended.wait(_CHECK_SECONDS):
-            if (problem := self._client._problem_of(node)) and not ended.is_set():
+            if (problem := self._client._problem_of(node, watched_id)) and not ended.is_set():
                 self.error = problem
             for step in range(1, len(nodes) + 1):
                 index = (nodes.index(node) + step) % len(nodes)

@@ -27,11 +27,16 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         if not self.path.startswith("/v1/watch"):
-            return self.answer(200, {"members": []} if self.path == "/v1/cluster" else self.server.stored)
+            return self.answer(200, self.server.cluster if self.path == "/v1/cluster" else self.server.stored)
         self.server.watches += 1
-        self.wfile.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n\n\r\n")
+        self.wfile.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\nDynaKV-Node: node%d\r\n" % self.server.watches
+                         + b"Transfer-Encoding: chunked\r\n\r\n1\r\n\n\r\n")
         while True:  # The client must end the connection.
-            self.wfile.write(b"".join(b"%x\r\n%s\r\n" % (len(chunk), chunk) for chunk in self.server.events.get()))
+            try:
+                chunks = self.server.events.get(timeout=2)
+            except queue.Empty:
+                chunks = [b":\n\n"]
+            self.wfile.write(b"".join(b"%x\r\n%s\r\n" % (len(chunk), chunk) for chunk in chunks))
 
     def do_POST(self):
         gets = [json.loads(line) for line in self.rfile.read(int(self.headers["Content-Length"])).splitlines()]
@@ -88,7 +93,7 @@ class ClientTests:
     def connect_to_script(self, *replies, first_port=1):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), ScriptedNode)
         server.replies, server.writes, server.events = list(replies), [], queue.Queue()
-        server.stored = {"value": 1, "version": "a"}
+        server.stored, server.cluster = {"value": 1, "version": "a"}, {"members": []}
         server.stale, server.current, server.batches, server.watches = {}, {}, 0, 0
         threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
         self.addCleanup(server.server_close)
@@ -138,6 +143,14 @@ class ClientTests:
                           b'event: put\ndata: {"key":"c","version":"w","size":1}\n\n'])
         wait_for(lambda: sorted(self.call("changes"), key=lambda change: change[0]),
                  [["a", 1], ["a", None], ["b", 1], ["c", 2]])
+
+    def test_cache_leaves_member_that_is_down(self):
+        server = self.connect_to_script()
+        server.stored = {"keys": []}
+        # Another machine of the same name answers the checks.
+        server.cluster = {"members": [{"id": "node1", "state": "down", "self": False}]}
+        self.call("watch")
+        wait_for(lambda: server.watches, 2)
 
     def test_cache_reads_key_again_after_failed_line(self):
         server = self.connect_to_script()
