@@ -179,6 +179,7 @@ Exchange download(Access access, const Sink &sink, const std::function<bool()> &
     QElapsedTimer waited;
     waited.start();
     bool hasWaited = false;
+    bool hasRepeatedName = false;
     while (true) {
         Session session(access);
         base::Endpoint node = access.nodes.front();
@@ -210,7 +211,11 @@ Exchange download(Access access, const Sink &sink, const std::function<bool()> &
         if (isUnable)
             exchange.failure.message.prepend(node.toString() + ": ");
         if (isUnable || exchange.status == 0) {
-            if (std::erase(access.nodes, node) == 0 || access.nodes.empty())
+            const bool mayHaveOtherMachine = member.isEmpty() &&
+                                             session.access().machine.first == node &&
+                                             !std::exchange(hasRepeatedName, true);
+            if (!mayHaveOtherMachine &&
+                (std::erase(access.nodes, node) == 0 || access.nodes.empty()))
                 return exchange;
             printNote(exchange.failure.message + "; asking another node");
             waited.restart();

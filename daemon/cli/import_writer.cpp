@@ -15,7 +15,9 @@ constexpr int kInFlightMax = 4;
 constexpr qint64 kBytesInFlightMax = qint64{32} << 20;
 /// The number of records that a node writes at once.
 constexpr std::size_t kBatchLines = 1000;
-constexpr qsizetype kBatchBytes = qsizetype{1} << 20;
+constexpr qsizetype kBatchBytesMax = qsizetype{1} << 20;
+/// Batches grow until one takes this long. Larger ones would time out behind a slow tunnel.
+constexpr qsizetype kBatchMs = 2000;
 /// Limits how many finished records can wait for an unfinished one before them.
 constexpr std::size_t kSlotsMax = 16'384;
 
@@ -91,12 +93,12 @@ void ImportWriter::collect(qint64 number)
                               record.contentType,
                               {},
                               ttlSeconds(record, wallMs)};
-    const auto text = value.bytes.size() < kBatchBytes
+    const auto text = value.bytes.size() < kBatchBytesMax
                           ? client::batchLine(record.key, value, m_mode == ImportMode::OnlyMissing)
                           : std::nullopt;
     if (!text)
         return sendAlone(number, value);
-    if (m_collected.size() + text->size() > kBatchBytes)
+    if (m_collected.size() + text->size() > m_batchBytes)
         sendCollected();
     m_collected += *text;
     m_collectedNumbers.push_back(number);
@@ -133,13 +135,23 @@ void ImportWriter::sendCollected()
     if (m_collected.isEmpty())
         return;
     ++m_inFlight;
+    const qsizetype bytes = m_collected.size();
     m_client->batch(std::exchange(m_collected, {}), this,
-                    [this, numbers = std::exchange(m_collectedNumbers, {})](
+                    [this, bytes, numbers = std::exchange(m_collectedNumbers, {})](
                         const client::Answer<std::vector<client::LineAnswer>> &answer) {
                         --m_inFlight;
+                        if (answer.ok())
+                            growBatches(bytes, answer.latencyMs);
                         onBatchAnswer(numbers, answer);
                         Q_EMIT progressed();
                     });
+}
+
+/// Notes that a batch of \a bytes has taken \a tookMs.
+void ImportWriter::growBatches(qsizetype bytes, int tookMs)
+{
+    const qsizetype possible = std::min(2 * bytes, bytes * kBatchMs / std::max(tookMs, 1));
+    m_batchBytes = std::clamp(possible, m_batchBytes, kBatchBytesMax);
 }
 
 void ImportWriter::onBatchAnswer(const std::vector<qint64> &numbers,

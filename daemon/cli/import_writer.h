@@ -73,6 +73,7 @@ private:
     void collect(qint64 number);
     void sendAlone(qint64 number, const client::Value &value);
     void sendCollected();
+    void growBatches(qsizetype bytes, int tookMs);
     void onBatchAnswer(const std::vector<qint64> &numbers,
                        const client::Answer<std::vector<client::LineAnswer>> &answer);
     void onAnswer(qint64 number, const client::LineAnswer &answer, int retryAfterSeconds);
@@ -88,7 +89,8 @@ private:
     ImportCounts m_counts = {};
     QSet<QByteArray> m_openKeys; ///< Of the records that were begun and are not done.
     qint64 m_waiting = 0;        ///< The last record, if its key is open. It must win. 0 if not.
-    QByteArray m_collected = {}; ///< The next batch.
+    qsizetype m_batchBytes = qsizetype{16} << 10; ///< Limit for the next batch.
+    QByteArray m_collected = {};                  ///< The next batch.
     std::vector<qint64> m_collectedNumbers = {};
     QTimer m_collectTimer; ///< Sends the batch when the event loop is idle.
     int m_inFlight = 0;

@@ -6,6 +6,7 @@
 #include <QSignalSpy>
 #include <QTest>
 
+#include <array>
 #include <set>
 
 using namespace dynakv;
@@ -211,18 +212,26 @@ void TestImportWriter::ttlOfPlainLineIsSent()
 
 void TestImportWriter::openRequestsAreLimited()
 {
-    FakeNode node([](const FakeRequest &) { return QByteArray(); });
-    const auto writer = makeWriter(node.endpoint());
-    int count = 0;
-    for (; writer->hasRoom() && count < 10'000; ++count)
-        writer->add(record(count), 0);
-    QCOMPARE(count, 4000);
-    // The bytes of a batch are limited too.
-    const auto other = makeWriter(node.endpoint());
-    const QByteArray value = '"' + QByteArray(10'000, 'x') + '"';
-    for (count = 0; other->hasRoom() && count < 10'000; ++count)
-        other->add(record(count, value), 0);
-    QVERIFY(count > 400 && count < 420);
+    FakeNode node(takenWhole);
+    for (const auto &[valueBytes, least, most] : {std::array{1, 4000, 4000}, {10'000, 400, 420}}) {
+        const auto writer = makeWriter(node.endpoint());
+        const QByteArray value(valueBytes, ' ');
+        // Adds records until four batches are open. Returns how many.
+        auto round = [&, next = 0]() mutable {
+            const int first = next;
+            while (writer->hasRoom() && next - first < 10'000)
+                writer->add(record(next++, '"' + value + '"'), 0);
+            return next - first;
+        };
+        int count = round();
+        QVERIFY(count < least / 2); // The line may be slow, so the first batches are small.
+        for (int i = 0; i < 100 && count < least; ++i) {
+            QVERIFY(idles(*writer));
+            count = round();
+        }
+        QVERIFY(count >= least && count <= most && idles(*writer));
+        QVERIFY(round() <= most);
+    }
 }
 
 void TestImportWriter::bytesInFlightAreLimited()
@@ -355,15 +364,19 @@ void TestImportWriter::errorForAllRecordsStopsTheImport()
 
 void TestImportWriter::doneWaitsForEarlierRecords()
 {
-    FakeNode node([](const FakeRequest &request) {
-        return keysOf(request).contains("k002500") ? QByteArray() : takenWhole(request);
+    int before = -1; // Records before the batch that gets no answer.
+    FakeNode node([&before](const FakeRequest &request) {
+        if (!keysOf(request).contains("k002500"))
+            return takenWhole(request);
+        before = keysOf(request).first().mid(1).toInt();
+        return QByteArray();
     });
     const auto writer = makeWriter(node.endpoint());
     for (int i = 0; i < 4000; ++i)
         writer->add(record(i), 0);
-    QVERIFY(QTest::qWaitFor([&] { return writer->done() == 2000; }, 20'000));
+    QVERIFY(QTest::qWaitFor([&] { return writer->done() == before; }, 20'000));
     QVERIFY(!writer->isIdle());
-    QCOMPARE(writer->counts(), (ImportCounts{2000, 0, 0, 0}));
+    QCOMPARE(writer->counts(), (ImportCounts{before, 0, 0, 0}));
 }
 
 void TestImportWriter::lastOfEqualKeysWins()
