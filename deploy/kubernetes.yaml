@@ -2,7 +2,9 @@
 #   dynakv secret cluster.secret
 #   sed "s/PUT-SECRET-HERE/$(cat cluster.secret)/" kubernetes.yaml | kubectl create -f -
 #   kubectl exec dynakv-0 -- dynakv status
-# Give clients the address https://dynakv:6660, because the addresses of pods change.
+# Give clients all three names: https://dynakv-0.dynakv-nodes:6660, and the same with 1 and 2.
+# A client that takes only one address can use https://dynakv:6660. That Service keeps each client at one
+# pod, also while the pod refuses writes because it is full or cut off.
 apiVersion: v1
 kind: Secret
 metadata: {name: dynakv}

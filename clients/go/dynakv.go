@@ -278,8 +278,8 @@ func (c *Client) atAnyNode(ctx context.Context, isRepeatable bool, attempt func(
 		// If the caller cancels early, that is not the fault of the node.
 		if ctx.Err() != context.Canceled || time.Since(began) > slowTime {
 			c.current.Store((index + 1) % int32(len(c.Nodes)))
-			if failure.cause != nil {
-				c.Transport.CloseIdleConnections() // They may lead to an old address.
+			if failure.Code != "overload" {
+				c.Transport.CloseIdleConnections() // A new one may lead to a new address or another node.
 			}
 		}
 		if last == nil || !last.Is(ErrOutcomeUnknown) && (ctx.Err() == nil || failure.Is(ErrOutcomeUnknown)) {

@@ -369,11 +369,15 @@ export class Client {
     signal?.addEventListener("abort", abort);
     try {
       Object.assign(request, { headers: { ...this.#headers, ...headers }, signal: controller.signal });
+      // A new connection to the same address may lead to another node. Browsers ignore this header.
+      if (node.hasRefused) request.headers.Connection = "close";
       const uploadMs = (request.body?.length ?? 0) / UPLOAD_BYTES_PER_MS;
       const answer = await within(ANSWER_MS + LOOKUP_MS + uploadMs, this.#transport(node.url + path, request));
       // fetch() repeats a request after a 421, so the next write needs the probe.
       node.answeredMs = answer.status === 421 ? -Infinity : performance.now();
-      if (answer.status !== 200) throw errorOf(answer.status, await join(textOf(answer)));
+      const refusal = answer.status !== 200 && errorOf(answer.status, await join(textOf(answer)));
+      node.hasRefused = [421, 503].includes(answer.status) && refusal.code !== "overload";
+      if (refusal) throw refusal;
       onNodeId?.(answer.nodeId);
       yield "";
       yield* textOf(answer);

@@ -249,6 +249,8 @@ class Client:
             raise (OutcomeUnknown if is_write else Error)("unavailable", f"{node.netloc}: {error}") from error
         if connection.sock:
             self._idle[node].append((connection, time.monotonic()))
+        if answer.status in (421, 503) and refusal.code != "overload":
+            self.close()  # A new connection to the same address may lead to another node.
         if refusal and refusal.code != "not_found":
             raise refusal
         return None if refusal else text

@@ -31,6 +31,7 @@ namespace {
 constexpr int kBackupPatienceMs = 3'600'000;
 constexpr int kStatusPatienceMs = 15'000;
 constexpr int kProbePauseMs = 2000;
+constexpr int kOtherNodesMax = 100;
 constexpr int kFailedProbesMax = 3; ///< In a row.
 /// How long a backup waits for a compaction, or begins again because partitions move.
 constexpr int kRetryMs = 600'000;
@@ -151,7 +152,12 @@ Exchange downloadWhole(Session &session, const base::Endpoint &node, const Sink 
 {
     Share share = shareOf(session, node);
     if (share.isWhole) {
-        Exchange exchange = downloadFile(session, node, "/v1/backup", sink);
+        // The status must be that of the same node. Behind a load balancer, the others refuse.
+        QByteArray target = "/v1/backup";
+        addParameter(target, "node", share.node.toUtf8());
+        Exchange exchange = downloadFile(session, node, target, sink);
+        for (int i = 0; i < kOtherNodesMax && exchange.failure.problem.code == "other_node"; ++i)
+            exchange = downloadFile(session, node, target, sink);
         if (!isDone(exchange))
             return exchange;
         if (const auto status = client::readCluster(share.answer))

@@ -319,7 +319,9 @@ void Call::tryNextOrReport(Exchange exchange)
     const bool isNotReady = (exchange.status == kUnavailable || isOtherCluster) &&
                             !exchange.failure.outcomeUnknown && m_request.mayFailOver;
     if (isNotReady) {
-        if (m_nodes.size() > 1 || nameHasOtherMachine())
+        // Behind a load balancer, a new connection may lead to another node. But it costs an
+        // overloaded node a handshake.
+        if (m_nodes.size() > 1 || exchange.failure.problem.code != "overload")
             m_pool->noteFailure(m_trip->peer());
         if (nameHasOtherMachine() && retry())
             return;

@@ -34,6 +34,7 @@ class TestDownloads : public QObject
 private Q_SLOTS:
     void cutAnswerIsNotSaved();
     void cutBackupBeginsAgainAtAnotherNode();
+    void backupComesFromTheNodeOfTheStatus();
     void backupWithoutLengthNeedsItsSeal();
     void backupPassesOverFullNode();
     void directoryGetsNoFileOfUnknownMember_data();
@@ -75,6 +76,21 @@ void TestDownloads::cutBackupBeginsAgainAtAnotherNode()
     QCOMPARE(file.readAll(), QByteArray("data"));
     // What has gone into a pipe cannot be taken back.
     QCOMPARE(runWithFakes("backup - --node " + nodes, m_directory.path()).code, 7);
+}
+
+void TestDownloads::backupComesFromTheNodeOfTheStatus()
+{
+    QByteArrayList backups;
+    const test::FakeNode balancer([&backups](const test::FakeRequest &request) {
+        if (request.method != "POST")
+            return nodeAnswer(200, R"({"node_id":"a"})");
+        backups += request.target;
+        return backups.size() < 3 ? nodeAnswer(409, R"({"status":409,"code":"other_node"})")
+                                  : nodeAnswer(200, "data");
+    });
+    const QByteArray line = "backup balanced --node " + balancer.endpoint().toString();
+    QCOMPARE(runWithFakes(line, m_directory.path()).code, 0);
+    QCOMPARE(backups, QByteArrayList(3, "/v1/backup?node=a"));
 }
 
 /// A proxy can end a body that was cut as if it were whole.

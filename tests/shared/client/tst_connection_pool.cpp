@@ -39,6 +39,7 @@ private Q_SLOTS:
     void requestsShareOneConnection();
     void connectionThatTheNodeHasClosedIsNotUsed();
     void failureClosesIdleConnectionsToAllNodes();
+    void refusalClosesTheConnectionUnlessTheNodeIsOverloaded();
     void callbackMayWaitForAnotherRequest();
     void lineBreaksAddNoFields();
     void unknownNameFails();
@@ -118,6 +119,16 @@ void ConnectionPoolTest::failureClosesIdleConnectionsToAllNodes()
     QCOMPARE(ask(node.endpoint()).status, 200);
     QCOMPARE(ask({"127.0.0.1", 1}).status, 0);
     QTRY_COMPARE_WITH_TIMEOUT(node.openConnections(), 0, 60'000);
+}
+
+void ConnectionPoolTest::refusalClosesTheConnectionUnlessTheNodeIsOverloaded()
+{
+    for (const QByteArray code : {"full", "overload"}) {
+        const FakeNode balancer(answering(503, R"({"status":503,"code":")" + code + "\"}"));
+        for (int i = 0; i < 2; ++i)
+            QCOMPARE(ask(balancer.endpoint()).status, 503);
+        QCOMPARE(balancer.acceptedConnections(), code == "full" ? 2 : 1);
+    }
 }
 
 /// The window does that when it opens a dialog.
