@@ -54,8 +54,11 @@ ImportWriter::ImportWriter(const Access &access, ImportMode mode, const ImportPr
 
 bool ImportWriter::hasRoom() const
 {
+    // While batches are small, the line may be slow. Large values must then not share it.
+    const qint64 bytesMax =
+        m_batchBytes < kBatchBytesMax ? kInFlightMax * m_batchBytes : kBytesInFlightMax;
     return m_stopReason.isEmpty() && !m_pauseTimer.isActive() && m_inFlight < kInFlightMax &&
-           m_bytesInFlight < kBytesInFlightMax && m_slots.size() < kSlotsMax && m_waiting == 0;
+           m_bytesInFlight < bytesMax && m_slots.size() < kSlotsMax && m_waiting == 0;
 }
 
 ImportWriter::Slot &ImportWriter::slot(qint64 number)
@@ -111,8 +114,11 @@ void ImportWriter::collect(qint64 number)
 void ImportWriter::sendAlone(qint64 number, const client::Value &value)
 {
     ++m_inFlight;
-    const auto done = [this, number](const client::Answer<client::Receipt> &answer) {
+    const auto done = [this, number,
+                       bytes = value.bytes.size()](const client::Answer<client::Receipt> &answer) {
         --m_inFlight;
+        if (answer.ok())
+            growBatches(bytes, answer.latencyMs);
         const client::Failure &failure = answer.failure;
         onAnswer(number,
                  {answer.ok() ? kOk : failure.problem.status,
@@ -147,7 +153,7 @@ void ImportWriter::sendCollected()
                     });
 }
 
-/// Notes that a batch of \a bytes has taken \a tookMs.
+/// Notes that a request of \a bytes has taken \a tookMs.
 void ImportWriter::growBatches(qsizetype bytes, int tookMs)
 {
     const qsizetype possible = std::min(2 * bytes, bytes * kBatchMs / std::max(tookMs, 1));

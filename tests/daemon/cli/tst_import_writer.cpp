@@ -236,13 +236,18 @@ void TestImportWriter::openRequestsAreLimited()
 
 void TestImportWriter::bytesInFlightAreLimited()
 {
-    FakeNode node([](const FakeRequest &) { return QByteArray(); });
+    FakeNode node(
+        [](const FakeRequest &) { return FakeNode::response(200, R"({"version":"v"})"); });
     const auto writer = makeWriter(node.endpoint());
-    const QByteArray large = '"' + QByteArray(10'000'000, 'x') + '"';
-    int count = 0;
-    for (; writer->hasRoom() && count < 10'000; ++count)
-        writer->add(record(count, large), 0);
-    QCOMPARE(count, 4);
+    const QByteArray large = '"' + QByteArray(11'500'000, 'x') + '"';
+    int next = 0;
+    for (const int expected : {1, 3}) { // At first, the speed of the line is not known.
+        int count = 0;
+        for (; writer->hasRoom() && count < 10; ++count)
+            writer->add(record(next++, large), 0);
+        QCOMPARE(count, expected);
+        QVERIFY(idles(*writer));
+    }
 }
 
 void TestImportWriter::largeRecordGetsItsOwnRequest()
