@@ -8,12 +8,12 @@
 #include "shared/client/answer_reader.h"
 #include "shared/console/stop_signals.h"
 
-#include <QCoreApplication>
 #include <QDir>
 #include <QElapsedTimer>
 #include <QEventLoop>
 #include <QFileInfo>
 #include <QJsonArray>
+#include <QRandomGenerator>
 #include <QThread>
 #include <QTimer>
 
@@ -330,13 +330,14 @@ private:
         std::unique_ptr<base::File> file = {};
         qint64 bytes = 0;
     };
-    /// Another backup to the same file must not disturb this one.
-    static QString draftOf(const QString &path)
+    /// Another backup to the same file must not disturb this one. Process ids repeat in containers.
+    [[nodiscard]] QString draftOf(const QString &path) const
     {
-        return path + QStringLiteral(".partial-%1").arg(QCoreApplication::applicationPid());
+        return path + QStringLiteral(".partial-%1").arg(m_draftId, 0, 16);
     }
 
     base::FileSystem &m_files = base::realFileSystem();
+    const quint64 m_draftId = QRandomGenerator::global()->generate64();
     const console::StopSignals m_signals;
     std::vector<Draft> m_drafts;
 };
