@@ -58,6 +58,14 @@ QByteArray lineOf(const Event &event, const WatchOptions &options)
     return line + '\n';
 }
 
+bool isBehind(const base::api::ClusterStatus &status)
+{
+    return std::ranges::any_of(status.members, [](const base::api::MemberStatus &member) {
+        return member.isSelf && std::ranges::count(member.problems, QByteArray("behind"),
+                                                   &base::api::MemberProblem::code) > 0;
+    });
+}
+
 bool isDown(const QByteArray &id, const base::api::ClusterStatus &status)
 {
     return std::ranges::any_of(status.members, [&id](const base::api::MemberStatus &member) {
@@ -206,7 +214,8 @@ void ChangePrinter::check(std::size_t step)
         request(Method::Get, "/v1/cluster"), m_context.get(),
         [this, step, index](const Exchange &exchange) {
             const auto status = client::readCluster(exchange);
-            const bool isHealthy = status && status->state == "ready" && !isCutOff(*status);
+            const bool isHealthy =
+                status && status->state == "ready" && !isCutOff(*status) && !isBehind(*status);
             if (isHealthy)
                 learnMembers(*status, exchange.node);
             // Behind a load balancer, the stream may come from another node than this answer.
@@ -220,6 +229,8 @@ void ChangePrinter::check(std::size_t step)
                 warn(exchange.failure.message);
             if (status && isCutOff(*status))
                 warn(m_nodes[m_index].toString() + " is cut off from other members");
+            if (status && isBehind(*status))
+                warn(m_nodes[m_index].toString() + " lacks recent writes");
             const std::size_t others = isHealthy ? 0 : m_nodes.size() - 1;
             for (std::size_t i = 0; i < std::min(others, kChecksAtOnceMax); ++i)
                 check(1 + m_checkTurn++ % others);
@@ -254,8 +265,8 @@ Command watchCommand()
     return {.name = "watch",
             .summary = "print changes of keys as they happen",
             .details =
-                "Runs until Ctrl-C. If its node fails or is cut off, it continues at another "
-                "one, which may\nrepeat the changes of the last minutes.",
+                "Runs until Ctrl-C. If its node fails, is cut off or falls behind, it continues at "
+                "another one,\nwhich may repeat the changes of the last minutes.",
             .options = {prefixOption(options->prefix),
                         toggle("values", options->hasValues,
                                "print the new values too, up to 64 KiB each"),

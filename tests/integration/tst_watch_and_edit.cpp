@@ -19,7 +19,8 @@ private Q_SLOTS:
     void initTestCase() { QVERIFY(m_cluster.start()); }
     void editKeepsTextAndExpiry();
     void emptyVisualCountsAsUnset();
-    void watchLeavesNodeThatIsCutOff();
+    void watchLeavesNodeThatLacksChanges_data();
+    void watchLeavesNodeThatLacksChanges();
     void watchLeavesMemberThatIsDownBehindALoadBalancer();
     void watchGoesOnAtAnotherMember();
     void silentWatchBeginsAgain();
@@ -69,14 +70,22 @@ void TestWatchAndEdit::emptyVisualCountsAsUnset()
     QVERIFY2(result.out.contains("stored"), result.err.constData());
 }
 
-void TestWatchAndEdit::watchLeavesNodeThatIsCutOff()
+void TestWatchAndEdit::watchLeavesNodeThatLacksChanges_data()
 {
-    const test::FakeNode cutOff(
-        nodeWith({.state = "ready", .members = {{.isSelf = true, .problems = {{"no_majority"}}}}}));
+    QTest::addColumn<QByteArray>("problem");
+    QTest::newRow("cut off") << QByteArray("no_majority");
+    QTest::newRow("behind") << QByteArray("behind");
+}
+
+void TestWatchAndEdit::watchLeavesNodeThatLacksChanges()
+{
+    QFETCH(const QByteArray, problem);
+    const test::FakeNode lacking(
+        nodeWith({.state = "ready", .members = {{.isSelf = true, .problems = {{problem}}}}}));
     const test::FakeNode healthy(
         nodeWith({.state = "ready"}, "event: put\nid: 1\ndata: {\"key\":\"news\"}\n\n"));
     const ExitResult result =
-        runWithFakes("watch --count 1 --node " + cutOff.endpoint().toString() + ',' +
+        runWithFakes("watch --count 1 --node " + lacking.endpoint().toString() + ',' +
                          healthy.endpoint().toString(),
                      m_cluster.directory());
     QVERIFY2(result.code == 0 && result.out.endsWith("news\n"), result.err.constData());
