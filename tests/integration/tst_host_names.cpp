@@ -252,13 +252,15 @@ void TestHostNames::runningCommandFollowsAName()
 void TestHostNames::backupStaysAtTheMachineThatAnswers()
 {
     QVERIFY(m_cluster->start(kMachines));
-    QVERIFY(replaceFile(QStringLiteral("hosts"), "10.89.0.1 all\n10.89.0.2 all\n"));
-    m_cluster->node(0).pause();
-    const LocalNetwork::OnMachine at(network(), 2);
+    QVERIFY(replaceFile(QStringLiteral("hosts"), "10.89.0.2 all\n10.89.0.3 all\n"));
+    m_cluster->node(1).pause();
+    // The system sorts addresses by their common prefix with its own. Here both have the same.
+    const LocalNetwork::OnMachine at(network(), 0);
     const test::ExitResult backup = test::runClient(
         QProcess::splitCommand(u"backup all.db --node all:6660"), m_directory.path(), {}, 90'000);
-    m_cluster->node(0).resume();
-    QVERIFY2(backup.code == 0, backup.err.constData());
+    m_cluster->node(1).resume();
+    QVERIFY2(backup.code == 0 && !backup.err.contains("asking another node"),
+             backup.err.constData());
 }
 
 void TestHostNames::leaveTakesOnlyTheNamedMember()
