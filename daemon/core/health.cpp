@@ -18,7 +18,8 @@ constexpr qint64 kPushLagMs = 10'000;
 constexpr const char *kSlowDisk = "has a slow disk: writes wait for more than a second";
 constexpr const char *kNotCompacted = "cannot compact its data file";
 constexpr const char *kConnectionsFull =
-    "has no free connection for new clients; raise --max-connections and the limit on open files";
+    "has no free connection for new clients, or for one token; raise --max-connections and the "
+    "limit on open files";
 constexpr const char *kWrongAddress =
     "is not reached at this address by all members; check its firewall, its --advertise, and the "
     "address that it listens on";

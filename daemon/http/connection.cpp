@@ -233,8 +233,10 @@ void Connection::deliver(HttpRequest &request)
         m_client.isAbandoned(m_door.config().abandonedMs))
         return refuse(kAbandoned);
     const quint64 token = request.rights ? request.rights->id : 0;
-    if (token != m_token && !m_door.changeToken(m_token, token))
+    if (token != m_token && !m_door.changeToken(m_token, token)) {
+        m_door.config().whenFull();
         return refuse(kTokenBusy);
+    }
     m_token = token;
     m_phase = Phase::Answering;
     m_deadlineMs = m_door.beginDelivery(*this) / 1000 + m_door.config().answerTimeoutMs;

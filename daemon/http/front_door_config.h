@@ -37,7 +37,8 @@ struct FrontDoorConfig
     std::function<bool(quint64 token)> isRevoked = {};
     /// The Unix time in ms by which tokens expire.
     std::function<qint64()> wallMs = QDateTime::currentMSecsSinceEpoch;
-    /// Called by any HTTP thread, at each sweep, while no new client can be accepted.
+    /// Called by any HTTP thread: at each sweep while no new client can be accepted, and when a
+    /// token is refused because it has its share of the connections.
     std::function<void()> whenFull = [] {};
     std::vector<QByteArray> openPaths = {}; ///< Paths that need no token.
     BodyLimit body = {};

@@ -268,7 +268,9 @@ void TestTokens::clientKeepsItsConnectionAmongStrangers()
 
 void TestTokens::tokenGetsHalfOfAllConnections()
 {
-    ServerFixture fixture(withDoor([](auto &door) {
+    std::atomic<bool> wasFull = false;
+    ServerFixture fixture(withDoor([&wasFull](auto &door) {
+        door.whenFull = [&wasFull] { wasFull = true; };
         door.connectionsMax = 6;
         acceptOneToken(door);
     }));
@@ -285,6 +287,7 @@ void TestTokens::tokenGetsHalfOfAllConnections()
     QCOMPARE(other.ask(getRequest("/livez")).status, 200);
     watching.clear();
     QTRY_COMPARE(fixture.ask(watch).status, 200);
+    QVERIFY(wasFull);
 }
 
 QTEST_GUILESS_MAIN(TestTokens)
