@@ -3,8 +3,8 @@
 #   sed "s/PUT-SECRET-HERE/$(cat cluster.secret)/" kubernetes.yaml | kubectl create -f -
 #   kubectl exec dynakv-0 -- dynakv status
 # Give clients all three names: https://dynakv-0.dynakv-nodes:6660, and the same with 1 and 2.
-# A client that takes only one address can use https://dynakv:6660. That Service keeps each client at one
-# pod, also while the pod refuses writes because it is full or cut off.
+# A client that takes only one address can use https://dynakv:6660. That Service also leads to pods that
+# are full or cut off. So open a new connection after a 503, as our clients do.
 apiVersion: v1
 kind: Secret
 metadata: {name: dynakv}
@@ -25,8 +25,6 @@ kind: Service
 metadata: {name: dynakv}
 spec:
   selector: {app: dynakv}
-  # A watched cache should list the keys at the node that it watches.
-  sessionAffinity: ClientIP
   ports: [{name: api, port: 6660}]
 ---
 apiVersion: policy/v1

@@ -460,6 +460,7 @@ func (c *Client) problemOf(ctx context.Context, node, watchedID string) error {
 			isCutOff = isCutOff || member.Self && problem.Code == "no_majority"
 		}
 		if isCutOff {
+			c.Transport.CloseIdleConnections() // A new one may lead to another node.
 			return &Error{Status: 503, Code: "no_majority", Detail: node + " reaches too few members"}
 		}
 	}

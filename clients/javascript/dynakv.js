@@ -318,8 +318,10 @@ export class Client {
       await join(this.#stream(node, "/readyz?reads&current", { signal }));
       const { members } = JSON.parse(await join(this.#stream(node, "/v1/cluster", { signal })));
       const isDown = members.some((each) => each.id === watchedId && each.state === "down");
-      if (isDown || members.some((each) => each.self && each.problems?.some(({ code }) => code === "no_majority")))
+      if (isDown || members.some((each) => each.self && each.problems?.some(({ code }) => code === "no_majority"))) {
+        node.hasRefused = true;
         return new DynaKVError("no_majority", `${node.url} reaches too few members`);
+      }
     } catch (error) {
       return error;
     }

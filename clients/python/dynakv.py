@@ -293,6 +293,7 @@ class Client:
             codes = [problem["code"] for each in members if each["self"] for problem in each.get("problems", [])]
             is_down = any(each["id"] == watched_id and each["state"] == "down" for each in members)
             if "no_majority" in codes or is_down:
+                self.close()  # A new connection to the same address may lead to another node.
                 return Error("no_majority", f"{node.netloc} reaches too few members")
         except Exception as error:
             return error

@@ -62,6 +62,28 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
         pass
 
 
+class ScriptedBalancer(ScriptedNode):
+    """Keeps connections open. Those that were opened while `server.is_cut_off` lead to a node without a majority."""
+    protocol_version = "HTTP/1.1"
+
+    def setup(self):
+        super().setup()
+        self.is_cut_off = self.server.is_cut_off
+
+    def answer(self, status, body):
+        if self.is_cut_off and self.command == "PUT":
+            status, body, self.server.is_cut_off = 503, {"code": "too_few_replicas", "request_id": "1"}, False
+        if self.is_cut_off and self.path == "/v1/cluster":
+            body = {"members": [{"id": "a", "state": "alive", "self": True, "problems": [{"code": "no_majority"}]}]}
+            self.server.is_cut_off = False
+        text = json.dumps(body).encode()
+        self.send_response(status)
+        self.send_header("Content-Length", len(text))
+        self.send_header("Connection", "close" if self.close_connection else "keep-alive")
+        self.end_headers()
+        self.wfile.write(text)
+
+
 class ClientTests:
     def connect(self, *nodes):
         self.driver = self.start(*self.command, *nodes, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -90,8 +112,9 @@ class ClientTests:
         self.connect(access)
         return nodes
 
-    def connect_to_script(self, *replies, first_port=1):
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), ScriptedNode)
+    def connect_to_script(self, *replies, first_port=1, handler=ScriptedNode):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
+        server.is_cut_off = True
         server.replies, server.writes, server.events = list(replies), [], queue.Queue()
         server.stored, server.cluster = {"value": 1, "version": "a"}, {"members": []}
         server.stale, server.current, server.batches, server.watches = {}, {}, 0, 0
@@ -151,6 +174,16 @@ class ClientTests:
         server.cluster = {"members": [{"id": "node1", "state": "down", "self": False}]}
         self.call("watch")
         wait_for(lambda: server.watches, 2)
+
+    def test_cache_leaves_connection_to_node_without_majority(self):
+        server = self.connect_to_script(handler=ScriptedBalancer)
+        server.stored = {"keys": []}
+        self.call("watch")
+        wait_for(lambda: server.watches > 1, True)
+
+    def test_refused_write_gets_new_connection(self):
+        self.connect_to_script(*[(200, {"version": "v"})] * 5, handler=ScriptedBalancer)
+        self.assertEqual(self.call("put", "k", value=1), "v")
 
     def test_cache_reads_key_again_after_failed_line(self):
         server = self.connect_to_script()
