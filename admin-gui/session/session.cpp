@@ -17,15 +17,11 @@ namespace {
 /// Returns why the node of \a status misses writes. Empty: it does not.
 QByteArray whyOutdated(const ClusterStatus &status)
 {
-    for (const base::api::MemberStatus &member : status.members) {
-        for (const base::api::MemberProblem &problem : member.problems) {
-            if (member.isSelf && problem.code == "no_majority")
-                return "it is cut off from other members";
-            if (member.isSelf && (problem.code == "disk_full" || problem.code == "memory_full" ||
-                                  problem.code == "file_broken"))
-                return "it cannot store changes";
-        }
-    }
+    const base::api::MemberStatus self = status.self();
+    if (self.has("no_majority"))
+        return "it is cut off from other members";
+    if (self.has("disk_full") || self.has("memory_full") || self.has("file_broken"))
+        return "it cannot store changes";
     return {};
 }
 

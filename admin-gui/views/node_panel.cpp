@@ -120,7 +120,7 @@ void NodePanel::showMember(const base::api::MemberStatus &member)
                            member.state == (button->objectName() == u"forget" ? "down" : "alive"));
     const bool mayMonitor = m_session.rights().isUnlimited || m_session.rights().canMonitor;
     if (m_client && mayMonitor && isVisible() && !std::exchange(m_isAsking, true))
-        m_client->ask({.target = "/metrics"}, this,
+        m_client->ask({.target = "/metrics", .member = member.id}, this,
                       [this](const auto &metrics) { addSample(metrics); });
 }
 
@@ -163,8 +163,9 @@ void NodePanel::run(const QString &title, const QByteArray &operation,
     node->setSilenceTimeoutMs(130'000); // A node that leaves can need two minutes to answer.
     const QString what = tr("%1 (%2): ").arg(title, displayKey(member.address));
     setRole(m_result, "muted")->setText(what + tr("running…"));
-    const QByteArray target = "/v1/admin/" + operation + "?node=" + member.id.toPercentEncoding();
-    runToEnd(*node, {client::Method::Post, target}, this, [=, this](const client::Exchange &end) {
+    const client::Request request{
+        .method = client::Method::Post, .target = "/v1/admin/" + operation, .member = member.id};
+    runToEnd(*node, request, this, [=, this](const client::Exchange &end) {
         const QString state = operation == "repair" ? tr("started") : tr("done");
         const QString why = displaySentence(end.failure.message);
         node->deleteLater();

@@ -31,7 +31,6 @@ namespace {
 constexpr int kBackupPatienceMs = 3'600'000;
 constexpr int kStatusPatienceMs = 15'000;
 constexpr int kProbePauseMs = 2000;
-constexpr int kOtherNodesMax = 100;
 constexpr int kFailedProbesMax = 3; ///< In a row.
 /// How long a backup waits for a compaction, or begins again because partitions move.
 constexpr int kRetryMs = 600'000;
@@ -44,28 +43,37 @@ using Sink = std::function<bool(const QByteArray &)>;
 /// The partitions of one node.
 struct Share
 {
-    Exchange answer = {}; ///< The node's status. If that failed, the other fields mean nothing.
-    QString node = {};
-    qint64 step = 0; ///< The step of the layout. 0: every member has every key.
+    Exchange answer = {};   ///< The node's status. If that failed, the other fields mean nothing.
+    QByteArray member = {}; ///< The id of the node.
+    qint64 step = 0;        ///< The step of the layout. 0: every member has every key.
     std::bitset<kPartitions> partitions = {};
     std::array<qsizetype, kPartitions> voters = {}; ///< Their number. 0 without a layout.
     bool isWhole = true;   ///< The node has every key, and is not about to give some away.
     bool isBehind = false; ///< The node knew before its download that it lacks writes.
 };
 
-Share shareOf(Session &session, const base::Endpoint &node)
+/// The id of a member, and the address at which this machine asks for it.
+struct Route
 {
-    Share share;
+    QByteArray member = {};
+    base::Endpoint address = {};
+};
+
+/// Returns the share of \a member at the address \a node, or of any member if that id is empty.
+Share shareOf(Session &session, const base::Endpoint &node, const QByteArray &member)
+{
+    Share share{.member = member};
     // Only a cluster with a layout is asked for the long answer.
     for (const char *target : {"/v1/cluster", "/v1/cluster?placement"}) {
-        share.answer = session.askOnly(node, request(Method::Get, target), kStatusPatienceMs);
+        share.answer =
+            session.askOnly(node, request(Method::Get, target, share.member), kStatusPatienceMs);
         const QJsonValue status = objectIn(share.answer);
-        share.node = status[u"node_id"].toString();
+        share.member = status[u"node_id"].toString().toUtf8();
         share.step = status[u"placement"][u"step"].toInteger();
         const QJsonArray groups = status[u"groups"].toArray();
         for (std::size_t i = 0; i < kPartitions; ++i) {
             const QJsonValue voters = groups.at(static_cast<qsizetype>(i))[u"voters"];
-            share.partitions[i] = share.step == 0 || voters.toArray().contains(share.node);
+            share.partitions[i] = share.step == 0 || voters.toArray().contains(status[u"node_id"]);
             share.voters[i] = voters.toArray().size();
         }
         share.isWhole = share.partitions.all() && status[u"placement"][u"moving"].toInt() == 0;
@@ -116,10 +124,9 @@ bool isSeal(const QByteArray &tail)
     return tail.size() == kSealBytes && tail.startsWith("DYKF") && tail[kTypeOffset] == kSealType;
 }
 
-Exchange downloadFile(Session &session, const base::Endpoint &node, const QByteArray &target,
+Exchange downloadFile(Session &session, const base::Endpoint &node, client::Request wanted,
                       const Sink &sink)
 {
-    client::Request wanted = request(Method::Post, target);
     bool hasBegun = false;
     QByteArray tail;
     wanted.sink = [&](const QByteArray &piece) {
@@ -150,22 +157,20 @@ Exchange downloadFile(Session &session, const base::Endpoint &node, const QByteA
 /// Like downloadFile(), but fails unless the node has all keys, before and afterwards.
 Exchange downloadWhole(Session &session, const base::Endpoint &node, const Sink &sink)
 {
-    Share share = shareOf(session, node);
+    Share share = shareOf(session, node, {});
+    if (!isDone(share.answer))
+        return share.answer;
     if (share.isWhole) {
-        // The status must be that of the same node. Behind a load balancer, the others refuse.
-        QByteArray target = "/v1/backup";
-        addParameter(target, "node", share.node.toUtf8());
-        Exchange exchange = downloadFile(session, node, target, sink);
-        for (int i = 0; i < kOtherNodesMax && exchange.failure.problem.code == "other_node"; ++i)
-            exchange = downloadFile(session, node, target, sink);
+        Exchange exchange =
+            downloadFile(session, node, request(Method::Post, "/v1/backup", share.member), sink);
         if (!isDone(exchange))
             return exchange;
         if (const auto status = client::readCluster(share.answer))
             warnIfCutOff(*status);
-        if (Share after = shareOf(session, node); isDone(after.answer))
+        if (Share after = shareOf(session, node, share.member); isDone(after.answer))
             share = std::move(after);
         if (share.isWhole)
-            return isDone(share.answer) ? exchange : share.answer;
+            return exchange;
     }
     share.answer.failure.message = "each member of this cluster has only a part of the keys; name "
                                    "a directory for their files: dynakv backup DIRECTORY/";
@@ -180,8 +185,7 @@ Exchange downloadWhole(Session &session, const base::Endpoint &node, const Sink 
 Exchange download(Access access, const Sink &sink, const std::function<bool()> &rewind,
                   const QByteArray &member = {})
 {
-    QByteArray memberTarget = "/v1/backup?force";
-    addParameter(memberTarget, "node", member);
+    const client::Request ofMember = request(Method::Post, "/v1/backup?force", member);
     QElapsedTimer waited;
     waited.start();
     bool hasWaited = false;
@@ -206,7 +210,7 @@ Exchange download(Access access, const Sink &sink, const std::function<bool()> &
             return sink(piece);
         };
         Exchange exchange = member.isEmpty() ? downloadWhole(session, node, take)
-                                             : downloadFile(session, node, memberTarget, take);
+                                             : downloadFile(session, node, ofMember, take);
         if (hasBegun && (exchange.status != 0 || !rewind()))
             return exchange;
         const QByteArray &code = exchange.failure.problem.code;
@@ -352,42 +356,31 @@ ExitCode saveBackup(Session &session, const QString &path)
     return size ? print(summaryOf(*size, *exchange, path.toUtf8()) + '\n') : fail(size.error());
 }
 
-/// Downloads one file from each of the nodes of \a members that can give one, and returns their
+/// Downloads one file from each of the \a members that can give one, and returns their
 /// shares. Conflict if the layout is not the same for all files: a write could then be in none.
-base::Result<std::vector<Share>> downloadMembers(const Access &members, const QDir &directory,
-                                                 Drafts &drafts)
+base::Result<std::vector<Share>> downloadMembers(Access access, const std::vector<Route> &members,
+                                                 const QDir &directory, Drafts &drafts)
 {
     const base::Error moved = {base::ErrorCode::Conflict, "partitions are moving between members"};
     std::vector<Share> shares;
-    for (const base::Endpoint &node : members.nodes) {
-        Access access = members;
+    for (const auto &[id, node] : members) {
         access.nodes = {node};
         Session session(access);
-        Share share = shareOf(session, node);
-        if (isDone(share.answer) && share.node.isEmpty())
-            share = Share{{.failure = {.message = "its answer has no node id"}}};
-        if (std::ranges::count(shares, share.node, &Share::node) > 0) {
-            printNote("warning: no file from one member: its address " + node.toString() +
-                      " leads to another one");
-            continue;
-        }
+        Share share = shareOf(session, node, id);
         const qint64 step = shares.empty() ? share.step : shares.front().step;
         if (isDone(share.answer) && share.step == step) {
             // The name comes from the network, so it must not be able to be a path.
-            const QByteArray id = share.node.toUtf8();
             const QString name = QString::fromLatin1(id.toPercentEncoding() + ".db");
             const Exchange current =
-                session.askOnly(node, request(Method::Get, kCurrentTarget), kStatusPatienceMs);
+                session.askOnly(node, request(Method::Get, kCurrentTarget, id), kStatusPatienceMs);
             const auto exchange = drafts.add(directory.absoluteFilePath(name), access, id);
             if (!exchange)
                 return {base::ErrorCode::Io, exchange.error().message};
             // A backup from memory breaks off if partitions move.
-            share = shareOf(session, node);
+            share = shareOf(session, node, id);
             share.isBehind = current.failure.problem.code == "catching_up";
             if (!isDone(*exchange) && (!isDone(share.answer) || share.step == step))
                 share = Share{*exchange};
-            else if (isDone(share.answer) && share.node.toUtf8() != id)
-                share = Share{{.failure = {.message = "this address leads to several members"}}};
         }
         const QByteArray source = node.toString() + ": ";
         const QByteArray &why = share.answer.failure.message;
@@ -429,7 +422,8 @@ ExitCode finishDirectory(const std::vector<Share> &shares, std::size_t members, 
     for (const Share &share : shares) {
         if (share.isBehind)
             printNote("warning: " + share.answer.node.toString() +
-                      " lacks recent writes, so never restore its file alone" +
+                      " lacks recent writes, so never restore its file " + share.member +
+                      ".db alone" +
                       (shares.size() < members ? ". They may be in none of the files" : ""));
     }
     const auto size = drafts.publish();
@@ -440,29 +434,37 @@ ExitCode finishDirectory(const std::vector<Share> &shares, std::size_t members, 
                  "; `dynakvd export` and `dynakv import` fill a new cluster with it\n");
 }
 
-/// Returns an address for each member. If this machine does not reach a member at the address in
-/// \a status, one that the user has named may lead there: a forwarded port, or another network.
-std::vector<base::Endpoint> routesToMembers(Session &session,
-                                            const base::api::ClusterStatus &status,
-                                            const base::Endpoint &asked)
+/// Returns a route for each member. If this machine does not reach a member at the address in
+/// \a status, one that the user has named may lead there: a forwarded port, another network, or a
+/// load balancer.
+std::vector<Route> routesToMembers(Session &session, const base::api::ClusterStatus &status,
+                                   const base::Endpoint &asked)
 {
-    const std::vector<base::Endpoint> listed = client::addressesOf(status, asked);
+    std::vector<Route> routes;
+    std::vector<base::Endpoint> listed;
+    for (const base::api::MemberStatus &member : status.members) {
+        if (member.state == "left" || member.id.isEmpty())
+            continue;
+        const auto address = base::parseEndpoint(member.address);
+        listed.push_back(address ? *address : asked);
+        routes.push_back({member.id, listed.back()});
+    }
     std::vector<base::Endpoint> named = session.nodes();
     std::erase_if(named, [&](const auto &each) { return std::ranges::count(listed, each) > 0; });
-    std::vector<base::Endpoint> routes = listed;
     if (named.empty())
         return routes;
     const std::vector<QByteArray> listedIds = session.idsAt(listed);
     std::vector<QByteArray> namedIds; // Asked only if needed, because a dead address takes time.
-    for (const base::api::MemberStatus &member : status.members) {
-        const auto route = std::ranges::find(routes, member.address, &base::Endpoint::toString);
-        if (member.state == "left" || route == routes.end() ||
-            *(listedIds.begin() + (route - routes.begin())) == member.id)
+    for (std::size_t i = 0; i < routes.size(); ++i) {
+        auto &[member, address] = routes[i];
+        if (listedIds[i] == member)
             continue;
         if (namedIds.empty())
             namedIds = session.idsAt(named);
-        if (const auto id = std::ranges::find(namedIds, member.id); id != namedIds.end())
-            *route = *(named.begin() + (id - namedIds.begin()));
+        if (const auto id = std::ranges::find(namedIds, member); id != namedIds.end())
+            address = *(named.begin() + (id - namedIds.begin()));
+        else if (isDone(session.askOnly(asked, request(Method::Get, "/v1/cluster", member))))
+            address = asked;
     }
     return routes;
 }
@@ -482,13 +484,13 @@ ExitCode saveDirectory(Session &session, const QString &path)
         const auto status = client::readCluster(found);
         if (!isDone(found) || !status)
             return isDone(found) ? failToRead(found, status.error()) : fail(found);
-        Access members = session.access();
-        members.nodes = routesToMembers(session, *status, found.node);
-        members.cluster = status->clusterId;
+        const std::vector<Route> members = routesToMembers(session, *status, found.node);
+        Access access = session.access();
+        access.cluster = status->clusterId;
         Drafts drafts;
-        const auto shares = downloadMembers(members, directory, drafts);
+        const auto shares = downloadMembers(access, members, directory, drafts);
         if (shares)
-            return finishDirectory(*shares, members.nodes.size(), drafts, path.toUtf8());
+            return finishDirectory(*shares, members.size(), drafts, path.toUtf8());
         if (shares.error().code != base::ErrorCode::Conflict)
             return fail(shares.error());
         if (waited.elapsed() >= kRetryMs)

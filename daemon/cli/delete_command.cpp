@@ -128,7 +128,9 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
         addParameter(target, "all", "true");
     else
         addParameter(target, "prefix", options.prefix);
-    client::Request dryRun = request(Method::Delete, target);
+    client::Request wanted{
+        .method = Method::Delete, .target = target, .prefersCurrentMember = true};
+    client::Request dryRun = wanted;
     addParameter(dryRun.target, "dry_run", "true");
     dryRun.isDryRun = true;
     const Exchange status = session.askCluster();
@@ -149,7 +151,6 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
     if (!options.isConfirmed &&
         !isConfirmed((options.isAll ? "Delete ALL " : "Delete ") + keys + which + "?", "--yes"))
         return ExitCode::Usage;
-    client::Request wanted = request(Method::Delete, target);
     applyTo(wanted, options.write);
     wanted.mayRepeat = false; // Ctrl-C would stop only the second of two jobs.
     wanted.isAbandoned = [&session] { return session.isStopped(); };

@@ -96,13 +96,14 @@ Exchange askToOperate(Session &session, const Endpoint &node, QByteArray target)
     const Exchange cluster = session.askOnly(node, request(Method::Get, "/v1/cluster"));
     if (!isDone(cluster))
         return cluster;
+    QByteArray id;
     // A node can also be reached at an address that the members do not know, such as localhost.
     if (const auto status = client::readCluster(cluster)) {
         const std::set<QByteArray> found = membersAt(*status, node.toString());
-        addParameter(target, "node",
-                     found.size() == 1 ? *idOf(*status, *found.begin(), "alive") : status->nodeId);
+        id = found.size() == 1 ? *idOf(*status, *found.begin(), "alive") : status->nodeId;
     }
-    return session.askMember(node, request(Method::Post, target), kOperationPatienceMs);
+    return session.askOnly(node, request(Method::Post, std::move(target), id),
+                           kOperationPatienceMs);
 }
 
 /// Asks a node for an operation without parameters and prints what \a describe makes of its answer.
@@ -125,11 +126,9 @@ QByteArray textIn(const QJsonObject &object, const char *name)
 ExitCode awaitLeave(Session &session, const Endpoint &route, const QByteArray &id,
                     const QByteArray &node)
 {
-    QByteArray target = "/v1/admin/leave";
-    addParameter(target, "node", id);
     for (bool isRepeated = false;; isRepeated = true) {
         const Exchange exchange =
-            session.askMember(route, request(Method::Post, target), kLeavePatienceMs);
+            session.askOnly(route, request(Method::Post, "/v1/admin/leave", id), kLeavePatienceMs);
         const QByteArray &code = exchange.failure.problem.code;
         // A repeated request finds a node that has finished in between.
         if (isDone(exchange) || ((isRepeated || exchange.wasRepeated) && code == "left")) {

@@ -19,21 +19,19 @@ namespace {
 
 constexpr qsizetype kAnswerBytesMax = qsizetype{32} << 20;
 
+/// Returns whether a node has refused for a reason that will not end within seconds.
+bool isLasting(const Exchange &exchange)
+{
+    const QByteArray &code = exchange.failure.problem.code;
+    return code == "full" || code == "left" || code == "too_few_replicas";
+}
+
 /// Returns whether \a request may be sent again, and the cluster may serve it a moment later.
 bool isTemporary(const Exchange &exchange, const client::Request &request)
 {
-    const QByteArray &code = exchange.failure.problem.code;
-    const bool isLasting = code == "full" || code == "left" || code == "too_few_replicas";
     const bool isFromProxy = exchange.requestId.isEmpty();
-    return exchange.status == client::kUnavailable && !isLasting &&
+    return exchange.status == client::kUnavailable && !isLasting(exchange) &&
            (!exchange.failure.outcomeUnknown || (isFromProxy && request.mayRepeat));
-}
-
-/// Notes in \a exchange that an earlier attempt of its write may have been stored.
-void markRepeated(Exchange &exchange)
-{
-    exchange.wasRepeated = true;
-    exchange.failure.outcomeUnknown = !isDone(exchange);
 }
 
 Exchange askAndWait(client::RestClient &client, client::Request request)
@@ -41,13 +39,30 @@ Exchange askAndWait(client::RestClient &client, client::Request request)
     request.answerBytesMax = kAnswerBytesMax;
     QEventLoop loop;
     std::optional<Exchange> answer;
-    client.ask(std::move(request), &loop, [&](const Exchange &exchange) {
+    const auto done = [&](const Exchange &exchange) {
         answer = exchange;
         loop.quit();
-    });
+    };
+    if (request.target == "/v1/cluster" && request.member.isEmpty())
+        client.askStatus(&loop, done);
+    else
+        client.ask(std::move(request), &loop, done);
     if (!answer)
         loop.exec();
     return answer.value_or(Exchange{});
+}
+
+/// Like askAndWait(), but repeats a small request at the address of a lasting refusal. A load
+/// balancer may then choose a node that is not full or cut off.
+Exchange askPastRefusals(client::RestClient &client, client::Request request)
+{
+    constexpr int kRepeatsMax = 4;
+    Exchange exchange = askAndWait(client, request);
+    request.node = exchange.node;
+    const int repeats = request.body.size() <= client::kSmallAnswerMax ? kRepeatsMax : 0;
+    for (int i = 0; i < repeats && isLasting(exchange) && !exchange.failure.outcomeUnknown; ++i)
+        exchange = askAndWait(client, request);
+    return exchange;
 }
 
 constexpr unsigned long kJobPauseMs = 100;
@@ -98,12 +113,14 @@ Exchange Session::ask(const client::Request &request)
     QElapsedTimer elapsed;
     elapsed.start();
     for (bool mayHaveArrived = false;;) {
-        Exchange exchange = noteMachine(askAndWait(*m_client, request));
+        Exchange exchange = noteMachine(askPastRefusals(*m_client, request));
         const bool mayRetry = isTemporary(exchange, request);
         if (mayHaveArrived && !isDone(exchange) && !exchange.failure.outcomeUnknown)
             exchange.failure.noteEarlierAttempt("a proxy may have passed the request on");
-        if (mayHaveArrived)
-            markRepeated(exchange);
+        if (mayHaveArrived) {
+            exchange.wasRepeated = true;
+            exchange.failure.outcomeUnknown = !isDone(exchange);
+        }
         mayHaveArrived = exchange.failure.outcomeUnknown;
         const int pauseMs = std::max(1, exchange.failure.retryAfterSeconds) * 1000;
         if (!mayRetry || elapsed.elapsed() + pauseMs > m_retryMs)
@@ -193,26 +210,6 @@ bool Session::useOtherMember(const std::vector<base::Endpoint> &tried)
     return false;
 }
 
-Exchange Session::askMember(const base::Endpoint &node, const client::Request &request,
-                            int patienceMs)
-{
-    constexpr int kTriesMax = 100;
-    bool mayHaveArrived = false;
-    for (int tries = 1;; ++tries) {
-        Exchange exchange = askOnly(node, request, patienceMs);
-        mayHaveArrived = mayHaveArrived || exchange.failure.outcomeUnknown;
-        if (mayHaveArrived)
-            markRepeated(exchange);
-        if (exchange.failure.problem.code != "other_node")
-            return exchange;
-        if (tries == kTriesMax) {
-            exchange.failure.message +=
-                " If " + node.toString() + " is a load balancer, use the member's own address.";
-            return exchange;
-        }
-    }
-}
-
 base::Endpoint Session::chooseNode(const base::Endpoint &named)
 {
     if (named.isEmpty())
@@ -284,20 +281,9 @@ QJsonObject objectIn(const Exchange &exchange)
     return QJsonDocument::fromJson(exchange.body).object();
 }
 
-client::Request request(Method method, QByteArray target)
+client::Request request(Method method, QByteArray target, QByteArray member)
 {
-    client::Request request;
-    request.method = method;
-    request.target = std::move(target);
-    return request;
-}
-
-void addParameter(QByteArray &target, QByteArrayView name, const QByteArray &value)
-{
-    if (value.isEmpty())
-        return;
-    target += target.contains('?') ? '&' : '?';
-    target.append(name).append('=').append(value.toPercentEncoding());
+    return {.method = method, .target = std::move(target), .member = std::move(member)};
 }
 
 void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status,
@@ -324,11 +310,7 @@ void warnIfCutOff(const base::api::ClusterStatus &status)
 
 void warnIfClockIsWrong(const base::api::ClusterStatus &status)
 {
-    const auto isWrong = [](const base::api::MemberStatus &member) {
-        return member.isSelf && std::ranges::count(member.problems, QByteArray("clock_wrong"),
-                                                   &base::api::MemberProblem::code) > 0;
-    };
-    if (std::ranges::any_of(status.members, isWrong))
+    if (status.self().has("clock_wrong"))
         printNote("warning: the node's clock may be wrong, so values with an expiry may be "
                   "missing; see `dynakv status`");
 }
@@ -337,19 +319,17 @@ ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb)
 {
     const base::Endpoint node = job.node;
     QJsonObject state = objectIn(job)[QLatin1String("job")].toObject();
-    const QByteArray target = "/v1/jobs/" + state[QLatin1String("id")].toString().toUtf8() +
-                              "?node=" + objectIn(job)[QLatin1String("node")].toString().toUtf8();
+    const QByteArray target = "/v1/jobs/" + state[QLatin1String("id")].toString().toUtf8();
+    const QByteArray member = objectIn(job)[QLatin1String("node")].toString().toUtf8();
     ProgressMeter meter(verb, console::isTerminal(stderr));
     QElapsedTimer elapsed;
     elapsed.start();
     while (state[QLatin1String("state")].toString() == QLatin1String("running")) {
         QThread::msleep(kJobPauseMs);
         const Method method = session.isStopped() ? Method::Delete : Method::Get;
-        job = session.askMember(node, request(method, target));
+        job = session.askOnly(node, request(method, target, member));
         if (!isDone(job)) {
-            printNote(job.failure.problem.code == "other_node"
-                          ? node.toString() + " no longer leads to the member that runs the job"
-                          : job.failure.message);
+            printNote(job.failure.message);
             printNote(method == Method::Delete
                           ? "the job may go on; restart the node to end it"
                           : "it is not known how much was done; run the command again");

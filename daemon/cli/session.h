@@ -11,6 +11,7 @@
 
 namespace dynakv::cli {
 
+using client::addParameter;
 using client::Exchange;
 using client::isCutOff;
 using client::Method;
@@ -60,10 +61,6 @@ public:
     void keepToCluster(const Exchange &status);
     /// Sends \a request to \a node only, which may be silent for \a patienceMs.
     Exchange askOnly(const base::Endpoint &node, client::Request request, int patienceMs = 3000);
-    /// Like askOnly(), for a request that names the id of a member. If \a node is a load balancer,
-    /// other members refuse the request. Then it is sent again.
-    Exchange askMember(const base::Endpoint &node, const client::Request &request,
-                       int patienceMs = 3000);
     /// Asks all \a nodes for their ids at the same time. The id of a node that fails is empty.
     [[nodiscard]] std::vector<QByteArray> idsAt(const std::vector<base::Endpoint> &nodes) const;
     /// Makes ask() begin at a member that none of the addresses in \a tried leads to. Returns false
@@ -113,10 +110,9 @@ void warnIfClockIsWrong(const base::api::ClusterStatus &status);
 /// Returns the JSON object in the body, empty if there is none.
 QJsonObject objectIn(const Exchange &exchange);
 
-/// Returns a request without a body for \a target, a path with its query.
-client::Request request(Method method, QByteArray target);
-/// Adds `name=value` to the query of \a target, unless \a value is empty.
-void addParameter(QByteArray &target, QByteArrayView name, const QByteArray &value);
+/// Returns a request without a body for \a target, a path with its query. \a member is the id
+/// of the node that must answer, or empty.
+client::Request request(Method method, QByteArray target, QByteArray member = {});
 
 /// HTTP 202: the node has started a job.
 inline constexpr int kAccepted = 202;

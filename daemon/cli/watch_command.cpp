@@ -58,21 +58,6 @@ QByteArray lineOf(const Event &event, const WatchOptions &options)
     return line + '\n';
 }
 
-bool isBehind(const base::api::ClusterStatus &status)
-{
-    return std::ranges::any_of(status.members, [](const base::api::MemberStatus &member) {
-        return member.isSelf && std::ranges::count(member.problems, QByteArray("behind"),
-                                                   &base::api::MemberProblem::code) > 0;
-    });
-}
-
-bool isDown(const QByteArray &id, const base::api::ClusterStatus &status)
-{
-    return std::ranges::any_of(status.members, [&id](const base::api::MemberStatus &member) {
-        return member.id == id && member.state == "down";
-    });
-}
-
 /// Prints the changes at one node. Moves to another node if that one fails or is cut off.
 class ChangePrinter
 {
@@ -210,32 +195,29 @@ void ChangePrinter::onEnd(const Exchange &exchange)
 void ChangePrinter::check(std::size_t step)
 {
     const std::size_t index = (m_index + step) % m_nodes.size();
-    m_clients[index]->ask(
-        request(Method::Get, "/v1/cluster"), m_context.get(),
-        [this, step, index](const Exchange &exchange) {
-            const auto status = client::readCluster(exchange);
-            const bool isHealthy =
-                status && status->state == "ready" && !isCutOff(*status) && !isBehind(*status);
-            if (isHealthy)
-                learnMembers(*status, exchange.node);
-            // Behind a load balancer, the stream may come from another node than this answer.
-            if (isHealthy && (step > 0 || (m_isStreaming && isDown(m_streamingId, *status))))
-                return follow(index);
-            if (step > 0)
-                return;
-            if (m_isStreaming && isHealthy && std::exchange(m_hasWarned, false))
-                printNote("watching at " + m_nodes[m_index].toString());
-            if (exchange.status == 0)
-                warn(exchange.failure.message);
-            if (status && isCutOff(*status))
-                warn(m_nodes[m_index].toString() + " is cut off from other members");
-            if (status && isBehind(*status))
-                warn(m_nodes[m_index].toString() + " lacks recent writes");
-            const std::size_t others = isHealthy ? 0 : m_nodes.size() - 1;
-            for (std::size_t i = 0; i < std::min(others, kChecksAtOnceMax); ++i)
-                check(1 + m_checkTurn++ % others);
-            QTimer::singleShot(kNodeCheckMs, m_context.get(), [this] { check(0); });
-        });
+    m_clients[index]->askStatus(m_context.get(), [this, step, index](const Exchange &exchange) {
+        const auto status = client::readCluster(exchange);
+        const bool isHealthy = status && client::isCurrent(*status);
+        if (isHealthy)
+            learnMembers(*status, exchange.node);
+        if (isHealthy &&
+            (step > 0 || (m_isStreaming && client::isBetterThanWatched(*status, m_streamingId))))
+            return follow(index);
+        if (step > 0)
+            return;
+        if (m_isStreaming && isHealthy && std::exchange(m_hasWarned, false))
+            printNote("watching at " + m_nodes[m_index].toString());
+        if (exchange.status == 0)
+            warn(exchange.failure.message);
+        if (status && isCutOff(*status))
+            warn(m_nodes[m_index].toString() + " is cut off from other members");
+        if (status && status->self().has("behind"))
+            warn(m_nodes[m_index].toString() + " lacks recent writes");
+        const std::size_t others = isHealthy ? 0 : m_nodes.size() - 1;
+        for (std::size_t i = 0; i < std::min(others, kChecksAtOnceMax); ++i)
+            check(1 + m_checkTurn++ % others);
+        QTimer::singleShot(kNodeCheckMs, m_context.get(), [this] { check(0); });
+    });
 }
 
 void ChangePrinter::warn(const QByteArray &why)

@@ -16,9 +16,10 @@ constexpr ParameterNames kReadNames{"k64", "raw", "meta", "timeout", "r"};
 constexpr ParameterNames kPutNames{"k64", "raw", "ttl", "w", "durability", "timeout"};
 constexpr ParameterNames kPatchNames{"k64", "w", "durability", "timeout", "ttl"};
 constexpr ParameterNames kDeleteNames{"k64", "w", "durability", "timeout"};
-constexpr ParameterNames kListNames{"prefix", "delimiter", "from",   "after",
-                                    "limit",  "reverse",   "values", "search"};
-constexpr ParameterNames kDeleteAllNames{"prefix", "all", "dry_run", "w", "durability", "timeout"};
+constexpr ParameterNames kListNames{"prefix",  "delimiter", "from",   "after", "limit",
+                                    "reverse", "values",    "search", "node"};
+constexpr ParameterNames kDeleteAllNames{"prefix",     "all",     "dry_run", "w",
+                                         "durability", "timeout", "node"};
 
 constexpr std::array kRoutes{
     Route{Method::Get, "/key/{key}", getKey, Need::ReadKey, kReadNames},
@@ -32,9 +33,13 @@ constexpr std::array kRoutes{
     Route{Method::Get, "/membership", getMembership, Need::AnyToken},
     Route{Method::Get, "/v1/keys", getKeys, Need::ReadPrefix, kListNames},
     Route{Method::Delete, "/v1/keys", deleteKeys, Need::WritePrefix, kDeleteAllNames},
-    Route{Method::Get, "/v1/cluster", getCluster, Need::AnyToken, {"placement"}},
+    Route{Method::Get, "/v1/cluster", getCluster, Need::AnyToken, {"placement", "node"}},
     Route{Method::Get, "/livez", getLiveness, Need::Nothing},
-    Route{Method::Get, "/readyz", getReadiness, Need::Nothing, {"verbose", "reads", "current"}},
+    Route{Method::Get,
+          "/readyz",
+          getReadiness,
+          Need::Nothing,
+          {"verbose", "reads", "current", "node"}},
     Route{Method::Get, "/version", getVersion, Need::AnyToken},
     Route{Method::Get, "/", getIndex, Need::Nothing},
     Route{
@@ -43,7 +48,7 @@ constexpr std::array kRoutes{
           "/v1/watch",
           getWatch,
           Need::ReadPrefix,
-          {"prefix", "values", "after", "heartbeat"}},
+          {"prefix", "values", "after", "heartbeat", "node"}},
     Route{Method::Get, "/v1/stats", getStats, Need::Monitoring},
     Route{Method::Get, "/v1/key-replicas/{key}", getKeyReplicas, Need::Everything, {"timeout"}},
     Route{Method::Get, "/v1/key-replicas", getKeyReplicas, Need::Everything, {"k64", "timeout"}},
@@ -64,7 +69,7 @@ constexpr std::array kRoutes{
     Route{Method::Get, "/v1/jobs", getJobs, Need::Monitoring},
     Route{Method::Get, "/v1/jobs/{id}", getJob, Need::AnyToken, {"node"}},
     Route{Method::Delete, "/v1/jobs/{id}", deleteJob, Need::AnyToken, {"node"}},
-    Route{Method::Get, "/metrics", getMetrics, Need::Monitoring},
+    Route{Method::Get, "/metrics", getMetrics, Need::Monitoring, {"node"}},
     Route{Method::Get, "/openapi.json", getDocument, Need::AnyToken},
 };
 
@@ -96,7 +101,8 @@ std::optional<QByteArray> whyForbidden(const Route &route, const HttpRequest &re
 
 /// Returns 409 if the request names another node than this one. All nodes have the same secret, so
 /// somebody on the network path can send a request to any of them.
-std::optional<HttpReply> refusedForOtherNode(const Query &query, const ApiContext &context)
+std::optional<HttpReply> refusedForOtherNode(const HttpRequest &request, const Query &query,
+                                             const ApiContext &context)
 {
     const auto wanted = query.value("node");
     if (!wanted)
@@ -104,6 +110,8 @@ std::optional<HttpReply> refusedForOtherNode(const Query &query, const ApiContex
     const QByteArray self = core::toHex16(context.coordinator.clusterView()->self);
     if (*wanted == self)
         return std::nullopt;
+    if (!request.rights)
+        return problemReply(409, "other_node", "The request is for another node.");
     return problemReply(409, "other_node",
                         "This is node " + self +
                             ", and the request is for another one. Nothing was changed.");
@@ -201,7 +209,7 @@ Answer answerBy(const Route *route, const HttpRequest &request, const ApiContext
             return *std::move(refused);
     }
     if (route->handler != postForget) { // Its `node` is the member to remove.
-        if (auto refused = refusedForOtherNode(*query, context))
+        if (auto refused = refusedForOtherNode(request, *query, context))
             return *std::move(refused);
     }
     return route->handler(request, *query, context);

@@ -25,6 +25,12 @@ constexpr int kLimitSteps = 4;
 constexpr int kLookupMsMax = 12'000;
 /// A node may wait three seconds for other members before it answers.
 constexpr int kExtraForReplicasMs = 1000;
+/// Time for a machine to accept the connection, even if the request itself may take longer.
+constexpr int kConnectMsMax = 5000;
+/// Limit of tries to reach one member through a load balancer.
+constexpr int kRefusalsMax = 200;
+/// The same limit while only one other member has answered. The address may be its own.
+constexpr int kSameRefusalsMax = 16;
 constexpr int kRetryAfterSecondsMax = 3600;
 
 bool isSuccess(int status)
@@ -94,6 +100,12 @@ Call::Call(std::shared_ptr<ConnectionPool> pool, Request request, std::vector<ba
     , m_silenceTimeoutMs(silenceTimeoutMs)
 {
     connect(&m_silence, &QTimer::timeout, this, &Call::noteSilence);
+    m_connect.setSingleShot(true);
+    connect(&m_connect, &QTimer::timeout, this, [this] {
+        const bool hasAlternative = !laterNodes().empty() || m_failure.status != 0;
+        if (hasAlternative && m_trip->waitsForMachine())
+            abortAttempt(FailureKind::TimedOut, "it did not answer in time");
+    });
     connect(&m_total, &QTimer::timeout, this, [this] {
         const qint64 bytes = m_request.body.size() + m_trip->body().size();
         if (++m_totalSteps >= kLimitSteps && m_elapsed.elapsed() >= bytes / kBytesPerMsMin)
@@ -124,6 +136,7 @@ void Call::attempt()
     m_silence.start((m_silenceTimeoutMs + extraMs) / kLimitSteps);
     m_total.start((std::max(kAttemptTotalMs, m_silenceTimeoutMs) + m_request.extraWaitMs) /
                   kLimitSteps);
+    m_connect.start(kConnectMsMax);
     if (m_trip)
         m_trip->deleteLater();
     m_trip = new RoundTrip(*m_pool, m_nodes[m_next], this);
@@ -179,6 +192,8 @@ bool Call::isWorthWaiting() const
 void Call::noteProgress()
 {
     m_silentSteps = 0;
+    if (!m_trip->wasSent()) // The name server may have used up the time.
+        m_connect.start();
     QByteArray &body = m_trip->body();
     if (m_request.sink && isSuccess(m_trip->response().status())) {
         m_total.stop();
@@ -248,6 +263,12 @@ void Call::takeAnswer()
         const int seconds = response.field("retry-after").toInt();
         exchange.failure.retryAfterSeconds = std::clamp(seconds, 0, kRetryAfterSecondsMax);
     }
+    if (exchange.failure.problem.code == "other_node") {
+        if (seekMember(exchange.failure.message))
+            return;
+        exchange.failure.message = exchange.node.toString() + " does not lead to the member " +
+                                   m_request.member + "; use an address of that member";
+    }
     const bool mayBeWritten = m_request.isWrite() && isRefusalOfProxy(exchange);
     m_outcomeUnknown = m_outcomeUnknown || mayBeWritten;
     if (isFromProxyWithoutAnswer(exchange) || (mayBeWritten && !m_request.mayRepeat)) {
@@ -295,8 +316,29 @@ bool Call::retry()
     return true;
 }
 
+/// Asks the same address again after the \a refusal of another member. Returns false at the limit.
+bool Call::seekMember(const QByteArray &refusal)
+{
+    if (m_refusals++ == 0)
+        m_firstRefusal = refusal;
+    m_leadsToSeveral |= refusal != m_firstRefusal;
+    if (m_refusals >= (m_leadsToSeveral ? kRefusalsMax : kSameRefusalsMax) && !acceptAnyMember())
+        return false;
+    m_pool->noteFailure(m_trip->peer()); // Many load balancers choose once for each connection.
+    m_hasRetried = false;
+    attempt();
+    return true;
+}
+
+/// Gives up on a member that was only preferred. Returns false if there is none.
+bool Call::acceptAnyMember()
+{
+    return m_request.prefersCurrentMember && !std::exchange(m_request.member, {}).isEmpty();
+}
+
 void Call::failAttempt(FailureKind kind, const QByteArray &why)
 {
+    acceptAnyMember();
     const base::Endpoint node = m_nodes[m_next];
     Exchange exchange{.failure = {kind, node.toString() + ": " + why},
                       .node = node,
@@ -318,6 +360,8 @@ void Call::tryNextOrReport(Exchange exchange)
     const bool isOtherCluster = exchange.status == kOtherCluster;
     const bool isNotReady = (exchange.status == kUnavailable || isOtherCluster) &&
                             !exchange.failure.outcomeUnknown && m_request.mayFailOver;
+    if (exchange.status == kUnavailable || isOtherCluster)
+        acceptAnyMember();
     if (isNotReady) {
         // Behind a load balancer, a new connection may lead to another node. But it costs an
         // overloaded node a handshake.
@@ -348,6 +392,7 @@ void Call::tryNextOrReport(Exchange exchange)
     exchange.failure.outcomeUnknown =
         !succeeded && (exchange.failure.outcomeUnknown || m_outcomeUnknown);
     exchange.failure.isUntrusted = m_isUntrusted && exchange.status == 0;
+    exchange.member = m_request.member;
     exchange.wasRepeated = m_outcomeUnknown;
     exchange.failed = std::move(m_failed);
     if (exchange.status == 0 && exchange.failed.size() > 1)

@@ -47,11 +47,13 @@ private:
     [[nodiscard]] bool maySendAgain() const;
     [[nodiscard]] bool nameHasOtherMachine() const;
     bool retry();
+    bool seekMember(const QByteArray &refusal);
+    bool acceptAnyMember();
     void failAttempt(FailureKind kind, const QByteArray &why);
     void tryNextOrReport(Exchange exchange);
 
     const std::shared_ptr<ConnectionPool> m_pool;
-    const Request m_request;
+    Request m_request;
     const std::vector<base::Endpoint> m_nodes;
     const int m_silenceTimeoutMs;
     Done m_done;
@@ -60,15 +62,19 @@ private:
     RoundTrip *m_trip = nullptr; ///< The latest attempt.
     QTimer m_silence;
     QTimer m_total;
+    QTimer m_connect;
     int m_silentSteps = 0;
     int m_totalSteps = 0;
     QElapsedTimer m_elapsed;
-    qint64 m_deliveredBytes = 0;   ///< Bytes of the answer that the sink has got.
-    bool m_isSinkDone = false;     ///< The sink has returned false.
-    bool m_isUntrusted = false;    ///< See Failure::isUntrusted.
-    bool m_hasRetried = false;     ///< This node has got its second attempt.
-    bool m_outcomeUnknown = false; ///< An earlier attempt of a write may have reached a node.
-    QByteArray m_abortReason = {}; ///< Why the client aborted this attempt; empty if it did not.
+    qint64 m_deliveredBytes = 0;    ///< Bytes of the answer that the sink has got.
+    bool m_isSinkDone = false;      ///< The sink has returned false.
+    bool m_isUntrusted = false;     ///< See Failure::isUntrusted.
+    bool m_hasRetried = false;      ///< This node has got its second attempt.
+    bool m_outcomeUnknown = false;  ///< An earlier attempt of a write may have reached a node.
+    int m_refusals = 0;             ///< Answers from other members than Request::member.
+    QByteArray m_firstRefusal = {}; ///< The text names the member that has refused.
+    bool m_leadsToSeveral = false;  ///< Different members have refused.
+    QByteArray m_abortReason = {};  ///< Why the client aborted this attempt; empty if it did not.
     FailureKind m_abortKind = FailureKind::TimedOut;
     Exchange m_failure = {}; ///< The result to report if all nodes fail.
     std::vector<std::pair<base::Endpoint, QByteArray>> m_failed; ///< Nodes that failed, and why.

@@ -77,6 +77,12 @@ void Dial::stop()
     }
 }
 
+bool Dial::waitsForMachine() const
+{
+    return !m_isLookingUp && !m_sockets.isEmpty() &&
+           std::ranges::count(m_sockets, QTcpSocket::ConnectedState, &QTcpSocket::state) == 0;
+}
+
 void Dial::tryNext()
 {
     QList<QHostAddress> untried = m_pool.addressesOf(m_node.host);

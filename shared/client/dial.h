@@ -36,6 +36,8 @@ public:
     void stop();
     /// Returns whether no address is known yet.
     [[nodiscard]] bool waitsForNameServer() const { return m_isLookingUp && m_tried.isEmpty(); }
+    /// Returns whether addresses are being tried, and no machine has accepted the connection.
+    [[nodiscard]] bool waitsForMachine() const;
 
 Q_SIGNALS:
     void progressed();

@@ -9,8 +9,6 @@ namespace dynakv::client {
 namespace {
 
 constexpr int kJobPollMs = 200;
-/// Behind a load balancer, other members refuse to tell about the job.
-constexpr int kRefusalsMax = 100;
 
 using Done = std::function<void(const Exchange &)>;
 
@@ -20,14 +18,12 @@ QByteArray bytesOf(const QJsonValue &value)
 }
 
 /// Repeats \a poll until the job has ended.
-void follow(RestClient &client, Request poll, int refusals, QObject *context, const Done &done)
+void follow(RestClient &client, Request poll, QObject *context, const Done &done)
 {
     const auto handle = [=, &client](Exchange exchange) {
         const QJsonDocument job = QJsonDocument::fromJson(exchange.body);
-        if (exchange.failure.problem.code == "other_node" && refusals < kRefusalsMax)
-            return follow(client, poll, refusals + 1, context, done);
         if (exchange.status == 200 && !job[u"ended_at"].isString())
-            return follow(client, poll, 0, context, done);
+            return follow(client, poll, context, done);
         Failure &failure = exchange.failure;
         if (exchange.status != 200) {
             const QByteArray why = exchange.status == 404 || exchange.status == 409
@@ -58,13 +54,12 @@ void runToEnd(RestClient &client, const Request &request, QObject *context, cons
         if (exchange.status != 202)
             return done(exchange);
         const QJsonDocument body = QJsonDocument::fromJson(exchange.body);
-        const Request poll{.target = "/v1/jobs/" +
-                                     bytesOf(body[u"job"][u"id"]).toPercentEncoding() +
-                                     "?node=" + bytesOf(body[u"node"]).toPercentEncoding(),
+        const Request poll{.target = "/v1/jobs/" + bytesOf(body[u"job"][u"id"]).toPercentEncoding(),
                            .node = exchange.node,
+                           .member = bytesOf(body[u"node"]),
                            .mayFailOver = false,
                            .isAbandoned = request.isAbandoned};
-        follow(client, poll, 0, context, done);
+        follow(client, poll, context, done);
     });
 }
 

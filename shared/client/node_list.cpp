@@ -30,13 +30,24 @@ std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
 bool isCutOff(const base::api::ClusterStatus &status)
 {
     const auto showsCut = [&status](const base::api::MemberStatus &member) {
-        const QByteArray code = member.isSelf ? "no_majority" : "connection_broken";
         // With a layout, the node lets other members list, and these may be cut off.
         const bool matters = !member.rttMs || status.placement.hasLayout();
-        return matters &&
-               std::ranges::count(member.problems, code, &base::api::MemberProblem::code) > 0;
+        return matters && member.has(member.isSelf ? "no_majority" : "connection_broken");
     };
     return std::ranges::any_of(status.members, showsCut);
+}
+
+bool isCurrent(const base::api::ClusterStatus &status)
+{
+    const base::api::MemberStatus self = status.self();
+    return status.state == "ready" && !isCutOff(status) && !self.has("behind") &&
+           !self.has("file_broken");
+}
+
+bool mayLackWrites(const base::api::MemberStatus &member)
+{
+    return member.state == "down" || member.state == "suspect" || member.has("behind") ||
+           member.has("file_broken") || member.has("connection_broken");
 }
 
 NodeList::NodeList(std::vector<base::Endpoint> seeds)

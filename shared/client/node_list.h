@@ -15,6 +15,10 @@ std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
 
 /// Returns whether the node of \a status reaches no majority, or not a member that is up.
 bool isCutOff(const base::api::ClusterStatus &status);
+/// Returns whether the node of \a status serves, and gets the writes of the other members.
+bool isCurrent(const base::api::ClusterStatus &status);
+/// Returns whether \a member may miss writes, as another member sees it.
+bool mayLackWrites(const base::api::MemberStatus &member);
 
 /// The nodes that a client knows, up to a limit, and the order in which it asks them.
 class NodeList

@@ -10,14 +10,14 @@
 #include <algorithm>
 
 namespace dynakv::client {
-namespace {
 
-void addParameter(Request &request, const QByteArray &parameter)
+void addParameter(QByteArray &target, QByteArrayView name, const QByteArray &value)
 {
-    request.target += (request.target.contains('?') ? '&' : '?') + parameter;
+    if (value.isEmpty())
+        return;
+    target += target.contains('?') ? '&' : '?';
+    target.append(name).append('=').append(value.toPercentEncoding());
 }
-
-} // namespace
 
 QByteArray keyTarget(const QByteArray &key, const QByteArray &path)
 {
@@ -32,11 +32,11 @@ Request putRequest(const QByteArray &key, const Value &value, int timeoutMs)
     Request request{
         .method = Method::Put, .target = keyTarget(key), .answerBytesMax = kSmallAnswerMax};
     if (value.keepsExpiry)
-        addParameter(request, "ttl=keep");
+        addParameter(request.target, "ttl", "keep");
     else if (value.ttlSeconds > 0)
-        addParameter(request, "ttl=" + QByteArray::number(value.ttlSeconds));
+        addParameter(request.target, "ttl", QByteArray::number(value.ttlSeconds));
     if (value.isRaw) {
-        addParameter(request, "raw");
+        request.target += request.target.contains('?') ? "&raw" : "?raw";
         request.contentType = value.contentType.isEmpty() ? QByteArray("application/octet-stream")
                                                           : value.contentType;
         request.body = value.bytes;
@@ -51,7 +51,7 @@ Request putRequest(const QByteArray &key, const Value &value, int timeoutMs)
                     static_cast<int>(std::min(value.bytes.size(), kValueBytesMax) / 1000);
     if (timeoutMs != 0) {
         request.extraWaitMs = std::max(timeoutMs - kRequestTimeoutMsDefault, 0);
-        addParameter(request, "timeout=" + QByteArray::number(timeoutMs));
+        addParameter(request.target, "timeout", QByteArray::number(timeoutMs));
     }
     return request;
 }

@@ -28,6 +28,12 @@ struct Request
     QByteArray ifNoneMatch = {}; ///< The `If-None-Match` header; empty for none.
     QByteArray cluster = {};     ///< Nodes of another cluster refuse it. Empty: any may answer.
     base::Endpoint node = {};    ///< The only node to ask. Empty: any.
+    /// The id of the member that must answer, sent as `node=`. Behind a load balancer, the request
+    /// is repeated until it reaches that member. Empty: any.
+    QByteArray member = {};
+    /// The request covers many keys, so a member that misses writes would give a short answer.
+    /// RestClient then chooses `member`. Another member may answer if the chosen one does not.
+    bool prefersCurrentMember = false;
     qsizetype answerBytesMax = qsizetype{1} << 20;
     int extraWaitMs = 0; ///< The node may be silent for so much longer than usual.
     /// Once a node has failed, further nodes get only this time to take the request. So several
@@ -63,6 +69,7 @@ struct Exchange
     base::Endpoint node = {};
     /// The IP address that has answered, if the name of `node` stands for several machines.
     QByteArray machine = {};
+    QByteArray member = {}; ///< Request::member, unless the call has given up on that member.
     int latencyMs = 0;
     bool wasRepeated = false; ///< An earlier attempt of this write got no answer.
     /// The nodes that failed, in the order they were asked, each with the reason.
@@ -71,6 +78,8 @@ struct Exchange
 
 inline constexpr qsizetype kSmallAnswerMax = qsizetype{64} << 10;
 
+/// Adds `name=value` to the query of \a target, unless \a value is empty.
+void addParameter(QByteArray &target, QByteArrayView name, const QByteArray &value);
 /// Returns the target of \a key below \a path: `/key/...`, or `/key?k64=...` for the keys `.` and
 /// `..`, which URL classes would remove from a path.
 QByteArray keyTarget(const QByteArray &key, const QByteArray &path = "/key");

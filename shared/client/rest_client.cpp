@@ -26,6 +26,30 @@ constexpr qsizetype kValueAnswerMax = base::limits::kValueBytesMax / 3 * 4 + kSm
 constexpr qsizetype kLinesAnswerMax = 2 * base::limits::kBatchBytesMax;
 /// A page of values is limited to kListAnswerMax, but always has room for its first value.
 constexpr qsizetype kValuesAnswerMax = std::max(kListAnswerMax, kValueAnswerMax);
+/// Further requests for a status, if a load balancer has chosen a member that misses writes.
+constexpr int kOtherMembersMax = 4;
+
+Request statusRequest(const base::Endpoint &node = {})
+{
+    return {.target = "/v1/cluster", .node = node, .answerBytesMax = kListAnswerMax};
+}
+
+/// Returns the answer that \a read makes of \a exchange, or its failure.
+template <typename T, typename Read>
+Answer<T> answerOf(const Exchange &exchange, Read read)
+{
+    Answer<T> answer{{}, exchange.failure, exchange.node, exchange.latencyMs};
+    if (exchange.status / 100 != 2)
+        return answer;
+    if (base::Result<T> value = read(exchange)) {
+        answer.value = *std::move(value);
+    } else {
+        answer.failure.kind = FailureKind::BadAnswer;
+        answer.failure.message = exchange.node.toString() +
+                                 " did not answer like a DynaKV node: " + value.error().message;
+    }
+    return answer;
+}
 
 QByteArray tagOf(const QByteArray &version)
 {
@@ -35,15 +59,11 @@ QByteArray tagOf(const QByteArray &version)
 QByteArray listTarget(const ListQuery &query)
 {
     QByteArray target = "/v1/keys?limit=" + QByteArray::number(query.limit);
-    const auto add = [&target](const char *name, const QByteArray &value) {
-        if (!value.isEmpty())
-            target += '&' + (name + ('=' + value.toPercentEncoding()));
-    };
-    add("prefix", query.prefix);
-    add("from", query.from);
-    add("after", query.after);
-    add("delimiter", query.delimiter);
-    add("search", query.search);
+    addParameter(target, "prefix", query.prefix);
+    addParameter(target, "from", query.from);
+    addParameter(target, "after", query.after);
+    addParameter(target, "delimiter", query.delimiter);
+    addParameter(target, "search", query.search);
     return target;
 }
 
@@ -134,12 +154,18 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
     const bool isStream = request.sink && context;
     auto nodes = request.node.isEmpty() ? m_nodes.candidates(NodeList::Time::clock::now())
                                         : std::vector{request.node};
+    const bool hasPreference = request.prefersCurrentMember && nodes.front() == m_balancer;
+    const QByteArray preferred = hasPreference ? m_currentMember : QByteArray();
+    if (hasPreference)
+        request.member = preferred;
     auto *call = new Call(m_pool, std::move(request), std::move(nodes), m_silenceTimeoutMs, this);
     if (isStream)
         connect(context, &QObject::destroyed, call, &Call::endStream);
-    call->start([this, context = QPointer<QObject>(context),
+    call->start([this, preferred, context = QPointer<QObject>(context),
                  done = std::move(done)](const Exchange &exchange) {
         const QPointer<RestClient> alive(this);
+        if (preferred == m_currentMember && exchange.member.isEmpty())
+            m_currentMember.clear();
         updateNodeInUse(exchange);
         if (alive && context)
             done(exchange);
@@ -150,19 +176,7 @@ template <typename T, typename Read>
 void RestClient::send(Request request, QObject *context, Callback<T> done, Read read)
 {
     ask(std::move(request), context, [done = std::move(done), read](const Exchange &exchange) {
-        Answer<T> answer{{}, exchange.failure, exchange.node, exchange.latencyMs};
-        if (exchange.status >= 200 && exchange.status < 300) {
-            base::Result<T> value = read(exchange);
-            if (value) {
-                answer.value = *std::move(value);
-            } else {
-                answer.failure.kind = FailureKind::BadAnswer;
-                answer.failure.message =
-                    exchange.node.toString() +
-                    " did not answer like a DynaKV node: " + value.error().message;
-            }
-        }
-        done(answer);
+        done(answerOf<T>(exchange, read));
     });
 }
 
@@ -198,33 +212,76 @@ bool RestClient::leaveNode(const base::Endpoint &node)
     return true;
 }
 
+void RestClient::askStatus(QObject *context, std::function<void(const Exchange &)> done)
+{
+    ask(statusRequest(), context, [this, context, done = std::move(done)](const Exchange &answer) {
+        seekCurrentMember(answer, kOtherMembersMax, context, done);
+    });
+}
+
+/// Reports the status in \a answer, or that of a better member at the same address.
+void RestClient::seekCurrentMember(const Exchange &answer, int triesLeft, QObject *context,
+                                   const std::function<void(const Exchange &)> &done)
+{
+    const auto status = readCluster(answer);
+    if (!status || isOwnAddress(answer.node, status->self()))
+        return done(answer);
+    if (isCurrent(*status) || triesLeft == 0) {
+        const bool isBetter =
+            isCurrent(*status) && std::ranges::any_of(status->members, mayLackWrites);
+        m_balancer = answer.node;
+        m_currentMember = isBetter ? status->nodeId : QByteArray();
+        return done(answer);
+    }
+    m_pool->noteFailure(QHostAddress(QString::fromUtf8(answer.machine)));
+    ask(statusRequest(answer.node), context, [=, this](const Exchange &next) {
+        const bool isAnswered = next.status == 200;
+        seekCurrentMember(isAnswered ? next : answer, isAnswered ? triesLeft - 1 : 0, context,
+                          done);
+    });
+}
+
+/// Returns false if \a node is a load balancer, a tunnel or a forwarded port in front of \a member.
+bool RestClient::isOwnAddress(const base::Endpoint &node,
+                              const base::api::MemberStatus &member) const
+{
+    const auto own = base::parseEndpoint(member.address);
+    if (!own || *own == node)
+        return true;
+    return own->port == node.port &&
+           m_pool->addressesOf(node.host).contains(QHostAddress(QString::fromUtf8(own->host)));
+}
+
 void RestClient::cluster(QObject *context, Callback<ClusterStatus> done)
 {
-    send<ClusterStatus>(
-        {.target = "/v1/cluster", .answerBytesMax = kListAnswerMax}, context,
-        [this, context, done = std::move(done)](const Answer<ClusterStatus> &answer) {
-            if (answer.ok() && answer.value->state == "left" && leaveNode(answer.node))
-                return cluster(context, done);
-            if (answer.ok())
-                m_nodes.setMembers(addressesOf(*answer.value, answer.node));
-            if (answer.ok() && m_cluster.isEmpty())
-                m_cluster = answer.value->clusterId;
-            done(answer);
-        },
-        readCluster);
+    askStatus(context, [this, context, done = std::move(done)](const Exchange &exchange) {
+        const auto answer = answerOf<ClusterStatus>(exchange, readCluster);
+        if (answer.ok() && answer.value->state == "left" && leaveNode(answer.node))
+            return cluster(context, done);
+        if (!answer.ok())
+            return done(answer);
+        m_nodes.setMembers(addressesOf(*answer.value, answer.node));
+        if (m_cluster.isEmpty())
+            m_cluster = answer.value->clusterId;
+        Q_EMIT statusReceived(*answer.value);
+        done(answer);
+    });
 }
 
 void RestClient::keys(const ListQuery &query, QObject *context, Callback<KeyPage> done)
 {
-    send<KeyPage>({.target = listTarget(query), .answerBytesMax = kListAnswerMax}, context,
-                  std::move(done), readPage);
+    send<KeyPage>({.target = listTarget(query),
+                   .prefersCurrentMember = true,
+                   .answerBytesMax = kListAnswerMax},
+                  context, std::move(done), readPage);
 }
 
 void RestClient::values(const ListQuery &query, QObject *context, Callback<ValuePage> done)
 {
-    send<ValuePage>(
-        {.target = listTarget(query) + "&values=true", .answerBytesMax = kValuesAnswerMax}, context,
-        std::move(done), readValuePage);
+    send<ValuePage>({.target = listTarget(query) + "&values=true",
+                     .prefersCurrentMember = true,
+                     .answerBytesMax = kValuesAnswerMax},
+                    context, std::move(done), readValuePage);
 }
 
 void RestClient::get(const QByteArray &key, QObject *context, Callback<Value> done,

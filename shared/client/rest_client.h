@@ -70,7 +70,11 @@ public:
     /// Sends any request. \a done gets the answer as it is; answer_reader.h can read it.
     /// A request with a sink ends when \a context is deleted.
     void ask(Request request, QObject *context, std::function<void(const Exchange &)> done);
-    /// The first answer with a cluster id also works like setCluster(), unless that was called.
+    /// Asks for `/v1/cluster`. Behind a load balancer, it prefers a member that gets all writes.
+    /// While other members may not, Request::prefersCurrentMember chooses that member.
+    void askStatus(QObject *context, std::function<void(const Exchange &)> done);
+    /// Works like askStatus(), and learns the members. The first answer with a cluster id also
+    /// works like setCluster(), unless that was called.
     void cluster(QObject *context, Callback<base::api::ClusterStatus> done);
     /// Lists keys, or groups of keys if the query has a delimiter.
     void keys(const ListQuery &query, QObject *context, Callback<base::api::KeyPage> done);
@@ -100,6 +104,8 @@ public:
                 const QByteArray &ifVersion = {});
 
 Q_SIGNALS:
+    /// Emitted when cluster() has got \a status.
+    void statusReceived(const dynakv::base::api::ClusterStatus &status);
     /// Emitted when use() has chosen another node.
     void nodeChosen();
     /// Emitted when \a to became the node in use. \a reason says why \a from failed, for people.
@@ -110,6 +116,10 @@ private:
     template <typename T, typename Read>
     void send(Request request, QObject *context, Callback<T> done, Read read);
     void store(Request request, const Value &value, QObject *context, Callback<Receipt> done);
+    void seekCurrentMember(const Exchange &answer, int triesLeft, QObject *context,
+                           const std::function<void(const Exchange &)> &done);
+    [[nodiscard]] bool isOwnAddress(const base::Endpoint &node,
+                                    const base::api::MemberStatus &member) const;
     void updateNodeInUse(const Exchange &exchange);
     bool leaveNode(const base::Endpoint &node);
 
@@ -117,6 +127,8 @@ private:
     std::shared_ptr<const Credentials> m_credentials;
     QByteArray m_cluster = {};
     NodeList m_nodes;
+    base::Endpoint m_balancer = {}; ///< The address at which askStatus() has found m_currentMember.
+    QByteArray m_currentMember = {}; ///< Its id. Empty if any member will do.
     bool m_failover = true;
     bool m_isReadOnly = false;
     int m_silenceTimeoutMs = 3000;

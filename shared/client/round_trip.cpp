@@ -17,6 +17,7 @@ QByteArray headOf(const Request &request, const base::Endpoint &node,
     constexpr std::array kMethods{"GET ", "PUT ", "POST ", "PATCH ", "DELETE "};
     // Parts of the target and of the fields come from answers. They must not end their line.
     QByteArray target = request.target;
+    addParameter(target, "node", request.member);
     target.replace(' ', "%20").replace('\r', "%0D").replace('\n', "%0A");
     QByteArray head = kMethods.at(static_cast<std::size_t>(request.method)) + target +
                       " HTTP/1.1\r\n"

@@ -27,6 +27,7 @@ public:
     /// Returns why the response is not complete. Empty if it is, and before the end.
     [[nodiscard]] const std::optional<SocketFault> &fault() const { return m_fault; }
     [[nodiscard]] bool waitsForNameServer() const { return m_dial->waitsForNameServer(); }
+    [[nodiscard]] bool waitsForMachine() const { return m_dial->waitsForMachine(); }
     /// Returns whether the node may have got the request.
     [[nodiscard]] bool wasSent() const { return m_wasSent; }
     /// Returns the address that the request was sent to.

@@ -3,6 +3,8 @@
 
 #include "shared/client/rest_client.h"
 
+#include <algorithm>
+
 namespace dynakv::client {
 
 /// Delay of the first request. A watch that is replaced at once costs no connection.
@@ -13,12 +15,19 @@ Request watchRequest(const QByteArray &prefix, bool hasValues, const QByteArray 
 {
     // After a reboot or a change of address, nothing closes the old connection.
     Request request{.target = "/v1/watch?heartbeat=2&prefix=" + prefix.toPercentEncoding(),
+                    .prefersCurrentMember = true,
                     .streamSilenceMs = 6000};
     if (hasValues)
         request.target += "&values=true";
-    if (!lastId.isEmpty())
-        request.target += "&after=" + lastId.toPercentEncoding();
+    addParameter(request.target, "after", lastId);
     return request;
+}
+
+bool isBetterThanWatched(const base::api::ClusterStatus &status, const QByteArray &member)
+{
+    const auto watched = std::ranges::find(status.members, member, &base::api::MemberStatus::id);
+    return isCurrent(status) && watched != status.members.end() && !watched->isSelf &&
+           mayLackWrites(*watched);
 }
 
 Watch::Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handler handler)
@@ -33,6 +42,10 @@ Watch::Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handl
     const auto restart = [this] { m_timer.start(kWatchDelayMs); };
     connect(&client, &RestClient::nodeChanged, this, restart);
     connect(&client, &RestClient::nodeChosen, this, restart);
+    connect(&client, &RestClient::statusReceived, this, [this](const auto &status) {
+        if (isBetterThanWatched(status, m_member))
+            request();
+    });
     m_timer.start(kWatchDelayMs);
 }
 
@@ -43,6 +56,8 @@ void Watch::request()
     m_stream = std::make_unique<QObject>();
     Request request = watchRequest(m_prefix, m_hasValues, m_lastId);
     request.mayFailOver = false;
+    m_member.clear();
+    request.onStream = [this](const QByteArray &member) { m_member = member; };
     request.sink = [this, reader = EventReader()](const QByteArray &piece) mutable {
         const auto events = reader.read(piece);
         if (!events)

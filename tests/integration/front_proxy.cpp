@@ -97,10 +97,10 @@ QByteArray requestOf(const QByteArray &line)
 
 } // namespace
 
-FrontProxy::FrontProxy(Kind kind, const base::Endpoint &backend)
+FrontProxy::FrontProxy(Kind kind, const std::vector<base::Endpoint> &backends)
     : m_kind(kind)
     , m_address(freeAddress())
-    , m_configuration(configurationFor(backend))
+    , m_configuration(configurationFor(backends))
 {
     m_process.setWorkingDirectory(m_directory.path());
     m_process.setStandardOutputFile(path(kind == Kind::Nginx ? "errorOutput" : "forwarded.log"));
@@ -160,11 +160,20 @@ QByteArray FrontProxy::errorOutput() const
     return readFile(path("errors")) + readFile(path("nginx.error"));
 }
 
-QByteArray FrontProxy::configurationFor(const base::Endpoint &backend) const
+QByteArray FrontProxy::configurationFor(const std::vector<base::Endpoint> &backends) const
 {
+    if (m_kind == Kind::RequestBalancer || m_kind == Kind::ConnectionBalancer) {
+        QByteArray text =
+            "global\nnbthread 1\nmaxconn 200\nlisten door\nbalance roundrobin\nbind " +
+            m_address.toString();
+        text += m_kind == Kind::RequestBalancer ? "\nmode http\n" : "\nmode tcp\n";
+        for (const base::Endpoint &backend : backends)
+            text += "server " + backend.host + ' ' + backend.toString() + '\n';
+        return text;
+    }
     QByteArray text = m_kind == Kind::Nginx ? kNginx : kHaproxy;
     text.replace("@ADDRESS@", m_address.toString());
-    text.replace("@BACKEND@", backend.toString());
+    text.replace("@BACKEND@", backends.front().toString());
     text.replace("@LENIENT@",
                  m_kind == Kind::LenientHaproxy ? "option accept-invalid-http-request" : "");
     return text;

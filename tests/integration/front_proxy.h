@@ -19,7 +19,9 @@ public:
     enum class Kind : quint8 {
         Nginx,
         Haproxy,
-        LenientHaproxy, ///< With accept-invalid-http-request.
+        LenientHaproxy,  ///< With accept-invalid-http-request.
+        RequestBalancer, ///< HAProxy without health checks. Each request goes to the next backend.
+        ConnectionBalancer, ///< The same for each connection.
     };
 
     /// A request that the proxy has forwarded.
@@ -29,7 +31,8 @@ public:
         int status = 0;          ///< Status of the answer to the client.
     };
 
-    FrontProxy(Kind kind, const base::Endpoint &backend);
+    /// Only a balancer takes several \a backends.
+    FrontProxy(Kind kind, const std::vector<base::Endpoint> &backends);
     ~FrontProxy();
     Q_DISABLE_COPY_MOVE(FrontProxy)
 
@@ -43,7 +46,7 @@ public:
     [[nodiscard]] QByteArray errorOutput() const;
 
 private:
-    [[nodiscard]] QByteArray configurationFor(const base::Endpoint &backend) const;
+    [[nodiscard]] QByteArray configurationFor(const std::vector<base::Endpoint> &backends) const;
     [[nodiscard]] QString path(const char *name) const;
 
     Kind m_kind;

@@ -109,7 +109,8 @@ void TestBehindProxies::initTestCase()
          {FrontProxy::Kind::Nginx, FrontProxy::Kind::Haproxy, FrontProxy::Kind::LenientHaproxy}) {
         if (!FrontProxy::isInstalled(kind))
             continue;
-        m_proxies[kind] = std::make_unique<FrontProxy>(kind, m_cluster->node(0).address());
+        m_proxies[kind] =
+            std::make_unique<FrontProxy>(kind, std::vector{m_cluster->node(0).address()});
         QVERIFY2(proxy(kind).start(), proxy(kind).errorOutput().constData());
     }
 }
@@ -230,7 +231,7 @@ void TestBehindProxies::judgeDetectsSmuggledRequest()
     const Backend backend = backendOf(naive);
     QVERIFY(test::putKey(backend.port, "mine"));
     QVERIFY(test::putKey(backend.port, "theirs"));
-    FrontProxy proxy(kind, {"127.0.0.1", backend.port});
+    FrontProxy proxy(kind, {base::Endpoint{"127.0.0.1", backend.port}});
     QVERIFY2(proxy.start(), proxy.errorOutput().constData());
     QCOMPARE(verdict(proxy, backend, getRequest("theirs", nextId()), Manner::Pipelined),
              QByteArray());
@@ -246,7 +247,7 @@ void TestBehindProxies::judgeDetectsMisdirectedAnswer()
     NaiveBackend naive(NaiveBackend::Fault::ExpectsNoBodyOfGet);
     const Backend backend = backendOf(naive);
     QVERIFY(test::putKey(backend.port, "theirs"));
-    FrontProxy proxy(kind, {"127.0.0.1", backend.port});
+    FrontProxy proxy(kind, {base::Endpoint{"127.0.0.1", backend.port}});
     QVERIFY2(proxy.start(), proxy.errorOutput().constData());
     const QByteArray fault = verdict(proxy, backend, test::smuggledBeginning(20), Manner::Alone);
     QVERIFY2(fault.startsWith("another client did not get"), fault.constData());

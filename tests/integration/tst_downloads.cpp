@@ -37,7 +37,7 @@ private Q_SLOTS:
     void backupComesFromTheNodeOfTheStatus();
     void backupWithoutLengthNeedsItsSeal();
     void backupPassesOverFullNode();
-    void directoryGetsNoFileOfUnknownMember_data();
+    void backupNeedsTheStatusOfItsNode();
     void directoryGetsNoFileOfUnknownMember();
     void backupPassesOverNodeThatFailsOrVanishes();
     void commandsWaitWhileProxyHasNoNode();
@@ -105,29 +105,30 @@ void TestDownloads::backupWithoutLengthNeedsItsSeal()
     QVERIFY(!QFileInfo::exists(m_directory.filePath(QStringLiteral("unsealed"))));
 }
 
-void TestDownloads::directoryGetsNoFileOfUnknownMember_data()
+void TestDownloads::backupNeedsTheStatusOfItsNode()
 {
-    QTest::addColumn<QByteArray>("firstId");
-    QTest::addColumn<QByteArray>("warning");
-    QTest::newRow("a load balancer") << QByteArray("01") << QByteArray("leads to several members");
-    QTest::newRow("no id") << QByteArray() << QByteArray("has no node id");
+    int statuses = 0;
+    const test::FakeNode node([&statuses](const test::FakeRequest &request) {
+        return nodeAnswer(request.target == "/v1/cluster" && ++statuses == 1 ? 500 : 200, "{}");
+    });
+    const ExitResult result = backUp(node.endpoint().toString(), m_directory.path());
+    QCOMPARE(result.code, 4);
+    QCOMPARE(result.out, "");
 }
 
 void TestDownloads::directoryGetsNoFileOfUnknownMember()
 {
-    QFETCH(const QByteArray, firstId);
-    QFETCH(const QByteArray, warning);
-    base::api::ClusterStatus status;
-    status.nodeId = firstId;
+    base::api::ClusterStatus status{.nodeId = "01"};
     const test::FakeNode node([&status](const test::FakeRequest &request) {
-        if (request.method == "POST")
-            status.nodeId = "02";
-        return nodeAnswer(200, QJsonDocument(toJson(status)).toJson());
+        return request.method == "POST" && request.target.endsWith("node=01")
+                   ? nodeAnswer(409, R"({"status":409,"code":"other_node"})")
+                   : nodeAnswer(200, QJsonDocument(toJson(status)).toJson());
     });
     const QByteArray address = node.endpoint().toString();
     status.members = {{.id = "01", .address = address, .state = "alive"}};
     const ExitResult result = runWithFakes("backup all/ --node " + address, m_directory.path());
-    QVERIFY2(result.code != 0 && result.err.contains(warning), result.err.constData());
+    QVERIFY2(result.code != 0 && result.err.contains("does not lead to the member 01"),
+             result.err.constData());
     QVERIFY(QDir(m_directory.filePath(QStringLiteral("all"))).isEmpty());
 }
 
@@ -244,7 +245,8 @@ void TestDownloads::memberThatIsBehindGivesWarning()
                                                         : QJsonDocument(toJson(status)).toJson());
     });
     status.nodeId = "00000000000000a1";
-    status.members = {{.address = node.endpoint().toString(), .state = "alive"}};
+    status.members = {
+        {.id = status.nodeId, .address = node.endpoint().toString(), .state = "alive"}};
     const ExitResult result =
         runWithFakes("backup behind/ --node " + node.endpoint().toString(), m_directory.path());
     QVERIFY2(result.code == 0 && result.err.contains("lacks recent writes"),

@@ -8,6 +8,8 @@
 #include <QDateTime>
 #include <QJsonArray>
 
+#include <algorithm>
+
 namespace dynakv::base::api {
 namespace {
 
@@ -148,6 +150,17 @@ Result<PlacementStatus> placementFromJson(const QJsonObject &object)
 }
 
 } // namespace
+
+bool MemberStatus::has(const char *code) const
+{
+    return std::ranges::count(problems, code, &MemberProblem::code) > 0;
+}
+
+MemberStatus ClusterStatus::self() const
+{
+    const auto found = std::ranges::find_if(members, &MemberStatus::isSelf);
+    return found == members.end() ? MemberStatus{} : *found;
+}
 
 std::vector<MemberProblem> problemsOf(const ClusterStatus &status)
 {

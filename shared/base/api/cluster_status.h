@@ -55,6 +55,9 @@ struct MemberStatus
     QByteArray zone = {};                     ///< Empty if it has none, or is not reached.
     bool isGivingAway = false;   ///< It wants to leave, and its partitions go to the others.
     bool holdsMovesBack = false; ///< Moving partitions wait for it.
+
+    /// Returns whether one of its problems has \a code.
+    [[nodiscard]] bool has(const char *code) const;
     bool operator==(const MemberStatus &) const = default;
 };
 
@@ -97,6 +100,9 @@ struct ClusterStatus
     /// Tombstones and expired records up to this time are purged (Unix ms); empty if none are yet.
     std::optional<qint64> purgedUpToMs = {};
     PlacementStatus placement = {};
+
+    /// Returns the entry of the answering node. It is empty if the answer has none.
+    [[nodiscard]] MemberStatus self() const;
     bool operator==(const ClusterStatus &) const = default;
 };
 

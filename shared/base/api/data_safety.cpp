@@ -23,25 +23,20 @@ QByteArray allKeysAre(qint64 count)
                         : "All " + QLocale(QLocale::English).toString(count).toUtf8() + " keys are";
 }
 
-bool has(const MemberStatus &member, const char *problem)
-{
-    return std::ranges::count(member.problems, problem, &MemberProblem::code) > 0;
-}
-
 bool missesWrites(const MemberStatus &member)
 {
-    return has(member, "file_broken") || has(member, "behind");
+    return member.has("file_broken") || member.has("behind");
 }
 
 bool isFull(const MemberStatus &member)
 {
-    return has(member, "disk_full") || has(member, "memory_full");
+    return member.has("disk_full") || member.has("memory_full");
 }
 
 /// Returns whether \a member is up, but has no connection to the answering node.
 bool isUnreached(const MemberStatus &member)
 {
-    return !member.isSelf && !member.rttMs && has(member, "connection_broken");
+    return !member.isSelf && !member.rttMs && member.has("connection_broken");
 }
 
 /// Returns whether \a member is full and has other data than \a peer. One of the two must be
@@ -180,7 +175,7 @@ QByteArray unplacedText(const ClusterStatus &status)
 QByteArray waitingText(const ClusterStatus &status, const QByteArray &busy)
 {
     const auto having = [&status](const char *problem) {
-        return addressesOf(status, [problem](const auto &each) { return has(each, problem); });
+        return addressesOf(status, [problem](const auto &each) { return each.has(problem); });
     };
     if (const QByteArray broken = having("file_broken"); !broken.isEmpty())
         return " This waits until you repair the disk of " + broken +

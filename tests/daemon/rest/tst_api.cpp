@@ -248,6 +248,10 @@ void TestApi::nodeThatIsBehindMakesNoBackup()
     HttpRequest ofStranger = request(Method::Get, "/readyz?current");
     ofStranger.rights.reset();
     QCOMPARE(reply(ofStranger).status, 503);
+    ofStranger.query = "node=00000000000000ff";
+    QCOMPARE(reply(ofStranger).status, 409);
+    QVERIFY(
+        !reply(ofStranger).body.contains(core::toHex16(m_api->coordinator.clusterView()->self)));
 }
 
 QTEST_GUILESS_MAIN(TestApi)

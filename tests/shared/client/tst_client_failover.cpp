@@ -3,6 +3,7 @@
 #include "tests/shared/client/answer_waiter.h"
 #include "tests/shared/client/fake_cluster.h"
 
+#include <QJsonDocument>
 #include <QSignalSpy>
 #include <QScopeGuard>
 #include <QTest>
@@ -64,6 +65,7 @@ private Q_SLOTS:
     void otherNodeIsOneThatAnsweredProbe();
     void probeFindsUnreachableMembers();
     void watchOutlastsNodeOfOtherCluster();
+    void preferredMemberIsGivenUp();
     void unsentWriteHasKnownOutcome();
     void unknownOutcomeFromNodeIsReported();
 
@@ -91,6 +93,29 @@ void ClientFailoverTest::cleanup()
 {
     m_client.reset();
     m_cluster.reset();
+}
+
+void ClientFailoverTest::preferredMemberIsGivenUp()
+{
+    const ClusterStatus status{
+        .nodeId = "a",
+        .state = "ready",
+        .members = {{.address = "192.0.2.1:6660", .isSelf = true}, {.state = "down"}}};
+    FakeNode balancer([&status](const FakeRequest &request) {
+        return request.target.endsWith("node=a")
+                   ? FakeNode::response(409, R"({"status":409,"code":"other_node"})")
+                   : FakeNode::response(200, QJsonDocument(toJson(status)).toJson());
+    });
+    m_client = clientOf({balancer.endpoint()});
+    Waiter<ClusterStatus> first;
+    m_client->cluster(&first, first.callback());
+    QVERIFY(first.wait().ok());
+    for (const std::size_t requests : {17U, 1U}) {
+        balancer.forgetSeen();
+        QCOMPARE(ask({.target = "/v1/keys", .prefersCurrentMember = true}).status, 200);
+        QCOMPARE(balancer.seen().size(), requests);
+    }
+    QCOMPARE(ask({.target = "/v1/keys", .member = "a"}).status, 409);
 }
 
 void ClientFailoverTest::deadNodeCausesFailover()
