@@ -165,8 +165,8 @@ Exchange downloadWhole(Session &session, const base::Endpoint &node, const Sink 
             downloadFile(session, node, request(Method::Post, "/v1/backup", share.member), sink);
         if (!isDone(exchange))
             return exchange;
-        if (const auto status = client::readCluster(share.answer))
-            warnIfCutOff(*status);
+        if (const auto status = client::readCluster(share.answer); status && isCutOff(*status))
+            warnOfCutOffNode();
         if (Share after = shareOf(session, node, share.member); isDone(after.answer))
             share = std::move(after);
         if (share.isWhole)

@@ -116,7 +116,7 @@ void avoidCutOffNode(Session &session, Exchange answer)
             return;
         tried.push_back(answer.node);
         if (tried.size() == kDeletersMax || !session.useOtherMember(tried))
-            return warnIfCutOff(*status);
+            return warnOfCutOffNode();
         answer = session.askCluster();
     }
 }

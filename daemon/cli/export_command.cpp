@@ -44,7 +44,7 @@ private:
 
     transfer::ExportFile m_file;
     client::ListQuery m_query = {};
-    base::Endpoint m_checkedNode; ///< The last node that was asked whether it is cut off.
+    bool m_hasWarned = false; ///< Of a node that is cut off.
     RetryPause m_pause;
     QTimer m_patience;  ///< Runs while the export waits for a page.
     qint64 m_total = 0; ///< Estimated number of keys.
@@ -76,9 +76,10 @@ void Exporter::begin(const base::api::ClusterStatus &status)
     if (const auto opened = options().resumes ? m_file.resume(header) : m_file.create(header);
         !opened)
         return end(opened.error());
-    warnIfCutOff(status);
+    m_hasWarned = isCutOff(status);
+    if (m_hasWarned)
+        warnOfCutOffNode();
     warnIfClockIsWrong(status);
-    m_checkedNode = node().nodeInUse();
     // No handler for standard output: it could not run while a write to a full pipe blocks.
     if (m_file.isFile())
         onSignal([this] { stop(ExitCode::Stopped, "stopped"); });
@@ -100,13 +101,8 @@ void Exporter::onPage(const client::Answer<client::ValuePage> &answer)
         return;
     if (!answer.ok())
         return onFailure(answer.failure);
-    if (std::exchange(m_checkedNode, answer.node) != answer.node) {
-        return node().cluster(this, [this, answer](const auto &status) {
-            if (status.ok())
-                warnIfCutOff(*status.value);
-            onPage(answer);
-        });
-    }
+    if (answer.isCutOff && !std::exchange(m_hasWarned, true))
+        warnOfCutOffNode();
     m_pause.succeeded();
     const client::ValuePage &page = *answer.value;
     m_total = std::max(m_total, page.totalEstimate);

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 namespace dynakv::cli {
 namespace {
@@ -104,6 +105,7 @@ ExitCode runList(Session &session, const ListOptions &options)
     qint64 left = options.limit < 0 ? std::numeric_limits<qint64>::max() : options.limit;
     QByteArray after;
     bool isEmpty = true;
+    bool hasWarned = false;
     do {
         QByteArray target = "/v1/keys?limit=" +
                             QByteArray::number(std::min<qint64>(left, base::limits::kPageKeysMax));
@@ -114,9 +116,11 @@ ExitCode runList(Session &session, const ListOptions &options)
         addParameter(target, "from", options.from);
         addParameter(target, "search", options.search);
         addParameter(target, "after", after);
-        const Exchange exchange = session.ask(request(Method::Get, target));
+        const Exchange exchange = session.ask({.target = target, .prefersCurrentMember = true});
         if (!isDone(exchange))
             return fail(exchange);
+        if (exchange.isCutOff && !std::exchange(hasWarned, true))
+            warnOfCutOffNode();
         auto page = options.isJson ? jsonPage(exchange) : textPage(exchange, options);
         if (!page)
             return failToRead(exchange, page.error());

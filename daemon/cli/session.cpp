@@ -301,11 +301,10 @@ ExitCode failAsLeft(const base::Endpoint &node)
                 node.toString() + " has left its cluster; name a member with `dynakv use ADDRESS`");
 }
 
-void warnIfCutOff(const base::api::ClusterStatus &status)
+void warnOfCutOffNode()
 {
-    if (isCutOff(status))
-        printNote("warning: the node is cut off from other members, so its data may lack recent "
-                  "writes; see `dynakv status`");
+    printNote("warning: the node is cut off from other members, so its data may lack recent "
+              "writes; see `dynakv status`");
 }
 
 void warnIfClockIsWrong(const base::api::ClusterStatus &status)

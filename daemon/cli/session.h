@@ -102,8 +102,8 @@ void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStat
 
 /// Says that \a node has left its cluster, and returns the exit code.
 ExitCode failAsLeft(const base::Endpoint &node);
-/// Warns that a copy of the data may be old, if its node is cut off.
-void warnIfCutOff(const base::api::ClusterStatus &status);
+/// Warns that data may be old, because its node is cut off.
+void warnOfCutOffNode();
 /// Warns that the node may take values for expired.
 void warnIfClockIsWrong(const base::api::ClusterStatus &status);
 

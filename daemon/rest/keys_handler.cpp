@@ -32,6 +32,7 @@ struct ListRequest
     store::ListQuery list = {};
     bool hasValues = false;
     QByteArray search = {};
+    bool isCutOff = false; ///< This node may lack recent writes.
 };
 
 /// Reads the parameters of a listing, except `after`.
@@ -99,6 +100,8 @@ HttpReply pageReply(const ListRequest &asked, const store::Listing &listing,
     body += ",\"total_estimate\":" + QByteArray::number(listing.totalEstimate) + '}';
     HttpReply reply = jsonReply(body);
     reply.headers.emplace_back("DynaKV-Event-Id", eventId.toText());
+    if (asked.isCutOff)
+        reply.headers.emplace_back("DynaKV-Cut-Off", "true");
     if (!next.isEmpty())
         reply.headers.emplace_back("Link", linkToNext(asked, next));
     return reply;
@@ -256,6 +259,7 @@ Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &contex
     const auto view = context.coordinator.clusterView();
     const bool hasLayout = !view->placement.groups.isEmpty();
     const EventId eventId = idBeforeListing(context.table, *view);
+    asked->isCutOff = isCutOff(*view);
     list.wallMs = context.wallMs();
     if (const auto after = query.value("after")) {
         const auto cursor = PageCursor::fromText(*after, identityOf(list));

@@ -198,6 +198,10 @@ Answer answerBy(const Route *route, const HttpRequest &request, const ApiContext
     }
     if (const auto why = whyForbidden(*route, request, *query))
         return problemReply(403, "forbidden", *why);
+    if (route->handler != postForget) { // Its `node` is the member to remove.
+        if (auto refused = refusedForOtherNode(request, *query, context))
+            return *std::move(refused);
+    }
     if (route->need == Need::Everything) {
         // A node that has left is no longer told which tokens are revoked.
         const auto view = context.coordinator.clusterView();
@@ -206,10 +210,6 @@ Answer answerBy(const Route *route, const HttpRequest &request, const ApiContext
     }
     if (route->need == Need::Everything && route->method == Method::Post) {
         if (auto refused = refusedBody(request))
-            return *std::move(refused);
-    }
-    if (route->handler != postForget) { // Its `node` is the member to remove.
-        if (auto refused = refusedForOtherNode(request, *query, context))
             return *std::move(refused);
     }
     return route->handler(request, *query, context);

@@ -50,6 +50,7 @@ struct Answer
     Failure failure = {};
     base::Endpoint node = {}; ///< The node that this result comes from.
     int latencyMs = 0;        ///< Duration of the request to that node, without earlier attempts.
+    bool isCutOff = false;    ///< The node of a listing is cut off, so keys may be missing or old.
 
     [[nodiscard]] bool ok() const { return value.has_value(); }
     [[nodiscard]] bool hasStatus(int status) const

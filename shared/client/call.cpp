@@ -238,6 +238,10 @@ void Call::finishAttempt()
     // The node may have closed an idle connection. That is normal, so try it once more.
     if (fault.error == QAbstractSocket::RemoteHostClosedError && retry())
         return;
+    // A load balancer may have chosen another member, which is down.
+    if (fault.error == QAbstractSocket::ConnectionRefusedError && !m_request.member.isEmpty() &&
+        retry())
+        return;
     if (m_abortReason.isEmpty())
         failAttempt(FailureKind::Unreachable, fault.message);
     else
@@ -254,6 +258,7 @@ void Call::takeAnswer()
                       .requestId = response.field("x-request-id"),
                       .durability = response.field("dynakv-durability"),
                       .backupFrom = response.field("dynakv-backup-from"),
+                      .isCutOff = response.field("dynakv-cut-off") == "true",
                       .node = m_nodes[m_next],
                       .latencyMs = static_cast<int>(m_elapsed.elapsed())};
     if (nameHasOtherMachine())

@@ -65,6 +65,7 @@ struct Exchange
     QByteArray requestId = {};  ///< The `X-Request-Id` header, which every node sends.
     QByteArray durability = {}; ///< The `DynaKV-Durability` header.
     QByteArray backupFrom = {}; ///< The `DynaKV-Backup-From` header.
+    bool isCutOff = false;      ///< The `DynaKV-Cut-Off` header of a listing.
     Failure failure = {};
     base::Endpoint node = {};
     /// The IP address that has answered, if the name of `node` stands for several machines.

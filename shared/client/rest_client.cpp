@@ -38,7 +38,7 @@ Request statusRequest(const base::Endpoint &node = {})
 template <typename T, typename Read>
 Answer<T> answerOf(const Exchange &exchange, Read read)
 {
-    Answer<T> answer{{}, exchange.failure, exchange.node, exchange.latencyMs};
+    Answer<T> answer{{}, exchange.failure, exchange.node, exchange.latencyMs, exchange.isCutOff};
     if (exchange.status / 100 != 2)
         return answer;
     if (base::Result<T> value = read(exchange)) {
@@ -149,6 +149,22 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
             context, [done = std::move(done), refused] { done(refused); }, Qt::QueuedConnection);
         return;
     }
+    if (!request.prefersCurrentMember || request.sink)
+        return startCall(std::move(request), context, std::move(done));
+    startCall(request, context, [=, this](const Exchange &first) {
+        if (!first.isCutOff)
+            return done(first);
+        askStatus(context, [=, this](const Exchange &) {
+            if (m_currentMember.isEmpty())
+                return done(first);
+            startCall(request, context, done);
+        });
+    });
+}
+
+void RestClient::startCall(Request request, QObject *context,
+                           std::function<void(const Exchange &)> done)
+{
     request.mayFailOver = request.mayFailOver && m_failover;
     request.cluster = m_cluster;
     const bool isStream = request.sink && context;
@@ -224,7 +240,7 @@ void RestClient::seekCurrentMember(const Exchange &answer, int triesLeft, QObjec
                                    const std::function<void(const Exchange &)> &done)
 {
     const auto status = readCluster(answer);
-    if (!status || isOwnAddress(answer.node, status->self()))
+    if (!status || (answer.machine.isEmpty() && isOwnAddress(answer.node, status->self())))
         return done(answer);
     if (isCurrent(*status) || triesLeft == 0) {
         const bool isBetter =

@@ -116,6 +116,7 @@ private:
     template <typename T, typename Read>
     void send(Request request, QObject *context, Callback<T> done, Read read);
     void store(Request request, const Value &value, QObject *context, Callback<Receipt> done);
+    void startCall(Request request, QObject *context, std::function<void(const Exchange &)> done);
     void seekCurrentMember(const Exchange &answer, int triesLeft, QObject *context,
                            const std::function<void(const Exchange &)> &done);
     [[nodiscard]] bool isOwnAddress(const base::Endpoint &node,

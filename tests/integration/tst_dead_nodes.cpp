@@ -163,7 +163,7 @@ void TestDeadNodes::redirectedLeaveIsRefused()
         cluster.directory());
     QVERIFY(test::waitUntil([&] { return command->state() == QProcess::NotRunning; }, 90'000));
     const QByteArray error = command->readAllStandardError();
-    QVERIFY2(error.contains("the request is for another one"), error.constData());
+    QVERIFY2(error.contains("does not lead to the member"), error.constData());
     QCOMPARE(command->exitCode(), 3);
     QVERIFY(cluster.rest(1).putValue("k", "1"));
 }

@@ -453,7 +453,7 @@ void TestEverydayTasks::failedRenameLeavesNoFile()
 void TestEverydayTasks::failedBackupPointsToLog()
 {
     test::FakeNode node([&node](const test::FakeRequest &request) {
-        node.setClosing(request.target.startsWith("/readyz"));
+        node.setClosing(request.target == "/v1/cluster");
         return test::FakeNode::response(200, "{}", "X-Request-Id: 1\r\n");
     });
     const auto backup =

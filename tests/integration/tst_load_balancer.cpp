@@ -39,6 +39,7 @@ private Q_SLOTS:
     void init();
     void cleanup();
     void exportHasAllKeys();
+    void listHasAllKeysOrWarns();
     void deletionFindsAllKeys();
     void backupHasAllKeys();
     void directoryGetsFileOfEachMember();
@@ -152,6 +153,15 @@ void TestLoadBalancer::exportHasAllKeys()
         const ExitResult result = run("export", first);
         QVERIFY2(result.out.contains("after-the-cut"), result.err.constData());
     }
+}
+
+void TestLoadBalancer::listHasAllKeysOrWarns()
+{
+    const ExitResult balanced = run("list after");
+    QCOMPARE(balanced.out, "after-the-cut\n");
+    QCOMPARE(balanced.err, "");
+    const LocalNetwork::OnMachine cutOff(m_cluster->network(), 0);
+    QVERIFY(test::runClient({QStringLiteral("list")}, m_directory.path()).err.contains("cut off"));
 }
 
 void TestLoadBalancer::deletionFindsAllKeys()

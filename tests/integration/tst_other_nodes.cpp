@@ -32,7 +32,7 @@ FakeNode::Handler cutOffNode(const QByteArray &body)
             .state = "ready",
             .members = {{.isSelf = true, .problems = {{"no_majority"}}}}};
         return request.target == "/v1/cluster" ? test::nodeWith(status)(request)
-                                               : nodeAnswer(200, body);
+                                               : nodeAnswer(200, body, "DynaKV-Cut-Off: true\r\n");
     };
 }
 

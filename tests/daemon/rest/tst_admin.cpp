@@ -187,6 +187,9 @@ private Q_SLOTS:
         QVERIFY(m_api->file.jobs().empty());
         QCOMPARE(ask(Method::Post, "/v1/admin/compact?node=" + self).status, 202);
         QCOMPARE(ask(Method::Post, "/v1/admin/leave").status, 400);
+        // A client behind a load balancer must go on looking for its member.
+        m_api->coordinator.setReadiness(core::Readiness::Left);
+        QCOMPARE(ask(Method::Post, "/v1/backup?node=00000000000000ff").status, 409);
     }
 
     void logLevelIsChangedAndReturned()
