@@ -203,6 +203,8 @@ Exchange download(Access access, const Sink &sink, const std::function<bool()> &
             if (!isDone(found))
                 return found;
             node = found.node;
+            if (!found.machine.isEmpty())
+                session.askCluster(); // Chooses a machine of that name which is not cut off.
         }
         bool hasBegun = false;
         const Sink take = [&](const QByteArray &piece) {

@@ -238,10 +238,6 @@ void Call::finishAttempt()
     // The node may have closed an idle connection. That is normal, so try it once more.
     if (fault.error == QAbstractSocket::RemoteHostClosedError && retry())
         return;
-    // A load balancer may have chosen another member, which is down.
-    if (fault.error == QAbstractSocket::ConnectionRefusedError && !m_request.member.isEmpty() &&
-        retry())
-        return;
     if (m_abortReason.isEmpty())
         failAttempt(FailureKind::Unreachable, fault.message);
     else
