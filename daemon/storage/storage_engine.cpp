@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/storage/storage_engine.h"
+#include "shared/base/mailbox.h"
 
 #include <QElapsedTimer>
 #include <QLoggingCategory>
@@ -202,6 +203,7 @@ void StorageEngine::commitFrame(std::span<CommitRequest> requests, const Done &d
     base::Result<void> written;
     if (hasFile && !m_frame.isEmpty())
         written = writeFrame(m_frame);
+    base::Wakes wakes;
     bool hasAcked = false;
     for (std::size_t i = 0; written && i < requests.size(); ++i) {
         if (!needsNoSync(i))
@@ -209,6 +211,7 @@ void StorageEngine::commitFrame(std::span<CommitRequest> requests, const Done &d
         finish(i, written);
         hasAcked = true;
     }
+    wakes.flush(); // The disk may hang, and the other threads must not wait for it.
     const bool isFirstGroupDone = written.ok();
     if (hasAcked)
         m_ackedEnd = m_dataEnd;

@@ -163,9 +163,7 @@ void StorageWorker::runAndWait(const std::function<void()> &task)
 
 void StorageWorker::run()
 {
-    base::Wakes wakes;
     for (;;) {
-        wakes.flush();
         Batch batch = takeBatch();
         if (batch.empty())
             return;

@@ -23,7 +23,8 @@ public:
 /// is one round of the thread's main loop.
 ///
 /// Waking at once would cost two context switches per task. Where several threads share a core,
-/// this decides how many writes per second are possible.
+/// this decides how many writes per second are possible. A turn must not block: until its end, the
+/// tasks of other threads in the same mailbox wait too.
 ///
 /// Thread: collects for the thread that created it. If a thread has several, the newest collects.
 class Wakes

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/storage/storage_engine.h"
 #include "daemon/storage/storage_worker.h"
+#include "shared/base/mailbox.h"
 #include "tests/daemon/storage/worker_bench.h"
 #include "tests/support/sim_disk.h"
 
@@ -38,6 +39,17 @@ bool isSafe(const SimDisk &disk, const QByteArray &key)
     });
 }
 
+struct HangingDisk final : SimDisk
+{
+    base::Result<base::DiskSpace> space(const QString &directory) override
+    {
+        while (hangs)
+            std::this_thread::sleep_for(std::chrono::milliseconds(10));
+        return SimDisk::space(directory);
+    }
+    std::atomic<bool> hangs = false;
+};
+
 } // namespace
 
 class TestStorageWorker : public QObject
@@ -69,16 +81,7 @@ private Q_SLOTS:
 
     void hangingDiskIsNoticedWithoutCommits()
     {
-        struct HangingDisk final : SimDisk
-        {
-            base::Result<base::DiskSpace> space(const QString &directory) override
-            {
-                while (hangs)
-                    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-                return SimDisk::space(directory);
-            }
-            std::atomic<bool> hangs = false;
-        } disk;
+        HangingDisk disk;
         store::Table table;
         StorageWorker worker(disk, table, core::Durability::Sync);
         QVERIFY(worker.open(QStringLiteral("/data")));
@@ -89,6 +92,28 @@ private Q_SLOTS:
         disk.hangs = false;
         QVERIFY(wasNoticed);
         QTRY_VERIFY_WITH_TIMEOUT(!isBroken(), 60'000);
+    }
+
+    void otherThreadIsWokenBeforeTheDiskHangs()
+    {
+        struct Flag final : base::Waker
+        {
+            void wake() override { isSet = true; }
+            std::atomic<bool> isSet = false;
+        };
+        const auto flag = std::make_shared<Flag>();
+        HangingDisk disk;
+        store::Table table;
+        StorageWorker worker(disk, table, core::Durability::Sync);
+        QVERIFY(worker.open(QStringLiteral("/data")));
+        worker.commit({{makeRecord("k", 1)}, {}}, [&](const CommitResult &) {
+            disk.hangs = true;
+            base::Wakes::request(flag);
+            std::this_thread::sleep_for(std::chrono::seconds(1)); // Then a measurement is due.
+        });
+        const bool wasWoken = QTest::qWaitFor([&] { return flag->isSet.load(); }, 30'000);
+        disk.hangs = false;
+        QVERIFY(wasWoken);
     }
 
     void batchIsLimitedToFourMebibytes()
