@@ -17,7 +17,7 @@
 
 namespace dynakv::net {
 
-QList<QHostAddress> NameLookup::askSystem(const QByteArray &name)
+NameLookup::Addresses NameLookup::askSystem(const QByteArray &name)
 {
 #ifdef Q_OS_WIN
     // Qt starts Winsock only with its first socket.
@@ -29,9 +29,9 @@ QList<QHostAddress> NameLookup::askSystem(const QByteArray &name)
     addrinfo hints = {};
     hints.ai_socktype = SOCK_STREAM;
     addrinfo *first = nullptr;
-    if (::getaddrinfo(name.constData(), nullptr, &hints, &first) != 0)
-        return {};
     QList<QHostAddress> addresses;
+    if (const int error = ::getaddrinfo(name.constData(), nullptr, &hints, &first); error != 0)
+        return error == EAI_AGAIN ? Addresses() : addresses;
     for (const addrinfo *each = first; each != nullptr; each = each->ai_next) {
         if (const QHostAddress address(each->ai_addr); !addresses.contains(address))
             addresses.append(address);
@@ -52,24 +52,33 @@ NameLookup::~NameLookup()
     m_returnPath->close();
 }
 
+bool NameLookup::isRunningLong(const QByteArray &name) const
+{
+    const auto running = m_running.find(name);
+    return running != m_running.end() && base::monotonicMs() - running->second >= m_slowMs;
+}
+
+void NameLookup::finish(const QByteArray &name, Addresses addresses)
+{
+    const auto last = m_known.extract(name);
+    if (!addresses)
+        addresses = last ? last.mapped().addresses : QList<QHostAddress>();
+    if (!addresses->isEmpty() && m_known.size() < base::limits::kMembersMax)
+        m_known[name] = {*addresses, isRunningLong(name)};
+    m_running.erase(name);
+    Q_EMIT found(name, *addresses);
+}
+
 void NameLookup::start(const QByteArray &name)
 {
-    if (const auto known = m_slowAnswers.find(name); known != m_slowAnswers.end())
-        m_mailbox.post([this, name, addresses = known->second] { Q_EMIT found(name, addresses); });
-    if (m_running.size() >= kRunningMax || !m_running.insert(name).second)
+    const auto known = m_known.find(name);
+    if (known != m_known.end() && (known->second.isSlow || isRunningLong(name)))
+        m_mailbox.post([this, name, last = known->second.addresses] { Q_EMIT found(name, last); });
+    if (m_running.size() >= kRunningMax || !m_running.emplace(name, base::monotonicMs()).second)
         return;
-    const auto answer = [this, name,
-                         beganMs = base::monotonicMs()](const QList<QHostAddress> &addresses) {
-        m_running.erase(name);
-        m_slowAnswers.erase(name);
-        if (base::monotonicMs() - beganMs >= m_slowMs && !addresses.isEmpty() &&
-            m_slowAnswers.size() < base::limits::kMembersMax)
-            m_slowAnswers[name] = addresses;
-        Q_EMIT found(name, addresses);
-    };
     try {
-        std::thread([name, answer, resolve = m_resolve, path = m_returnPath] {
-            path->post([answer, addresses = resolve(name)] { answer(addresses); });
+        std::thread([this, name, resolve = m_resolve, path = m_returnPath] {
+            path->post([this, name, addresses = resolve(name)] { finish(name, addresses); });
         }).detach();
     } catch (const std::system_error &) { // The system has no thread left.
         m_running.erase(name);

@@ -9,7 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
+#include <optional>
 
 namespace dynakv::net {
 
@@ -18,6 +18,7 @@ namespace dynakv::net {
 /// Each lookup asks the system, whereas QHostInfo repeats its old answer for a minute. Each has a
 /// detached thread, so a silent name server delays neither other names nor the end of the program.
 /// If a name server is too slow for a dial, its last answer is used while the next lookup runs.
+/// That answer also stays in use while the name server is down.
 ///
 /// Thread: the owner's.
 class NameLookup final : public QObject
@@ -27,9 +28,11 @@ public:
     /// Lookups at the same time. More of them are not started.
     static constexpr std::size_t kRunningMax = 32;
 
-    using Resolve = std::function<QList<QHostAddress>(const QByteArray &name)>;
+    /// An empty list if the name is unknown, and nothing if no name server has answered.
+    using Addresses = std::optional<QList<QHostAddress>>;
+    using Resolve = std::function<Addresses(const QByteArray &name)>;
     /// Blocks until the system answers.
-    static QList<QHostAddress> askSystem(const QByteArray &name);
+    static Addresses askSystem(const QByteArray &name);
 
     /// A lookup that takes \a slowMs or more counts as slow.
     explicit NameLookup(Resolve resolve = askSystem, int slowMs = 1000);
@@ -45,12 +48,20 @@ Q_SIGNALS:
     void found(const QByteArray &name, const QList<QHostAddress> &addresses);
 
 private:
+    struct Known
+    {
+        QList<QHostAddress> addresses = {};
+        bool isSlow = false; ///< The latest lookup was slow.
+    };
+    [[nodiscard]] bool isRunningLong(const QByteArray &name) const;
+    void finish(const QByteArray &name, Addresses addresses);
+
     const Resolve m_resolve;
     const int m_slowMs;
     base::Mailbox m_mailbox;
     std::shared_ptr<base::ReturnPath> m_returnPath;
-    std::set<QByteArray> m_running = {};
-    std::map<QByteArray, QList<QHostAddress>> m_slowAnswers = {};
+    std::map<QByteArray, qint64> m_running = {}; ///< The start of each lookup, in monotonic ms.
+    std::map<QByteArray, Known> m_known = {};
 };
 
 } // namespace dynakv::net

@@ -52,6 +52,7 @@ private Q_SLOTS:
     void unknownListenHostIsRefused();
     void dialToClosedPortIsRefused();
     void dialToUnknownNameFails();
+    void lastAnswerIsKeptWhileNameServerIsDown();
     void slowAnswerOfNameServerIsKeptForTheNextDial();
     void unansweredDialTimesOut();
     void thousandsOfFailingDialsAllReport();
@@ -142,6 +143,28 @@ void TestTransport::dialToUnknownNameFails()
     const auto reason = a.of<core::DialFailed>()[0].reason;
     QVERIFY(reason == core::DialFailed::Reason::UnknownName ||
             reason == core::DialFailed::Reason::NoNameServer);
+}
+
+void TestTransport::lastAnswerIsKeptWhileNameServerIsDown()
+{
+    using List = QList<QHostAddress>;
+    const List known{QHostAddress(QHostAddress::LocalHost)};
+    const auto step = std::make_shared<std::atomic<int>>(0);
+    // The name server answers, is down, denies the name, and is down again.
+    const auto resolve = [step](const QByteArray &) -> net::NameLookup::Addresses {
+        if (*step % 2 == 1)
+            return std::nullopt;
+        return *step == 0 ? List{QHostAddress(QHostAddress::LocalHost)} : List();
+    };
+    net::NameLookup names(resolve, 600'000);
+    QList<List> found;
+    connect(&names, &net::NameLookup::found, this,
+            [&found](const QByteArray &, const List &addresses) { found.append(addresses); });
+    for (; *step < 4; ++*step) {
+        names.start("n1");
+        QTRY_COMPARE(found.size(), *step + 1);
+    }
+    QCOMPARE(found, (QList<List>{known, known, {}, {}}));
 }
 
 void TestTransport::slowAnswerOfNameServerIsKeptForTheNextDial()
