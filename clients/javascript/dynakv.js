@@ -315,13 +315,13 @@ export class Client {
   // Returns why a node may lack recent writes, or undefined. The watch may be at another machine of its name.
   async #problemOf(node, signal, watchedId) {
     try {
-      await join(this.#stream(node, "/readyz?reads&current", { signal }));
-      const { members } = JSON.parse(await join(this.#stream(node, "/v1/cluster", { signal })));
+      // A new connection to the same address may lead to another node.
+      const request = { signal, headers: node.isCutOff ? { Connection: "close" } : {} };
+      await join(this.#stream(node, "/readyz?reads&current", request));
+      const { members } = JSON.parse(await join(this.#stream(node, "/v1/cluster", request)));
       const isDown = members.some((each) => each.id === watchedId && each.state === "down");
-      if (isDown || members.some((each) => each.self && each.problems?.some(({ code }) => code === "no_majority"))) {
-        node.hasRefused = true;
-        return new DynaKVError("no_majority", `${node.url} reaches too few members`);
-      }
+      node.isCutOff = members.some((each) => each.self && each.problems?.some(({ code }) => code === "no_majority"));
+      if (isDown || node.isCutOff) return new DynaKVError("no_majority", `${node.url} reaches too few members`);
     } catch (error) {
       return error;
     }
