@@ -101,6 +101,8 @@ Exchange askToOperate(Session &session, const Endpoint &node, QByteArray target)
     if (const auto status = client::readCluster(cluster)) {
         const std::set<QByteArray> found = membersAt(*status, node.toString());
         id = found.size() == 1 ? *idOf(*status, *found.begin(), "alive") : status->nodeId;
+        if (found.size() != 1 && status->members.size() > 1)
+            printNote(node.toString() + " has led to the member " + status->self().address);
     }
     return session.askOnly(node, request(Method::Post, std::move(target), id),
                            kOperationPatienceMs);

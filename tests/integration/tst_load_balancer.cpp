@@ -190,8 +190,9 @@ void TestLoadBalancer::directoryGetsFileOfEachMember()
 
 void TestLoadBalancer::jobIsFollowedToItsEnd()
 {
-    const ExitResult result = run("compact");
-    QVERIFY2(result.code == 0, result.err.constData());
+    const ExitResult result = run("compact", 1);
+    QVERIFY2(result.code == 0 && result.err.contains(LocalNetwork::hostOf(1)),
+             result.err.constData());
 }
 
 void TestLoadBalancer::lockIsTaken()
