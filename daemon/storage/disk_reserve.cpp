@@ -4,6 +4,8 @@
 #include "daemon/storage/data_paths.h"
 #include "shared/base/api/amount_text.h"
 
+#include <QRandomGenerator>
+
 namespace dynakv::storage {
 namespace {
 
@@ -83,7 +85,10 @@ bool DiskReserve::mayLend(qint64 bytes) const
 void DiskReserve::makeRoomForStart()
 {
     constexpr qint64 kStartBytes = qint64{32} << 10;
-    constexpr qint64 kFileBytes = 8 * kStartBytes;
+    // Btrfs frees only whole extents. A hole before each piece makes the piece an extent of its
+    // own.
+    constexpr qint64 kStepBytes = 2 * kStartBytes;
+    constexpr qint64 kFileBytes = 8 * kStepBytes;
     if (m_directory.isEmpty())
         return;
     // Errors are ignored: the file holds no data, and the next commit reports a lack of space.
@@ -94,9 +99,14 @@ void DiskReserve::makeRoomForStart()
     const auto size = file ? (*file)->size() : file.error();
     if (!size)
         return;
-    const QByteArray zeros(qMax<qint64>(0, kFileBytes - *size), '\0');
-    const qint64 filled = *size + (*file)->writeAt(*size, zeros).written;
-    (void)(*file)->truncate(qMax<qint64>(0, filled - kStartBytes));
+    QByteArray piece(kStartBytes, '\0');
+    QRandomGenerator random; // Zeros take no space on a file system with compression.
+    for (char &byte : piece)
+        byte = static_cast<char>(random.generate());
+    qint64 end = *size - *size % kStepBytes;
+    while (end < kFileBytes && (*file)->writeAt(end + kStartBytes, piece).written == kStartBytes)
+        end += kStepBytes;
+    (void)(*file)->truncate(qMax<qint64>(0, end - kStepBytes));
 }
 
 QByteArray DiskReserve::whyFull() const

@@ -2,6 +2,8 @@
 #include "daemon/storage/disk_reserve.h"
 #include "tests/support/sim_disk.h"
 
+#include <QFile>
+#include <QTemporaryDir>
 #include <QTest>
 
 using namespace dynakv;
@@ -28,6 +30,7 @@ private Q_SLOTS:
     void copiesLeaveRoomForDueCompaction();
     void unknownDiskRefusesNothing();
     void downloadLeavesRoomForWrites();
+    void spareFileCannotBeCompressed();
 
 private:
     void measure(qint64 freeBytes)
@@ -57,6 +60,22 @@ void TestDiskReserve::init()
     m_reserve = std::make_unique<DiskReserve>(*m_disk, *m_table);
     m_disk->setSpace({kDiskBytes, kDiskBytes});
     m_reserve->start(QStringLiteral("/data"));
+}
+
+void TestDiskReserve::spareFileCannotBeCompressed()
+{
+    const QTemporaryDir directory;
+    DiskReserve reserve(base::realFileSystem(), *m_table);
+    reserve.start(directory.path());
+    reserve.makeRoomForStart();
+    QFile spare(directory.filePath(QStringLiteral("storage.db.spare")));
+    QVERIFY(spare.open(QIODevice::ReadOnly));
+    constexpr qsizetype kPieceBytes = 32 << 10;
+    for (int start = 0; start < 7; ++start) {
+        QCOMPARE(spare.read(kPieceBytes), QByteArray(kPieceBytes, '\0')); // The hole.
+        QVERIFY(qCompress(spare.read(kPieceBytes)).size() >= kPieceBytes);
+    }
+    QVERIFY(spare.atEnd());
 }
 
 void TestDiskReserve::downloadLeavesRoomForWrites()
