@@ -163,8 +163,10 @@ void NodePanel::run(const QString &title, const QByteArray &operation,
     node->setSilenceTimeoutMs(130'000); // A node that leaves can need two minutes to answer.
     const QString what = tr("%1 (%2): ").arg(title, displayKey(member.address));
     setRole(m_result, "muted")->setText(what + tr("running…"));
-    const client::Request request{
-        .method = client::Method::Post, .target = "/v1/admin/" + operation, .member = member.id};
+    client::Request request{client::Method::Post, "/v1/admin/" + operation};
+    if (operation == "forget")
+        client::addParameter(request.target, "member", member.id);
+    request.member = operation == "forget" ? m_session.status().nodeId : member.id;
     runToEnd(*node, request, this, [=, this](const client::Exchange &end) {
         const QString state = operation == "repair" ? tr("started") : tr("done");
         const QString why = displaySentence(end.failure.message);

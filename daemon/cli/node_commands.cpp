@@ -212,14 +212,27 @@ ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForce
         name = *found.begin();
     }
     const QByteArray id = isAll ? name : *idOf(*status, name, "down");
+    QByteArrayList down;
+    for (const base::api::MemberStatus &member : status->members) {
+        if (member.state == "down")
+            down += safe(member.address);
+    }
+    if (isAll && down.isEmpty())
+        return fail(ExitCode::Conflict, "no member is down");
     if (isAsked &&
         !isConfirmed(
-            "Remove " + (isAll ? "all nodes that are down" : name) +
+            "Remove " + (isAll ? "all nodes that are down (" + down.join(", ") + ")" : name) +
                 " from the cluster for ever? A removed node can never come back with its old data.",
             "--yes"))
         return ExitCode::Usage;
-    const Exchange exchange = session.ask(
-        request(Method::Post, "/v1/admin/forget?node=" + id + (isForced ? "&force" : "")));
+    client::Request wanted =
+        request(Method::Post, "/v1/admin/forget?member=" + id + (isForced ? "&force" : ""));
+    if (isAll) { // On the other side of a cut, the healthy members are those that are down.
+        wanted.node = cluster.node;
+        wanted.member = status->nodeId;
+    }
+    wanted.prefersCurrentMember = !isAll;
+    const Exchange exchange = session.ask(wanted);
     if (!isDone(exchange))
         return fail(exchange);
     return print("forgot " + safe(name) + ": " + safe(textIn(objectIn(exchange), "detail")) + '\n');

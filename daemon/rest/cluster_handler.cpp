@@ -201,22 +201,22 @@ Answer postCopies(const HttpRequest &, const Query &query, const ApiContext &)
 
 Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)
 {
-    const QByteArray node = query.value("node").value_or(QByteArray());
+    const QByteArray member = query.value("member").value_or(QByteArray());
     const auto isForced = query.flag("force");
     if (!isForced)
         return problemReply(400, "bad_parameter", isForced.error().message);
     OperatorRequest forget{.kind = OperatorRequest::Kind::Forget, .isForced = *isForced};
-    if (node == "down") {
+    if (member == "down") {
         return operate(forget, [](const OperatorOutcome &outcome) {
             return QJsonObject{{QStringLiteral("members"), outcome.members},
                                {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
         });
     }
-    const auto id = core::parseHex16(node);
+    const auto id = core::parseHex16(member);
     if (!id || *id == 0) {
         return problemReply(400, "bad_parameter",
-                            "Name the member: ?node= and its id, 16 hex digits, as /v1/cluster "
-                            "lists it, or ?node=down for all that are down.");
+                            "Name the member: ?member= and its id, 16 hex digits, as /v1/cluster "
+                            "lists it, or ?member=down for all that are down.");
     }
     forget.member = *id;
     return operate(forget, [id = *id](const OperatorOutcome &outcome) {

@@ -56,7 +56,11 @@ constexpr std::array kRoutes{
     Route{Method::Post, "/v1/admin/backup", postBackup, Need::Everything, {"name", "node"}},
     Route{Method::Post, "/v1/admin/log-level", postLogLevel, Need::Everything, {"level", "node"}},
     Route{Method::Post, "/v1/admin/copies", postCopies, Need::Everything, {"count"}},
-    Route{Method::Post, "/v1/admin/forget", postForget, Need::Everything, {"node", "force"}},
+    Route{Method::Post,
+          "/v1/admin/forget",
+          postForget,
+          Need::Everything,
+          {"member", "force", "node"}},
     Route{Method::Post, "/v1/admin/repair", postRepair, Need::Everything, {"node"}},
     Route{Method::Post, "/v1/admin/revoke", postRevoke, Need::Everything, {"token", "until"}},
     Route{Method::Get, "/v1/revoked-tokens", getRevokedTokens},
@@ -198,10 +202,8 @@ Answer answerBy(const Route *route, const HttpRequest &request, const ApiContext
     }
     if (const auto why = whyForbidden(*route, request, *query))
         return problemReply(403, "forbidden", *why);
-    if (route->handler != postForget) { // Its `node` is the member to remove.
-        if (auto refused = refusedForOtherNode(request, *query, context))
-            return *std::move(refused);
-    }
+    if (auto refused = refusedForOtherNode(request, *query, context))
+        return *std::move(refused);
     if (route->need == Need::Everything) {
         // A node that has left is no longer told which tokens are revoked.
         const auto view = context.coordinator.clusterView();

@@ -31,7 +31,7 @@ struct Request
     /// The id of the member that must answer, sent as `node=`. Behind a load balancer, the request
     /// is repeated until it reaches that member. Empty: any.
     QByteArray member = {};
-    /// The request covers many keys, so a member that misses writes would give a short answer.
+    /// A member that is cut off or behind would give a poor answer, such as a short listing.
     /// RestClient then chooses `member`. Another member may answer if the chosen one does not.
     bool prefersCurrentMember = false;
     qsizetype answerBytesMax = qsizetype{1} << 20;

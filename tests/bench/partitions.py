@@ -362,7 +362,7 @@ def strike(cluster, node):
         time.sleep(random.choice([0, 0.5, 2]))
         node.start()
     else:
-        target = "/v1/admin/forget?node=" + node.json("/v1/cluster")["node_id"]
+        target = "/v1/admin/forget?member=" + node.json("/v1/cluster")["node_id"]
         cluster.remove(node)
         wait_until(lambda: random.choice(cluster.nodes).ask("POST", target)[0] == 200, "the node is forgotten")
     return fault

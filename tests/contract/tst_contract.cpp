@@ -486,8 +486,8 @@ void TestContract::operationsPass()
     expect(200, "POST", "/v1/admin/repair");
     expect(200, "POST", "/v1/admin/copies?count=3");
     expect(200, "GET", "/v1/cluster?placement=true");
-    expect(404, "POST", "/v1/admin/forget?node=00000000000000a1");
-    expect(400, "POST", "/v1/admin/forget?node=me");
+    expect(404, "POST", "/v1/admin/forget?member=00000000000000a1");
+    expect(400, "POST", "/v1/admin/forget?member=me");
     expect(200, "GET", "/v1/key-replicas/l%2Fb?timeout=2000");
     expect(200, "GET", "/v1/key-replicas/none");
     expect(400, "GET", "/v1/key-replicas/none?timeout=-1");
@@ -603,7 +603,7 @@ void TestContract::downMemberIsForgotten()
         return QJsonObject();
     };
     const QByteArray address = m_cluster->node(2).address().toString();
-    const QByteArray target = "/v1/admin/forget?node=" +
+    const QByteArray target = "/v1/admin/forget?member=" +
                               memberWith(address).value(QLatin1String("id")).toString().toUtf8();
     expect(409, "POST", target);
     m_cluster->node(2).killHard();

@@ -132,7 +132,7 @@ class Host:
 
     def wipe_and_forget(self, seconds):
         """Removes the old member as an operator would. The empty node joins as a new one."""
-        target = "/v1/admin/forget?force&node=" + json.loads(self.ask("GET", "/v1/cluster"))["node_id"]
+        target = "/v1/admin/forget?force&member=" + json.loads(self.ask("GET", "/v1/cluster"))["node_id"]
         self.stop()
         shutil.rmtree(self.data)
         wait_until(lambda: random.choice(self.others).ask("POST", target), f"{self.name} is forgotten")

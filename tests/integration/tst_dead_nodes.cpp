@@ -87,7 +87,7 @@ void TestDeadNodes::forgottenNodeIsNotCountedAndCannotReturn()
     const QByteArray id = cluster.rest(2).nodeId();
     QCOMPARE(id.size(), 16);
     const auto forget = [&](int asked, const QByteArray &node) {
-        return cluster.rest(asked).begin("POST", "/v1/admin/forget?node=" + node).finish();
+        return cluster.rest(asked).begin("POST", "/v1/admin/forget?member=" + node).finish();
     };
     QCOMPARE(forget(0, "nonsense").status, 400);
     QCOMPARE(forget(0, "00000000000000ff").status, 404);

@@ -102,7 +102,7 @@ void TestForgottenNode::loseVictim()
 {
     victim().killHard();
     QVERIFY(m_cluster->waitForMembers({0, 1}));
-    QCOMPARE(post(1, "/v1/admin/forget?node=" + m_id).status, 200);
+    QCOMPARE(post(1, "/v1/admin/forget?member=" + m_id).status, 200);
     // Until the other node knows this too, it would accept the data of the victim.
     QTRY_VERIFY_WITH_TIMEOUT(m_cluster->rest(0).get("/v1/cluster").body.contains("\"left\""),
                              30'000);
@@ -137,7 +137,7 @@ void TestForgottenNode::forgetReportsLastComparison()
     const qint64 beforeMs = QDateTime::currentMSecsSinceEpoch();
     victim().killHard();
     QVERIFY(m_cluster->waitForMembers({0, 1}));
-    const HttpAnswer answer = post(0, "/v1/admin/forget?node=" + m_id);
+    const HttpAnswer answer = post(0, "/v1/admin/forget?member=" + m_id);
     QCOMPARE(answer.status, 200);
     const auto timeOf = [&](const char *name) {
         const QString text = answer.object().value(QLatin1String(name)).toString();

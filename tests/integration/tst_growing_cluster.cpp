@@ -17,6 +17,7 @@ private Q_SLOTS:
     void leaveWaitsWhilePartitionsMove();
     void leaveThroughLoadBalancerNeedsAnId();
     void forgetMeansTheMemberThatHasNotLeft();
+    void forgetDownGoesOnlyToTheNodeOfTheStatus();
 };
 
 void TestGrowingCluster::copiesAndZonesDecideThePlaces()
@@ -134,7 +135,25 @@ void TestGrowingCluster::forgetMeansTheMemberThatHasNotLeft()
     });
     test::runWithFakes("forget 10.0.0.2:6660 --yes --node " + node.endpoint().toString(),
                        directory.path());
-    QCOMPARE(asked, "/v1/admin/forget?node=00000000000000a2");
+    QCOMPARE(asked, "/v1/admin/forget?member=00000000000000a2");
+}
+
+void TestGrowingCluster::forgetDownGoesOnlyToTheNodeOfTheStatus()
+{
+    const QTemporaryDir directory;
+    const base::api::ClusterStatus status{
+        .nodeId = "a", .members = {{.address = "10.0.0.3:6660", .state = "down"}}};
+    const test::FakeNode node([&](const test::FakeRequest &request) {
+        return request.method == "GET" ? test::nodeWith(status)(request)
+                                       : test::nodeAnswer(503, R"({"status":503,"code":"full"})");
+    });
+    const test::FakeNode cutOff(
+        [](const test::FakeRequest &) { return test::nodeAnswer(200, "{}"); });
+    const QByteArray nodes = node.endpoint().toString() + ',' + cutOff.endpoint().toString();
+    QCOMPARE(test::runWithFakes("forget down --yes --force --node " + nodes, directory.path()).code,
+             4);
+    QCOMPARE(node.seen().back().target, "/v1/admin/forget?member=down&force&node=a");
+    QVERIFY(cutOff.seen().empty());
 }
 
 QTEST_GUILESS_MAIN(TestGrowingCluster)

@@ -414,7 +414,9 @@ void TestNamespaces::emptyDirectoryJoinsAsNewNode()
     QVERIFY(m_cluster->startNode(emptied));
     // It would wait until its old identity has been down for a minute. An operator need not wait.
     QVERIFY(test::waitUntil(
-        [&] { return m_cluster->ask(0, "POST", "/v1/admin/forget?node=" + before).status == 200; },
+        [&] {
+            return m_cluster->ask(0, "POST", "/v1/admin/forget?member=" + before).status == 200;
+        },
         30'000));
     QVERIFY(m_cluster->waitForMembers(kAll, kAll));
     QVERIFY(m_cluster->waitForEqual(kAll));

@@ -155,10 +155,10 @@ private Q_SLOTS:
 
     void auditNamesTokenOfOperation()
     {
-        QCOMPARE(auditLine("/v1/admin/forget", "node=down", 0),
-                 "10.0.0.9: POST /v1/admin/forget?node=down: 200");
-        QCOMPARE(auditLine("/v1/admin/forget", "node=down", 0xab),
-                 "10.0.0.9 with token 00000000000000ab: POST /v1/admin/forget?node=down: 200");
+        QCOMPARE(auditLine("/v1/admin/forget", "member=down", 0),
+                 "10.0.0.9: POST /v1/admin/forget?member=down: 200");
+        QCOMPARE(auditLine("/v1/admin/forget", "member=down", 0xab),
+                 "10.0.0.9 with token 00000000000000ab: POST /v1/admin/forget?member=down: 200");
     }
 
     void auditHasStoppedJobsButNoFailedTries()
@@ -191,8 +191,8 @@ private Q_SLOTS:
     void auditCannotBeHiddenByPadding()
     {
         QCOMPARE(auditLine("/v1/admin/forget",
-                           QByteArray(300, '&') + "node=down" + QByteArray(300, '&'), 0),
-                 "10.0.0.9: POST /v1/admin/forget?node=down: 200");
+                           QByteArray(300, '&') + "member=down" + QByteArray(300, '&'), 0),
+                 "10.0.0.9: POST /v1/admin/forget?member=down: 200");
     }
 
     void sumOfRefusalsIsLoggedAtStop()
