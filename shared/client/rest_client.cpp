@@ -154,9 +154,11 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
     startCall(request, context, [=, this](const Exchange &first) {
         if (!first.isCutOff)
             return done(first);
-        askStatus(context, [=, this](const Exchange &) {
-            if (m_currentMember.isEmpty())
+        askStatus(context, [=, this](const Exchange &found) {
+            const auto status = readCluster(found);
+            if (!status || !isCurrent(*status))
                 return done(first);
+            m_currentMember = status->nodeId;
             startCall(request, context, done);
         });
     });
