@@ -264,9 +264,13 @@ void Call::takeAnswer()
         const int seconds = response.field("retry-after").toInt();
         exchange.failure.retryAfterSeconds = std::clamp(seconds, 0, kRetryAfterSecondsMax);
     }
-    if (exchange.failure.problem.code == "other_node") {
-        if (seekMember(exchange.failure.message))
-            return;
+    // A node that has not joined yet also answers `other_cluster`.
+    const QByteArray &code = exchange.failure.problem.code;
+    const bool isOtherNode =
+        code == "other_node" || (code == "other_cluster" && !m_request.member.isEmpty());
+    if (isOtherNode && seekMember(exchange.failure.message))
+        return;
+    if (code == "other_node") {
         exchange.failure.message = exchange.node.toString() + " does not lead to the member " +
                                    m_request.member + "; use an address of that member";
     }
@@ -368,7 +372,7 @@ void Call::tryNextOrReport(Exchange exchange)
         // overloaded node a handshake.
         if (m_nodes.size() > 1 || exchange.failure.problem.code != "overload")
             m_pool->noteFailure(m_trip->peer());
-        if (nameHasOtherMachine() && retry())
+        if ((nameHasOtherMachine() || isOtherCluster) && retry())
             return;
         m_failed.emplace_back(exchange.node, isOtherCluster
                                                  ? "it is not in this cluster now"

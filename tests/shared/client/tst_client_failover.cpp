@@ -66,6 +66,7 @@ private Q_SLOTS:
     void probeFindsUnreachableMembers();
     void watchOutlastsNodeOfOtherCluster();
     void preferredMemberIsGivenUp();
+    void newNodeBehindLoadBalancerIsPassedOver();
     void unsentWriteHasKnownOutcome();
     void unknownOutcomeFromNodeIsReported();
 
@@ -116,6 +117,19 @@ void ClientFailoverTest::preferredMemberIsGivenUp()
         QCOMPARE(balancer.seen().size(), requests);
     }
     QCOMPARE(ask({.target = "/v1/keys", .member = "a"}).status, 409);
+}
+
+void ClientFailoverTest::newNodeBehindLoadBalancerIsPassedOver()
+{
+    int refusals = 1;
+    const FakeNode balancer([&refusals](const FakeRequest &) {
+        return refusals-- > 0 ? FakeNode::response(421, R"({"status":421,"code":"other_cluster"})")
+                              : FakeNode::response(200, "{}");
+    });
+    m_client = clientOf({balancer.endpoint()});
+    QCOMPARE(ask({.target = "/v1/keys"}).status, 200);
+    refusals = 3;
+    QCOMPARE(ask({.target = "/v1/keys", .member = "a"}).status, 200);
 }
 
 void ClientFailoverTest::deadNodeCausesFailover()
