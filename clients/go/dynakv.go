@@ -185,7 +185,7 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 // List returns all keys that begin with prefix.
 func (c *Client) List(ctx context.Context, prefix string) (entries map[string]Entry, err error) {
 	err = c.atAnyNode(ctx, false, func(node string) error {
-		entries, err = c.list(ctx, node, prefix, func(string) {})
+		entries, err = c.list(ctx, node, "", prefix, func(string) {})
 		return err
 	})
 	return entries, err
@@ -376,7 +376,20 @@ func (c *Client) send(ctx context.Context, method, url string, header map[string
 	return err
 }
 
-func (c *Client) list(ctx context.Context, node, prefix string, onExpiring func(string)) (map[string]Entry, error) {
+// getFrom asks a load balancer until the member with this id answers. In the end, any member will do.
+func (c *Client) getFrom(ctx context.Context, member, url string, results ...any) error {
+	const triesMax = 32
+	for tries := 0; member != "" && tries < triesMax; tries++ {
+		err := c.send(ctx, "GET", url+"&node="+escape(member), nil, nil, results...)
+		if refusal, ok := err.(*Error); !ok || refusal.Code != "other_node" {
+			return err
+		}
+		c.Transport.CloseIdleConnections()
+	}
+	return c.send(ctx, "GET", url, nil, nil, results...)
+}
+
+func (c *Client) list(ctx context.Context, node, member, prefix string, onExpiring func(string)) (map[string]Entry, error) {
 	entries := map[string]Entry{}
 	first := node + "/v1/keys?values=true&limit=1000&prefix=" + escape(prefix)
 	for next := first; ; {
@@ -384,7 +397,7 @@ func (c *Client) list(ctx context.Context, node, prefix string, onExpiring func(
 			Keys []row
 			Next string
 		}
-		if err := c.send(ctx, "GET", next, nil, nil, &page); err != nil {
+		if err := c.getFrom(ctx, member, next, &page); err != nil {
 			return nil, err
 		}
 		for _, each := range page.Keys {
@@ -455,7 +468,7 @@ func (c *Client) problemOf(ctx context.Context, node, watchedID string) error {
 	}
 	for _, member := range cluster.Members {
 		// The watch may be at another machine of the node's name.
-		isCutOff := member.ID == watchedID && member.State == "down"
+		isCutOff := member.ID == watchedID && (member.State == "down" || member.State == "left")
 		for _, problem := range member.Problems {
 			isCutOff = isCutOff || member.Self && problem.Code == "no_majority"
 		}
@@ -477,6 +490,7 @@ type answerBody struct {
 type Cache struct {
 	client   *Client
 	onChange func(string, Entry)
+	watched  string         // The id of the node that sends the events.
 	newest   string         // The greatest version that the cache has seen.
 	floor    string         // The same before the last load. A new key below it may be one that was deleted.
 	rereads  map[string]row // Keys to read again in a second.
@@ -549,6 +563,7 @@ func (c *Cache) load(ctx context.Context, node, prefix string) (*answerBody, err
 	if err != nil {
 		return nil, err
 	}
+	c.watched = stream.nodeID
 	if err := c.list(ctx, node, prefix); err != nil {
 		stream.Close()
 		return nil, err
@@ -559,12 +574,12 @@ func (c *Cache) load(ctx context.Context, node, prefix string) (*answerBody, err
 // list replaces all keys.
 func (c *Cache) list(ctx context.Context, node, prefix string) error {
 	// A node that is behind answers listings through other nodes, but its events are late.
-	if err := c.client.send(ctx, "GET", node+"/readyz?reads&current", nil, nil); err != nil {
+	if err := c.client.getFrom(ctx, c.watched, node+"/readyz?reads&current"); err != nil {
 		return err
 	}
 	// A listed key may have had its `expire` before the watch. Read it again.
 	c.rereads = map[string]row{}
-	listed, err := c.client.list(ctx, node, prefix, func(key string) { c.rereads[key] = row{Key: key} })
+	listed, err := c.client.list(ctx, node, c.watched, prefix, func(key string) { c.rereads[key] = row{Key: key} })
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ const LOOKUP_MS = 2000; // A look-up waits 5 seconds for a dead name server.
 const UPLOAD_BYTES_PER_MS = 16; // fetch() does not tell how far an upload is, so allow for a slow line.
 const SILENCE_MS = 10000; // A watch asks for a heartbeat every 2 seconds.
 const CHECK_MS = 3000;
+const MEMBER_TRIES_MAX = 32;
 const NODES_TRIED_MIN = 6; // Also after the time is up: an access file can name two networks.
 const PROBE_AFTER_MS = 1000;
 const ANSWER_LENGTH_MAX = 32 << 20;
@@ -256,8 +257,8 @@ export class Client {
     const rereads = new Map(); // A listed key may have had its `expire` before the watch. Read it again.
     const list = async () => {
       // A node that is behind answers listings through other nodes, but its events are late.
-      await join(this.#stream(node, "/readyz?reads&current"));
-      await apply(node, await this.#list(node, prefix, (key) => rereads.set(key, { key, version: "" })));
+      await this.#getFrom(node, watchedId, "/readyz?reads&current");
+      await apply(node, await this.#list(node, prefix, watchedId, (key) => rereads.set(key, { key, version: "" })));
     };
     try {
       await parts.next(); // The watch begins before the listing, so no change is missed.
@@ -319,7 +320,7 @@ export class Client {
       const request = { signal, headers: node.isCutOff ? { Connection: "close" } : {} };
       await join(this.#stream(node, "/readyz?reads&current", request));
       const { members } = JSON.parse(await join(this.#stream(node, "/v1/cluster", request)));
-      const isDown = members.some((each) => each.id === watchedId && each.state === "down");
+      const isDown = members.some((each) => each.id === watchedId && ["down", "left"].includes(each.state));
       node.isCutOff = members.some((each) => each.self && each.problems?.some(({ code }) => code === "no_majority"));
       if (isDown || node.isCutOff) return new DynaKVError("no_majority", `${node.url} reaches too few members`);
     } catch (error) {
@@ -395,12 +396,25 @@ export class Client {
     }
   }
 
-  async #list(node, prefix, onExpiring) {
+  // Behind a load balancer, asks until the member with this id answers. In the end, any member will do.
+  async #getFrom(node, member, path) {
+    for (let tries = 0; member && tries < MEMBER_TRIES_MAX; tries++) {
+      try {
+        const headers = tries > 0 ? { Connection: "close" } : {};
+        return await join(this.#stream(node, `${path}&node=${member}`, { headers }));
+      } catch (error) {
+        if (error.code !== "other_node") throw error;
+      }
+    }
+    return join(this.#stream(node, path));
+  }
+
+  async #list(node, prefix, member, onExpiring) {
     const entries = new Map();
     let after;
     do {
       const path = target("/v1/keys", { prefix, values: true, limit: 1000, after });
-      const page = JSON.parse(await join(this.#stream(node, path)));
+      const page = JSON.parse(await this.#getFrom(node, member, path));
       for (const row of page.keys.filter(({ key }) => key)) {
         entries.set(row.key, entryOf(row));
         if (Date.parse(row.expires_at) < Date.now() + SOON_MS) onExpiring?.(row.key);

@@ -21,6 +21,7 @@ _ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
 _SILENCE_SECONDS = 10  # A watch asks for a heartbeat every 2 seconds.
 _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _CHECK_SECONDS = 3
+_MEMBER_TRIES_MAX = 32
 _NODES_TRIED_MIN = 6  # Also after the time is up: an access file can name two networks.
 _REREADS_MAX = 60  # How often a key is read again if it is missing after its `put`.
 _SOON_SECONDS = 10  # The clock of this machine may be behind.
@@ -255,12 +256,23 @@ class Client:
             raise refusal
         return None if refusal else text
 
-    def _list(self, node, prefix, on_expiring=lambda key: None):
+    def _get_from(self, node, member, target):
+        """Behind a load balancer, asks until the member with this id answers. In the end, any member will do."""
+        for _ in range(_MEMBER_TRIES_MAX if member else 0):
+            try:
+                return self._send(node, "GET", f"{target}&node={member}")
+            except Error as error:
+                if error.code != "other_node":
+                    raise
+                self.close()
+        return self._send(node, "GET", target)
+
+    def _list(self, node, prefix, member=None, on_expiring=lambda key: None):
         entries, after = {}, None
         soon = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() + _SOON_SECONDS))
         while True:
             target = _target("/v1/keys", prefix=prefix, values="true", limit=1000, after=after)
-            page = json.loads(self._send(node, "GET", target))
+            page = json.loads(self._get_from(node, member, target))
             for row in filter(lambda row: "key" in row, page["keys"]):
                 entries[row["key"]] = Entry(row["value"], row["version"])
                 if row.get("expires_at", soon) < soon:
@@ -291,7 +303,7 @@ class Client:
             self._send(node, "GET", "/readyz?reads&current")
             members = json.loads(self._send(node, "GET", "/v1/cluster"))["members"]
             codes = [problem["code"] for each in members if each["self"] for problem in each.get("problems", [])]
-            is_down = any(each["id"] == watched_id and each["state"] == "down" for each in members)
+            is_down = any(each["id"] == watched_id and each["state"] in ("down", "left") for each in members)
             if "no_majority" in codes or is_down:
                 self.close()  # A new connection to the same address may lead to another node.
                 return Error("no_majority", f"{node.netloc} reaches too few members")
@@ -348,12 +360,12 @@ class Cache:
         next(steps, None)
         return steps
 
-    def _list(self, node):
+    def _list(self, node, watched_id):
         """Replaces all keys. Returns those to read again: they may have had their `expire` before the watch."""
         # A node that is behind answers listings through other nodes, but its events are late.
-        self._client._send(node, "GET", "/readyz?reads&current")
+        self._client._get_from(node, watched_id, "/readyz?reads&current")
         rereads = {}
-        listed = self._client._list(node, self._prefix, lambda key: rereads.update({key: {"version": ""}}))
+        listed = self._client._list(node, self._prefix, watched_id, lambda key: rereads.update({key: {"version": ""}}))
         self.error, self._floor = None, self._newest
         self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed)
         return rereads
@@ -371,8 +383,8 @@ class Cache:
                     raise _error_of(stream.status, stream.read(_EVENT_BYTES_MAX))
             sock.settimeout(_SILENCE_SECONDS)
             threading.Thread(target=_read_events, args=[stream, events, ended], daemon=True).start()
-            rereads = self._list(node)  # The watch has begun before the listing, so no change is missed.
             watched_id = stream.getheader("DynaKV-Node")
+            rereads = self._list(node, watched_id)  # The watch has begun before the listing, so no change is missed.
             threading.Thread(target=self._monitor, args=[node, watched_id, sock, ended], daemon=True).start()
             checked = time.monotonic()
             while True:
@@ -381,7 +393,7 @@ class Cache:
                 if None in (arrived := _take_all(events, 1)):
                     raise ValueError("the watch was interrupted")
                 if {} in arrived:
-                    rereads = self._list(node)
+                    rereads = self._list(node, watched_id)
                 last = {event["key"]: event for event in arrived if event}
                 if time.monotonic() - checked >= 1:
                     last, checked = {**rereads, **last}, time.monotonic()

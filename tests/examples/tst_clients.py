@@ -76,6 +76,10 @@ class ScriptedBalancer(ScriptedNode):
         if self.is_cut_off and self.path == "/v1/cluster":
             body = {"members": [{"id": "a", "state": "alive", "self": True, "problems": [{"code": "no_majority"}]}]}
             self.server.is_cut_off = False
+        if self.is_cut_off and self.path.startswith("/v1/keys") and body["keys"]:
+            refusal = 409, {"code": "other_node", "request_id": "1"}
+            status, body = refusal if "node=" in self.path else (200, {"keys": []})
+            self.server.is_cut_off = False
         text = json.dumps(body).encode()
         self.send_response(status)
         self.send_header("Content-Length", len(text))
@@ -171,15 +175,22 @@ class ClientTests:
         server = self.connect_to_script()
         server.stored = {"keys": []}
         # Another machine of the same name answers the checks.
-        server.cluster = {"members": [{"id": "node1", "state": "down", "self": False}]}
+        server.cluster = {"members": [{"id": "node1", "state": "down", "self": False},
+                                      {"id": "node2", "state": "left", "self": False}]}
         self.call("watch")
-        wait_for(lambda: server.watches, 2)
+        wait_for(lambda: server.watches, 3)
 
     def test_cache_leaves_connection_to_node_without_majority(self):
         server = self.connect_to_script(handler=ScriptedBalancer)
         server.stored = {"keys": []}
         self.call("watch")
         wait_for(lambda: server.watches > 1, True)
+
+    def test_cache_lists_on_connection_to_watched_node(self):
+        server = self.connect_to_script(handler=ScriptedBalancer)
+        server.stored = {"keys": [{"key": "a", "value": 1, "version": "a"}]}
+        self.call("watch")
+        self.assertEqual(self.call("snapshot"), {"a": 1})
 
     def test_refused_write_gets_new_connection(self):
         self.connect_to_script(*[(200, {"version": "v"})] * 5, handler=ScriptedBalancer)
