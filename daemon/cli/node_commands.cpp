@@ -193,6 +193,16 @@ ExitCode runLeave(Session &session, const LeaveOptions &options)
     return awaitLeave(session, options.node, id, node);
 }
 
+QByteArrayList downMembersOf(const base::api::ClusterStatus &status)
+{
+    QByteArrayList addresses;
+    for (const base::api::MemberStatus &member : status.members) {
+        if (member.state == "down")
+            addresses += safe(member.address);
+    }
+    return addresses;
+}
+
 ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForced)
 {
     const bool isAll = name == "down";
@@ -212,11 +222,7 @@ ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForce
         name = *found.begin();
     }
     const QByteArray id = isAll ? name : *idOf(*status, name, "down");
-    QByteArrayList down;
-    for (const base::api::MemberStatus &member : status->members) {
-        if (member.state == "down")
-            down += safe(member.address);
-    }
+    const QByteArrayList down = downMembersOf(*status);
     if (isAll && down.isEmpty())
         return fail(ExitCode::Conflict, "no member is down");
     if (isAsked &&
@@ -230,6 +236,14 @@ ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForce
     if (isAll) { // On the other side of a cut, the healthy members are those that are down.
         wanted.node = cluster.node;
         wanted.member = status->nodeId;
+        // The question may have been open for a long time.
+        const Exchange again =
+            session.askOnly(wanted.node, request(Method::Get, "/v1/cluster", wanted.member));
+        if (!isDone(again))
+            return fail(again);
+        if (const auto now = client::readCluster(again); !now || downMembersOf(*now) != down)
+            return fail(ExitCode::Conflict,
+                        "the list of nodes that are down has changed; nothing was removed");
     }
     wanted.prefersCurrentMember = !isAll;
     const Exchange exchange = session.ask(wanted);

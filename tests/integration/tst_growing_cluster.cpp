@@ -17,6 +17,7 @@ private Q_SLOTS:
     void leaveWaitsWhilePartitionsMove();
     void leaveThroughLoadBalancerNeedsAnId();
     void forgetMeansTheMemberThatHasNotLeft();
+    void forgetDownSparesNodeThatFailsLater();
     void forgetDownGoesOnlyToTheNodeOfTheStatus();
 };
 
@@ -154,6 +155,23 @@ void TestGrowingCluster::forgetDownGoesOnlyToTheNodeOfTheStatus()
              4);
     QCOMPARE(node.seen().back().target, "/v1/admin/forget?member=down&force&node=a");
     QVERIFY(cutOff.seen().empty());
+}
+
+void TestGrowingCluster::forgetDownSparesNodeThatFailsLater()
+{
+    const QTemporaryDir directory;
+    base::api::ClusterStatus status;
+    const test::FakeNode node([&](const test::FakeRequest &request) {
+        status.members.push_back(
+            {.address = "n" + QByteArray::number(status.members.size()), .state = "down"});
+        return test::nodeAnswer(request.method == "GET" ? 200 : 500,
+                                QJsonDocument(toJson(status)).toJson());
+    });
+    QCOMPARE(test::runWithFakes("forget down --yes --node " + node.endpoint().toString(),
+                                directory.path())
+                 .code,
+             3);
+    QCOMPARE(node.seen().back().method, "GET");
 }
 
 QTEST_GUILESS_MAIN(TestGrowingCluster)
