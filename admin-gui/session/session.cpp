@@ -170,6 +170,8 @@ void Session::handleAnswer(const client::Answer<ClusterStatus> &answer)
         Q_EMIT stillUnreachable(why, answer.failure.problem.status);
         return;
     }
+    if (answer.value->members.size() != m_status.members.size())
+        m_client->lookUpNames();
     m_status = *answer.value;
     m_latencyMs = answer.latencyMs;
     m_clockOffsetMs = m_status.timeMs == 0 ? 0 : m_status.timeMs - KeySource::nowMs();

@@ -114,7 +114,7 @@ void ChangePrinter::learnMembers(const base::api::ClusterStatus &status,
         // Another cluster can run at a member's address later, or at the same one on this machine.
         if (m_clients.size() >= m_access.nodes.size())
             access.cluster = status.clusterId;
-        m_clients.push_back(makeClient(access));
+        m_clients.emplace_back(makeClient(access))->lookUpNames();
     }
 }
 

@@ -115,6 +115,16 @@ void RestClient::useOtherNode()
         use(others[QRandomGenerator::global()->bounded(static_cast<quint32>(others.size()))]);
 }
 
+void RestClient::lookUpNames()
+{
+    constexpr std::size_t kNamesMax = net::NameLookup::kRunningMax / 2;
+    const auto nodes = m_nodes.candidates(NodeList::Time::clock::now());
+    for (std::size_t i = 0; i < nodes.size() && i < kNamesMax; ++i) {
+        if (m_pool->addressesOf(nodes[i].host).isEmpty())
+            m_pool->lookUp(nodes[i].host);
+    }
+}
+
 void RestClient::probeMembers()
 {
     constexpr std::size_t kProbesMax = 16;
@@ -122,6 +132,7 @@ void RestClient::probeMembers()
     if (m_openProbes > 0)
         return;
     m_answeredProbe.clear();
+    lookUpNames();
     // An idle connection may be dead when a request needs it, so the probes have their own pool.
     const auto pool = std::make_shared<ConnectionPool>(m_credentials);
     const auto nodes = m_nodes.candidates(NodeList::Time::clock::now(), true);

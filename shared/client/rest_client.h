@@ -51,6 +51,9 @@ public:
     /// until a later probe reaches them. Probes only IP addresses, and not while an earlier probe
     /// is under way.
     void probeMembers();
+    /// Looks up the names of the known nodes in the background, so that a failover works while the
+    /// name server is down. For clients that run for a long time.
+    void lookUpNames();
     /// Turns failover off or on (default: on). Without it, only the node in use is asked.
     void setFailover(bool isOn) { m_failover = isOn; }
     /// Sets how long a node may be silent before the next one is asked. Writes and quorum reads get

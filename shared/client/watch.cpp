@@ -27,7 +27,7 @@ bool isBetterThanWatched(const base::api::ClusterStatus &status, const QByteArra
 {
     const auto watched = std::ranges::find(status.members, member, &base::api::MemberStatus::id);
     return isCurrent(status) && watched != status.members.end() && !watched->isSelf &&
-           mayLackWrites(*watched);
+           (mayLackWrites(*watched) || watched->state == "left");
 }
 
 Watch::Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handler handler)

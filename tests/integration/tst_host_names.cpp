@@ -66,6 +66,7 @@ private Q_SLOTS:
     void cleanup();
     void machinesWithNewAddressesFindEachOther();
     void runningCommandFollowsAName();
+    void watchFailsOverWithoutNameServer();
     void backupStaysAtTheMachineThatAnswers();
     void leaveTakesOnlyTheNamedMember();
     void ownNameMayBeLoopback();
@@ -247,6 +248,38 @@ void TestHostNames::runningCommandFollowsAName()
         QVERIFY(m_cluster->node(0).launch({}));
     }
     QVERIFY(test::waitUntil([&] { return shows("after"); }, 45'000));
+}
+
+void TestHostNames::watchFailsOverWithoutNameServer()
+{
+    const auto useHosts = [this](const QByteArray &lines) {
+        writeHosts(0, lines);
+        writeHosts(1, lines);
+    };
+    useHosts("10.89.0.1 a\n10.89.0.2 b\n");
+    for (int machine = 0; machine < 2; ++machine) {
+        m_cluster->node(machine).setOptions({QStringLiteral("--insecure-allow-remote"),
+                                             QStringLiteral("--advertise"),
+                                             QString::fromUtf8(kNames[machine])});
+        QVERIFY(launch(machine, "0.0.0.0", kNames.first(2)));
+    }
+    QVERIFY(m_cluster->waitForLinks({0, 1}));
+    const LocalNetwork::OnMachine at(network(), 1);
+    const auto watch = test::startClient({QStringLiteral("watch"), QStringLiteral("--node=a:6660")},
+                                         m_directory.path());
+    const auto shows = [&watch](const QByteArray &key) {
+        return test::waitUntil(
+            [&] {
+                test::RestProbe({"127.0.0.1", 6660}).putValue(key, "1");
+                return watch->readAllStandardOutput().contains(key);
+            },
+            45'000);
+    };
+    QVERIFY(shows("before"));
+    QTest::qWait(1000); // Nothing shows when the lookup of the second name has ended.
+    useHosts({});
+    m_cluster->node(0).killHard();
+    QVERIFY(shows("after"));
 }
 
 void TestHostNames::backupStaysAtTheMachineThatAnswers()

@@ -66,6 +66,7 @@ private Q_SLOTS:
     void probeFindsUnreachableMembers();
     void watchOutlastsNodeOfOtherCluster();
     void preferredMemberIsGivenUp();
+    void watchLeavesForgottenMember();
     void newNodeBehindLoadBalancerIsPassedOver();
     void unsentWriteHasKnownOutcome();
     void unknownOutcomeFromNodeIsReported();
@@ -130,6 +131,14 @@ void ClientFailoverTest::newNodeBehindLoadBalancerIsPassedOver()
     QCOMPARE(ask({.target = "/v1/keys"}).status, 200);
     refusals = 3;
     QCOMPARE(ask({.target = "/v1/keys", .member = "a"}).status, 200);
+}
+
+void ClientFailoverTest::watchLeavesForgottenMember()
+{
+    const ClusterStatus status{
+        .state = "ready", .members = {{.id = "a", .state = "left"}, {.id = "b", .state = "alive"}}};
+    QVERIFY(isBetterThanWatched(status, "a"));
+    QVERIFY(!isBetterThanWatched(status, "b"));
 }
 
 void ClientFailoverTest::deadNodeCausesFailover()
