@@ -471,6 +471,9 @@ func (c *Client) problemOf(ctx context.Context, node, watchedID string) error {
 		isCutOff := member.ID == watchedID && (member.State == "down" || member.State == "left")
 		for _, problem := range member.Problems {
 			isCutOff = isCutOff || member.Self && problem.Code == "no_majority"
+			if member.ID == watchedID && !member.Self && problem.Code == "behind" {
+				err = &Error{Status: 503, Code: "catching_up", Detail: "the watched node lacks recent writes"}
+			}
 		}
 		if isCutOff {
 			c.Transport.CloseIdleConnections() // A new one may lead to another node.

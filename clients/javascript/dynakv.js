@@ -323,6 +323,8 @@ export class Client {
       const isDown = members.some((each) => each.id === watchedId && ["down", "left"].includes(each.state));
       node.isCutOff = members.some((each) => each.self && each.problems?.some(({ code }) => code === "no_majority"));
       if (isDown || node.isCutOff) return new DynaKVError("no_majority", `${node.url} reaches too few members`);
+      if (members.find((each) => each.id === watchedId && !each.self)?.problems?.some(({ code }) => code === "behind"))
+        return new DynaKVError("catching_up", "the watched node lacks recent writes");
     } catch (error) {
       return error;
     }

@@ -307,6 +307,9 @@ class Client:
             if "no_majority" in codes or is_down:
                 self.close()  # A new connection to the same address may lead to another node.
                 return Error("no_majority", f"{node.netloc} reaches too few members")
+            if any(problem["code"] == "behind" for each in members if each["id"] == watched_id and not each["self"]
+                   for problem in each.get("problems", [])):
+                return Error("catching_up", "the watched node lacks recent writes")
         except Exception as error:
             return error
 

@@ -171,14 +171,15 @@ class ClientTests:
         wait_for(lambda: sorted(self.call("changes"), key=lambda change: change[0]),
                  [["a", 1], ["a", None], ["b", 1], ["c", 2]])
 
-    def test_cache_leaves_member_that_is_down(self):
+    def test_cache_leaves_member_that_misses_writes(self):
         server = self.connect_to_script()
         server.stored = {"keys": []}
         # Another machine of the same name answers the checks.
         server.cluster = {"members": [{"id": "node1", "state": "down", "self": False},
-                                      {"id": "node2", "state": "left", "self": False}]}
+                                      {"id": "node2", "state": "left", "self": False},
+                                      {"id": "node3", "state": "alive", "self": False, "problems": [{"code": "behind"}]}]}
         self.call("watch")
-        wait_for(lambda: server.watches, 3)
+        wait_for(lambda: server.watches, 4)
 
     def test_cache_leaves_connection_to_node_without_majority(self):
         server = self.connect_to_script(handler=ScriptedBalancer)
