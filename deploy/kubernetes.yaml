@@ -66,6 +66,8 @@ spec:
             - dynakv-2.dynakv-nodes:6660
             - --allowed-host=dynakv
           readinessProbe: {httpGet: {scheme: HTTPS, port: 6660, path: "/readyz?reads"}, periodSeconds: 2}
+          # The Service needs a moment to drop a pod that stops.
+          lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
           resources: {requests: {cpu: 100m}, limits: {memory: 1Gi}}
           securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts:
