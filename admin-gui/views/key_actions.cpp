@@ -330,6 +330,7 @@ void KeyActions::remove(const Ranges &ranges)
         const client::Request request{
             .method = client::Method::Delete,
             .target = "/v1/keys?" + query,
+            .prefersCurrentMember = true,
             .mayRepeat = false,
             .isAbandoned = [job = m_job] { return !job || !job->isVisible(); }};
         runToEnd(*m_session.client(), request, this, endStep(next));

@@ -102,12 +102,20 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
     });
 }
 
+base::Endpoint NodePanel::routeTo(const base::api::MemberStatus &member, bool hasRefused) const
+{
+    const base::Endpoint inUse = m_session.nodeInUse();
+    const client::RestClient *const client = m_session.client();
+    const bool mayLeadThere =
+        member.isSelf || (client && !client->isOwnAddress(inUse, m_session.status().self()));
+    const auto own = base::parseEndpoint(member.address);
+    return own && (hasRefused || !mayLeadThere) ? *own : inUse;
+}
+
 void NodePanel::showMember(const base::api::MemberStatus &member)
 {
     if (member.address != m_member.address) {
-        const auto address = base::parseEndpoint(member.address);
-        m_client =
-            m_session.clientFor(address && !member.isSelf ? *address : m_session.nodeInUse());
+        m_client = m_session.clientFor(routeTo(member, false));
         addSample({});
     }
     m_member = member;
@@ -120,7 +128,7 @@ void NodePanel::showMember(const base::api::MemberStatus &member)
                            member.state == (button->objectName() == u"forget" ? "down" : "alive"));
     const bool mayMonitor = m_session.rights().isUnlimited || m_session.rights().canMonitor;
     if (m_client && mayMonitor && isVisible() && !std::exchange(m_isAsking, true))
-        m_client->ask({.target = "/metrics", .member = member.id}, this,
+        m_client->ask({.target = "/metrics", .member = member.id, .mayFailOver = false}, this,
                       [this](const auto &metrics) { addSample(metrics); });
 }
 
@@ -138,6 +146,8 @@ void NodePanel::addSample(const client::Exchange &metrics)
     const double requests = total("count") - std::exchange(m_requests, total("count"));
     const double seconds = total("sum") - std::exchange(m_seconds, total("sum"));
     m_isAsking = false;
+    if (metrics.failure.problem.code == "other_node")
+        m_client->use(routeTo(m_member, true));
     if (metrics.status != 200 || requests < 0) {
         for (Chart *chart : {m_rate, m_latency}) {
             chart->values.clear();
@@ -153,12 +163,11 @@ void NodePanel::addSample(const client::Exchange &metrics)
 }
 
 void NodePanel::run(const QString &title, const QByteArray &operation,
-                    const base::api::MemberStatus &member)
+                    const base::api::MemberStatus &member, bool hasRefused)
 {
-    const auto address = base::parseEndpoint(member.address);
-    const bool isDirect = address && !member.isSelf && operation != "forget";
-    client::RestClient *node =
-        m_session.clientFor(isDirect ? *address : m_session.nodeInUse()).release();
+    const base::api::MemberStatus asked =
+        operation == "forget" ? m_session.status().self() : member;
+    client::RestClient *node = m_session.clientFor(routeTo(asked, hasRefused)).release();
     node->setParent(this);
     node->setSilenceTimeoutMs(130'000); // A node that leaves can need two minutes to answer.
     const QString what = tr("%1 (%2): ").arg(title, displayKey(member.address));
@@ -166,7 +175,7 @@ void NodePanel::run(const QString &title, const QByteArray &operation,
     client::Request request{client::Method::Post, "/v1/admin/" + operation};
     if (operation == "forget")
         client::addParameter(request.target, "member", member.id);
-    request.member = operation == "forget" ? m_session.status().nodeId : member.id;
+    request.member = asked.id;
     runToEnd(*node, request, this, [=, this](const client::Exchange &end) {
         const QString state = operation == "repair" ? tr("started") : tr("done");
         const QString why = displaySentence(end.failure.message);
@@ -174,7 +183,9 @@ void NodePanel::run(const QString &title, const QByteArray &operation,
         if (m_result->text().isEmpty()) // The window has left that cluster.
             return;
         if (end.failure.problem.code == "still_moving")
-            return run(title, operation, member);
+            return run(title, operation, member, hasRefused);
+        if (end.failure.problem.code == "other_node" && !hasRefused)
+            return run(title, operation, member, true);
         setRole(m_result, why.isEmpty() ? "muted" : "bad")
             ->setText(what + (why.isEmpty() ? state : why));
     });

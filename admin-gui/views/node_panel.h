@@ -24,8 +24,12 @@ public:
 
 private:
     void addSample(const client::Exchange &metrics);
+    /// Returns where to ask for \a member. A load balancer may be the only way there, so the
+    /// address in use comes first, until it \a hasRefused.
+    [[nodiscard]] base::Endpoint routeTo(const base::api::MemberStatus &member,
+                                         bool hasRefused) const;
     void run(const QString &title, const QByteArray &operation,
-             const base::api::MemberStatus &member);
+             const base::api::MemberStatus &member, bool hasRefused = false);
 
     Session &m_session;
     base::api::MemberStatus m_member;

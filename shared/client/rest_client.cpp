@@ -270,7 +270,6 @@ void RestClient::seekCurrentMember(const Exchange &answer, int triesLeft, QObjec
     });
 }
 
-/// Returns false if \a node is a load balancer, a tunnel or a forwarded port in front of \a member.
 bool RestClient::isOwnAddress(const base::Endpoint &node,
                               const base::api::MemberStatus &member) const
 {

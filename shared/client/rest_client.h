@@ -40,6 +40,11 @@ public:
 
     [[nodiscard]] const base::Endpoint &nodeInUse() const { return m_nodes.inUse(); }
     [[nodiscard]] const NodeList &nodes() const { return m_nodes; }
+    /// Returns false if \a node is a load balancer, a tunnel or a forwarded port of \a member.
+    [[nodiscard]] bool isOwnAddress(const base::Endpoint &node,
+                                    const base::api::MemberStatus &member) const;
+    /// Returns whether the address of the last status may also lead to a member that misses writes.
+    [[nodiscard]] bool mayReachOutdatedMember() const { return !m_currentMember.isEmpty(); }
     /// Makes \a node the node in use. The other nodes remain known for failover.
     void use(const base::Endpoint &node);
     /// Does the same and emits nodeChanged().
@@ -122,8 +127,6 @@ private:
     void startCall(Request request, QObject *context, std::function<void(const Exchange &)> done);
     void seekCurrentMember(const Exchange &answer, int triesLeft, QObject *context,
                            const std::function<void(const Exchange &)> &done);
-    [[nodiscard]] bool isOwnAddress(const base::Endpoint &node,
-                                    const base::api::MemberStatus &member) const;
     void updateNodeInUse(const Exchange &exchange);
     bool leaveNode(const base::Endpoint &node);
 
