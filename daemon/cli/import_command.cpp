@@ -197,6 +197,16 @@ Result<void> Importer::openAfter(qint64 records)
 
 void Importer::begin(const base::api::ClusterStatus &status)
 {
+    // The clock of this machine may differ from the one that values expire by.
+    constexpr qint64 kOffsetMsMax = 60'000;
+    const qint64 aheadMs =
+        status.timeMs == 0 ? 0 : status.timeMs - QDateTime::currentMSecsSinceEpoch();
+    if (qAbs(aheadMs) > kOffsetMsMax &&
+        (status.state != "ready" || status.self().has("no_majority")))
+        return end(ExitCode::Refused,
+                   node().nodeInUse().toString() +
+                       " is not ready or is cut off, and its clock differs from this machine's. "
+                       "Values could expire at the wrong time; name another node with --node");
     if (m_plan)
         m_progressFile =
             std::make_unique<ImportProgressFile>(base::realFileSystem(), options().file);
@@ -206,10 +216,7 @@ void Importer::begin(const base::api::ClusterStatus &status)
     m_progress = *progress;
     if (const auto opened = openAfter(m_progress.records); !opened)
         return end(opened.error());
-    // The clock of this machine may differ from the one that values expire by.
-    const auto nodeTime = [aheadMs = status.timeMs - QDateTime::currentMSecsSinceEpoch()] {
-        return QDateTime::currentMSecsSinceEpoch() + aheadMs;
-    };
+    const auto nodeTime = [aheadMs] { return QDateTime::currentMSecsSinceEpoch() + aheadMs; };
     m_access.cluster = status.clusterId;
     m_access.nodes = node().nodes().candidates(client::NodeList::Time::clock::now());
     m_writer = std::make_unique<ImportWriter>(m_access, options().mode, m_progress, nodeTime);
@@ -301,6 +308,10 @@ void Importer::checkNodeAndFinish()
             print("warning: " + status.node.toString() +
                   " is cut off from other members, so records may be only on its disk until it is "
                   "connected again; see `dynakv status`");
+        else if (m_writer->node().mayReachOutdatedMember())
+            print(
+                "warning: a member is down, cut off or behind. If " + status.node.toString() +
+                " also leads to that member, records may be only on its disk; see `dynakv status`");
         finish();
     });
 }

@@ -2,6 +2,7 @@
 #include "shared/client/rest_client.h"
 #include "shared/client/watch.h"
 #include "tests/integration/front_proxy.h"
+#include "tests/support/file_bytes.h"
 #include "tests/support/network_cluster.h"
 #include "tests/support/own_namespaces.h"
 
@@ -40,6 +41,7 @@ private Q_SLOTS:
     void cleanup();
     void exportHasAllKeys();
     void listHasAllKeysOrWarns();
+    void importWarns();
     void deletionFindsAllKeys();
     void backupHasAllKeys();
     void directoryGetsFileOfEachMember();
@@ -162,6 +164,14 @@ void TestLoadBalancer::listHasAllKeysOrWarns()
     QCOMPARE(balanced.err, "");
     const LocalNetwork::OnMachine cutOff(m_cluster->network(), 0);
     QVERIFY(test::runClient({QStringLiteral("list")}, m_directory.path()).err.contains("cut off"));
+}
+
+void TestLoadBalancer::importWarns()
+{
+    QVERIFY(
+        test::writeFile(m_directory.filePath(QStringLiteral("lines")), R"({"key":"i","value":1})"));
+    const ExitResult result = run("import lines --overwrite");
+    QVERIFY2(result.err.contains("only on its disk"), result.err.constData());
 }
 
 void TestLoadBalancer::deletionFindsAllKeys()

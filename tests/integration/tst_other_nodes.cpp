@@ -48,6 +48,7 @@ private Q_SLOTS:
     void commandNamesClusterOfFirstAnswer();
     void exportWarnsIfNextNodeIsCutOff();
     void importWarnsIfNodeIsCutOff();
+    void importDistrustsClockOfNodeThatIsNotReady();
     void deletionGoesOnOnlyAfterFault_data();
     void deletionGoesOnOnlyAfterFault();
     void deletionAvoidsNodeThatIsCutOff();
@@ -145,6 +146,15 @@ void TestOtherNodes::importWarnsIfNodeIsCutOff()
         "import other --overwrite --node " + cutOff.endpoint().toString(), m_directory.path());
     QVERIFY2(result.err.contains("1 written") && result.err.contains("only on its disk"),
              result.err.constData());
+}
+
+void TestOtherNodes::importDistrustsClockOfNodeThatIsNotReady()
+{
+    const FakeNode node(
+        test::nodeWith({.clusterId = "00000000000000c1", .timeMs = 1000, .state = "catching_up"}));
+    const test::ExitResult result = test::runWithFakes(
+        "import lines --overwrite --node " + node.endpoint().toString(), m_directory.path());
+    QVERIFY2(result.code == 4 && result.err.contains("clock"), result.err.constData());
 }
 
 /// The node behind the proxy may have deleted the key before it failed.
