@@ -112,6 +112,8 @@ int main(int argc, char **argv)
         add_custom_target(${test} DEPENDS ${program})
         add_test(NAME ${test} COMMAND "${CMAKE_CURRENT_BINARY_DIR}/${test}")
     endforeach()
+    # Qt 6.4 applies its limit for a function to the whole program. It must not come before that of
+    # ctest, which some tests raise.
     set_tests_properties(${ARG_TESTS} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}"
-        ENVIRONMENT "QT_QPA_PLATFORM=offscreen;LC_ALL=C.UTF-8;QTEST_FUNCTION_TIMEOUT=${ARG_TIMEOUT}000")
+        ENVIRONMENT "QT_QPA_PLATFORM=offscreen;LC_ALL=C.UTF-8;QTEST_FUNCTION_TIMEOUT=3600000")
 endfunction()

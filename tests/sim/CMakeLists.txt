@@ -22,8 +22,6 @@ dynakv_tests(sim_tests
 set(longest tst_false_downs tst_large_cluster tst_lone_accuser tst_moves tst_purge_faults tst_random_faults
     tst_two_faults)
 set_tests_properties(${longest} PROPERTIES COST 500 TIMEOUT 1200)
-# Qt Test has a limit of its own, which must not come first.
-set_property(TEST ${longest} APPEND PROPERTY ENVIRONMENT QTEST_FUNCTION_TIMEOUT=1800000)
 if(DYNAKV_SANITIZE)
     set_property(TEST tst_linearizable APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_false_downs APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_NODES=25)

@@ -15,7 +15,6 @@ dynakv_tests(storage_thread_tests
 
 # Tens of thousands of recoveries: seconds as such, minutes under a sanitizer.
 set_tests_properties(tst_crash PROPERTIES TIMEOUT 1500 COST 1500)
-set_property(TEST tst_crash APPEND PROPERTY ENVIRONMENT QTEST_FUNCTION_TIMEOUT=1400000)
 if(DYNAKV_SANITIZE)
     set_property(TEST tst_crash APPEND PROPERTY ENVIRONMENT "DYNAKV_CRASH_SEEDS=1;DYNAKV_CRASH_ROUNDS=2")
 endif()
