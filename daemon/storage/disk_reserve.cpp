@@ -85,8 +85,7 @@ bool DiskReserve::mayLend(qint64 bytes) const
 void DiskReserve::makeRoomForStart()
 {
     constexpr qint64 kStartBytes = qint64{32} << 10;
-    // Btrfs frees only whole extents. A hole before each piece makes the piece an extent of its
-    // own.
+    // Btrfs frees only whole extents. A hole before each piece gives the piece its own extent.
     constexpr qint64 kStepBytes = 2 * kStartBytes;
     constexpr qint64 kFileBytes = 8 * kStepBytes;
     if (m_directory.isEmpty())

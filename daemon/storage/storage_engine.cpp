@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/storage/storage_engine.h"
+
 #include "shared/base/mailbox.h"
 
 #include <QElapsedTimer>
