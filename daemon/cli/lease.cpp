@@ -221,7 +221,7 @@ void Lease::onFailure(const Exchange &exchange)
             Q_EMIT failed(fail(exchange));
             return;
         }
-        if (m_failures == 1)
+        if (m_failures == 1 && !console::isBlocked(stderr))
             printNote("trying again: " + m_problem);
     }
     if (!m_version.isEmpty())
@@ -263,7 +263,7 @@ void Lease::waitForRelease()
                            "the lock " + m_options.key + " is taken; the command did not run"));
         return;
     }
-    if (m_watchNumber == 0)
+    if (m_watchNumber == 0 && !console::isBlocked(stderr)) // A note must not delay the command.
         printNote("waiting for the lock " + m_options.key);
     if (m_watchedNode != m_client->nodeInUse())
         watch();

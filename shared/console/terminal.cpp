@@ -7,6 +7,7 @@
 #ifdef _WIN32
 #include <io.h>
 #else
+#include <poll.h>
 #include <unistd.h>
 #endif
 
@@ -63,6 +64,16 @@ bool isTerminal(std::FILE *stream)
     return ::_isatty(::_fileno(stream)) != 0;
 #else
     return ::isatty(::fileno(stream)) == 1;
+#endif
+}
+
+bool isBlocked([[maybe_unused]] std::FILE *stream)
+{
+#ifdef _WIN32
+    return false;
+#else
+    pollfd output = {::fileno(stream), POLLOUT, 0};
+    return ::poll(&output, 1, 0) == 0;
 #endif
 }
 

@@ -11,6 +11,9 @@ namespace dynakv::console {
 /// Returns whether \a stream is a terminal, where a person reads or types.
 bool isTerminal(std::FILE *stream);
 
+/// Returns whether a write to \a stream would wait for its reader now. Always false on Windows.
+bool isBlocked(std::FILE *stream);
+
 /// Prepares the standard streams. Call it first in main(), before the process opens anything.
 ///
 /// Replaces closed streams, because the next file or socket would take their number and receive

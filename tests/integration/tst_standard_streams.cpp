@@ -30,6 +30,7 @@ private Q_SLOTS:
 #ifdef Q_OS_UNIX
     void unreadLogDoesNotStopNode();
     void terminalDoesNotStopBackgroundNode();
+    void unreadNotesDoNotStopWaitingLock();
     void tornLogLineIsEnded();
     void nodeReplacesClosedStreams();
     void clientReportsClosedStreams_data();
@@ -129,6 +130,33 @@ void TestStandardStreams::unreadLogDoesNotStopNode()
     QVERIFY(m_node->waitForFinished(20'000));
     QCOMPARE(m_node->exitStatus(), QProcess::NormalExit);
     QCOMPARE(m_node->exitCode(), 0);
+}
+
+void TestStandardStreams::unreadNotesDoNotStopWaitingLock()
+{
+    const QString path = m_directory->filePath(QStringLiteral("pipe"));
+    QCOMPARE(::mkfifo(qPrintable(path), 0600), 0);
+    QFile notes;
+    QVERIFY(notes.open(::open(qPrintable(path), O_RDWR | O_NONBLOCK), QIODevice::ReadOnly,
+                       QFileDevice::AutoCloseHandle));
+    while (::write(notes.handle(), "x", 1) == 1) {
+    }
+    m_node->start(QStringLiteral(DYNAKV_DAEMON_PATH), arguments());
+    test::RestProbe rest(m_address);
+    QVERIFY(test::waitUntil(
+        [&] { return rest.put("/key/l?ttl=600", R"({"value":{"holder":"a"}})").status == 200; },
+        20'000));
+    QProcess waiter;
+    waiter.setStandardErrorFile(path, QIODevice::Append);
+    waiter.start(QStringLiteral(DYNAKV_CLIENT_PATH),
+                 QProcess::splitCommand(
+                     QString::fromUtf8("lock l --node " + m_address.toString() + " -- true")));
+    QByteArray log;
+    QVERIFY(test::waitUntil(
+        [&] { return (log += m_node->readAllStandardError()).contains("/v1/watch"); }, 20'000));
+    QCOMPARE(rest.del("/key/l").status, 200);
+    QVERIFY(waiter.waitForFinished(20'000));
+    QCOMPARE(waiter.exitCode(), 0);
 }
 
 /// After `stty tostop`, a terminal sends SIGTTOU to a background job that writes to it.
