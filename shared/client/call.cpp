@@ -270,7 +270,7 @@ void Call::takeAnswer()
         code == "other_node" || (code == "other_cluster" && !m_request.member.isEmpty());
     if (isOtherNode && seekMember(exchange.failure.message))
         return;
-    if (code == "other_node") {
+    if (code == "other_node" && !isAbandoned()) {
         exchange.failure.message = exchange.node.toString() + " does not lead to the member " +
                                    m_request.member + "; use an address of that member";
     }
@@ -321,9 +321,12 @@ bool Call::retry()
     return true;
 }
 
-/// Asks the same address again after the \a refusal of another member. Returns false at the limit.
+/// Asks the same address again after the \a refusal of another member. Returns false at the limit,
+/// or if the request is abandoned.
 bool Call::seekMember(const QByteArray &refusal)
 {
+    if (isAbandoned())
+        return false;
     if (m_refusals++ == 0)
         m_firstRefusal = refusal;
     m_leadsToSeveral |= refusal != m_firstRefusal;

@@ -5,6 +5,8 @@
 #include <QPointer>
 #include <QTimer>
 
+#include <utility>
+
 namespace dynakv::client {
 namespace {
 
@@ -39,7 +41,9 @@ void follow(RestClient &client, Request poll, QObject *context, const Done &done
         done(exchange);
     };
     QTimer::singleShot(kJobPollMs, context, [=, alive = QPointer(&client)]() mutable {
-        if (poll.isAbandoned && poll.isAbandoned())
+        // The poll itself is never abandoned: it must find its member to stop the job.
+        if (const auto isAbandoned = std::exchange(poll.isAbandoned, {});
+            isAbandoned && isAbandoned())
             poll.method = Method::Delete;
         if (alive)
             alive->ask(poll, context, handle);

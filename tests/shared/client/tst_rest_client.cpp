@@ -49,6 +49,7 @@ private Q_SLOTS:
     void failureHasRetryAfter();
     void createFailsIfKeyExists();
     void jobIsStoppedOrReportedAsUnknown();
+    void abandonedRequestDoesNotSeekItsMember();
     void removeReportsIfKeyExisted();
     void replaceFailsIfVersionDiffers();
     void failureHasMessageOfProblemDocument();
@@ -434,9 +435,11 @@ void RestClientTest::clientCanBeDeletedInCallback()
 
 void RestClientTest::jobIsStoppedOrReportedAsUnknown()
 {
-    FakeNode node([](const FakeRequest &request) {
+    FakeNode node([polls = 0](const FakeRequest &request) mutable {
         if (request.target == "/v1/keys")
             return FakeNode::response(202, R"({"job":{"id":"d1"},"node":"1"})");
+        if (++polls % 2 == 1) // A load balancer has chosen another member.
+            return FakeNode::response(409, R"({"status":409,"code":"other_node"})");
         return FakeNode::response(200, request.method == "DELETE"
                                            ? R"({"state":"failed","ended_at":"","records":5})"
                                            : R"({"state":"running"})");
@@ -458,6 +461,22 @@ void RestClientTest::jobIsStoppedOrReportedAsUnknown()
         QTRY_VERIFY2(message.contains(isStopped ? "after 5 keys" : "not known how much"),
                      message.constData());
     }
+}
+
+void RestClientTest::abandonedRequestDoesNotSeekItsMember()
+{
+    const FakeNode node([](const FakeRequest &) {
+        return FakeNode::response(409, R"({"status":409,"code":"other_node"})");
+    });
+    RestClient client({node.endpoint()});
+    int status = 0;
+    client.ask({.method = Method::Delete,
+                .target = "/v1/keys",
+                .member = "1",
+                .isAbandoned = [&] { return node.seen().size() >= 2; }},
+               &client, [&](const Exchange &end) { status = end.status; });
+    QTRY_COMPARE(status, 409);
+    QCOMPARE(node.seen().size(), std::size_t{2});
 }
 
 QTEST_GUILESS_MAIN(RestClientTest)
