@@ -36,8 +36,9 @@ ExitCode showCluster(Session &session, bool isJson, Report report, bool &isHealt
 
 ExitCode runReplicas(Session &session, const QByteArray &key, bool isJson)
 {
+    // The node waits three seconds for a silent member.
     const Exchange exchange =
-        session.ask(request(Method::Get, client::keyTarget(key, "/v1/key-replicas")));
+        session.ask({.target = client::keyTarget(key, "/v1/key-replicas"), .extraWaitMs = 2000});
     if (!isDone(exchange))
         return fail(exchange);
     if (isJson)
