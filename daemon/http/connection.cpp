@@ -372,7 +372,7 @@ void Connection::refuse(const Refusal &refusal)
             refusal.code);
     const bool closes = refusal.endsConnection || !m_reader.exchange().keepsAlive ||
                         !m_door.keepsConnection(m_isKnown);
-    if (refusal.status == 401 && std::exchange(m_isKnown, false)) {
+    if (refusal.isForToken && std::exchange(m_isKnown, false)) {
         m_door.countKnown(-1);
         m_strangerSinceMs = m_door.nowMs(); // Its token was valid before.
     }

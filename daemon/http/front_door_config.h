@@ -33,6 +33,8 @@ struct FrontDoorConfig
     /// Returns the rights of a token, or null for an invalid one. If this function is empty, any
     /// client may do everything.
     std::function<std::shared_ptr<const security::Rights>(QByteArrayView token)> rightsOf = {};
+    /// Whether other members may accept a token that rightsOf has refused.
+    std::function<bool(QByteArrayView token)> mayBeValid = [](QByteArrayView) { return false; };
     /// Whether a token was revoked. Only needed with rightsOf.
     std::function<bool(quint64 token)> isRevoked = {};
     /// The Unix time in ms by which tokens expire.

@@ -56,6 +56,7 @@ struct Refusal
     const char *detail = "";
     bool endsConnection = true;
     QByteArrayView subject = {}; ///< Comes before `detail`. Part of the head that was read.
+    bool isForToken = false;     ///< The client counts as a stranger from now on.
 };
 
 using HeadResult = std::variant<NeedMore, Refusal, RequestHead>;

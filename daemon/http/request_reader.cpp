@@ -23,22 +23,37 @@ bool isRequestId(QByteArrayView text)
            std::all_of(text.begin(), text.end(), isNameByte);
 }
 
-constexpr Refusal kUnauthorized{401, "unauthorized",
-                                "This cluster wants a valid token: Authorization: Bearer TOKEN. "
-                                "An old one may have expired or been revoked."};
+constexpr Refusal kUnauthorized{
+    .status = 401,
+    .code = "unauthorized",
+    .detail = "This cluster wants a valid token: Authorization: Bearer TOKEN. "
+              "An old one may have expired or been revoked.",
+    .isForToken = true};
+constexpr Refusal kTokenInDoubt{.status = 503,
+                                .code = "not_ready",
+                                .detail = "The token has expired by the clock of this node. That "
+                                          "clock may be wrong, so ask another node.",
+                                .isForToken = true};
+
+/// Returns the bearer token. Empty if there is none.
+QByteArrayView tokenOf(const RequestHead &head)
+{
+    constexpr QByteArrayView scheme = "bearer ";
+    const QByteArrayView field = head.value("authorization");
+    if (field.size() < scheme.size() ||
+        !text::equalsIgnoringCase(field.first(scheme.size()), scheme))
+        return {};
+    return field.sliced(scheme.size());
+}
 
 /// Returns what the client may do. Null without a valid token.
 std::shared_ptr<const security::Rights> rightsOf(const RequestHead &head,
                                                  const FrontDoorConfig &config)
 {
-    constexpr QByteArrayView scheme = "bearer ";
     if (!config.rightsOf)
         return security::unlimitedRights();
-    const QByteArrayView field = head.value("authorization");
-    if (field.size() < scheme.size() ||
-        !text::equalsIgnoringCase(field.first(scheme.size()), scheme))
-        return nullptr;
-    return config.rightsOf(field.sliced(scheme.size()));
+    const QByteArrayView token = tokenOf(head);
+    return token.isEmpty() ? nullptr : config.rightsOf(token);
 }
 
 /// Returns false if a token has expired or was revoked while the body of its request arrived.
@@ -182,7 +197,7 @@ std::optional<Refusal> RequestReader::begin(const RequestHead &head)
     if (!rights && !isPreflight && !isOpenToAll(head, m_config)) {
         // Keep the connection if possible: clients with an old token retry often, and a new
         // connection costs far more than a refusal.
-        Refusal refusal = kUnauthorized;
+        Refusal refusal = m_config.mayBeValid(tokenOf(head)) ? kTokenInDoubt : kUnauthorized;
         refusal.endsConnection = head.framing != BodyFraming::None;
         m_input.remove(0, head.size);
         return refusal;

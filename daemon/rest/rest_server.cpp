@@ -32,6 +32,13 @@ std::function<qint64()> clockOf(const core::Coordinator &coordinator)
     };
 }
 
+bool mayHaveWrongClock(const core::ClusterView &view)
+{
+    return view.readiness != core::Readiness::Ready ||
+           view.ownProblem(core::ProblemKind::NoMajority) != nullptr ||
+           view.ownProblem(core::ProblemKind::ClockWrong) != nullptr;
+}
+
 http::FrontDoorConfig doorConfigOf(const RestServerConfig &config,
                                    const core::Coordinator &coordinator)
 {
@@ -52,6 +59,13 @@ http::FrontDoorConfig doorConfigOf(const RestServerConfig &config,
                          wallMs = door.wallMs](QByteArrayView token) mutable {
             auto rights = verifier.rightsOf(token, wallMs() / 1000);
             return rights && isRevoked(rights->id) ? nullptr : rights;
+        };
+        door.mayBeValid = [&coordinator, verifier = security::TokenVerifier(config.secrets),
+                           isRevoked = door.isRevoked](QByteArrayView token) mutable {
+            const auto rights = mayHaveWrongClock(*coordinator.clusterView())
+                                    ? verifier.rightsOf(token, 0)
+                                    : nullptr;
+            return rights && !isRevoked(rights->id);
         };
         // The token protects better than the host check: another web site can make a browser send
         // requests, but not with the token.

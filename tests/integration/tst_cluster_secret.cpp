@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/client/credentials.h"
 #include "tests/support/cluster_fixture.h"
 
 #include <QDir>
@@ -29,6 +30,7 @@ private Q_SLOTS:
     void tokenIsLimited();
     void accessFileNamesTheNodes();
     void revokedTokenIsRefused();
+    void cutOffNodeDoubtsThatTokenHasExpired();
     void secretChangesWithoutPause();
     void invalidSecretFilePreventsStart();
 
@@ -337,6 +339,31 @@ void TestClusterSecret::accessFileNamesTheNodes()
     QCOMPARE(run("use --access-file all.access").code, 0);
     QCOMPARE(run("get k").out, "1");
     QCOMPARE(run("use --clear").code, 0);
+}
+
+void TestClusterSecret::cutOffNodeDoubtsThatTokenHasExpired()
+{
+    Cluster cluster(2);
+    cluster.node(0).protect();
+    cluster.node(1).protect();
+    QVERIFY(cluster.start());
+    const auto file = client::readAccessFile(save("secret", test::kTestSecret));
+    QVERIFY(file);
+    const auto statusWith = [&](quint64 id, const QByteArray &damage = {}) {
+        security::Rights rights;
+        rights.id = id;
+        rights.untilSeconds = 1;
+        const QByteArray token = security::issueToken(file->secrets.front(), rights) + damage;
+        return RestProbe(cluster.node(0).address(), token).get("/version").status;
+    };
+    QCOMPARE(
+        cluster.rest(0).begin("POST", "/v1/admin/revoke?token=0000000000000002").finish().status,
+        200);
+    QCOMPARE(statusWith(1), 401);
+    cluster.node(1).killHard();
+    QTRY_COMPARE_WITH_TIMEOUT(statusWith(1), 503, 60'000);
+    QCOMPARE(statusWith(1, "x"), 401);
+    QCOMPARE(statusWith(2), 401);
 }
 
 void TestClusterSecret::revokedTokenIsRefused()
