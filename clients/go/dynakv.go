@@ -587,7 +587,6 @@ func (c *Cache) list(ctx context.Context, node, prefix string) error {
 		return err
 	}
 	c.floor = c.newest
-	c.setErr(nil)
 	keys := map[string]row{}
 	for key := range c.Snapshot() {
 		keys[key] = row{}
@@ -595,7 +594,7 @@ func (c *Cache) list(ctx context.Context, node, prefix string) error {
 	for key := range listed {
 		keys[key] = row{}
 	}
-	c.apply(ctx, node, keys, listed)
+	c.apply(ctx, node, keys, listed, true)
 	return nil
 }
 
@@ -702,7 +701,7 @@ func (c *Cache) refresh(ctx context.Context, node, prefix string, events map[str
 	if err := c.client.readMany(ctx, node, "1", reads, found); err != nil {
 		return err
 	}
-	c.apply(ctx, node, events, found)
+	c.apply(ctx, node, events, found, false)
 	return nil
 }
 
@@ -713,7 +712,7 @@ func greater(a, b string) string {
 	return a
 }
 
-func (c *Cache) apply(ctx context.Context, node string, events map[string]row, found map[string]Entry) {
+func (c *Cache) apply(ctx context.Context, node string, events map[string]row, found map[string]Entry, isListing bool) {
 	var doubts []read
 	for key, event := range events {
 		version, needed := found[key].Version, c.entries[key].Version
@@ -732,7 +731,7 @@ func (c *Cache) apply(ctx context.Context, node string, events map[string]row, f
 			c.store(key, found[key])
 		}
 	}
-	if c.Err() != nil {
+	if c.Err() != nil && !isListing {
 		return
 	}
 	found = map[string]Entry{}
@@ -744,6 +743,8 @@ func (c *Cache) apply(ctx context.Context, node string, events map[string]row, f
 		c.setErr(err)
 	} else if len(found) < len(doubts) {
 		c.setErr(fmt.Errorf("%s did not return all values", node))
+	} else if isListing {
+		c.setErr(nil)
 	}
 }
 

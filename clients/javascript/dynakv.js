@@ -202,7 +202,7 @@ export class Client {
     };
     // Without events, `found` is a listing of all keys.
     const apply = async (node, found, events) => {
-      if (!events) [cache.error, floor] = [undefined, newest];
+      if (!events) floor = newest;
       const doubts = new Map();
       for (const key of events?.keys() ?? new Set([...entries.keys(), ...found.keys()])) {
         const old = entries.get(key);
@@ -215,12 +215,13 @@ export class Client {
         if (version < needed || (events && !found.has(key))) doubts.set(key, needed);
         else store(key, entry);
       }
-      if (cache.error) return;
+      if (cache.error && events) return;
       const read = await this.#readMany(node, [...doubts]).catch((error) => void (cache.error = error));
       if (!read) return;
       for (const [key, entry] of read) store(key, entry);
       if (read.size < doubts.size)
         cache.error = new DynaKVError("unavailable", `${node.url} did not return all values`);
+      else if (!events) cache.error = undefined;
     };
     const load = async (node) => {
       const steps = this.#follow(node, prefix, cache, apply, closing.signal);

@@ -369,8 +369,8 @@ class Cache:
         self._client._get_from(node, watched_id, "/readyz?reads&current")
         rereads = {}
         listed = self._client._list(node, self._prefix, watched_id, lambda key: rereads.update({key: {"version": ""}}))
-        self.error, self._floor = None, self._newest
-        self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed)
+        self._floor = self._newest
+        self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed, is_listing=True)
         return rereads
 
     def _follow(self, node):
@@ -422,7 +422,7 @@ class Cache:
                     self._client._current = index
                     return _interrupt(sock)
 
-    def _apply(self, node, events, found):
+    def _apply(self, node, events, found, is_listing=False):
         doubts = {}
         for key, event in events.items():
             old, entry, announced = self._entries.get(key), found.get(key), event.get("version", "")
@@ -434,7 +434,7 @@ class Cache:
                 doubts[key] = needed
             else:
                 self._store(key, entry)
-        if self.error:
+        if self.error and not is_listing:
             return
         try:
             found = self._client._read_many(node, doubts)
@@ -445,6 +445,8 @@ class Cache:
             self._store(key, entry)
         if len(found) < len(doubts):
             self.error = Error("unavailable", f"{node.netloc} did not return all values")
+        elif is_listing:
+            self.error = None
 
     def _note_rereads(self, events, rereads):
         """Nodes can disagree whether a value has expired, and no further event comes. So read it again."""

@@ -41,6 +41,7 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         gets = [json.loads(line) for line in self.rfile.read(int(self.headers["Content-Length"])).splitlines()]
         self.server.batches += 1
+        self.server.answers_batches.wait()
         self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n")
         for get in gets:
             rows = self.server.current if "at_least" in get else self.server.stale
@@ -118,7 +119,8 @@ class ClientTests:
 
     def connect_to_script(self, *replies, first_port=1, handler=ScriptedNode):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
-        server.is_cut_off = True
+        server.is_cut_off, server.answers_batches = True, threading.Event()
+        server.answers_batches.set()
         server.replies, server.writes, server.events = list(replies), [], queue.Queue()
         server.stored, server.cluster = {"value": 1, "version": "a"}, {"members": []}
         server.stale, server.current, server.batches, server.watches = {}, {}, 0, 0
@@ -192,6 +194,19 @@ class ClientTests:
         server.stored = {"keys": [{"key": "a", "value": 1, "version": "a"}]}
         self.call("watch")
         self.assertEqual(self.call("snapshot"), {"a": 1})
+
+    def test_cache_keeps_error_until_reload_is_complete(self):
+        server = self.connect_to_script()
+        server.stored = {"keys": [{"key": "a", "value": 1, "version": "a"}]}
+        self.call("watch")
+        server.stored = {"keys": []}
+        server.answers_batches.clear()
+        server.events.put([b""])  # Ends the watch.
+        wait_for(lambda: server.batches > 0)
+        self.assertTrue(self.call("failed"))
+        server.answers_batches.set()
+        wait_for(lambda: self.call("failed"), False)
+        self.assertEqual(self.call("snapshot"), {})
 
     def test_refused_write_gets_new_connection(self):
         self.connect_to_script(*[(200, {"version": "v"})] * 5, handler=ScriptedBalancer)
