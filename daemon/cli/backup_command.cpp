@@ -52,13 +52,6 @@ struct Share
     bool isBehind = false; ///< The node knew before its download that it lacks writes.
 };
 
-/// The id of a member, and the address at which this machine asks for it.
-struct Route
-{
-    QByteArray member = {};
-    base::Endpoint address = {};
-};
-
 /// Returns the share of \a member at the address \a node, or of any member if that id is empty.
 Share shareOf(Session &session, const base::Endpoint &node, const QByteArray &member)
 {
@@ -434,41 +427,6 @@ ExitCode finishDirectory(const std::vector<Share> &shares, std::size_t members, 
     return print("wrote " + sizeText(*size) + " from " + QByteArray::number(shares.size()) +
                  " of " + countText(static_cast<qint64>(members), "member") + " to " + path +
                  "; `dynakvd export` and `dynakv import` fill a new cluster with it\n");
-}
-
-/// Returns a route for each member. If this machine does not reach a member at the address in
-/// \a status, one that the user has named may lead there: a forwarded port, another network, or a
-/// load balancer.
-std::vector<Route> routesToMembers(Session &session, const base::api::ClusterStatus &status,
-                                   const base::Endpoint &asked)
-{
-    std::vector<Route> routes;
-    std::vector<base::Endpoint> listed;
-    for (const base::api::MemberStatus &member : status.members) {
-        if (member.state == "left" || member.id.isEmpty())
-            continue;
-        const auto address = base::parseEndpoint(member.address);
-        listed.push_back(address ? *address : asked);
-        routes.push_back({member.id, listed.back()});
-    }
-    std::vector<base::Endpoint> named = session.nodes();
-    std::erase_if(named, [&](const auto &each) { return std::ranges::count(listed, each) > 0; });
-    if (named.empty())
-        return routes;
-    const std::vector<QByteArray> listedIds = session.idsAt(listed);
-    std::vector<QByteArray> namedIds; // Asked only if needed, because a dead address takes time.
-    for (std::size_t i = 0; i < routes.size(); ++i) {
-        auto &[member, address] = routes[i];
-        if (listedIds[i] == member)
-            continue;
-        if (namedIds.empty())
-            namedIds = session.idsAt(named);
-        if (const auto id = std::ranges::find(namedIds, member); id != namedIds.end())
-            address = *(named.begin() + (id - namedIds.begin()));
-        else if (isDone(session.askOnly(asked, request(Method::Get, "/v1/cluster", member))))
-            address = asked;
-    }
-    return routes;
 }
 
 ExitCode saveDirectory(Session &session, const QString &path)

@@ -14,6 +14,7 @@
 #include <QJsonArray>
 #include <QRandomGenerator>
 
+#include <algorithm>
 #include <memory>
 
 /// The files that protect a cluster and let programs use it.
@@ -181,6 +182,41 @@ ExitCode listRevoked(Session &session)
     return ExitCode::Done;
 }
 
+QStringList notReachedIn(const Exchange &revocation)
+{
+    return objectIn(revocation).value(u"not_reached").toVariant().toStringList();
+}
+
+/// Sends the revocation \a target to the members with the addresses in \a missing, because this
+/// machine may reach both sides of a cut. Returns the members that still accept the token.
+QStringList revokeAt(Session &session, const QByteArray &target, QStringList missing)
+{
+    if (missing.isEmpty())
+        return missing;
+    const Exchange found = session.askCluster();
+    auto status = client::readCluster(found);
+    if (!status)
+        return missing;
+    std::erase_if(status->members, [&missing](const base::api::MemberStatus &member) {
+        return !missing.contains(QString::fromUtf8(member.address));
+    });
+    const std::vector<Route> routes = routesToMembers(session, *status, found.node);
+    std::vector<base::Endpoint> addresses(routes.size());
+    std::ranges::transform(routes, addresses.begin(), &Route::address);
+    const std::vector<QByteArray> ids = session.idsAt(addresses); // Finds all dead ones at once.
+    for (std::size_t i = 0; i < routes.size() && !missing.isEmpty(); ++i) {
+        if (ids[i].isEmpty())
+            continue;
+        const Exchange answer =
+            session.askOnly(addresses[i], request(Method::Post, target, routes[i].member));
+        if (!isDone(answer) || !objectIn(answer).value(u"detail").toString().isEmpty())
+            continue;
+        const QStringList others = notReachedIn(answer);
+        missing.removeIf([&others](const QString &each) { return !others.contains(each); });
+    }
+    return missing;
+}
+
 /// \a name is the file of a token, or its id.
 ExitCode runRevoke(Session &session, const QByteArray &name)
 {
@@ -205,19 +241,19 @@ ExitCode runRevoke(Session &session, const QByteArray &name)
     } else if (name.size() != 16 || QByteArray::fromHex(name).toHex() != name) {
         return fail(ExitCode::Usage, name + " is neither a file nor the id of a token");
     }
-    const Exchange exchange = session.ask(request(Method::Post, "/v1/admin/revoke" + query));
+    const QByteArray target = "/v1/admin/revoke" + query;
+    const Exchange exchange = session.ask(request(Method::Post, target));
     if (!isDone(exchange))
         return fail(exchange);
     const QJsonObject answer = objectIn(exchange);
-    print("revoked " + safe(name) + " on " +
-          countText(answer[QLatin1String("members")].toInteger(), "node") + '\n');
+    const QStringList notReached = notReachedIn(exchange);
+    const QStringList missing = revokeAt(session, target, notReached);
+    const qint64 count = answer[u"members"].toInteger() + notReached.size() - missing.size();
+    print("revoked " + safe(name) + " on " + countText(count, "node") + '\n');
     if (!QFileInfo::exists(path))
         printNote("nodes keep no list of tokens, so they cannot tell whether this id is right");
-    QByteArray others;
-    for (const QJsonValue &each : answer[QLatin1String("not_reached")].toArray())
-        others += ' ' + each.toString().toUtf8();
-    if (!others.isEmpty())
-        printNote("not reached:" + safe(others) +
+    if (!missing.isEmpty())
+        printNote("not reached: " + missing.join(u' ').toUtf8() +
                   "; these nodes accept the token until they reach a node that refuses it");
     const QByteArray detail = answer[QLatin1String("detail")].toString().toUtf8();
     if (detail.isEmpty())

@@ -60,8 +60,11 @@ Exchange askPastRefusals(client::RestClient &client, client::Request request)
     Exchange exchange = askAndWait(client, request);
     request.node = exchange.node;
     const int repeats = request.body.size() <= client::kSmallAnswerMax ? kRepeatsMax : 0;
-    for (int i = 0; i < repeats && isLasting(exchange) && !exchange.failure.outcomeUnknown; ++i)
+    for (int i = 0; i < repeats && isLasting(exchange) && !exchange.failure.outcomeUnknown; ++i) {
+        if (request.isAbandoned && request.isAbandoned())
+            break;
         exchange = askAndWait(client, request);
+    }
     return exchange;
 }
 
@@ -293,6 +296,38 @@ void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStat
         if (std::ranges::find(nodes, address) == nodes.end())
             nodes.push_back(address);
     }
+}
+
+std::vector<Route> routesToMembers(Session &session, const base::api::ClusterStatus &status,
+                                   const base::Endpoint &asked)
+{
+    std::vector<Route> routes;
+    std::vector<base::Endpoint> listed;
+    for (const base::api::MemberStatus &member : status.members) {
+        if (member.state == "left" || member.id.isEmpty())
+            continue;
+        const auto address = base::parseEndpoint(member.address);
+        listed.push_back(address ? *address : asked);
+        routes.push_back({member.id, listed.back()});
+    }
+    std::vector<base::Endpoint> named = session.nodes();
+    std::erase_if(named, [&](const auto &each) { return std::ranges::count(listed, each) > 0; });
+    if (named.empty())
+        return routes;
+    const std::vector<QByteArray> listedIds = session.idsAt(listed);
+    std::vector<QByteArray> namedIds; // Asked only if needed, because a dead address takes time.
+    for (std::size_t i = 0; i < routes.size(); ++i) {
+        auto &[member, address] = routes[i];
+        if (listedIds[i] == member)
+            continue;
+        if (namedIds.empty())
+            namedIds = session.idsAt(named);
+        if (const auto id = std::ranges::find(namedIds, member); id != namedIds.end())
+            address = *(named.begin() + (id - namedIds.begin()));
+        else if (isDone(session.askOnly(asked, request(Method::Get, "/v1/cluster", member))))
+            address = asked;
+    }
+    return routes;
 }
 
 ExitCode failAsLeft(const base::Endpoint &node)

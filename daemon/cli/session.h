@@ -100,6 +100,19 @@ ExitCode failToRead(const Exchange &exchange, const base::Error &error);
 void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status,
                 const base::Endpoint &asked);
 
+/// The id of a member, and the address at which this machine asks for it.
+struct Route
+{
+    QByteArray member = {};
+    base::Endpoint address = {};
+};
+
+/// Returns a route for each member. If this machine does not reach a member at the address in
+/// \a status, one that the user has named may lead there: a forwarded port, another network, or a
+/// load balancer.
+std::vector<Route> routesToMembers(Session &session, const base::api::ClusterStatus &status,
+                                   const base::Endpoint &asked);
+
 /// Says that \a node has left its cluster, and returns the exit code.
 ExitCode failAsLeft(const base::Endpoint &node);
 /// Warns that data may be old, because its node is cut off.

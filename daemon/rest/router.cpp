@@ -62,7 +62,8 @@ constexpr std::array kRoutes{
           Need::Everything,
           {"member", "force", "node"}},
     Route{Method::Post, "/v1/admin/repair", postRepair, Need::Everything, {"node"}},
-    Route{Method::Post, "/v1/admin/revoke", postRevoke, Need::Everything, {"token", "until"}},
+    Route{
+        Method::Post, "/v1/admin/revoke", postRevoke, Need::Everything, {"token", "until", "node"}},
     Route{Method::Get, "/v1/revoked-tokens", getRevokedTokens},
     Route{Method::Post, "/v1/admin/leave", postLeave, Need::Everything, {"node"}},
     // Not GET, which every web page can make a browser send.

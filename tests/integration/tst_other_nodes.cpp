@@ -53,6 +53,7 @@ private Q_SLOTS:
     void deletionGoesOnOnlyAfterFault();
     void deletionAvoidsNodeThatIsCutOff();
     void repeatedDeleteDoesNotDenyTheKey();
+    void revocationReachesBothSidesOfCut();
     void veryLargeValueGetsMoreTime();
     void useSaysThatAccessFileHasPrecedence();
 
@@ -214,6 +215,30 @@ void TestOtherNodes::useSaysThatAccessFileHasPrecedence()
         test::runClient({QStringLiteral("use")}, m_directory.path(),
                         {{QStringLiteral("DYNAKV_ACCESS_FILE"), secret}});
     QVERIFY2(result.err.contains("DYNAKV_ACCESS_FILE is set"), result.err.constData());
+}
+
+void TestOtherNodes::revocationReachesBothSidesOfCut()
+{
+    base::api::ClusterStatus status;
+    const auto member = [&status](std::size_t self) {
+        return [&status, self](const FakeRequest &request) {
+            status.nodeId = status.members[self].id;
+            if (request.method == "GET")
+                return test::nodeWith(status)(request);
+            return nodeAnswer(200, R"({"members":1,"not_reached":["127.0.0.1:1",")" +
+                                       status.members[1 - self].address + "\"]}");
+        };
+    };
+    const FakeNode first(member(0));
+    const FakeNode second(member(1));
+    status.members = {{.id = "a", .address = first.endpoint().toString()},
+                      {.id = "b", .address = second.endpoint().toString()},
+                      {.id = "c", .address = "127.0.0.1:1"}};
+    const auto result = test::runWithFakes(
+        "revoke 5f0c2a9be4d17733 --node " + first.endpoint().toString(), m_directory.path());
+    QCOMPARE(result.out, "revoked 5f0c2a9be4d17733 on 2 nodes\n");
+    QVERIFY2(result.err.contains("not reached: 127.0.0.1:1;"), result.err.constData());
+    QCOMPARE(second.seen().back().target, "/v1/admin/revoke?token=5f0c2a9be4d17733&node=b");
 }
 
 QTEST_GUILESS_MAIN(TestOtherNodes)
