@@ -273,8 +273,11 @@ void KeyActions::changeExpiry(const Ranges &ranges)
             QByteArray target = client::keyTarget(item.entry.key);
             target += (target.contains('?') ? "&ttl=" : "?ttl=") + QByteArray::number(seconds);
             if (seconds > 0) // PATCH keeps the version, but cannot remove an expiry.
-                return runToEnd(*m_session.client(), {client::Method::Patch, target}, this,
-                                endStep(next));
+                return runToEnd(*m_session.client(),
+                                {.method = client::Method::Patch,
+                                 .target = target,
+                                 .prefersCurrentMember = true},
+                                this, endStep(next));
             item.value.ttlSeconds = 0;
             m_session.client()->replace(item.entry.key, item.entry.version, item.value, this,
                                         endStep(next));

@@ -12,10 +12,10 @@
 namespace dynakv::rest {
 namespace {
 
-constexpr ParameterNames kReadNames{"k64", "raw", "meta", "timeout", "r"};
-constexpr ParameterNames kPutNames{"k64", "raw", "ttl", "w", "durability", "timeout"};
-constexpr ParameterNames kPatchNames{"k64", "w", "durability", "timeout", "ttl"};
-constexpr ParameterNames kDeleteNames{"k64", "w", "durability", "timeout"};
+constexpr ParameterNames kReadNames{"k64", "raw", "meta", "timeout", "r", "node"};
+constexpr ParameterNames kPutNames{"k64", "raw", "ttl", "w", "durability", "timeout", "node"};
+constexpr ParameterNames kPatchNames{"k64", "w", "durability", "timeout", "ttl", "node"};
+constexpr ParameterNames kDeleteNames{"k64", "w", "durability", "timeout", "node"};
 constexpr ParameterNames kListNames{"prefix",  "delimiter", "from",   "after", "limit",
                                     "reverse", "values",    "search", "node"};
 constexpr ParameterNames kDeleteAllNames{"prefix",     "all",     "dry_run", "w",

@@ -317,17 +317,19 @@ void RestClient::get(const QByteArray &key, QObject *context, Callback<Value> do
 {
     QByteArray target = keyTarget(key);
     target += target.contains('?') ? "&meta=true" : "?meta=true";
-    send<Value>(
-        {.target = target, .ifNoneMatch = tagOf(unlessVersion), .answerBytesMax = kValueAnswerMax},
-        context, std::move(done), readValue);
+    send<Value>({.target = target,
+                 .ifNoneMatch = tagOf(unlessVersion),
+                 .prefersCurrentMember = true,
+                 .answerBytesMax = kValueAnswerMax},
+                context, std::move(done), readValue);
 }
 
 void RestClient::getSettled(const QByteArray &key, QObject *context, Callback<Value> done)
 {
     QByteArray target = keyTarget(key);
     target += target.contains('?') ? "&meta=true&r=quorum" : "?meta=true&r=quorum";
-    send<Value>({.target = target, .answerBytesMax = kValueAnswerMax}, context, std::move(done),
-                readValue);
+    send<Value>({.target = target, .prefersCurrentMember = true, .answerBytesMax = kValueAnswerMax},
+                context, std::move(done), readValue);
 }
 
 void RestClient::put(const QByteArray &key, const Value &value, QObject *context,
@@ -364,6 +366,7 @@ void RestClient::store(Request request, const Value &value, QObject *context,
             context, [done = std::move(done), refused] { done(refused); }, Qt::QueuedConnection);
         return;
     }
+    request.prefersCurrentMember = true;
     send<Receipt>(std::move(request), context, std::move(done), readReceipt);
 }
 
@@ -392,6 +395,7 @@ void RestClient::remove(const QByteArray &key, QObject *context, Callback<Receip
     send<Receipt>({.method = Method::Delete,
                    .target = keyTarget(key),
                    .ifMatch = tagOf(ifVersion),
+                   .prefersCurrentMember = true,
                    .answerBytesMax = kSmallAnswerMax},
                   context, std::move(done), readReceipt);
 }

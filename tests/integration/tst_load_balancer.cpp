@@ -2,6 +2,7 @@
 #include "shared/client/rest_client.h"
 #include "shared/client/watch.h"
 #include "tests/integration/front_proxy.h"
+#include "tests/shared/client/answer_waiter.h"
 #include "tests/support/file_bytes.h"
 #include "tests/support/network_cluster.h"
 #include "tests/support/own_namespaces.h"
@@ -50,6 +51,7 @@ private Q_SLOTS:
     void quorumRequestsFindTheMajority();
     void longTimeoutIsNotSpentOnDeadAddress();
     void watchGetsChanges();
+    void windowReadsAndWritesAtCurrentMember();
     void watchOfWindowLeavesNodeThatIsCutOff();
 
 private:
@@ -263,6 +265,24 @@ void TestLoadBalancer::watchOfWindowLeavesNodeThatIsCutOff()
             return events.contains("put");
         },
         30'000));
+}
+
+void TestLoadBalancer::windowReadsAndWritesAtCurrentMember()
+{
+    const LocalNetwork::OnMachine machine(m_cluster->network(), kBalancedNodes);
+    client::RestClient client({address()});
+    test::Waiter<base::api::ClusterStatus> status;
+    client.cluster(&status, status.callback());
+    QVERIFY(status.wait().ok());
+    QVERIFY(turnTo(0));
+    test::Waiter<client::Value> read;
+    client.get("after-the-cut", &read, read.callback());
+    QVERIFY(read.wait().ok());
+    QVERIFY(turnTo(0));
+    test::Waiter<client::Receipt> written;
+    client.put("edited", {"1"}, &written, written.callback());
+    QVERIFY(written.wait().ok());
+    QCOMPARE(test::RestProbe(m_backends[0]).get("/key/edited").status, 404);
 }
 
 int main(int argc, char **argv)
