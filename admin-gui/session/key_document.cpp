@@ -286,12 +286,18 @@ void KeyDocument::checkSave(const Value &value, const QByteArray &version, const
 
 void KeyDocument::fetchStored(client::Callback<Value> found)
 {
-    m_session.client()->get(
-        m_key, this,
-        [this, generation = m_generation, found = std::move(found)](const Answer<Value> &answer) {
-            if (generation == m_generation)
-                found(answer);
-        });
+    const auto done = [this, generation = m_generation,
+                       found = std::move(found)](const Answer<Value> &answer) {
+        if (generation == m_generation)
+            found(answer);
+    };
+    m_session.client()->getSettled(m_key, this,
+                                   [this, key = m_key, done](const Answer<Value> &answer) {
+                                       if (answer.hasStatus(kUnavailable) && m_session.client())
+                                           m_session.client()->get(key, this, done);
+                                       else
+                                           done(answer);
+                                   });
 }
 
 void KeyDocument::markAsSeen(const Value &stored, const QDeadlineTimer &expiry)
@@ -345,8 +351,7 @@ void KeyDocument::reportSaveFailure(const QByteArray &why, bool outcomeUnknown)
     Q_EMIT saveFailed(displaySentence(why), outcomeUnknown);
 }
 
-/// Reads the stored value before it deletes the key: undo() needs it, and a value that the user has
-/// not seen is not deleted.
+/// Reads the stored value before it deletes the key, because undo() needs its present expiry.
 void KeyDocument::remove()
 {
     if (!m_session.client() || m_key.isEmpty() || isBusy())
@@ -354,34 +359,42 @@ void KeyDocument::remove()
     const State before = m_state;
     setState(State::Removing);
     fetchStored([this, before](const Answer<Value> &found) {
-        const auto done = [this, before, generation = m_generation,
-                           value = found.value](const Answer<Receipt> &answer) {
-            if (generation != m_generation)
-                return;
-            if (!answer.ok()) {
-                setState(before);
-                if (answer.hasStatus(kPreconditionFailed) && !answer.failure.outcomeUnknown)
-                    Q_EMIT removeRefused();
-                else
-                    Q_EMIT removeFailed(displaySentence(answer.failure.message),
-                                        answer.failure.outcomeUnknown);
-                return;
-            }
-            const QByteArray key = m_key;
-            startExpiry(value ? value->ttlSeconds : 0);
-            const QDeadlineTimer expiry = m_expiry;
-            close();
-            if (value)
-                Q_EMIT changed({key, *value, expiry, {}});
-            Q_EMIT removed(key);
+        if (!found.ok() && !found.hasStatus(kNotFound))
+            return finishRemove(before, {}, {{}, found.failure});
+        // Delete the version that the user has seen, also if the node has answered with another.
+        std::optional<Value> value = found.value;
+        if (before == State::Ready && (!value || value->version != m_value.version))
+            value = withTimeLeft(m_value, m_expiry);
+        if (!value)
+            return finishRemove(before, {}, {Receipt()});
+        const auto done = [=, this, generation = m_generation](const Answer<Receipt> &answer) {
+            if (generation == m_generation)
+                finishRemove(before, value, answer);
         };
-        if (found.hasStatus(kNotFound))
-            return done({Receipt()});
-        if (!found.ok())
-            return done({{}, found.failure});
-        m_session.client()->remove(m_key, this, done,
-                                   before == State::Ready ? m_value.version : found.value->version);
+        m_session.client()->remove(m_key, this, done, value->version);
     });
+}
+
+/// Reports the \a answer to the deletion of \a value. After a failure, returns to \a before.
+void KeyDocument::finishRemove(State before, const std::optional<Value> &value,
+                               const Answer<Receipt> &answer)
+{
+    const Failure &failure = answer.failure;
+    const bool isRefused = answer.hasStatus(kPreconditionFailed);
+    const bool wasGone = isRefused && !failure.problem.extra.value(u"version").isString();
+    if (!answer.ok() && !wasGone) {
+        setState(before);
+        if (isRefused && !failure.outcomeUnknown)
+            Q_EMIT removeRefused();
+        else
+            Q_EMIT removeFailed(displaySentence(failure.message), failure.outcomeUnknown);
+        return;
+    }
+    const QByteArray key = m_key;
+    close();
+    if (value && (answer.ok() || failure.outcomeUnknown))
+        Q_EMIT changed({key, *value, expiryOf(value->ttlSeconds), {}});
+    Q_EMIT removed(key);
 }
 
 void KeyDocument::undo(const Change &change)

@@ -54,7 +54,8 @@ public:
     void remove();
     /// Compares the value with the stored one soon. Emits outdated() if they differ.
     void check();
-    /// Requests the value that is stored now, without changing the document.
+    /// Requests the value that is stored now, without changing the document. Asks a majority if
+    /// there is one, because the node in use may lack the last write.
     void fetchStored(client::Callback<client::Value> found);
     /// Notes that the user has seen \a stored, so that the next save may replace it. \a expiry is
     /// the time when \a stored expires.
@@ -118,6 +119,8 @@ private:
     void checkSave(const client::Value &value, const QByteArray &version,
                    const client::Failure &failure);
     void put(const client::Value &value);
+    void finishRemove(State before, const std::optional<client::Value> &value,
+                      const client::Answer<client::Receipt> &answer);
     void finishSave(const client::Value &value, const QByteArray &version);
     void checkUndo(const Change &change, const client::Failure &failure);
     void reportUndone(const Change &change, bool isDone, bool isChanged,

@@ -30,6 +30,8 @@ private Q_SLOTS:
     void disconnectingStopsPolling();
 
     void keyIsReadSavedAndDeleted();
+    void deletionDoesNotTrustStaleRead_data();
+    void deletionDoesNotTrustStaleRead();
     void saveIsOneConditionalRequest();
     void saveFindsConflicts_data();
     void saveFindsConflicts();
@@ -164,6 +166,27 @@ void SessionTest::keyIsReadSavedAndDeleted()
     QTRY_COMPARE(removed.size(), 1);
     QVERIFY(!m_cluster->find("k"));
     QVERIFY(!document.isOpen());
+}
+
+void SessionTest::deletionDoesNotTrustStaleRead_data()
+{
+    QTest::addColumn<QByteArray>("staleKey");
+    QTest::newRow("an old value") << QByteArray("k");
+    QTest::newRow("no value") << QByteArray("other");
+}
+
+void SessionTest::deletionDoesNotTrustStaleRead()
+{
+    QFETCH(const QByteArray, staleKey);
+    openWith({"2"});
+    m_cluster->setStaleReads({{staleKey, {"1", false, {}, "0"}}});
+    QByteArray forUndo;
+    connect(m_document.get(), &KeyDocument::changed, this,
+            [&](const KeyDocument::Change &change) { forUndo = change.before.bytes; });
+    m_document->remove();
+    QTRY_VERIFY(!m_document->isOpen());
+    QVERIFY(!m_cluster->find("k"));
+    QCOMPARE(forUndo, "2");
 }
 
 /// Between two requests, another client could write the key.

@@ -55,6 +55,14 @@ QByteArray valueMembers(const client::Value &value)
            value.contentType + '"' + meta;
 }
 
+QByteArray versionDiffers(const client::Value *stored)
+{
+    const QJsonValue version =
+        stored ? QJsonValue(QString::fromLatin1(stored->version)) : QJsonValue();
+    return problem(412, "precondition_failed", "the stored version differs",
+                   {{QStringLiteral("version"), version}});
+}
+
 } // namespace
 
 FakeCluster::FakeCluster(int nodeCount)
@@ -132,12 +140,17 @@ QByteArray FakeCluster::answerKey(const QByteArray &key, const FakeRequest &requ
     if (request.method == "DELETE") {
         const QByteArray wanted = request.headers.value("if-match");
         if (!wanted.isEmpty() && (!find(key) || wanted != '"' + find(key)->version + '"'))
-            return problem(412, "precondition_failed", "the stored version differs");
+            return versionDiffers(find(key));
         const bool existed = m_table.erase(key) > 0;
         return FakeNode::response(200, json({{QStringLiteral("existed"), existed},
                                              {QStringLiteral("version"), QStringLiteral("v")}}));
     }
     const client::Value *value = find(key);
+    if (m_staleTable) {
+        if (query.contains("r=quorum"))
+            return problem(503, "too_few_replicas", "the node is cut off");
+        value = m_staleTable->contains(key) ? &m_staleTable->at(key) : nullptr;
+    }
     if (!value)
         return problem(404, "not_found", "the key does not exist");
     const QByteArray body = '{' + valueMembers(*value) + '}';
@@ -155,12 +168,8 @@ QByteArray FakeCluster::answerPut(const QByteArray &key, const FakeRequest &requ
     const QByteArray wanted = request.headers.value("if-match");
     if (!wanted.isEmpty() && m_home == Home::IsGone)
         return problem(503, "not_ready", "the home node cannot be reached");
-    if (!wanted.isEmpty() && (!stored || wanted != '"' + stored->version + '"')) {
-        const QString version = stored ? QString::fromLatin1(stored->version) : QString();
-        return problem(412, "precondition_failed", "the stored version differs",
-                       {{QStringLiteral("version"),
-                         stored ? QJsonValue(version) : QJsonValue(QJsonValue::Null)}});
-    }
+    if (!wanted.isEmpty() && (!stored || wanted != '"' + stored->version + '"'))
+        return versionDiffers(stored);
     const QByteArray ttl = parameter(query, "ttl");
     const qint64 ttlSeconds = ttl == "keep" && stored ? stored->ttlSeconds : ttl.toInt();
     if (query.split('&').contains("raw")) {

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 namespace dynakv::test {
@@ -44,6 +45,11 @@ public:
     {
         m_table[key].version = version;
     }
+    /// Lets reads of keys go to a node that is cut off, and has only the values in \a table.
+    void setStaleReads(std::map<QByteArray, client::Value> table)
+    {
+        m_staleTable = std::move(table);
+    }
     void remove(const QByteArray &key) { m_table.erase(key); }
     [[nodiscard]] const client::Value *find(const QByteArray &key) const;
     /// Makes listings return \a keys instead of the stored ones, for tests with millions of keys.
@@ -65,6 +71,7 @@ private:
     std::vector<std::unique_ptr<FakeNode>> m_nodes;
     std::vector<QByteArray> m_states;
     std::map<QByteArray, client::Value> m_table;
+    std::optional<std::map<QByteArray, client::Value>> m_staleTable;
     std::map<int, QByteArray> m_problems;
     Home m_home = Home::Judges;
     FakeKeys m_generated = {};
