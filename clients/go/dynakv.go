@@ -376,17 +376,21 @@ func (c *Client) send(ctx context.Context, method, url string, header map[string
 	return err
 }
 
-// getFrom asks a load balancer until the member with this id answers. In the end, any member will do.
 func (c *Client) getFrom(ctx context.Context, member, url string, results ...any) error {
+	return c.atMember(member, url, func(url string) error { return c.send(ctx, "GET", url, nil, nil, results...) })
+}
+
+// atMember asks a load balancer until the member with this id answers. In the end, any member will do.
+func (c *Client) atMember(member, url string, get func(url string) error) error {
 	const triesMax = 32
 	for tries := 0; member != "" && tries < triesMax; tries++ {
-		err := c.send(ctx, "GET", url+"&node="+escape(member), nil, nil, results...)
+		err := get(url + "&node=" + escape(member))
 		if refusal, ok := err.(*Error); !ok || refusal.Code != "other_node" {
 			return err
 		}
 		c.Transport.CloseIdleConnections()
 	}
-	return c.send(ctx, "GET", url, nil, nil, results...)
+	return get(url)
 }
 
 func (c *Client) list(ctx context.Context, node, member, prefix string, onExpiring func(string)) (map[string]Entry, error) {
@@ -452,9 +456,10 @@ func (c *Client) readMany(ctx context.Context, node, r string, reads []read, fou
 	return c.readMany(ctx, node, "quorum", gone, found)
 }
 
-// problemOf returns why a node may lack recent writes, or nil.
-func (c *Client) problemOf(ctx context.Context, node, watchedID string) error {
+// problemOf returns the id of the node that answers, and why that node may lack recent writes.
+func (c *Client) problemOf(ctx context.Context, node, watchedID string) (string, error) {
 	var cluster struct {
+		NodeID  string `json:"node_id"`
 		Members []struct {
 			ID       string
 			State    string
@@ -477,10 +482,10 @@ func (c *Client) problemOf(ctx context.Context, node, watchedID string) error {
 		}
 		if isCutOff {
 			c.Transport.CloseIdleConnections() // A new one may lead to another node.
-			return &Error{Status: 503, Code: "no_majority", Detail: node + " reaches too few members"}
+			return cluster.NodeID, &Error{Status: 503, Code: "no_majority", Detail: node + " reaches too few members"}
 		}
 	}
-	return err
+	return cluster.NodeID, err
 }
 
 type answerBody struct {
@@ -494,6 +499,7 @@ type Cache struct {
 	client   *Client
 	onChange func(string, Entry)
 	watched  string         // The id of the node that sends the events.
+	healthy  atomic.Value   // The id of the member for the next watch.
 	newest   string         // The greatest version that the cache has seen.
 	floor    string         // The same before the last load. A new key below it may be one that was deleted.
 	rereads  map[string]row // Keys to read again in a second.
@@ -562,7 +568,13 @@ func (c *Cache) setErr(err error) {
 
 // load begins the watch before it lists the keys, so no change is missed.
 func (c *Cache) load(ctx context.Context, node, prefix string) (*answerBody, error) {
-	stream, err := c.client.open(ctx, "GET", node+"/v1/watch?after=list&heartbeat=2&prefix="+escape(prefix), nil, nil)
+	var stream *answerBody
+	member, _ := c.healthy.Swap("").(string)
+	watch := node + "/v1/watch?after=list&heartbeat=2&prefix=" + escape(prefix)
+	err := c.client.atMember(member, watch, func(url string) (err error) {
+		stream, err = c.client.open(ctx, "GET", url, nil, nil)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -602,13 +614,14 @@ func (c *Cache) list(ctx context.Context, node, prefix string) error {
 func (c *Cache) monitor(ctx context.Context, node, watchedID string) {
 	nodes := c.client.Nodes
 	for sleepUpTo(ctx, checkTime); ctx.Err() == nil; sleepUpTo(ctx, checkTime) {
-		if err := c.client.problemOf(ctx, node, watchedID); err != nil && ctx.Err() == nil {
+		if _, err := c.client.problemOf(ctx, node, watchedID); err != nil && ctx.Err() == nil {
 			c.setErr(err)
 		}
 		current := int(c.client.current.Load())
 		for step := 1; step <= len(nodes) && c.Err() != nil; step++ {
 			index := (current + step) % len(nodes)
-			if c.client.problemOf(ctx, strings.TrimSuffix(nodes[index], "/"), "") == nil {
+			if id, err := c.client.problemOf(ctx, strings.TrimSuffix(nodes[index], "/"), ""); err == nil {
+				c.healthy.Store(id)
 				c.client.current.Store(int32(index))
 				return
 			}
@@ -744,7 +757,8 @@ func (c *Cache) apply(ctx context.Context, node string, events map[string]row, f
 	} else if len(found) < len(doubts) {
 		c.setErr(fmt.Errorf("%s did not return all values", node))
 	} else if isListing {
-		c.setErr(nil)
+		_, err = c.client.problemOf(ctx, node, c.watched)
+		c.setErr(err)
 	}
 }
 

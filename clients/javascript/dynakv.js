@@ -200,7 +200,7 @@ export class Client {
       else entries.delete(key);
       (async () => onChange(key, entry))().catch((error) => console.error("dynakv: onChange failed:", error));
     };
-    // Without events, `found` is a listing of all keys.
+    // Without events, `found` is a listing of all keys. Returns whether all keys are settled.
     const apply = async (node, found, events) => {
       if (!events) floor = newest;
       const doubts = new Map();
@@ -215,16 +215,17 @@ export class Client {
         if (version < needed || (events && !found.has(key))) doubts.set(key, needed);
         else store(key, entry);
       }
-      if (cache.error && events) return;
+      if (cache.error && events) return false;
       const read = await this.#readMany(node, [...doubts]).catch((error) => void (cache.error = error));
-      if (!read) return;
+      if (!read) return false;
       for (const [key, entry] of read) store(key, entry);
       if (read.size < doubts.size)
         cache.error = new DynaKVError("unavailable", `${node.url} did not return all values`);
-      else if (!events) cache.error = undefined;
+      return read.size >= doubts.size;
     };
+    const healthyIds = []; // The member for the next watch.
     const load = async (node) => {
-      const steps = this.#follow(node, prefix, cache, apply, closing.signal);
+      const steps = this.#follow(node, prefix, cache, apply, healthyIds, closing.signal);
       await steps.next();
       return steps;
     };
@@ -246,7 +247,7 @@ export class Client {
 
   // Loads all keys in its first step. The second step applies changes until the watch fails.
   // An event only says which key to read again, so a late event cannot bring back an old value.
-  async *#follow(node, prefix, cache, apply, signal) {
+  async *#follow(node, prefix, cache, apply, healthyIds, signal) {
     if (signal.aborted) return;
     const ending = new AbortController();
     const end = () => ending.abort();
@@ -254,17 +255,23 @@ export class Client {
     const watch = target("/v1/watch", { prefix, after: "list", heartbeat: 2 });
     let watchedId;
     const onNodeId = (id) => (watchedId = id);
-    const parts = this.#stream(node, watch, { signal: ending.signal, onNodeId, silenceMs: SILENCE_MS });
+    let parts;
+    const open = (path, request) => {
+      parts = this.#stream(node, path, { ...request, signal: ending.signal, onNodeId, silenceMs: SILENCE_MS });
+      return parts.next();
+    };
     const rereads = new Map(); // A listed key may have had its `expire` before the watch. Read it again.
     const list = async () => {
       // A node that is behind answers listings through other nodes, but its events are late.
       await this.#getFrom(node, watchedId, "/readyz?reads&current");
-      await apply(node, await this.#list(node, prefix, watchedId, (key) => rereads.set(key, { key, version: "" })));
+      const listed = await this.#list(node, prefix, watchedId, (key) => rereads.set(key, { key, version: "" }));
+      if (await apply(node, listed)) cache.error = await this.#problemOf(node, ending.signal, watchedId);
     };
     try {
-      await parts.next(); // The watch begins before the listing, so no change is missed.
+      // The watch begins before the listing, so no change is missed.
+      await this.#getFrom(node, healthyIds.pop(), watch, open);
       await list();
-      this.#monitor(node, watchedId, cache, ending.signal).then(end);
+      this.#monitor(node, watchedId, cache, healthyIds, ending.signal).then(end);
       yield;
       let rest = "";
       let checkedMs = performance.now();
@@ -298,7 +305,7 @@ export class Client {
   }
 
   // Checks the watched node. After an error, it returns as soon as any node is healthy.
-  async #monitor(node, watchedId, cache, ended) {
+  async #monitor(node, watchedId, cache, healthyIds, ended) {
     let timer;
     ended.addEventListener("abort", () => clearTimeout(timer));
     while (!ended.aborted) {
@@ -307,7 +314,7 @@ export class Client {
       if (problem && !ended.aborted) cache.error = problem;
       for (let step = 1; step <= this.#nodes.length && cache.error && !ended.aborted; step++) {
         const index = (this.#nodes.indexOf(node) + step) % this.#nodes.length;
-        if (await this.#problemOf(this.#nodes[index], ended)) continue;
+        if (await this.#problemOf(this.#nodes[index], ended, undefined, (id) => (healthyIds[0] = id))) continue;
         this.#current = index;
         return;
       }
@@ -315,17 +322,18 @@ export class Client {
   }
 
   // Returns why a node may lack recent writes, or undefined. The watch may be at another machine of its name.
-  async #problemOf(node, signal, watchedId) {
+  async #problemOf(node, signal, watchedId, onHealthy) {
     try {
       // A new connection to the same address may lead to another node.
       const request = { signal, headers: node.isCutOff ? { Connection: "close" } : {} };
       await join(this.#stream(node, "/readyz?reads&current", request));
-      const { members } = JSON.parse(await join(this.#stream(node, "/v1/cluster", request)));
+      const { members, node_id } = JSON.parse(await join(this.#stream(node, "/v1/cluster", request)));
       const isDown = members.some((each) => each.id === watchedId && ["down", "left"].includes(each.state));
       node.isCutOff = members.some((each) => each.self && each.problems?.some(({ code }) => code === "no_majority"));
       if (isDown || node.isCutOff) return new DynaKVError("no_majority", `${node.url} reaches too few members`);
       if (members.find((each) => each.id === watchedId && !each.self)?.problems?.some(({ code }) => code === "behind"))
         return new DynaKVError("catching_up", "the watched node lacks recent writes");
+      onHealthy?.(node_id);
     } catch (error) {
       return error;
     }
@@ -400,16 +408,16 @@ export class Client {
   }
 
   // Behind a load balancer, asks until the member with this id answers. In the end, any member will do.
-  async #getFrom(node, member, path) {
+  async #getFrom(node, member, path, get = (...request) => join(this.#stream(node, ...request))) {
     for (let tries = 0; member && tries < MEMBER_TRIES_MAX; tries++) {
       try {
         const headers = tries > 0 ? { Connection: "close" } : {};
-        return await join(this.#stream(node, `${path}&node=${member}`, { headers }));
+        return await get(`${path}&node=${member}`, { headers });
       } catch (error) {
         if (error.code !== "other_node") throw error;
       }
     }
-    return join(this.#stream(node, path));
+    return get(path);
   }
 
   async #list(node, prefix, member, onExpiring) {

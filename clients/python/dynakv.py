@@ -256,16 +256,17 @@ class Client:
             raise refusal
         return None if refusal else text
 
-    def _get_from(self, node, member, target):
+    def _get_from(self, node, member, target, send=None):
         """Behind a load balancer, asks until the member with this id answers. In the end, any member will do."""
+        send = send or self._send
         for _ in range(_MEMBER_TRIES_MAX if member else 0):
             try:
-                return self._send(node, "GET", f"{target}&node={member}")
+                return send(node, "GET", f"{target}&node={member}")
             except Error as error:
                 if error.code != "other_node":
                     raise
                 self.close()
-        return self._send(node, "GET", target)
+        return send(node, "GET", target)
 
     def _list(self, node, prefix, member=None, on_expiring=lambda key: None):
         entries, after = {}, None
@@ -297,11 +298,12 @@ class Client:
             found.update(self._read_many(node, gone, "quorum"))
         return found
 
-    def _problem_of(self, node, watched_id=None):
+    def _problem_of(self, node, watched_id=None, on_healthy=lambda node_id: None):
         """Returns why a node may lack recent writes, or None. The watch may be at another machine of its name."""
         try:
             self._send(node, "GET", "/readyz?reads&current")
-            members = json.loads(self._send(node, "GET", "/v1/cluster"))["members"]
+            status = json.loads(self._send(node, "GET", "/v1/cluster"))
+            members = status["members"]
             codes = [problem["code"] for each in members if each["self"] for problem in each.get("problems", [])]
             is_down = any(each["id"] == watched_id and each["state"] in ("down", "left") for each in members)
             if "no_majority" in codes or is_down:
@@ -310,6 +312,7 @@ class Client:
             if any(problem["code"] == "behind" for each in members if each["id"] == watched_id and not each["self"]
                    for problem in each.get("problems", [])):
                 return Error("catching_up", "the watched node lacks recent writes")
+            on_healthy(status.get("node_id"))
         except Exception as error:
             return error
 
@@ -329,6 +332,7 @@ class Cache:
         self._entries = {}
         self._newest = ""  # The greatest version that the cache has seen.
         self._floor = ""  # The same before the last load. A new key below it may be one that was deleted.
+        self._healthy_id = None  # The member for the next watch.
         self._socket = None
         self._closed = threading.Event()
         threading.Thread(target=self._run, args=[client._at_any_node(self._load)], daemon=True).start()
@@ -370,20 +374,31 @@ class Cache:
         rereads = {}
         listed = self._client._list(node, self._prefix, watched_id, lambda key: rereads.update({key: {"version": ""}}))
         self._floor = self._newest
-        self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed, is_listing=True)
+        if self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed, is_listing=True):
+            self.error = self._client._problem_of(node, watched_id)
         return rereads
+
+    def _open_watch(self, node, method, target):
+        connection = self._client._connect(node)
+        self._socket = connection.sock
+        try:
+            connection.request(method, target, headers=self._client._headers)
+            if (stream := connection.getresponse()).status == 200:
+                return connection, stream
+            with stream:
+                failure = _error_of(stream.status, stream.read(_EVENT_BYTES_MAX))
+        except _TRANSPORT_ERRORS as error:
+            failure = Error("unavailable", f"{node.netloc}: {error}")
+        connection.close()
+        raise failure
 
     def _follow(self, node):
         """Loads all keys in its first step. Each further step applies some changes."""
-        connection = self._client._connect(node)
-        self._socket = sock = connection.sock
-        ended, events = threading.Event(), queue.Queue(_EVENTS_WAITING_MAX)
+        target = _target("/v1/watch", prefix=self._prefix, after="list", heartbeat="2")
+        member, self._healthy_id = self._healthy_id, None
+        connection, stream = self._client._get_from(node, member, target, self._open_watch)
+        sock, ended, events = self._socket, threading.Event(), queue.Queue(_EVENTS_WAITING_MAX)
         try:
-            target = _target("/v1/watch", prefix=self._prefix, after="list", heartbeat="2")
-            connection.request("GET", target, headers=self._client._headers)
-            if (stream := connection.getresponse()).status != 200:
-                with stream:
-                    raise _error_of(stream.status, stream.read(_EVENT_BYTES_MAX))
             sock.settimeout(_SILENCE_SECONDS)
             threading.Thread(target=_read_events, args=[stream, events, ended], daemon=True).start()
             watched_id = stream.getheader("DynaKV-Node")
@@ -412,17 +427,18 @@ class Cache:
 
     def _monitor(self, node, watched_id, sock, ended):
         """Checks the watched node. After an error, it ends the watch as soon as any node is healthy."""
-        nodes = self._client._nodes
+        nodes, healthy = self._client._nodes, []
         while not ended.wait(_CHECK_SECONDS):
             if (problem := self._client._problem_of(node, watched_id)) and not ended.is_set():
                 self.error = problem
             for step in range(1, len(nodes) + 1):
                 index = (nodes.index(node) + step) % len(nodes)
-                if self.error and not ended.is_set() and not self._client._problem_of(nodes[index]):
-                    self._client._current = index
+                if self.error and not ended.is_set() and not self._client._problem_of(nodes[index], None, healthy.append):
+                    self._client._current, self._healthy_id = index, healthy[0]
                     return _interrupt(sock)
 
     def _apply(self, node, events, found, is_listing=False):
+        """Returns whether all keys are settled."""
         doubts = {}
         for key, event in events.items():
             old, entry, announced = self._entries.get(key), found.get(key), event.get("version", "")
@@ -435,18 +451,17 @@ class Cache:
             else:
                 self._store(key, entry)
         if self.error and not is_listing:
-            return
+            return False
         try:
             found = self._client._read_many(node, doubts)
         except Exception as error:
             self.error = error
-            return
+            return False
         for key, entry in found.items():
             self._store(key, entry)
         if len(found) < len(doubts):
             self.error = Error("unavailable", f"{node.netloc} did not return all values")
-        elif is_listing:
-            self.error = None
+        return len(found) >= len(doubts)
 
     def _note_rereads(self, events, rereads):
         """Nodes can disagree whether a value has expired, and no further event comes. So read it again."""

@@ -28,6 +28,7 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         if not self.path.startswith("/v1/watch"):
             return self.answer(200, self.server.cluster if self.path == "/v1/cluster" else self.server.stored)
+        self.server.last_target = self.path
         self.server.watches += 1
         self.wfile.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\nDynaKV-Node: node%d\r\n" % self.server.watches
                          + b"Transfer-Encoding: chunked\r\n\r\n1\r\n\n\r\n")
@@ -180,8 +181,11 @@ class ClientTests:
         server.cluster = {"members": [{"id": "node1", "state": "down", "self": False},
                                       {"id": "node2", "state": "left", "self": False},
                                       {"id": "node3", "state": "alive", "self": False, "problems": [{"code": "behind"}]}]}
+        server.cluster["node_id"] = "node4"
         self.call("watch")
+        self.assertTrue(self.call("failed") or server.watches > 3)
         wait_for(lambda: server.watches, 4)
+        self.assertIn("&node=node4", server.last_target)
 
     def test_cache_leaves_connection_to_node_without_majority(self):
         server = self.connect_to_script(handler=ScriptedBalancer)
