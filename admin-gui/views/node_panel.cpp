@@ -146,8 +146,8 @@ void NodePanel::addSample(const client::Exchange &metrics)
     const double requests = total("count") - std::exchange(m_requests, total("count"));
     const double seconds = total("sum") - std::exchange(m_seconds, total("sum"));
     m_isAsking = false;
-    if (metrics.failure.problem.code == "other_node")
-        m_client->use(routeTo(m_member, true));
+    if (metrics.status != 200 && !metrics.node.isEmpty()) // Try both routes in turn.
+        m_client->use(routeTo(m_member, metrics.node == routeTo(m_member, false)));
     if (metrics.status != 200 || requests < 0) {
         for (Chart *chart : {m_rate, m_latency}) {
             chart->values.clear();
