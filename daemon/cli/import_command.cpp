@@ -4,6 +4,7 @@
 #include "daemon/cli/import_writer.h"
 #include "daemon/cli/key_options.h"
 #include "daemon/cli/output.h"
+#include "daemon/cli/process_group.h"
 #include "daemon/cli/transfer_command.h"
 #include "shared/console/terminal.h"
 #include "shared/transfer/import_source.h"
@@ -201,6 +202,8 @@ void Importer::begin(const base::api::ClusterStatus &status)
     constexpr qint64 kOffsetMsMax = 60'000;
     const qint64 aheadMs =
         status.timeMs == 0 ? 0 : status.timeMs - QDateTime::currentMSecsSinceEpoch();
+    // The clock of this machine may also be set during the import.
+    const qint64 bootMs = QDateTime::currentMSecsSinceEpoch() + aheadMs - sinceBootMs();
     if (qAbs(aheadMs) > kOffsetMsMax &&
         (status.state != "ready" || status.self().has("no_majority")))
         return end(ExitCode::Refused,
@@ -216,7 +219,7 @@ void Importer::begin(const base::api::ClusterStatus &status)
     m_progress = *progress;
     if (const auto opened = openAfter(m_progress.records); !opened)
         return end(opened.error());
-    const auto nodeTime = [aheadMs] { return QDateTime::currentMSecsSinceEpoch() + aheadMs; };
+    const auto nodeTime = [bootMs] { return bootMs + sinceBootMs(); };
     m_access.cluster = status.clusterId;
     m_access.nodes = node().nodes().candidates(client::NodeList::Time::clock::now());
     m_writer = std::make_unique<ImportWriter>(m_access, options().mode, m_progress, nodeTime);

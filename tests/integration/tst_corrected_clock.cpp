@@ -24,6 +24,7 @@ private Q_SLOTS:
     void datesFollowRealTime();
     void tokenExpiresByClockOfCluster();
     void exportOnFastClockSaysWhatItLeavesOut();
+    void importIgnoresStepOfItsOwnClock();
 
 private:
     /// Sets the offset of the node's clock, for example "+1d".
@@ -124,6 +125,26 @@ void TestCorrectedClock::exportOnFastClockSaysWhatItLeavesOut()
     const test::ExitResult exported = test::runDaemon(
         {QStringLiteral("export"), QStringLiteral("b.db")}, m_directory.path(), fastClock());
     QVERIFY2(exported.err.contains("expired values left out: 1;"), exported.err.constData());
+}
+
+void TestCorrectedClock::importIgnoresStepOfItsOwnClock()
+{
+    Cluster cluster(1);
+    QVERIFY(cluster.start());
+    const QString line = QStringLiteral("import - --overwrite --node ") +
+                         QLatin1String(cluster.node(0).address().toString());
+    qputenv("LD_PRELOAD", QFile::encodeName(m_library));
+    const auto command = test::startClient(line.split(u' '), m_directory.path());
+    qunsetenv("LD_PRELOAD");
+    const QByteArray expiry =
+        QDateTime::currentDateTimeUtc().addSecs(3600).toString(Qt::ISODate).toLatin1();
+    for (const QByteArray &key : QByteArrayList{"before", "after"}) {
+        command->write(R"({"key":")" + key + R"(","value":1,"expires_at":")" + expiry + "\"}\n");
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.rest(0).value(key), "1", 30'000);
+        QVERIFY(setClock("+1d"));
+    }
+    command->closeWriteChannel();
+    QVERIFY(command->waitForFinished());
 }
 
 QTEST_GUILESS_MAIN(TestCorrectedClock)
