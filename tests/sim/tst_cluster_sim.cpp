@@ -42,6 +42,7 @@ private Q_SLOTS:
     void writeReportsNumberOfReplicas();
     void minorityRefusesQuorumWrites();
     void nodeWithWrongClockRefusesWrites();
+    void writeIsDatedByClockOfMajority();
     void recordFromFutureCanBeReplaced();
     void clusterWhoseClocksWereAheadGoesOn();
     void correctedSlowClockMovesNoVersionAhead();
@@ -252,6 +253,16 @@ void TestClusterSim::nodeWithWrongClockRefusesWrites()
 
     QCOMPARE(cluster.result(wrong).outcome.status, WriteStatus::ClockOff);
     QCOMPARE(cluster.result(right).outcome.status, WriteStatus::Done);
+}
+
+void TestClusterSim::writeIsDatedByClockOfMajority()
+{
+    SimCluster cluster(28);
+    QVERIFY(cluster.form(3));
+    cluster.setWallOffset(2, 45'000);
+    cluster.run(10'000);
+    QCOMPARE(outcomeAfter(cluster, 1000, cluster.put(2, "k", "1")).status, WriteStatus::Done);
+    QVERIFY(std::abs(updatedAtMsOf(*cluster.records(0).find("k")) - cluster.wallMs(0)) < 5000);
 }
 
 void TestClusterSim::recordFromFutureCanBeReplaced()

@@ -33,7 +33,7 @@ std::vector<std::size_t> pushEnds(const std::vector<Record> &records)
 Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn)
 {
     Record record{std::move(write.key), write.kind, version};
-    record.setUpdatedAt(turn.now.wallMs);
+    record.setUpdatedAt(turn.wallMs());
     record.contentType = std::move(write.contentType);
     record.value = std::move(write.value);
     record.expiresAtMs = write.ttlMs ? turn.wallMs() + *write.ttlMs : 0;
