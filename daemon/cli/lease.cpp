@@ -108,6 +108,8 @@ void Lease::updateMembers()
     m_client->cluster(this, [this](const auto &) {
         if (m_state == State::Holding)
             m_client->probeMembers();
+        else
+            m_client->lookUpNames();
     });
 }
 
@@ -284,6 +286,7 @@ void Lease::scheduleAttempt()
 void Lease::watch()
 {
     m_watchedNode = m_client->nodeInUse();
+    m_client->lookUpNames();
     const quint64 number = ++m_watchNumber;
     client::Request wanted = request(Method::Get, "/v1/watch");
     addParameter(wanted.target, "prefix", m_options.key);

@@ -67,6 +67,7 @@ private Q_SLOTS:
     void machinesWithNewAddressesFindEachOther();
     void runningCommandFollowsAName();
     void watchFailsOverWithoutNameServer();
+    void waitingLockFailsOverWithoutNameServer();
     void backupStaysAtTheMachineThatAnswers();
     void leaveTakesOnlyTheNamedMember();
     void ownNameMayBeLoopback();
@@ -280,6 +281,30 @@ void TestHostNames::watchFailsOverWithoutNameServer()
     useHosts({});
     m_cluster->node(0).killHard();
     QVERIFY(shows("after"));
+}
+
+void TestHostNames::waitingLockFailsOverWithoutNameServer()
+{
+    for (int machine = 0; machine < kMachines; ++machine) {
+        writeHosts(machine, "10.89.0.1 a\n10.89.0.2 b\n10.89.0.3 c\n");
+        m_cluster->node(machine).setOptions(QProcess::splitCommand(
+            QString::fromUtf8("--insecure-allow-remote --advertise " + kNames[machine])));
+        QVERIFY(launch(machine, "0.0.0.0"));
+    }
+    QVERIFY(m_cluster->waitForLinks({0, 1, 2}));
+    QCOMPARE(m_cluster->ask(1, "PUT", "/key/l?w=all&ttl=600", R"({"value":{"holder":"x"}})").status,
+             200);
+    const LocalNetwork::OnMachine at(network(), 2);
+    const auto lock = test::startClient(QProcess::splitCommand(u"lock l --node=a:6660 -- true"),
+                                        m_directory.path());
+    QVERIFY(
+        test::waitUntil([&] { return lock->readAllStandardError().contains("waiting"); }, 30'000));
+    QTest::qWait(1000); // Nothing shows when the lookups have ended.
+    writeHosts(2, {});
+    m_cluster->node(0).killHard();
+    QCOMPARE(m_cluster->ask(1, "DELETE", "/key/l").status, 200);
+    QVERIFY(lock->waitForFinished(60'000));
+    QCOMPARE(lock->exitCode(), 0);
 }
 
 void TestHostNames::backupStaysAtTheMachineThatAnswers()
