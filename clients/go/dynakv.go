@@ -286,7 +286,7 @@ func (c *Client) atAnyNode(ctx context.Context, isRepeatable bool, attempt func(
 			last = failure
 		}
 		tried++
-		isLate := (tried >= len(c.Nodes) || tried >= nodesTriedMin) && time.Now().After(deadline)
+		isLate := (tried >= len(c.Nodes) || tried >= nodesTriedMin && tried > len(c.Nodes)/2) && time.Now().After(deadline)
 		if last.Is(ErrOutcomeUnknown) && !isRepeatable || isLate {
 			return last
 		}

@@ -350,7 +350,7 @@ export class Client {
 
   async #atAnyNode(attempt, isRepeatable = false) {
     const deadline = performance.now() + this.#retryMs;
-    let untried = Math.min(this.#nodes.length, NODES_TRIED_MIN);
+    let untried = Math.min(this.#nodes.length, Math.max(NODES_TRIED_MIN, Math.floor(this.#nodes.length / 2) + 1));
     let failure;
     for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
       const index = this.#current;

@@ -199,7 +199,8 @@ class Client:
 
     def _at_any_node(self, attempt, is_repeatable=False):
         deadline = time.monotonic() + self._retry_seconds
-        pause, failure, untried = 0.02, None, min(len(self._nodes), _NODES_TRIED_MIN)
+        pause, failure = 0.02, None
+        untried = min(len(self._nodes), max(_NODES_TRIED_MIN, len(self._nodes) // 2 + 1))
         while True:
             index = self._current
             try:

@@ -10,8 +10,12 @@
 namespace dynakv::client {
 namespace {
 
-/// Limit of nodes to try for one request, because a user is waiting for the answer.
-constexpr std::size_t kAttemptsMax = 6;
+/// A request tries more than half of the known nodes, so that it gets past a lost zone. These are
+/// the limits of that number.
+constexpr std::size_t kAttemptsMin = 16;
+constexpr std::size_t kAttemptsMax = 64;
+/// Limit for the nodes that an error names, and for names that are looked up together.
+constexpr std::size_t kFewNodes = 6;
 /// Limit for a whole attempt. It stops a node that sends its answer byte by byte.
 constexpr int kAttemptTotalMs = 30'000;
 /// The limit grows with the bytes of request and answer, so that four requests can share 64 kbit/s.
@@ -27,6 +31,8 @@ constexpr int kLookupMsMax = 12'000;
 constexpr int kExtraForReplicasMs = 1000;
 /// Time for a machine to accept the connection, even if the request itself may take longer.
 constexpr int kConnectMsMax = 5000;
+/// The same time after a failure, while at least kFewNodes other nodes remain.
+constexpr int kHurriedConnectMsMax = 1000;
 /// Limit of tries to reach one member through a load balancer.
 constexpr int kRefusalsMax = 200;
 /// The same limit while only one other member has answered. The address may be its own.
@@ -44,7 +50,8 @@ QByteArray describeFailures(const std::vector<std::pair<base::Endpoint, QByteArr
     for (const auto &[node, why] : failed)
         reasons += node.toString() + ": " + why;
     return "none of " + QByteArray::number(reasons.size()) +
-           " nodes answered: " + reasons.join("; ");
+           " nodes answered: " + reasons.mid(0, kFewNodes).join("; ") +
+           (failed.size() > kFewNodes ? "; ..." : "");
 }
 
 /// Returns the failure that an error response of a node describes.
@@ -136,7 +143,8 @@ void Call::attempt()
     m_silence.start((m_silenceTimeoutMs + extraMs) / kLimitSteps);
     m_total.start((std::max(kAttemptTotalMs, m_silenceTimeoutMs) + m_request.extraWaitMs) /
                   kLimitSteps);
-    m_connect.start(kConnectMsMax);
+    const bool isHurried = m_next > 0 && laterNodes().size() >= kFewNodes;
+    m_connect.start(isHurried ? kHurriedConnectMsMax : kConnectMsMax);
     if (m_trip)
         m_trip->deleteLater();
     m_trip = new RoundTrip(*m_pool, m_nodes[m_next], this);
@@ -155,7 +163,8 @@ void Call::noteSilence()
 {
     m_silentSteps = m_trip->isDraining() ? 0 : m_silentSteps + 1;
     if (m_silentSteps == 1 && m_trip->waitsForNameServer()) { // The other names will be slow too.
-        for (const base::Endpoint &node : laterNodes())
+        for (const base::Endpoint &node :
+             laterNodes().first(std::min(laterNodes().size(), kFewNodes - 1)))
             m_pool->lookUp(node.host);
     }
     if (m_silentSteps >= kLimitSteps && !isWorthWaiting()) {
@@ -168,7 +177,8 @@ void Call::noteSilence()
 /// Returns the nodes that may be asked after the current one.
 std::span<const base::Endpoint> Call::laterNodes() const
 {
-    const std::size_t count = m_request.mayFailOver ? std::min(m_nodes.size(), kAttemptsMax) : 1;
+    const std::size_t limit = std::clamp(m_nodes.size() / 2 + 1, kAttemptsMin, kAttemptsMax);
+    const std::size_t count = m_request.mayFailOver ? std::min(m_nodes.size(), limit) : 1;
     return std::span(m_nodes).first(count).subspan(m_next + 1);
 }
 

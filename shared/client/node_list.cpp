@@ -14,6 +14,7 @@ std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
     const auto hasLeft = [](const auto &member) { return member.state == "left"; };
     const bool isAlone =
         std::ssize(status.members) - std::ranges::count_if(status.members, hasLeft) == 1;
+    std::vector<base::Endpoint> down;
     for (const auto &member : status.members) {
         const auto address = base::parseEndpoint(member.address);
         if (!address || address->isWildcard() || hasLeft(member))
@@ -22,8 +23,9 @@ std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
         // single node can also be behind a forwarded port of this machine.
         const bool isUnknown =
             member.isSelf && address->isLoopback() && (isAlone || !asked.isLoopback());
-        addresses.push_back(isUnknown ? asked : *address);
+        (member.state == "down" ? down : addresses).push_back(isUnknown ? asked : *address);
     }
+    addresses.insert(addresses.end(), down.begin(), down.end());
     return addresses;
 }
 

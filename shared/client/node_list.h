@@ -10,6 +10,7 @@
 namespace dynakv::client {
 
 /// Returns the addresses of the members in \a status, which is the answer of the node \a asked.
+/// Members that are down come last.
 std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
                                         const base::Endpoint &asked);
 

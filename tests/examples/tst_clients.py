@@ -144,6 +144,12 @@ class ClientTests:
         self.connect_to_script((200, {"version": "v"}))
         self.assertEqual(self.call("put", "k", value=1), "v")
 
+    def test_more_than_half_of_many_nodes_are_tried(self):
+        server = self.connect_to_script((200, {"version": "v"}))
+        self.command = ["env", "NO_RETRY=1", *self.command]
+        self.connect(*[f"http://127.0.0.1:{server.server_port if n == 10 else n}" for n in range(1, 19)])
+        self.assertEqual(self.call("put", "k", value=1), "v")
+
     def test_node_of_other_cluster_is_passed_over(self):
         refusal = (421, {"code": "other_cluster", "request_id": "1"})
         self.connect_to_script(refusal, refusal, (200, {"version": "v"}))  # fetch() asks twice by itself.

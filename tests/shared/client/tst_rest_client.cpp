@@ -50,6 +50,7 @@ private Q_SLOTS:
     void createFailsIfKeyExists();
     void jobIsStoppedOrReportedAsUnknown();
     void abandonedRequestDoesNotSeekItsMember();
+    void requestGetsPastLostZone();
     void removeReportsIfKeyExisted();
     void replaceFailsIfVersionDiffers();
     void failureHasMessageOfProblemDocument();
@@ -477,6 +478,22 @@ void RestClientTest::abandonedRequestDoesNotSeekItsMember()
                &client, [&](const Exchange &end) { status = end.status; });
     QTRY_COMPARE(status, 409);
     QCOMPARE(node.seen().size(), std::size_t{2});
+}
+
+void RestClientTest::requestGetsPastLostZone()
+{
+    FakeCluster cluster(18);
+    std::vector<dynakv::base::Endpoint> nodes;
+    for (int i = 0; i < 18; ++i) {
+        nodes.push_back(cluster.endpoint(i));
+        if (i < 9)
+            cluster.kill(i);
+    }
+    RestClient client(nodes);
+    Waiter<ClusterStatus> status;
+    client.cluster(&status, status.callback());
+    QVERIFY(status.wait().ok());
+    QVERIFY(addressesOf(*status.wait().value, nodes[9]).front() == nodes[9]);
 }
 
 QTEST_GUILESS_MAIN(RestClientTest)
