@@ -225,7 +225,15 @@ void SimCluster::apply(Machine &machine, const core::Record &record)
         m_onStore(record);
     const core::Stamp stamp = core::stampOf(record);
     core::Stamp &newestStamps = machine.newestStamps[record.key];
-    if (stamp < newestStamps)
+    // A node gives up an empty partition without drop(). If it learns that partition again, it may
+    // copy an old tombstone that a truncated disk has brought back.
+    const auto isLearnedTombstone = [&] {
+        const core::Layout &layout = machine.disk.layout;
+        return record.kind == core::RecordKind::Tombstone && m_diskLosses > 0 && layout.step > 0 &&
+               std::ranges::count(layout.groups[core::slotOf(record.key).partition].voters,
+                                  machine.disk.node) == 0;
+    };
+    if (stamp < newestStamps && !isLearnedTombstone())
         m_violation = "a purged record came back: " + record.key;
     newestStamps = std::max(newestStamps, stamp);
 }
