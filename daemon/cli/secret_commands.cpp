@@ -247,6 +247,10 @@ ExitCode runRevoke(Session &session, const QByteArray &name)
         return fail(exchange);
     const QJsonObject answer = objectIn(exchange);
     const QStringList notReached = notReachedIn(exchange);
+    if (!notReached.isEmpty())
+        printNote("revoked on " + countText(answer[u"members"].toInteger(), "node") +
+                  " so far; trying to reach " + notReached.join(u' ').toUtf8() +
+                  " from this machine");
     const QStringList missing = revokeAt(session, target, notReached);
     const qint64 count = answer[u"members"].toInteger() + notReached.size() - missing.size();
     print("revoked " + safe(name) + " on " + countText(count, "node") + '\n');

@@ -237,6 +237,7 @@ void TestOtherNodes::revocationReachesBothSidesOfCut()
     const auto result = test::runWithFakes(
         "revoke 5f0c2a9be4d17733 --node " + first.endpoint().toString(), m_directory.path());
     QCOMPARE(result.out, "revoked 5f0c2a9be4d17733 on 2 nodes\n");
+    QVERIFY2(result.err.contains("revoked on 1 node so far"), result.err.constData());
     QVERIFY2(result.err.contains("not reached: 127.0.0.1:1;"), result.err.constData());
     QCOMPARE(second.seen().back().target, "/v1/admin/revoke?token=5f0c2a9be4d17733&node=b");
 }
