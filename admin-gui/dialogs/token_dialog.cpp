@@ -29,6 +29,22 @@ static QString displayPrefixes(const std::vector<QByteArray> &prefixes)
     return texts.join(QLatin1String(", "));
 }
 
+/// Returns what is still open after the \a answer to a revocation. Empty if all nodes have stored
+/// it.
+static QString warningOfRevocation(const QByteArray &answer)
+{
+    const QJsonDocument fields = QJsonDocument::fromJson(answer);
+    const QStringList missing = fields[u"not_reached"].toVariant().toStringList();
+    QStringList parts;
+    if (const QString detail = fields[u"detail"].toString(); !detail.isEmpty())
+        parts += displaySentence(detail.toUtf8());
+    if (!missing.isEmpty())
+        parts += TokenDialog::tr("These nodes accept it until they are connected again: %1. If one "
+                                 "of them runs, connect to it and revoke the token there too.")
+                     .arg(displayKey(missing.join(u", ").toUtf8()));
+    return parts.join(u' ');
+}
+
 TokenDialog::TokenDialog(Session &session, const QString &accessFile, QWidget *parent)
     : QDialog(parent)
     , m_session(session)
@@ -147,6 +163,8 @@ void TokenDialog::revoke()
         m_session.client()->ask({client::Method::Post, target}, this, [this](const auto &end) {
             if (end.status != 200)
                 showText(this, tr("Revoking failed"), displaySentence(end.failure.message));
+            else if (const QString warning = warningOfRevocation(end.body); !warning.isEmpty())
+                showText(this, tr("The token may still work"), warning);
             refresh();
         });
     });

@@ -227,9 +227,11 @@ void AdminOperationsTest::tokenIsCreatedCheckedAndRevoked()
     COMPARE_SOON(verdict(), "No access");
     COMPARE_SOON(user.get("/key/config/a").status, 401);
     VERIFY_SOON(!m_driver->window().findChild<QWidget *>(QStringLiteral("tokenId")));
+    m_cluster->node(2).killHard();
     m_driver->press("tokenRevoke");
     enter("tokenId", QStringLiteral("0123456789abcdef"));
     COMPARE_SOON(list.topLevelItemCount(), 2);
+    confirm("The token may still work");
 }
 
 QTEST_MAIN(AdminOperationsTest)
