@@ -42,8 +42,11 @@ constexpr std::array kRoutes{
           {"verbose", "reads", "current", "node"}},
     Route{Method::Get, "/version", getVersion, Need::AnyToken},
     Route{Method::Get, "/", getIndex, Need::Nothing},
-    Route{
-        Method::Post, "/v1/batch", postBatch, Need::AnyToken, {"r", "w", "durability", "timeout"}},
+    Route{Method::Post,
+          "/v1/batch",
+          postBatch,
+          Need::AnyToken,
+          {"r", "w", "durability", "timeout", "node"}},
     Route{Method::Get,
           "/v1/watch",
           getWatch,
