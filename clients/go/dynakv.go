@@ -428,7 +428,7 @@ type read struct {
 }
 
 // readMany adds an entry to found for each read that succeeds. The entry of a missing key is empty.
-func (c *Client) readMany(ctx context.Context, node, r string, reads []read, found map[string]Entry) error {
+func (c *Client) readMany(ctx context.Context, node, member, r string, reads []read, found map[string]Entry) error {
 	var gone []read
 	for len(reads) > 0 {
 		var body bytes.Buffer
@@ -438,7 +438,8 @@ func (c *Client) readMany(ctx context.Context, node, r string, reads []read, fou
 			rows = append(rows, &row{})
 		}
 		header := map[string]string{"Content-Type": "application/x-ndjson"}
-		if err := c.send(ctx, "POST", node+"/v1/batch?r="+r, header, body.Bytes(), rows...); err != nil {
+		post := func(url string) error { return c.send(ctx, "POST", url, header, body.Bytes(), rows...) }
+		if err := c.atMember(member, node+"/v1/batch?r="+r, post); err != nil {
 			return err
 		}
 		for _, each := range rows {
@@ -453,7 +454,7 @@ func (c *Client) readMany(ctx context.Context, node, r string, reads []read, fou
 		return nil
 	}
 	// A version may be gone, for example after a restore. Then the majority decides.
-	return c.readMany(ctx, node, "quorum", gone, found)
+	return c.readMany(ctx, node, "", "quorum", gone, found)
 }
 
 // problemOf returns the id of the node that answers, and why that node may lack recent writes.
@@ -711,7 +712,7 @@ func (c *Cache) refresh(ctx context.Context, node, prefix string, events map[str
 		reads = append(reads, read{"get", key, ""})
 	}
 	found := map[string]Entry{}
-	if err := c.client.readMany(ctx, node, "1", reads, found); err != nil {
+	if err := c.client.readMany(ctx, node, "", "1", reads, found); err != nil {
 		return err
 	}
 	c.apply(ctx, node, events, found, false)
@@ -748,7 +749,11 @@ func (c *Cache) apply(ctx context.Context, node string, events map[string]row, f
 		return
 	}
 	found = map[string]Entry{}
-	err := c.client.readMany(ctx, node, "1", doubts, found)
+	member := ""
+	if isListing { // Another member may lack a delete that is older than the watch.
+		member = c.watched
+	}
+	err := c.client.readMany(ctx, node, member, "1", doubts, found)
 	for key, entry := range found {
 		c.store(key, entry)
 	}

@@ -201,7 +201,7 @@ export class Client {
       (async () => onChange(key, entry))().catch((error) => console.error("dynakv: onChange failed:", error));
     };
     // Without events, `found` is a listing of all keys. Returns whether all keys are settled.
-    const apply = async (node, found, events) => {
+    const apply = async (node, found, events, member) => {
       if (!events) floor = newest;
       const doubts = new Map();
       for (const key of events?.keys() ?? new Set([...entries.keys(), ...found.keys()])) {
@@ -216,7 +216,8 @@ export class Client {
         else store(key, entry);
       }
       if (cache.error && events) return false;
-      const read = await this.#readMany(node, [...doubts]).catch((error) => void (cache.error = error));
+      // Another member may lack a delete that is older than the watch.
+      const read = await this.#readMany(node, [...doubts], 1, member).catch((error) => void (cache.error = error));
       if (!read) return false;
       for (const [key, entry] of read) store(key, entry);
       if (read.size < doubts.size)
@@ -265,7 +266,8 @@ export class Client {
       // A node that is behind answers listings through other nodes, but its events are late.
       await this.#getFrom(node, watchedId, "/readyz?reads&current");
       const listed = await this.#list(node, prefix, watchedId, (key) => rereads.set(key, { key, version: "" }));
-      if (await apply(node, listed)) cache.error = await this.#problemOf(node, ending.signal, watchedId);
+      if (await apply(node, listed, undefined, watchedId))
+        cache.error = await this.#problemOf(node, ending.signal, watchedId);
     };
     try {
       // The watch begins before the listing, so no change is missed.
@@ -436,13 +438,15 @@ export class Client {
   }
 
   // Reads [key, version] pairs, each key with at least its version. The result lacks the keys whose read failed.
-  async #readMany(node, reads, r = 1) {
-    const headers = { "Content-Type": "application/x-ndjson" };
+  async #readMany(node, reads, r = 1, member = undefined) {
     const lines = reads.map(([key, at_least]) => `${JSON.stringify({ op: "get", key, at_least })}\n`);
     const found = new Map();
     while (lines.length) {
       const body = lines.splice(0, BATCH_KEYS_MAX).join("");
-      const text = await join(this.#stream(node, `/v1/batch?r=${r}`, { method: "POST", headers, body }));
+      const text = await this.#getFrom(node, member, `/v1/batch?r=${r}`, (path, request) => {
+        const headers = { ...request?.headers, "Content-Type": "application/x-ndjson" };
+        return join(this.#stream(node, path, { method: "POST", headers, body }));
+      });
       const gone = [];
       for (const row of text.trimEnd().split("\n").map((line) => JSON.parse(line))) {
         if (row.status === 200 || row.status === 404) found.set(row.key, row.status === 200 ? entryOf(row) : undefined);

@@ -282,13 +282,14 @@ class Client:
             if not (after := page.get("next")):
                 return entries
 
-    def _read_many(self, node, versions, r="1"):
+    def _read_many(self, node, versions, r="1", member=None):
         """Reads each key with at least its version. Returns its Entry or None, and nothing for a read that failed."""
         gets = [{"op": "get", "key": key, **({"at_least": least} if least else {})} for key, least in versions.items()]
         found = {}
         for first in range(0, len(gets), _BATCH_KEYS_MAX):
             lines = "".join(json.dumps(get) + "\n" for get in gets[first:first + _BATCH_KEYS_MAX]).encode()
-            text = self._send(node, "POST", f"/v1/batch?r={r}", lines, {"Content-Type": "application/x-ndjson"})
+            text = self._get_from(node, member, f"/v1/batch?r={r}", lambda node, _, target: self._send(
+                node, "POST", target, lines, {"Content-Type": "application/x-ndjson"}))
             gone = {}
             for row in map(json.loads, text.splitlines()):
                 if row["status"] in (200, 404):
@@ -375,7 +376,7 @@ class Cache:
         rereads = {}
         listed = self._client._list(node, self._prefix, watched_id, lambda key: rereads.update({key: {"version": ""}}))
         self._floor = self._newest
-        if self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed, is_listing=True):
+        if self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed, watched_id, is_listing=True):
             self.error = self._client._problem_of(node, watched_id)
         return rereads
 
@@ -438,7 +439,7 @@ class Cache:
                     self._client._current, self._healthy_id = index, healthy[0]
                     return _interrupt(sock)
 
-    def _apply(self, node, events, found, is_listing=False):
+    def _apply(self, node, events, found, member=None, is_listing=False):
         """Returns whether all keys are settled."""
         doubts = {}
         for key, event in events.items():
@@ -454,7 +455,8 @@ class Cache:
         if self.error and not is_listing:
             return False
         try:
-            found = self._client._read_many(node, doubts)
+            # Another member may lack a delete that is older than the watch.
+            found = self._client._read_many(node, doubts, member=member)
         except Exception as error:
             self.error = error
             return False

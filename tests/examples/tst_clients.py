@@ -41,6 +41,7 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         gets = [json.loads(line) for line in self.rfile.read(int(self.headers["Content-Length"])).splitlines()]
+        self.server.batch_target = self.path
         self.server.batches += 1
         self.server.answers_batches.wait()
         self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n")
@@ -213,6 +214,7 @@ class ClientTests:
         server.answers_batches.clear()
         server.events.put([b""])  # Ends the watch.
         wait_for(lambda: server.batches > 0)
+        self.assertIn("&node=node2", server.batch_target)
         self.assertTrue(self.call("failed"))
         server.answers_batches.set()
         wait_for(lambda: self.call("failed"), False)
