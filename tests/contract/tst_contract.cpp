@@ -34,7 +34,6 @@ const QSet<QByteArray> &untestedAnswers()
         "repair 503",         // Thousands of waiting requests.
         "getKeyReplicas 503", // A node that is stopping.
         "getKeyReplicasByBase64 503",
-        "revokeToken 409", // More than ten thousand revoked tokens.
     };
     return all;
 }
