@@ -376,6 +376,8 @@ void Connection::refuse(const Refusal &refusal)
         m_door.countKnown(-1);
         m_strangerSinceMs = m_door.nowMs(); // Its token was valid before.
     }
+    if (refusal.isForToken && refusal.status != 401) // queueReply() logs each 401.
+        m_door.audit().refused(peerAddress(), m_token, refusal.status, m_door.nowMs());
     m_client.setOthersFirst(!m_isKnown);
     queueReply(replyFor(refusal), id, closes);
     closes ? linger() : expectRequest();

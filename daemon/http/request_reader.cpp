@@ -31,8 +31,9 @@ constexpr Refusal kUnauthorized{
     .isForToken = true};
 constexpr Refusal kTokenInDoubt{.status = 503,
                                 .code = "not_ready",
-                                .detail = "The token has expired by the clock of this node. That "
-                                          "clock may be wrong, so ask another node.",
+                                .detail =
+                                    "The token has expired by the clock of this node, which no "
+                                    "majority confirms now. Use a new token, or ask another node.",
                                 .isForToken = true};
 
 /// Returns the bearer token. Empty if there is none.

@@ -62,7 +62,7 @@ http::FrontDoorConfig doorConfigOf(const RestServerConfig &config,
         };
         door.mayBeValid = [&coordinator, verifier = security::TokenVerifier(config.secrets),
                            isRevoked = door.isRevoked](QByteArrayView token) mutable {
-            const auto rights = mayHaveWrongClock(*coordinator.clusterView())
+            const auto rights = !token.isEmpty() && mayHaveWrongClock(*coordinator.clusterView())
                                     ? verifier.rightsOf(token, 0)
                                     : nullptr;
             return rights && !isRevoked(rights->id);

@@ -364,6 +364,11 @@ void TestClusterSecret::cutOffNodeDoubtsThatTokenHasExpired()
     QTRY_COMPARE_WITH_TIMEOUT(statusWith(1), 503, 60'000);
     QCOMPARE(statusWith(1, "x"), 401);
     QCOMPARE(statusWith(2), 401);
+    // The log names only the first refusal of a minute, so begin again.
+    cluster.node(0).killHard();
+    QVERIFY(cluster.node(0).start());
+    QCOMPARE(statusWith(1), 503);
+    QTRY_VERIFY_WITH_TIMEOUT(cluster.node(0).log().contains("was refused: 503"), 60'000);
 }
 
 void TestClusterSecret::revokedTokenIsRefused()
