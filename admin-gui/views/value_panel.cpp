@@ -161,6 +161,7 @@ void ValuePanel::connectDocument()
     });
     connect(&m_document, &KeyDocument::removeFailed, this,
             [this](const QString &why, bool outcomeUnknown) {
+                Q_EMIT statusMessage({});
                 m_notice->showMessage(
                     Tone::Bad, outcomeUnknown
                                    ? tr("It is not known whether the key was deleted: %1").arg(why)
@@ -174,6 +175,8 @@ void ValuePanel::showDocument()
     const State state = m_document.state();
     if (state == State::Empty || state == State::Loading)
         cancelFollowUps();
+    if (state == State::Removing)
+        Q_EMIT statusMessage(tr("Deleting “%1”…").arg(displayKey(m_document.key())));
     if (state == State::Empty) {
         clearValue();
         m_empty->setContent(
