@@ -14,7 +14,8 @@ namespace {
 /// the limits of that number.
 constexpr std::size_t kAttemptsMin = 16;
 constexpr std::size_t kAttemptsMax = 64;
-/// Limit for the nodes that an error names, and for names that are looked up together.
+/// Limit for the nodes that an error names, for names that are looked up together, and for
+/// overloaded nodes that get the same request.
 constexpr std::size_t kFewNodes = 6;
 /// Limit for a whole attempt. It stops a node that sends its answer byte by byte.
 constexpr int kAttemptTotalMs = 30'000;
@@ -35,8 +36,10 @@ constexpr int kConnectMsMax = 5000;
 constexpr int kHurriedConnectMsMax = 1000;
 /// Limit of tries to reach one member through a load balancer.
 constexpr int kRefusalsMax = 200;
-/// The same limit while only one other member has answered. The address may be its own.
-constexpr int kSameRefusalsMax = 16;
+/// The same limit for each member that has refused. If several have, it counts only after kSeekMs,
+/// because a balancer may choose some members rarely.
+constexpr int kRefusalsPerMember = 16;
+constexpr int kSeekMs = 3000;
 constexpr int kRetryAfterSecondsMax = 3600;
 
 bool isSuccess(int status)
@@ -338,9 +341,11 @@ bool Call::seekMember(const QByteArray &refusal)
     if (isAbandoned())
         return false;
     if (m_refusals++ == 0)
-        m_firstRefusal = refusal;
-    m_leadsToSeveral |= refusal != m_firstRefusal;
-    if (m_refusals >= (m_leadsToSeveral ? kRefusalsMax : kSameRefusalsMax) && !acceptAnyMember())
+        m_seeking.start();
+    m_refusers.insert(qHash(refusal));
+    const bool isUnlikely = m_refusals >= kRefusalsPerMember * m_refusers.size() &&
+                            (m_refusers.size() == 1 || m_seeking.hasExpired(kSeekMs));
+    if ((isUnlikely || m_refusals >= kRefusalsMax) && !acceptAnyMember())
         return false;
     m_pool->noteFailure(m_trip->peer()); // Many load balancers choose once for each connection.
     m_hasRetried = false;
@@ -383,7 +388,9 @@ void Call::tryNextOrReport(Exchange exchange)
     if (isNotReady) {
         // Behind a load balancer, a new connection may lead to another node. But it costs an
         // overloaded node a handshake.
-        if (m_nodes.size() > 1 || exchange.failure.problem.code != "overload")
+        const bool isOverloaded = exchange.failure.problem.code == "overload";
+        m_overloads += isOverloaded ? 1 : 0;
+        if (m_nodes.size() > 1 || !isOverloaded)
             m_pool->noteFailure(m_trip->peer());
         if ((nameHasOtherMachine() || isOtherCluster) && retry())
             return;
@@ -396,7 +403,7 @@ void Call::tryNextOrReport(Exchange exchange)
     }
     const bool isNoAnswer = exchange.status == 0 && exchange.node.isEmpty();
     if (isNoAnswer || isNotReady) {
-        if (!laterNodes().empty() && !isAbandoned()) {
+        if (!laterNodes().empty() && m_overloads < kFewNodes && !isAbandoned()) {
             ++m_next;
             m_hasRetried = false;
             return attempt();

@@ -4,6 +4,7 @@
 #include "shared/client/round_trip.h"
 
 #include <QElapsedTimer>
+#include <QSet>
 #include <QTimer>
 
 #include <functional>
@@ -66,15 +67,16 @@ private:
     int m_silentSteps = 0;
     int m_totalSteps = 0;
     QElapsedTimer m_elapsed;
-    qint64 m_deliveredBytes = 0;    ///< Bytes of the answer that the sink has got.
-    bool m_isSinkDone = false;      ///< The sink has returned false.
-    bool m_isUntrusted = false;     ///< See Failure::isUntrusted.
-    bool m_hasRetried = false;      ///< This node has got its second attempt.
-    bool m_outcomeUnknown = false;  ///< An earlier attempt of a write may have reached a node.
-    int m_refusals = 0;             ///< Answers from other members than Request::member.
-    QByteArray m_firstRefusal = {}; ///< The text names the member that has refused.
-    bool m_leadsToSeveral = false;  ///< Different members have refused.
-    QByteArray m_abortReason = {};  ///< Why the client aborted this attempt; empty if it did not.
+    qint64 m_deliveredBytes = 0;   ///< Bytes of the answer that the sink has got.
+    bool m_isSinkDone = false;     ///< The sink has returned false.
+    bool m_isUntrusted = false;    ///< See Failure::isUntrusted.
+    bool m_hasRetried = false;     ///< This node has got its second attempt.
+    bool m_outcomeUnknown = false; ///< An earlier attempt of a write may have reached a node.
+    int m_refusals = 0;            ///< Answers from other members than Request::member.
+    QSet<std::size_t> m_refusers;  ///< Hashes of their texts, which name the member.
+    QElapsedTimer m_seeking;       ///< Time since the first of these answers.
+    std::size_t m_overloads = 0;   ///< Answers with the code `overload`.
+    QByteArray m_abortReason = {}; ///< Why the client aborted this attempt; empty if it did not.
     FailureKind m_abortKind = FailureKind::TimedOut;
     Exchange m_failure = {}; ///< The result to report if all nodes fail.
     std::vector<std::pair<base::Endpoint, QByteArray>> m_failed; ///< Nodes that failed, and why.

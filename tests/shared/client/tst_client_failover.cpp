@@ -66,6 +66,8 @@ private Q_SLOTS:
     void probeFindsUnreachableMembers();
     void watchOutlastsNodeOfOtherCluster();
     void preferredMemberIsGivenUp();
+    void slowSearchForMemberEndsEarly();
+    void fewOverloadedNodesAreAsked();
     void watchLeavesForgottenMember();
     void newNodeBehindLoadBalancerIsPassedOver();
     void unsentWriteHasKnownOutcome();
@@ -118,6 +120,34 @@ void ClientFailoverTest::preferredMemberIsGivenUp()
         QCOMPARE(balancer.seen().size(), requests);
     }
     QCOMPARE(ask({.target = "/v1/keys", .member = "a"}).status, 409);
+}
+
+void ClientFailoverTest::slowSearchForMemberEndsEarly()
+{
+    int refusals = 0;
+    const FakeNode balancer([&refusals](const FakeRequest &) {
+        if (++refusals == 2)
+            QTest::qSleep(3100);
+        return FakeNode::response(409, R"({"status":409,"code":"other_node","detail":")" +
+                                           QByteArray::number(refusals % 2) + R"("})");
+    });
+    m_client = clientOf({balancer.endpoint()});
+    QCOMPARE(ask({.target = "/v1/keys", .member = "a"}).status, 409);
+    QCOMPARE(refusals, 32);
+}
+
+void ClientFailoverTest::fewOverloadedNodesAreAsked()
+{
+    std::vector<std::unique_ptr<FakeNode>> nodes(8);
+    std::vector<Endpoint> addresses;
+    for (auto &node : nodes) {
+        node = std::make_unique<FakeNode>([](const FakeRequest &) {
+            return FakeNode::response(503, R"({"status":503,"code":"overload"})");
+        });
+        addresses.push_back(node->endpoint());
+    }
+    m_client = clientOf(addresses);
+    QCOMPARE(ask({.target = "/v1/keys"}).failed.size(), std::size_t{6});
 }
 
 void ClientFailoverTest::newNodeBehindLoadBalancerIsPassedOver()
