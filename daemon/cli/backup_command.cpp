@@ -358,7 +358,11 @@ base::Result<std::vector<Share>> downloadMembers(Access access, const std::vecto
 {
     const base::Error moved = {base::ErrorCode::Conflict, "partitions are moving between members"};
     std::vector<Share> shares;
-    for (const auto &[id, node] : members) {
+    for (const auto &[id, node, isDown, hasAnswered] : members) {
+        if (isDown && !hasAnswered) {
+            printNote("warning: no file from " + node.toString() + ": that member is down");
+            continue;
+        }
         access.nodes = {node};
         Session session(access);
         Share share = shareOf(session, node, id);

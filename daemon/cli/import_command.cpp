@@ -198,14 +198,10 @@ Result<void> Importer::openAfter(qint64 records)
 
 void Importer::begin(const base::api::ClusterStatus &status)
 {
-    // The clock of this machine may differ from the one that values expire by.
-    constexpr qint64 kOffsetMsMax = 60'000;
-    const qint64 aheadMs =
-        status.timeMs == 0 ? 0 : status.timeMs - QDateTime::currentMSecsSinceEpoch();
-    // The clock of this machine may also be set during the import.
-    const qint64 bootMs = QDateTime::currentMSecsSinceEpoch() + aheadMs - sinceBootMs();
-    if (qAbs(aheadMs) > kOffsetMsMax &&
-        (status.state != "ready" || status.self().has("no_majority")))
+    // Values expire by the node's clock. The clock of this machine may differ, or be set meanwhile.
+    const qint64 nowMs = status.timeMs != 0 ? status.timeMs : QDateTime::currentMSecsSinceEpoch();
+    const qint64 bootMs = nowMs - sinceBootMs();
+    if (isClockInDoubt(status))
         return end(ExitCode::Refused,
                    node().nodeInUse().toString() +
                        " is not ready or is cut off, and its clock differs from this machine's. "

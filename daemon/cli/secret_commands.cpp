@@ -133,15 +133,20 @@ ClusterFacts factsOf(Session &session)
                   (isDone(exchange) ? status.error().message : exchange.failure.message));
         return facts;
     }
+    if (isClockInDoubt(*status))
+        printNote("the expiry follows the clock of this machine: " + exchange.node.toString() +
+                  " has another time, but is not ready or is cut off");
+    else
+        facts.nowMs = status->timeMs;
     const std::vector<base::Endpoint> listed = client::addressesOf(*status, exchange.node);
     if (hasOtherRoute(session, *status, listed)) {
         printNote("the file will name your addresses and those that the members list. If its user "
                   "does not reach some, remove them from its line DynaKV-Nodes");
-        return {interleave(facts.nodes, listed), status->timeMs};
+        return {interleave(facts.nodes, listed), facts.nowMs};
     }
     std::erase_if(facts.nodes, isAddress); // They may be old, or mean only this machine.
     addMembers(facts.nodes, *status, exchange.node);
-    return {facts.nodes.empty() ? session.nodes() : facts.nodes, status->timeMs};
+    return {facts.nodes.empty() ? session.nodes() : facts.nodes, facts.nowMs};
 }
 
 ExitCode runToken(Session &session, TokenOptions options)
@@ -200,15 +205,11 @@ QStringList revokeAt(Session &session, const QByteArray &target, QStringList mis
     std::erase_if(status->members, [&missing](const base::api::MemberStatus &member) {
         return !missing.contains(QString::fromUtf8(member.address));
     });
-    const std::vector<Route> routes = routesToMembers(session, *status, found.node);
-    std::vector<base::Endpoint> addresses(routes.size());
-    std::ranges::transform(routes, addresses.begin(), &Route::address);
-    const std::vector<QByteArray> ids = session.idsAt(addresses); // Finds all dead ones at once.
-    for (std::size_t i = 0; i < routes.size() && !missing.isEmpty(); ++i) {
-        if (ids[i].isEmpty())
+    for (const Route &route : routesToMembers(session, *status, found.node)) {
+        if (!route.hasAnswered || missing.isEmpty())
             continue;
         const Exchange answer =
-            session.askOnly(addresses[i], request(Method::Post, target, routes[i].member));
+            session.askOnly(route.address, request(Method::Post, target, route.member));
         if (!isDone(answer) || !objectIn(answer).value(u"detail").toString().isEmpty())
             continue;
         const QStringList others = notReachedIn(answer);

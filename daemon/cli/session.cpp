@@ -6,6 +6,7 @@
 #include "shared/client/answer_reader.h"
 
 #include <QCoreApplication>
+#include <QDateTime>
 #include <QElapsedTimer>
 #include <QEventLoop>
 #include <QJsonDocument>
@@ -302,30 +303,27 @@ std::vector<Route> routesToMembers(Session &session, const base::api::ClusterSta
                                    const base::Endpoint &asked)
 {
     std::vector<Route> routes;
-    std::vector<base::Endpoint> listed;
+    std::vector<base::Endpoint> addresses;
     for (const base::api::MemberStatus &member : status.members) {
         if (member.state == "left" || member.id.isEmpty())
             continue;
         const auto address = base::parseEndpoint(member.address);
-        listed.push_back(address ? *address : asked);
-        routes.push_back({member.id, listed.back()});
+        addresses.push_back(address ? *address : asked);
+        routes.push_back({member.id, addresses.back(), member.state == "down"});
     }
-    std::vector<base::Endpoint> named = session.nodes();
-    std::erase_if(named, [&](const auto &each) { return std::ranges::count(listed, each) > 0; });
-    if (named.empty())
-        return routes;
-    const std::vector<QByteArray> listedIds = session.idsAt(listed);
-    std::vector<QByteArray> namedIds; // Asked only if needed, because a dead address takes time.
-    for (std::size_t i = 0; i < routes.size(); ++i) {
-        auto &[member, address] = routes[i];
-        if (listedIds[i] == member)
-            continue;
-        if (namedIds.empty())
-            namedIds = session.idsAt(named);
-        if (const auto id = std::ranges::find(namedIds, member); id != namedIds.end())
-            address = *(named.begin() + (id - namedIds.begin()));
-        else if (isDone(session.askOnly(asked, request(Method::Get, "/v1/cluster", member))))
-            address = asked;
+    for (const base::Endpoint &named : session.nodes()) {
+        if (std::ranges::count(addresses, named) == 0)
+            addresses.push_back(named);
+    }
+    const bool mayBeBalancer = addresses.size() > routes.size();
+    const std::vector<QByteArray> ids = session.idsAt(addresses);
+    for (Route &route : routes) {
+        const auto id = std::ranges::find(ids, route.member);
+        const auto wanted = request(Method::Get, "/v1/cluster", route.member);
+        route.hasAnswered =
+            id != ids.end() || (mayBeBalancer && isDone(session.askOnly(asked, wanted)));
+        if (route.hasAnswered)
+            route.address = id != ids.end() ? *(addresses.begin() + (id - ids.begin())) : asked;
     }
     return routes;
 }
@@ -340,6 +338,14 @@ void warnOfCutOffNode()
 {
     printNote("warning: the node is cut off from other members, so its data may lack recent "
               "writes; see `dynakv status`");
+}
+
+bool isClockInDoubt(const base::api::ClusterStatus &status)
+{
+    constexpr qint64 kOffsetMsMax = 60'000;
+    return status.timeMs != 0 &&
+           qAbs(status.timeMs - QDateTime::currentMSecsSinceEpoch()) > kOffsetMsMax &&
+           (status.state != "ready" || status.self().has("no_majority"));
 }
 
 void warnIfClockIsWrong(const base::api::ClusterStatus &status)

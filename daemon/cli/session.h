@@ -105,6 +105,8 @@ struct Route
 {
     QByteArray member = {};
     base::Endpoint address = {};
+    bool isDown = false;      ///< The cluster does not reach the member.
+    bool hasAnswered = false; ///< This machine has reached the member.
 };
 
 /// Returns a route for each member. If this machine does not reach a member at the address in
@@ -117,6 +119,8 @@ std::vector<Route> routesToMembers(Session &session, const base::api::ClusterSta
 ExitCode failAsLeft(const base::Endpoint &node);
 /// Warns that data may be old, because its node is cut off.
 void warnOfCutOffNode();
+/// Returns whether the node's clock differs from this machine's, and no majority confirms it.
+bool isClockInDoubt(const base::api::ClusterStatus &status);
 /// Warns that the node may take values for expired.
 void warnIfClockIsWrong(const base::api::ClusterStatus &status);
 

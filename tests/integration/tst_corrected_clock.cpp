@@ -22,6 +22,7 @@ private Q_SLOTS:
     void cleanup() { m_cluster.reset(); }
     void valuesExpireByRealTime();
     void datesFollowRealTime();
+    void tokenExpiresByClockOfCluster_data();
     void tokenExpiresByClockOfCluster();
     void exportOnFastClockSaysWhatItLeavesOut();
     void importIgnoresStepOfItsOwnClock();
@@ -96,11 +97,20 @@ void TestCorrectedClock::datesFollowRealTime()
     QTRY_COMPARE_WITH_TIMEOUT(hoursAheadOfWrite(), 0, 30'000);
 }
 
+void TestCorrectedClock::tokenExpiresByClockOfCluster_data()
+{
+    QTest::addColumn<bool>("isReady");
+    QTest::newRow("ready") << true;
+    QTest::newRow("not by that of a waiting node") << false;
+}
+
 void TestCorrectedClock::tokenExpiresByClockOfCluster()
 {
+    QFETCH(const bool, isReady);
+    QFile::remove(m_directory.filePath(QStringLiteral("t.access")));
     Cluster cluster(1);
     cluster.node(0).protect();
-    QVERIFY(cluster.start());
+    QVERIFY(isReady ? cluster.start() : cluster.node(0).start({"127.0.0.1:1"}));
     QVERIFY(base::writeFile(base::realFileSystem(), m_directory.filePath(QStringLiteral("secret")),
                             test::kTestSecret));
     const QString line = QStringLiteral("token t.access --expires 1h --access-file secret --node ");
@@ -112,7 +122,7 @@ void TestCorrectedClock::tokenExpiresByClockOfCluster()
     const QDateTime until = QDateTime::fromString(
         text.section(QLatin1String("valid until "), 1).section(QLatin1String(". "), 0, 0),
         Qt::ISODateWithMs);
-    QCOMPARE((QDateTime::currentDateTimeUtc().secsTo(until) + 1800) / 3600, 1);
+    QCOMPARE((QDateTime::currentDateTimeUtc().secsTo(until) + 1800) / 3600, isReady ? 1 : 25);
 }
 
 void TestCorrectedClock::exportOnFastClockSaysWhatItLeavesOut()
