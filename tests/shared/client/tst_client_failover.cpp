@@ -127,7 +127,7 @@ void ClientFailoverTest::slowSearchForMemberEndsEarly()
     int refusals = 0;
     const FakeNode balancer([&refusals](const FakeRequest &) {
         if (++refusals == 2)
-            QTest::qSleep(3100);
+            QTest::qSleep(3500);
         return FakeNode::response(409, R"({"status":409,"code":"other_node","detail":")" +
                                            QByteArray::number(refusals % 2) + R"("})");
     });
