@@ -52,7 +52,7 @@ class Deploy(support.NodeTest):
                  {"DynaKVNodeDown", "DynaKVNeedsAttention"})
 
     def check_proxy(self, *command):
-        """Checks keys and events, and kills the node in use. Returns the start of a curl command."""
+        """Checks keys and events, and kills the node in use. Returns the start of a curl command, and the nodes."""
         nodes = self.start_cluster()
         self.dynakv("token", "app.access")
         shell("openssl x509 -in app.access -out authority.pem; openssl req -x509 -newkey ed25519 -nodes "
@@ -66,20 +66,29 @@ class Deploy(support.NodeTest):
         used = max(nodes, key=lambda node: sockets.count(node.args[1]))
         used.kill()
         used.wait()
-        return curl
+        return curl, nodes
 
     def test_haproxy_passes_keys_and_events_and_avoids_lost_node(self):
         install("haproxy.cfg")
-        curl = self.check_proxy("haproxy", "-q", "-n", "100", "-f", "haproxy.cfg")
+        curl, _ = self.check_proxy("haproxy", "-q", "-n", "100", "-f", "haproxy.cfg")
         wait_for(lambda: shell(curl + "/key/a//b"), '{"value":1}')
 
     def test_nginx_passes_keys_and_events_and_avoids_lost_node(self):
         paths = "".join(f"{name}_temp_path .;" for name in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         pathlib.Path("main.conf").write_text("daemon off; master_process off; user root; pid pid; events {}"
                                              f"http {{ access_log off; {paths}\n{install('nginx.conf')} }}")
-        curl = self.check_proxy("nginx", "-p", os.getcwd(), "-e", "stderr", "-c", "main.conf")
+        curl, nodes = self.check_proxy("nginx", "-p", os.getcwd(), "-e", "stderr", "-c", "main.conf")
         self.assertIn('"key":"a//b"', shell(curl + """/key/a//b -X PUT -d '{"value":2}'"""))
         self.assertEqual(shell(curl + "/key/a//b"), '{"value":2}')
+        # After this, nginx avoids all nodes. It must still find the first one that is back.
+        for node in nodes:
+            node.kill()
+            node.wait()
+        for _ in nodes:
+            self.assertIn("502", shell(curl + "/version"))
+        self.start(*nodes[-1].args)
+        wait_for(lambda: subprocess.call(["curl", "-skfo", os.devnull, f"https://{nodes[-1].args[1]}/livez"]) == 0)
+        self.assertIn('"version"', shell(curl + "/version"))
 
 
 support.main()
