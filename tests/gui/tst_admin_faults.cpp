@@ -139,9 +139,9 @@ void AdminFaultsTest::valueWrittenDuringQuestionIsNotDeleted()
     write("a", "2");
     QTest::qWait(500); // Time for the new value to be loaded behind the question by mistake.
     QVERIFY(m_driver->answer(0));
-    VERIFY_SOON(!messages.isEmpty());
+    VERIFY_SOON(messages.contains(QVariantList{QStringLiteral("The key was not deleted")}));
     QCOMPARE(rest().value("a?r=all"), "2");
-    QCOMPARE(messages[0][0].toByteArray(), "The key was not deleted");
+    QCOMPARE(messages[0][0].toByteArray(), "Deleting “a”…");
 }
 
 /// Another client can write the key just before the request arrives.
