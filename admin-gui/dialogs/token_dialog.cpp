@@ -40,7 +40,7 @@ static QString warningOfRevocation(const QByteArray &answer)
         parts += displaySentence(detail.toUtf8());
     if (!missing.isEmpty())
         parts += TokenDialog::tr("These nodes accept it until they are connected again: %1. If one "
-                                 "of them runs, choose it in the node menu at the top of the "
+                                 "of them runs, choose its address at the top right of the "
                                  "window, and revoke the token again.")
                      .arg(displayKey(missing.join(u", ").toUtf8()));
     return parts.join(u' ');
