@@ -40,6 +40,7 @@ const (
 	soonTime         = 10 * time.Second // The clock of this machine may be behind.
 	rereadsMax       = 60               // How often a key is read again if it is missing after its `put`.
 	nodesTriedMin    = 6                // Also after the time is up: an access file can name two networks.
+	requestsMax      = 64               // At the same time. Each needs one of the 1,024 connections of a node.
 	answerBytesMax   = 32 << 20
 	eventBytesMax    = 64 << 10
 	batchKeysMax     = 500
@@ -95,11 +96,14 @@ type Client struct {
 	RetryTime time.Duration
 	Transport *http.Transport
 	current   atomic.Int32
+	turns     chan struct{} // Has an element for each running request.
+	succeeded atomic.Uint64 // Counts the attempts that ended their call with an answer.
 }
 
 // New returns a client for addresses such as http://127.0.0.1:6660.
 func New(nodes ...string) *Client {
-	return &Client{Nodes: nodes, RetryTime: 15 * time.Second, Transport: &http.Transport{
+	turns := make(chan struct{}, requestsMax)
+	return &Client{Nodes: nodes, RetryTime: 15 * time.Second, turns: turns, Transport: &http.Transport{
 		DialContext:           (&net.Dialer{Timeout: connectTime}).DialContext,
 		TLSHandshakeTimeout:   answerTime,
 		ResponseHeaderTimeout: answerTime,
@@ -184,7 +188,7 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 
 // List returns all keys that begin with prefix.
 func (c *Client) List(ctx context.Context, prefix string) (entries map[string]Entry, err error) {
-	err = c.atAnyNode(ctx, false, func(node string) error {
+	err = c.atAnyNode(ctx, c.turns, false, func(node string) error {
 		entries, err = c.list(ctx, node, "", prefix, func(string) {})
 		return err
 	})
@@ -239,7 +243,7 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 	if o.IfAbsent {
 		header["If-None-Match"] = "*"
 	}
-	err = c.atAnyNode(ctx, method == "PATCH", func(node string) error {
+	err = c.atAnyNode(ctx, c.turns, method == "PATCH", func(node string) error {
 		var maybeSent atomic.Bool
 		traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 			GotConn: func(httptrace.GotConnInfo) { maybeSent.Store(true) },
@@ -253,7 +257,32 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 	return answer, err
 }
 
-func (c *Client) atAnyNode(ctx context.Context, isRepeatable bool, attempt func(node string) error) error {
+// takeTurn waits for room in turns while other calls succeed. It returns false if it gives up.
+func (c *Client) takeTurn(ctx context.Context, turns chan struct{}) bool {
+	patience := c.RetryTime
+	if patience < connectTime {
+		patience = connectTime
+	}
+	check := time.NewTicker(patience)
+	defer check.Stop()
+	for {
+		before := c.succeeded.Load()
+		select {
+		case turns <- struct{}{}:
+			return true
+		case <-ctx.Done():
+			return false
+		case <-check.C:
+			if c.succeeded.Load() == before {
+				return false
+			}
+		}
+	}
+}
+
+// atAnyNode repeats attempt until a node answers. A cache passes nil for turns, because its callback may call c.
+func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, isRepeatable bool,
+	attempt func(node string) error) error {
 	if len(c.Nodes) == 0 {
 		return errors.New("the client has no nodes")
 	}
@@ -266,13 +295,24 @@ func (c *Client) atAnyNode(ctx context.Context, isRepeatable bool, attempt func(
 	var last *Error // An unknown outcome stays.
 	tried := 0
 	for pause := 20 * time.Millisecond; ctx.Err() == nil; sleepUpTo(ctx, pause) {
+		if turns != nil && !c.takeTurn(ctx, turns) {
+			if last == nil {
+				last = &Error{Status: 503, Code: "unavailable", Detail: "the request was not sent: too many are running"}
+			}
+			break
+		}
 		index, began := c.current.Load(), time.Now()
 		err := attempt(strings.TrimSuffix(c.Nodes[index], "/"))
+		if turns != nil {
+			<-turns
+		}
 		if err == nil {
+			c.succeeded.Add(1)
 			return nil
 		}
 		failure := &Error{Status: 503, Code: "unavailable", Detail: err.Error(), cause: err}
 		if errors.As(err, &failure) && failure.Status != 503 && failure.Code != "other_cluster" {
+			c.succeeded.Add(1)
 			return failure
 		}
 		// If the caller cancels early, that is not the fault of the node.
@@ -520,11 +560,11 @@ func (c *Client) Watch(ctx context.Context, prefix string, onChange func(string,
 		stream, err = cache.load(ctx, node, prefix)
 		return err
 	}
-	if err := c.atAnyNode(ctx, false, load); err != nil {
+	if err := c.atAnyNode(ctx, nil, false, load); err != nil {
 		return nil, err
 	}
 	go func() {
-		for err := error(nil); ctx.Err() == nil; err = c.atAnyNode(ctx, false, load) {
+		for err := error(nil); ctx.Err() == nil; err = c.atAnyNode(ctx, nil, false, load) {
 			if err == nil {
 				err = cache.follow(ctx, node, prefix, stream)
 			}

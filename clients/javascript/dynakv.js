@@ -8,6 +8,7 @@ const SILENCE_MS = 10000; // A watch asks for a heartbeat every 2 seconds.
 const CHECK_MS = 3000;
 const MEMBER_TRIES_MAX = 32;
 const NODES_TRIED_MIN = 6; // Also after the time is up: an access file can name two networks.
+const REQUESTS_MAX = 64; // At the same time. Each needs one of the 1,024 connections of a node.
 const PROBE_AFTER_MS = 1000;
 const ANSWER_LENGTH_MAX = 32 << 20;
 const SOON_MS = 10_000; // The clock of this machine may be behind.
@@ -121,11 +122,30 @@ function httpsTransport(https, ca) {
     });
 }
 
+// Lets REQUESTS_MAX requests run. The others wait in order.
+class Turns {
+  #waiting = new Map();
+  #taken = 0;
+  #allowed = REQUESTS_MAX;
+
+  // Returns whether the caller had to wait.
+  async take() {
+    return ++this.#taken > this.#allowed && new Promise((resolve) => this.#waiting.set(this.#taken, resolve));
+  }
+
+  release() {
+    this.#waiting.get(++this.#allowed)?.(true);
+    this.#waiting.delete(this.#allowed);
+  }
+}
+
 export class Client {
   #nodes;
   #headers;
   #retryMs;
   #current = 0;
+  #turns = new Turns();
+  #silent = new Set(); // The nodes that have failed since the last answer of any node.
   #transport = fetchTransport;
 
   constructor(nodes = ["http://127.0.0.1:6660"], { token, retrySeconds = 15, cluster } = {}) {
@@ -352,16 +372,28 @@ export class Client {
 
   async #atAnyNode(attempt, isRepeatable = false) {
     const deadline = performance.now() + this.#retryMs;
-    let untried = Math.min(this.#nodes.length, Math.max(NODES_TRIED_MIN, Math.floor(this.#nodes.length / 2) + 1));
+    const toTry = Math.min(this.#nodes.length, Math.max(NODES_TRIED_MIN, Math.floor(this.#nodes.length / 2) + 1));
+    let untried = toTry;
     let failure;
     for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
+      // A call that has waited gives up if other calls have already found the nodes silent.
+      if ((await this.#turns.take()) && this.#silent.size >= toTry && performance.now() >= deadline) {
+        this.#turns.release();
+        throw failure ?? new DynaKVError("unavailable", "no node answers, so the request was not sent");
+      }
       const index = this.#current;
       try {
-        return await attempt(this.#nodes[index]);
+        const result = await attempt(this.#nodes[index]);
+        this.#silent.clear();
+        return result;
       } catch (error) {
+        if (error.code === "unavailable") this.#silent.add(index);
+        else this.#silent.clear();
         if (error.status !== 503 && error.code !== "other_cluster") throw error;
         this.#current = (index + 1) % this.#nodes.length;
         if (!(failure instanceof OutcomeUnknown)) failure = error;
+      } finally {
+        this.#turns.release();
       }
       const isLate = --untried <= 0 && performance.now() >= deadline;
       if ((failure instanceof OutcomeUnknown && !isRepeatable) || isLate) throw failure;
@@ -401,7 +433,8 @@ export class Client {
       if (error instanceof DynaKVError) throw error;
       node.answeredMs = -Infinity;
       const cause = error.cause ?? error;
-      const Kind = isWrite && cause.code !== "ECONNREFUSED" ? OutcomeUnknown : DynaKVError;
+      const isUnsent = cause.code === "ECONNREFUSED" || cause.syscall === "connect";
+      const Kind = isWrite && !isUnsent ? OutcomeUnknown : DynaKVError;
       throw new Kind("unavailable", `${node.url}: ${cause.message}`);
     } finally {
       signal?.removeEventListener("abort", abort);

@@ -404,7 +404,25 @@ class Python(ClientTests, support.NodeTest):
         wait_for(lambda: self.call("snapshot"), {"a": 1})
 
 
-class JavaScript(ClientTests, support.NodeTest):
+class ConcurrentClientTests(ClientTests):
+    def test_many_calls_take_turns(self):
+        running, too_many = set(), threading.Event()
+
+        class SlowNode(ScriptedNode):
+            def do_GET(self):
+                running.add(self)
+                if len(running) > 128:  # A request that has timed out may still run here.
+                    too_many.set()
+                too_many.wait(0.5)
+                running.remove(self)
+                super().do_GET()
+
+        self.connect_to_script(handler=SlowNode).socket.listen(500)
+        self.assertEqual(self.call("getMany", "k"), 500)
+        self.assertFalse(too_many.is_set())
+
+
+class JavaScript(ConcurrentClientTests, support.NodeTest):
     command = ["node", "--expose-gc", support.HERE / "drivers/driver.mjs"]
 
     def test_nan_is_refused(self):
@@ -417,7 +435,7 @@ class JavaScript(ClientTests, support.NodeTest):
         self.assertEqual(self.call("snapshot"), {"throw": 1})
 
 
-class Go(ClientTests, support.NodeTest):
+class Go(ConcurrentClientTests, support.NodeTest):
     command = [support.ROOT / "build/examples/driver"]
 
     def test_deadline_keeps_reason_of_failure(self):

@@ -42,6 +42,17 @@ func main() {
 		case "get":
 			entry, failure := client.Get(ctx, call.Key, dynakv.Options{R: "quorum"})
 			result, err = []any{entry.Value, entry.Version}, failure
+		case "getMany":
+			failures := make(chan error, 500)
+			for i := 0; i < cap(failures); i++ {
+				go func() {
+					_, failure := client.Get(ctx, call.Key, call.Options)
+					failures <- failure
+				}()
+			}
+			for i := 1; i <= cap(failures) && err == nil; i++ {
+				result, err = i, <-failures
+			}
 		case "put":
 			result, err = client.Put(ctx, call.Key, call.Value, call.Options)
 		case "putWithDeadline":

@@ -17,6 +17,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   const operations = {
     get: () => client.get(key, { r: "quorum" }).then((entry) => entry && [entry.value, entry.version]),
     put: () => client.put(key, value, options),
+    getMany: async () => (await Promise.all(Array.from({ length: 500 }, () => client.get(key)))).length,
     putNaN: () => client.put(key, [NaN]),
     delete: () => client.delete(key, options),
     touch: () => client.touch(key, options.ttl),
