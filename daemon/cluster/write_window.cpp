@@ -12,15 +12,19 @@ void WriteWindow::add(Write write, qint64 nowMs)
     startWaiting(nowMs);
 }
 
-/// A quick write at most doubles the window. A slow one sets it to what kTargetMs allow.
+/// A quick write at most doubles the window. A slow one sets it to what the target time allows.
 void WriteWindow::finish(Ticket ticket, qint64 nowMs)
 {
     const Running write = m_running.extract(ticket).mapped();
     m_runningBytes -= write.bytes;
     const qint64 tookMs = nowMs - write.sinceMs;
+    const bool wasAlone = write.aheadBytes == write.bytes;
+    m_quickestMs = wasAlone ? tookMs : std::min(m_quickestMs, tookMs);
+    // With distant members, the window must still be able to grow from one write to two.
+    const qint64 targetMs = std::min(m_quickestMs + std::max(kQueueMs, m_quickestMs), kTargetMsMax);
     const auto fitting =
-        static_cast<qsizetype>(write.aheadBytes * kTargetMs / std::max(tookMs, kTargetMs / 2));
-    m_windowBytes = tookMs > kTargetMs ? fitting : std::max(m_windowBytes, fitting);
+        static_cast<qsizetype>(write.aheadBytes * targetMs / std::max(tookMs, targetMs / 2));
+    m_windowBytes = tookMs > targetMs ? fitting : std::max(m_windowBytes, fitting);
     startWaiting(nowMs);
 }
 

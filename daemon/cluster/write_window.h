@@ -13,15 +13,17 @@ namespace dynakv::cluster {
 /// members. Without it, clients fill the send queues, and all requests run out of time.
 ///
 /// The window is the number of bytes that may be under way. It follows the measured speed, so that
-/// a write takes about kTargetMs. See docs/decisions/0026-write-window.md.
+/// a write spends about kQueueMs in queues. See docs/decisions/0026-write-window.md.
 ///
 /// Thread: the node thread. Times are monotonic, in ms.
 class WriteWindow
 {
 public:
-    static constexpr qsizetype kLargeBytes = qsizetype{64} << 10; ///< Smaller writes never wait.
+    static constexpr qsizetype kLargeBytes = qsizetype{16} << 10; ///< Smaller writes never wait.
     static constexpr qsizetype kBytesAtStart = qsizetype{1} << 20;
-    static constexpr qint64 kTargetMs = 1000;
+    /// Small requests share the queues, and a conditional write passes them several times.
+    static constexpr qint64 kQueueMs = 300;
+    static constexpr qint64 kTargetMsMax = 1000; ///< For a whole write.
     /// If no link was busy for so long, the network is not the limit, and no write waits.
     static constexpr qint64 kIdleMs = 500;
     /// A write that takes longer probably waits for one slow member. It no longer counts.
@@ -63,7 +65,8 @@ private:
     Ticket m_lastTicket = 0;
     qsizetype m_runningBytes = 0;
     qsizetype m_windowBytes = kBytesAtStart;
-    qint64 m_busyMs = 0; ///< When a link was last busy.
+    qint64 m_quickestMs = kTargetMsMax; ///< How long a write takes without queues.
+    qint64 m_busyMs = 0;                ///< When a link was last busy.
 };
 
 } // namespace dynakv::cluster

@@ -44,6 +44,7 @@ class TestWriteWindow : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void windowFollowsSpeedOfLine();
+    void distanceDoesNotShrinkWindow();
     void writeIsRefusedAfterHalfOfItsTime();
     void lateWriteDoesNotStartAfterPause();
     void slowDiskHoldsNoWriteBack();
@@ -60,10 +61,24 @@ void TestWriteWindow::windowFollowsSpeedOfLine()
             bench.pass(1000 / static_cast<qint64>(mibPerSecond));
             bench.finishOldest();
         }
-        QVERIFY2(bench.running.size() >= mibPerSecond / 2 && bench.running.size() <= mibPerSecond,
+        QVERIFY2(bench.running.size() >= mibPerSecond / 4 &&
+                     bench.running.size() <= mibPerSecond / 2,
                  QByteArray::number(bench.running.size()).constData());
     }
     QCOMPARE(bench.refused, 0);
+}
+
+void TestWriteWindow::distanceDoesNotShrinkWindow()
+{
+    Bench bench;
+    bench.add(1000, 600'000);
+    bench.finishOldest(); // A write that the node refuses takes no time.
+    for (int round = 0; round < 7; ++round) {
+        bench.pass(450);
+        for (std::size_t left = bench.running.size(); left > 0; --left)
+            bench.finishOldest();
+    }
+    QVERIFY2(bench.running.size() >= 8, QByteArray::number(bench.running.size()).constData());
 }
 
 void TestWriteWindow::writeIsRefusedAfterHalfOfItsTime()
