@@ -97,17 +97,46 @@ type Client struct {
 	Transport *http.Transport
 	current   atomic.Int32
 	turns     chan struct{} // Has an element for each running request.
-	succeeded atomic.Uint64 // Counts the attempts that ended their call with an answer.
+	renewals  chan struct{} // The same for Touch, which must not wait behind a burst.
+	progress  progress
+}
+
+// progress tells waiting calls how the calls before them have ended.
+type progress struct {
+	sync.Mutex
+	served time.Time      // When a node last served a call.
+	failed map[int32]bool // The nodes that have failed since then.
+}
+
+func (p *progress) note(node int32, isServed bool) {
+	p.Lock()
+	defer p.Unlock()
+	if isServed {
+		p.served, p.failed = time.Now(), nil
+	} else if p.failed == nil {
+		p.failed = map[int32]bool{node: true}
+	} else {
+		p.failed[node] = true
+	}
+}
+
+// dial opens a connection that drops unsent data when it closes. An abandoned write must not arrive later.
+func dial(ctx context.Context, network, address string) (net.Conn, error) {
+	connection, err := (&net.Dialer{Timeout: connectTime}).DialContext(ctx, network, address)
+	if tcp, ok := connection.(*net.TCPConn); ok {
+		tcp.SetLinger(0)
+	}
+	return connection, err
 }
 
 // New returns a client for addresses such as http://127.0.0.1:6660.
 func New(nodes ...string) *Client {
-	turns := make(chan struct{}, requestsMax)
-	return &Client{Nodes: nodes, RetryTime: 15 * time.Second, turns: turns, Transport: &http.Transport{
-		DialContext:           (&net.Dialer{Timeout: connectTime}).DialContext,
+	turns, renewals := make(chan struct{}, requestsMax), make(chan struct{}, requestsMax)
+	return &Client{Nodes: nodes, RetryTime: 15 * time.Second, turns: turns, renewals: renewals, Transport: &http.Transport{
+		DialContext:           dial,
 		TLSHandshakeTimeout:   answerTime,
 		ResponseHeaderTimeout: answerTime,
-		MaxIdleConnsPerHost:   32,
+		MaxIdleConnsPerHost:   requestsMax,
 		IdleConnTimeout:       idleTime,
 	}}
 }
@@ -243,7 +272,11 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 	if o.IfAbsent {
 		header["If-None-Match"] = "*"
 	}
-	err = c.atAnyNode(ctx, c.turns, method == "PATCH", func(node string) error {
+	turns := c.turns
+	if method == "PATCH" {
+		turns = c.renewals
+	}
+	err = c.atAnyNode(ctx, turns, method == "PATCH", func(node string) error {
 		var maybeSent atomic.Bool
 		traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 			GotConn: func(httptrace.GotConnInfo) { maybeSent.Store(true) },
@@ -257,27 +290,35 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 	return answer, err
 }
 
-// takeTurn waits for room in turns while other calls succeed. It returns false if it gives up.
-func (c *Client) takeTurn(ctx context.Context, turns chan struct{}) bool {
-	patience := c.RetryTime
-	if patience < connectTime {
-		patience = connectTime
+// isLate returns whether a call gives up after that many nodes have failed.
+func (c *Client) isLate(failed int, deadline time.Time) bool {
+	return (failed >= len(c.Nodes) || failed >= nodesTriedMin && failed > len(c.Nodes)/2) && time.Now().After(deadline)
+}
+
+// takeTurn waits for room in turns. It returns false if the call gives up.
+// Waiting behind served calls is no retry time, so it moves the deadline.
+func (c *Client) takeTurn(ctx context.Context, turns chan struct{}, deadline *time.Time) bool {
+	select {
+	case turns <- struct{}{}:
+		return true
+	default:
 	}
-	check := time.NewTicker(patience)
-	defer check.Stop()
-	for {
-		before := c.succeeded.Load()
-		select {
-		case turns <- struct{}{}:
-			return true
-		case <-ctx.Done():
-			return false
-		case <-check.C:
-			if c.succeeded.Load() == before {
-				return false
-			}
-		}
+	queued := time.Now()
+	select {
+	case turns <- struct{}{}:
+	case <-ctx.Done():
+		return false
 	}
+	c.progress.Lock()
+	defer c.progress.Unlock()
+	if c.progress.served.After(queued) {
+		*deadline = deadline.Add(c.progress.served.Sub(queued))
+	}
+	if c.isLate(len(c.progress.failed), *deadline) {
+		<-turns
+		return false
+	}
+	return true
 }
 
 // atAnyNode repeats attempt until a node answers. A cache passes nil for turns, because its callback may call c.
@@ -295,9 +336,9 @@ func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, isRepeatabl
 	var last *Error // An unknown outcome stays.
 	tried := 0
 	for pause := 20 * time.Millisecond; ctx.Err() == nil; sleepUpTo(ctx, pause) {
-		if turns != nil && !c.takeTurn(ctx, turns) {
+		if turns != nil && !c.takeTurn(ctx, turns, &deadline) {
 			if last == nil {
-				last = &Error{Status: 503, Code: "unavailable", Detail: "the request was not sent: too many are running"}
+				last = &Error{Status: 503, Code: "unavailable", Detail: "the request was not sent: earlier ones hang or fail"}
 			}
 			break
 		}
@@ -307,16 +348,17 @@ func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, isRepeatabl
 			<-turns
 		}
 		if err == nil {
-			c.succeeded.Add(1)
+			c.progress.note(index, true)
 			return nil
 		}
 		failure := &Error{Status: 503, Code: "unavailable", Detail: err.Error(), cause: err}
 		if errors.As(err, &failure) && failure.Status != 503 && failure.Code != "other_cluster" {
-			c.succeeded.Add(1)
+			c.progress.note(index, true)
 			return failure
 		}
 		// If the caller cancels early, that is not the fault of the node.
 		if ctx.Err() != context.Canceled || time.Since(began) > slowTime {
+			c.progress.note(index, false)
 			c.current.Store((index + 1) % int32(len(c.Nodes)))
 			if failure.Code != "overload" {
 				c.Transport.CloseIdleConnections() // A new one may lead to a new address or another node.
@@ -326,8 +368,7 @@ func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, isRepeatabl
 			last = failure
 		}
 		tried++
-		isLate := (tried >= len(c.Nodes) || tried >= nodesTriedMin && tried > len(c.Nodes)/2) && time.Now().After(deadline)
-		if last.Is(ErrOutcomeUnknown) && !isRepeatable || isLate {
+		if last.Is(ErrOutcomeUnknown) && !isRepeatable || c.isLate(tried, deadline) {
 			return last
 		}
 		if pause < time.Second {

@@ -145,7 +145,9 @@ export class Client {
   #retryMs;
   #current = 0;
   #turns = new Turns();
-  #silent = new Set(); // The nodes that have failed since the last answer of any node.
+  #urgentTurns = new Turns(); // Renewals and caches must not wait behind a burst.
+  #servedMs = -Infinity; // When a node last served a call.
+  #failed = new Set(); // The nodes that have failed since then.
   #transport = fetchTransport;
 
   constructor(nodes = ["http://127.0.0.1:6660"], { token, retrySeconds = 15, cluster } = {}) {
@@ -253,7 +255,7 @@ export class Client {
     const run = async (steps) => {
       while (!closing.signal.aborted) {
         try {
-          steps ??= await this.#atAnyNode(load);
+          steps ??= await this.#atAnyNode(load, true);
           await steps.next();
         } catch (error) {
           if (error.status === 401 && cache.error?.status !== 401) console.warn(`dynakv: cache is stale: ${error}`);
@@ -262,7 +264,7 @@ export class Client {
         }
       }
     };
-    run(await this.#atAnyNode(load));
+    run(await this.#atAnyNode(load, true));
     return cache;
   }
 
@@ -370,33 +372,45 @@ export class Client {
     }, method === "PATCH").catch(ignoreNotFound);
   }
 
-  async #atAnyNode(attempt, isRepeatable = false) {
-    const deadline = performance.now() + this.#retryMs;
+  #noteServed() {
+    this.#servedMs = performance.now();
+    this.#failed.clear();
+  }
+
+  // An urgent attempt is also repeated after an unknown outcome.
+  async #atAnyNode(attempt, isUrgent = false) {
+    const turns = isUrgent ? this.#urgentTurns : this.#turns;
+    let deadline = performance.now() + this.#retryMs;
     const toTry = Math.min(this.#nodes.length, Math.max(NODES_TRIED_MIN, Math.floor(this.#nodes.length / 2) + 1));
     let untried = toTry;
     let failure;
     for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
-      // A call that has waited gives up if other calls have already found the nodes silent.
-      if ((await this.#turns.take()) && this.#silent.size >= toTry && performance.now() >= deadline) {
-        this.#turns.release();
-        throw failure ?? new DynaKVError("unavailable", "no node answers, so the request was not sent");
+      const queuedMs = performance.now();
+      if (await turns.take()) {
+        deadline += Math.max(this.#servedMs - queuedMs, 0); // Waiting behind served calls is no retry time.
+        if (this.#failed.size >= toTry && performance.now() >= deadline) {
+          turns.release();
+          throw failure ?? new DynaKVError("unavailable", "the request was not sent: earlier ones failed at all nodes");
+        }
       }
       const index = this.#current;
       try {
         const result = await attempt(this.#nodes[index]);
-        this.#silent.clear();
+        this.#noteServed();
         return result;
       } catch (error) {
-        if (error.code === "unavailable") this.#silent.add(index);
-        else this.#silent.clear();
-        if (error.status !== 503 && error.code !== "other_cluster") throw error;
+        if (error.status !== 503 && error.code !== "other_cluster") {
+          this.#noteServed();
+          throw error;
+        }
+        this.#failed.add(index);
         this.#current = (index + 1) % this.#nodes.length;
         if (!(failure instanceof OutcomeUnknown)) failure = error;
       } finally {
-        this.#turns.release();
+        turns.release();
       }
       const isLate = --untried <= 0 && performance.now() >= deadline;
-      if ((failure instanceof OutcomeUnknown && !isRepeatable) || isLate) throw failure;
+      if ((failure instanceof OutcomeUnknown && !isUrgent) || isLate) throw failure;
       await sleepUpTo(pauseMs);
     }
   }

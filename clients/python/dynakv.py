@@ -6,12 +6,14 @@ import contextlib
 import http.client
 import json
 import logging
+import os
 import queue
 import random
 import re
 import selectors
 import socket
 import ssl
+import struct
 import threading
 import time
 from typing import Any, NamedTuple
@@ -30,6 +32,7 @@ _ANSWER_BYTES_MAX = 32 << 20
 _BATCH_KEYS_MAX = 500
 _EVENT_BYTES_MAX = 64 << 10
 _EVENTS_WAITING_MAX = 10_000
+_NO_LINGER = struct.pack("hh" if os.name == "nt" else "ii", 1, 0)
 _TRANSPORT_ERRORS = (OSError, ValueError, http.client.HTTPException)
 
 
@@ -230,6 +233,8 @@ class Client:
             connection = http.client.HTTPConnection(node.netloc, timeout=_ANSWER_SECONDS)
         try:
             connection.connect()
+            # Closing drops unsent data. An abandoned write must not arrive later.
+            connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
         except OSError as error:
             raise Error("unavailable", f"{node.netloc}: {error}") from error
         return connection

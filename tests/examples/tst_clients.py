@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the same tests with each client. A driver reads one call per line, and prints the result or the error."""
 
+import contextlib
 import http.server
 import json
 import os
@@ -392,7 +393,23 @@ class ClientTests:
         wait_for(lambda: self.call("snapshot"), {"app/changed": 1, "app/deleted": 1})
 
 
-class Python(ClientTests, support.NodeTest):
+class ResettingClientTests(ClientTests):
+    def test_abandoned_write_resets_connection(self):
+        errors = queue.Queue()
+
+        class SilentNode(ScriptedNode):
+            def do_PUT(self):
+                try:
+                    errors.put(self.rfile.read())
+                except OSError as error:
+                    errors.put(error)
+
+        self.connect_to_script(handler=SilentNode)
+        self.assertEqual(self.call("put", "k", value=1), "unknown")
+        self.assertIsInstance(errors.get(timeout=60), ConnectionResetError)
+
+
+class Python(ResettingClientTests, support.NodeTest):
     command = [sys.executable, support.HERE / "drivers/driver.py"]
 
     def test_cache_survives_malformed_event(self):
@@ -418,8 +435,42 @@ class ConcurrentClientTests(ClientTests):
                 super().do_GET()
 
         self.connect_to_script(handler=SlowNode).socket.listen(500)
-        self.assertEqual(self.call("getMany", "k"), 500)
+        self.call("startMany", "k")
+        self.assertEqual(self.call("countServed"), 500)
         self.assertFalse(too_many.is_set())
+
+    def start_held_burst(self, status):
+        """Starts 500 reads at one node. Returns those that have arrived, and an event that lets the node answer."""
+        arrived, release = [], threading.Event()
+        self.addCleanup(release.set)
+
+        class HeldNode(ScriptedNode):
+            def do_GET(self):
+                if self.path == "/livez":
+                    return super().do_GET()
+                arrived.append(self)
+                release.wait()
+                with contextlib.suppress(ConnectionError):
+                    self.answer(status, self.server.stored)
+
+        server = self.connect_to_script((200, {"version": "v"}), handler=HeldNode)
+        server.socket.listen(500)
+        self.connect(f"http://127.0.0.1:{server.server_port}")
+        self.call("startMany", "k")
+        wait_for(lambda: len(arrived) >= 64, True)
+        return arrived, release
+
+    def test_touch_does_not_wait_behind_burst(self):
+        arrived, _ = self.start_held_burst(200)
+        self.assertIs(self.call("touch", "k", ttl=60), True)
+        self.assertLess(len(arrived), 400)
+
+    def test_waiting_calls_give_up_when_all_nodes_fail(self):
+        self.command = ["env", "NO_RETRY=1", *self.command]
+        arrived, release = self.start_held_burst(503)
+        release.set()
+        self.assertEqual(self.call("countServed"), 0)
+        self.assertLess(len(arrived), 400)
 
 
 class JavaScript(ConcurrentClientTests, support.NodeTest):
@@ -435,7 +486,7 @@ class JavaScript(ConcurrentClientTests, support.NodeTest):
         self.assertEqual(self.call("snapshot"), {"throw": 1})
 
 
-class Go(ConcurrentClientTests, support.NodeTest):
+class Go(ConcurrentClientTests, ResettingClientTests, support.NodeTest):
     command = [support.ROOT / "build/examples/driver"]
 
     def test_deadline_keeps_reason_of_failure(self):

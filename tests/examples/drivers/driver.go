@@ -28,6 +28,7 @@ func main() {
 	var cache *dynakv.Cache
 	var changes [][]any
 	var mutex sync.Mutex
+	failures := make(chan error, 500)
 	for input := json.NewDecoder(os.Stdin); input.More(); {
 		var call struct {
 			Op, Key string
@@ -42,17 +43,21 @@ func main() {
 		case "get":
 			entry, failure := client.Get(ctx, call.Key, dynakv.Options{R: "quorum"})
 			result, err = []any{entry.Value, entry.Version}, failure
-		case "getMany":
-			failures := make(chan error, 500)
+		case "startMany":
 			for i := 0; i < cap(failures); i++ {
 				go func() {
 					_, failure := client.Get(ctx, call.Key, call.Options)
 					failures <- failure
 				}()
 			}
-			for i := 1; i <= cap(failures) && err == nil; i++ {
-				result, err = i, <-failures
+		case "countServed":
+			served := 0
+			for i := 0; i < cap(failures); i++ {
+				if <-failures == nil {
+					served++
+				}
 			}
+			result = served
 		case "put":
 			result, err = client.Put(ctx, call.Key, call.Value, call.Options)
 		case "putWithDeadline":

@@ -11,13 +11,14 @@ function onChange(key, entry) {
   if (key === "throw") throw "the test wants this error";
   changes.push([key, entry?.value]);
 }
-let cache;
+let cache, many;
 for await (const line of createInterface({ input: process.stdin })) {
   const { op, key, value, ...options } = JSON.parse(line);
   const operations = {
     get: () => client.get(key, { r: "quorum" }).then((entry) => entry && [entry.value, entry.version]),
     put: () => client.put(key, value, options),
-    getMany: async () => (await Promise.all(Array.from({ length: 500 }, () => client.get(key)))).length,
+    startMany: async () => void (many = Promise.allSettled(Array.from({ length: 500 }, () => client.get(key)))),
+    countServed: async () => (await many).filter(({ status }) => status === "fulfilled").length,
     putNaN: () => client.put(key, [NaN]),
     delete: () => client.delete(key, options),
     touch: () => client.touch(key, options.ttl),
