@@ -34,7 +34,7 @@ constexpr Refusal kOverloaded{503, "overload", "Too many bodies are arriving at 
 constexpr Refusal kTooMuchUnsent{503, "overload",
                                  "Too many large answers are still on their way to slow clients."};
 constexpr Refusal kTokenBusy{503, "overload",
-                             "Half of all connections use this token already. Give each program a "
+                             "Too many connections use this token already. Give each program a "
                              "token of its own, or raise --max-connections."};
 constexpr Refusal kAbandoned{
     503, "overload",
@@ -226,6 +226,25 @@ bool Connection::readMore()
     return true;
 }
 
+/// Counts the connection for \a token. Returns false if the token has too many: one client must not
+/// take all. It may use more than it may keep, so that its idle connections lock nobody out.
+bool Connection::countFor(quint64 token)
+{
+    const int count = m_door.changeToken(std::exchange(m_token, token), token);
+    const int all = m_door.config().connectionsMax;
+    m_isSurplus = count > all / 2;
+    if (count <= std::max(all * 3 / 4, 1))
+        return true;
+    m_door.changeToken(std::exchange(m_token, 0), 0);
+    return false;
+}
+
+/// Returns whether the connection takes another request after the current answer.
+bool Connection::staysOpen() const
+{
+    return m_reader.exchange().keepsAlive && !m_isSurplus && m_door.keepsConnection(m_isKnown);
+}
+
 void Connection::deliver(HttpRequest &request)
 {
     // The client may have written a newer value through another node since it gave up.
@@ -233,11 +252,10 @@ void Connection::deliver(HttpRequest &request)
         m_client.isAbandoned(m_door.config().abandonedMs))
         return refuse(kAbandoned);
     const quint64 token = request.rights ? request.rights->id : 0;
-    if (token != m_token && !m_door.changeToken(m_token, token)) {
+    if (token != m_token && !countFor(token)) {
         m_door.config().whenFull();
         return refuse(kTokenBusy);
     }
-    m_token = token;
     m_phase = Phase::Answering;
     m_deadlineMs = m_door.beginDelivery(*this) / 1000 + m_door.config().answerTimeoutMs;
     m_untaken = &request;
@@ -343,7 +361,7 @@ void Connection::sendReply(const HttpReply &reply)
     m_roomDeadlineMs = 0;
     m_repeats = 0;
     const bool isStream = m_stream && !exchange.isHead;
-    const bool closes = !exchange.keepsAlive || !m_door.keepsConnection(m_isKnown) || isStream;
+    const bool closes = !staysOpen() || isStream;
     if (isStream && m_stream->hasEnd())
         m_reply = reply; // beginBody() sends it.
     else
@@ -370,8 +388,7 @@ void Connection::refuse(const Refusal &refusal)
     const base::RequestScope scope(id);
     qCDebug(lcConnection, "refused %s: %d %s", qPrintable(peerAddress().toString()), refusal.status,
             refusal.code);
-    const bool closes = refusal.endsConnection || !m_reader.exchange().keepsAlive ||
-                        !m_door.keepsConnection(m_isKnown);
+    const bool closes = refusal.endsConnection || !staysOpen();
     if (refusal.isForToken && std::exchange(m_isKnown, false)) {
         m_door.countKnown(-1);
         m_strangerSinceMs = m_door.nowMs(); // Its token was valid before.
@@ -499,7 +516,7 @@ void Connection::leave()
     accountUnsent();
     m_stream.reset();
     returnBodyBytes();
-    (void)m_door.changeToken(std::exchange(m_token, 0), 0);
+    m_door.changeToken(std::exchange(m_token, 0), 0);
     m_door.forget(this);
     setSocketState(UnconnectedState);
     Q_EMIT disconnected();

@@ -109,6 +109,8 @@ private:
     [[nodiscard]] RequestReader::Result readRequest();
     [[nodiscard]] bool takeInput();
     [[nodiscard]] bool readMore();
+    [[nodiscard]] bool countFor(quint64 token);
+    [[nodiscard]] bool staysOpen() const;
     void deliver(HttpRequest &request);
     void goOnAfterAnswer();
     [[nodiscard]] bool mayWaitForRoom();
@@ -143,6 +145,7 @@ private:
     qint64 m_strangerSinceMs = 0; ///< Since when it could have become known, but is not.
     int m_firstTurns = 0;         ///< How often this node has read from it, up to kFirstTurns.
     quint64 m_token = 0;          ///< Id of the client's token. 0: it has none that can be revoked.
+    bool m_isSurplus = false;     ///< Half of all connections had that token already.
     qint64 m_tokenEndsMs = 0;     ///< When that token expires. A stream ends then.
     qint64 m_timedBody = 0;       ///< Body bytes that m_deadlineMs already takes into account.
     qsizetype m_accountedBody = 0;                ///< Body bytes that the door has counted.

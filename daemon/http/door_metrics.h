@@ -19,7 +19,7 @@ enum class Cut : quint8 {
     Idle,          ///< No further request; the usual end of a connection.
     Linger,        ///< The client kept sending after the last answer.
     Unsent,        ///< Too many unsent answers in all, and more than its share on this connection.
-    Stranger,      ///< The client had no valid token, and few connections were free.
+    Stranger,      ///< The client had no valid token, and all connections were in use.
 };
 inline constexpr std::array kCutNames{"head", "body",   "answer", "write",
                                       "idle", "linger", "unsent", "stranger"};

@@ -33,18 +33,12 @@ int sweepIntervalMs(const FrontDoorConfig &config)
 
 } // namespace
 
-bool DoorCommons::changeToken(quint64 from, quint64 to, int most)
+int DoorCommons::changeToken(quint64 from, quint64 to)
 {
     const std::scoped_lock lock(m_mutex);
-    if (to != 0) {
-        int &count = m_byToken[to];
-        if (count >= most)
-            return false;
-        ++count;
-    }
     if (const auto old = m_byToken.find(from); old != m_byToken.end() && --*old == 0)
         m_byToken.erase(old);
-    return true;
+    return to == 0 ? 0 : ++m_byToken[to];
 }
 
 FrontDoor::FrontDoor(FrontDoorConfig config, DoorMetrics &metrics, DoorCommons &commons,
@@ -189,25 +183,23 @@ std::vector<Connection *> FrontDoor::oldest(int count, qint64 ageMin, const Age 
     return oldest;
 }
 
-/// Keeps some connections free for new clients.
+/// Frees some connections for new clients, if all are in use.
 void FrontDoor::makeRoom(qint64 nowMs)
 {
-    // Clients without a token must not use up the connections, whatever they do. If few are free,
-    // those that have had theirs for the longest time lose them. A new client has time to send its
-    // token.
-    const int all = m_commons.connections;
     const int most = m_config.connectionsMax;
-    if (all < most * 3 / 4)
+    if (m_commons.connections < most)
         return;
+    // Clients without a token must not use up the connections, whatever they do. The oldest lose
+    // theirs first. A new client has time to send its token.
     const auto strangerAge = [nowMs](const Connection &each) { return each.strangerMs(nowMs); };
     const bool areThereStrangers = !oldest(1, 1, strangerAge).empty();
-    const int ageMin =
-        all >= most && m_hasManyStrangers ? m_config.strangerMsMax / 4 : m_config.strangerMsMax;
-    for (Connection *connection : oldest(all - most * 3 / 4 + 1, ageMin, strangerAge))
+    const int tokenWaitMs = m_config.strangerMsMax / (m_hasManyStrangers ? 4 : 1);
+    const int ageMin = m_config.rightsOf ? tokenWaitMs : m_config.firstRequestMs;
+    for (Connection *connection : oldest(most / 4 + 1, ageMin, strangerAge))
         connection->cutStranger();
     // Clients with a pool of kept connections open a new one when they need it. They do not lose
     // theirs to strangers.
-    if (all < most || areThereStrangers || hasManyUnknown())
+    if (areThereStrangers || hasManyUnknown())
         return;
     const auto idleAge = [nowMs](const Connection &each) { return each.idleMs(nowMs); };
     for (Connection *connection : oldest(std::max(most / 16, 1), m_config.crowdedIdleMs, idleAge))

@@ -30,9 +30,9 @@ class Connection;
 /// Thread: any. The functions are set before the first client connects and do not change.
 struct DoorCommons
 {
-    /// Counts a connection for the token \a to instead of \a from. 0: no token. Returns false, and
-    /// changes nothing, if \a to already has \a most connections.
-    bool changeToken(quint64 from, quint64 to, int most);
+    /// Counts a connection for the token \a to instead of \a from. 0: no token. Returns how many
+    /// connections \a to has now.
+    int changeToken(quint64 from, quint64 to);
 
     std::atomic<int> connections = 0; ///< Accepted and not closed yet.
     std::atomic<int> known = 0;       ///< Those whose client has sent a valid token, if needed.
@@ -121,12 +121,8 @@ public:
     /// Counts \a change more bytes of unsent answers, for a connection that now has \a held.
     /// Returns true if all connections have too many and this one has more than its share.
     [[nodiscard]] bool holdsTooMuch(qsizetype change, qsizetype held);
-    /// Counts a connection for the token \a to instead of \a from. Returns false if half of all
-    /// connections already use \a to: one client must not take all of them.
-    [[nodiscard]] bool changeToken(quint64 from, quint64 to)
-    {
-        return m_commons.changeToken(from, to, std::max(m_config.connectionsMax / 2, 1));
-    }
+    /// See DoorCommons::changeToken().
+    int changeToken(quint64 from, quint64 to) { return m_commons.changeToken(from, to); }
     void forget(Connection *connection);
 Q_SIGNALS:
     /// The last connection closed after drain().

@@ -60,6 +60,9 @@ struct FrontDoorConfig
     /// it while strangers fill all connections. The time in which a new client waits for this node
     /// does not count.
     int strangerMsMax = 1000;
+    /// Replaces strangerMsMax if no token is needed. A program that opens thousands of connections
+    /// at once needs seconds until it sends its requests.
+    int firstRequestMs = 4000;
     int descriptorsSpare = 64; ///< Reserved for the rest of the process.
     int headTimeoutMs = 10'000;
     int bodyGraceMs = 10'000;         ///< Time before the minimum rate of a body applies.

@@ -20,6 +20,7 @@ using test::withDoor;
 namespace {
 
 const QByteArray kAuthorization = "Authorization: Bearer x\r\n";
+const QByteArray kWatch = "GET /v1/watch HTTP/1.1\r\nHost: localhost\r\n" + kAuthorization + "\r\n";
 
 std::shared_ptr<const security::Rights> rightsOfOneToken(QByteArrayView token)
 {
@@ -35,7 +36,7 @@ void acceptOneToken(http::FrontDoorConfig &door)
     door.isRevoked = [](quint64) { return false; };
 }
 
-[[maybe_unused]] QByteArray requestWith(const QByteArray &token)
+QByteArray requestWith(const QByteArray &token)
 {
     return "GET /key/a HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + token + "\r\n\r\n";
 }
@@ -87,7 +88,9 @@ private Q_SLOTS:
     void slowStrangersAreDisconnected();
     void strangersWithUnreadAnswersAreDisconnected();
     void clientKeepsItsConnectionAmongStrangers();
-    void tokenGetsHalfOfAllConnections();
+    void newClientsStayWhileThereIsRoom();
+    void idleConnectionsOfTokenLockNobodyOut();
+    void tokenCannotTakeAllConnections();
 };
 
 void TestTokens::watchEndsWithToken()
@@ -209,7 +212,10 @@ void TestTokens::strangersTakeTurns()
 
 void TestTokens::slowStrangersAreDisconnected()
 {
-    ServerFixture fixture(withDoor([](auto &door) { door.connectionsMax = 5; }));
+    ServerFixture fixture(withDoor([](auto &door) {
+        door.connectionsMax = 5;
+        door.firstRequestMs = 250;
+    }));
     RawClient known(fixture.server.port());
     QCOMPARE(known.ask(getRequest("/livez")).status, 200);
     const QByteArray upload = putRequest("/key/k", R"({"value":1})");
@@ -266,27 +272,67 @@ void TestTokens::clientKeepsItsConnectionAmongStrangers()
         QCOMPARE(client.ask(put).status, 200);
 }
 
-void TestTokens::tokenGetsHalfOfAllConnections()
+void TestTokens::newClientsStayWhileThereIsRoom()
+{
+    std::atomic<int> checks = 0;
+    ServerFixture fixture(withDoor([&checks](auto &door) {
+        door.connectionsMax = 8;
+        door.strangerMsMax = 4;
+        door.headTimeoutMs = 600'000;
+        door.rightsOf = rightsOfOneToken;
+        door.isRevoked = [&checks](quint64) {
+            ++checks;
+            return false;
+        };
+    }));
+    std::vector<std::unique_ptr<RawClient>> silent(6);
+    for (auto &client : silent)
+        client = std::make_unique<RawClient>(fixture.server.port());
+    // Each sweep checks the token of a watch.
+    RawClient watching(fixture.server.port());
+    QCOMPARE(watching.ask(kWatch).status, 200);
+    QTRY_VERIFY_WITH_TIMEOUT(checks >= 10, 30'000);
+    for (const auto &client : silent)
+        QCOMPARE(client->ask(getRequest("/livez")).status, 200);
+}
+
+void TestTokens::idleConnectionsOfTokenLockNobodyOut()
+{
+    ServerFixture fixture(withDoor([](auto &door) {
+        door.connectionsMax = 8;
+        acceptOneToken(door);
+    }));
+    std::vector<std::unique_ptr<RawClient>> idle(4);
+    for (auto &client : idle) {
+        client = std::make_unique<RawClient>(fixture.server.port());
+        QCOMPARE(client->ask(requestWith("x")).status, 404);
+    }
+    RawClient surplus(fixture.server.port());
+    QCOMPARE(surplus.ask(requestWith("x")).status, 404);
+    QTRY_COMPARE_WITH_TIMEOUT(surplus.socket().state(), QAbstractSocket::UnconnectedState, 30'000);
+    for (const auto &client : idle)
+        QCOMPARE(client->ask(requestWith("x")).status, 404);
+}
+
+void TestTokens::tokenCannotTakeAllConnections()
 {
     std::atomic<bool> wasFull = false;
     ServerFixture fixture(withDoor([&wasFull](auto &door) {
         door.whenFull = [&wasFull] { wasFull = true; };
-        door.connectionsMax = 6;
+        door.connectionsMax = 12;
         acceptOneToken(door);
     }));
-    const QByteArray watch =
-        "GET /v1/watch HTTP/1.1\r\nHost: localhost\r\n" + kAuthorization + "\r\n";
     std::vector<std::unique_ptr<RawClient>> watching;
-    for (int i = 0; i < 3; ++i) {
+    for (int i = 0; i < 9; ++i) {
         watching.push_back(std::make_unique<RawClient>(fixture.server.port()));
-        QCOMPARE(watching.back()->ask(watch).status, 200);
+        QCOMPARE(watching.back()->ask(kWatch).status, 200);
     }
     RawClient refused(fixture.server.port());
-    QCOMPARE(refused.ask(watch).status, 503);
+    QCOMPARE(refused.ask(kWatch).status, 503);
     RawClient other(fixture.server.port());
     QCOMPARE(other.ask(getRequest("/livez")).status, 200);
     watching.clear();
-    QTRY_COMPARE(fixture.ask(watch).status, 200);
+    QTRY_COMPARE(fixture.ask(kWatch).status, 200);
     QVERIFY(wasFull);
 }
 
