@@ -180,7 +180,7 @@ void TokenDialog::refresh()
                 return m_list->addTopLevelItem(
                     new QTreeWidgetItem({displaySentence(got.failure.message)}));
             QVariantMap tokens = QSettings().value(m_setting).toMap();
-            for (const QJsonValue &each : QJsonDocument::fromJson(got.body)[u"tokens"].toArray())
+            for (const QJsonValue each : QJsonDocument::fromJson(got.body)[u"tokens"].toArray())
                 tokens[each[u"id"].toString()] = {};
             const QByteArray key = keyFromDisplay(m_key->text()).value_or("");
             for (const QString &id : tokens.keys()) {

@@ -7,7 +7,7 @@ namespace dynakv::admin {
 
 const QByteArray &FolderRow::name() const
 {
-    return key() ? key()->key : folder()->prefix;
+    return key() ? key()->key : std::get<base::api::PrefixEntry>(entry).prefix;
 }
 
 const QByteArray &FolderRow::shownName() const

@@ -301,10 +301,9 @@ void KeyModel::merge(std::size_t index, Entries fresh)
 void KeyModel::unloadOldSegments()
 {
     while (loadedSegments() > kLoadedSegmentsMax) {
-        Segment *oldest = nullptr;
-        for (Segment &segment : m_segments)
-            if (segment.isLoaded && (!oldest || segment.lastUsed < oldest->lastUsed))
-                oldest = &segment;
+        const auto oldest = std::ranges::min_element(m_segments, {}, [](const Segment &segment) {
+            return std::pair(!segment.isLoaded, segment.lastUsed);
+        });
         oldest->isLoaded = false;
         oldest->entries = Entries();
     }

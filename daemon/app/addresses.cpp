@@ -76,7 +76,7 @@ base::Result<Endpoint> resolveListen(const Endpoint &listen)
 
 std::optional<StartFailure> probeAddresses(const Endpoint &api, const Endpoint &cluster)
 {
-    if (const auto failure = probe(api, "REST API", "LISTEN port"))
+    if (auto failure = probe(api, "REST API", "LISTEN port"))
         return failure;
     return probe(cluster, "other nodes", "--cluster-port");
 }

@@ -140,7 +140,7 @@ std::optional<StartFailure> DaemonApp::openStorage()
         bufferBytesMax(machineMemoryBytes(), m_memoryBytesMax, m_options.valueBytesMax);
     m_table.startChanges(cluster::randomId(), QDateTime::currentMSecsSinceEpoch(),
                          static_cast<std::size_t>(m_bufferBytesMax));
-    m_report = std::move(*report);
+    m_report = *report;
     m_state.mayLack = m_report.mayLack;
     logFileProblems();
 

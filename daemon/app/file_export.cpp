@@ -105,7 +105,7 @@ base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const 
         if (!record.isLive(wallMs))
             return {};
         bytes += storage::encodedSize(record);
-        if (const auto added = file.add(recordOf(record)); !added || bytes < kFlushBytes)
+        if (auto added = file.add(recordOf(record)); !added || bytes < kFlushBytes)
             return added;
         bytes = 0;
         return file.flush();

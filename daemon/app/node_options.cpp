@@ -13,7 +13,6 @@ namespace {
 using base::Endpoint;
 using base::ErrorCode;
 using base::Result;
-using console::always;
 using console::asBytes;
 using console::asPath;
 using console::checkAddress;
