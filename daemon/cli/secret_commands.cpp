@@ -166,8 +166,8 @@ ExitCode runToken(Session &session, TokenOptions options)
         return fail(ExitCode::Usage, "these are too many or too long prefixes for one token");
     const QByteArray file = options.file.toUtf8();
     if (std::ranges::all_of(nodes, &base::Endpoint::isLoopback))
-        printNote("the file will name only " + nodes.front().toString() +
-                  "; on other machines, use it with --node ADDRESS");
+        printNote("the file will name only loopback addresses, such as " +
+                  nodes.front().toString() + "; on other machines, use it with --node ADDRESS");
     return save(options.file, client::accessText(secrets, token, nodes),
                 "The token " + security::tokenIdText(rights.id) + " is valid until " +
                     base::api::toTimestamp(rights.untilSeconds * 1000) +
