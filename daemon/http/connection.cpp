@@ -34,7 +34,7 @@ constexpr Refusal kOverloaded{503, "overload", "Too many bodies are arriving at 
 constexpr Refusal kTooMuchUnsent{503, "overload",
                                  "Too many large answers are still on their way to slow clients."};
 constexpr Refusal kTokenBusy{503, "overload",
-                             "Too many connections use this token already. Give each program a "
+                             "Half of all connections use this token already. Give each program a "
                              "token of its own, or raise --max-connections."};
 constexpr Refusal kAbandoned{
     503, "overload",
@@ -232,8 +232,10 @@ bool Connection::countFor(quint64 token)
 {
     const int count = m_door.changeToken(std::exchange(m_token, token), token);
     const int all = m_door.config().connectionsMax;
-    m_isSurplus = count > all / 2;
-    if (count <= std::max(all * 3 / 4, 1))
+    m_isSurplus = count > std::max(all / 2, 1);
+    if (m_isSurplus)
+        m_door.config().whenFull();
+    if (!m_isSurplus || (count <= all * 3 / 4 && m_door.admitSurplus()))
         return true;
     m_door.changeToken(std::exchange(m_token, 0), 0);
     return false;
@@ -252,10 +254,8 @@ void Connection::deliver(HttpRequest &request)
         m_client.isAbandoned(m_door.config().abandonedMs))
         return refuse(kAbandoned);
     const quint64 token = request.rights ? request.rights->id : 0;
-    if (token != m_token && !countFor(token)) {
-        m_door.config().whenFull();
+    if (token != m_token && !countFor(token))
         return refuse(kTokenBusy);
-    }
     m_phase = Phase::Answering;
     m_deadlineMs = m_door.beginDelivery(*this) / 1000 + m_door.config().answerTimeoutMs;
     m_untaken = &request;
@@ -306,6 +306,10 @@ std::optional<int> Connection::answer(HttpReply reply)
         }
         m_door.metrics().addRefusal(kTooMuchUnsent.code);
         reply = replyFor(kTooMuchUnsent);
+    }
+    if (m_isSurplus && m_stream && !m_stream->hasEnd()) { // A watch would keep the connection.
+        m_stream.reset();
+        reply = replyFor(kTokenBusy);
     }
     const int status = reply.status;
     if (m_door.delivering() == this) {

@@ -76,7 +76,7 @@ public:
 
     // For an answer with a body in parts.
     /// Lets \a stream send the body of the current answer. Call it before answer(), which then
-    /// sends only the head. For a HEAD request \a stream is destroyed unused.
+    /// sends only the head. For a HEAD request or a refusal, \a stream is destroyed unused.
     void setBodyStream(std::unique_ptr<BodyStream> stream);
     /// Sends the head with further \a headers. The head waits for this if the stream has an end.
     /// \a bytes is the length of the body, if it is known.

@@ -40,7 +40,7 @@ struct FrontDoorConfig
     /// The Unix time in ms by which tokens expire.
     std::function<qint64()> wallMs = QDateTime::currentMSecsSinceEpoch;
     /// Called by any HTTP thread: at each sweep while no new client can be accepted, and when a
-    /// token is refused because it has its share of the connections.
+    /// token exceeds its share of the connections.
     std::function<void()> whenFull = [] {};
     std::vector<QByteArray> openPaths = {}; ///< Paths that need no token.
     BodyLimit body = {};
@@ -56,6 +56,7 @@ struct FrontDoorConfig
     /// time. The client cannot tell whether a write that meets a closed connection has arrived.
     int lastRequestMs = 300;
     int connectionsMax = 1024;
+    int surplusPerSecondMax = 50; ///< See FrontDoor::admitSurplus().
     /// A client without a valid token keeps its connection for at least this time, or a quarter of
     /// it while strangers fill all connections. The time in which a new client waits for this node
     /// does not count.

@@ -90,7 +90,8 @@ private Q_SLOTS:
     void clientKeepsItsConnectionAmongStrangers();
     void newClientsStayWhileThereIsRoom();
     void idleConnectionsOfTokenLockNobodyOut();
-    void tokenCannotTakeAllConnections();
+    void busyClientsOfFullTokenAreRefused();
+    void tokenGetsHalfOfAllConnections();
 };
 
 void TestTokens::watchEndsWithToken()
@@ -314,16 +315,28 @@ void TestTokens::idleConnectionsOfTokenLockNobodyOut()
         QCOMPARE(client->ask(requestWith("x")).status, 404);
 }
 
-void TestTokens::tokenCannotTakeAllConnections()
+void TestTokens::busyClientsOfFullTokenAreRefused()
+{
+    ServerFixture fixture(withDoor([](auto &door) {
+        door.connectionsMax = 3;
+        door.surplusPerSecondMax = 0;
+        acceptOneToken(door);
+    }));
+    RawClient idle(fixture.server.port());
+    QCOMPARE(idle.ask(requestWith("x")).status, 404);
+    QCOMPARE(fixture.ask(requestWith("x")).status, 503);
+}
+
+void TestTokens::tokenGetsHalfOfAllConnections()
 {
     std::atomic<bool> wasFull = false;
     ServerFixture fixture(withDoor([&wasFull](auto &door) {
         door.whenFull = [&wasFull] { wasFull = true; };
-        door.connectionsMax = 12;
+        door.connectionsMax = 6;
         acceptOneToken(door);
     }));
     std::vector<std::unique_ptr<RawClient>> watching;
-    for (int i = 0; i < 9; ++i) {
+    for (int i = 0; i < 3; ++i) {
         watching.push_back(std::make_unique<RawClient>(fixture.server.port()));
         QCOMPARE(watching.back()->ask(kWatch).status, 200);
     }
