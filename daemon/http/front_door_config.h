@@ -56,7 +56,7 @@ struct FrontDoorConfig
     /// time. The client cannot tell whether a write that meets a closed connection has arrived.
     int lastRequestMs = 300;
     int connectionsMax = 1024;
-    int surplusPerSecondMax = 50; ///< See FrontDoor::admitSurplus().
+    int surplusPerSecondMax = 10; ///< See FrontDoor::admitSurplus().
     /// A client without a valid token keeps its connection for at least this time, or a quarter of
     /// it while strangers fill all connections. The time in which a new client waits for this node
     /// does not count.
