@@ -79,7 +79,8 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
     }
     if (tookMs >= kLeaveMsMax) {
         end({OperatorOutcome::Status::NotInTime,
-             "no member that is caught up could take over in time what this node holds; it stays"},
+             "this node stays, because it could not hand over its data in time; `dynakv status` "
+             "shows the problems of all members"},
             turn);
         turn.warn("no member took over the data in time: this node stays");
         return Step::GaveUp;
