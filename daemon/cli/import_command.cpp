@@ -73,7 +73,6 @@ private:
     void pump();
     void readSome();
     void saveProgress();
-    void checkNodeAndFinish();
     void finish();
     void finishStopped();
 
@@ -86,7 +85,6 @@ private:
     qint64 m_savedAtMs = 0;
     ExitCode m_stopCode = ExitCode::Stopped;
     bool m_isRead = false; ///< The writer has all records.
-    bool m_isFinishing = false;
     qint64 m_refusals = 0;
 };
 
@@ -267,7 +265,7 @@ void Importer::readSome()
 
 void Importer::pump()
 {
-    if (isOver() || m_isFinishing)
+    if (isOver())
         return;
     readSome();
     showProgress(m_writer->done(), m_plan ? m_plan->records : 0);
@@ -275,12 +273,14 @@ void Importer::pump()
         saveProgress();
     if (!m_writer->isIdle())
         return;
-    if (!m_writer->stopReason().isEmpty())
-        finishStopped();
-    else if (m_isRead)
-        checkNodeAndFinish();
-    else
-        QTimer::singleShot(0, this, &Importer::pump);
+    const bool isStopped = !m_writer->stopReason().isEmpty();
+    if (!isStopped && !m_isRead)
+        return QTimer::singleShot(0, this, &Importer::pump);
+    if (const qint64 count = m_writer->onMinority(); count > 0)
+        print("warning: no majority of the replicas has confirmed " + countText(count, "record") +
+              ". Members are down, slow or cut off, or --write-replicas is low. Keep the source "
+              "until `dynakv status` shows all copies");
+    isStopped ? finishStopped() : finish();
 }
 
 void Importer::saveProgress()
@@ -294,25 +294,6 @@ void Importer::saveProgress()
         print(saved.error().message + "; --resume will not work for this import");
         m_progressFile.reset();
     }
-}
-
-/// A node without a majority takes the records too, but cannot pass them on.
-void Importer::checkNodeAndFinish()
-{
-    m_isFinishing = true;
-    m_writer->node().setFailover(false);
-    m_writer->node().setSilenceTimeoutMs(2000);
-    m_writer->node().cluster(this, [this](const auto &status) {
-        if (status.ok() && client::isCutOff(*status.value))
-            print("warning: " + status.node.toString() +
-                  " is cut off from other members, so records may be only on its disk until it is "
-                  "connected again; see `dynakv status`");
-        else if (m_writer->node().mayReachOutdatedMember())
-            print(
-                "warning: a member is down, cut off or behind. If " + status.node.toString() +
-                " also leads to that member, records may be only on its disk; see `dynakv status`");
-        finish();
-    });
 }
 
 void Importer::finish()

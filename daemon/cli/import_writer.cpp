@@ -34,6 +34,14 @@ qint64 ttlSeconds(const transfer::ExportRecord &record, qint64 wallMs)
     return record.expiresAtMs ? (*record.expiresAtMs - wallMs + 999) / 1000 : record.ttlSeconds;
 }
 
+/// Returns whether \a durability, such as `sync; replicas=1/3`, names at most half.
+bool isMinority(QByteArrayView durability)
+{
+    const QByteArrayView counts = durability.sliced(durability.indexOf('=') + 1);
+    const qsizetype slash = counts.indexOf('/');
+    return slash > 0 && 2 * counts.first(slash).toUShort() <= counts.sliced(slash + 1).toUShort();
+}
+
 } // namespace
 
 ImportWriter::ImportWriter(const Access &access, ImportMode mode, const ImportProgress &begin,
@@ -124,7 +132,8 @@ void ImportWriter::sendAlone(qint64 number, const client::Value &value)
                  {answer.ok() ? kOk : failure.problem.status,
                   {},
                   failure.message,
-                  failure.outcomeUnknown},
+                  failure.outcomeUnknown,
+                  answer.ok() ? answer.value->durability : QByteArray()},
                  failure.retryAfterSeconds);
         Q_EMIT progressed();
     };
@@ -182,8 +191,7 @@ void ImportWriter::onAnswer(qint64 number, const client::LineAnswer &answer, int
     slot(number).mayBeWritten |= answer.outcomeUnknown;
     switch (answer.status) {
     case kOk:
-        m_pause.succeeded();
-        return close(number, &ImportCounts::written);
+        return onWritten(number, answer.durability);
     case client::kUnavailable:
         return tryAgain(number, answer.detail, retryAfterSeconds);
     case kPreconditionFailed:
@@ -200,6 +208,19 @@ void ImportWriter::onAnswer(qint64 number, const client::LineAnswer &answer, int
         // The error is not about this record, so the next ones would fail too.
         stop(answer.detail);
     }
+}
+
+void ImportWriter::onWritten(qint64 number, const QByteArray &durability)
+{
+    constexpr int kRepeatsMax = 3;
+    m_pause.succeeded();
+    // A conditional write has needed a majority anyway.
+    const bool isWeak = m_mode == ImportMode::Overwrite && isMinority(durability);
+    if (isWeak && !m_acceptsMinority && ++slot(number).minorityAnswers <= kRepeatsMax)
+        return tryAgain(number, "too few replicas have confirmed some records", 0);
+    m_acceptsMinority = isWeak;
+    m_onMinority += isWeak ? 1 : 0;
+    close(number, &ImportCounts::written);
 }
 
 void ImportWriter::tryAgain(qint64 number, const QByteArray &why, int retryAfterSeconds)
@@ -219,6 +240,7 @@ void ImportWriter::tryAgain(qint64 number, const QByteArray &why, int retryAfter
 void ImportWriter::sendAgain()
 {
     m_client->useOtherNode();
+    m_client->closeIdleConnections();
     for (const qint64 number : std::exchange(m_again, {}))
         collect(number);
     Q_EMIT progressed();

@@ -21,7 +21,8 @@ namespace dynakv::cli {
 
 /// Writes records to a cluster in batches, through REST. Limits the number of open requests and
 /// their bytes. A record that does not fit into a batch gets its own request. If no node is
-/// available, the writer waits and tries again (see RetryPause).
+/// available, the writer waits and tries again (see RetryPause). It also tries again if no majority
+/// of the replicas confirms a record, because the node may be cut off.
 ///
 /// Records can be written in another order than they were added, but those of one key never are.
 /// Needs a running event loop.
@@ -43,12 +44,13 @@ public:
     {
         return m_inFlight == 0 && m_again.empty() && m_collected.isEmpty();
     }
-    [[nodiscard]] client::RestClient &node() const { return *m_client; }
     [[nodiscard]] const QByteArray &stopReason() const { return m_stopReason; }
     /// The first records of the file, which are all done.
     [[nodiscard]] qint64 done() const { return m_done; }
     /// Of the first done() records.
     [[nodiscard]] const ImportCounts &counts() const { return m_counts; }
+    /// The written records that no majority of their replicas has confirmed.
+    [[nodiscard]] qint64 onMinority() const { return m_onMinority; }
 
 Q_SIGNALS:
     /// Emitted after each answer: hasRoom() and isIdle() may have changed.
@@ -65,6 +67,7 @@ private:
         qint64 line = 0;
         Result result = nullptr; ///< Null until the record is done.
         bool mayBeWritten = false;
+        int minorityAnswers = 0;
     };
 
     // Records are identified by their number in the file, which begins at 1.
@@ -77,6 +80,7 @@ private:
     void onBatchAnswer(const std::vector<qint64> &numbers,
                        const client::Answer<std::vector<client::LineAnswer>> &answer);
     void onAnswer(qint64 number, const client::LineAnswer &answer, int retryAfterSeconds);
+    void onWritten(qint64 number, const QByteArray &durability);
     void tryAgain(qint64 number, const QByteArray &why, int retryAfterSeconds);
     void sendAgain();
     void close(qint64 number, Result result);
@@ -87,8 +91,10 @@ private:
     std::deque<Slot> m_slots; ///< The records after the first m_done.
     qint64 m_done = 0;
     ImportCounts m_counts = {};
-    QSet<QByteArray> m_openKeys; ///< Of the records that were begun and are not done.
-    qint64 m_waiting = 0;        ///< The last record, if its key is open. It must win. 0 if not.
+    qint64 m_onMinority = 0;
+    bool m_acceptsMinority = false; ///< Other nodes did no better.
+    QSet<QByteArray> m_openKeys;    ///< Of the records that were begun and are not done.
+    qint64 m_waiting = 0;           ///< The last record, if its key is open. It must win. 0 if not.
     qsizetype m_batchBytes = qsizetype{16} << 10; ///< Limit for the next batch.
     QByteArray m_collected = {};                  ///< The next batch.
     std::vector<qint64> m_collectedNumbers = {};

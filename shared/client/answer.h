@@ -122,6 +122,7 @@ struct LineAnswer
     QByteArray version = {};
     QByteArray detail = {};      ///< Why it failed, for people.
     bool outcomeUnknown = false; ///< This attempt or an earlier one may have stored the line.
+    QByteArray durability = {};  ///< The `DynaKV-Durability` header of the whole batch.
     bool operator==(const LineAnswer &) const = default;
 };
 

@@ -145,7 +145,8 @@ base::Result<std::vector<LineAnswer>> readLines(const Exchange &exchange)
             LineAnswer{object.value(QLatin1String("status")).toInt(),
                        object.value(QLatin1String("version")).toString().toUtf8(),
                        error[QLatin1String("detail")].toString().toUtf8(),
-                       exchange.wasRepeated || object.contains(QLatin1String("outcome"))});
+                       exchange.wasRepeated || object.contains(QLatin1String("outcome")),
+                       exchange.durability});
         if (answer.status == 0)
             return unexpectedAnswer("a list of results, one per line");
     }

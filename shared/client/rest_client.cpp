@@ -115,6 +115,11 @@ void RestClient::useOtherNode()
         use(others[QRandomGenerator::global()->bounded(static_cast<quint32>(others.size()))]);
 }
 
+void RestClient::closeIdleConnections()
+{
+    m_pool->noteFailure({});
+}
+
 void RestClient::lookUpNames()
 {
     constexpr std::size_t kNamesMax = net::NameLookup::kRunningMax / 2;

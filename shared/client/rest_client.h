@@ -43,8 +43,6 @@ public:
     /// Returns false if \a node is a load balancer, a tunnel or a forwarded port of \a member.
     [[nodiscard]] bool isOwnAddress(const base::Endpoint &node,
                                     const base::api::MemberStatus &member) const;
-    /// Returns whether the address of the last status may also lead to a member that misses writes.
-    [[nodiscard]] bool mayReachOutdatedMember() const { return !m_currentMember.isEmpty(); }
     /// Makes \a node the node in use. The other nodes remain known for failover.
     void use(const base::Endpoint &node);
     /// Does the same and emits nodeChanged().
@@ -52,6 +50,8 @@ public:
     /// Does the same as use() with a random other node, if there is one. Call it if the node in use
     /// answers, but cannot do the work. It prefers nodes that have answered probeMembers().
     void useOtherNode();
+    /// Behind a load balancer, the next request may then reach another node.
+    void closeIdleConnections();
     /// Finds out in the background which members this client cannot reach. Requests skip those
     /// until a later probe reaches them. Probes only IP addresses, and not while an earlier probe
     /// is under way.

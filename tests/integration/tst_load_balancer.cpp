@@ -42,7 +42,7 @@ private Q_SLOTS:
     void cleanup();
     void exportHasAllKeys();
     void listHasAllKeysOrWarns();
-    void importWarns();
+    void importReachesTheMajority();
     void deletionFindsAllKeys();
     void backupHasAllKeys();
     void directoryGetsFileOfEachMember();
@@ -168,12 +168,16 @@ void TestLoadBalancer::listHasAllKeysOrWarns()
     QVERIFY(test::runClient({QStringLiteral("list")}, m_directory.path()).err.contains("cut off"));
 }
 
-void TestLoadBalancer::importWarns()
+void TestLoadBalancer::importReachesTheMajority()
 {
-    QVERIFY(
-        test::writeFile(m_directory.filePath(QStringLiteral("lines")), R"({"key":"i","value":1})"));
-    const ExitResult result = run("import lines --overwrite");
-    QVERIFY2(result.err.contains("only on its disk"), result.err.constData());
+    for (int first = 0; first < kBalancedNodes; ++first) {
+        QVERIFY(test::writeFile(m_directory.filePath(QStringLiteral("lines")),
+                                R"({"key":"i","value":1})"));
+        const ExitResult result = run("import lines --overwrite", first);
+        QVERIFY2(!result.err.contains("warning: no majority"), result.err.constData());
+        QCOMPARE(m_cluster->ask(1, "GET", "/key/i").status, 200);
+        QCOMPARE(m_cluster->ask(1, "DELETE", "/key/i?w=2&timeout=30000").status, 200);
+    }
 }
 
 void TestLoadBalancer::deletionFindsAllKeys()

@@ -31,8 +31,11 @@ FakeNode::Handler cutOffNode(const QByteArray &body)
             .clusterId = "00000000000000c1",
             .state = "ready",
             .members = {{.isSelf = true, .problems = {{"no_majority"}}}}};
-        return request.target == "/v1/cluster" ? test::nodeWith(status)(request)
-                                               : nodeAnswer(200, body, "DynaKV-Cut-Off: true\r\n");
+        return request.target == "/v1/cluster"
+                   ? test::nodeWith(status)(request)
+                   : nodeAnswer(200, body,
+                                "DynaKV-Cut-Off: true\r\n"
+                                "DynaKV-Durability: sync; replicas=1/3\r\n");
     };
 }
 
@@ -145,7 +148,7 @@ void TestOtherNodes::importWarnsIfNodeIsCutOff()
                         m_directory.path() + QLatin1String("/other")));
     const test::ExitResult result = test::runWithFakes(
         "import other --overwrite --node " + cutOff.endpoint().toString(), m_directory.path());
-    QVERIFY2(result.err.contains("1 written") && result.err.contains("only on its disk"),
+    QVERIFY2(result.err.contains("1 written") && result.err.contains("warning: no majority"),
              result.err.constData());
 }
 

@@ -85,6 +85,7 @@ private Q_SLOTS:
     void unavailableNodeIsTriedAgain();
     void unavailableLinesAreSentAgain();
     void unavailableLinesGoToOtherNode();
+    void recordsOnMinorityGoToOtherNode();
     void invalidAnswerStopsTheImport();
     void refusedRecordDoesNotStopTheImport();
     void errorForAllRecordsStopsTheImport();
@@ -316,6 +317,27 @@ void TestImportWriter::unavailableLinesGoToOtherNode()
     writer.add(record(1), 0);
     QVERIFY(idles(writer));
     QCOMPARE(writer.counts(), (ImportCounts{1, 0, 0, 0}));
+}
+
+void TestImportWriter::recordsOnMinorityGoToOtherNode()
+{
+    const auto confirmedBy = [](const QByteArray &replicas) {
+        return [replicas](const FakeRequest &) {
+            return FakeNode::response(200, "{\"status\":200}\n",
+                                      "DynaKV-Durability: sync; replicas=" + replicas + "\r\n",
+                                      "application/x-ndjson");
+        };
+    };
+    FakeNode cutOff(confirmedBy("1/3"));
+    for (const bool hasMajority : {true, false}) {
+        FakeNode other(confirmedBy(hasMajority ? "2/3" : "1/3"));
+        ImportWriter writer({{cutOff.endpoint(), other.endpoint()}, nullptr, {}, {}},
+                            ImportMode::Overwrite, {}, [] { return kNowMs; });
+        writer.add(record(0), 0);
+        QVERIFY(idles(writer));
+        QCOMPARE(writer.counts().written, 1);
+        QCOMPARE(writer.onMinority(), hasMajority ? 0 : 1);
+    }
 }
 
 void TestImportWriter::invalidAnswerStopsTheImport()
