@@ -5,6 +5,8 @@
 #include "shared/base/limits.h"
 #include "shared/client/request.h"
 
+#include <QRandomGenerator>
+
 #include <utility>
 
 namespace dynakv::cli {
@@ -49,6 +51,7 @@ ImportWriter::ImportWriter(const Access &access, ImportMode mode, const ImportPr
     : m_mode(mode)
     , m_wallMs(std::move(wallMs))
     , m_client(makeClient(access))
+    , m_prober(makeClient(access))
     , m_done(begin.records)
     , m_counts(begin.counts)
 {
@@ -216,9 +219,12 @@ void ImportWriter::onWritten(qint64 number, const QByteArray &durability)
     m_pause.succeeded();
     // A conditional write has needed a majority anyway.
     const bool isWeak = m_mode == ImportMode::Overwrite && isMinority(durability);
-    if (isWeak && !m_acceptsMinority && ++slot(number).minorityAnswers <= kRepeatsMax)
-        return tryAgain(number, "too few replicas have confirmed some records", 0);
-    m_acceptsMinority = isWeak;
+    if (isWeak && !m_acceptsMinority && ++slot(number).minorityAnswers <= kRepeatsMax) {
+        // The last pause gives distant nodes time to answer their probe.
+        const int seconds = slot(number).minorityAnswers == kRepeatsMax ? 1 : 0;
+        return tryAgain(number, "too few replicas have confirmed some records", seconds);
+    }
+    m_acceptsMinority |= isWeak;
     m_onMinority += isWeak ? 1 : 0;
     close(number, &ImportCounts::written);
 }
@@ -234,12 +240,30 @@ void ImportWriter::tryAgain(qint64 number, const QByteArray &why, int retryAfter
     if (!pauseMs)
         return stop(why);
     m_pauseTimer.start(*pauseMs);
+    probeOtherNodes();
     Q_EMIT paused(why);
+}
+
+/// Looks for a node for the next try. A dead one would cost kTransferSilenceMs.
+void ImportWriter::probeOtherNodes()
+{
+    constexpr std::size_t kProbesMax = 16;
+    auto nodes = m_client->nodes().candidates(client::NodeList::Time::clock::now());
+    std::erase(nodes, m_client->nodeInUse());
+    nodes.resize(std::min(nodes.size(), kProbesMax));
+    for (const base::Endpoint &node : nodes) {
+        m_prober->ask({.target = "/livez", .node = node}, this,
+                      [this, node](const client::Exchange &answer) {
+                          if (answer.status == kOk)
+                              m_otherNodes.push_back(node);
+                      });
+    }
 }
 
 void ImportWriter::sendAgain()
 {
-    m_client->useOtherNode();
+    if (const auto nodes = std::exchange(m_otherNodes, {}); !nodes.empty())
+        m_client->use(nodes[QRandomGenerator::global()->generate() % nodes.size()]);
     m_client->closeIdleConnections();
     for (const qint64 number : std::exchange(m_again, {}))
         collect(number);

@@ -82,13 +82,16 @@ private:
     void onAnswer(qint64 number, const client::LineAnswer &answer, int retryAfterSeconds);
     void onWritten(qint64 number, const QByteArray &durability);
     void tryAgain(qint64 number, const QByteArray &why, int retryAfterSeconds);
+    void probeOtherNodes();
     void sendAgain();
     void close(qint64 number, Result result);
 
     const ImportMode m_mode;
     std::function<qint64()> m_wallMs;
     const std::unique_ptr<client::RestClient> m_client;
-    std::deque<Slot> m_slots; ///< The records after the first m_done.
+    const std::unique_ptr<client::RestClient> m_prober;
+    std::vector<base::Endpoint> m_otherNodes = {}; ///< Those that have answered a probe.
+    std::deque<Slot> m_slots;                      ///< The records after the first m_done.
     qint64 m_done = 0;
     ImportCounts m_counts = {};
     qint64 m_onMinority = 0;

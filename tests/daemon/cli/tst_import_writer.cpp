@@ -37,7 +37,7 @@ QByteArray refusal(int status)
 QByteArrayList keysOf(const FakeRequest &request)
 {
     QByteArrayList keys;
-    for (const QByteArray &line : request.body.chopped(1).split('\n'))
+    for (const QByteArray &line : request.body.trimmed().split('\n'))
         keys += QJsonDocument::fromJson(line)[QLatin1String("key")].toString().toUtf8();
     return keys;
 }
@@ -86,6 +86,7 @@ private Q_SLOTS:
     void unavailableLinesAreSentAgain();
     void unavailableLinesGoToOtherNode();
     void recordsOnMinorityGoToOtherNode();
+    void nodeThatFailsProbeGetsNoRecords();
     void invalidAnswerStopsTheImport();
     void refusedRecordDoesNotStopTheImport();
     void errorForAllRecordsStopsTheImport();
@@ -338,6 +339,26 @@ void TestImportWriter::recordsOnMinorityGoToOtherNode()
         QCOMPARE(writer.counts().written, 1);
         QCOMPARE(writer.onMinority(), hasMajority ? 0 : 1);
     }
+}
+
+void TestImportWriter::nodeThatFailsProbeGetsNoRecords()
+{
+    int refusalsLeft = 2;
+    const FakeNode busy([&refusalsLeft](const FakeRequest &request) {
+        return lineByLine(request,
+                          [&](const QByteArray &) { return refusalsLeft-- > 0 ? 503 : 200; });
+    });
+    int batches = 0;
+    const FakeNode broken([&batches](const FakeRequest &request) {
+        batches += request.body.isEmpty() ? 0 : 1;
+        return refusal(503);
+    });
+    ImportWriter writer({{busy.endpoint(), broken.endpoint()}}, ImportMode::Overwrite, {},
+                        [] { return kNowMs; });
+    writer.add(record(0), 0);
+    QVERIFY(idles(writer));
+    QCOMPARE(writer.counts().written, 1);
+    QCOMPARE(batches, 0);
 }
 
 void TestImportWriter::invalidAnswerStopsTheImport()
