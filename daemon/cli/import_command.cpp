@@ -277,7 +277,8 @@ void Importer::pump()
     if (!isStopped && !m_isRead)
         return QTimer::singleShot(0, this, &Importer::pump);
     if (const qint64 count = m_writer->onMinority(); count > 0)
-        print("warning: no majority of the replicas has confirmed " + countText(count, "record") +
+        print("warning: no majority of the replicas has confirmed the batches with " +
+              countText(count, "record") +
               ". Members are down, slow or cut off, or --write-replicas is low. Keep the source "
               "until `dynakv status` shows all copies");
     isStopped ? finishStopped() : finish();

@@ -49,7 +49,7 @@ public:
     [[nodiscard]] qint64 done() const { return m_done; }
     /// Of the first done() records.
     [[nodiscard]] const ImportCounts &counts() const { return m_counts; }
-    /// The written records that no majority of their replicas has confirmed.
+    /// The written records whose batch no majority of the replicas has confirmed.
     [[nodiscard]] qint64 onMinority() const { return m_onMinority; }
 
 Q_SIGNALS:
