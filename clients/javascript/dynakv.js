@@ -100,6 +100,13 @@ async function* gathered(parts) {
   await reading;
 }
 
+// Returns whether a network error happened before there was a connection. A name can have several addresses.
+function isUnsent(error) {
+  if (error.errors?.length) return error.errors.every(isUnsent);
+  const isOfConnect = ["ECONNREFUSED", "UND_ERR_CONNECT_TIMEOUT"].includes(error.code);
+  return error.isUnsent || isOfConnect || ["connect", "getaddrinfo"].includes(error.syscall);
+}
+
 // A transport returns the status of the answer, its node id, and a function that reads the next part of its body.
 async function fetchTransport(url, request) {
   // With `redirect: "error"`, Node.js no longer aborts the body after a garbage collection.
@@ -118,7 +125,13 @@ function httpsTransport(https, ca) {
         const parts = answer[Symbol.asyncIterator]();
         resolve({ status: answer.statusCode, nodeId: answer.headers["dynakv-node"], read: () => parts.next() });
       };
-      https.request(url, { ...request, agent }, onAnswer).on("error", reject).end(body);
+      let isConnecting = false;
+      const onSocket = (socket) => {
+        isConnecting = socket.connecting;
+        if (isConnecting) socket.once("secureConnect", () => (isConnecting = false));
+      };
+      const onError = (error) => reject(Object.assign(error, { isUnsent: isConnecting }));
+      https.request(url, { ...request, agent }, onAnswer).on("socket", onSocket).on("error", onError).end(body);
     });
 }
 
@@ -447,8 +460,7 @@ export class Client {
       if (error instanceof DynaKVError) throw error;
       node.answeredMs = -Infinity;
       const cause = error.cause ?? error;
-      const isUnsent = cause.code === "ECONNREFUSED" || cause.syscall === "connect";
-      const Kind = isWrite && !isUnsent ? OutcomeUnknown : DynaKVError;
+      const Kind = isWrite && !isUnsent(error) && !isUnsent(cause) ? OutcomeUnknown : DynaKVError;
       throw new Kind("unavailable", `${node.url}: ${cause.message}`);
     } finally {
       signal?.removeEventListener("abort", abort);

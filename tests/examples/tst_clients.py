@@ -10,6 +10,7 @@ import queue
 import re
 import shutil
 import socket
+import ssl
 import subprocess
 import sys
 import threading
@@ -475,6 +476,37 @@ class ConcurrentClientTests(ClientTests):
 
 class JavaScript(ConcurrentClientTests, support.NodeTest):
     command = ["node", "--expose-gc", support.HERE / "drivers/driver.mjs"]
+
+    def test_write_goes_to_next_node_when_name_is_gone(self):
+        self.command = ["env", "STOPPED_CLOCK=1", *self.command]
+        port = self.connect_to_script(*[(200, {"version": "v"})] * 2).server_port
+        self.connect(f"http://localhost:{port}", f"http://127.0.0.1:{port}")
+        self.assertEqual(self.call("put", "k", value=1), "v")
+        self.call("loseNames")
+        self.assertEqual(self.call("put", "k", value=2), "v")
+
+    def test_tls_write_is_unknown_only_after_handshake(self):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key", "-out", "cert",
+                        "-subj", "/CN=node.dynakv.internal"], check=True, capture_output=True)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain("cert", "key")
+        fails_once = threading.Event()
+
+        def serve(connection, address, server):
+            if fails_once.is_set():
+                return fails_once.clear()
+            with context.wrap_socket(connection, server_side=True) as secure:
+                ScriptedNode(secure, address, server)
+
+        self.command = ["env", "STOPPED_CLOCK=1", *self.command]
+        server = self.connect_to_script(*[(200, {"version": "v"})] * 2, None, handler=serve)
+        head = f"Authorization: Bearer t\nDynaKV-Nodes: 127.0.0.1:{server.server_port}\n"
+        pathlib.Path("app.access").write_text(head + pathlib.Path("cert").read_text())
+        self.connect("app.access")
+        self.assertEqual(self.call("put", "k", value=1), "v")
+        fails_once.set()
+        self.assertEqual([self.call("put", "k", value=value) for value in (2, 3)], ["v", "unknown"])
+        self.assertEqual([value for value, _ in server.writes], [1, 2, 3])
 
     def test_nan_is_refused(self):
         self.connect_to_script((200, {"version": "v"}))

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Lets tst_clients.py call the JavaScript client.
+import dns from "node:dns";
 import { createInterface } from "node:readline";
 import { Client, Conflict, OutcomeUnknown } from "../../../clients/javascript/dynakv.js";
 
+// The client then never checks a node before a write.
+if (process.env.STOPPED_CLOCK) performance.now = () => 0;
 const nodes = process.argv.slice(2);
 const patient = { retrySeconds: process.env.NO_RETRY ? 0 : 120 };
 const client = nodes[0].endsWith(".access") ? await Client.fromAccessFile(nodes[0], patient) : new Client(nodes, patient);
@@ -19,6 +22,10 @@ for await (const line of createInterface({ input: process.stdin })) {
     put: () => client.put(key, value, options),
     startMany: async () => void (many = Promise.allSettled(Array.from({ length: 500 }, () => client.get(key)))),
     countServed: async () => (await many).filter(({ status }) => status === "fulfilled").length,
+    loseNames: async () => {
+      const { lookup } = dns;
+      dns.lookup = (_, ...rest) => lookup("gone.invalid", ...rest);
+    },
     putNaN: () => client.put(key, [NaN]),
     delete: () => client.delete(key, options),
     touch: () => client.touch(key, options.ttl),
