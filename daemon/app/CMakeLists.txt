@@ -25,5 +25,5 @@ dynakv_library(dynakv_app
         start_failure.h
         ${platform_sources}
     LINK dynakv_rest dynakv_cluster dynakv_storage dynakv_store dynakv_core dynakv_console
-        dynakv_transfer dynakv_security dynakv_base dynakv_commit
+        dynakv_transfer dynakv_security dynakv_net dynakv_base dynakv_commit
         Qt6::Network)

@@ -7,6 +7,8 @@
 #include <QTcpServer>
 
 #include <algorithm>
+#include <future>
+#include <thread>
 #include <utility>
 
 namespace dynakv::app {
@@ -50,6 +52,20 @@ std::optional<StartFailure> probe(const Endpoint &where, const char *what, const
         why = "this machine does not have that address; use one that it has, for example 127.0.0.1";
     return StartFailure{ExitCode::Unavailable,
                         "cannot listen on " + where.toString() + " (" + what + "): " + why};
+}
+
+net::NameLookup::Addresses resolveInTime(const net::NameLookup::Resolve &resolve,
+                                         const QByteArray &name, int waitMs)
+{
+    std::packaged_task<net::NameLookup::Addresses(const QByteArray &)> task(resolve);
+    auto found = task.get_future();
+    try {
+        std::thread(std::move(task), name).detach();
+    } catch (const std::system_error &) { // The system has no thread left.
+        return std::nullopt;
+    }
+    const auto status = found.wait_for(std::chrono::milliseconds(waitMs));
+    return status == std::future_status::ready ? found.get() : std::nullopt;
 }
 
 } // namespace
@@ -139,7 +155,8 @@ JoinPlan planJoin(const std::vector<JoinTarget> &asked, const Endpoint &listen,
 
 std::optional<QByteArray> advertiseWarning(const Endpoint &advertise,
                                            const std::vector<JoinTarget> &join,
-                                           const std::vector<QByteArray> &ownHosts)
+                                           const std::vector<QByteArray> &ownHosts,
+                                           const net::NameLookup::Resolve &resolve, int waitMs)
 {
     const QByteArray option = "--advertise " + advertise.host;
     if (advertise.isLoopback()) {
@@ -151,13 +168,14 @@ std::optional<QByteArray> advertiseWarning(const Endpoint &advertise,
     }
     if (advertise.isEmpty() || std::ranges::count(ownHosts, advertise.host) > 0)
         return std::nullopt;
-    const QString host = QString::fromLatin1(advertise.host);
-    if (QHostAddress(host).isNull()) {
-        const QList<QHostAddress> addresses = QHostInfo::fromName(host).addresses();
-        if (addresses.isEmpty())
+    if (QHostAddress(QString::fromLatin1(advertise.host)).isNull()) {
+        const auto addresses = resolveInTime(resolve, advertise.host, waitMs);
+        if (!addresses)
+            return option + " was not checked, because the name server is slow or down";
+        if (addresses->isEmpty())
             return option + ": the name has no address here. Check it, because clients will use it";
         // Debian maps the name of a machine to 127.0.1.1 on that machine.
-        if (std::ranges::any_of(addresses, [&](const QHostAddress &each) {
+        if (std::ranges::any_of(*addresses, [&](const QHostAddress &each) {
                 return each.isLoopback() || std::ranges::count(ownHosts, literalOf(each)) > 0;
             }))
             return std::nullopt;

@@ -3,6 +3,7 @@
 
 #include "daemon/app/start_failure.h"
 #include "shared/base/endpoint.h"
+#include "shared/net/name_lookup.h"
 
 #include <optional>
 #include <vector>
@@ -35,10 +36,12 @@ struct JoinPlan
 JoinPlan planJoin(const std::vector<base::JoinTarget> &asked, const base::Endpoint &listen,
                   const std::vector<QByteArray> &ownHosts, const base::Endpoint &advertise = {});
 
-/// Returns a warning if \a advertise probably does not lead others to this machine. May ask a name
-/// server and block, so call it only at the start.
-std::optional<QByteArray> advertiseWarning(const base::Endpoint &advertise,
-                                           const std::vector<base::JoinTarget> &join,
-                                           const std::vector<QByteArray> &ownHosts);
+/// Returns a warning if \a advertise probably does not lead others to this machine. Waits at most
+/// \a waitMs for \a resolve, so that a silent name server does not delay the start.
+std::optional<QByteArray>
+advertiseWarning(const base::Endpoint &advertise, const std::vector<base::JoinTarget> &join,
+                 const std::vector<QByteArray> &ownHosts,
+                 const net::NameLookup::Resolve &resolve = net::NameLookup::askSystem,
+                 int waitMs = 1000);
 
 } // namespace dynakv::app

@@ -4,6 +4,8 @@
 #include <QTcpServer>
 #include <QTest>
 
+#include <future>
+
 using namespace dynakv;
 using base::Endpoint;
 
@@ -33,6 +35,7 @@ private Q_SLOTS:
     void foreignAddressIsReported();
     void namesResolve();
     void wrongAdvertisedHostGivesWarning();
+    void silentNameServerDoesNotStopStart();
 };
 
 void TestAddresses::ownAddressIsNotJoined_data()
@@ -148,15 +151,31 @@ void TestAddresses::namesResolve()
 void TestAddresses::wrongAdvertisedHostGivesWarning()
 {
     const auto warning = [](const char *host, const char *join) {
-        return app::advertiseWarning({host, 0}, targets({join}), {"localhost", "me", "10.0.0.5"})
+        const auto resolve = [](const QByteArray &name) {
+            return QList<QHostAddress>(name == "alias" ? 1 : 0,
+                                       QHostAddress(QStringLiteral("10.0.0.5")));
+        };
+        return app::advertiseWarning({host, 0}, targets({join}), {"localhost", "me", "10.0.0.5"},
+                                     resolve, 600'000)
             .value_or(QByteArray());
     };
-    for (const char *host : {"", "me", "10.0.0.5"})
+    for (const char *host : {"", "me", "alias", "10.0.0.5"})
         QCOMPARE(warning(host, "a:6660"), QByteArray());
     QVERIFY(warning("10.0.0.6", "a:6660").contains("not an address of this machine"));
     QVERIFY(warning("no-such-host.invalid", "a:6660").contains("has no address"));
     QVERIFY(warning("127.0.0.1", "a:6660").contains("If a:6660 is on another machine"));
     QCOMPARE(warning("127.0.0.1", "me:6661"), QByteArray());
+}
+
+void TestAddresses::silentNameServerDoesNotStopStart()
+{
+    std::promise<net::NameLookup::Addresses> answer;
+    const auto resolve = [late = answer.get_future().share()](const QByteArray &) {
+        return late.get();
+    };
+    const auto warning = app::advertiseWarning({"db1", 0}, {}, {}, resolve, 1);
+    answer.set_value({});
+    QVERIFY(warning && warning->contains("the name server is slow or down"));
 }
 
 QTEST_GUILESS_MAIN(TestAddresses)
