@@ -14,6 +14,8 @@ using base::api::KeyPage;
 
 namespace {
 
+constexpr int kOverdueMs = 3000;
+
 /// Returns why the node of \a status misses writes. Empty: it does not.
 QByteArray whyOutdated(const ClusterStatus &status)
 {
@@ -32,6 +34,11 @@ Session::Session(QObject *parent)
 {
     m_pollTimer.setSingleShot(true);
     connect(&m_pollTimer, &QTimer::timeout, this, &Session::poll);
+    m_overdueTimer.setSingleShot(true);
+    connect(&m_overdueTimer, &QTimer::timeout, this, [this] {
+        if (m_isPolling)
+            Q_EMIT overdue();
+    });
 }
 
 base::Endpoint Session::nodeInUse() const
@@ -144,6 +151,7 @@ void Session::poll()
 {
     m_pollTimer.stop();
     m_isPolling = true;
+    m_overdueTimer.start(kOverdueMs);
     m_client->cluster(m_client.get(), [this, asked = m_client.get()](const auto &answer) {
         if (asked == m_client.get())
             handleAnswer(answer);

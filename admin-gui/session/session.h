@@ -49,6 +49,9 @@ public:
     [[nodiscard]] State state() const { return m_state; }
     /// Returns whether the state is Unreachable because the access file is no longer valid.
     [[nodiscard]] bool isRefused() const { return m_isRefused; }
+    /// Returns whether the next status is late. To try all nodes can take much longer, so the state
+    /// may still be Connected.
+    [[nodiscard]] bool isOverdue() const { return m_isPolling && !m_overdueTimer.isActive(); }
     [[nodiscard]] bool isOpen() const { return m_client && m_state != State::Connecting; }
     /// Returns the client, or null while idle. Do not store it, because connectTo() replaces it.
     [[nodiscard]] client::RestClient *client() const { return m_client.get(); }
@@ -74,6 +77,8 @@ Q_SIGNALS:
     void nodeChanged(const dynakv::base::Endpoint &from, const dynakv::base::Endpoint &to,
                      const QString &reason);
     void rightsChanged();
+    /// isOverdue() has become true.
+    void overdue();
     /// The first request failed. The state is Idle again.
     void connectFailed(const QString &why);
     /// Emitted for each attempt that fails. \a status is that of a refusal, or 0.
@@ -94,6 +99,7 @@ private:
     State m_state = State::Idle;
     base::api::ClusterStatus m_status;
     QTimer m_pollTimer;
+    QTimer m_overdueTimer;
     int m_pollIntervalMs = 1000;
     int m_latencyMs = 0;
     bool m_isPolling = false;

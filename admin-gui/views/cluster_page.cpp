@@ -103,6 +103,7 @@ ClusterPage::ClusterPage(Session &session, QWidget *parent)
     connect(m_table->selectionModel(), &QItemSelectionModel::currentRowChanged, this,
             &ClusterPage::showNode);
     connect(&m_session, &Session::clusterUpdated, this, &ClusterPage::refresh);
+    connect(&m_session, &Session::overdue, this, &ClusterPage::refresh);
     connect(&m_session, &Session::stateChanged, this, &ClusterPage::refresh);
 }
 
@@ -157,7 +158,7 @@ void ClusterPage::showProblems()
 void ClusterPage::showSafety()
 {
     const base::api::ClusterStatus &status = m_session.status();
-    const bool isCurrent = m_session.state() == Session::State::Connected;
+    const bool isCurrent = m_session.state() == Session::State::Connected && !m_session.isOverdue();
     const DataSafety safety = base::api::dataSafetyOf(status);
     const Tone tone = isCurrent ? toneOf(safety.level) : Tone::Muted;
     QStringList details;

@@ -56,6 +56,7 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
     connect(&m_session, &Session::clusterUpdated, this, &HeaderBar::refresh);
     connect(&m_session, &Session::nodeChanged, this, &HeaderBar::refresh);
     connect(&m_session, &Session::stateChanged, this, &HeaderBar::refresh);
+    connect(&m_session, &Session::overdue, this, &HeaderBar::refresh);
     connect(&m_session, &Session::stillUnreachable, this, &HeaderBar::refresh);
     refresh();
 }
@@ -104,16 +105,21 @@ void HeaderBar::refresh()
     const qint64 up = countUp(members);
     const qint64 all = countAll(members);
     const auto problems = problemsOf(m_session.status());
-    const bool isLost = m_session.state() == Session::State::Unreachable;
-    const Tone tone = isLost ? Tone::Bad : problems.empty() ? Tone::Good : Tone::Warning;
-    m_health->setContent(
-        tone,
-        isLost ? (m_session.isRefused() ? tr("Access refused") : tr("No node answers"))
-        : up == all && !problems.empty()
-            ? tr("Needs attention")
-            : tr("%1 of %2 up").arg(up).arg(displayCount(all, tr("1 node"), tr("%1 nodes"))),
-        toneIcon(tone));
-    m_health->setToolTip(isLost ? QString() : toolTipOf(problemText(problems)));
+    const auto show = [this](Tone tone, const QString &text, const QString &toolTip) {
+        m_health->setContent(tone, text, toneIcon(tone));
+        m_health->setToolTip(toolTip);
+    };
+    if (m_session.state() == Session::State::Unreachable) {
+        show(Tone::Bad, m_session.isRefused() ? tr("Access refused") : tr("No node answers"), {});
+    } else if (m_session.isOverdue()) {
+        show(Tone::Warning, tr("Waiting for an answer"), {});
+    } else {
+        show(problems.empty() ? Tone::Good : Tone::Warning,
+             up == all && !problems.empty()
+                 ? tr("Needs attention")
+                 : tr("%1 of %2 up").arg(up).arg(displayCount(all, tr("1 node"), tr("%1 nodes"))),
+             toolTipOf(problemText(problems)));
+    }
     const QString node = QString::fromUtf8(m_session.nodeInUse().toString());
     m_node->setText(node + QLatin1Char(' '));
     m_node->setToolTip(tr("The node in use. Click to choose another one."));

@@ -92,6 +92,7 @@ void MainWindow::restoreLayout()
 void MainWindow::connectSession()
 {
     connect(&m_session, &Session::stateChanged, this, &MainWindow::showState);
+    connect(&m_session, &Session::overdue, this, &MainWindow::updateStatusBar);
     connect(&m_session, &Session::clusterUpdated, this, &MainWindow::updateStatusBar);
     connect(&m_session, &Session::clusterUpdated, this, &MainWindow::hideOutdatedWarning);
     connect(&m_session, &Session::clusterUpdated, this, [this] {
@@ -234,7 +235,7 @@ void MainWindow::showPage(int page)
 
 void MainWindow::updateStatusBar()
 {
-    const bool isLost = m_session.state() == Session::State::Unreachable;
+    const bool isLost = m_session.state() == Session::State::Unreachable || m_session.isOverdue();
     const QString node = QString::fromUtf8(m_session.nodeInUse().toString());
     m_statusNode->setText(isLost ? tr("%1  ·  no answer").arg(node)
                                  : tr("%1  ·  %2 ms").arg(node).arg(m_session.latencyMs()));

@@ -56,6 +56,7 @@ private Q_SLOTS:
     void refreshKeepsScrollPositionAndOpenKey();
 
     void memberTableUpdatesAndKeepsSelection();
+    void lateStatusIsNotShownAsHealthy();
     void failedNodeIsReplacedByAnother();
     void bannerHidesWhenFailedNodeReturns();
     void contentStaysWhenAllNodesFail();
@@ -367,6 +368,20 @@ void MainWindowTest::memberTableUpdatesAndKeepsSelection()
     QVERIFY(table.selectionModel()->hasSelection());
     m_cluster->revive(2);
     QTRY_COMPARE(m_driver->memberState(m_cluster->endpoint(2)), QByteArray("alive"));
+}
+
+void MainWindowTest::lateStatusIsNotShownAsHealthy()
+{
+    connectToCluster();
+    const auto &health = m_driver->find<QAbstractButton>("healthPill");
+    // The request stays open, as it does while many silent nodes are tried.
+    m_driver->window().session().client()->setSilenceTimeoutMs(600'000);
+    for (int i = 0; i < 3; ++i)
+        m_cluster->node(i).setHolding(true);
+    QTRY_COMPARE_WITH_TIMEOUT(health.text().toUtf8(), "Waiting for an answer", 60'000);
+    for (int i = 0; i < 3; ++i)
+        m_cluster->node(i).setHolding(false);
+    QTRY_COMPARE(health.text().toUtf8(), "3 of 3 nodes up");
 }
 
 void MainWindowTest::failedNodeIsReplacedByAnother()
