@@ -163,7 +163,7 @@ void ClusterPage::showSafety()
     const Tone tone = isCurrent ? toneOf(safety.level) : Tone::Muted;
     QStringList details;
     if (!isCurrent)
-        details.append(tr("No node answers. This was so at the last answer."));
+        details.append(tr("This page shows the last answer, which may be outdated."));
     if (safety.comparedAgoMs)
         details.append(tr("Compared %1 ago.").arg(displayDuration(*safety.comparedAgoMs / 1000)));
     for (const QByteArray &reason : safety.reasons)
