@@ -100,13 +100,6 @@ async function* gathered(parts) {
   await reading;
 }
 
-// Returns whether a network error happened before there was a connection. A name can have several addresses.
-function isUnsent(error) {
-  if (error.errors?.length) return error.errors.every(isUnsent);
-  const isOfConnect = ["ECONNREFUSED", "UND_ERR_CONNECT_TIMEOUT"].includes(error.code);
-  return error.isUnsent || isOfConnect || ["connect", "getaddrinfo"].includes(error.syscall);
-}
-
 // A transport returns the status of the answer, its node id, and a function that reads the next part of its body.
 async function fetchTransport(url, request) {
   // With `redirect: "error"`, Node.js no longer aborts the body after a garbage collection.
@@ -116,23 +109,68 @@ async function fetchTransport(url, request) {
   return { status: answer.status, nodeId: answer.headers.get("DynaKV-Node"), read: () => reader.read() };
 }
 
-// fetch() cannot trust a certificate authority for one server only.
-function httpsTransport(https, ca) {
-  const agent = new https.Agent({ ca, servername: "node.dynakv.internal", keepAlive: true, timeout: ANSWER_MS });
-  return (url, { body, ...request }) =>
+// The computed name keeps these modules out of bundles for browsers.
+const loadModule = (name) => import(/* webpackIgnore: true */ /* @vite-ignore */ `node:${name}`);
+
+// Node.js runs only two look-ups at a time. So all new connections to a name share one.
+function sharedLookup(dns) {
+  const waiting = new Map();
+  return (name, options, callback) => {
+    if (waiting.has(name)) return void waiting.get(name).push(callback);
+    const callbacks = [callback];
+    waiting.set(name, callbacks);
+    dns.lookup(name, options, (...result) => {
+      waiting.delete(name);
+      for (const each of callbacks) each(...result);
+    });
+  };
+}
+
+// Unlike fetch(), this transport can trust its own certificate authority, and knows whether a request was sent.
+async function nodeTransport(tlsOptions) {
+  const [http, https, net, dns] = await Promise.all(["http", "https", "net", "dns"].map(loadModule));
+  const options = { keepAlive: true, timeout: ANSWER_MS, lookup: sharedLookup(dns.default) };
+  // Only the TCP socket below a TLS socket can be reset.
+  class TlsAgent extends https.Agent {
+    createConnection(given) {
+      const tcp = net.connect({ host: given.host, port: given.port, lookup: given.lookup, noDelay: true });
+      return Object.assign(super.createConnection({ ...given, socket: tcp }), { tcp });
+    }
+  }
+  const plain = { module: http, agent: new http.Agent(options), opened: "connect" };
+  const secure = { module: https, agent: new TlsAgent({ ...options, ...tlsOptions }), opened: "secureConnect" };
+  return (url, { body, signal, ...request }) =>
     new Promise((resolve, reject) => {
-      const onAnswer = (answer) => {
+      const { module, agent, opened } = url.startsWith("https:") ? secure : plain;
+      let isConnecting = false;
+      let isAnswered = false;
+      const sending = module.request(url, { ...request, agent }, (answer) => {
+        isAnswered = true;
         const parts = answer[Symbol.asyncIterator]();
         resolve({ status: answer.statusCode, nodeId: answer.headers["dynakv-node"], read: () => parts.next() });
-      };
-      let isConnecting = false;
-      const onSocket = (socket) => {
+      });
+      sending.on("socket", (socket) => {
         isConnecting = socket.connecting;
-        if (isConnecting) socket.once("secureConnect", () => (isConnecting = false));
-      };
-      const onError = (error) => reject(Object.assign(error, { isUnsent: isConnecting }));
-      https.request(url, { ...request, agent }, onAnswer).on("socket", onSocket).on("error", onError).end(body);
+        if (isConnecting) socket.once(opened, () => (isConnecting = false));
+      });
+      const fail = ({ message, code, syscall }) =>
+        reject(Object.assign(new Error(message || code), { isUnsent: isConnecting || syscall === "connect" }));
+      signal.addEventListener("abort", () => {
+        fail(new Error("no answer in time"));
+        // A reset drops the unsent data. An abandoned write must not arrive later.
+        const { socket } = sending;
+        if (!isConnecting && !isAnswered && socket?.writable) (socket.tcp ?? socket).resetAndDestroy?.();
+        sending.destroy();
+      });
+      sending.on("error", fail).end(body);
     });
+}
+
+let sharedTransport; // Clients without an access file share their connections.
+
+async function defaultTransport() {
+  const isNode = globalThis.process?.versions?.node && !globalThis.Deno && !globalThis.Bun;
+  return isNode ? nodeTransport().catch(() => fetchTransport) : fetchTransport; // A sandbox may lack the modules.
 }
 
 // Lets REQUESTS_MAX requests run. The others wait in order.
@@ -161,25 +199,23 @@ export class Client {
   #urgentTurns = new Turns(); // Renewals and caches must not wait behind a burst.
   #servedMs = -Infinity; // When a node last served a call.
   #failed = new Set(); // The nodes that have failed since then.
-  #transport = fetchTransport;
+  #transport = (sharedTransport ??= defaultTransport());
 
   constructor(nodes = ["http://127.0.0.1:6660"], { token, retrySeconds = 15, cluster } = {}) {
     if (!Array.isArray(nodes) || !nodes.length || !nodes.every((node) => /^https?:\/\//.test(node)))
       throw new TypeError("nodes must be a list of addresses such as http://127.0.0.1:6660");
     this.#nodes = nodes.map((node) => ({ url: new URL(node).origin, answeredMs: -Infinity }));
-    this.#headers = token ? { Authorization: `Bearer ${token}` } : {};
-    if (cluster) this.#headers["DynaKV-Cluster"] = cluster;
+    this.#headers = token ? { Authorization: `Bearer ${token}`.trim() } : {};
+    if (cluster) this.#headers["DynaKV-Cluster"] = cluster.trim();
     this.#retryMs = retrySeconds * 1000;
   }
 
   static async fromAccessFile(path, { nodes, ...options } = {}) {
-    // The computed names keep these modules out of bundles for browsers.
-    const load = (name) => import(/* webpackIgnore: true */ /* @vite-ignore */ `node:${name}`);
-    const text = await (await load("fs/promises")).readFile(path, "utf8");
+    const text = await (await loadModule("fs/promises")).readFile(path, "utf8");
     const [, token, named] = /^Authorization: Bearer (\S+)\s+DynaKV-Nodes: (.+)/.exec(text) ?? [];
     if (!token) throw new TypeError(`${path} was not made by \`dynakv token\``);
     const client = new Client(nodes ?? named.split(", ").map((node) => `https://${node}`), { ...options, token });
-    client.#transport = httpsTransport(await load("https"), text);
+    client.#transport = await nodeTransport({ ca: text, servername: "node.dynakv.internal" });
     return client;
   }
 
@@ -430,6 +466,7 @@ export class Client {
 
   // Sends a request. Yields an empty text when the head of the answer has arrived, then the body in parts.
   async *#stream(node, path, { headers, isWrite, signal, onNodeId, silenceMs = ANSWER_MS, ...request } = {}) {
+    const transport = await this.#transport;
     const controller = new AbortController();
     const abort = () => controller.abort();
     const within = (ms, promise) => {
@@ -443,11 +480,12 @@ export class Client {
     }
     signal?.addEventListener("abort", abort);
     try {
+      signal?.throwIfAborted();
       Object.assign(request, { headers: { ...this.#headers, ...headers }, signal: controller.signal });
       // A new connection to the same address may lead to another node. Browsers ignore this header.
       if (node.hasRefused) request.headers.Connection = "close";
       const uploadMs = (request.body?.length ?? 0) / UPLOAD_BYTES_PER_MS;
-      const answer = await within(ANSWER_MS + LOOKUP_MS + uploadMs, this.#transport(node.url + path, request));
+      const answer = await within(ANSWER_MS + LOOKUP_MS + uploadMs, transport(node.url + path, request));
       // fetch() repeats a request after a 421, so the next write needs the probe.
       node.answeredMs = answer.status === 421 ? -Infinity : performance.now();
       const refusal = answer.status !== 200 && errorOf(answer.status, await join(textOf(answer)));
@@ -460,7 +498,8 @@ export class Client {
       if (error instanceof DynaKVError) throw error;
       node.answeredMs = -Infinity;
       const cause = error.cause ?? error;
-      const Kind = isWrite && !isUnsent(error) && !isUnsent(cause) ? OutcomeUnknown : DynaKVError;
+      const isUnsent = error.isUnsent || cause.code === "ECONNREFUSED";
+      const Kind = isWrite && !isUnsent ? OutcomeUnknown : DynaKVError;
       throw new Kind("unavailable", `${node.url}: ${cause.message}`);
     } finally {
       signal?.removeEventListener("abort", abort);

@@ -474,7 +474,7 @@ class ConcurrentClientTests(ClientTests):
         self.assertLess(len(arrived), 400)
 
 
-class JavaScript(ConcurrentClientTests, support.NodeTest):
+class JavaScript(ConcurrentClientTests, ResettingClientTests, support.NodeTest):
     command = ["node", "--expose-gc", support.HERE / "drivers/driver.mjs"]
 
     def test_write_goes_to_next_node_when_name_is_gone(self):
@@ -484,6 +484,10 @@ class JavaScript(ConcurrentClientTests, support.NodeTest):
         self.assertEqual(self.call("put", "k", value=1), "v")
         self.call("loseNames")
         self.assertEqual(self.call("put", "k", value=2), "v")
+
+    def test_new_connections_share_one_lookup(self):
+        self.connect(f"http://localhost:{self.connect_to_script().server_port}")
+        self.assertEqual(self.call("countLookups", "k"), 1)
 
     def test_tls_write_is_unknown_only_after_handshake(self):
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key", "-out", "cert",
@@ -516,6 +520,10 @@ class JavaScript(ConcurrentClientTests, support.NodeTest):
         self.connect_to_script().stored = {"keys": [{"key": "throw", "value": 1, "version": "v"}]}
         self.call("watch")
         self.assertEqual(self.call("snapshot"), {"throw": 1})
+
+
+class JavaScriptWithFetch(ConcurrentClientTests, support.NodeTest):
+    command = ["env", "USE_FETCH=1", *JavaScript.command]
 
 
 class Go(ConcurrentClientTests, ResettingClientTests, support.NodeTest):

@@ -6,6 +6,7 @@ import { Client, Conflict, OutcomeUnknown } from "../../../clients/javascript/dy
 
 // The client then never checks a node before a write.
 if (process.env.STOPPED_CLOCK) performance.now = () => 0;
+if (process.env.USE_FETCH) globalThis.Deno = {};
 const nodes = process.argv.slice(2);
 const patient = { retrySeconds: process.env.NO_RETRY ? 0 : 120 };
 const client = nodes[0].endsWith(".access") ? await Client.fromAccessFile(nodes[0], patient) : new Client(nodes, patient);
@@ -25,6 +26,13 @@ for await (const line of createInterface({ input: process.stdin })) {
     loseNames: async () => {
       const { lookup } = dns;
       dns.lookup = (_, ...rest) => lookup("gone.invalid", ...rest);
+    },
+    countLookups: async () => {
+      const { lookup } = dns;
+      let count = 0;
+      dns.lookup = (...query) => (count++, lookup(...query));
+      await Promise.all(Array.from({ length: 4 }, () => client.get(key)));
+      return count;
     },
     putNaN: () => client.put(key, [NaN]),
     delete: () => client.delete(key, options),
