@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { Client, Conflict, OutcomeUnknown } from "../../../clients/javascript/dynakv.js";
 
 // The client then never checks a node before a write.
-if (process.env.STOPPED_CLOCK) performance.now = () => 0;
+if (process.env.STOPPED_CLOCK) Object.defineProperty(performance, "now", { value: () => 0 });
 if (process.env.USE_FETCH) globalThis.Deno = {};
 const nodes = process.argv.slice(2);
 const patient = { retrySeconds: process.env.NO_RETRY ? 0 : 120 };
