@@ -128,17 +128,10 @@ function sharedLookup(dns) {
 
 // Unlike fetch(), this transport can trust its own certificate authority, and knows whether a request was sent.
 async function nodeTransport(tlsOptions) {
-  const [http, https, net, dns] = await Promise.all(["http", "https", "net", "dns"].map(loadModule));
+  const [http, https, dns] = await Promise.all(["http", "https", "dns"].map(loadModule));
   const options = { keepAlive: true, timeout: ANSWER_MS, lookup: sharedLookup(dns.default) };
-  // Only the TCP socket below a TLS socket can be reset.
-  class TlsAgent extends https.Agent {
-    createConnection(given) {
-      const tcp = net.connect({ host: given.host, port: given.port, lookup: given.lookup, noDelay: true });
-      return Object.assign(super.createConnection({ ...given, socket: tcp }), { tcp });
-    }
-  }
   const plain = { module: http, agent: new http.Agent(options), opened: "connect" };
-  const secure = { module: https, agent: new TlsAgent({ ...options, ...tlsOptions }), opened: "secureConnect" };
+  const secure = { module: https, agent: new https.Agent({ ...options, ...tlsOptions }), opened: "secureConnect" };
   return (url, { body, signal, ...request }) =>
     new Promise((resolve, reject) => {
       const { module, agent, opened } = url.startsWith("https:") ? secure : plain;
@@ -157,9 +150,9 @@ async function nodeTransport(tlsOptions) {
         reject(Object.assign(new Error(message || code), { isUnsent: isConnecting || syscall === "connect" }));
       signal.addEventListener("abort", () => {
         fail(new Error("no answer in time"));
-        // A reset drops the unsent data. An abandoned write must not arrive later.
-        const { socket } = sending;
-        if (!isConnecting && !isAnswered && socket?.writable) (socket.tcp ?? socket).resetAndDestroy?.();
+        // A reset drops the unsent data, so an abandoned write does not arrive later. TLS sockets have no reset.
+        const isWaiting = !isConnecting && !isAnswered && sending.socket?.writable;
+        if (isWaiting && module === http) sending.socket.resetAndDestroy();
         sending.destroy();
       });
       sending.on("error", fail).end(body);

@@ -504,9 +504,10 @@ class JavaScript(ConcurrentClientTests, ResettingClientTests, support.NodeTest):
 
         self.command = ["env", "STOPPED_CLOCK=1", *self.command]
         server = self.connect_to_script(*[(200, {"version": "v"})] * 2, None, handler=serve)
-        head = f"Authorization: Bearer t\nDynaKV-Nodes: 127.0.0.1:{server.server_port}\n"
+        head = f"Authorization: Bearer t\nDynaKV-Nodes: db:{server.server_port}\n"
         pathlib.Path("app.access").write_text(head + pathlib.Path("cert").read_text())
         self.connect("app.access")
+        self.call("addDeadAddress")
         self.assertEqual(self.call("put", "k", value=1), "v")
         fails_once.set()
         self.assertEqual([self.call("put", "k", value=value) for value in (2, 3)], ["v", "unknown"])

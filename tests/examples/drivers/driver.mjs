@@ -34,6 +34,10 @@ for await (const line of createInterface({ input: process.stdin })) {
       await Promise.all(Array.from({ length: 4 }, () => client.get(key)));
       return count;
     },
+    addDeadAddress: async () => {
+      const found = ["127.0.0.99", "127.0.0.1"].map((address) => ({ address, family: 4 }));
+      dns.lookup = (_, { all }, done) => setImmediate(done, null, all ? found : found[1].address, 4);
+    },
     putNaN: () => client.put(key, [NaN]),
     delete: () => client.delete(key, options),
     touch: () => client.touch(key, options.ttl),
