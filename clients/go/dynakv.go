@@ -35,6 +35,7 @@ const (
 	silenceTime      = 35 * time.Second // For a pause within an answer.
 	watchSilenceTime = 10 * time.Second // A watch asks for a heartbeat every 2 seconds.
 	slowTime         = 500 * time.Millisecond
+	attemptTimeMin   = time.Second      // After a queue was too long, a waiting call with less time left is not sent.
 	idleTime         = 30 * time.Second // A node closes an idle connection after 75 seconds.
 	checkTime        = 3 * time.Second
 	soonTime         = 10 * time.Second // The clock of this machine may be behind.
@@ -104,8 +105,15 @@ type Client struct {
 // progress tells waiting calls how the calls before them have ended.
 type progress struct {
 	sync.Mutex
-	served time.Time      // When a node last served a call.
-	failed map[int32]bool // The nodes that have failed since then.
+	served  time.Time      // When a node last served a call.
+	failed  map[int32]bool // The nodes that have failed since then.
+	expired time.Time      // When the context of a call last expired after it had waited for its turn.
+}
+
+func (p *progress) noteExpired() {
+	p.Lock()
+	defer p.Unlock()
+	p.expired = time.Now()
 }
 
 func (p *progress) note(node int32, isServed bool) {
@@ -314,7 +322,10 @@ func (c *Client) takeTurn(ctx context.Context, turns chan struct{}, deadline *ti
 	if c.progress.served.After(queued) {
 		*deadline = deadline.Add(c.progress.served.Sub(queued))
 	}
-	if c.isLate(len(c.progress.failed), *deadline) {
+	// A request that expires costs its connection. If each call got its turn just before its end, none would succeed.
+	end, hasEnd := ctx.Deadline()
+	isHopeless := hasEnd && time.Until(end) < attemptTimeMin && !c.progress.expired.Before(queued)
+	if isHopeless || c.isLate(len(c.progress.failed), *deadline) {
 		<-turns
 		return false
 	}
@@ -336,6 +347,7 @@ func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, isRepeatabl
 	var last *Error // An unknown outcome stays.
 	tried := 0
 	for pause := 20 * time.Millisecond; ctx.Err() == nil; sleepUpTo(ctx, pause) {
+		queued, isFull := time.Now(), turns != nil && len(turns) == cap(turns)
 		if turns != nil && !c.takeTurn(ctx, turns, &deadline) {
 			if last == nil {
 				last = &Error{Status: 503, Code: "unavailable", Detail: "the request was not sent: earlier ones hang or fail"}
@@ -344,6 +356,10 @@ func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, isRepeatabl
 		}
 		index, began := c.current.Load(), time.Now()
 		err := attempt(strings.TrimSuffix(c.Nodes[index], "/"))
+		hasExpired := err != nil && ctx.Err() == context.DeadlineExceeded
+		if hasExpired && isFull {
+			c.progress.noteExpired()
+		}
 		if turns != nil {
 			<-turns
 		}
@@ -356,11 +372,12 @@ func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, isRepeatabl
 			c.progress.note(index, true)
 			return failure
 		}
-		// If the caller cancels early, that is not the fault of the node.
-		if ctx.Err() != context.Canceled || time.Since(began) > slowTime {
+		// The node is not at fault if the caller cancels early, or if the queue took most of the time.
+		took := time.Since(began)
+		if ctx.Err() == nil || took > slowTime || hasExpired && took > began.Sub(queued) {
 			c.progress.note(index, false)
-			c.current.Store((index + 1) % int32(len(c.Nodes)))
-			if failure.Code != "overload" {
+			// Late failures must not disturb the node that has taken over.
+			if c.current.CompareAndSwap(index, (index+1)%int32(len(c.Nodes))) && failure.Code != "overload" {
 				c.Transport.CloseIdleConnections() // A new one may lead to a new address or another node.
 			}
 		}

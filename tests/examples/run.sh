@@ -28,6 +28,7 @@ PYTHONPATH=$(echo python/dist/*.whl) python3 -c 'from dynakv import Client'
 cmp "$root/LICENSE" node_modules/dynakv/LICENSE
 python3 -m zipfile -e python/dist/*.whl python/unpacked
 cmp "$root/LICENSE" "$(find python/unpacked -name LICENSE)"
+(cd "$root/clients/go" && go test .)
 (cd "$here/drivers" && go build -buildvcs=false -o "$root/build/examples/driver")
 
 echo "== generated clients"
