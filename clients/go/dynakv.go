@@ -97,6 +97,7 @@ type Client struct {
 	RetryTime time.Duration
 	Transport *http.Transport
 	current   atomic.Int32
+	reading   atomic.Int32  // The node for plain reads. They stay there while refused calls try the other nodes.
 	turns     chan struct{} // Has an element for each running request.
 	renewals  chan struct{} // The same for Touch, which must not wait behind a burst.
 	progress  progress
@@ -225,7 +226,7 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 
 // List returns all keys that begin with prefix.
 func (c *Client) List(ctx context.Context, prefix string) (entries map[string]Entry, err error) {
-	err = c.atAnyNode(ctx, c.turns, false, func(node string) error {
+	err = c.atAnyNode(ctx, c.turns, plainRead, func(node string) error {
 		entries, err = c.list(ctx, node, "", prefix, func(string) {})
 		return err
 	})
@@ -280,11 +281,13 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 	if o.IfAbsent {
 		header["If-None-Match"] = "*"
 	}
-	turns := c.turns
+	turns, kind := c.turns, otherCall
 	if method == "PATCH" {
-		turns = c.renewals
+		turns, kind = c.renewals, renewal
+	} else if method == "GET" && (o.R == "" || o.R == "1") {
+		kind = plainRead
 	}
-	err = c.atAnyNode(ctx, turns, method == "PATCH", func(node string) error {
+	err = c.atAnyNode(ctx, turns, kind, func(node string) error {
 		var maybeSent atomic.Bool
 		traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 			GotConn: func(httptrace.GotConnInfo) { maybeSent.Store(true) },
@@ -332,8 +335,36 @@ func (c *Client) takeTurn(ctx context.Context, turns chan struct{}, deadline *ti
 	return true
 }
 
+type callKind int
+
+const (
+	otherCall callKind = iota
+	plainRead          // Needs only one replica.
+	renewal            // Is also repeated after an unknown outcome.
+)
+
+func (c *Client) noteServed(index int32) {
+	c.progress.note(index, true)
+	if index == c.current.Load() {
+		c.reading.Store(index)
+	}
+}
+
+func (c *Client) noteFailed(index int32, kind callKind, code string) {
+	c.progress.note(index, false)
+	next := (index + 1) % int32(len(c.Nodes))
+	// Late failures must not disturb the node that has taken over.
+	hasMoved := c.current.CompareAndSwap(index, next)
+	if kind == plainRead || code == "unavailable" {
+		hasMoved = c.reading.CompareAndSwap(index, next) || hasMoved
+	}
+	if hasMoved && code != "overload" {
+		c.Transport.CloseIdleConnections() // A new one may lead to a new address or another node.
+	}
+}
+
 // atAnyNode repeats attempt until a node answers. A cache passes nil for turns, because its callback may call c.
-func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, isRepeatable bool,
+func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, kind callKind,
 	attempt func(node string) error) error {
 	if len(c.Nodes) == 0 {
 		return errors.New("the client has no nodes")
@@ -355,6 +386,9 @@ func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, isRepeatabl
 			break
 		}
 		index, began := c.current.Load(), time.Now()
+		if kind == plainRead {
+			index = c.reading.Load()
+		}
 		err := attempt(strings.TrimSuffix(c.Nodes[index], "/"))
 		hasExpired := err != nil && ctx.Err() == context.DeadlineExceeded
 		if hasExpired && isFull {
@@ -364,28 +398,24 @@ func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, isRepeatabl
 			<-turns
 		}
 		if err == nil {
-			c.progress.note(index, true)
+			c.noteServed(index)
 			return nil
 		}
 		failure := &Error{Status: 503, Code: "unavailable", Detail: err.Error(), cause: err}
 		if errors.As(err, &failure) && failure.Status != 503 && failure.Code != "other_cluster" {
-			c.progress.note(index, true)
+			c.noteServed(index)
 			return failure
 		}
 		// The node is not at fault if the caller cancels early, or if the queue took most of the time.
 		took := time.Since(began)
 		if ctx.Err() == nil || took > slowTime || hasExpired && took > began.Sub(queued) {
-			c.progress.note(index, false)
-			// Late failures must not disturb the node that has taken over.
-			if c.current.CompareAndSwap(index, (index+1)%int32(len(c.Nodes))) && failure.Code != "overload" {
-				c.Transport.CloseIdleConnections() // A new one may lead to a new address or another node.
-			}
+			c.noteFailed(index, kind, failure.Code)
 		}
 		if last == nil || !last.Is(ErrOutcomeUnknown) && (ctx.Err() == nil || failure.Is(ErrOutcomeUnknown)) {
 			last = failure
 		}
 		tried++
-		if last.Is(ErrOutcomeUnknown) && !isRepeatable || c.isLate(tried, deadline) {
+		if last.Is(ErrOutcomeUnknown) && kind != renewal || c.isLate(tried, deadline) {
 			return last
 		}
 		if pause < time.Second {
@@ -618,11 +648,11 @@ func (c *Client) Watch(ctx context.Context, prefix string, onChange func(string,
 		stream, err = cache.load(ctx, node, prefix)
 		return err
 	}
-	if err := c.atAnyNode(ctx, nil, false, load); err != nil {
+	if err := c.atAnyNode(ctx, nil, otherCall, load); err != nil {
 		return nil, err
 	}
 	go func() {
-		for err := error(nil); ctx.Err() == nil; err = c.atAnyNode(ctx, nil, false, load) {
+		for err := error(nil); ctx.Err() == nil; err = c.atAnyNode(ctx, nil, otherCall, load) {
 			if err == nil {
 				err = cache.follow(ctx, node, prefix, stream)
 			}

@@ -29,7 +29,7 @@ func (h *hurried) Done() <-chan struct{} {
 // enqueue starts a call, and returns when the call waits for its turn.
 func enqueue(c *Client, turns chan struct{}, attempt func(*hurried) error) chan error {
 	ctx, result := &hurried{Context: context.Background(), waits: make(chan struct{})}, make(chan error, 1)
-	go func() { result <- c.atAnyNode(ctx, turns, false, func(string) error { return attempt(ctx) }) }()
+	go func() { result <- c.atAnyNode(ctx, turns, otherCall, func(string) error { return attempt(ctx) }) }()
 	<-ctx.waits
 	return result
 }
@@ -55,7 +55,7 @@ func TestHurriedCallIsDroppedOnlyBehindExpiredCall(t *testing.T) {
 func TestLateFailureKeepsNodeThatTookOver(t *testing.T) {
 	c := New("http://a", "http://b", "http://c")
 	var served string
-	c.atAnyNode(context.Background(), nil, false, func(node string) error {
+	c.atAnyNode(context.Background(), nil, otherCall, func(node string) error {
 		if node == "http://a" {
 			c.current.Store(2) // Other calls have moved on meanwhile.
 			return errors.New("timeout")

@@ -188,6 +188,7 @@ export class Client {
   #headers;
   #retryMs;
   #current = 0;
+  #reading = 0; // The node for plain reads. They stay there while refused calls try the other nodes.
   #turns = new Turns();
   #urgentTurns = new Turns(); // Renewals and caches must not wait behind a burst.
   #servedMs = -Infinity; // When a node last served a call.
@@ -213,7 +214,8 @@ export class Client {
   }
 
   async get(key, { r } = {}) {
-    const found = await this.#request("GET", keyTarget(key, { meta: true, r }));
+    const isPlainRead = Number(r ?? 1) === 1;
+    const found = await this.#request("GET", keyTarget(key, { meta: true, r }), {}, undefined, isPlainRead);
     return found && entryOf(found);
   }
 
@@ -244,7 +246,7 @@ export class Client {
   }
 
   list(prefix = "") {
-    return this.#atAnyNode((node) => this.#list(node, prefix));
+    return this.#atAnyNode((node) => this.#list(node, prefix), { isPlainRead: true });
   }
 
   async watch(prefix = "", onChange = () => {}) {
@@ -297,7 +299,7 @@ export class Client {
     const run = async (steps) => {
       while (!closing.signal.aborted) {
         try {
-          steps ??= await this.#atAnyNode(load, true);
+          steps ??= await this.#atAnyNode(load, { isUrgent: true });
           await steps.next();
         } catch (error) {
           if (error.status === 401 && cache.error?.status !== 401) console.warn(`dynakv: cache is stale: ${error}`);
@@ -306,7 +308,7 @@ export class Client {
         }
       }
     };
-    run(await this.#atAnyNode(load, true));
+    run(await this.#atAnyNode(load, { isUrgent: true }));
     return cache;
   }
 
@@ -405,22 +407,30 @@ export class Client {
     }
   }
 
-  #request(method, path, headers, body) {
+  #request(method, path, headers, body, isPlainRead) {
     const isWrite = method !== "GET";
     return this.#atAnyNode(async (node) => {
       // A browser does not say whether a failed request was sent. So find a dead node with a read.
       if (isWrite && performance.now() - node.answeredMs > PROBE_AFTER_MS) await join(this.#stream(node, "/livez"));
       return JSON.parse(await join(this.#stream(node, path, { method, headers, body, isWrite })));
-    }, method === "PATCH").catch(ignoreNotFound);
+    }, { isUrgent: method === "PATCH", isPlainRead }).catch(ignoreNotFound);
   }
 
-  #noteServed() {
+  #noteFailed(index, affectsReads) {
+    const next = (index + 1) % this.#nodes.length;
+    if (index === this.#current) this.#current = next;
+    if (index === this.#reading && affectsReads) this.#reading = next;
+    this.#failed.add(index);
+  }
+
+  #noteServed(index) {
+    if (index === this.#current) this.#reading = index;
     this.#servedMs = performance.now();
     this.#failed.clear();
   }
 
   // An urgent attempt is also repeated after an unknown outcome.
-  async #atAnyNode(attempt, isUrgent = false) {
+  async #atAnyNode(attempt, { isUrgent, isPlainRead }) {
     const turns = isUrgent ? this.#urgentTurns : this.#turns;
     let deadline = performance.now() + this.#retryMs;
     const toTry = Math.min(this.#nodes.length, Math.max(NODES_TRIED_MIN, Math.floor(this.#nodes.length / 2) + 1));
@@ -435,18 +445,17 @@ export class Client {
           throw failure ?? new DynaKVError("unavailable", "the request was not sent: earlier ones failed at all nodes");
         }
       }
-      const index = this.#current;
+      const index = isPlainRead ? this.#reading : this.#current;
       try {
         const result = await attempt(this.#nodes[index]);
-        this.#noteServed();
+        this.#noteServed(index);
         return result;
       } catch (error) {
         if (error.status !== 503 && error.code !== "other_cluster") {
-          this.#noteServed();
+          this.#noteServed(index);
           throw error;
         }
-        this.#failed.add(index);
-        this.#current = (index + 1) % this.#nodes.length;
+        this.#noteFailed(index, isPlainRead || error.code === "unavailable");
         if (!(failure instanceof OutcomeUnknown)) failure = error;
       } finally {
         turns.release();

@@ -134,6 +134,7 @@ class Client:
         self._tls = tls
         self._retry_seconds = retry_seconds
         self._current = 0
+        self._reading = 0  # The node for plain reads. They stay there while refused calls try the other nodes.
         self._idle = {node: [] for node in self._nodes}
 
     @classmethod
@@ -149,7 +150,7 @@ class Client:
 
     def get(self, key, *, r=None):
         """Returns an Entry, or None if the key does not exist."""
-        found = self._request("GET", _key_target(key, meta="true", r=r))
+        found = self._request("GET", _key_target(key, meta="true", r=r), is_plain_read=r in (None, 1, "1"))
         return found and Entry(found["value"], found["version"])
 
     def put(self, key, value, *, ttl=None, w=None, if_version=None, if_absent=False):
@@ -182,7 +183,7 @@ class Client:
 
     def list(self, prefix=""):
         """Returns a dictionary with an Entry for each key that begins with `prefix`."""
-        return self._at_any_node(lambda node: self._list(node, prefix))
+        return self._at_any_node(lambda node: self._list(node, prefix), is_plain_read=True)
 
     def watch(self, prefix="", on_change=None):
         """Returns a loaded Cache. It calls `on_change(key, Entry or None)` for each key, then for each change."""
@@ -195,23 +196,37 @@ class Client:
                 while True:
                     idle.pop()[0].close()
 
-    def _request(self, method, *request):
+    def _request(self, method, *request, is_plain_read=False):
         body = self._at_any_node(lambda node: self._send(node, method, *request, is_write=method != "GET"),
-                                 is_repeatable=method == "PATCH")
+                                 is_repeatable=method == "PATCH", is_plain_read=is_plain_read)
         return None if body is None else json.loads(body)
 
-    def _at_any_node(self, attempt, is_repeatable=False):
+    def _note_served(self, index):
+        if index == self._current:
+            self._reading = index
+
+    def _note_failed(self, index, affects_reads):
+        following = (index + 1) % len(self._nodes)
+        if index == self._current:
+            self._current = following
+        if index == self._reading and affects_reads:
+            self._reading = following
+
+    def _at_any_node(self, attempt, is_repeatable=False, is_plain_read=False):
         deadline = time.monotonic() + self._retry_seconds
         pause, failure = 0.02, None
         untried = min(len(self._nodes), max(_NODES_TRIED_MIN, len(self._nodes) // 2 + 1))
         while True:
-            index = self._current
+            index = self._reading if is_plain_read else self._current
             try:
-                return attempt(self._nodes[index])
+                result = attempt(self._nodes[index])
+                self._note_served(index)
+                return result
             except Error as error:
                 if error.status != 503 and error.code != "other_cluster":
+                    self._note_served(index)
                     raise
-                self._current = (index + 1) % len(self._nodes)
+                self._note_failed(index, is_plain_read or error.code == "unavailable")
                 failure = failure if isinstance(failure, OutcomeUnknown) else error
             untried -= 1
             is_late = untried <= 0 and time.monotonic() >= deadline

@@ -142,6 +142,16 @@ class ClientTests:
         self.assertEqual(results, ["v", "unknown", "unknown", "unknown"])
         self.assertEqual([value for value, _ in server.writes], [0, 0, 1, 2, 3])
 
+    def test_plain_reads_move_only_to_node_that_served_a_write(self):
+        refusal = (503, {"code": "too_few_replicas", "outcome": "unknown", "request_id": "1"})
+        for reply, result in ((200, {"version": "v"}), "v"), ((412, {"request_id": "1"}), "conflict"):
+            first, second = self.connect_to_script(refusal), self.connect_to_script(reply)
+            self.connect(*[f"http://127.0.0.1:{server.server_port}" for server in (first, second)])
+            for outcome, count in ("unknown", 0), (result, 1):
+                self.assertEqual(self.call("put", "k", value=1), outcome)
+                first.stored, second.stored = {"keys": []}, {"keys": [{"key": "k", "value": 1, "version": "v"}]}
+                self.assertEqual(self.call("count"), count)
+
     def test_next_node_is_tried_although_time_is_up(self):
         self.command = ["env", "NO_RETRY=1", *self.command]
         self.connect_to_script((200, {"version": "v"}))
