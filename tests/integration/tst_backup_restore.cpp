@@ -469,7 +469,7 @@ void TestBackupRestore::restoredNodeCannotJoinButItsDataCanBeImported()
     const QString from = QString::fromLatin1(node.address().toString());
     const QString to = QString::fromLatin1(m_cluster->node(1).address().toString());
     const auto client = [this](const QStringList &arguments) {
-        return test::runClient(arguments, m_cluster->directory());
+        return test::runClient(arguments, m_cluster->directory(), {}, 120'000);
     };
     QCOMPARE(client({QStringLiteral("export"), QStringLiteral("--node"), from,
                      QStringLiteral("--output"), QStringLiteral("keys.ndjson")})
