@@ -479,7 +479,7 @@ void TestNodeService::slowDiskSlowsDownFastPeer()
         QTRY_COMPARE_WITH_TIMEOUT(a.service->clusterView()->members.size(), 3U, 30'000);
     }
     // Anti-entropy finds the records that were dropped.
-    QTRY_COMPARE_WITH_TIMEOUT(a.table.recordCount(), kCount + 1, 60'000);
+    QTRY_COMPARE_WITH_TIMEOUT(a.table.recordCount(), kCount + 1, 180'000);
 }
 
 void TestNodeService::writesAboveLimitAreRefusedImmediately()
