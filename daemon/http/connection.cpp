@@ -54,6 +54,9 @@ Connection::Connection(qintptr descriptor, FrontDoor &door)
         m_phase = Phase::Closed;
         return;
     }
+    // Otherwise the watch of a machine that has vanished keeps its connection for 15 minutes.
+    constexpr int kGraceMs = 30'000;
+    net::limitDeliveryTime(descriptor, door.config().writeStallMs + kGraceMs);
     const net::Ends ends = m_client.ends();
     setPeerAddress(ends.peer);
     setPeerPort(ends.peerPort);

@@ -131,11 +131,6 @@ bool prepare(qintptr descriptor)
         return false;
 #endif
     setNumber(descriptor, IPPROTO_TCP, TCP_NODELAY, 1);
-#ifdef TCP_USER_TIMEOUT
-    // Otherwise the watch of a machine that has vanished keeps its connection for 15 minutes.
-    constexpr int kUnacknowledgedMsMax = 60'000;
-    setNumber(descriptor, IPPROTO_TCP, TCP_USER_TIMEOUT, kUnacknowledgedMsMax);
-#endif
     return true;
 }
 
@@ -189,6 +184,13 @@ void keepAlive(qintptr descriptor)
 #ifdef TCP_KEEPINTVL
     setNumber(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, 5);
     setNumber(descriptor, IPPROTO_TCP, TCP_KEEPCNT, 11);
+#endif
+}
+
+void limitDeliveryTime([[maybe_unused]] qintptr descriptor, [[maybe_unused]] int ms)
+{
+#ifdef TCP_USER_TIMEOUT
+    setNumber(descriptor, IPPROTO_TCP, TCP_USER_TIMEOUT, ms);
 #endif
 }
 

@@ -45,6 +45,8 @@ void closeWriting(qintptr descriptor);
 /// Probes a silent peer every 5 seconds. The connection then fails at once if the peer's machine
 /// has rebooted, and after a minute if it has vanished.
 void keepAlive(qintptr descriptor);
+/// Makes the connection fail if the peer takes none of the waiting data for \a ms. Only on Linux.
+void limitDeliveryTime(qintptr descriptor, int ms);
 void limitSendBuffer(qintptr descriptor, int bytes);
 void close(qintptr descriptor);
 /// Makes a close reset the connection: unsent data is dropped, and the peer gets an error.

@@ -469,7 +469,7 @@ void TestBackupRestore::restoredNodeCannotJoinButItsDataCanBeImported()
     const QString from = QString::fromLatin1(node.address().toString());
     const QString to = QString::fromLatin1(m_cluster->node(1).address().toString());
     const auto client = [this](const QStringList &arguments) {
-        return test::runClient(arguments, m_cluster->directory(), {}, 120'000);
+        return test::runClient(arguments, m_cluster->directory());
     };
     QCOMPARE(client({QStringLiteral("export"), QStringLiteral("--node"), from,
                      QStringLiteral("--output"), QStringLiteral("keys.ndjson")})
@@ -504,7 +504,7 @@ void TestBackupRestore::backupOfSixNodesFillsFourOthers()
             QString::fromLatin1(line + (" --node " + node.address().toString())));
     };
     const auto client = [&](const char *line, test::DaemonProcess &node) {
-        return test::runClient(onNode(line, node), directory, {}, 120'000);
+        return test::runClient(onNode(line, node), directory);
     };
     const auto daemon = [this](const QString &line) { return run(QProcess::splitCommand(line)); };
     const auto ends = [](const ExitResult &ended, int code, const char *text) {

@@ -136,6 +136,7 @@ ExitResult run(const QString &program, const QStringList &arguments, const QStri
     process.start(program, arguments);
     const bool isOver = process.waitForFinished(timeoutMs);
     if (!isOver) {
+        qWarning() << "killing" << program << arguments << "after" << timeoutMs << "ms";
         process.kill();
         process.waitForFinished();
     }

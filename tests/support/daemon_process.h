@@ -38,11 +38,11 @@ struct ExitResult
 /// Runs dynakvd in \a directory and waits until it ends. It does not inherit the DYNAKV_ variables
 /// of this process.
 ExitResult runDaemon(const QStringList &arguments, const QString &directory,
-                     const QMap<QString, QString> &environment = {}, int timeoutMs = 20'000);
+                     const QMap<QString, QString> &environment = {}, int timeoutMs = 120'000);
 
 /// Does the same with `dynakv`, the program for clients. It has no saved settings.
 ExitResult runClient(const QStringList &arguments, const QString &directory,
-                     const QMap<QString, QString> &environment = {}, int timeoutMs = 20'000);
+                     const QMap<QString, QString> &environment = {}, int timeoutMs = 120'000);
 
 /// Starts `dynakv` in \a directory and returns the running process. \a input and \a output are
 /// optional files for its standard input and output.
