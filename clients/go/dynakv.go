@@ -38,10 +38,13 @@ const (
 	attemptTimeMin   = time.Second      // After a queue was too long, a waiting call with less time left is not sent.
 	idleTime         = 30 * time.Second // A node closes an idle connection after 75 seconds.
 	checkTime        = 3 * time.Second
+	avoidTime        = 15 * time.Second // New calls avoid a silent node for that long.
+	retrySilentTime  = 2 * time.Second  // One repeated call in that time may try a silent node.
+	reconnectTime    = time.Second      // Refusals close the idle connections at most once in that time.
 	soonTime         = 10 * time.Second // The clock of this machine may be behind.
 	rereadsMax       = 60               // How often a key is read again if it is missing after its `put`.
 	nodesTriedMin    = 6                // Also after the time is up: an access file can name two networks.
-	requestsMax      = 64               // At the same time. Each needs one of the 1,024 connections of a node.
+	requestsMax      = 64               // Of one kind at the same time. Each needs one of the 1,024 connections of a node.
 	answerBytesMax   = 32 << 20
 	eventBytesMax    = 64 << 10
 	batchKeysMax     = 500
@@ -96,37 +99,135 @@ type Client struct {
 	Cluster   string // If it is set, nodes of other clusters are passed over.
 	RetryTime time.Duration
 	Transport *http.Transport
-	current   atomic.Int32
-	reading   atomic.Int32  // The node for plain reads. They stay there while refused calls try the other nodes.
-	turns     chan struct{} // Has an element for each running request.
-	renewals  chan struct{} // The same for Touch, which must not wait behind a burst.
-	progress  progress
+	choice    nodeChoice
+	queues    [callKinds]queue
 }
 
-// progress tells waiting calls how the calls before them have ended.
-type progress struct {
+// Each kind of call has its own queue, so that reads and renewals do not wait behind writes that hang.
+type callKind int
+
+const (
+	otherCall callKind = iota
+	plainRead          // Needs only one replica.
+	renewal            // Is also repeated after an unknown outcome.
+	cacheLoad          // Takes no turn, because the callback of a cache may call the client.
+	callKinds
+)
+
+type nodeSet map[int]bool
+
+// queue limits the running requests, and tells waiting calls how the calls before them have ended.
+type queue struct {
 	sync.Mutex
-	served  time.Time      // When a node last served a call.
-	failed  map[int32]bool // The nodes that have failed since then.
-	expired time.Time      // When the context of a call last expired after it had waited for its turn.
+	turns   chan struct{} // Has an element for each running request. Nil means no limit.
+	served  time.Time     // When a node last served a call.
+	failed  nodeSet       // The nodes that have failed since then.
+	expired time.Time     // When the context of a call last expired after it had waited for its turn.
 }
 
-func (p *progress) noteExpired() {
-	p.Lock()
-	defer p.Unlock()
-	p.expired = time.Now()
+func (q *queue) noteExpired() {
+	q.Lock()
+	defer q.Unlock()
+	q.expired = time.Now()
 }
 
-func (p *progress) note(node int32, isServed bool) {
-	p.Lock()
-	defer p.Unlock()
+func (q *queue) note(node int, isServed bool) {
+	q.Lock()
+	defer q.Unlock()
 	if isServed {
-		p.served, p.failed = time.Now(), nil
-	} else if p.failed == nil {
-		p.failed = map[int32]bool{node: true}
+		q.served, q.failed = time.Now(), nil
+	} else if q.failed == nil {
+		q.failed = nodeSet{node: true}
 	} else {
-		p.failed[node] = true
+		q.failed[node] = true
 	}
+}
+
+// nodeChoice chooses the index of the node for each attempt. The set failed has the nodes at which a call has failed.
+// A refusal may concern only one call. So new calls stay at their node until another node serves that call.
+type nodeChoice struct {
+	sync.Mutex
+	current  int
+	reading  int         // The node for plain reads. They also stay if a node reports an unknown outcome.
+	silent   nodeSet     // The nodes whose last attempt got no answer.
+	failedAt []time.Time // An attempt at a silent node counts from its start.
+	closed   time.Time   // When a refusal last closed the idle connections.
+}
+
+// find returns the node whose failure is oldest. It skips failed, and nodes that were silent within age.
+func (n *nodeChoice) find(failed nodeSet, age time.Duration, fallback int) int {
+	best, isFound := fallback, false
+	for index, at := range n.failedAt {
+		isSkipped := failed[index] || n.silent[index] && time.Since(at) < age
+		if !isSkipped && (!isFound || at.Before(n.failedAt[best])) {
+			best, isFound = index, true
+		}
+	}
+	return best
+}
+
+func (n *nodeChoice) choose(count int, kind callKind, failed nodeSet) int {
+	n.Lock()
+	defer n.Unlock()
+	if n.silent == nil {
+		n.silent, n.failedAt = nodeSet{}, make([]time.Time, count)
+	}
+	index := n.current
+	if kind == plainRead {
+		index = n.reading
+	}
+	if failed[index] {
+		index = n.find(failed, retrySilentTime, index)
+	}
+	if n.silent[index] {
+		n.failedAt[index] = time.Now()
+	}
+	return index
+}
+
+func (n *nodeChoice) use(index int) {
+	n.Lock()
+	defer n.Unlock()
+	n.current = index
+}
+
+func (n *nodeChoice) noteServed(index int, failed nodeSet) {
+	n.Lock()
+	defer n.Unlock()
+	n.silent[index] = false
+	if failed[n.current] {
+		n.current = index
+	}
+	if index == n.current || failed[n.reading] {
+		n.reading = index
+	}
+}
+
+// noteFailed returns whether to close the idle connections. A new one may lead to a new address or another node.
+func (n *nodeChoice) noteFailed(index int, failure *Error) bool {
+	n.Lock()
+	defer n.Unlock()
+	isSilent := failure.Code == "unavailable"
+	n.silent[index], n.failedAt[index] = isSilent, time.Now()
+	if index != n.current && index != n.reading {
+		return false // Late failures must not disturb the node that has taken over.
+	}
+	failed, fallback := nodeSet{index: true}, index
+	if isSilent {
+		fallback = n.find(failed, 0, index)
+	}
+	next := n.find(failed, avoidTime, fallback)
+	if index == n.current && (isSilent || failure.Is(ErrOutcomeUnknown)) {
+		n.current = next
+	}
+	if index == n.reading && isSilent {
+		n.reading = next
+	}
+	if isSilent || failure.Code == "overload" || time.Since(n.closed) < reconnectTime {
+		return isSilent
+	}
+	n.closed = time.Now()
+	return true
 }
 
 // dial opens a connection that drops unsent data when it closes. An abandoned write must not arrive later.
@@ -140,14 +241,17 @@ func dial(ctx context.Context, network, address string) (net.Conn, error) {
 
 // New returns a client for addresses such as http://127.0.0.1:6660.
 func New(nodes ...string) *Client {
-	turns, renewals := make(chan struct{}, requestsMax), make(chan struct{}, requestsMax)
-	return &Client{Nodes: nodes, RetryTime: 15 * time.Second, turns: turns, renewals: renewals, Transport: &http.Transport{
+	c := &Client{Nodes: nodes, RetryTime: 15 * time.Second, Transport: &http.Transport{
 		DialContext:           dial,
 		TLSHandshakeTimeout:   answerTime,
 		ResponseHeaderTimeout: answerTime,
-		MaxIdleConnsPerHost:   requestsMax,
+		MaxIdleConnsPerHost:   2 * requestsMax,
 		IdleConnTimeout:       idleTime,
 	}}
+	for _, kind := range []callKind{otherCall, plainRead, renewal} {
+		c.queues[kind].turns = make(chan struct{}, requestsMax)
+	}
+	return c
 }
 
 // FromAccessFile takes token, certificate and nodes from a file of `dynakv token`.
@@ -226,7 +330,7 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 
 // List returns all keys that begin with prefix.
 func (c *Client) List(ctx context.Context, prefix string) (entries map[string]Entry, err error) {
-	err = c.atAnyNode(ctx, c.turns, plainRead, func(node string) error {
+	err = c.atAnyNode(ctx, plainRead, func(node string) error {
 		entries, err = c.list(ctx, node, "", prefix, func(string) {})
 		return err
 	})
@@ -281,13 +385,13 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 	if o.IfAbsent {
 		header["If-None-Match"] = "*"
 	}
-	turns, kind := c.turns, otherCall
+	kind := otherCall
 	if method == "PATCH" {
-		turns, kind = c.renewals, renewal
+		kind = renewal
 	} else if method == "GET" && (o.R == "" || o.R == "1") {
 		kind = plainRead
 	}
-	err = c.atAnyNode(ctx, turns, kind, func(node string) error {
+	err = c.atAnyNode(ctx, kind, func(node string) error {
 		var maybeSent atomic.Bool
 		traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 			GotConn: func(httptrace.GotConnInfo) { maybeSent.Store(true) },
@@ -306,66 +410,37 @@ func (c *Client) isLate(failed int, deadline time.Time) bool {
 	return (failed >= len(c.Nodes) || failed >= nodesTriedMin && failed > len(c.Nodes)/2) && time.Now().After(deadline)
 }
 
-// takeTurn waits for room in turns. It returns false if the call gives up.
+// takeTurn waits for room in q. It returns false if the call gives up.
 // Waiting behind served calls is no retry time, so it moves the deadline.
-func (c *Client) takeTurn(ctx context.Context, turns chan struct{}, deadline *time.Time) bool {
+func (c *Client) takeTurn(ctx context.Context, q *queue, deadline *time.Time) bool {
 	select {
-	case turns <- struct{}{}:
+	case q.turns <- struct{}{}:
 		return true
 	default:
 	}
 	queued := time.Now()
 	select {
-	case turns <- struct{}{}:
+	case q.turns <- struct{}{}:
 	case <-ctx.Done():
 		return false
 	}
-	c.progress.Lock()
-	defer c.progress.Unlock()
-	if c.progress.served.After(queued) {
-		*deadline = deadline.Add(c.progress.served.Sub(queued))
+	q.Lock()
+	defer q.Unlock()
+	if q.served.After(queued) {
+		*deadline = deadline.Add(q.served.Sub(queued))
 	}
 	// A request that expires costs its connection. If each call got its turn just before its end, none would succeed.
 	end, hasEnd := ctx.Deadline()
-	isHopeless := hasEnd && time.Until(end) < attemptTimeMin && !c.progress.expired.Before(queued)
-	if isHopeless || c.isLate(len(c.progress.failed), *deadline) {
-		<-turns
+	isHopeless := hasEnd && time.Until(end) < attemptTimeMin && !q.expired.Before(queued)
+	if isHopeless || c.isLate(len(q.failed), *deadline) {
+		<-q.turns
 		return false
 	}
 	return true
 }
 
-type callKind int
-
-const (
-	otherCall callKind = iota
-	plainRead          // Needs only one replica.
-	renewal            // Is also repeated after an unknown outcome.
-)
-
-func (c *Client) noteServed(index int32) {
-	c.progress.note(index, true)
-	if index == c.current.Load() {
-		c.reading.Store(index)
-	}
-}
-
-func (c *Client) noteFailed(index int32, kind callKind, code string) {
-	c.progress.note(index, false)
-	next := (index + 1) % int32(len(c.Nodes))
-	// Late failures must not disturb the node that has taken over.
-	hasMoved := c.current.CompareAndSwap(index, next)
-	if kind == plainRead || code == "unavailable" {
-		hasMoved = c.reading.CompareAndSwap(index, next) || hasMoved
-	}
-	if hasMoved && code != "overload" {
-		c.Transport.CloseIdleConnections() // A new one may lead to a new address or another node.
-	}
-}
-
-// atAnyNode repeats attempt until a node answers. A cache passes nil for turns, because its callback may call c.
-func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, kind callKind,
-	attempt func(node string) error) error {
+// atAnyNode repeats attempt until a node answers.
+func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node string) error) error {
 	if len(c.Nodes) == 0 {
 		return errors.New("the client has no nodes")
 	}
@@ -374,42 +449,47 @@ func (c *Client) atAnyNode(ctx context.Context, turns chan struct{}, kind callKi
 			return fmt.Errorf("%q is not an address such as http://127.0.0.1:6660", node)
 		}
 	}
-	deadline := time.Now().Add(c.RetryTime)
+	called := time.Now()
+	deadline := called.Add(c.RetryTime)
 	var last *Error // An unknown outcome stays.
-	tried := 0
+	q, tried, failed := &c.queues[kind], 0, nodeSet{}
 	for pause := 20 * time.Millisecond; ctx.Err() == nil; sleepUpTo(ctx, pause) {
-		queued, isFull := time.Now(), turns != nil && len(turns) == cap(turns)
-		if turns != nil && !c.takeTurn(ctx, turns, &deadline) {
+		isFull := q.turns != nil && len(q.turns) == cap(q.turns)
+		if q.turns != nil && !c.takeTurn(ctx, q, &deadline) {
 			if last == nil {
 				last = &Error{Status: 503, Code: "unavailable", Detail: "the request was not sent: earlier ones hang or fail"}
 			}
 			break
 		}
-		index, began := c.current.Load(), time.Now()
-		if kind == plainRead {
-			index = c.reading.Load()
+		index, began := c.choice.choose(len(c.Nodes), kind, failed), time.Now()
+		if failed[index] {
+			failed = nodeSet{} // The next round begins.
 		}
 		err := attempt(strings.TrimSuffix(c.Nodes[index], "/"))
 		hasExpired := err != nil && ctx.Err() == context.DeadlineExceeded
 		if hasExpired && isFull {
-			c.progress.noteExpired()
+			q.noteExpired()
 		}
-		if turns != nil {
-			<-turns
+		if q.turns != nil {
+			<-q.turns
 		}
-		if err == nil {
-			c.noteServed(index)
-			return nil
+		var failure *Error
+		if err == nil || errors.As(err, &failure) && failure.Status != 503 && failure.Code != "other_cluster" {
+			q.note(index, true)
+			c.choice.noteServed(index, failed)
+			return err
 		}
-		failure := &Error{Status: 503, Code: "unavailable", Detail: err.Error(), cause: err}
-		if errors.As(err, &failure) && failure.Status != 503 && failure.Code != "other_cluster" {
-			c.noteServed(index)
-			return failure
+		if failure == nil {
+			failure = &Error{Status: 503, Code: "unavailable", Detail: err.Error(), cause: err}
 		}
-		// The node is not at fault if the caller cancels early, or if the queue took most of the time.
+		// The node is not at fault if the caller cancels early, or if most of the time passed before this attempt.
 		took := time.Since(began)
-		if ctx.Err() == nil || took > slowTime || hasExpired && took > began.Sub(queued) {
-			c.noteFailed(index, kind, failure.Code)
+		if ctx.Err() == nil || took > slowTime || hasExpired && took > began.Sub(called) {
+			failed[index] = true
+			q.note(index, false)
+			if c.choice.noteFailed(index, failure) {
+				c.Transport.CloseIdleConnections()
+			}
 		}
 		if last == nil || !last.Is(ErrOutcomeUnknown) && (ctx.Err() == nil || failure.Is(ErrOutcomeUnknown)) {
 			last = failure
@@ -648,11 +728,11 @@ func (c *Client) Watch(ctx context.Context, prefix string, onChange func(string,
 		stream, err = cache.load(ctx, node, prefix)
 		return err
 	}
-	if err := c.atAnyNode(ctx, nil, otherCall, load); err != nil {
+	if err := c.atAnyNode(ctx, cacheLoad, load); err != nil {
 		return nil, err
 	}
 	go func() {
-		for err := error(nil); ctx.Err() == nil; err = c.atAnyNode(ctx, nil, otherCall, load) {
+		for err := error(nil); ctx.Err() == nil; err = c.atAnyNode(ctx, cacheLoad, load) {
 			if err == nil {
 				err = cache.follow(ctx, node, prefix, stream)
 			}
@@ -746,12 +826,12 @@ func (c *Cache) monitor(ctx context.Context, node, watchedID string) {
 		if _, err := c.client.problemOf(ctx, node, watchedID); err != nil && ctx.Err() == nil {
 			c.setErr(err)
 		}
-		current := int(c.client.current.Load())
+		current := c.client.choice.choose(len(nodes), cacheLoad, nil)
 		for step := 1; step <= len(nodes) && c.Err() != nil; step++ {
 			index := (current + step) % len(nodes)
 			if id, err := c.client.problemOf(ctx, strings.TrimSuffix(nodes[index], "/"), ""); err == nil {
 				c.healthy.Store(id)
-				c.client.current.Store(int32(index))
+				c.client.choice.use(index)
 				return
 			}
 		}

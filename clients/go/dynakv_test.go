@@ -27,9 +27,9 @@ func (h *hurried) Done() <-chan struct{} {
 }
 
 // enqueue starts a call, and returns when the call waits for its turn.
-func enqueue(c *Client, turns chan struct{}, attempt func(*hurried) error) chan error {
+func enqueue(c *Client, attempt func(*hurried) error) chan error {
 	ctx, result := &hurried{Context: context.Background(), waits: make(chan struct{})}, make(chan error, 1)
-	go func() { result <- c.atAnyNode(ctx, turns, otherCall, func(string) error { return attempt(ctx) }) }()
+	go func() { result <- c.atAnyNode(ctx, otherCall, func(string) error { return attempt(ctx) }) }()
 	<-ctx.waits
 	return result
 }
@@ -37,10 +37,11 @@ func enqueue(c *Client, turns chan struct{}, attempt func(*hurried) error) chan 
 func TestHurriedCallIsDroppedOnlyBehindExpiredCall(t *testing.T) {
 	for _, firstError := range []error{nil, context.DeadlineExceeded} {
 		c, turns := New("http://a", "http://b"), make(chan struct{}, 1)
+		c.queues[otherCall].turns = turns
 		turns <- struct{}{}
 		var second chan error
-		first := enqueue(c, turns, func(ctx *hurried) error {
-			second = enqueue(c, turns, func(*hurried) error { return nil })
+		first := enqueue(c, func(ctx *hurried) error {
+			second = enqueue(c, func(*hurried) error { return nil })
 			ctx.err = firstError
 			return firstError
 		})
@@ -55,9 +56,9 @@ func TestHurriedCallIsDroppedOnlyBehindExpiredCall(t *testing.T) {
 func TestLateFailureKeepsNodeThatTookOver(t *testing.T) {
 	c := New("http://a", "http://b", "http://c")
 	var served string
-	c.atAnyNode(context.Background(), nil, otherCall, func(node string) error {
+	c.atAnyNode(context.Background(), otherCall, func(node string) error {
 		if node == "http://a" {
-			c.current.Store(2) // Other calls have moved on meanwhile.
+			c.choice.use(2) // Other calls have moved on meanwhile.
 			return errors.New("timeout")
 		}
 		served = node
@@ -65,5 +66,20 @@ func TestLateFailureKeepsNodeThatTookOver(t *testing.T) {
 	})
 	if served != "http://c" {
 		t.Errorf("the call went to %q", served)
+	}
+}
+
+func TestCallThatExpiresInLateAttemptKeepsNode(t *testing.T) {
+	c, attempts := New("http://a", "http://b"), 0
+	ctx := &hurried{Context: context.Background(), waits: make(chan struct{}, 10)}
+	c.atAnyNode(ctx, otherCall, func(node string) error {
+		if attempts++; attempts > 5 && node == "http://a" {
+			ctx.err = context.DeadlineExceeded
+			return ctx.err
+		}
+		return &Error{Status: 503, Code: "not_ready"}
+	})
+	if c.choice.current != 0 {
+		t.Error("new calls left a node that answers")
 	}
 }

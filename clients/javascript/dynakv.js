@@ -6,9 +6,12 @@ const LOOKUP_MS = 2000; // A look-up waits 5 seconds for a dead name server.
 const UPLOAD_BYTES_PER_MS = 16; // fetch() does not tell how far an upload is, so allow for a slow line.
 const SILENCE_MS = 10000; // A watch asks for a heartbeat every 2 seconds.
 const CHECK_MS = 3000;
+const AVOID_MS = 15_000; // New calls avoid a silent node for that long.
+const RETRY_SILENT_MS = 2000; // One repeated call in that time may try a silent node.
+const RECONNECT_MS = 50; // Refusals replace at most one connection to a node in that time.
 const MEMBER_TRIES_MAX = 32;
 const NODES_TRIED_MIN = 6; // Also after the time is up: an access file can name two networks.
-const REQUESTS_MAX = 64; // At the same time. Each needs one of the 1,024 connections of a node.
+const REQUESTS_MAX = 64; // Of one kind at the same time. Each needs one of the 1,024 connections of a node.
 const PROBE_AFTER_MS = 1000;
 const ANSWER_LENGTH_MAX = 32 << 20;
 const SOON_MS = 10_000; // The clock of this machine may be behind.
@@ -42,6 +45,7 @@ function keyTarget(key, query) {
 }
 
 function conditions(ifVersion, ifAbsent) {
+  if (/[^ -~]/.test(ifVersion)) throw new TypeError(`${JSON.stringify(ifVersion)} is not a version`);
   return { ...(ifVersion !== undefined && { "If-Match": `"${ifVersion}"` }), ...(ifAbsent && { "If-None-Match": "*" }) };
 }
 
@@ -168,6 +172,8 @@ async function defaultTransport() {
 
 // Lets REQUESTS_MAX requests run. The others wait in order.
 class Turns {
+  servedMs = -Infinity; // When a node last served one of the requests.
+  failed = new Set(); // The nodes that have failed since then.
   #waiting = new Map();
   #taken = 0;
   #allowed = REQUESTS_MAX;
@@ -183,22 +189,68 @@ class Turns {
   }
 }
 
+// Chooses the index of the node for each attempt. `failed` is the set of nodes at which a call has failed.
+// A refusal may concern only one call. So new calls stay at their node until another node serves that call.
+class NodeChoice {
+  current = 0;
+  #reading = 0; // The node for plain reads. They also stay if a node reports an unknown outcome.
+  #silent = new Set(); // The nodes whose last attempt got no answer.
+  #failedMs; // An attempt at a silent node counts from its start.
+
+  constructor(count) {
+    this.#failedMs = Array(count).fill(-Infinity);
+  }
+
+  choose(isPlainRead, failed) {
+    let index = isPlainRead ? this.#reading : this.current;
+    if (failed.has(index)) index = this.#find(failed, RETRY_SILENT_MS) ?? index;
+    if (this.#silent.has(index)) this.#failedMs[index] = performance.now();
+    return index;
+  }
+
+  noteServed(index, failed) {
+    this.#silent.delete(index);
+    if (failed.has(this.current)) this.current = index;
+    if (index === this.current || failed.has(this.#reading)) this.#reading = index;
+  }
+
+  noteFailed(index, error) {
+    const isSilent = error.code === "unavailable";
+    this.#failedMs[index] = performance.now();
+    if (isSilent) this.#silent.add(index);
+    else this.#silent.delete(index);
+    const failed = new Set([index]);
+    const next = this.#find(failed, AVOID_MS) ?? (isSilent ? this.#find(failed, 0) : index) ?? index;
+    if (index === this.current && (isSilent || error instanceof OutcomeUnknown)) this.current = next;
+    if (index === this.#reading && isSilent) this.#reading = next;
+  }
+
+  // Returns the node whose failure is oldest, if any. Skips `failed`, and nodes that were silent within `ms`.
+  #find(failed, ms) {
+    let best;
+    for (const [index, failedMs] of this.#failedMs.entries()) {
+      if (failed.has(index) || (this.#silent.has(index) && performance.now() - failedMs < ms)) continue;
+      if (best === undefined || failedMs < this.#failedMs[best]) best = index;
+    }
+    return best;
+  }
+}
+
 export class Client {
   #nodes;
   #headers;
   #retryMs;
-  #current = 0;
-  #reading = 0; // The node for plain reads. They stay there while refused calls try the other nodes.
+  #choice;
   #turns = new Turns();
+  #readTurns = new Turns(); // Plain reads must not wait behind writes that hang.
   #urgentTurns = new Turns(); // Renewals and caches must not wait behind a burst.
-  #servedMs = -Infinity; // When a node last served a call.
-  #failed = new Set(); // The nodes that have failed since then.
   #transport = (sharedTransport ??= defaultTransport());
 
   constructor(nodes = ["http://127.0.0.1:6660"], { token, retrySeconds = 15, cluster } = {}) {
     if (!Array.isArray(nodes) || !nodes.length || !nodes.every((node) => /^https?:\/\//.test(node)))
       throw new TypeError("nodes must be a list of addresses such as http://127.0.0.1:6660");
-    this.#nodes = nodes.map((node) => ({ url: new URL(node).origin, answeredMs: -Infinity }));
+    this.#nodes = nodes.map((node) => ({ url: new URL(node).origin, answeredMs: -Infinity, closedMs: -Infinity }));
+    this.#choice = new NodeChoice(nodes.length);
     this.#headers = token ? { Authorization: `Bearer ${token}`.trim() } : {};
     if (cluster) this.#headers["DynaKV-Cluster"] = cluster.trim();
     this.#retryMs = retrySeconds * 1000;
@@ -383,7 +435,7 @@ export class Client {
       for (let step = 1; step <= this.#nodes.length && cache.error && !ended.aborted; step++) {
         const index = (this.#nodes.indexOf(node) + step) % this.#nodes.length;
         if (await this.#problemOf(this.#nodes[index], ended, undefined, (id) => (healthyIds[0] = id))) continue;
-        this.#current = index;
+        this.#choice.current = index;
         return;
       }
     }
@@ -416,22 +468,15 @@ export class Client {
     }, { isUrgent: method === "PATCH", isPlainRead }).catch(ignoreNotFound);
   }
 
-  #noteFailed(index, affectsReads) {
-    const next = (index + 1) % this.#nodes.length;
-    if (index === this.#current) this.#current = next;
-    if (index === this.#reading && affectsReads) this.#reading = next;
-    this.#failed.add(index);
-  }
-
-  #noteServed(index) {
-    if (index === this.#current) this.#reading = index;
-    this.#servedMs = performance.now();
-    this.#failed.clear();
-  }
-
   // An urgent attempt is also repeated after an unknown outcome.
   async #atAnyNode(attempt, { isUrgent, isPlainRead }) {
-    const turns = isUrgent ? this.#urgentTurns : this.#turns;
+    const turns = isUrgent ? this.#urgentTurns : isPlainRead ? this.#readTurns : this.#turns;
+    const failed = new Set();
+    const noteServed = (index) => {
+      this.#choice.noteServed(index, failed);
+      turns.servedMs = performance.now();
+      turns.failed.clear();
+    };
     let deadline = performance.now() + this.#retryMs;
     const toTry = Math.min(this.#nodes.length, Math.max(NODES_TRIED_MIN, Math.floor(this.#nodes.length / 2) + 1));
     let untried = toTry;
@@ -439,23 +484,26 @@ export class Client {
     for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
       const queuedMs = performance.now();
       if (await turns.take()) {
-        deadline += Math.max(this.#servedMs - queuedMs, 0); // Waiting behind served calls is no retry time.
-        if (this.#failed.size >= toTry && performance.now() >= deadline) {
+        deadline += Math.max(turns.servedMs - queuedMs, 0); // Waiting behind served calls is no retry time.
+        if (turns.failed.size >= toTry && performance.now() >= deadline) {
           turns.release();
           throw failure ?? new DynaKVError("unavailable", "the request was not sent: earlier ones failed at all nodes");
         }
       }
-      const index = isPlainRead ? this.#reading : this.#current;
+      const index = this.#choice.choose(isPlainRead, failed);
+      if (failed.has(index)) failed.clear(); // The next round begins.
       try {
         const result = await attempt(this.#nodes[index]);
-        this.#noteServed(index);
+        noteServed(index);
         return result;
       } catch (error) {
         if (error.status !== 503 && error.code !== "other_cluster") {
-          this.#noteServed(index);
+          noteServed(index);
           throw error;
         }
-        this.#noteFailed(index, isPlainRead || error.code === "unavailable");
+        this.#choice.noteFailed(index, error);
+        failed.add(index);
+        turns.failed.add(index);
         if (!(failure instanceof OutcomeUnknown)) failure = error;
       } finally {
         turns.release();
@@ -485,7 +533,10 @@ export class Client {
       signal?.throwIfAborted();
       Object.assign(request, { headers: { ...this.#headers, ...headers }, signal: controller.signal });
       // A new connection to the same address may lead to another node. Browsers ignore this header.
-      if (node.hasRefused) request.headers.Connection = "close";
+      if (node.hasRefused && performance.now() - node.closedMs >= RECONNECT_MS) {
+        request.headers.Connection = "close";
+        node.closedMs = performance.now();
+      }
       const uploadMs = (request.body?.length ?? 0) / UPLOAD_BYTES_PER_MS;
       const answer = await within(ANSWER_MS + LOOKUP_MS + uploadMs, transport(node.url + path, request));
       // fetch() repeats a request after a 421, so the next write needs the probe.

@@ -23,6 +23,8 @@ _ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
 _SILENCE_SECONDS = 10  # A watch asks for a heartbeat every 2 seconds.
 _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _CHECK_SECONDS = 3
+_AVOID_SECONDS = 15  # New calls avoid a silent node for that long.
+_RETRY_SILENT_SECONDS = 2  # One repeated call in that time may try a silent node.
 _MEMBER_TRIES_MAX = 32
 _NODES_TRIED_MIN = 6  # Also after the time is up: an access file can name two networks.
 _REREADS_MAX = 60  # How often a key is read again if it is missing after its `put`.
@@ -118,6 +120,50 @@ def _take_all(events, wait_seconds):
         return []
 
 
+class _NodeChoice:
+    """Chooses the index of the node for each attempt. `failed` is the set of nodes at which a call has failed.
+
+    A refusal may concern only one call. So new calls stay at their node until another node serves that call.
+    """
+
+    def __init__(self, count):
+        self.current = 0
+        self._reading = 0  # The node for plain reads. They also stay if a node reports an unknown outcome.
+        self._silent = set()  # The nodes whose last attempt got no answer.
+        self._failed_at = [float("-inf")] * count  # An attempt at a silent node counts from its start.
+
+    def choose(self, is_plain_read, failed):
+        index = self._reading if is_plain_read else self.current
+        if index in failed:
+            index = self._find(failed, _RETRY_SILENT_SECONDS, index)
+        if index in self._silent:
+            self._failed_at[index] = time.monotonic()
+        return index
+
+    def note_served(self, index, failed):
+        self._silent.discard(index)
+        if self.current in failed:
+            self.current = index
+        if index == self.current or self._reading in failed:
+            self._reading = index
+
+    def note_failed(self, index, error):
+        is_silent = error.code == "unavailable"
+        self._failed_at[index] = time.monotonic()
+        (self._silent.add if is_silent else self._silent.discard)(index)
+        following = self._find({index}, _AVOID_SECONDS, self._find({index}, 0, index) if is_silent else index)
+        if index == self.current and (is_silent or isinstance(error, OutcomeUnknown)):
+            self.current = following
+        if index == self._reading and is_silent:
+            self._reading = following
+
+    def _find(self, failed, seconds, fallback):
+        """Returns the node whose failure is oldest. Skips `failed`, and nodes that were silent within `seconds`."""
+        nodes = [index for index, failed_at in enumerate(self._failed_at)
+                 if index not in failed and (index not in self._silent or time.monotonic() - failed_at >= seconds)]
+        return min(nodes, key=self._failed_at.__getitem__, default=fallback)
+
+
 class Client:
     """Uses one node until it fails, then the next one. Threads can share a client, forked processes cannot.
 
@@ -133,8 +179,7 @@ class Client:
             self._headers["DynaKV-Cluster"] = cluster
         self._tls = tls
         self._retry_seconds = retry_seconds
-        self._current = 0
-        self._reading = 0  # The node for plain reads. They stay there while refused calls try the other nodes.
+        self._choice = _NodeChoice(len(self._nodes))
         self._idle = {node: [] for node in self._nodes}
 
     @classmethod
@@ -201,32 +246,24 @@ class Client:
                                  is_repeatable=method == "PATCH", is_plain_read=is_plain_read)
         return None if body is None else json.loads(body)
 
-    def _note_served(self, index):
-        if index == self._current:
-            self._reading = index
-
-    def _note_failed(self, index, affects_reads):
-        following = (index + 1) % len(self._nodes)
-        if index == self._current:
-            self._current = following
-        if index == self._reading and affects_reads:
-            self._reading = following
-
     def _at_any_node(self, attempt, is_repeatable=False, is_plain_read=False):
         deadline = time.monotonic() + self._retry_seconds
-        pause, failure = 0.02, None
+        pause, failure, failed = 0.02, None, set()
         untried = min(len(self._nodes), max(_NODES_TRIED_MIN, len(self._nodes) // 2 + 1))
         while True:
-            index = self._reading if is_plain_read else self._current
+            index = self._choice.choose(is_plain_read, failed)
+            if index in failed:
+                failed.clear()  # The next round begins.
             try:
                 result = attempt(self._nodes[index])
-                self._note_served(index)
+                self._choice.note_served(index, failed)
                 return result
             except Error as error:
                 if error.status != 503 and error.code != "other_cluster":
-                    self._note_served(index)
+                    self._choice.note_served(index, failed)
                     raise
-                self._note_failed(index, is_plain_read or error.code == "unavailable")
+                self._choice.note_failed(index, error)
+                failed.add(index)
                 failure = failure if isinstance(failure, OutcomeUnknown) else error
             untried -= 1
             is_late = untried <= 0 and time.monotonic() >= deadline
@@ -456,7 +493,7 @@ class Cache:
             for step in range(1, len(nodes) + 1):
                 index = (nodes.index(node) + step) % len(nodes)
                 if self.error and not ended.is_set() and not self._client._problem_of(nodes[index], None, healthy.append):
-                    self._client._current, self._healthy_id = index, healthy[0]
+                    self._client._choice.current, self._healthy_id = index, healthy[0]
                     return _interrupt(sock)
 
     def _apply(self, node, events, found, member=None, is_listing=False):

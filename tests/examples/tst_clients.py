@@ -152,6 +152,34 @@ class ClientTests:
                 first.stored, second.stored = {"keys": []}, {"keys": [{"key": "k", "value": 1, "version": "v"}]}
                 self.assertEqual(self.call("count"), count)
 
+    def test_refused_call_does_not_move_other_calls(self):
+        self.command = ["env", "NO_RETRY=1", *self.command]
+        refusal = (503, {"code": "too_few_replicas", "request_id": "1"})
+        first, other = self.connect_to_script(refusal, (200, {"version": "v"})), self.connect_to_script(*[refusal] * 9)
+        self.connect(*[f"http://127.0.0.1:{server.server_port}" for server in [first] + [other] * 6])
+        self.assertEqual([self.call("put", "k", value=value) for value in (1, 2)], ["too_few_replicas", "v"])
+        self.assertEqual([value for value, _ in other.writes], [1] * 5)
+
+    def test_next_refused_call_begins_with_untried_nodes(self):
+        self.command = ["env", "NO_RETRY=1", *self.command]
+        refusing = self.connect_to_script(*[(503, {"code": "not_ready", "request_id": "1"})] * 12)
+        last = self.connect_to_script((200, {"version": "v"}))
+        self.connect(*[f"http://127.0.0.1:{server.server_port}" for server in [refusing] * 6 + [last]])
+        self.assertEqual([self.call("put", "k", value=1) for _ in range(2)], ["not_ready", "v"])
+
+    def test_new_calls_avoid_node_that_gave_no_answer(self):
+        refusal = (503, {"code": "too_few_replicas", "outcome": "unknown", "request_id": "1"})
+        servers = self.connect_to_script(None, None), self.connect_to_script(refusal, (200, {"version": "v"}))
+        self.connect(*[f"http://127.0.0.1:{server.server_port}" for server in servers])
+        self.assertEqual([self.call("put", "k", value=1) for _ in range(3)], ["unknown", "unknown", "v"])
+
+    def test_repeated_call_returns_to_node_that_gave_no_answer(self):
+        refusals = [(503, {"code": "not_ready", "request_id": "1"})] * 1000
+        servers = self.connect_to_script(None, *[(200, {"version": "v"})] * 2), self.connect_to_script(*refusals)
+        self.connect(*[f"http://127.0.0.1:{server.server_port}" for server in servers])
+        self.assertEqual([self.call("put", "k", value=value) for value in range(3)], ["unknown", "v", "v"])
+        self.assertEqual({value for value, _ in servers[1].writes}, {1})
+
     def test_next_node_is_tried_although_time_is_up(self):
         self.command = ["env", "NO_RETRY=1", *self.command]
         self.connect_to_script((200, {"version": "v"}))
@@ -476,6 +504,11 @@ class ConcurrentClientTests(ClientTests):
         self.assertIs(self.call("touch", "k", ttl=60), True)
         self.assertLess(len(arrived), 400)
 
+    def test_writes_and_plain_reads_take_separate_turns(self):
+        arrived, _ = self.start_held_burst(200)
+        self.assertEqual(self.call("put", "k", value=1), "v")
+        self.assertLess(len(arrived), 400)
+
     def test_waiting_calls_give_up_when_all_nodes_fail(self):
         self.command = ["env", "NO_RETRY=1", *self.command]
         arrived, release = self.start_held_burst(503)
@@ -499,7 +532,8 @@ class JavaScript(ConcurrentClientTests, ResettingClientTests, support.NodeTest):
         self.connect(f"http://localhost:{self.connect_to_script().server_port}")
         self.assertEqual(self.call("countLookups", "k"), 1)
 
-    def test_tls_write_is_unknown_only_after_handshake(self):
+    def connect_to_tls_script(self, host, *replies):
+        """Returns the server, and an event that makes the next handshake fail."""
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key", "-out", "cert",
                         "-subj", "/CN=node.dynakv.internal"], check=True, capture_output=True)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -513,15 +547,27 @@ class JavaScript(ConcurrentClientTests, ResettingClientTests, support.NodeTest):
                 ScriptedNode(secure, address, server)
 
         self.command = ["env", "STOPPED_CLOCK=1", *self.command]
-        server = self.connect_to_script(*[(200, {"version": "v"})] * 2, None, handler=serve)
-        head = f"Authorization: Bearer t\nDynaKV-Nodes: db:{server.server_port}\n"
+        server = self.connect_to_script(*replies, handler=serve)
+        head = f"Authorization: Bearer t\nDynaKV-Nodes: {host}:{server.server_port}\n"
         pathlib.Path("app.access").write_text(head + pathlib.Path("cert").read_text())
         self.connect("app.access")
+        return server, fails_once
+
+    def test_tls_works_if_name_also_has_dead_address(self):
+        self.connect_to_tls_script("db", (200, {"version": "v"}))
         self.call("addDeadAddress")
+        self.assertEqual(self.call("put", "k", value=1), "v")
+
+    def test_tls_write_is_unknown_only_after_handshake(self):
+        server, fails_once = self.connect_to_tls_script("127.0.0.1", *[(200, {"version": "v"})] * 2, None)
         self.assertEqual(self.call("put", "k", value=1), "v")
         fails_once.set()
         self.assertEqual([self.call("put", "k", value=value) for value in (2, 3)], ["v", "unknown"])
         self.assertEqual([value for value, _ in server.writes], [1, 2, 3])
+
+    def test_version_with_line_break_is_refused(self):
+        self.connect_to_script()
+        self.assertIn("TypeError", self.call("put", "k", value=1, ifVersion="v\n"))
 
     def test_nan_is_refused(self):
         self.connect_to_script((200, {"version": "v"}))
