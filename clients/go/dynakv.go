@@ -521,10 +521,10 @@ func (c *Client) open(ctx context.Context, method, url string, header map[string
 		request.Header.Set(name, value)
 	}
 	if c.Token != "" {
-		request.Header.Set("Authorization", "Bearer "+c.Token)
+		request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(c.Token))
 	}
 	if c.Cluster != "" {
-		request.Header.Set("DynaKV-Cluster", c.Cluster)
+		request.Header.Set("DynaKV-Cluster", strings.TrimSpace(c.Cluster))
 	}
 	transport := c.Transport
 	if extra := uploadTime(body); extra > answerTime && transport.ResponseHeaderTimeout != 0 {

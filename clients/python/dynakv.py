@@ -42,9 +42,12 @@ class Error(Exception):
     """A request failed. `code` is that of the REST API, or `unavailable` if no node answered."""
 
     def __init__(self, code, detail, status=503):
-        super().__init__(f"{code}: {detail}")
+        super().__init__(code, detail, status)  # pickle calls the constructor with these arguments.
         self.code = code
         self.status = status
+
+    def __str__(self):
+        return ": ".join(map(str, self.args[:2]))
 
 
 class Conflict(Error):
@@ -77,6 +80,8 @@ def _key_target(key, **query):
 
 
 def _conditions(if_version, if_absent=False):
+    if re.search("[^ -~]", str(if_version)):
+        raise ValueError(f"{if_version!r} is not a version")
     headers = {} if if_version is None else {"If-Match": f'"{if_version}"'}
     return {**headers, "If-None-Match": "*"} if if_absent else headers
 
@@ -165,7 +170,7 @@ class _NodeChoice:
 
 
 class Client:
-    """Uses one node until it fails, then the next one. Threads can share a client, forked processes cannot.
+    """Uses one node until it fails, then the next one. Threads and forked processes can share a client.
 
     With the id of a `cluster`, nodes of other clusters are passed over.
     """
@@ -174,9 +179,9 @@ class Client:
         self._nodes = [urlsplit(node) for node in nodes]
         if not self._nodes or any(node.scheme not in ("http", "https") for node in self._nodes):
             raise ValueError("nodes must be a list of addresses such as http://127.0.0.1:6660")
-        self._headers = {"Authorization": f"Bearer {token}"} if token else {}
+        self._headers = {"Authorization": f"Bearer {token.strip()}"} if token else {}
         if cluster:
-            self._headers["DynaKV-Cluster"] = cluster
+            self._headers["DynaKV-Cluster"] = cluster.strip()
         self._tls = tls
         self._retry_seconds = retry_seconds
         self._choice = _NodeChoice(len(self._nodes))
@@ -275,8 +280,9 @@ class Client:
     def _connect(self, node):
         with contextlib.suppress(IndexError):
             while True:
-                connection, used = self._idle[node].pop()
-                if time.monotonic() - used < _IDLE_SECONDS and _is_open(connection):
+                connection, used, process = self._idle[node].pop()
+                # After a fork, two processes on one connection would read each other's answers.
+                if process == os.getpid() and time.monotonic() - used < _IDLE_SECONDS and _is_open(connection):
                     return connection
                 connection.close()
         if node.scheme == "https":
@@ -307,7 +313,7 @@ class Client:
             self.close()  # The idle connections may lead to an old address.
             raise (OutcomeUnknown if is_write else Error)("unavailable", f"{node.netloc}: {error}") from error
         if connection.sock:
-            self._idle[node].append((connection, time.monotonic()))
+            self._idle[node].append((connection, time.monotonic(), os.getpid()))
         if answer.status in (421, 503) and refusal.code != "overload":
             self.close()  # A new connection to the same address may lead to another node.
         if refusal and refusal.code != "not_found":
@@ -381,6 +387,7 @@ class Cache:
 
     An event only says which key to read again, so a late event cannot bring back an old value.
     `error` is None, or says why the values may be old. The cache recovers by itself.
+    In a forked process, the first `get` or `snapshot` loads the keys again and starts a new thread.
     """
 
     def __init__(self, client, prefix, on_change):
@@ -394,21 +401,39 @@ class Cache:
         self._healthy_id = None  # The member for the next watch.
         self._socket = None
         self._closed = threading.Event()
+        self._process = os.getpid()  # Where the thread runs.
+        self._forked_threads = {}  # By process. A lock would not do, because a fork can copy it while it is held.
         threading.Thread(target=self._run, args=[client._at_any_node(self._load)], daemon=True).start()
 
     def get(self, key, default=None):
         """Returns a value from memory."""
+        self._resume_after_fork()
         entry = self._entries.get(key)
         return entry.value if entry else default
 
     def snapshot(self):
         """Returns a dictionary of all keys and values."""
+        self._resume_after_fork()
         return {key: entry.value for key, entry in self._entries.copy().items()}
 
     def close(self):
         """Stops watching."""
         self._closed.set()
-        _interrupt(self._socket)
+        if self._socket and self._process == os.getpid():
+            _interrupt(self._socket)
+
+    def _resume_after_fork(self):
+        if self._process == os.getpid() or self._closed.is_set():
+            return
+        thread = threading.Thread(target=self._run, args=[None], daemon=True)
+        if self._forked_threads.setdefault(os.getpid(), thread) is not thread:
+            return
+        self._socket, self._process = None, os.getpid()
+        self.error = loading = Error("unavailable", "the cache loads its keys again after a fork")
+        thread.start()
+        deadline = time.monotonic() + _ANSWER_SECONDS
+        while self.error is loading and time.monotonic() < deadline:
+            time.sleep(0.01)
 
     def _run(self, steps):
         while not self._closed.is_set():

@@ -451,6 +451,27 @@ class ResettingClientTests(ClientTests):
 class Python(ResettingClientTests, support.NodeTest):
     command = [sys.executable, support.HERE / "drivers/driver.py"]
 
+    def test_forked_process_opens_own_connection(self):
+        class PortNode(ScriptedBalancer):
+            def do_GET(self):
+                self.answer(200, {"value": self.client_address[1], "version": "v"})
+
+        self.connect_to_script(handler=PortNode)
+        port = self.call("get", "k")
+        self.call("fork")
+        self.assertNotEqual(self.call("get", "k"), port)
+        self.call("exit")
+        self.assertEqual(self.call("get", "k"), port)
+
+    def test_cache_stays_current_in_child_and_parent(self):
+        self.connect_to_cluster(1)
+        self.call("watch", "app/")
+        for step in "fork", "exit":
+            self.call(step)
+            for value in 1, step:
+                self.write("put", "app/k", value=value)
+                wait_for(lambda: self.call("snapshot"), {"app/k": value})
+
     def test_cache_survives_malformed_event(self):
         server = self.connect_to_script()
         server.stored = {"keys": []}

@@ -4,6 +4,7 @@
 import json
 import os
 import pathlib
+import pickle
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[3] / "clients/python"))
@@ -30,10 +31,13 @@ for line in sys.stdin:
         "snapshot": lambda: caches[0].snapshot(),
         "changes": changes.copy,
         "failed": lambda: caches[0].error is not None,
+        "fork": lambda: os.fork() and os.wait()[1],  # The child takes the calls until "exit".
+        "exit": lambda: os._exit(0),
         "close": lambda: caches[0].close(),
     }
     try:
         result = operations[call["op"]]()
-    except dynakv.Error as error:
+    except dynakv.Error as raised:
+        error = pickle.loads(pickle.dumps(raised))  # As a pool of processes does.
         result = {dynakv.Conflict: "conflict", dynakv.OutcomeUnknown: "unknown"}.get(type(error), error.code)
     print(json.dumps(result), flush=True)
