@@ -106,11 +106,13 @@ async function* gathered(parts) {
 
 // A transport returns the status of the answer, its node id, and a function that reads the next part of its body.
 async function fetchTransport(url, request) {
-  // With `redirect: "error"`, Node.js no longer aborts the body after a garbage collection.
   const answer = await fetch(url, { ...request, redirect: "manual", cache: "no-store" });
   if (answer.status < 400 && !answer.ok) throw new Error("unexpected redirect");
   const reader = answer.body.getReader();
-  return { status: answer.status, nodeId: answer.headers.get("DynaKV-Node"), read: () => reader.read() };
+  // After a garbage collection, the fetch() of some runtimes no longer aborts the body.
+  request.signal.addEventListener("abort", () => reader.cancel().catch(() => {}));
+  const read = () => reader.read().finally(() => request.signal.throwIfAborted());
+  return { status: answer.status, nodeId: answer.headers.get("DynaKV-Node"), read };
 }
 
 // The computed name keeps these modules out of bundles for browsers.

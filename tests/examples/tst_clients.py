@@ -603,6 +603,14 @@ class JavaScript(ConcurrentClientTests, ResettingClientTests, support.NodeTest):
 class JavaScriptWithFetch(ConcurrentClientTests, support.NodeTest):
     command = ["env", "USE_FETCH=1", *JavaScript.command]
 
+    def test_cache_closes_although_fetch_ignores_abort(self):
+        self.command = ["env", "LOSE_SIGNAL=1", *self.command]
+        self.connect_to_script().stored = {"keys": []}
+        self.call("watch")
+        self.call("close")
+        self.driver.communicate(timeout=60)
+        self.assertEqual(self.driver.returncode, 0)
+
 
 class Go(ConcurrentClientTests, ResettingClientTests, support.NodeTest):
     command = [support.ROOT / "build/examples/driver"]

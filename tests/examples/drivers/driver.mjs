@@ -7,6 +7,10 @@ import { Client, Conflict, OutcomeUnknown } from "../../../clients/javascript/dy
 // The client then never checks a node before a write.
 if (process.env.STOPPED_CLOCK) Object.defineProperty(performance, "now", { value: () => 0 });
 if (process.env.USE_FETCH) globalThis.Deno = {};
+if (process.env.LOSE_SIGNAL) {
+  const { fetch } = globalThis;
+  globalThis.fetch = (url, request) => fetch(url, { ...request, signal: undefined });
+}
 const nodes = process.argv.slice(2);
 const patient = { retrySeconds: process.env.NO_RETRY ? 0 : 120 };
 const client = nodes[0].endsWith(".access") ? await Client.fromAccessFile(nodes[0], patient) : new Client(nodes, patient);
