@@ -38,9 +38,10 @@ const (
 	attemptTimeMin   = time.Second      // After a queue was too long, a waiting call with less time left is not sent.
 	idleTime         = 30 * time.Second // A node closes an idle connection after 75 seconds.
 	checkTime        = 3 * time.Second
-	avoidTime        = 15 * time.Second // New calls avoid a silent node for that long.
-	retrySilentTime  = 2 * time.Second  // One repeated call in that time may try a silent node.
-	reconnectTime    = time.Second      // Refusals close the idle connections at most once in that time.
+	avoidTime        = 15 * time.Second // An unknown outcome does not send calls to a node that was silent this recently.
+	retrySilentTime  = 2 * time.Second  // After such a silence, one repeated call in that time may try the node.
+	reconnectTime    = time.Second      // Refusals close the idle connections once in that time, on average.
+	reconnectsMax    = 10               // In a row.
 	soonTime         = 10 * time.Second // The clock of this machine may be behind.
 	rereadsMax       = 60               // How often a key is read again if it is missing after its `put`.
 	nodesTriedMin    = 6                // Also after the time is up: an access file can name two networks.
@@ -101,6 +102,7 @@ type Client struct {
 	Transport *http.Transport
 	choice    nodeChoice
 	queues    [callKinds]queue
+	probes    sync.Map // Has the index of each node whose probe runs.
 }
 
 // Each kind of call has its own queue, so that reads and renewals do not wait behind writes that hang.
@@ -147,39 +149,55 @@ func (q *queue) note(node int, isServed bool) {
 // A refusal may concern only one call. So new calls stay at their node until another node serves that call.
 type nodeChoice struct {
 	sync.Mutex
-	current  int
-	reading  int         // The node for plain reads. They also stay if a node reports an unknown outcome.
-	silent   nodeSet     // The nodes whose last attempt got no answer.
-	failedAt []time.Time // An attempt at a silent node counts from its start.
-	closed   time.Time   // When a refusal last closed the idle connections.
+	current    int
+	reading    int               // The node for plain reads. They also stay if a node reports an unknown outcome.
+	silent     map[int]time.Time // Since when no attempt at a node has got an answer.
+	failedAt   []time.Time       // An attempt at a silent node counts from its start.
+	reconnects time.Time         // Each reconnect after a refusal moves this time ahead by reconnectTime.
 }
 
-// find returns the node whose failure is oldest. It skips failed, and nodes that were silent within age.
-func (n *nodeChoice) find(failed nodeSet, age time.Duration, fallback int) int {
+// find returns the allowed node whose failure is oldest.
+func (n *nodeChoice) find(fallback int, isAllowed func(int) bool) int {
 	best, isFound := fallback, false
 	for index, at := range n.failedAt {
-		isSkipped := failed[index] || n.silent[index] && time.Since(at) < age
-		if !isSkipped && (!isFound || at.Before(n.failedAt[best])) {
+		if isAllowed(index) && (!isFound || at.Before(n.failedAt[best])) {
 			best, isFound = index, true
 		}
 	}
 	return best
 }
 
+func (n *nodeChoice) isSilent(index int) bool { return !n.silent[index].IsZero() }
+
+func (n *nodeChoice) isResting(index int) bool {
+	last := n.failedAt[index]
+	return n.isSilent(index) && time.Since(last) < retrySilentTime && last.Sub(n.silent[index]) >= retrySilentTime
+}
+
+func (n *nodeChoice) noteAnswered(index int) {
+	delete(n.silent, index)
+	if n.isSilent(n.current) {
+		n.current = index
+	}
+	if n.isSilent(n.reading) {
+		n.reading = index
+	}
+}
+
 func (n *nodeChoice) choose(count int, kind callKind, failed nodeSet) int {
 	n.Lock()
 	defer n.Unlock()
 	if n.silent == nil {
-		n.silent, n.failedAt = nodeSet{}, make([]time.Time, count)
+		n.silent, n.failedAt = map[int]time.Time{}, make([]time.Time, count)
 	}
 	index := n.current
 	if kind == plainRead {
 		index = n.reading
 	}
 	if failed[index] {
-		index = n.find(failed, retrySilentTime, index)
+		index = n.find(index, func(each int) bool { return !failed[each] && !n.isResting(each) })
 	}
-	if n.silent[index] {
+	if n.isSilent(index) {
 		n.failedAt[index] = time.Now()
 	}
 	return index
@@ -188,13 +206,14 @@ func (n *nodeChoice) choose(count int, kind callKind, failed nodeSet) int {
 func (n *nodeChoice) use(index int) {
 	n.Lock()
 	defer n.Unlock()
+	n.noteAnswered(index)
 	n.current = index
 }
 
 func (n *nodeChoice) noteServed(index int, failed nodeSet) {
 	n.Lock()
 	defer n.Unlock()
-	n.silent[index] = false
+	n.noteAnswered(index)
 	if failed[n.current] {
 		n.current = index
 	}
@@ -208,25 +227,31 @@ func (n *nodeChoice) noteFailed(index int, failure *Error) bool {
 	n.Lock()
 	defer n.Unlock()
 	isSilent := failure.Code == "unavailable"
-	n.silent[index], n.failedAt[index] = isSilent, time.Now()
+	now := time.Now()
+	n.failedAt[index] = now
+	if !isSilent {
+		n.noteAnswered(index)
+	} else if !n.isSilent(index) {
+		n.silent[index] = now
+	}
 	if index != n.current && index != n.reading {
 		return false // Late failures must not disturb the node that has taken over.
 	}
-	failed, fallback := nodeSet{index: true}, index
-	if isSilent {
-		fallback = n.find(failed, 0, index)
-	}
-	next := n.find(failed, avoidTime, fallback)
+	fallback := n.find(index, func(each int) bool { return isSilent || now.Sub(n.failedAt[each]) >= avoidTime })
+	next := n.find(fallback, func(each int) bool { return each != index && !n.isSilent(each) })
 	if index == n.current && (isSilent || failure.Is(ErrOutcomeUnknown)) {
 		n.current = next
 	}
 	if index == n.reading && isSilent {
 		n.reading = next
 	}
-	if isSilent || failure.Code == "overload" || time.Since(n.closed) < reconnectTime {
+	if isSilent || failure.Code == "overload" || n.reconnects.Sub(now) > reconnectsMax*reconnectTime {
 		return isSilent
 	}
-	n.closed = time.Now()
+	if n.reconnects.Before(now) {
+		n.reconnects = now
+	}
+	n.reconnects = n.reconnects.Add(reconnectTime)
 	return true
 }
 
@@ -331,7 +356,12 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 // List returns all keys that begin with prefix.
 func (c *Client) List(ctx context.Context, prefix string) (entries map[string]Entry, err error) {
 	err = c.atAnyNode(ctx, plainRead, func(node string) error {
-		entries, err = c.list(ctx, node, "", prefix, func(string) {})
+		var isAnswered atomic.Bool
+		trace := &httptrace.ClientTrace{GotFirstResponseByte: func() { isAnswered.Store(true) }}
+		entries, err = c.list(httptrace.WithClientTrace(ctx, trace), node, "", prefix, func(string) {})
+		if err != nil && ctx.Err() != nil && isAnswered.Load() { // The node is not at fault.
+			return &Error{Status: 408, Code: "timeout", Detail: "the context ended during the listing", cause: ctx.Err()}
+		}
 		return err
 	})
 	return entries, err
@@ -439,6 +469,17 @@ func (c *Client) takeTurn(ctx context.Context, q *queue, deadline *time.Time) bo
 	return true
 }
 
+// probe asks a node whether it is really silent. The caller may only have given it too little time.
+func (c *Client) probe(index int) {
+	if _, isRunning := c.probes.LoadOrStore(index, true); isRunning {
+		return
+	}
+	defer c.probes.Delete(index)
+	if c.send(context.Background(), "GET", strings.TrimSuffix(c.Nodes[index], "/")+"/livez", nil, nil) == nil {
+		c.choice.noteServed(index, nil)
+	}
+}
+
 // atAnyNode repeats attempt until a node answers.
 func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node string) error) error {
 	if len(c.Nodes) == 0 {
@@ -489,6 +530,9 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 			q.note(index, false)
 			if c.choice.noteFailed(index, failure) {
 				c.Transport.CloseIdleConnections()
+				if ctx.Err() != nil {
+					go c.probe(index)
+				}
 			}
 		}
 		if last == nil || !last.Is(ErrOutcomeUnknown) && (ctx.Err() == nil || failure.Is(ErrOutcomeUnknown)) {

@@ -5,6 +5,8 @@ package dynakv
 import (
 	"context"
 	"errors"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 	"time"
 )
@@ -81,5 +83,64 @@ func TestCallThatExpiresInLateAttemptKeepsNode(t *testing.T) {
 	})
 	if c.choice.current != 0 {
 		t.Error("new calls left a node that answers")
+	}
+}
+
+func TestOnlyLongSilenceKeepsRepeatedCallsAway(t *testing.T) {
+	for silence, expected := range map[time.Duration]int{0: 1, time.Minute: 0} {
+		last := time.Now().Add(time.Hour)
+		choice := nodeChoice{silent: map[int]time.Time{1: last.Add(-silence)}, failedAt: []time.Time{last, last}}
+		if index := choice.choose(2, otherCall, nodeSet{0: true}); index != expected {
+			t.Errorf("after a silence of %v, the call went to node %d", silence, index)
+		}
+	}
+}
+
+func TestRefusalsReconnectOnlyAtFirst(t *testing.T) {
+	var choice nodeChoice
+	count := 0
+	for i := 0; i < 1000; i++ {
+		if choice.noteFailed(choice.choose(1, otherCall, nil), &Error{Code: "not_ready"}) {
+			count++
+		}
+	}
+	if count < reconnectsMax || count > 500 {
+		t.Errorf("%d reconnects", count)
+	}
+}
+
+func TestLongListingKeepsNode(t *testing.T) {
+	ctx, cancel := context.WithCancel(context.Background())
+	node := httptest.NewServer(http.HandlerFunc(func(answer http.ResponseWriter, request *http.Request) {
+		if request.URL.Query().Has("after") {
+			time.Sleep(slowTime)
+			cancel()
+		}
+		answer.Write([]byte(`{"next": "k"}`))
+	}))
+	defer node.Close()
+	c := New(node.URL, "http://b")
+	if _, err := c.List(ctx, ""); !errors.Is(err, context.Canceled) || c.choice.reading != 0 {
+		t.Errorf("the error is %v, and reads go to node %d", err, c.choice.reading)
+	}
+}
+
+func TestProbeBringsCallsBackFromSilentNode(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer node.Close()
+	c := New("http://dead", node.URL)
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	c.atAnyNode(ctx, plainRead, func(address string) error {
+		if address == node.URL {
+			time.Sleep(2 * slowTime)
+			cancel()
+		}
+		return errors.New("no answer")
+	})
+	for began := time.Now(); c.choice.choose(2, plainRead, nil) != 1; time.Sleep(time.Millisecond) {
+		if time.Since(began) > time.Minute {
+			t.Fatal("reads stay at the dead node")
+		}
 	}
 }

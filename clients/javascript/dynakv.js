@@ -6,8 +6,8 @@ const LOOKUP_MS = 2000; // A look-up waits 5 seconds for a dead name server.
 const UPLOAD_BYTES_PER_MS = 16; // fetch() does not tell how far an upload is, so allow for a slow line.
 const SILENCE_MS = 10000; // A watch asks for a heartbeat every 2 seconds.
 const CHECK_MS = 3000;
-const AVOID_MS = 15_000; // New calls avoid a silent node for that long.
-const RETRY_SILENT_MS = 2000; // One repeated call in that time may try a silent node.
+const AVOID_MS = 15_000; // An unknown outcome does not send new calls to a node that was silent within that time.
+const RETRY_SILENT_MS = 2000; // Once a node has been silent for that long, one repeated call in that time may try it.
 const RECONNECT_MS = 50; // Refusals replace at most one connection to a node in that time.
 const MEMBER_TRIES_MAX = 32;
 const NODES_TRIED_MIN = 6; // Also after the time is up: an access file can name two networks.
@@ -34,12 +34,13 @@ const entryOf = ({ value, version }) => ({ value, version });
 const greatest = (...versions) => versions.sort().pop();
 
 function target(path, query) {
-  const pairs = Object.entries(query).filter(([, value]) => value !== undefined);
+  const pairs = Object.entries(query).filter(([, value]) => value !== undefined && value !== null);
   return `${path}?${pairs.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join("&")}`;
 }
 
 // Browsers and proxies change keys such as ".." in a path.
 function keyTarget(key, query) {
+  if (typeof key === "object") throw new TypeError("a key must be a string");
   const base64 = btoa(String.fromCharCode(...new TextEncoder().encode(key)));
   return target("/key", { k64: base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", ""), ...query });
 }
@@ -56,8 +57,9 @@ function errorOf(status, text) {
   return new Kind(problem.code, problem.detail, status);
 }
 
-// JSON.stringify would store NaN and Infinity as null.
-function refuseNonFinite(_, value) {
+// JSON.stringify would store NaN and Infinity as null, and a Map or a Set as {}.
+function refuseNonJson(_, value) {
+  if (value instanceof Map || value instanceof Set) throw new TypeError("JSON has no Map and no Set");
   if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`JSON has no number ${value}`);
   return value;
 }
@@ -194,9 +196,9 @@ class Turns {
 // Chooses the index of the node for each attempt. `failed` is the set of nodes at which a call has failed.
 // A refusal may concern only one call. So new calls stay at their node until another node serves that call.
 class NodeChoice {
-  current = 0;
+  #current = 0;
   #reading = 0; // The node for plain reads. They also stay if a node reports an unknown outcome.
-  #silent = new Set(); // The nodes whose last attempt got no answer.
+  #silent = new Map(); // Since when no attempt at a node has got an answer.
   #failedMs; // An attempt at a silent node counts from its start.
 
   constructor(count) {
@@ -204,36 +206,51 @@ class NodeChoice {
   }
 
   choose(isPlainRead, failed) {
-    let index = isPlainRead ? this.#reading : this.current;
-    if (failed.has(index)) index = this.#find(failed, RETRY_SILENT_MS) ?? index;
+    let index = isPlainRead ? this.#reading : this.#current;
+    if (failed.has(index)) index = this.#find((each) => !failed.has(each) && !this.#isResting(each)) ?? index;
     if (this.#silent.has(index)) this.#failedMs[index] = performance.now();
     return index;
   }
 
+  use(index) {
+    this.#noteAnswered(index);
+    this.#current = index;
+  }
+
   noteServed(index, failed) {
-    this.#silent.delete(index);
-    if (failed.has(this.current)) this.current = index;
-    if (index === this.current || failed.has(this.#reading)) this.#reading = index;
+    this.#noteAnswered(index);
+    if (failed.has(this.#current)) this.#current = index;
+    if (index === this.#current || failed.has(this.#reading)) this.#reading = index;
   }
 
   noteFailed(index, error) {
     const isSilent = error.code === "unavailable";
-    this.#failedMs[index] = performance.now();
-    if (isSilent) this.#silent.add(index);
-    else this.#silent.delete(index);
-    const failed = new Set([index]);
-    const next = this.#find(failed, AVOID_MS) ?? (isSilent ? this.#find(failed, 0) : index) ?? index;
-    if (index === this.current && (isSilent || error instanceof OutcomeUnknown)) this.current = next;
+    const now = performance.now();
+    this.#failedMs[index] = now;
+    if (isSilent) this.#silent.set(index, this.#silent.get(index) ?? now);
+    else this.#noteAnswered(index);
+    const fallback = this.#find((each) => isSilent || now - this.#failedMs[each] >= AVOID_MS) ?? index;
+    const next = this.#find((each) => each !== index && !this.#silent.has(each)) ?? fallback;
+    if (index === this.#current && (isSilent || error instanceof OutcomeUnknown)) this.#current = next;
     if (index === this.#reading && isSilent) this.#reading = next;
   }
 
-  // Returns the node whose failure is oldest, if any. Skips `failed`, and nodes that were silent within `ms`.
-  #find(failed, ms) {
+  #noteAnswered(index) {
+    this.#silent.delete(index);
+    if (this.#silent.has(this.#current)) this.#current = index;
+    if (this.#silent.has(this.#reading)) this.#reading = index;
+  }
+
+  #isResting(index) {
+    const last = this.#failedMs[index];
+    return performance.now() - last < RETRY_SILENT_MS && last - (this.#silent.get(index) ?? last) >= RETRY_SILENT_MS;
+  }
+
+  // Returns the allowed node whose failure is oldest, if any.
+  #find(isAllowed) {
     let best;
-    for (const [index, failedMs] of this.#failedMs.entries()) {
-      if (failed.has(index) || (this.#silent.has(index) && performance.now() - failedMs < ms)) continue;
-      if (best === undefined || failedMs < this.#failedMs[best]) best = index;
-    }
+    for (const [index, failedMs] of this.#failedMs.entries())
+      if (isAllowed(index) && (best === undefined || failedMs < this.#failedMs[best])) best = index;
     return best;
   }
 }
@@ -274,7 +291,7 @@ export class Client {
   }
 
   async put(key, value, { ttl, w, ifVersion, ifAbsent } = {}) {
-    const body = JSON.stringify({ value }, refuseNonFinite);
+    const body = JSON.stringify({ value }, refuseNonJson);
     return (await this.#request("PUT", keyTarget(key, { ttl, w }), conditions(ifVersion, ifAbsent), body)).version;
   }
 
@@ -437,7 +454,7 @@ export class Client {
       for (let step = 1; step <= this.#nodes.length && cache.error && !ended.aborted; step++) {
         const index = (this.#nodes.indexOf(node) + step) % this.#nodes.length;
         if (await this.#problemOf(this.#nodes[index], ended, undefined, (id) => (healthyIds[0] = id))) continue;
-        this.#choice.current = index;
+        this.#choice.use(index);
         return;
       }
     }

@@ -16,6 +16,7 @@ import ssl
 import struct
 import threading
 import time
+import weakref
 from typing import Any, NamedTuple
 from urllib.parse import quote, urlencode, urlsplit
 
@@ -23,8 +24,9 @@ _ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
 _SILENCE_SECONDS = 10  # A watch asks for a heartbeat every 2 seconds.
 _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _CHECK_SECONDS = 3
-_AVOID_SECONDS = 15  # New calls avoid a silent node for that long.
-_RETRY_SILENT_SECONDS = 2  # One repeated call in that time may try a silent node.
+_AVOID_SECONDS = 15  # An unknown outcome does not send new calls to a node that was silent within that time.
+_RETRY_SILENT_SECONDS = 2  # Once a node has been silent for that long, one repeated call in that time may try it.
+_SLOW_SECONDS = 0.5
 _MEMBER_TRIES_MAX = 32
 _NODES_TRIED_MIN = 6  # Also after the time is up: an access file can name two networks.
 _REREADS_MAX = 60  # How often a key is read again if it is missing after its `put`.
@@ -100,6 +102,19 @@ def _is_open(connection):
         return not selector.select(0)
 
 
+def _close_inherited_sockets():
+    """A forked child must neither read from its parent's connections nor keep them open."""
+    for sock in list(_sockets):
+        with contextlib.suppress(OSError):
+            os.close(sock.detach())
+    _sockets.clear()
+
+
+_sockets = weakref.WeakSet()
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_close_inherited_sockets)
+
+
 def _interrupt(sock):
     with contextlib.suppress(OSError):
         sock.shutdown(socket.SHUT_RDWR)
@@ -132,41 +147,58 @@ class _NodeChoice:
     """
 
     def __init__(self, count):
-        self.current = 0
+        self._current = 0
         self._reading = 0  # The node for plain reads. They also stay if a node reports an unknown outcome.
-        self._silent = set()  # The nodes whose last attempt got no answer.
+        self._silent = {}  # Since when no attempt at a node has got an answer.
         self._failed_at = [float("-inf")] * count  # An attempt at a silent node counts from its start.
 
     def choose(self, is_plain_read, failed):
-        index = self._reading if is_plain_read else self.current
+        index = self._reading if is_plain_read else self._current
         if index in failed:
-            index = self._find(failed, _RETRY_SILENT_SECONDS, index)
+            index = self._find(lambda each: each not in failed and not self._is_resting(each), index)
         if index in self._silent:
             self._failed_at[index] = time.monotonic()
         return index
 
+    def use(self, index):
+        self._note_answered(index)
+        self._current = index
+
     def note_served(self, index, failed):
-        self._silent.discard(index)
-        if self.current in failed:
-            self.current = index
-        if index == self.current or self._reading in failed:
+        self._note_answered(index)
+        if self._current in failed:
+            self._current = index
+        if index == self._current or self._reading in failed:
             self._reading = index
 
     def note_failed(self, index, error):
         is_silent = error.code == "unavailable"
-        self._failed_at[index] = time.monotonic()
-        (self._silent.add if is_silent else self._silent.discard)(index)
-        following = self._find({index}, _AVOID_SECONDS, self._find({index}, 0, index) if is_silent else index)
-        if index == self.current and (is_silent or isinstance(error, OutcomeUnknown)):
-            self.current = following
+        self._failed_at[index] = now = time.monotonic()
+        if is_silent:
+            self._silent.setdefault(index, now)
+        else:
+            self._note_answered(index)
+        fallback = self._find(lambda each: is_silent or now - self._failed_at[each] >= _AVOID_SECONDS, index)
+        following = self._find(lambda each: each != index and each not in self._silent, fallback)
+        if index == self._current and (is_silent or isinstance(error, OutcomeUnknown)):
+            self._current = following
         if index == self._reading and is_silent:
             self._reading = following
 
-    def _find(self, failed, seconds, fallback):
-        """Returns the node whose failure is oldest. Skips `failed`, and nodes that were silent within `seconds`."""
-        nodes = [index for index, failed_at in enumerate(self._failed_at)
-                 if index not in failed and (index not in self._silent or time.monotonic() - failed_at >= seconds)]
-        return min(nodes, key=self._failed_at.__getitem__, default=fallback)
+    def _note_answered(self, index):
+        self._silent.pop(index, None)
+        if self._current in self._silent:
+            self._current = index
+        if self._reading in self._silent:
+            self._reading = index
+
+    def _is_resting(self, index):
+        last = self._failed_at[index]
+        return time.monotonic() - last < _RETRY_SILENT_SECONDS <= last - self._silent.get(index, last)
+
+    def _find(self, is_allowed, fallback):
+        """Returns the allowed node whose failure is oldest."""
+        return min(filter(is_allowed, range(len(self._failed_at))), key=self._failed_at.__getitem__, default=fallback)
 
 
 class Client:
@@ -256,7 +288,7 @@ class Client:
         pause, failure, failed = 0.02, None, set()
         untried = min(len(self._nodes), max(_NODES_TRIED_MIN, len(self._nodes) // 2 + 1))
         while True:
-            index = self._choice.choose(is_plain_read, failed)
+            index, began = self._choice.choose(is_plain_read, failed), time.monotonic()
             if index in failed:
                 failed.clear()  # The next round begins.
             try:
@@ -270,6 +302,10 @@ class Client:
                 self._choice.note_failed(index, error)
                 failed.add(index)
                 failure = failure if isinstance(failure, OutcomeUnknown) else error
+            except BaseException:  # For example the caller's own time limit.
+                if time.monotonic() - began > _SLOW_SECONDS:
+                    self._choice.note_failed(index, Error("unavailable", "the call was interrupted"))
+                raise
             untried -= 1
             is_late = untried <= 0 and time.monotonic() >= deadline
             if isinstance(failure, OutcomeUnknown) and not is_repeatable or is_late:
@@ -291,6 +327,7 @@ class Client:
             connection = http.client.HTTPConnection(node.netloc, timeout=_ANSWER_SECONDS)
         try:
             connection.connect()
+            _sockets.add(connection.sock)
             # Closing drops unsent data. An abandoned write must not arrive later.
             connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
         except OSError as error:
@@ -386,12 +423,11 @@ class Cache:
     """A copy of all keys with a prefix, which a thread keeps current.
 
     An event only says which key to read again, so a late event cannot bring back an old value.
-    `error` is None, or says why the values may be old. The cache recovers by itself.
-    In a forked process, the first `get` or `snapshot` loads the keys again and starts a new thread.
+    In a forked process, the first use loads the keys again and starts a new thread.
     """
 
     def __init__(self, client, prefix, on_change):
-        self.error = None
+        self._error = None
         self._client = client
         self._prefix = prefix
         self._on_change = on_change or (lambda key, entry: None)
@@ -401,9 +437,15 @@ class Cache:
         self._healthy_id = None  # The member for the next watch.
         self._socket = None
         self._closed = threading.Event()
-        self._process = os.getpid()  # Where the thread runs.
-        self._forked_threads = {}  # By process. A lock would not do, because a fork can copy it while it is held.
+        self._process = os.getpid()
+        self._reloads = {}  # A thread and a deadline for each forked process. A fork could copy a held lock.
         threading.Thread(target=self._run, args=[client._at_any_node(self._load)], daemon=True).start()
+
+    @property
+    def error(self):
+        """None, or why the values may be old. The cache recovers by itself."""
+        self._resume_after_fork()
+        return self._error
 
     def get(self, key, default=None):
         """Returns a value from memory."""
@@ -419,31 +461,34 @@ class Cache:
     def close(self):
         """Stops watching."""
         self._closed.set()
-        if self._socket and self._process == os.getpid():
+        if self._socket and os.getpid() in (self._process, *self._reloads):
             _interrupt(self._socket)
 
     def _resume_after_fork(self):
         if self._process == os.getpid() or self._closed.is_set():
             return
-        thread = threading.Thread(target=self._run, args=[None], daemon=True)
-        if self._forked_threads.setdefault(os.getpid(), thread) is not thread:
-            return
-        self._socket, self._process = None, os.getpid()
-        self.error = loading = Error("unavailable", "the cache loads its keys again after a fork")
-        thread.start()
-        deadline = time.monotonic() + _ANSWER_SECONDS
-        while self.error is loading and time.monotonic() < deadline:
-            time.sleep(0.01)
+        new = threading.Thread(target=self._run, args=[None], daemon=True)
+        thread, deadline = self._reloads.setdefault(os.getpid(), (new, time.monotonic() + _ANSWER_SECONDS))
+        if thread is new:
+            self._socket, self._error = None, Error("loading", "the cache loads its keys again after a fork")
+            thread.start()
+        if thread is not threading.current_thread():
+            while (not thread.ident or getattr(self._error, "code", "") == "loading") and time.monotonic() < deadline:
+                time.sleep(0.01)
+            self._process = os.getpid()
 
     def _run(self, steps):
-        while not self._closed.is_set():
+        process = os.getpid()  # With gevent, a fork copies this thread. The copy must end.
+        while not self._closed.is_set() and process == os.getpid():
             try:
                 steps = steps or self._client._at_any_node(self._load)
                 next(steps, None)
             except Exception as error:
-                if getattr(error, "status", 0) == 401 and getattr(self.error, "status", 0) != 401:
+                if process != os.getpid():
+                    return
+                if getattr(error, "status", 0) == 401 and getattr(self._error, "status", 0) != 401:
                     logging.getLogger("dynakv").warning("the cache keeps old values: %s", error)
-                self.error, steps = error, None
+                self._error, steps = error, None
                 self._closed.wait(random.uniform(0.1, 1))
 
     def _load(self, node):
@@ -459,7 +504,7 @@ class Cache:
         listed = self._client._list(node, self._prefix, watched_id, lambda key: rereads.update({key: {"version": ""}}))
         self._floor = self._newest
         if self._apply(node, dict.fromkeys({**self._entries, **listed}, {}), listed, watched_id, is_listing=True):
-            self.error = self._client._problem_of(node, watched_id)
+            self._error = self._client._problem_of(node, watched_id)
         return rereads
 
     def _open_watch(self, node, method, target):
@@ -514,11 +559,12 @@ class Cache:
         nodes, healthy = self._client._nodes, []
         while not ended.wait(_CHECK_SECONDS):
             if (problem := self._client._problem_of(node, watched_id)) and not ended.is_set():
-                self.error = problem
+                self._error = problem
             for step in range(1, len(nodes) + 1):
                 index = (nodes.index(node) + step) % len(nodes)
-                if self.error and not ended.is_set() and not self._client._problem_of(nodes[index], None, healthy.append):
-                    self._client._choice.current, self._healthy_id = index, healthy[0]
+                if self._error and not ended.is_set() and not self._client._problem_of(nodes[index], None, healthy.append):
+                    self._client._choice.use(index)
+                    self._healthy_id = healthy[0]
                     return _interrupt(sock)
 
     def _apply(self, node, events, found, member=None, is_listing=False):
@@ -534,18 +580,18 @@ class Cache:
                 doubts[key] = needed
             else:
                 self._store(key, entry)
-        if self.error and not is_listing:
+        if self._error and not is_listing:
             return False
         try:
             # Another member may lack a delete that is older than the watch.
             found = self._client._read_many(node, doubts, member=member)
         except Exception as error:
-            self.error = error
+            self._error = error
             return False
         for key, entry in found.items():
             self._store(key, entry)
         if len(found) < len(doubts):
-            self.error = Error("unavailable", f"{node.netloc} did not return all values")
+            self._error = Error("unavailable", f"{node.netloc} did not return all values")
         return len(found) >= len(doubts)
 
     def _note_rereads(self, events, rereads):

@@ -174,7 +174,8 @@ class ClientTests:
         self.assertEqual([self.call("put", "k", value=1) for _ in range(3)], ["unknown", "unknown", "v"])
 
     def test_repeated_call_returns_to_node_that_gave_no_answer(self):
-        refusals = [(503, {"code": "not_ready", "request_id": "1"})] * 1000
+        self.command = ["env", "NO_RETRY=1", *self.command]
+        refusals = [(503, {"code": "not_ready", "request_id": "1"})] * 2
         servers = self.connect_to_script(None, *[(200, {"version": "v"})] * 2), self.connect_to_script(*refusals)
         self.connect(*[f"http://127.0.0.1:{server.server_port}" for server in servers])
         self.assertEqual([self.call("put", "k", value=value) for value in range(3)], ["unknown", "v", "v"])
@@ -459,9 +460,15 @@ class Python(ResettingClientTests, support.NodeTest):
         self.connect_to_script(handler=PortNode)
         port = self.call("get", "k")
         self.call("fork")
+        self.assertEqual(subprocess.check_output(["ss", "-Htnp", f"sport = :{port[0]}"]).count(b"pid="), 1)
         self.assertNotEqual(self.call("get", "k"), port)
         self.call("exit")
         self.assertEqual(self.call("get", "k"), port)
+
+    def test_interrupted_calls_leave_silent_node(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.connect_to_script(first_port=silent.getsockname()[1])
+        wait_for(lambda: self.call("getUntilCancelled", "k"), True)
 
     def test_cache_stays_current_in_child_and_parent(self):
         self.connect_to_cluster(1)
@@ -590,9 +597,11 @@ class JavaScript(ConcurrentClientTests, ResettingClientTests, support.NodeTest):
         self.connect_to_script()
         self.assertIn("TypeError", self.call("put", "k", value=1, ifVersion="v\n"))
 
-    def test_nan_is_refused(self):
+    def test_lossy_keys_and_values_are_refused(self):
         self.connect_to_script((200, {"version": "v"}))
         self.assertIn("TypeError", self.call("putNaN", "k"))
+        self.assertIn("TypeError", self.call("putMap", "k"))
+        self.assertIn("TypeError", self.call("put", {"id": 1}, value=1))
 
     def test_cache_survives_failing_callback(self):
         self.connect_to_script().stored = {"keys": [{"key": "throw", "value": 1, "version": "v"}]}

@@ -43,6 +43,7 @@ for await (const line of createInterface({ input: process.stdin })) {
       dns.lookup = (_, { all }, done) => setImmediate(done, null, all ? found : found[1].address, 4);
     },
     putNaN: () => client.put(key, [NaN]),
+    putMap: () => client.put(key, new Map([[1, 2]])),
     delete: () => client.delete(key, options),
     touch: () => client.touch(key, options.ttl),
     increment: () => client.update(key, (old = 0) => old + 1),

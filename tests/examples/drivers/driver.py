@@ -5,10 +5,23 @@ import json
 import os
 import pathlib
 import pickle
+import signal
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[3] / "clients/python"))
 import dynakv
+
+
+def get_until_cancelled(key):
+    signal.signal(signal.SIGALRM, signal.default_int_handler)
+    try:
+        signal.alarm(1)
+        client.get(key)
+        signal.alarm(0)
+        return True
+    except KeyboardInterrupt:
+        return False
+
 
 retry_seconds = 0 if "NO_RETRY" in os.environ else 120
 if sys.argv[1].endswith(".access"):
@@ -21,6 +34,7 @@ for line in sys.stdin:
     key, ttl, version = call["key"], call.get("ttl"), call.get("ifVersion")
     operations = {
         "get": lambda: client.get(key, r="quorum"),
+        "getUntilCancelled": lambda: get_until_cancelled(key),
         "put": lambda: client.put(key, call["value"], ttl=ttl, w=call.get("w"), if_version=version,
                                   if_absent=call.get("ifAbsent")),
         "delete": lambda: client.delete(key, w=call.get("w"), if_version=version),
