@@ -337,6 +337,7 @@ void MainWindowTest::refreshKeepsScrollPositionAndOpenKey()
     QVERIFY(m_driver->waitForValue("100"));
     auto &table = m_driver->keys();
     const QByteArray top = table.indexAt({1, 1}).data(KeyModel::KeyRole).toByteArray();
+    QVERIFY(top > "k:00000");
     m_cluster->putJson("k:zzz", "1");
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
     QVERIFY(m_driver->waitForKeys(201));

@@ -94,12 +94,18 @@ bool WindowDriver::scrollUntil(int count)
 bool WindowDriver::clickKey(const QByteArray &key)
 {
     auto &table = keys();
-    const auto row = [&] { return static_cast<KeyModel *>(table.model())->rowOf(key); };
-    if (!QTest::qWaitFor([&] { return row() >= 0; }, kPatienceMs))
+    QPoint point;
+    // The table can scroll to a new row only after its delayed layout.
+    const auto scrollToKey = [&] {
+        const int row = static_cast<KeyModel *>(table.model())->rowOf(key);
+        const QModelIndex index = table.model()->index(row, 0);
+        table.scrollTo(index);
+        point = table.visualRect(index).center();
+        return index.isValid() && table.viewport()->rect().contains(point);
+    };
+    if (!QTest::qWaitFor(scrollToKey, kPatienceMs))
         return false;
-    const QModelIndex index = table.model()->index(row(), 0);
-    table.scrollTo(index);
-    QTest::mouseClick(table.viewport(), Qt::LeftButton, {}, table.visualRect(index).center());
+    QTest::mouseClick(table.viewport(), Qt::LeftButton, {}, point);
     return true;
 }
 
