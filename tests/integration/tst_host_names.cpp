@@ -292,8 +292,11 @@ void TestHostNames::waitingLockFailsOverWithoutNameServer()
         QVERIFY(launch(machine, "0.0.0.0"));
     }
     QVERIFY(m_cluster->waitForLinks({0, 1, 2}));
-    QCOMPARE(m_cluster->ask(1, "PUT", "/key/l?w=all&ttl=600", R"({"value":{"holder":"x"}})").status,
-             200);
+    // The last node may still be joining.
+    const QByteArray held = R"({"value":{"holder":"x"}})";
+    QVERIFY(test::waitUntil(
+        [&] { return m_cluster->ask(1, "PUT", "/key/l?w=all&ttl=600", held).status == 200; },
+        30'000));
     const LocalNetwork::OnMachine at(network(), 2);
     const auto lock = test::startClient(QProcess::splitCommand(u"lock l --node=a:6660 -- true"),
                                         m_directory.path());
