@@ -41,7 +41,8 @@ const (
 	avoidTime        = 15 * time.Second // An unknown outcome does not send calls to a node that was silent this recently.
 	retrySilentTime  = 2 * time.Second  // After such a silence, one repeated call in that time may try the node.
 	reconnectTime    = time.Second      // Refusals close the idle connections once in that time, on average.
-	reconnectsMax    = 10               // In a row.
+	repeatTime       = time.Second / 10 // The same for the repeats of all calls. Each served call allows one more.
+	burstMax         = 10               // Reconnects or repeats in a row.
 	soonTime         = 10 * time.Second // The clock of this machine may be behind.
 	rereadsMax       = 60               // How often a key is read again if it is missing after its `put`.
 	nodesTriedMin    = 6                // Also after the time is up: an access file can name two networks.
@@ -153,7 +154,28 @@ type nodeChoice struct {
 	reading    int               // The node for plain reads. They also stay if a node reports an unknown outcome.
 	silent     map[int]time.Time // Since when no attempt at a node has got an answer.
 	failedAt   []time.Time       // An attempt at a silent node counts from its start.
-	reconnects time.Time         // Each reconnect after a refusal moves this time ahead by reconnectTime.
+	reconnects rateLimit
+	repeats    rateLimit
+}
+
+// rateLimit allows burstMax events in a row, and then one for each interval.
+type rateLimit struct{ next time.Time }
+
+func (r *rateLimit) take(interval time.Duration) bool {
+	if ahead := time.Until(r.next); ahead > burstMax*interval {
+		return false
+	} else if ahead < 0 {
+		r.next = time.Now()
+	}
+	r.next = r.next.Add(interval)
+	return true
+}
+
+// takeRepeat returns whether a call that has tried enough nodes may try again now.
+func (n *nodeChoice) takeRepeat() bool {
+	n.Lock()
+	defer n.Unlock()
+	return n.repeats.take(repeatTime)
 }
 
 // find returns the allowed node whose failure is oldest.
@@ -214,6 +236,7 @@ func (n *nodeChoice) noteServed(index int, failed nodeSet) {
 	n.Lock()
 	defer n.Unlock()
 	n.noteAnswered(index)
+	n.repeats.next = n.repeats.next.Add(-repeatTime)
 	if failed[n.current] {
 		n.current = index
 	}
@@ -245,14 +268,7 @@ func (n *nodeChoice) noteFailed(index int, failure *Error) bool {
 	if index == n.reading && isSilent {
 		n.reading = next
 	}
-	if isSilent || failure.Code == "overload" || n.reconnects.Sub(now) > reconnectsMax*reconnectTime {
-		return isSilent
-	}
-	if n.reconnects.Before(now) {
-		n.reconnects = now
-	}
-	n.reconnects = n.reconnects.Add(reconnectTime)
-	return true
+	return isSilent || failure.Code != "overload" && n.reconnects.take(reconnectTime)
 }
 
 // dial opens a connection that drops unsent data when it closes. An abandoned write must not arrive later.
@@ -435,9 +451,13 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 	return answer, err
 }
 
+func (c *Client) hasTriedEnough(failed int) bool {
+	return failed >= len(c.Nodes) || failed >= nodesTriedMin && failed > len(c.Nodes)/2
+}
+
 // isLate returns whether a call gives up after that many nodes have failed.
 func (c *Client) isLate(failed int, deadline time.Time) bool {
-	return (failed >= len(c.Nodes) || failed >= nodesTriedMin && failed > len(c.Nodes)/2) && time.Now().After(deadline)
+	return c.hasTriedEnough(failed) && time.Now().After(deadline)
 }
 
 // takeTurn waits for room in q. It returns false if the call gives up.
@@ -495,6 +515,15 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 	var last *Error // An unknown outcome stays.
 	q, tried, failed := &c.queues[kind], 0, nodeSet{}
 	for pause := 20 * time.Millisecond; ctx.Err() == nil; sleepUpTo(ctx, pause) {
+		if pause < time.Second {
+			pause *= 2
+		}
+		if c.hasTriedEnough(tried) && !c.choice.takeRepeat() {
+			if c.isLate(tried, deadline) {
+				return last
+			}
+			continue
+		}
 		isFull := q.turns != nil && len(q.turns) == cap(q.turns)
 		if q.turns != nil && !c.takeTurn(ctx, q, &deadline) {
 			if last == nil {
@@ -541,9 +570,6 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 		tried++
 		if last.Is(ErrOutcomeUnknown) && kind != renewal || c.isLate(tried, deadline) {
 			return last
-		}
-		if pause < time.Second {
-			pause *= 2
 		}
 	}
 	if last == nil {

@@ -104,7 +104,7 @@ func TestRefusalsReconnectOnlyAtFirst(t *testing.T) {
 			count++
 		}
 	}
-	if count < reconnectsMax || count > 500 {
+	if count < burstMax || count > 500 {
 		t.Errorf("%d reconnects", count)
 	}
 }

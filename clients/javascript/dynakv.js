@@ -8,6 +8,7 @@ const SILENCE_MS = 10000; // A watch asks for a heartbeat every 2 seconds.
 const CHECK_MS = 3000;
 const AVOID_MS = 15_000; // An unknown outcome does not send new calls to a node that was silent within that time.
 const RETRY_SILENT_MS = 2000; // Once a node has been silent for that long, one repeated call in that time may try it.
+const REPEATS_PER_SECOND = 10; // Of all calls together. Each served call allows one more.
 const RECONNECT_MS = 50; // Refusals replace at most one connection to a node in that time.
 const MEMBER_TRIES_MAX = 32;
 const NODES_TRIED_MIN = 6; // Also after the time is up: an access file can name two networks.
@@ -200,6 +201,7 @@ class NodeChoice {
   #reading = 0; // The node for plain reads. They also stay if a node reports an unknown outcome.
   #silent = new Map(); // Since when no attempt at a node has got an answer.
   #failedMs; // An attempt at a silent node counts from its start.
+  #repeatsMs = -Infinity; // A time that each repeat moves ahead.
 
   constructor(count) {
     this.#failedMs = Array(count).fill(-Infinity);
@@ -212,12 +214,20 @@ class NodeChoice {
     return index;
   }
 
+  // Returns whether a call that has tried enough nodes may try again now.
+  takeRepeat() {
+    if (this.#repeatsMs > performance.now() + 1000) return false;
+    this.#repeatsMs = Math.max(this.#repeatsMs, performance.now()) + 1000 / REPEATS_PER_SECOND;
+    return true;
+  }
+
   use(index) {
     this.#noteAnswered(index);
     this.#current = index;
   }
 
   noteServed(index, failed) {
+    this.#repeatsMs -= 1000 / REPEATS_PER_SECOND;
     this.#noteAnswered(index);
     if (failed.has(this.#current)) this.#current = index;
     if (index === this.#current || failed.has(this.#reading)) this.#reading = index;
@@ -500,7 +510,7 @@ export class Client {
     const toTry = Math.min(this.#nodes.length, Math.max(NODES_TRIED_MIN, Math.floor(this.#nodes.length / 2) + 1));
     let untried = toTry;
     let failure;
-    for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
+    for (let pauseMs = 20; ; ) {
       const queuedMs = performance.now();
       if (await turns.take()) {
         deadline += Math.max(turns.servedMs - queuedMs, 0); // Waiting behind served calls is no retry time.
@@ -527,9 +537,13 @@ export class Client {
       } finally {
         turns.release();
       }
-      const isLate = --untried <= 0 && performance.now() >= deadline;
-      if ((failure instanceof OutcomeUnknown && !isUrgent) || isLate) throw failure;
-      await sleepUpTo(pauseMs);
+      if (failure instanceof OutcomeUnknown && !isUrgent) throw failure;
+      untried--;
+      do {
+        if (untried <= 0 && performance.now() >= deadline) throw failure;
+        await sleepUpTo(pauseMs);
+        pauseMs = Math.min(2 * pauseMs, 1000);
+      } while (untried <= 0 && !this.#choice.takeRepeat());
     }
   }
 

@@ -26,6 +26,7 @@ _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _CHECK_SECONDS = 3
 _AVOID_SECONDS = 15  # An unknown outcome does not send new calls to a node that was silent within that time.
 _RETRY_SILENT_SECONDS = 2  # Once a node has been silent for that long, one repeated call in that time may try it.
+_REPEATS_PER_SECOND = 10  # Of all calls together. Each served call allows one more.
 _SLOW_SECONDS = 0.5
 _MEMBER_TRIES_MAX = 32
 _NODES_TRIED_MIN = 6  # Also after the time is up: an access file can name two networks.
@@ -151,6 +152,7 @@ class _NodeChoice:
         self._reading = 0  # The node for plain reads. They also stay if a node reports an unknown outcome.
         self._silent = {}  # Since when no attempt at a node has got an answer.
         self._failed_at = [float("-inf")] * count  # An attempt at a silent node counts from its start.
+        self._repeats = float("-inf")  # A time that each repeat moves ahead.
 
     def choose(self, is_plain_read, failed):
         index = self._reading if is_plain_read else self._current
@@ -160,12 +162,21 @@ class _NodeChoice:
             self._failed_at[index] = time.monotonic()
         return index
 
+    def take_repeat(self):
+        """Returns whether a call that has tried enough nodes may try again now."""
+        now = time.monotonic()
+        if self._repeats > now + 1:
+            return False
+        self._repeats = max(self._repeats, now) + 1 / _REPEATS_PER_SECOND
+        return True
+
     def use(self, index):
         self._note_answered(index)
         self._current = index
 
     def note_served(self, index, failed):
         self._note_answered(index)
+        self._repeats -= 1 / _REPEATS_PER_SECOND
         if self._current in failed:
             self._current = index
         if index == self._current or self._reading in failed:
@@ -214,7 +225,8 @@ class Client:
         self._headers = {"Authorization": f"Bearer {token.strip()}"} if token else {}
         if cluster:
             self._headers["DynaKV-Cluster"] = cluster.strip()
-        self._tls = tls
+        is_secure = any(node.scheme == "https" for node in self._nodes)
+        self._tls = tls or (ssl.create_default_context() if is_secure else None)  # Too slow for each connection.
         self._retry_seconds = retry_seconds
         self._choice = _NodeChoice(len(self._nodes))
         self._idle = {node: [] for node in self._nodes}
@@ -307,11 +319,15 @@ class Client:
                     self._choice.note_failed(index, Error("unavailable", "the call was interrupted"))
                 raise
             untried -= 1
-            is_late = untried <= 0 and time.monotonic() >= deadline
-            if isinstance(failure, OutcomeUnknown) and not is_repeatable or is_late:
+            if isinstance(failure, OutcomeUnknown) and not is_repeatable:
                 raise failure
-            time.sleep(random.uniform(pause / 2, pause))
-            pause = min(2 * pause, 1)
+            while True:
+                if untried <= 0 and time.monotonic() >= deadline:
+                    raise failure
+                time.sleep(random.uniform(pause / 2, pause))
+                pause = min(2 * pause, 1)
+                if untried > 0 or self._choice.take_repeat():
+                    break
 
     def _connect(self, node):
         with contextlib.suppress(IndexError):

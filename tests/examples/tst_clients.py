@@ -14,6 +14,7 @@ import ssl
 import subprocess
 import sys
 import threading
+import time
 
 import support
 from support import ADDRESSES, wait_for
@@ -536,6 +537,13 @@ class ConcurrentClientTests(ClientTests):
         arrived, _ = self.start_held_burst(200)
         self.assertEqual(self.call("put", "k", value=1), "v")
         self.assertLess(len(arrived), 400)
+
+    def test_calls_share_their_repeats_during_outage(self):
+        began = time.monotonic()
+        arrived, release = self.start_held_burst(503)
+        release.set()
+        wait_for(lambda: len(arrived) >= 620, True)
+        self.assertLess(len(arrived), 512 + 10 * (time.monotonic() - began))  # Holds on a machine of any speed.
 
     def test_waiting_calls_give_up_when_all_nodes_fail(self):
         self.command = ["env", "NO_RETRY=1", *self.command]

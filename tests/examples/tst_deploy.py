@@ -70,8 +70,11 @@ class Deploy(support.NodeTest):
 
     def test_haproxy_passes_keys_and_events_and_avoids_lost_node(self):
         install("haproxy.cfg")
-        curl, _ = self.check_proxy("haproxy", "-q", "-n", "100", "-f", "haproxy.cfg")
+        curl, nodes = self.check_proxy("haproxy", "-q", "-n", "100", "-f", "haproxy.cfg")
         wait_for(lambda: shell(curl + "/key/a//b"), '{"value":1}')
+        for node in nodes:
+            node.kill()
+        wait_for(lambda: '"code":"overload"' in shell(curl + "/version"), True)
 
     def test_nginx_passes_keys_and_events_and_avoids_lost_node(self):
         paths = "".join(f"{name}_temp_path .;" for name in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
