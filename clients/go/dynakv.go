@@ -518,7 +518,7 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 		if pause < time.Second {
 			pause *= 2
 		}
-		if c.hasTriedEnough(tried) && !c.choice.takeRepeat() {
+		if kind != renewal && c.hasTriedEnough(tried) && !c.choice.takeRepeat() {
 			if c.isLate(tried, deadline) {
 				return last
 			}

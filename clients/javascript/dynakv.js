@@ -543,7 +543,7 @@ export class Client {
         if (untried <= 0 && performance.now() >= deadline) throw failure;
         await sleepUpTo(pauseMs);
         pauseMs = Math.min(2 * pauseMs, 1000);
-      } while (untried <= 0 && !this.#choice.takeRepeat());
+      } while (untried <= 0 && !isUrgent && !this.#choice.takeRepeat());
     }
   }
 

@@ -326,7 +326,7 @@ class Client:
                     raise failure
                 time.sleep(random.uniform(pause / 2, pause))
                 pause = min(2 * pause, 1)
-                if untried > 0 or self._choice.take_repeat():
+                if untried > 0 or is_repeatable or self._choice.take_repeat():
                     break
 
     def _connect(self, node):

@@ -507,7 +507,7 @@ class ConcurrentClientTests(ClientTests):
         self.assertEqual(self.call("countServed"), 500)
         self.assertFalse(too_many.is_set())
 
-    def start_held_burst(self, status):
+    def start_held_burst(self, status, *refusals):
         """Starts 500 reads at one node. Returns those that have arrived, and an event that lets the node answer."""
         arrived, release = [], threading.Event()
         self.addCleanup(release.set)
@@ -521,7 +521,7 @@ class ConcurrentClientTests(ClientTests):
                 with contextlib.suppress(ConnectionError):
                     self.answer(status, self.server.stored)
 
-        server = self.connect_to_script((200, {"version": "v"}), handler=HeldNode)
+        server = self.connect_to_script(*refusals, (200, {"version": "v"}), handler=HeldNode)
         server.socket.listen(500)
         self.connect(f"http://127.0.0.1:{server.server_port}")
         self.call("startMany", "k")
@@ -544,6 +544,12 @@ class ConcurrentClientTests(ClientTests):
         release.set()
         wait_for(lambda: len(arrived) >= 620, True)
         self.assertLess(len(arrived), 512 + 10 * (time.monotonic() - began))  # Holds on a machine of any speed.
+
+    def test_touch_does_not_compete_for_repeats(self):
+        arrived, release = self.start_held_burst(503, *[(503, {"code": "not_ready", "request_id": "1"})] * 8)
+        release.set()
+        wait_for(lambda: len(arrived) >= 520, True)
+        self.assertIs(self.call("touch", "k", ttl=60), True)
 
     def test_waiting_calls_give_up_when_all_nodes_fail(self):
         self.command = ["env", "NO_RETRY=1", *self.command]
