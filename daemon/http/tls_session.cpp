@@ -28,6 +28,8 @@ constexpr qsizetype kBytesPerCall = qsizetype{256} << 10;
 /// handshake, are tiny but cost as much time as several requests. A client needs new keys only
 /// after millions of records.
 constexpr int kHandshakeMessagesMax = 20;
+/// A hello that has waited this long gets no answer if its client has left.
+constexpr int kStaleHelloMs = 500;
 
 using Wire = TlsSession::Wire;
 
@@ -169,6 +171,9 @@ Transfer TlsSession::receive(char *data, qsizetype bytesMax)
         const Transfer ignored = net::receive(m_wire->descriptor, data, bytesMax);
         return ignored.outcome == Outcome::Done ? Transfer{Outcome::WouldBlock, 0} : ignored;
     }
+    // Otherwise a node that is behind works only for clients that have left, and never catches up.
+    if (m_wire->guard && net::isAbandoned(m_wire->descriptor, kStaleHelloMs))
+        return {Outcome::Failed, 0};
     m_wire->readBytes = 0;
     qsizetype done = 0;
     while (done < bytesMax) {

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/http/tls_session.h"
+#include "shared/net/native_socket.h"
 #include "tests/daemon/rest/raw_client.h"
 #include "tests/daemon/rest/server_fixture.h"
 
+#include <QTcpServer>
 #include <QTcpSocket>
 #include <QTest>
 
@@ -102,6 +105,7 @@ public:
             m_socket.readAll();
         return m_socket.state() == QAbstractSocket::UnconnectedState;
     }
+    void closeWriting() { net::closeWriting(m_socket.socketDescriptor()); }
     void close() { m_socket.disconnectFromHost(); }
 
 private:
@@ -144,6 +148,7 @@ private Q_SLOTS:
     void announcedLargeHelloIsCut();
     void unfinishedRenegotiationIsCut();
     void waitingHandshakesCostNoKeptConnection();
+    void oldHelloIsAnsweredOnlyIfClientWaits();
     void onlyFastKeyExchangesAreAccepted_data();
     void onlyFastKeyExchangesAreAccepted();
 };
@@ -293,6 +298,30 @@ void TestTlsRecords::waitingHandshakesCostNoKeptConnection()
         kept.send(kept.encrypt(getRequest("/livez")));
         QVERIFY(kept.receive().startsWith("HTTP/1.1 200"));
     }
+}
+
+void TestTlsRecords::oldHelloIsAnsweredOnlyIfClientWaits()
+{
+#ifdef Q_OS_LINUX
+    QTcpServer server;
+    QVERIFY(server.listen(QHostAddress::LocalHost));
+    for (const bool hasLeft : {false, true}) {
+        RecordClient client(server.serverPort());
+        client.send(client.hello());
+        if (hasLeft)
+            client.closeWriting();
+        QVERIFY(server.waitForNewConnection(30'000));
+        const qintptr descriptor = server.nextPendingConnection()->socketDescriptor();
+        QTest::qSleep(1000); // Without an event loop, Qt does not read the hello.
+        http::TlsSession session(encrypted({}).door.tls->context(), descriptor);
+        char byte = 0;
+        QCOMPARE(session.receive(&byte, 1).outcome == net::Outcome::Failed, hasLeft);
+        const bool isHelloUnread = net::receive(descriptor, &byte, 1).bytes == 1;
+        QCOMPARE(isHelloUnread, hasLeft);
+    }
+#else
+    QSKIP("only Linux tells how long a hello has waited");
+#endif
 }
 
 void TestTlsRecords::onlyFastKeyExchangesAreAccepted_data()
