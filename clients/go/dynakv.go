@@ -22,6 +22,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"sort"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -38,8 +39,9 @@ const (
 	attemptTimeMin   = time.Second      // After a queue was too long, a waiting call with less time left is not sent.
 	idleTime         = 30 * time.Second // A node closes an idle connection after 75 seconds.
 	checkTime        = 3 * time.Second
-	avoidTime        = 15 * time.Second // An unknown outcome does not send calls to a node that was silent this recently.
-	retrySilentTime  = 2 * time.Second  // After such a silence, one repeated call in that time may try the node.
+	patienceTime     = time.Second / 4 // For a probe, before the next node gets one (RFC 8305).
+	probePauseTime   = time.Second     // Between the starts of two probes of a node that does not answer.
+	pollTime         = time.Second / 100
 	reconnectTime    = time.Second      // Refusals close the idle connections once in that time, on average.
 	repeatTime       = time.Second / 10 // The same for the repeats of all calls. Each served call allows one more.
 	burstMax         = 10               // Reconnects or repeats in a row.
@@ -103,7 +105,6 @@ type Client struct {
 	Transport *http.Transport
 	choice    nodeChoice
 	queues    [callKinds]queue
-	probes    sync.Map // Has the index of each node whose probe runs.
 }
 
 // Each kind of call has its own queue, so that reads and renewals do not wait behind writes that hang.
@@ -128,6 +129,12 @@ type queue struct {
 	expired time.Time     // When the context of a call last expired after it had waited for its turn.
 }
 
+func (q *queue) release() {
+	if q.turns != nil {
+		<-q.turns
+	}
+}
+
 func (q *queue) noteExpired() {
 	q.Lock()
 	defer q.Unlock()
@@ -146,14 +153,27 @@ func (q *queue) note(node int, isServed bool) {
 	}
 }
 
+type nodeState struct {
+	isAlive            bool // The node has answered, and there was no reason for doubt since then.
+	isDead             bool // Its last probe got no answer.
+	runningProbes      int
+	failedAt, probedAt time.Time
+}
+
+func (s *nodeState) patience() time.Duration {
+	if s.isDead {
+		return patienceTime / 10
+	}
+	return patienceTime
+}
+
 // nodeChoice chooses the index of the node for each attempt. The set failed has the nodes at which a call has failed.
 // A refusal may concern only one call. So new calls stay at their node until another node serves that call.
 type nodeChoice struct {
 	sync.Mutex
 	current    int
-	reading    int               // The node for plain reads. They also stay if a node reports an unknown outcome.
-	silent     map[int]time.Time // Since when no attempt at a node has got an answer.
-	failedAt   []time.Time       // An attempt at a silent node counts from its start.
+	reading    int // The node for plain reads. They also stay if a node reports an unknown outcome.
+	nodes      []nodeState
 	reconnects rateLimit
 	repeats    rateLimit
 }
@@ -178,51 +198,102 @@ func (n *nodeChoice) takeRepeat() bool {
 	return n.repeats.take(repeatTime)
 }
 
-// find returns the allowed node whose failure is oldest.
-func (n *nodeChoice) find(fallback int, isAllowed func(int) bool) int {
-	best, isFound := fallback, false
-	for index, at := range n.failedAt {
-		if isAllowed(index) && (!isFound || at.Before(n.failedAt[best])) {
-			best, isFound = index, true
-		}
+// sorted returns all indexes. Those in last come last. Otherwise first leads, and then the oldest failure.
+func (n *nodeChoice) sorted(first int, last nodeSet) []int {
+	order := make([]int, len(n.nodes))
+	for index := range order {
+		order[index] = index
 	}
-	return best
-}
-
-func (n *nodeChoice) isSilent(index int) bool { return !n.silent[index].IsZero() }
-
-func (n *nodeChoice) isResting(index int) bool {
-	last := n.failedAt[index]
-	return n.isSilent(index) && time.Since(last) < retrySilentTime && last.Sub(n.silent[index]) >= retrySilentTime
+	sort.SliceStable(order, func(i, j int) bool {
+		a, b := order[i], order[j]
+		if last[a] != last[b] {
+			return last[b]
+		}
+		return b != first && (a == first || n.nodes[a].failedAt.Before(n.nodes[b].failedAt))
+	})
+	return order
 }
 
 func (n *nodeChoice) noteAnswered(index int) {
-	delete(n.silent, index)
-	if n.isSilent(n.current) {
-		n.current = index
-	}
-	if n.isSilent(n.reading) {
-		n.reading = index
+	n.nodes[index].isAlive, n.nodes[index].isDead = true, false
+}
+
+func (n *nodeChoice) replaceUnlessAlive(old, next int) {
+	for _, used := range []*int{&n.current, &n.reading} {
+		if *used == old && !n.nodes[old].isAlive {
+			*used = next
+		}
 	}
 }
 
-func (n *nodeChoice) choose(count int, kind callKind, failed nodeSet) int {
+// choose returns the best node that is alive, if any, and whether the caller should rather wait for a probe.
+func (n *nodeChoice) choose(now time.Time, count int, kind callKind, failed nodeSet, probe func(int)) (int, bool) {
 	n.Lock()
 	defer n.Unlock()
-	if n.silent == nil {
-		n.silent, n.failedAt = map[int]time.Time{}, make([]time.Time, count)
+	if n.nodes == nil {
+		n.nodes = make([]nodeState, count)
+		n.nodes[0].isAlive = true
 	}
-	index := n.current
+	first := n.current
 	if kind == plainRead {
-		index = n.reading
+		first = n.reading
 	}
-	if failed[index] {
-		index = n.find(index, func(each int) bool { return !failed[each] && !n.isResting(each) })
+	if n.nodes[first].isAlive && !failed[first] {
+		return first, false
 	}
-	if n.isSilent(index) {
-		n.failedAt[index] = time.Now()
+	order := n.sorted(first, failed)
+	for _, index := range order {
+		node := &n.nodes[index]
+		if node.isAlive {
+			n.replaceUnlessAlive(first, index)
+			return index, false
+		}
+		if now.Sub(node.probedAt) >= probePauseTime || node.runningProbes == 0 && !node.isDead {
+			node.probedAt = now
+			node.runningProbes++
+			go probe(index)
+		}
+		if node.runningProbes == 1 && now.Sub(node.probedAt) < node.patience() {
+			return index, true
+		}
 	}
-	return index
+	for _, index := range order {
+		if n.nodes[index].runningProbes == 0 {
+			return index, false // An attempt costs little at a node whose probe has failed at once.
+		}
+	}
+	return order[0], true
+}
+
+func (n *nodeChoice) doAllHang() bool {
+	n.Lock()
+	defer n.Unlock()
+	for _, node := range n.nodes {
+		if !node.isDead || node.runningProbes < 2 {
+			return false
+		}
+	}
+	return true
+}
+
+func (n *nodeChoice) countFailedOrDead(failed nodeSet) (count int) {
+	n.Lock()
+	defer n.Unlock()
+	for index, node := range n.nodes {
+		if node.isDead || failed[index] {
+			count++
+		}
+	}
+	return count
+}
+
+func (n *nodeChoice) noteProbed(index int, isAnswered bool) {
+	n.Lock()
+	defer n.Unlock()
+	node := &n.nodes[index]
+	node.isAlive = node.isAlive || isAnswered
+	node.isDead = !node.isAlive
+	node.runningProbes--
 }
 
 func (n *nodeChoice) use(index int) {
@@ -249,26 +320,23 @@ func (n *nodeChoice) noteServed(index int, failed nodeSet) {
 func (n *nodeChoice) noteFailed(index int, failure *Error) bool {
 	n.Lock()
 	defer n.Unlock()
-	isSilent := failure.Code == "unavailable"
-	now := time.Now()
-	n.failedAt[index] = now
-	if !isSilent {
-		n.noteAnswered(index)
-	} else if !n.isSilent(index) {
-		n.silent[index] = now
+	n.nodes[index].failedAt = time.Now()
+	isUsed := func(each int) bool { return each == n.current || each == n.reading }
+	wasUsed, next := isUsed(index), n.sorted(index, nodeSet{index: true})[0]
+	if failure.Code == "unavailable" {
+		for each := range n.nodes {
+			if each == index || wasUsed && !isUsed(each) { // The same fault may have hit the other nodes.
+				n.nodes[each].isAlive = false
+			}
+		}
+		n.replaceUnlessAlive(index, next)
+		return wasUsed // Late failures must not disturb the node that has taken over.
 	}
-	if index != n.current && index != n.reading {
-		return false // Late failures must not disturb the node that has taken over.
-	}
-	fallback := n.find(index, func(each int) bool { return isSilent || now.Sub(n.failedAt[each]) >= avoidTime })
-	next := n.find(fallback, func(each int) bool { return each != index && !n.isSilent(each) })
-	if index == n.current && (isSilent || failure.Is(ErrOutcomeUnknown)) {
+	n.noteAnswered(index)
+	if index == n.current && failure.Is(ErrOutcomeUnknown) {
 		n.current = next
 	}
-	if index == n.reading && isSilent {
-		n.reading = next
-	}
-	return isSilent || failure.Code != "overload" && n.reconnects.take(reconnectTime)
+	return wasUsed && failure.Code != "overload" && n.reconnects.take(reconnectTime)
 }
 
 // dial opens a connection that drops unsent data when it closes. An abandoned write must not arrive later.
@@ -482,22 +550,31 @@ func (c *Client) takeTurn(ctx context.Context, q *queue, deadline *time.Time) bo
 	// A request that expires costs its connection. If each call got its turn just before its end, none would succeed.
 	end, hasEnd := ctx.Deadline()
 	isHopeless := hasEnd && time.Until(end) < attemptTimeMin && !q.expired.Before(queued)
-	if isHopeless || c.isLate(len(q.failed), *deadline) {
-		<-q.turns
+	if isHopeless || q.failed != nil && c.isLate(c.choice.countFailedOrDead(q.failed), *deadline) {
+		q.release()
 		return false
 	}
 	return true
 }
 
-// probe asks a node whether it is really silent. The caller may only have given it too little time.
 func (c *Client) probe(index int) {
-	if _, isRunning := c.probes.LoadOrStore(index, true); isRunning {
-		return
+	err := c.send(context.Background(), "GET", strings.TrimSuffix(c.Nodes[index], "/")+"/livez", nil, nil)
+	_, isOfNode := err.(*Error)
+	c.choice.noteProbed(index, err == nil || isOfNode)
+}
+
+// choose returns the node for an attempt, or false if the call gives up.
+func (c *Client) choose(ctx context.Context, kind callKind, failed nodeSet, deadline time.Time) (int, bool) {
+	for pause := pollTime; ctx.Err() == nil; sleepUpTo(ctx, pause) {
+		index, waits := c.choice.choose(time.Now(), len(c.Nodes), kind, failed, c.probe)
+		if !waits || !time.Now().Before(deadline) {
+			return index, !waits || !c.choice.doAllHang()
+		}
+		if pause < patienceTime {
+			pause += pause / 10
+		}
 	}
-	defer c.probes.Delete(index)
-	if c.send(context.Background(), "GET", strings.TrimSuffix(c.Nodes[index], "/")+"/livez", nil, nil) == nil {
-		c.choice.noteServed(index, nil)
-	}
+	return 0, false
 }
 
 // atAnyNode repeats attempt until a node answers.
@@ -525,13 +602,19 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 			continue
 		}
 		isFull := q.turns != nil && len(q.turns) == cap(q.turns)
-		if q.turns != nil && !c.takeTurn(ctx, q, &deadline) {
+		index, isChosen := 0, false
+		if q.turns == nil || c.takeTurn(ctx, q, &deadline) {
+			if index, isChosen = c.choose(ctx, kind, failed, deadline); !isChosen {
+				q.release()
+			}
+		}
+		if !isChosen {
 			if last == nil {
 				last = &Error{Status: 503, Code: "unavailable", Detail: "the request was not sent: earlier ones hang or fail"}
 			}
 			break
 		}
-		index, began := c.choice.choose(len(c.Nodes), kind, failed), time.Now()
+		began := time.Now()
 		if failed[index] {
 			failed = nodeSet{} // The next round begins.
 		}
@@ -540,9 +623,7 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 		if hasExpired && isFull {
 			q.noteExpired()
 		}
-		if q.turns != nil {
-			<-q.turns
-		}
+		q.release()
 		var failure *Error
 		if err == nil || errors.As(err, &failure) && failure.Status != 503 && failure.Code != "other_cluster" {
 			q.note(index, true)
@@ -559,9 +640,6 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 			q.note(index, false)
 			if c.choice.noteFailed(index, failure) {
 				c.Transport.CloseIdleConnections()
-				if ctx.Err() != nil {
-					go c.probe(index)
-				}
 			}
 		}
 		if last == nil || !last.Is(ErrOutcomeUnknown) && (ctx.Err() == nil || failure.Is(ErrOutcomeUnknown)) {
@@ -896,7 +974,7 @@ func (c *Cache) monitor(ctx context.Context, node, watchedID string) {
 		if _, err := c.client.problemOf(ctx, node, watchedID); err != nil && ctx.Err() == nil {
 			c.setErr(err)
 		}
-		current := c.client.choice.choose(len(nodes), cacheLoad, nil)
+		current, _ := c.client.choice.choose(time.Now(), len(nodes), cacheLoad, nil, c.client.probe)
 		for step := 1; step <= len(nodes) && c.Err() != nil; step++ {
 			index := (current + step) % len(nodes)
 			if id, err := c.client.problemOf(ctx, strings.TrimSuffix(nodes[index], "/"), ""); err == nil {

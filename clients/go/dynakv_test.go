@@ -41,6 +41,7 @@ func TestHurriedCallIsDroppedOnlyBehindExpiredCall(t *testing.T) {
 		c, turns := New("http://a", "http://b"), make(chan struct{}, 1)
 		c.queues[otherCall].turns = turns
 		turns <- struct{}{}
+		c.choice = nodeChoice{reading: 1, nodes: []nodeState{{isAlive: true}, {isAlive: true}}} // No probes.
 		var second chan error
 		first := enqueue(c, func(ctx *hurried) error {
 			second = enqueue(c, func(*hurried) error { return nil })
@@ -73,6 +74,7 @@ func TestLateFailureKeepsNodeThatTookOver(t *testing.T) {
 
 func TestCallThatExpiresInLateAttemptKeepsNode(t *testing.T) {
 	c, attempts := New("http://a", "http://b"), 0
+	c.choice.nodes = []nodeState{{isAlive: true}, {isAlive: true}}
 	ctx := &hurried{Context: context.Background(), waits: make(chan struct{}, 10)}
 	c.atAnyNode(ctx, otherCall, func(node string) error {
 		if attempts++; attempts > 5 && node == "http://a" {
@@ -86,21 +88,44 @@ func TestCallThatExpiresInLateAttemptKeepsNode(t *testing.T) {
 	}
 }
 
-func TestOnlyLongSilenceKeepsRepeatedCallsAway(t *testing.T) {
-	for silence, expected := range map[time.Duration]int{0: 1, time.Minute: 0} {
-		last := time.Now().Add(time.Hour)
-		choice := nodeChoice{silent: map[int]time.Time{1: last.Add(-silence)}, failedAt: []time.Time{last, last}}
-		if index := choice.choose(2, otherCall, nodeSet{0: true}); index != expected {
-			t.Errorf("after a silence of %v, the call went to node %d", silence, index)
+func ignoreProbe(int) {}
+
+func TestEachSilentAddressCostsOnePatience(t *testing.T) {
+	choice, now := nodeChoice{nodes: make([]nodeState, 3)}, time.Now()
+	expect := func(pause time.Duration, node int, shouldWait bool) {
+		t.Helper()
+		now = now.Add(pause)
+		if index, waits := choice.choose(now, 3, otherCall, nil, ignoreProbe); index != node || waits != shouldWait {
+			t.Fatalf("node %d, waits: %v", index, waits)
+		}
+	}
+	expect(0, 0, true)
+	expect(patienceTime/2, 0, true)
+	expect(patienceTime/2, 1, true)
+	expect(patienceTime, 2, true)
+	choice.noteProbed(1, true) // A late answer counts.
+	expect(0, 1, false)
+	choice.noteProbed(0, true)
+	expect(time.Hour, 1, false)
+}
+
+func TestLateCallGivesUpUnsentOnlyIfAllNodesHang(t *testing.T) {
+	for _, isDead := range []bool{false, true} {
+		c, isSent := New("http://a"), false
+		c.RetryTime = 0
+		c.choice.nodes = []nodeState{{isDead: isDead, runningProbes: 2, probedAt: time.Now().Add(time.Hour)}}
+		err := c.atAnyNode(context.Background(), otherCall, func(string) error { isSent = true; return nil })
+		if isSent == isDead || (err != nil) != isDead || len(c.queues[otherCall].turns) != 0 {
+			t.Errorf("dead: %v, sent: %v, error: %v", isDead, isSent, err)
 		}
 	}
 }
 
 func TestRefusalsReconnectOnlyAtFirst(t *testing.T) {
-	var choice nodeChoice
+	choice := nodeChoice{nodes: make([]nodeState, 1)}
 	count := 0
 	for i := 0; i < 1000; i++ {
-		if choice.noteFailed(choice.choose(1, otherCall, nil), &Error{Code: "not_ready"}) {
+		if choice.noteFailed(0, &Error{Code: "not_ready"}) {
 			count++
 		}
 	}
@@ -122,25 +147,5 @@ func TestLongListingKeepsNode(t *testing.T) {
 	c := New(node.URL, "http://b")
 	if _, err := c.List(ctx, ""); !errors.Is(err, context.Canceled) || c.choice.reading != 0 {
 		t.Errorf("the error is %v, and reads go to node %d", err, c.choice.reading)
-	}
-}
-
-func TestProbeBringsCallsBackFromSilentNode(t *testing.T) {
-	node := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	defer node.Close()
-	c := New("http://dead", node.URL)
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	c.atAnyNode(ctx, plainRead, func(address string) error {
-		if address == node.URL {
-			time.Sleep(2 * slowTime)
-			cancel()
-		}
-		return errors.New("no answer")
-	})
-	for began := time.Now(); c.choice.choose(2, plainRead, nil) != 1; time.Sleep(time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			t.Fatal("reads stay at the dead node")
-		}
 	}
 }

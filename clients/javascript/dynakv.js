@@ -6,8 +6,9 @@ const LOOKUP_MS = 2000; // A look-up waits 5 seconds for a dead name server.
 const UPLOAD_BYTES_PER_MS = 16; // fetch() does not tell how far an upload is, so allow for a slow line.
 const SILENCE_MS = 10000; // A watch asks for a heartbeat every 2 seconds.
 const CHECK_MS = 3000;
-const AVOID_MS = 15_000; // An unknown outcome does not send new calls to a node that was silent within that time.
-const RETRY_SILENT_MS = 2000; // Once a node has been silent for that long, one repeated call in that time may try it.
+const PATIENCE_MS = 250; // For a probe, before the next node gets one (RFC 8305). A tenth of it after a failed probe.
+const PROBE_PAUSE_MS = 1000; // Between the starts of two probes of a node that does not answer.
+const POLL_MS = 10;
 const REPEATS_PER_SECOND = 10; // Of all calls together. Each served call allows one more.
 const RECONNECT_MS = 50; // Refusals replace at most one connection to a node in that time.
 const MEMBER_TRIES_MAX = 32;
@@ -199,19 +200,43 @@ class Turns {
 class NodeChoice {
   #current = 0;
   #reading = 0; // The node for plain reads. They also stay if a node reports an unknown outcome.
-  #silent = new Map(); // Since when no attempt at a node has got an answer.
-  #failedMs; // An attempt at a silent node counts from its start.
+  // A node is alive if it has answered, and there was no reason for doubt since then.
+  // It is dead if its last probe got no answer.
+  #nodes;
+  #probe; // Resolves to whether the node with an index has answered.
   #repeatsMs = -Infinity; // A time that each repeat moves ahead.
 
-  constructor(count) {
-    this.#failedMs = Array(count).fill(-Infinity);
+  constructor(count, probe) {
+    this.#nodes = Array.from({ length: count }, () => ({ runningProbes: 0, probedMs: -Infinity, failedMs: -1 }));
+    this.#nodes[0].isAlive = true;
+    this.#probe = probe;
   }
 
-  choose(isPlainRead, failed) {
-    let index = isPlainRead ? this.#reading : this.#current;
-    if (failed.has(index)) index = this.#find((each) => !failed.has(each) && !this.#isResting(each)) ?? index;
-    if (this.#silent.has(index)) this.#failedMs[index] = performance.now();
-    return index;
+  // Returns the best node that is alive, if any, and whether the caller should rather wait for a probe.
+  choose(now, isPlainRead, failed) {
+    const [first, nodes] = [isPlainRead ? this.#reading : this.#current, this.#nodes];
+    if (nodes[first].isAlive && !failed.has(first)) return [first, false];
+    const order = this.#sorted((each) => 2 * failed.has(each) + (each !== first));
+    for (const index of order) {
+      const node = nodes[index];
+      if (node.isAlive) {
+        this.#replaceUnlessAlive(first, index);
+        return [index, false];
+      }
+      if (now - node.probedMs >= PROBE_PAUSE_MS || !(node.runningProbes || node.isDead)) this.#runProbe(now, index);
+      if (node.runningProbes === 1 && now - node.probedMs < PATIENCE_MS / (node.isDead ? 10 : 1)) return [index, true];
+    }
+    // An attempt costs little at a node whose probe has failed at once.
+    const quick = order.find((index) => !nodes[index].runningProbes);
+    return [quick ?? order[0], quick === undefined];
+  }
+
+  doAllHang() {
+    return this.#nodes.every((node) => node.isDead && node.runningProbes > 1);
+  }
+
+  countFailedOrDead(failed) {
+    return this.#nodes.filter((node, index) => node.isDead || failed.has(index)).length;
   }
 
   // Returns whether a call that has tried enough nodes may try again now.
@@ -234,34 +259,43 @@ class NodeChoice {
   }
 
   noteFailed(index, error) {
-    const isSilent = error.code === "unavailable";
-    const now = performance.now();
-    this.#failedMs[index] = now;
-    if (isSilent) this.#silent.set(index, this.#silent.get(index) ?? now);
-    else this.#noteAnswered(index);
-    const fallback = this.#find((each) => isSilent || now - this.#failedMs[each] >= AVOID_MS) ?? index;
-    const next = this.#find((each) => each !== index && !this.#silent.has(each)) ?? fallback;
-    if (index === this.#current && (isSilent || error instanceof OutcomeUnknown)) this.#current = next;
-    if (index === this.#reading && isSilent) this.#reading = next;
+    this.#nodes[index].failedMs = performance.now();
+    const [next] = this.#sorted((each) => each === index);
+    if (error.code === "unavailable") {
+      const isUsed = (each) => each === this.#current || each === this.#reading;
+      // The same fault may have hit the nodes that are not in use.
+      for (const [each, node] of this.#nodes.entries())
+        if (each === index || (isUsed(index) && !isUsed(each))) node.isAlive = false;
+      this.#replaceUnlessAlive(index, next);
+    } else {
+      this.#noteAnswered(index);
+      if (index === this.#current && error instanceof OutcomeUnknown) this.#current = next;
+    }
+  }
+
+  async #runProbe(now, index) {
+    const node = this.#nodes[index];
+    node.probedMs = now;
+    node.runningProbes++;
+    if (await this.#probe(index)) node.isAlive = true;
+    node.isDead = !node.isAlive;
+    node.runningProbes--;
   }
 
   #noteAnswered(index) {
-    this.#silent.delete(index);
-    if (this.#silent.has(this.#current)) this.#current = index;
-    if (this.#silent.has(this.#reading)) this.#reading = index;
+    Object.assign(this.#nodes[index], { isAlive: true, isDead: false });
   }
 
-  #isResting(index) {
-    const last = this.#failedMs[index];
-    return performance.now() - last < RETRY_SILENT_MS && last - (this.#silent.get(index) ?? last) >= RETRY_SILENT_MS;
+  #replaceUnlessAlive(old, next) {
+    if (this.#nodes[old].isAlive) return;
+    if (this.#current === old) this.#current = next;
+    if (this.#reading === old) this.#reading = next;
   }
 
-  // Returns the allowed node whose failure is oldest, if any.
-  #find(isAllowed) {
-    let best;
-    for (const [index, failedMs] of this.#failedMs.entries())
-      if (isAllowed(index) && (best === undefined || failedMs < this.#failedMs[best])) best = index;
-    return best;
+  // Returns all indexes by their rank. Within a rank, the oldest failure is first.
+  #sorted(rankOf) {
+    const nodes = this.#nodes;
+    return [...nodes.keys()].sort((a, b) => rankOf(a) - rankOf(b) || nodes[a].failedMs - nodes[b].failedMs);
   }
 }
 
@@ -279,7 +313,8 @@ export class Client {
     if (!Array.isArray(nodes) || !nodes.length || !nodes.every((node) => /^https?:\/\//.test(node)))
       throw new TypeError("nodes must be a list of addresses such as http://127.0.0.1:6660");
     this.#nodes = nodes.map((node) => ({ url: new URL(node).origin, answeredMs: -Infinity, closedMs: -Infinity }));
-    this.#choice = new NodeChoice(nodes.length);
+    this.#choice = new NodeChoice(nodes.length, (index) =>
+      join(this.#stream(this.#nodes[index], "/livez")).then(() => true, ({ code }) => code !== "unavailable"));
     this.#headers = token ? { Authorization: `Bearer ${token}`.trim() } : {};
     if (cluster) this.#headers["DynaKV-Cluster"] = cluster.trim();
     this.#retryMs = retrySeconds * 1000;
@@ -512,14 +547,15 @@ export class Client {
     let failure;
     for (let pauseMs = 20; ; ) {
       const queuedMs = performance.now();
-      if (await turns.take()) {
-        deadline += Math.max(turns.servedMs - queuedMs, 0); // Waiting behind served calls is no retry time.
-        if (turns.failed.size >= toTry && performance.now() >= deadline) {
-          turns.release();
-          throw failure ?? new DynaKVError("unavailable", "the request was not sent: earlier ones failed at all nodes");
-        }
+      const hasWaited = await turns.take();
+      if (hasWaited) deadline += Math.max(turns.servedMs - queuedMs, 0); // Time behind served calls does not count.
+      const isLate = hasWaited && turns.failed.size > 0 && performance.now() >= deadline;
+      const givesUp = isLate && this.#choice.countFailedOrDead(turns.failed) >= toTry;
+      const index = givesUp ? undefined : await this.#choose(isPlainRead, failed, deadline);
+      if (index === undefined) {
+        turns.release();
+        throw failure ?? new DynaKVError("unavailable", "the request was not sent: earlier ones failed at all nodes");
       }
-      const index = this.#choice.choose(isPlainRead, failed);
       if (failed.has(index)) failed.clear(); // The next round begins.
       try {
         const result = await attempt(this.#nodes[index]);
@@ -544,6 +580,14 @@ export class Client {
         await sleepUpTo(pauseMs);
         pauseMs = Math.min(2 * pauseMs, 1000);
       } while (untried <= 0 && !isUrgent && !this.#choice.takeRepeat());
+    }
+  }
+
+  // Returns the node for an attempt, or undefined if the call gives up.
+  async #choose(isPlainRead, failed, deadline) {
+    for (let pauseMs = POLL_MS; ; await sleepUpTo((pauseMs = Math.min(1.1 * pauseMs, PATIENCE_MS)))) {
+      const [index, waits] = this.#choice.choose(performance.now(), isPlainRead, failed);
+      if (!waits || performance.now() >= deadline) return waits && this.#choice.doAllHang() ? undefined : index;
     }
   }
 

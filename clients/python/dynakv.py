@@ -24,9 +24,11 @@ _ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
 _SILENCE_SECONDS = 10  # A watch asks for a heartbeat every 2 seconds.
 _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _CHECK_SECONDS = 3
-_AVOID_SECONDS = 15  # An unknown outcome does not send new calls to a node that was silent within that time.
-_RETRY_SILENT_SECONDS = 2  # Once a node has been silent for that long, one repeated call in that time may try it.
+_PATIENCE_SECONDS = 0.25  # For a probe, before the next node gets one (RFC 8305). A tenth of it after a failed probe.
+_PROBE_PAUSE_SECONDS = 1  # Between the starts of two probes of a node that does not answer.
+_POLL_SECONDS = 0.01
 _REPEATS_PER_SECOND = 10  # Of all calls together. Each served call allows one more.
+_RECONNECT_SECONDS = 0.25  # Refusals close the idle connections to a node at most once in that time.
 _SLOW_SECONDS = 0.5
 _MEMBER_TRIES_MAX = 32
 _NODES_TRIED_MIN = 6  # Also after the time is up: an access file can name two networks.
@@ -141,6 +143,14 @@ def _take_all(events, wait_seconds):
         return []
 
 
+class _NodeState:
+    def __init__(self):
+        self.is_alive = False  # The node has answered, and there was no reason for doubt since then.
+        self.is_dead = False  # Its last probe got no answer.
+        self.probes = []  # Has an element for each running probe. Threads can share a list, but not a counter.
+        self.failed_at = self.probed_at = float("-inf")
+
+
 class _NodeChoice:
     """Chooses the index of the node for each attempt. `failed` is the set of nodes at which a call has failed.
 
@@ -148,19 +158,37 @@ class _NodeChoice:
     """
 
     def __init__(self, count):
+        self._nodes = [_NodeState() for _ in range(count)]
+        self._nodes[0].is_alive = True
         self._current = 0
         self._reading = 0  # The node for plain reads. They also stay if a node reports an unknown outcome.
-        self._silent = {}  # Since when no attempt at a node has got an answer.
-        self._failed_at = [float("-inf")] * count  # An attempt at a silent node counts from its start.
         self._repeats = float("-inf")  # A time that each repeat moves ahead.
 
-    def choose(self, is_plain_read, failed):
-        index = self._reading if is_plain_read else self._current
-        if index in failed:
-            index = self._find(lambda each: each not in failed and not self._is_resting(each), index)
-        if index in self._silent:
-            self._failed_at[index] = time.monotonic()
-        return index
+    def choose(self, now, is_plain_read, failed, start_probe):
+        """Returns the best node that is alive, if any, and whether the caller should rather wait for a probe."""
+        first, nodes = self._reading if is_plain_read else self._current, self._nodes
+        if nodes[first].is_alive and first not in failed:
+            return first, False
+        order = sorted(range(len(nodes)), key=lambda each: (each in failed, each != first, nodes[each].failed_at))
+        for index in order:
+            node = nodes[index]
+            is_due = now - node.probed_at >= _PROBE_PAUSE_SECONDS or not (node.probes or node.is_dead)
+            if is_due and not node.is_alive:
+                node.probed_at = now
+                node.probes.append(None)
+                start_probe(index)
+            patience = _PATIENCE_SECONDS / (10 if node.is_dead else 1)
+            is_awaited = len(node.probes) == 1 and now - node.probed_at < patience
+            if node.is_alive:
+                self._replace_unless_alive(first, index)
+                return index, False
+            if is_awaited:
+                return index, True
+        # An attempt costs little at a node whose probe has failed at once.
+        return next(((index, False) for index in order if not nodes[index].probes), (order[0], True))
+
+    def do_all_hang(self):
+        return all(node.is_dead and len(node.probes) > 1 for node in self._nodes)
 
     def take_repeat(self):
         """Returns whether a call that has tried enough nodes may try again now."""
@@ -174,6 +202,12 @@ class _NodeChoice:
         self._note_answered(index)
         self._current = index
 
+    def note_probed(self, index, is_answered):
+        node = self._nodes[index]
+        node.is_alive = node.is_alive or is_answered
+        node.is_dead = not node.is_alive
+        node.probes.pop()
+
     def note_served(self, index, failed):
         self._note_answered(index)
         self._repeats -= 1 / _REPEATS_PER_SECOND
@@ -183,33 +217,27 @@ class _NodeChoice:
             self._reading = index
 
     def note_failed(self, index, error):
-        is_silent = error.code == "unavailable"
-        self._failed_at[index] = now = time.monotonic()
-        if is_silent:
-            self._silent.setdefault(index, now)
+        nodes = self._nodes
+        nodes[index].failed_at = time.monotonic()
+        following = min(range(len(nodes)), key=lambda each: (each == index, nodes[each].failed_at))
+        if error.code == "unavailable":
+            used = self._current, self._reading
+            for each, node in enumerate(nodes):
+                # The same fault may have hit the nodes that are not in use.
+                if each == index or index in used and each not in used:
+                    node.is_alive = False
+            self._replace_unless_alive(index, following)
         else:
             self._note_answered(index)
-        fallback = self._find(lambda each: is_silent or now - self._failed_at[each] >= _AVOID_SECONDS, index)
-        following = self._find(lambda each: each != index and each not in self._silent, fallback)
-        if index == self._current and (is_silent or isinstance(error, OutcomeUnknown)):
-            self._current = following
-        if index == self._reading and is_silent:
-            self._reading = following
+            if index == self._current and isinstance(error, OutcomeUnknown):
+                self._current = following
 
     def _note_answered(self, index):
-        self._silent.pop(index, None)
-        if self._current in self._silent:
-            self._current = index
-        if self._reading in self._silent:
-            self._reading = index
+        self._nodes[index].is_alive, self._nodes[index].is_dead = True, False
 
-    def _is_resting(self, index):
-        last = self._failed_at[index]
-        return time.monotonic() - last < _RETRY_SILENT_SECONDS <= last - self._silent.get(index, last)
-
-    def _find(self, is_allowed, fallback):
-        """Returns the allowed node whose failure is oldest."""
-        return min(filter(is_allowed, range(len(self._failed_at))), key=self._failed_at.__getitem__, default=fallback)
+    def _replace_unless_alive(self, old, new):
+        if not self._nodes[old].is_alive:
+            self._current, self._reading = (new if each == old else each for each in (self._current, self._reading))
 
 
 class Client:
@@ -230,6 +258,7 @@ class Client:
         self._retry_seconds = retry_seconds
         self._choice = _NodeChoice(len(self._nodes))
         self._idle = {node: [] for node in self._nodes}
+        self._reconnect_at = dict.fromkeys(self._nodes, float("-inf"))
 
     @classmethod
     def from_access_file(cls, path, nodes=None, **options):
@@ -285,10 +314,13 @@ class Client:
 
     def close(self):
         """Closes the idle connections."""
-        for idle in self._idle.values():
-            with contextlib.suppress(IndexError):
-                while True:
-                    idle.pop()[0].close()
+        for node in self._idle:
+            self._close_idle(node)
+
+    def _close_idle(self, node):
+        with contextlib.suppress(IndexError):
+            while True:
+                self._idle[node].pop()[0].close()
 
     def _request(self, method, *request, is_plain_read=False):
         body = self._at_any_node(lambda node: self._send(node, method, *request, is_write=method != "GET"),
@@ -300,7 +332,9 @@ class Client:
         pause, failure, failed = 0.02, None, set()
         untried = min(len(self._nodes), max(_NODES_TRIED_MIN, len(self._nodes) // 2 + 1))
         while True:
-            index, began = self._choice.choose(is_plain_read, failed), time.monotonic()
+            index, began = self._choose(is_plain_read, failed, deadline), time.monotonic()
+            if index is None:
+                raise failure or Error("unavailable", "the request was not sent: no node answers")
             if index in failed:
                 failed.clear()  # The next round begins.
             try:
@@ -328,6 +362,30 @@ class Client:
                 pause = min(2 * pause, 1)
                 if untried > 0 or is_repeatable or self._choice.take_repeat():
                     break
+
+    def _choose(self, is_plain_read, failed, deadline):
+        """Returns the node for an attempt, or None if the call gives up."""
+        pause = _POLL_SECONDS
+        while True:
+            index, waits = self._choice.choose(time.monotonic(), is_plain_read, failed, self._start_probe)
+            if not waits or time.monotonic() >= deadline:
+                return None if waits and self._choice.do_all_hang() else index
+            time.sleep(random.uniform(pause / 2, pause))
+            pause = min(1.1 * pause, _PATIENCE_SECONDS)
+
+    def _start_probe(self, index):
+        def probe():
+            try:
+                self._close_idle(self._nodes[index])  # They may lead to an old address.
+                self._send(self._nodes[index], "GET", "/livez")
+                self._choice.note_probed(index, True)
+            except Exception as error:
+                self._choice.note_probed(index, isinstance(error, Error) and error.code != "unavailable")
+
+        try:
+            threading.Thread(target=probe, daemon=True).start()
+        except RuntimeError:  # The interpreter is shutting down, or has too many threads.
+            probe()
 
     def _connect(self, node):
         with contextlib.suppress(IndexError):
@@ -363,12 +421,13 @@ class Client:
             refusal = None if answer.status == 200 else _error_of(answer.status, text)
         except _TRANSPORT_ERRORS as error:
             connection.close()
-            self.close()  # The idle connections may lead to an old address.
+            self._close_idle(node)  # They may lead to an old address.
             raise (OutcomeUnknown if is_write else Error)("unavailable", f"{node.netloc}: {error}") from error
         if connection.sock:
             self._idle[node].append((connection, time.monotonic(), os.getpid()))
-        if answer.status in (421, 503) and refusal.code != "overload":
-            self.close()  # A new connection to the same address may lead to another node.
+        if answer.status in (421, 503) and refusal.code != "overload" and time.monotonic() >= self._reconnect_at[node]:
+            self._reconnect_at[node] = time.monotonic() + _RECONNECT_SECONDS
+            self._close_idle(node)  # A new connection to the same address may lead to another node.
         if refusal and refusal.code != "not_found":
             raise refusal
         return None if refusal else text
@@ -578,7 +637,9 @@ class Cache:
                 self._error = problem
             for step in range(1, len(nodes) + 1):
                 index = (nodes.index(node) + step) % len(nodes)
-                if self._error and not ended.is_set() and not self._client._problem_of(nodes[index], None, healthy.append):
+                if not self._error or ended.is_set():
+                    break
+                if not self._client._problem_of(nodes[index], None, healthy.append):
                     self._client._choice.use(index)
                     self._healthy_id = healthy[0]
                     return _interrupt(sock)

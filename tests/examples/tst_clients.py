@@ -168,11 +168,26 @@ class ClientTests:
         self.connect(*[f"http://127.0.0.1:{server.server_port}" for server in [refusing] * 6 + [last]])
         self.assertEqual([self.call("put", "k", value=1) for _ in range(2)], ["not_ready", "v"])
 
-    def test_new_calls_avoid_node_that_gave_no_answer(self):
-        refusal = (503, {"code": "too_few_replicas", "outcome": "unknown", "request_id": "1"})
-        servers = self.connect_to_script(None, None), self.connect_to_script(refusal, (200, {"version": "v"}))
-        self.connect(*[f"http://127.0.0.1:{server.server_port}" for server in servers])
-        self.assertEqual([self.call("put", "k", value=1) for _ in range(3)], ["unknown", "unknown", "v"])
+    def test_calls_go_only_to_node_that_answers_its_probe(self):
+        paths, ended = [], threading.Event()
+
+        class FrozenNode(ScriptedNode):
+            def do_GET(self):
+                paths.append(self.path)
+                ended.wait()
+
+            do_PUT = do_GET
+
+        refusal = {"code": "too_few_replicas", "request_id": "1"}
+        frozen = self.connect_to_script(handler=FrozenNode)
+        self.addCleanup(ended.set)
+        live = self.connect_to_script((503, {**refusal, "outcome": "unknown"}), (503, refusal), (200, {"version": "v"}))
+        self.connect(*[f"http://127.0.0.1:{server.server_port}" for server in (live, frozen, frozen)])
+        self.assertEqual(self.call("put", "k", value=1), "unknown")
+        self.assertEqual(self.call("get", "k"), [7, "b"])
+        self.assertEqual(self.call("put", "k", value=2), "v")
+        wait_for(lambda: bool(paths))
+        self.assertEqual(set(paths), {"/livez"})
 
     def test_repeated_call_returns_to_node_that_gave_no_answer(self):
         self.command = ["env", "NO_RETRY=1", *self.command]
