@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the files of deploy/, and the generated clients of run.sh, with real nodes."""
 
+import csv
 import json
 import os
 import pathlib
 import re
+import socket
 import subprocess
 
 import support
@@ -75,6 +77,19 @@ class Deploy(support.NodeTest):
         for node in nodes:
             node.kill()
         wait_for(lambda: '"code":"overload"' in shell(curl + "/version"), True)
+
+    def test_haproxy_shares_its_connections_between_clients(self):
+        pathlib.Path("haproxy.cfg").write_text("global\n stats socket unix@stats\n" + install("haproxy.cfg"))
+        curl, _ = self.check_proxy("haproxy", "-q", "-n", "100", "-f", "haproxy.cfg")
+
+        def is_connection_reused():
+            shell(curl + "/version")
+            with socket.socket(socket.AF_UNIX) as stats:
+                stats.connect("stats")
+                stats.sendall(b"show stat\n")
+                return any(int(row["reuse"] or 0) for row in csv.DictReader(stats.makefile()))
+
+        wait_for(is_connection_reused)
 
     def test_nginx_passes_keys_and_events_and_avoids_lost_node(self):
         paths = "".join(f"{name}_temp_path .;" for name in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
