@@ -76,11 +76,9 @@ QString displayState(const QByteArray &state)
                                    : displayKey(state);
 }
 
-void MemberModel::setMembers(std::vector<MemberStatus> members, const QByteArray &inUse,
-                             qint64 nowMs)
+void MemberModel::setMembers(std::vector<MemberStatus> members, qint64 nowMs)
 {
     std::ranges::sort(members, isSortedBefore);
-    m_inUse = inUse;
     m_nowMs = nowMs;
     for (std::size_t row = 0; row < std::max(members.size(), m_members.size());) {
         const int at = static_cast<int>(row);
@@ -167,7 +165,7 @@ QVariant MemberModel::data(const QModelIndex &index, int role) const
     if (role == ProblemsRole)
         return problemText(member.problems);
     if (role == InUseRole)
-        return member.address == m_inUse || (member.isSelf && m_inUse.isEmpty());
+        return member.isSelf;
     if (role == Qt::ToolTipRole && column == StateColumn && !member.problems.empty())
         return toolTipOf(problemText(member.problems));
     if (role == Qt::ToolTipRole && column == SinceColumn)

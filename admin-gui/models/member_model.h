@@ -34,10 +34,9 @@ public:
     /// ProblemsRole: what an operator should look at, one sentence a line.
     enum Role { StateRole = Qt::UserRole, InUseRole, AddressRole, IdRole, ProblemsRole };
 
-    /// \a inUse is the address of the node that sent the status. \a nowMs is the time on that node.
-    void setMembers(std::vector<base::api::MemberStatus> members, const QByteArray &inUse,
-                    qint64 nowMs);
-    void clear() { setMembers({}, {}, 0); }
+    /// \a nowMs is the time on the node that sent the status.
+    void setMembers(std::vector<base::api::MemberStatus> members, qint64 nowMs);
+    void clear() { setMembers({}, 0); }
     [[nodiscard]] const std::vector<base::api::MemberStatus> &members() const { return m_members; }
 
     [[nodiscard]] int rowCount(const QModelIndex &parent = {}) const override;
@@ -50,7 +49,6 @@ private:
     [[nodiscard]] QString text(const base::api::MemberStatus &member, Column column) const;
 
     std::vector<base::api::MemberStatus> m_members;
-    QByteArray m_inUse;
     qint64 m_nowMs = 0;
 };
 

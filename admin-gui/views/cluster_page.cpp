@@ -131,8 +131,7 @@ void ClusterPage::refresh()
 {
     if (m_session.state() == Session::State::Idle)
         return m_model.clear();
-    m_model.setMembers(m_session.status().members, m_session.nodeInUse().toString(),
-                       m_session.status().timeMs);
+    m_model.setMembers(m_session.status().members, m_session.status().timeMs);
     m_table->setColumnHidden(MemberModel::PartitionsColumn,
                              !m_session.status().placement.hasLayout());
     m_table->setColumnHidden(MemberModel::ZoneColumn,

@@ -129,7 +129,6 @@ void HeaderBar::refresh()
 void HeaderBar::fillNodeMenu()
 {
     m_nodeMenu->clear();
-    const QByteArray inUse = m_session.nodeInUse().toString();
     for (const auto &member : m_session.status().members) {
         const auto node = base::parseEndpoint(member.address);
         if (!node || member.state == "left")
@@ -140,7 +139,7 @@ void HeaderBar::fillNodeMenu()
             icon(mark.icon, mark.tone),
             QString::fromUtf8(member.address) + QStringLiteral("   ") + displayState(member.state));
         action->setCheckable(true);
-        action->setChecked(member.address == inUse);
+        action->setChecked(member.isSelf);
         connect(action, &QAction::triggered, this,
                 [this, chosen = *node] { m_session.useNode(chosen); });
     }

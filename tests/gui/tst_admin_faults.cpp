@@ -379,7 +379,7 @@ void AdminFaultsTest::boxesLookLikeOtherFields()
 void AdminFaultsTest::oneKeyIsSingular()
 {
     MemberModel model;
-    model.setMembers({{.state = "alive", .hintsPending = 1}}, {}, 0);
+    model.setMembers({{.state = "alive", .hintsPending = 1}}, 0);
     QCOMPARE(model.index(0, MemberModel::BehindColumn).data().toByteArray(), "1 key");
 }
 

@@ -49,8 +49,14 @@ void MemberModelTest::membersAreSortedByAddress()
     MemberModel model;
     const QAbstractItemModelTester tester(&model,
                                           QAbstractItemModelTester::FailureReportingMode::QtTest);
-    model.setMembers({member("2", "b:1"), member("1", "a:1"), member("3", "b:1", "down")}, "b:1",
-                     0);
+    auto self = member("2", "b:1");
+    self.isSelf = true;
+    model.setMembers({self, member("1", "a:1"), member("3", "b:1", "down")}, 0);
+    for (int row = 0; row < model.rowCount(); ++row) {
+        const QModelIndex index = model.index(row, 0);
+        QCOMPARE(index.data(MemberModel::InUseRole).toBool(),
+                 index.data(MemberModel::IdRole).toByteArray() == self.id);
+    }
     QCOMPARE(column(model, MemberModel::AddressColumn),
              (QStringList{QStringLiteral("a:1"), QStringLiteral("b:1"), QStringLiteral("b:1")}));
     QVERIFY(!model.index(0, 0).data(MemberModel::InUseRole).toBool());
@@ -65,27 +71,27 @@ void MemberModelTest::updateKeepsRowsOfRemainingMembers()
     MemberModel model;
     const QAbstractItemModelTester tester(&model,
                                           QAbstractItemModelTester::FailureReportingMode::QtTest);
-    model.setMembers({member("1", "a:1"), member("2", "b:1"), member("3", "c:1")}, {}, 0);
+    model.setMembers({member("1", "a:1"), member("2", "b:1"), member("3", "c:1")}, 0);
     const QPersistentModelIndex kept(model.index(1, 0));
     QSignalSpy resets(&model, &MemberModel::modelReset);
     QSignalSpy inserted(&model, &MemberModel::rowsInserted);
     QSignalSpy removed(&model, &MemberModel::rowsRemoved);
-    model.setMembers({member("0", "0:1"), member("2", "b:1"), member("4", "d:1")}, {}, 0);
+    model.setMembers({member("0", "0:1"), member("2", "b:1"), member("4", "d:1")}, 0);
     QCOMPARE(resets.size(), 0);
     QCOMPARE(inserted.size(), 2);
     QCOMPARE(removed.size(), 2);
     QVERIFY(kept.isValid());
     QCOMPARE(kept.data(MemberModel::IdRole).toByteArray(), QByteArray("2"));
-    model.setMembers({member("0", "0:1"), member("2", "b:1"), member("4", "d:1")}, {}, 1000);
+    model.setMembers({member("0", "0:1"), member("2", "b:1"), member("4", "d:1")}, 1000);
     QCOMPARE(inserted.size() + removed.size(), 4);
 }
 
 void MemberModelTest::stateChangeUpdatesRow()
 {
     MemberModel model;
-    model.setMembers({member("1", "a:1")}, {}, 0);
+    model.setMembers({member("1", "a:1")}, 0);
     QSignalSpy changed(&model, &MemberModel::dataChanged);
-    model.setMembers({member("1", "a:1", "suspect")}, {}, 0);
+    model.setMembers({member("1", "a:1", "suspect")}, 0);
     QVERIFY(!changed.isEmpty());
     QCOMPARE(model.index(0, 0).data(MemberModel::StateRole).toByteArray(), QByteArray("suspect"));
 }
@@ -93,7 +99,7 @@ void MemberModelTest::stateChangeUpdatesRow()
 void MemberModelTest::unknownFiguresAreShownAsDash()
 {
     MemberModel model;
-    model.setMembers({member("1", "a:1")}, {}, 0);
+    model.setMembers({member("1", "a:1")}, 0);
     for (const auto which :
          {MemberModel::KeysColumn, MemberModel::DataColumn, MemberModel::MemoryColumn,
           MemberModel::DiskColumn, MemberModel::BehindColumn, MemberModel::ComparedColumn,
@@ -105,7 +111,7 @@ void MemberModelTest::placeInLayoutIsShown()
 {
     MemberModel model;
     model.setMembers({{.state = "alive", .partitions = 77, .zone = "rack1", .isGivingAway = true}},
-                     {}, 0);
+                     0);
     QCOMPARE(column(model, MemberModel::PartitionsColumn), QStringList{QStringLiteral("77")});
     QCOMPARE(column(model, MemberModel::ZoneColumn), QStringList{QStringLiteral("rack1")});
     QCOMPARE(column(model, MemberModel::StateColumn), QStringList{QStringLiteral("Leaving")});
@@ -122,7 +128,7 @@ void MemberModelTest::problemsAreShownAtTheState()
     full.problems = {{"disk_full", "b:1 refuses values, because its disk is full"},
                      {"clock_offset", "b:1 has a clock that is 3 s <ahead>"}};
     MemberModel model;
-    model.setMembers({member("1", "a:1"), full}, {}, 0);
+    model.setMembers({member("1", "a:1"), full}, 0);
     const QModelIndex healthy = model.index(0, MemberModel::StateColumn);
     QVERIFY(healthy.data(MemberModel::ProblemsRole).toString().isEmpty());
     QVERIFY(healthy.data(Qt::ToolTipRole).toString().isEmpty());
