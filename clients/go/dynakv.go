@@ -154,17 +154,10 @@ func (q *queue) note(node int, isServed bool) {
 }
 
 type nodeState struct {
-	isAlive            bool // The node has answered, and there was no reason for doubt since then.
-	isDead             bool // Its last probe got no answer.
+	isAlive            bool      // The node has answered, and there was no reason for doubt since then.
+	deadAt             time.Time // When its last probe failed, unless the node has answered since then.
 	runningProbes      int
 	failedAt, probedAt time.Time
-}
-
-func (s *nodeState) patience() time.Duration {
-	if s.isDead {
-		return patienceTime / 10
-	}
-	return patienceTime
 }
 
 // nodeChoice chooses the index of the node for each attempt. The set failed has the nodes at which a call has failed.
@@ -215,7 +208,7 @@ func (n *nodeChoice) sorted(first int, last nodeSet) []int {
 }
 
 func (n *nodeChoice) noteAnswered(index int) {
-	n.nodes[index].isAlive, n.nodes[index].isDead = true, false
+	n.nodes[index].isAlive, n.nodes[index].deadAt = true, time.Time{}
 }
 
 func (n *nodeChoice) replaceUnlessAlive(old, next int) {
@@ -248,12 +241,12 @@ func (n *nodeChoice) choose(now time.Time, count int, kind callKind, failed node
 			n.replaceUnlessAlive(first, index)
 			return index, false
 		}
-		if now.Sub(node.probedAt) >= probePauseTime || node.runningProbes == 0 && !node.isDead {
+		if now.Sub(node.probedAt) >= probePauseTime || node.runningProbes == 0 && node.deadAt.IsZero() {
 			node.probedAt = now
 			node.runningProbes++
 			go probe(index)
 		}
-		if node.runningProbes == 1 && now.Sub(node.probedAt) < node.patience() {
+		if node.deadAt.IsZero() && node.runningProbes == 1 && now.Sub(node.probedAt) < patienceTime {
 			return index, true
 		}
 	}
@@ -265,22 +258,12 @@ func (n *nodeChoice) choose(now time.Time, count int, kind callKind, failed node
 	return order[0], true
 }
 
-func (n *nodeChoice) doAllHang() bool {
-	n.Lock()
-	defer n.Unlock()
-	for _, node := range n.nodes {
-		if !node.isDead || node.runningProbes < 2 {
-			return false
-		}
-	}
-	return true
-}
-
-func (n *nodeChoice) countFailedOrDead(failed nodeSet) (count int) {
+// countFailed counts the nodes in tried, and those whose probe has failed since a time.
+func (n *nodeChoice) countFailed(tried nodeSet, since time.Time) (count int) {
 	n.Lock()
 	defer n.Unlock()
 	for index, node := range n.nodes {
-		if node.isDead || failed[index] {
+		if tried[index] || node.deadAt.After(since) {
 			count++
 		}
 	}
@@ -290,10 +273,12 @@ func (n *nodeChoice) countFailedOrDead(failed nodeSet) (count int) {
 func (n *nodeChoice) noteProbed(index int, isAnswered bool) {
 	n.Lock()
 	defer n.Unlock()
-	node := &n.nodes[index]
-	node.isAlive = node.isAlive || isAnswered
-	node.isDead = !node.isAlive
-	node.runningProbes--
+	n.nodes[index].runningProbes--
+	if isAnswered {
+		n.noteAnswered(index)
+	} else if !n.nodes[index].isAlive {
+		n.nodes[index].deadAt = time.Now()
+	}
 }
 
 func (n *nodeChoice) use(index int) {
@@ -523,14 +508,19 @@ func (c *Client) hasTriedEnough(failed int) bool {
 	return failed >= len(c.Nodes) || failed >= nodesTriedMin && failed > len(c.Nodes)/2
 }
 
-// isLate returns whether a call gives up after that many nodes have failed.
-func (c *Client) isLate(failed int, deadline time.Time) bool {
-	return c.hasTriedEnough(failed) && time.Now().After(deadline)
+// retrySpan is the time in which a call is repeated.
+type retrySpan struct{ called, deadline time.Time }
+
+func (s retrySpan) isOver() bool { return !time.Now().Before(s.deadline) }
+
+// givesUp returns whether a call ends after attempts at these nodes have failed.
+func (c *Client) givesUp(tried nodeSet, span retrySpan) bool {
+	return span.isOver() && c.hasTriedEnough(c.choice.countFailed(tried, span.called))
 }
 
 // takeTurn waits for room in q. It returns false if the call gives up.
 // Waiting behind served calls is no retry time, so it moves the deadline.
-func (c *Client) takeTurn(ctx context.Context, q *queue, deadline *time.Time) bool {
+func (c *Client) takeTurn(ctx context.Context, q *queue, span *retrySpan) bool {
 	select {
 	case q.turns <- struct{}{}:
 		return true
@@ -545,12 +535,12 @@ func (c *Client) takeTurn(ctx context.Context, q *queue, deadline *time.Time) bo
 	q.Lock()
 	defer q.Unlock()
 	if q.served.After(queued) {
-		*deadline = deadline.Add(q.served.Sub(queued))
+		span.deadline = span.deadline.Add(q.served.Sub(queued))
 	}
 	// A request that expires costs its connection. If each call got its turn just before its end, none would succeed.
 	end, hasEnd := ctx.Deadline()
 	isHopeless := hasEnd && time.Until(end) < attemptTimeMin && !q.expired.Before(queued)
-	if isHopeless || q.failed != nil && c.isLate(c.choice.countFailedOrDead(q.failed), *deadline) {
+	if isHopeless || c.givesUp(q.failed, *span) {
 		q.release()
 		return false
 	}
@@ -563,12 +553,15 @@ func (c *Client) probe(index int) {
 	c.choice.noteProbed(index, err == nil || isOfNode)
 }
 
-// choose returns the node for an attempt, or false if the call gives up.
-func (c *Client) choose(ctx context.Context, kind callKind, failed nodeSet, deadline time.Time) (int, bool) {
+// choose returns the node for an attempt, or false if the call gives up. No round begins after the deadline.
+func (c *Client) choose(ctx context.Context, kind callKind, failed, tried nodeSet, span retrySpan) (int, bool) {
 	for pause := pollTime; ctx.Err() == nil; sleepUpTo(ctx, pause) {
 		index, waits := c.choice.choose(time.Now(), len(c.Nodes), kind, failed, c.probe)
-		if !waits || !time.Now().Before(deadline) {
-			return index, !waits || !c.choice.doAllHang()
+		if !waits && !(failed[index] && span.isOver()) {
+			return index, true
+		}
+		if c.givesUp(tried, span) {
+			break
 		}
 		if pause < patienceTime {
 			pause += pause / 10
@@ -588,23 +581,23 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 		}
 	}
 	called := time.Now()
-	deadline := called.Add(c.RetryTime)
+	span := retrySpan{called, called.Add(c.RetryTime)}
 	var last *Error // An unknown outcome stays.
-	q, tried, failed := &c.queues[kind], 0, nodeSet{}
+	q, attempts, failed, tried := &c.queues[kind], 0, nodeSet{}, nodeSet{}
 	for pause := 20 * time.Millisecond; ctx.Err() == nil; sleepUpTo(ctx, pause) {
 		if pause < time.Second {
 			pause *= 2
 		}
-		if kind != renewal && c.hasTriedEnough(tried) && !c.choice.takeRepeat() {
-			if c.isLate(tried, deadline) {
+		if kind != renewal && c.hasTriedEnough(attempts) && !c.choice.takeRepeat() {
+			if c.givesUp(tried, span) {
 				return last
 			}
 			continue
 		}
 		isFull := q.turns != nil && len(q.turns) == cap(q.turns)
 		index, isChosen := 0, false
-		if q.turns == nil || c.takeTurn(ctx, q, &deadline) {
-			if index, isChosen = c.choose(ctx, kind, failed, deadline); !isChosen {
+		if q.turns == nil || c.takeTurn(ctx, q, &span) {
+			if index, isChosen = c.choose(ctx, kind, failed, tried, span); !isChosen {
 				q.release()
 			}
 		}
@@ -645,8 +638,9 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 		if last == nil || !last.Is(ErrOutcomeUnknown) && (ctx.Err() == nil || failure.Is(ErrOutcomeUnknown)) {
 			last = failure
 		}
-		tried++
-		if last.Is(ErrOutcomeUnknown) && kind != renewal || c.isLate(tried, deadline) {
+		tried[index] = true
+		attempts++
+		if last.Is(ErrOutcomeUnknown) && kind != renewal || c.givesUp(tried, span) {
 			return last
 		}
 	}

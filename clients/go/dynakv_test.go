@@ -109,15 +109,21 @@ func TestEachSilentAddressCostsOnePatience(t *testing.T) {
 	expect(time.Hour, 1, false)
 }
 
-func TestLateCallGivesUpUnsentOnlyIfAllNodesHang(t *testing.T) {
-	for _, isDead := range []bool{false, true} {
-		c, isSent := New("http://a"), false
-		c.RetryTime = 0
-		c.choice.nodes = []nodeState{{isDead: isDead, runningProbes: 2, probedAt: time.Now().Add(time.Hour)}}
-		err := c.atAnyNode(context.Background(), otherCall, func(string) error { isSent = true; return nil })
-		if isSent == isDead || (err != nil) != isDead || len(c.queues[otherCall].turns) != 0 {
-			t.Errorf("dead: %v, sent: %v, error: %v", isDead, isSent, err)
-		}
+func TestCallsDoNotWaitForDeadNodes(t *testing.T) {
+	now := time.Now()
+	choice := nodeChoice{nodes: []nodeState{{deadAt: now}, {deadAt: now}, {isAlive: true}}}
+	if index, waits := choice.choose(now, 3, otherCall, nil, ignoreProbe); index != 2 || waits {
+		t.Errorf("node %d, waits: %v", index, waits)
+	}
+}
+
+func TestLateCallGivesUpUnsentIfAllNodesHang(t *testing.T) {
+	c, later := New("http://a"), time.Now().Add(time.Hour)
+	c.RetryTime = 0
+	c.choice.nodes = []nodeState{{deadAt: later, runningProbes: 1, probedAt: later}}
+	err := c.atAnyNode(context.Background(), otherCall, func(string) error { return nil })
+	if turns := len(c.queues[otherCall].turns); err == nil || turns != 0 {
+		t.Errorf("the error is %v, and %d turns are taken", err, turns)
 	}
 }
 

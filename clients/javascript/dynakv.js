@@ -6,8 +6,9 @@ const LOOKUP_MS = 2000; // A look-up waits 5 seconds for a dead name server.
 const UPLOAD_BYTES_PER_MS = 16; // fetch() does not tell how far an upload is, so allow for a slow line.
 const SILENCE_MS = 10000; // A watch asks for a heartbeat every 2 seconds.
 const CHECK_MS = 3000;
-const PATIENCE_MS = 250; // For a probe, before the next node gets one (RFC 8305). A tenth of it after a failed probe.
+const PATIENCE_MS = 250; // For a probe, before the next node gets one (RFC 8305).
 const PROBE_PAUSE_MS = 1000; // Between the starts of two probes of a node that does not answer.
+const PROBE_UNUSED_MS = 1500; // Probes end if no call has looked for a node in that time.
 const POLL_MS = 10;
 const REPEATS_PER_SECOND = 10; // Of all calls together. Each served call allows one more.
 const RECONNECT_MS = 50; // Refusals replace at most one connection to a node in that time.
@@ -201,7 +202,7 @@ class NodeChoice {
   #current = 0;
   #reading = 0; // The node for plain reads. They also stay if a node reports an unknown outcome.
   // A node is alive if it has answered, and there was no reason for doubt since then.
-  // It is dead if its last probe got no answer.
+  // `deadMs` is when its last probe failed, unless the node has answered since then.
   #nodes;
   #probe; // Resolves to whether the node with an index has answered.
   #repeatsMs = -Infinity; // A time that each repeat moves ahead.
@@ -223,20 +224,18 @@ class NodeChoice {
         this.#replaceUnlessAlive(first, index);
         return [index, false];
       }
-      if (now - node.probedMs >= PROBE_PAUSE_MS || !(node.runningProbes || node.isDead)) this.#runProbe(now, index);
-      if (node.runningProbes === 1 && now - node.probedMs < PATIENCE_MS / (node.isDead ? 10 : 1)) return [index, true];
+      const isDead = node.deadMs !== undefined;
+      if (now - node.probedMs >= PROBE_PAUSE_MS || !(node.runningProbes || isDead)) this.#runProbe(now, index);
+      if (!isDead && node.runningProbes === 1 && now - node.probedMs < PATIENCE_MS) return [index, true];
     }
     // An attempt costs little at a node whose probe has failed at once.
     const quick = order.find((index) => !nodes[index].runningProbes);
     return [quick ?? order[0], quick === undefined];
   }
 
-  doAllHang() {
-    return this.#nodes.every((node) => node.isDead && node.runningProbes > 1);
-  }
-
-  countFailedOrDead(failed) {
-    return this.#nodes.filter((node, index) => node.isDead || failed.has(index)).length;
+  // Counts the nodes in `tried`, and those whose probe has failed since a time.
+  countFailed(tried, sinceMs) {
+    return this.#nodes.filter((node, index) => tried.has(index) || node.deadMs > sinceMs).length;
   }
 
   // Returns whether a call that has tried enough nodes may try again now.
@@ -278,12 +277,12 @@ class NodeChoice {
     node.probedMs = now;
     node.runningProbes++;
     if (await this.#probe(index)) node.isAlive = true;
-    node.isDead = !node.isAlive;
+    node.deadMs = node.isAlive ? undefined : performance.now();
     node.runningProbes--;
   }
 
   #noteAnswered(index) {
-    Object.assign(this.#nodes[index], { isAlive: true, isDead: false });
+    Object.assign(this.#nodes[index], { isAlive: true, deadMs: undefined });
   }
 
   #replaceUnlessAlive(old, next) {
@@ -304,6 +303,7 @@ export class Client {
   #headers;
   #retryMs;
   #choice;
+  #chosenMs; // When a call last looked for a node.
   #turns = new Turns();
   #readTurns = new Turns(); // Plain reads must not wait behind writes that hang.
   #urgentTurns = new Turns(); // Renewals and caches must not wait behind a burst.
@@ -313,8 +313,7 @@ export class Client {
     if (!Array.isArray(nodes) || !nodes.length || !nodes.every((node) => /^https?:\/\//.test(node)))
       throw new TypeError("nodes must be a list of addresses such as http://127.0.0.1:6660");
     this.#nodes = nodes.map((node) => ({ url: new URL(node).origin, answeredMs: -Infinity, closedMs: -Infinity }));
-    this.#choice = new NodeChoice(nodes.length, (index) =>
-      join(this.#stream(this.#nodes[index], "/livez")).then(() => true, ({ code }) => code !== "unavailable"));
+    this.#choice = new NodeChoice(nodes.length, (index) => this.#probe(this.#nodes[index]));
     this.#headers = token ? { Authorization: `Bearer ${token}`.trim() } : {};
     if (cluster) this.#headers["DynaKV-Cluster"] = cluster.trim();
     this.#retryMs = retrySeconds * 1000;
@@ -535,23 +534,24 @@ export class Client {
   // An urgent attempt is also repeated after an unknown outcome.
   async #atAnyNode(attempt, { isUrgent, isPlainRead }) {
     const turns = isUrgent ? this.#urgentTurns : isPlainRead ? this.#readTurns : this.#turns;
-    const failed = new Set();
+    const [failed, tried, calledMs] = [new Set(), new Set(), performance.now()];
     const noteServed = (index) => {
       this.#choice.noteServed(index, failed);
       turns.servedMs = performance.now();
       turns.failed.clear();
     };
-    let deadline = performance.now() + this.#retryMs;
+    let deadline = calledMs + this.#retryMs;
     const toTry = Math.min(this.#nodes.length, Math.max(NODES_TRIED_MIN, Math.floor(this.#nodes.length / 2) + 1));
-    let untried = toTry;
+    const givesUp = (nodes = tried) =>
+      performance.now() >= deadline && this.#choice.countFailed(nodes, calledMs) >= toTry;
+    let freeAttempts = toTry;
     let failure;
     for (let pauseMs = 20; ; ) {
       const queuedMs = performance.now();
       const hasWaited = await turns.take();
       if (hasWaited) deadline += Math.max(turns.servedMs - queuedMs, 0); // Time behind served calls does not count.
-      const isLate = hasWaited && turns.failed.size > 0 && performance.now() >= deadline;
-      const givesUp = isLate && this.#choice.countFailedOrDead(turns.failed) >= toTry;
-      const index = givesUp ? undefined : await this.#choose(isPlainRead, failed, deadline);
+      const isHopeless = hasWaited && givesUp(turns.failed);
+      const index = isHopeless ? undefined : await this.#choose(isPlainRead, failed, deadline, givesUp);
       if (index === undefined) {
         turns.release();
         throw failure ?? new DynaKVError("unavailable", "the request was not sent: earlier ones failed at all nodes");
@@ -574,21 +574,33 @@ export class Client {
         turns.release();
       }
       if (failure instanceof OutcomeUnknown && !isUrgent) throw failure;
-      untried--;
+      tried.add(index);
+      freeAttempts--;
       do {
-        if (untried <= 0 && performance.now() >= deadline) throw failure;
+        if (givesUp()) throw failure;
         await sleepUpTo(pauseMs);
         pauseMs = Math.min(2 * pauseMs, 1000);
-      } while (untried <= 0 && !isUrgent && !this.#choice.takeRepeat());
+      } while (freeAttempts <= 0 && !isUrgent && !this.#choice.takeRepeat());
     }
   }
 
-  // Returns the node for an attempt, or undefined if the call gives up.
-  async #choose(isPlainRead, failed, deadline) {
+  // Returns the node for an attempt, or undefined if the call gives up. No round begins after the deadline.
+  async #choose(isPlainRead, failed, deadline, givesUp) {
     for (let pauseMs = POLL_MS; ; await sleepUpTo((pauseMs = Math.min(1.1 * pauseMs, PATIENCE_MS)))) {
-      const [index, waits] = this.#choice.choose(performance.now(), isPlainRead, failed);
-      if (!waits || performance.now() >= deadline) return waits && this.#choice.doAllHang() ? undefined : index;
+      this.#chosenMs = performance.now();
+      const [index, waits] = this.#choice.choose(this.#chosenMs, isPlainRead, failed);
+      if (!waits && (!failed.has(index) || this.#chosenMs < deadline)) return index;
+      if (givesUp()) return undefined;
     }
+  }
+
+  // Returns whether a node answers. A probe that no call needs must not keep the process running.
+  #probe(node) {
+    const ending = new AbortController();
+    const timer = setInterval(() => performance.now() - this.#chosenMs > PROBE_UNUSED_MS && ending.abort(), 100);
+    return join(this.#stream(node, "/livez", { signal: ending.signal }))
+      .then(() => true, ({ code }) => code !== "unavailable")
+      .finally(() => clearInterval(timer));
   }
 
   // Sends a request. Yields an empty text when the head of the answer has arrived, then the body in parts.

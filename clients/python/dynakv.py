@@ -24,7 +24,7 @@ _ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
 _SILENCE_SECONDS = 10  # A watch asks for a heartbeat every 2 seconds.
 _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _CHECK_SECONDS = 3
-_PATIENCE_SECONDS = 0.25  # For a probe, before the next node gets one (RFC 8305). A tenth of it after a failed probe.
+_PATIENCE_SECONDS = 0.25  # For a probe, before the next node gets one (RFC 8305).
 _PROBE_PAUSE_SECONDS = 1  # Between the starts of two probes of a node that does not answer.
 _POLL_SECONDS = 0.01
 _REPEATS_PER_SECOND = 10  # Of all calls together. Each served call allows one more.
@@ -146,7 +146,7 @@ def _take_all(events, wait_seconds):
 class _NodeState:
     def __init__(self):
         self.is_alive = False  # The node has answered, and there was no reason for doubt since then.
-        self.is_dead = False  # Its last probe got no answer.
+        self.dead_at = None  # When its last probe failed, unless the node has answered since then.
         self.probes = []  # Has an element for each running probe. Threads can share a list, but not a counter.
         self.failed_at = self.probed_at = float("-inf")
 
@@ -160,6 +160,7 @@ class _NodeChoice:
     def __init__(self, count):
         self._nodes = [_NodeState() for _ in range(count)]
         self._nodes[0].is_alive = True
+        self._process = os.getpid()
         self._current = 0
         self._reading = 0  # The node for plain reads. They also stay if a node reports an unknown outcome.
         self._repeats = float("-inf")  # A time that each repeat moves ahead.
@@ -169,16 +170,19 @@ class _NodeChoice:
         first, nodes = self._reading if is_plain_read else self._current, self._nodes
         if nodes[first].is_alive and first not in failed:
             return first, False
+        if self._process != os.getpid():  # A fork does not copy the running probes.
+            self._process = os.getpid()
+            for node in nodes:
+                node.probes.clear()
         order = sorted(range(len(nodes)), key=lambda each: (each in failed, each != first, nodes[each].failed_at))
         for index in order:
             node = nodes[index]
-            is_due = now - node.probed_at >= _PROBE_PAUSE_SECONDS or not (node.probes or node.is_dead)
+            is_due = now - node.probed_at >= _PROBE_PAUSE_SECONDS or not (node.probes or node.dead_at)
             if is_due and not node.is_alive:
                 node.probed_at = now
                 node.probes.append(None)
                 start_probe(index)
-            patience = _PATIENCE_SECONDS / (10 if node.is_dead else 1)
-            is_awaited = len(node.probes) == 1 and now - node.probed_at < patience
+            is_awaited = not node.dead_at and len(node.probes) <= 1 and now - node.probed_at < _PATIENCE_SECONDS
             if node.is_alive:
                 self._replace_unless_alive(first, index)
                 return index, False
@@ -187,8 +191,9 @@ class _NodeChoice:
         # An attempt costs little at a node whose probe has failed at once.
         return next(((index, False) for index in order if not nodes[index].probes), (order[0], True))
 
-    def do_all_hang(self):
-        return all(node.is_dead and len(node.probes) > 1 for node in self._nodes)
+    def count_failed(self, tried, since):
+        """Counts the nodes in `tried`, and those whose probe has failed since a time."""
+        return len(tried | {index for index, node in enumerate(self._nodes) if (node.dead_at or 0) > since})
 
     def take_repeat(self):
         """Returns whether a call that has tried enough nodes may try again now."""
@@ -205,8 +210,8 @@ class _NodeChoice:
     def note_probed(self, index, is_answered):
         node = self._nodes[index]
         node.is_alive = node.is_alive or is_answered
-        node.is_dead = not node.is_alive
-        node.probes.pop()
+        node.dead_at = None if node.is_alive else time.monotonic()
+        del node.probes[-1:]
 
     def note_served(self, index, failed):
         self._note_answered(index)
@@ -233,7 +238,7 @@ class _NodeChoice:
                 self._current = following
 
     def _note_answered(self, index):
-        self._nodes[index].is_alive, self._nodes[index].is_dead = True, False
+        self._nodes[index].is_alive, self._nodes[index].dead_at = True, None
 
     def _replace_unless_alive(self, old, new):
         if not self._nodes[old].is_alive:
@@ -328,11 +333,16 @@ class Client:
         return None if body is None else json.loads(body)
 
     def _at_any_node(self, attempt, is_repeatable=False, is_plain_read=False):
-        deadline = time.monotonic() + self._retry_seconds
-        pause, failure, failed = 0.02, None, set()
-        untried = min(len(self._nodes), max(_NODES_TRIED_MIN, len(self._nodes) // 2 + 1))
+        called = time.monotonic()
+        deadline = called + self._retry_seconds
+        pause, failure, failed, tried = 0.02, None, set(), set()
+        free_attempts = to_try = min(len(self._nodes), max(_NODES_TRIED_MIN, len(self._nodes) // 2 + 1))
+
+        def gives_up():
+            return time.monotonic() >= deadline and self._choice.count_failed(tried, called) >= to_try
+
         while True:
-            index, began = self._choose(is_plain_read, failed, deadline), time.monotonic()
+            index, began = self._choose(is_plain_read, failed, deadline, gives_up), time.monotonic()
             if index is None:
                 raise failure or Error("unavailable", "the request was not sent: no node answers")
             if index in failed:
@@ -352,24 +362,27 @@ class Client:
                 if time.monotonic() - began > _SLOW_SECONDS:
                     self._choice.note_failed(index, Error("unavailable", "the call was interrupted"))
                 raise
-            untried -= 1
+            tried.add(index)
+            free_attempts -= 1
             if isinstance(failure, OutcomeUnknown) and not is_repeatable:
                 raise failure
             while True:
-                if untried <= 0 and time.monotonic() >= deadline:
+                if gives_up():
                     raise failure
                 time.sleep(random.uniform(pause / 2, pause))
                 pause = min(2 * pause, 1)
-                if untried > 0 or is_repeatable or self._choice.take_repeat():
+                if free_attempts > 0 or is_repeatable or self._choice.take_repeat():
                     break
 
-    def _choose(self, is_plain_read, failed, deadline):
-        """Returns the node for an attempt, or None if the call gives up."""
+    def _choose(self, is_plain_read, failed, deadline, gives_up):
+        """Returns the node for an attempt, or None if the call gives up. No round begins after the deadline."""
         pause = _POLL_SECONDS
         while True:
             index, waits = self._choice.choose(time.monotonic(), is_plain_read, failed, self._start_probe)
-            if not waits or time.monotonic() >= deadline:
-                return None if waits and self._choice.do_all_hang() else index
+            if not waits and (index not in failed or time.monotonic() < deadline):
+                return index
+            if gives_up():
+                return None
             time.sleep(random.uniform(pause / 2, pause))
             pause = min(1.1 * pause, _PATIENCE_SECONDS)
 
