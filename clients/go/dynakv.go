@@ -234,13 +234,14 @@ func (n *nodeChoice) choose(now time.Time, count int, kind callKind, failed node
 	if n.nodes[first].isAlive && !failed[first] {
 		return first, false
 	}
-	order := n.sorted(first, failed)
+	order, isUndecided := n.sorted(first, failed), false
 	for _, index := range order {
 		node := &n.nodes[index]
 		if node.isAlive {
 			n.replaceUnlessAlive(first, index)
-			return index, false
+			return index, failed[index] && isUndecided // The next round waits until each other node has failed too.
 		}
+		isUndecided = isUndecided || !failed[index] && node.deadAt.IsZero()
 		if now.Sub(node.probedAt) >= probePauseTime || node.runningProbes == 0 && node.deadAt.IsZero() {
 			node.probedAt = now
 			node.runningProbes++

@@ -8,7 +8,7 @@ const SILENCE_MS = 10000; // A watch asks for a heartbeat every 2 seconds.
 const CHECK_MS = 3000;
 const PATIENCE_MS = 250; // For a probe, before the next node gets one (RFC 8305).
 const PROBE_PAUSE_MS = 1000; // Between the starts of two probes of a node that does not answer.
-const PROBE_UNUSED_MS = 1500; // Probes end if no call has looked for a node in that time.
+const PROBE_UNUSED_MS = 1500; // Probes end if no call has run for that long.
 const POLL_MS = 10;
 const REPEATS_PER_SECOND = 10; // Of all calls together. Each served call allows one more.
 const RECONNECT_MS = 50; // Refusals replace at most one connection to a node in that time.
@@ -222,7 +222,8 @@ class NodeChoice {
       const node = nodes[index];
       if (node.isAlive) {
         this.#replaceUnlessAlive(first, index);
-        return [index, false];
+        // The next round waits until each other node has failed too.
+        return [index, failed.has(index) && this.countFailed(failed, -1) < nodes.length];
       }
       const isDead = node.deadMs !== undefined;
       if (now - node.probedMs >= PROBE_PAUSE_MS || !(node.runningProbes || isDead)) this.#runProbe(now, index);
@@ -303,7 +304,8 @@ export class Client {
   #headers;
   #retryMs;
   #choice;
-  #chosenMs; // When a call last looked for a node.
+  #runningAttempts = 0;
+  #usedMs; // When a call last looked for a node, or ended an attempt.
   #turns = new Turns();
   #readTurns = new Turns(); // Plain reads must not wait behind writes that hang.
   #urgentTurns = new Turns(); // Renewals and caches must not wait behind a burst.
@@ -557,6 +559,7 @@ export class Client {
         throw failure ?? new DynaKVError("unavailable", "the request was not sent: earlier ones failed at all nodes");
       }
       if (failed.has(index)) failed.clear(); // The next round begins.
+      this.#runningAttempts++;
       try {
         const result = await attempt(this.#nodes[index]);
         noteServed(index);
@@ -571,6 +574,8 @@ export class Client {
         turns.failed.add(index);
         if (!(failure instanceof OutcomeUnknown)) failure = error;
       } finally {
+        this.#runningAttempts--;
+        this.#usedMs = performance.now();
         turns.release();
       }
       if (failure instanceof OutcomeUnknown && !isUrgent) throw failure;
@@ -587,9 +592,9 @@ export class Client {
   // Returns the node for an attempt, or undefined if the call gives up. No round begins after the deadline.
   async #choose(isPlainRead, failed, deadline, givesUp) {
     for (let pauseMs = POLL_MS; ; await sleepUpTo((pauseMs = Math.min(1.1 * pauseMs, PATIENCE_MS)))) {
-      this.#chosenMs = performance.now();
-      const [index, waits] = this.#choice.choose(this.#chosenMs, isPlainRead, failed);
-      if (!waits && (!failed.has(index) || this.#chosenMs < deadline)) return index;
+      this.#usedMs = performance.now();
+      const [index, waits] = this.#choice.choose(this.#usedMs, isPlainRead, failed);
+      if (!waits && (!failed.has(index) || this.#usedMs < deadline)) return index;
       if (givesUp()) return undefined;
     }
   }
@@ -597,7 +602,8 @@ export class Client {
   // Returns whether a node answers. A probe that no call needs must not keep the process running.
   #probe(node) {
     const ending = new AbortController();
-    const timer = setInterval(() => performance.now() - this.#chosenMs > PROBE_UNUSED_MS && ending.abort(), 100);
+    const isUnused = () => !this.#runningAttempts && performance.now() - this.#usedMs > PROBE_UNUSED_MS;
+    const timer = setInterval(() => isUnused() && ending.abort(), 100);
     return join(this.#stream(node, "/livez", { signal: ending.signal }))
       .then(() => true, ({ code }) => code !== "unavailable")
       .finally(() => clearInterval(timer));

@@ -185,7 +185,8 @@ class _NodeChoice:
             is_awaited = not node.dead_at and len(node.probes) <= 1 and now - node.probed_at < _PATIENCE_SECONDS
             if node.is_alive:
                 self._replace_unless_alive(first, index)
-                return index, False
+                # The next round waits until each other node has failed too.
+                return index, index in failed and self.count_failed(failed, 0) < len(nodes)
             if is_awaited:
                 return index, True
         # An attempt costs little at a node whose probe has failed at once.

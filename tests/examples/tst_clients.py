@@ -202,16 +202,17 @@ class ClientTests:
         self.connect_to_script((200, {"version": "v"}))
         self.assertEqual(self.call("put", "k", value=1), "v")
 
-    def test_slow_node_is_tried_although_time_is_up(self):
+    def test_refused_call_waits_for_slow_node(self):
         class SlowNode(ScriptedNode):
             def do_GET(self):
                 time.sleep(0.5)
                 super().do_GET()
 
-        self.command = ["env", "NO_RETRY=1", *self.command]
-        refusing = self.connect_to_script((503, {"code": "not_ready", "request_id": "1"}))
-        self.connect_to_script((200, {"version": "v"}), first_port=refusing.server_port, handler=SlowNode)
-        self.assertEqual(self.call("put", "k", value=1), "v")
+        for environment in [], ["env", "NO_RETRY=1"]:
+            self.command = environment + self.command
+            refusing = self.connect_to_script((503, {"code": "not_ready", "request_id": "1"}))
+            self.connect_to_script((200, {"version": "v"}), first_port=refusing.server_port, handler=SlowNode)
+            self.assertEqual(self.call("put", "k", value=1), "v")
 
     def test_more_than_half_of_many_nodes_are_tried(self):
         server = self.connect_to_script((200, {"version": "v"}))
