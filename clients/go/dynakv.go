@@ -49,6 +49,7 @@ const (
 	rereadsMax       = 60               // How often a key is read again if it is missing after its `put`.
 	nodesTriedMin    = 6                // Also after the time is up: an access file can name two networks.
 	requestsMax      = 64               // Of one kind at the same time. Each needs one of the 1,024 connections of a node.
+	addressesMax     = 16               // Of one name.
 	answerBytesMax   = 32 << 20
 	eventBytesMax    = 64 << 10
 	batchKeysMax     = 500
@@ -105,6 +106,81 @@ type Client struct {
 	Transport *http.Transport
 	choice    nodeChoice
 	queues    [callKinds]queue
+	mutex     sync.Mutex        // Guards pinned.
+	pinned    []*http.Transport // One for each address, if the only name in Nodes stands for several machines.
+}
+
+// endpoint is an element of Nodes, or one address of the only element.
+type endpoint struct {
+	index     int
+	url       string
+	transport *http.Transport
+}
+
+func (e endpoint) String() string { return e.url }
+
+func (c *Client) endpointCount() int {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	return len(c.Nodes) + len(c.pinned)
+}
+
+func (c *Client) endpoint(index int) endpoint {
+	if index < len(c.Nodes) {
+		return endpoint{index, strings.TrimSuffix(c.Nodes[index], "/"), c.Transport}
+	}
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	return endpoint{index, strings.TrimSuffix(c.Nodes[0], "/"), c.pinned[index-1]}
+}
+
+// distinct returns each address once, and the number of address families.
+// The highest address is first, because the name itself often leads to the lowest.
+func distinct(found []net.IPAddr) (addresses []string, familyCount int) {
+	seen, families := map[string]bool{}, map[bool]bool{}
+	for _, each := range found {
+		if !seen[each.String()] {
+			addresses = append(addresses, each.String())
+		}
+		seen[each.String()], families[each.IP.To4() == nil] = true, true
+	}
+	sort.Sort(sort.Reverse(sort.StringSlice(addresses)))
+	return addresses, len(families)
+}
+
+// addEndpoints gives each address of the client's only name an endpoint.
+func (c *Client) addEndpoints(lookup httptrace.DNSDoneInfo) {
+	addresses, familyCount := distinct(lookup.Addrs)
+	if len(addresses) == familyCount { // One IPv4 and one IPv6 address belong to one machine.
+		return
+	}
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	for len(c.pinned) < len(addresses) && len(c.pinned) < addressesMax {
+		c.pinned = append(c.pinned, pin(c.Transport, len(c.pinned)))
+	}
+}
+
+// pin returns a copy of a transport that uses only the address at one position. Each connection looks the name up.
+func pin(original *http.Transport, position int) *http.Transport {
+	transport, connect := original.Clone(), original.DialContext
+	if connect == nil {
+		connect = dial
+	}
+	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, connectTime)
+		defer cancel()
+		name, port, _ := net.SplitHostPort(address)
+		found, err := net.DefaultResolver.LookupIPAddr(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		if addresses, _ := distinct(found); len(addresses) > 0 {
+			address = net.JoinHostPort(addresses[position%len(addresses)], port)
+		}
+		return connect(ctx, network, address)
+	}
+	return transport
 }
 
 // Each kind of call has its own queue, so that reads and renewals do not wait behind writes that hang.
@@ -207,6 +283,12 @@ func (n *nodeChoice) sorted(first int, last nodeSet) []int {
 	return order
 }
 
+func (n *nodeChoice) grow(count int) {
+	for len(n.nodes) < count {
+		n.nodes = append(n.nodes, nodeState{isAlive: len(n.nodes) == 0})
+	}
+}
+
 func (n *nodeChoice) noteAnswered(index int) {
 	n.nodes[index].isAlive, n.nodes[index].deadAt = true, time.Time{}
 }
@@ -223,10 +305,7 @@ func (n *nodeChoice) replaceUnlessAlive(old, next int) {
 func (n *nodeChoice) choose(now time.Time, count int, kind callKind, failed nodeSet, probe func(int)) (int, bool) {
 	n.Lock()
 	defer n.Unlock()
-	if n.nodes == nil {
-		n.nodes = make([]nodeState, count)
-		n.nodes[0].isAlive = true
-	}
+	n.grow(count)
 	first := n.current
 	if kind == plainRead {
 		first = n.reading
@@ -285,6 +364,7 @@ func (n *nodeChoice) noteProbed(index int, isAnswered bool) {
 func (n *nodeChoice) use(index int) {
 	n.Lock()
 	defer n.Unlock()
+	n.grow(index + 1)
 	n.noteAnswered(index)
 	n.current = index
 }
@@ -303,9 +383,10 @@ func (n *nodeChoice) noteServed(index int, failed nodeSet) {
 }
 
 // noteFailed returns whether to close the idle connections. A new one may lead to a new address or another node.
-func (n *nodeChoice) noteFailed(index int, failure *Error) bool {
+func (n *nodeChoice) noteFailed(index, count int, failure *Error) bool {
 	n.Lock()
 	defer n.Unlock()
+	n.grow(count)
 	n.nodes[index].failedAt = time.Now()
 	isUsed := func(each int) bool { return each == n.current || each == n.reading }
 	wasUsed, next := isUsed(index), n.sorted(index, nodeSet{index: true})[0]
@@ -425,7 +506,7 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 
 // List returns all keys that begin with prefix.
 func (c *Client) List(ctx context.Context, prefix string) (entries map[string]Entry, err error) {
-	err = c.atAnyNode(ctx, plainRead, func(node string) error {
+	err = c.atAnyNode(ctx, plainRead, func(node endpoint) error {
 		var isAnswered atomic.Bool
 		trace := &httptrace.ClientTrace{GotFirstResponseByte: func() { isAnswered.Store(true) }}
 		entries, err = c.list(httptrace.WithClientTrace(ctx, trace), node, "", prefix, func(string) {})
@@ -491,12 +572,12 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 	} else if method == "GET" && (o.R == "" || o.R == "1") {
 		kind = plainRead
 	}
-	err = c.atAnyNode(ctx, kind, func(node string) error {
+	err = c.atAnyNode(ctx, kind, func(node endpoint) error {
 		var maybeSent atomic.Bool
 		traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 			GotConn: func(httptrace.GotConnInfo) { maybeSent.Store(true) },
 		})
-		err := c.send(traced, method, node+"/key?"+query.Encode(), header, body, &answer)
+		err := c.send(traced, method, node, "/key?"+query.Encode(), header, body, &answer)
 		if _, isOfNode := err.(*Error); err != nil && !isOfNode && method != "GET" && maybeSent.Load() {
 			return &Error{Status: 503, Code: "unavailable", Detail: err.Error(), Outcome: "unknown", cause: err}
 		}
@@ -506,7 +587,8 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 }
 
 func (c *Client) hasTriedEnough(failed int) bool {
-	return failed >= len(c.Nodes) || failed >= nodesTriedMin && failed > len(c.Nodes)/2
+	count := c.endpointCount()
+	return failed >= count || failed >= nodesTriedMin && failed > count/2
 }
 
 // retrySpan is the time in which a call is repeated.
@@ -549,7 +631,7 @@ func (c *Client) takeTurn(ctx context.Context, q *queue, span *retrySpan) bool {
 }
 
 func (c *Client) probe(index int) {
-	err := c.send(context.Background(), "GET", strings.TrimSuffix(c.Nodes[index], "/")+"/livez", nil, nil)
+	err := c.send(context.Background(), "GET", c.endpoint(index), "/livez", nil, nil)
 	_, isOfNode := err.(*Error)
 	c.choice.noteProbed(index, err == nil || isOfNode)
 }
@@ -557,7 +639,7 @@ func (c *Client) probe(index int) {
 // choose returns the node for an attempt, or false if the call gives up. No round begins after the deadline.
 func (c *Client) choose(ctx context.Context, kind callKind, failed, tried nodeSet, span retrySpan) (int, bool) {
 	for pause := pollTime; ctx.Err() == nil; sleepUpTo(ctx, pause) {
-		index, waits := c.choice.choose(time.Now(), len(c.Nodes), kind, failed, c.probe)
+		index, waits := c.choice.choose(time.Now(), c.endpointCount(), kind, failed, c.probe)
 		if !waits && !(failed[index] && span.isOver()) {
 			return index, true
 		}
@@ -572,7 +654,7 @@ func (c *Client) choose(ctx context.Context, kind callKind, failed, tried nodeSe
 }
 
 // atAnyNode repeats attempt until a node answers.
-func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node string) error) error {
+func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node endpoint) error) error {
 	if len(c.Nodes) == 0 {
 		return errors.New("the client has no nodes")
 	}
@@ -612,7 +694,8 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 		if failed[index] {
 			failed = nodeSet{} // The next round begins.
 		}
-		err := attempt(strings.TrimSuffix(c.Nodes[index], "/"))
+		node := c.endpoint(index)
+		err := attempt(node)
 		hasExpired := err != nil && ctx.Err() == context.DeadlineExceeded
 		if hasExpired && isFull {
 			q.noteExpired()
@@ -632,8 +715,8 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 		if ctx.Err() == nil || took > slowTime || hasExpired && took > began.Sub(called) {
 			failed[index] = true
 			q.note(index, false)
-			if c.choice.noteFailed(index, failure) {
-				c.Transport.CloseIdleConnections()
+			if c.choice.noteFailed(index, c.endpointCount(), failure) {
+				node.transport.CloseIdleConnections()
 			}
 		}
 		if last == nil || !last.Is(ErrOutcomeUnknown) && (ctx.Err() == nil || failure.Is(ErrOutcomeUnknown)) {
@@ -655,8 +738,12 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 // uploadTime allows for a slow line, because a socket does not tell how far an upload is.
 func uploadTime(body []byte) time.Duration { return time.Duration(len(body)/16) * time.Millisecond }
 
-func (c *Client) open(ctx context.Context, method, url string, header map[string]string, body []byte) (*answerBody, error) {
-	request, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
+func (c *Client) open(ctx context.Context, method string, node endpoint, path string, header map[string]string,
+	body []byte) (*answerBody, error) {
+	if len(c.Nodes) == 1 {
+		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{DNSDone: c.addEndpoints})
+	}
+	request, err := http.NewRequestWithContext(ctx, method, node.url+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
@@ -669,7 +756,7 @@ func (c *Client) open(ctx context.Context, method, url string, header map[string
 	if c.Cluster != "" {
 		request.Header.Set("DynaKV-Cluster", strings.TrimSpace(c.Cluster))
 	}
-	transport := c.Transport
+	transport := node.transport
 	if extra := uploadTime(body); extra > answerTime && transport.ResponseHeaderTimeout != 0 {
 		transport = transport.Clone()
 		transport.ResponseHeaderTimeout += extra
@@ -702,7 +789,8 @@ func (r progressReader) Read(part []byte) (int, error) {
 }
 
 // send decodes one JSON value of the answer into each of the results.
-func (c *Client) send(ctx context.Context, method, url string, header map[string]string, body []byte, results ...any) (err error) {
+func (c *Client) send(ctx context.Context, method string, node endpoint, path string, header map[string]string,
+	body []byte, results ...any) (err error) {
 	inner, cancel := context.WithCancel(ctx)
 	defer cancel()
 	silence := time.AfterFunc(silenceTime+uploadTime(body), cancel)
@@ -712,7 +800,7 @@ func (c *Client) send(ctx context.Context, method, url string, header map[string
 			err = os.ErrDeadlineExceeded
 		}
 	}()
-	answer, err := c.open(inner, method, url, header, body)
+	answer, err := c.open(inner, method, node, path, header, body)
 	if err != nil {
 		return err
 	}
@@ -727,32 +815,34 @@ func (c *Client) send(ctx context.Context, method, url string, header map[string
 	return err
 }
 
-func (c *Client) getFrom(ctx context.Context, member, url string, results ...any) error {
-	return c.atMember(member, url, func(url string) error { return c.send(ctx, "GET", url, nil, nil, results...) })
+func (c *Client) getFrom(ctx context.Context, node endpoint, member, path string, results ...any) error {
+	get := func(path string) error { return c.send(ctx, "GET", node, path, nil, nil, results...) }
+	return atMember(node, member, path, get)
 }
 
 // atMember asks a load balancer until the member with this id answers. In the end, any member will do.
-func (c *Client) atMember(member, url string, get func(url string) error) error {
+func atMember(node endpoint, member, path string, get func(path string) error) error {
 	const triesMax = 32
 	for tries := 0; member != "" && tries < triesMax; tries++ {
-		err := get(url + "&node=" + escape(member))
+		err := get(path + "&node=" + escape(member))
 		if refusal, ok := err.(*Error); !ok || refusal.Code != "other_node" {
 			return err
 		}
-		c.Transport.CloseIdleConnections()
+		node.transport.CloseIdleConnections()
 	}
-	return get(url)
+	return get(path)
 }
 
-func (c *Client) list(ctx context.Context, node, member, prefix string, onExpiring func(string)) (map[string]Entry, error) {
+func (c *Client) list(ctx context.Context, node endpoint, member, prefix string,
+	onExpiring func(string)) (map[string]Entry, error) {
 	entries := map[string]Entry{}
-	first := node + "/v1/keys?values=true&limit=1000&prefix=" + escape(prefix)
+	first := "/v1/keys?values=true&limit=1000&prefix=" + escape(prefix)
 	for next := first; ; {
 		var page struct {
 			Keys []row
 			Next string
 		}
-		if err := c.getFrom(ctx, member, next, &page); err != nil {
+		if err := c.getFrom(ctx, node, member, next, &page); err != nil {
 			return nil, err
 		}
 		for _, each := range page.Keys {
@@ -779,7 +869,8 @@ type read struct {
 }
 
 // readMany adds an entry to found for each read that succeeds. The entry of a missing key is empty.
-func (c *Client) readMany(ctx context.Context, node, member, r string, reads []read, found map[string]Entry) error {
+func (c *Client) readMany(ctx context.Context, node endpoint, member, r string, reads []read,
+	found map[string]Entry) error {
 	var gone []read
 	for len(reads) > 0 {
 		var body bytes.Buffer
@@ -789,8 +880,8 @@ func (c *Client) readMany(ctx context.Context, node, member, r string, reads []r
 			rows = append(rows, &row{})
 		}
 		header := map[string]string{"Content-Type": "application/x-ndjson"}
-		post := func(url string) error { return c.send(ctx, "POST", url, header, body.Bytes(), rows...) }
-		if err := c.atMember(member, node+"/v1/batch?r="+r, post); err != nil {
+		post := func(path string) error { return c.send(ctx, "POST", node, path, header, body.Bytes(), rows...) }
+		if err := atMember(node, member, "/v1/batch?r="+r, post); err != nil {
 			return err
 		}
 		for _, each := range rows {
@@ -809,7 +900,7 @@ func (c *Client) readMany(ctx context.Context, node, member, r string, reads []r
 }
 
 // problemOf returns the id of the node that answers, and why that node may lack recent writes.
-func (c *Client) problemOf(ctx context.Context, node, watchedID string) (string, error) {
+func (c *Client) problemOf(ctx context.Context, node endpoint, watchedID string) (string, error) {
 	var cluster struct {
 		NodeID  string `json:"node_id"`
 		Members []struct {
@@ -819,9 +910,9 @@ func (c *Client) problemOf(ctx context.Context, node, watchedID string) (string,
 			Problems []struct{ Code string }
 		}
 	}
-	err := c.send(ctx, "GET", node+"/readyz?reads&current", nil, nil)
+	err := c.send(ctx, "GET", node, "/readyz?reads&current", nil, nil)
 	if err == nil {
-		err = c.send(ctx, "GET", node+"/v1/cluster", nil, nil, &cluster)
+		err = c.send(ctx, "GET", node, "/v1/cluster", nil, nil, &cluster)
 	}
 	for _, member := range cluster.Members {
 		// The watch may be at another machine of the node's name.
@@ -833,8 +924,8 @@ func (c *Client) problemOf(ctx context.Context, node, watchedID string) (string,
 			}
 		}
 		if isCutOff {
-			c.Transport.CloseIdleConnections() // A new one may lead to another node.
-			return cluster.NodeID, &Error{Status: 503, Code: "no_majority", Detail: node + " reaches too few members"}
+			node.transport.CloseIdleConnections() // A new one may lead to another node.
+			return cluster.NodeID, &Error{Status: 503, Code: "no_majority", Detail: node.url + " reaches too few members"}
 		}
 	}
 	return cluster.NodeID, err
@@ -864,9 +955,9 @@ type Cache struct {
 // It calls onChange, which may be nil, for each key and then for each change.
 func (c *Client) Watch(ctx context.Context, prefix string, onChange func(string, Entry)) (*Cache, error) {
 	cache := &Cache{client: c, onChange: onChange, entries: map[string]Entry{}}
-	var node string
+	var node endpoint
 	var stream *answerBody
-	load := func(next string) (err error) {
+	load := func(next endpoint) (err error) {
 		node = next
 		stream, err = cache.load(ctx, node, prefix)
 		return err
@@ -919,12 +1010,12 @@ func (c *Cache) setErr(err error) {
 }
 
 // load begins the watch before it lists the keys, so no change is missed.
-func (c *Cache) load(ctx context.Context, node, prefix string) (*answerBody, error) {
+func (c *Cache) load(ctx context.Context, node endpoint, prefix string) (*answerBody, error) {
 	var stream *answerBody
 	member, _ := c.healthy.Swap("").(string)
-	watch := node + "/v1/watch?after=list&heartbeat=2&prefix=" + escape(prefix)
-	err := c.client.atMember(member, watch, func(url string) (err error) {
-		stream, err = c.client.open(ctx, "GET", url, nil, nil)
+	watch := "/v1/watch?after=list&heartbeat=2&prefix=" + escape(prefix)
+	err := atMember(node, member, watch, func(path string) (err error) {
+		stream, err = c.client.open(ctx, "GET", node, path, nil, nil)
 		return err
 	})
 	if err != nil {
@@ -939,9 +1030,9 @@ func (c *Cache) load(ctx context.Context, node, prefix string) (*answerBody, err
 }
 
 // list replaces all keys.
-func (c *Cache) list(ctx context.Context, node, prefix string) error {
+func (c *Cache) list(ctx context.Context, node endpoint, prefix string) error {
 	// A node that is behind answers listings through other nodes, but its events are late.
-	if err := c.client.getFrom(ctx, c.watched, node+"/readyz?reads&current"); err != nil {
+	if err := c.client.getFrom(ctx, node, c.watched, "/readyz?reads&current"); err != nil {
 		return err
 	}
 	// A listed key may have had its `expire` before the watch. Read it again.
@@ -963,25 +1054,50 @@ func (c *Cache) list(ctx context.Context, node, prefix string) error {
 }
 
 // monitor checks the watched node. After an error, it returns as soon as any node is healthy.
-func (c *Cache) monitor(ctx context.Context, node, watchedID string) {
-	nodes := c.client.Nodes
+func (c *Cache) monitor(ctx context.Context, node endpoint, watchedID string) {
 	for sleepUpTo(ctx, checkTime); ctx.Err() == nil; sleepUpTo(ctx, checkTime) {
 		if _, err := c.client.problemOf(ctx, node, watchedID); err != nil && ctx.Err() == nil {
 			c.setErr(err)
 		}
-		current, _ := c.client.choice.choose(time.Now(), len(nodes), cacheLoad, nil, c.client.probe)
-		for step := 1; step <= len(nodes) && c.Err() != nil; step++ {
-			index := (current + step) % len(nodes)
-			if id, err := c.client.problemOf(ctx, strings.TrimSuffix(nodes[index], "/"), ""); err == nil {
-				c.healthy.Store(id)
-				c.client.choice.use(index)
-				return
-			}
+		if c.Err() != nil && c.useHealthy(ctx, node) {
+			return
 		}
 	}
 }
 
-func (c *Cache) follow(ctx context.Context, node, prefix string, stream *answerBody) error {
+// useHealthy returns whether it has found a node for the next watch. A silent node does not hold up the next check.
+func (c *Cache) useHealthy(ctx context.Context, last endpoint) bool {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	type check struct {
+		index int
+		id    string
+		err   error
+	}
+	count := c.client.endpointCount()
+	checks := make(chan check, count)
+	for started, ended := 0, 0; ended < count && c.Err() != nil; {
+		if started < count {
+			started++
+			go func(index int) {
+				id, err := c.client.problemOf(ctx, c.client.endpoint(index), "")
+				checks <- check{index, id, err}
+			}((last.index + started) % count)
+		}
+		select {
+		case <-time.After(patienceTime):
+		case result := <-checks:
+			if ended++; result.err == nil {
+				c.healthy.Store(result.id)
+				c.client.choice.use(result.index)
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (c *Cache) follow(ctx context.Context, node endpoint, prefix string, stream *answerBody) error {
 	defer stream.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -1051,7 +1167,7 @@ func readEvents(ctx context.Context, stream io.ReadCloser, events chan<- row) {
 	}
 }
 
-func (c *Cache) refresh(ctx context.Context, node, prefix string, events map[string]row) error {
+func (c *Cache) refresh(ctx context.Context, node endpoint, prefix string, events map[string]row) error {
 	if _, isReset := events[""]; isReset {
 		delete(events, "")
 		if err := c.list(ctx, node, prefix); err != nil {
@@ -1077,7 +1193,7 @@ func greater(a, b string) string {
 	return a
 }
 
-func (c *Cache) apply(ctx context.Context, node string, events map[string]row, found map[string]Entry, isListing bool) {
+func (c *Cache) apply(ctx context.Context, node endpoint, events map[string]row, found map[string]Entry, isListing bool) {
 	var doubts []read
 	for key, event := range events {
 		version, needed := found[key].Version, c.entries[key].Version

@@ -31,7 +31,7 @@ func (h *hurried) Done() <-chan struct{} {
 // enqueue starts a call, and returns when the call waits for its turn.
 func enqueue(c *Client, attempt func(*hurried) error) chan error {
 	ctx, result := &hurried{Context: context.Background(), waits: make(chan struct{})}, make(chan error, 1)
-	go func() { result <- c.atAnyNode(ctx, otherCall, func(string) error { return attempt(ctx) }) }()
+	go func() { result <- c.atAnyNode(ctx, otherCall, func(endpoint) error { return attempt(ctx) }) }()
 	<-ctx.waits
 	return result
 }
@@ -59,12 +59,12 @@ func TestHurriedCallIsDroppedOnlyBehindExpiredCall(t *testing.T) {
 func TestLateFailureKeepsNodeThatTookOver(t *testing.T) {
 	c := New("http://a", "http://b", "http://c")
 	var served string
-	c.atAnyNode(context.Background(), otherCall, func(node string) error {
-		if node == "http://a" {
+	c.atAnyNode(context.Background(), otherCall, func(node endpoint) error {
+		if node.url == "http://a" {
 			c.choice.use(2) // Other calls have moved on meanwhile.
 			return errors.New("timeout")
 		}
-		served = node
+		served = node.url
 		return nil
 	})
 	if served != "http://c" {
@@ -76,8 +76,8 @@ func TestCallThatExpiresInLateAttemptKeepsNode(t *testing.T) {
 	c, attempts := New("http://a", "http://b"), 0
 	c.choice.nodes = []nodeState{{isAlive: true}, {isAlive: true}}
 	ctx := &hurried{Context: context.Background(), waits: make(chan struct{}, 10)}
-	c.atAnyNode(ctx, otherCall, func(node string) error {
-		if attempts++; attempts > 5 && node == "http://a" {
+	c.atAnyNode(ctx, otherCall, func(node endpoint) error {
+		if attempts++; attempts > 5 && node.url == "http://a" {
 			ctx.err = context.DeadlineExceeded
 			return ctx.err
 		}
@@ -121,7 +121,7 @@ func TestLateCallGivesUpUnsentIfAllNodesHang(t *testing.T) {
 	c, later := New("http://a"), time.Now().Add(time.Hour)
 	c.RetryTime = 0
 	c.choice.nodes = []nodeState{{deadAt: later, runningProbes: 1, probedAt: later}}
-	err := c.atAnyNode(context.Background(), otherCall, func(string) error { return nil })
+	err := c.atAnyNode(context.Background(), otherCall, func(endpoint) error { return nil })
 	if turns := len(c.queues[otherCall].turns); err == nil || turns != 0 {
 		t.Errorf("the error is %v, and %d turns are taken", err, turns)
 	}
@@ -131,7 +131,7 @@ func TestRefusalsReconnectOnlyAtFirst(t *testing.T) {
 	choice := nodeChoice{nodes: make([]nodeState, 1)}
 	count := 0
 	for i := 0; i < 1000; i++ {
-		if choice.noteFailed(0, &Error{Code: "not_ready"}) {
+		if choice.noteFailed(0, 1, &Error{Code: "not_ready"}) {
 			count++
 		}
 	}

@@ -13,9 +13,10 @@ const POLL_MS = 10;
 const REPEATS_PER_SECOND = 10; // Of all calls together. Each served call allows one more.
 const RECONNECT_MS = 50; // Refusals replace at most one connection to a node in that time.
 const MEMBER_TRIES_MAX = 32;
+const ADDRESSES_MAX = 16; // Of one name.
 const NODES_TRIED_MIN = 6; // Also after the time is up: an access file can name two networks.
 const REQUESTS_MAX = 64; // Of one kind at the same time. Each needs one of the 1,024 connections of a node.
-const PROBE_AFTER_MS = 1000;
+const TRUST_MS = 1000; // After a longer time without an answer, a read precedes the next write.
 const ANSWER_LENGTH_MAX = 32 << 20;
 const SOON_MS = 10_000; // The clock of this machine may be behind.
 const REREADS_MAX = 60; // How often a key is read again if it is missing after its `put`.
@@ -34,6 +35,8 @@ export class OutcomeUnknown extends DynaKVError {}
 
 const sleepUpTo = (ms) => new Promise((resolve) => setTimeout(resolve, (ms * (1 + Math.random())) / 2));
 const entryOf = ({ value, version }) => ({ value, version });
+// With a `number` from 1, an endpoint uses only that address of its name.
+const endpointOf = (url, number) => ({ url, number, answeredMs: -Infinity, closedMs: -Infinity });
 const greatest = (...versions) => versions.sort().pop();
 
 function target(path, query) {
@@ -130,7 +133,7 @@ function sharedLookup(dns) {
     if (waiting.has(name)) return void waiting.get(name).push(callback);
     const callbacks = [callback];
     waiting.set(name, callbacks);
-    dns.lookup(name, options, (...result) => {
+    dns.lookup(name, { ...options, all: true }, (...result) => {
       waiting.delete(name);
       for (const each of callbacks) each(...result);
     });
@@ -140,15 +143,23 @@ function sharedLookup(dns) {
 // Unlike fetch(), this transport can trust its own certificate authority, and knows whether a request was sent.
 async function nodeTransport(tlsOptions) {
   const [http, https, dns] = await Promise.all(["http", "https", "dns"].map(loadModule));
-  const options = { keepAlive: true, timeout: ANSWER_MS, lookup: sharedLookup(dns.default) };
-  const plain = { module: http, agent: new http.Agent(options), opened: "connect" };
-  const secure = { module: https, agent: new https.Agent({ ...options, ...tlsOptions }), opened: "secureConnect" };
-  return (url, { body, signal, ...request }) =>
+  const options = { keepAlive: true, timeout: ANSWER_MS };
+  const lookUpAll = sharedLookup(dns.default);
+  const plain = { module: http, agents: [], options, opened: "connect" };
+  const secure = { module: https, agents: [], options: { ...options, ...tlsOptions }, opened: "secureConnect" };
+  return (url, { body, signal, ...request }, { number, pickAddresses }) =>
     new Promise((resolve, reject) => {
-      const { module, agent, opened } = url.startsWith("https:") ? secure : plain;
+      const { module, agents, options, opened } = url.startsWith("https:") ? secure : plain;
+      const agent = (agents[number] ??= new module.Agent(options));
+      const lookup = (name, wanted, callback) =>
+        lookUpAll(name, wanted, (error, found) => {
+          if (error) return callback(error);
+          const picked = pickAddresses(found);
+          return wanted.all ? callback(null, picked) : callback(null, picked[0].address, picked[0].family);
+        });
       let isConnecting = false;
       let isAnswered = false;
-      const sending = module.request(url, { ...request, agent }, (answer) => {
+      const sending = module.request(url, { ...request, agent, lookup }, (answer) => {
         isAnswered = true;
         const parts = answer[Symbol.asyncIterator]();
         resolve({ status: answer.statusCode, nodeId: answer.headers["dynakv-node"], read: () => parts.next() });
@@ -203,14 +214,18 @@ class NodeChoice {
   #reading = 0; // The node for plain reads. They also stay if a node reports an unknown outcome.
   // A node is alive if it has answered, and there was no reason for doubt since then.
   // `deadMs` is when its last probe failed, unless the node has answered since then.
-  #nodes;
+  #nodes = [];
   #probe; // Resolves to whether the node with an index has answered.
   #repeatsMs = -Infinity; // A time that each repeat moves ahead.
 
   constructor(count, probe) {
-    this.#nodes = Array.from({ length: count }, () => ({ runningProbes: 0, probedMs: -Infinity, failedMs: -1 }));
+    this.grow(count);
     this.#nodes[0].isAlive = true;
     this.#probe = probe;
+  }
+
+  grow(count) {
+    while (this.#nodes.length < count) this.#nodes.push({ runningProbes: 0, probedMs: -Infinity, failedMs: -1 });
   }
 
   // Returns the best node that is alive, if any, and whether the caller should rather wait for a probe.
@@ -301,6 +316,7 @@ class NodeChoice {
 
 export class Client {
   #nodes;
+  #hasOneName;
   #headers;
   #retryMs;
   #choice;
@@ -314,7 +330,8 @@ export class Client {
   constructor(nodes = ["http://127.0.0.1:6660"], { token, retrySeconds = 15, cluster } = {}) {
     if (!Array.isArray(nodes) || !nodes.length || !nodes.every((node) => /^https?:\/\//.test(node)))
       throw new TypeError("nodes must be a list of addresses such as http://127.0.0.1:6660");
-    this.#nodes = nodes.map((node) => ({ url: new URL(node).origin, answeredMs: -Infinity, closedMs: -Infinity }));
+    this.#nodes = nodes.map((node) => endpointOf(new URL(node).origin, 0));
+    this.#hasOneName = nodes.length === 1;
     this.#choice = new NodeChoice(nodes.length, (index) => this.#probe(this.#nodes[index]));
     this.#headers = token ? { Authorization: `Bearer ${token}`.trim() } : {};
     if (cluster) this.#headers["DynaKV-Cluster"] = cluster.trim();
@@ -497,13 +514,33 @@ export class Client {
       await new Promise((resolve) => (timer = setTimeout(resolve, CHECK_MS)));
       const problem = await this.#problemOf(node, ended, watchedId);
       if (problem && !ended.aborted) cache.error = problem;
-      for (let step = 1; step <= this.#nodes.length && cache.error && !ended.aborted; step++) {
-        const index = (this.#nodes.indexOf(node) + step) % this.#nodes.length;
-        if (await this.#problemOf(this.#nodes[index], ended, undefined, (id) => (healthyIds[0] = id))) continue;
-        this.#choice.use(index);
-        return;
+      const healthy = await this.#findHealthy(node, () => cache.error && !ended.aborted);
+      if (healthy) {
+        healthyIds[0] = healthy.id;
+        return this.#choice.use(healthy.index);
       }
     }
+  }
+
+  // Returns the index and the id of a healthy node, or undefined. A silent node does not hold up the next check.
+  async #findHealthy(last, isNeeded) {
+    const running = new Set(); // One signal for each check: Node.js warns about a signal with many listeners.
+    let healthy;
+    let wake;
+    for (let step = 1; !healthy && isNeeded() && (step <= this.#nodes.length || running.size); step++) {
+      if (step <= this.#nodes.length) {
+        const index = (this.#nodes.indexOf(last) + step) % this.#nodes.length;
+        const check = new AbortController();
+        running.add(check);
+        this.#problemOf(this.#nodes[index], check.signal, undefined, (id) => (healthy ??= { index, id })).then(() => {
+          running.delete(check);
+          wake();
+        });
+      }
+      await new Promise((resolve) => setTimeout((wake = resolve), PATIENCE_MS));
+    }
+    for (const check of running) check.abort();
+    return isNeeded() ? healthy : undefined;
   }
 
   // Returns why a node may lack recent writes, or undefined. The watch may be at another machine of its name.
@@ -528,7 +565,7 @@ export class Client {
     const isWrite = method !== "GET";
     return this.#atAnyNode(async (node) => {
       // A browser does not say whether a failed request was sent. So find a dead node with a read.
-      if (isWrite && performance.now() - node.answeredMs > PROBE_AFTER_MS) await join(this.#stream(node, "/livez"));
+      if (isWrite && performance.now() - node.answeredMs > TRUST_MS) await join(this.#stream(node, "/livez"));
       return JSON.parse(await join(this.#stream(node, path, { method, headers, body, isWrite })));
     }, { isUrgent: method === "PATCH", isPlainRead }).catch(ignoreNotFound);
   }
@@ -543,10 +580,9 @@ export class Client {
       turns.failed.clear();
     };
     let deadline = calledMs + this.#retryMs;
-    const toTry = Math.min(this.#nodes.length, Math.max(NODES_TRIED_MIN, Math.floor(this.#nodes.length / 2) + 1));
     const givesUp = (nodes = tried) =>
-      performance.now() >= deadline && this.#choice.countFailed(nodes, calledMs) >= toTry;
-    let freeAttempts = toTry;
+      performance.now() >= deadline && this.#hasTriedEnough(this.#choice.countFailed(nodes, calledMs));
+    let attempts = 0;
     let failure;
     for (let pauseMs = 20; ; ) {
       const queuedMs = performance.now();
@@ -580,13 +616,17 @@ export class Client {
       }
       if (failure instanceof OutcomeUnknown && !isUrgent) throw failure;
       tried.add(index);
-      freeAttempts--;
+      attempts++;
       do {
         if (givesUp()) throw failure;
         await sleepUpTo(pauseMs);
         pauseMs = Math.min(2 * pauseMs, 1000);
-      } while (freeAttempts <= 0 && !isUrgent && !this.#choice.takeRepeat());
+      } while (this.#hasTriedEnough(attempts) && !isUrgent && !this.#choice.takeRepeat());
     }
+  }
+
+  #hasTriedEnough(count) {
+    return count >= this.#nodes.length || (count >= NODES_TRIED_MIN && count > this.#nodes.length / 2);
   }
 
   // Returns the node for an attempt, or undefined if the call gives up. No round begins after the deadline.
@@ -607,6 +647,18 @@ export class Client {
     return join(this.#stream(node, "/livez", { signal: ending.signal }))
       .then(() => true, ({ code }) => code !== "unavailable")
       .finally(() => clearInterval(timer));
+  }
+
+  // Returns the results of a look-up that a node may use. Adds a node for each address of the client's only name.
+  #pickAddresses({ url, number }, found) {
+    const addresses = [...new Set(found.map(({ address }) => address))].sort();
+    // One IPv4 and one IPv6 address belong to one machine.
+    if (!this.#hasOneName || addresses.length === new Set(found.map(({ family }) => family)).size) return found;
+    const count = 1 + Math.min(addresses.length, ADDRESSES_MAX);
+    while (this.#nodes.length < count) this.#nodes.push(endpointOf(url, this.#nodes.length));
+    this.#choice.grow(count);
+    // Count from the end, because the name itself often leads to the lowest address.
+    return number ? [found.find(({ address }) => address === addresses.at(-number % addresses.length))] : found;
   }
 
   // Sends a request. Yields an empty text when the head of the answer has arrived, then the body in parts.
@@ -633,8 +685,9 @@ export class Client {
         node.closedMs = performance.now();
       }
       const uploadMs = (request.body?.length ?? 0) / UPLOAD_BYTES_PER_MS;
-      const answer = await within(ANSWER_MS + LOOKUP_MS + uploadMs, transport(node.url + path, request));
-      // fetch() repeats a request after a 421, so the next write needs the probe.
+      const route = { number: node.number, pickAddresses: (found) => this.#pickAddresses(node, found) };
+      const answer = await within(ANSWER_MS + LOOKUP_MS + uploadMs, transport(node.url + path, request, route));
+      // fetch() repeats a request after a 421, so the next write needs a read first.
       node.answeredMs = answer.status === 421 ? -Infinity : performance.now();
       const refusal = answer.status !== 200 && errorOf(answer.status, await join(textOf(answer)));
       node.hasRefused = [421, 503].includes(answer.status) && refusal.code !== "overload";

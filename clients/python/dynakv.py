@@ -31,6 +31,7 @@ _REPEATS_PER_SECOND = 10  # Of all calls together. Each served call allows one m
 _RECONNECT_SECONDS = 0.25  # Refusals close the idle connections to a node at most once in that time.
 _SLOW_SECONDS = 0.5
 _MEMBER_TRIES_MAX = 32
+_ADDRESSES_MAX = 16  # Of one name.
 _NODES_TRIED_MIN = 6  # Also after the time is up: an access file can name two networks.
 _REREADS_MAX = 60  # How often a key is read again if it is missing after its `put`.
 _SOON_SECONDS = 10  # The clock of this machine may be behind.
@@ -143,6 +144,45 @@ def _take_all(events, wait_seconds):
         return []
 
 
+def _open_socket(addresses):
+    """Connects to the first result of getaddrinfo() that accepts."""
+    for number, (family, kind, protocol, _, address) in enumerate(addresses, 1):
+        try:
+            with contextlib.ExitStack() as on_failure:
+                sock = on_failure.enter_context(socket.socket(family, kind, protocol))
+                sock.settimeout(_ANSWER_SECONDS)
+                sock.connect(address)
+                sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                on_failure.pop_all()
+                return sock
+        except OSError:
+            if number == len(addresses):
+                raise
+
+
+class _Endpoint:
+    """A URL with its idle connections. With a `number` from 1, it uses only that address of its name."""
+
+    def __init__(self, url, number=0):
+        self.url, self.number = url, number
+        self.scheme, self.netloc = urlsplit(url)[:2]
+        self.idle = []
+        self.reconnect_at = self._look_up_at = float("-inf")
+        self._addresses = []
+
+    def close_idle(self):
+        with contextlib.suppress(IndexError):
+            while True:
+                self.idle.pop()[0].close()
+
+    def look_up(self, host, port):
+        """Keeps a result for as long as its look-up took, so a call after a slow probe does not wait again."""
+        if (began := time.monotonic()) >= self._look_up_at:
+            self._addresses = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
+            self._look_up_at = 2 * time.monotonic() - began
+        return self._addresses
+
+
 class _NodeState:
     def __init__(self):
         self.is_alive = False  # The node has answered, and there was no reason for doubt since then.
@@ -164,6 +204,13 @@ class _NodeChoice:
         self._current = 0
         self._reading = 0  # The node for plain reads. They also stay if a node reports an unknown outcome.
         self._repeats = float("-inf")  # A time that each repeat moves ahead.
+
+    def __len__(self):
+        return len(self._nodes)
+
+    def grow(self, count):
+        old = len(self._nodes)
+        self._nodes[old:count] = [_NodeState() for _ in range(old, count)]  # Two threads may do this at once.
 
     def choose(self, now, is_plain_read, failed, start_probe):
         """Returns the best node that is alive, if any, and whether the caller should rather wait for a probe."""
@@ -253,7 +300,7 @@ class Client:
     """
 
     def __init__(self, nodes=("http://127.0.0.1:6660",), *, token=None, tls=None, retry_seconds=15, cluster=None):
-        self._nodes = [urlsplit(node) for node in nodes]
+        self._nodes = [_Endpoint(node) for node in nodes]
         if not self._nodes or any(node.scheme not in ("http", "https") for node in self._nodes):
             raise ValueError("nodes must be a list of addresses such as http://127.0.0.1:6660")
         self._headers = {"Authorization": f"Bearer {token.strip()}"} if token else {}
@@ -263,8 +310,9 @@ class Client:
         self._tls = tls or (ssl.create_default_context() if is_secure else None)  # Too slow for each connection.
         self._retry_seconds = retry_seconds
         self._choice = _NodeChoice(len(self._nodes))
-        self._idle = {node: [] for node in self._nodes}
-        self._reconnect_at = dict.fromkeys(self._nodes, float("-inf"))
+        self._has_one_name = len(self._nodes) == 1
+        if self._has_one_name:  # The choice grows when a look-up finds several machines.
+            self._nodes += [_Endpoint(self._nodes[0].url, number) for number in range(1, _ADDRESSES_MAX + 1)]
 
     @classmethod
     def from_access_file(cls, path, nodes=None, **options):
@@ -320,13 +368,8 @@ class Client:
 
     def close(self):
         """Closes the idle connections."""
-        for node in self._idle:
-            self._close_idle(node)
-
-    def _close_idle(self, node):
-        with contextlib.suppress(IndexError):
-            while True:
-                self._idle[node].pop()[0].close()
+        for node in self._nodes:
+            node.close_idle()
 
     def _request(self, method, *request, is_plain_read=False):
         body = self._at_any_node(lambda node: self._send(node, method, *request, is_write=method != "GET"),
@@ -336,11 +379,10 @@ class Client:
     def _at_any_node(self, attempt, is_repeatable=False, is_plain_read=False):
         called = time.monotonic()
         deadline = called + self._retry_seconds
-        pause, failure, failed, tried = 0.02, None, set(), set()
-        free_attempts = to_try = min(len(self._nodes), max(_NODES_TRIED_MIN, len(self._nodes) // 2 + 1))
+        pause, attempts, failure, failed, tried = 0.02, 0, None, set(), set()
 
         def gives_up():
-            return time.monotonic() >= deadline and self._choice.count_failed(tried, called) >= to_try
+            return time.monotonic() >= deadline and self._has_tried_enough(self._choice.count_failed(tried, called))
 
         while True:
             index, began = self._choose(is_plain_read, failed, deadline, gives_up), time.monotonic()
@@ -364,7 +406,7 @@ class Client:
                     self._choice.note_failed(index, Error("unavailable", "the call was interrupted"))
                 raise
             tried.add(index)
-            free_attempts -= 1
+            attempts += 1
             if isinstance(failure, OutcomeUnknown) and not is_repeatable:
                 raise failure
             while True:
@@ -372,8 +414,11 @@ class Client:
                     raise failure
                 time.sleep(random.uniform(pause / 2, pause))
                 pause = min(2 * pause, 1)
-                if free_attempts > 0 or is_repeatable or self._choice.take_repeat():
+                if not self._has_tried_enough(attempts) or is_repeatable or self._choice.take_repeat():
                     break
+
+    def _has_tried_enough(self, count):
+        return count >= min(len(self._choice), max(_NODES_TRIED_MIN, len(self._choice) // 2 + 1))
 
     def _choose(self, is_plain_read, failed, deadline, gives_up):
         """Returns the node for an attempt, or None if the call gives up. No round begins after the deadline."""
@@ -390,7 +435,7 @@ class Client:
     def _start_probe(self, index):
         def probe():
             try:
-                self._close_idle(self._nodes[index])  # They may lead to an old address.
+                self._nodes[index].close_idle()  # They may lead to an old address.
                 self._send(self._nodes[index], "GET", "/livez")
                 self._choice.note_probed(index, True)
             except Exception as error:
@@ -401,20 +446,31 @@ class Client:
         except RuntimeError:  # The interpreter is shutting down, or has too many threads.
             probe()
 
+    def _pick_addresses(self, node, found):
+        addresses = sorted(set(found))
+        # One IPv4 and one IPv6 address belong to one machine.
+        if not self._has_one_name or len(addresses) == len({family for family, *_ in addresses}):
+            return found
+        self._choice.grow(1 + min(len(addresses), _ADDRESSES_MAX))
+        # Count from the end, because the name itself often leads to the lowest address.
+        return [addresses[-node.number % len(addresses)] if node.number else found[0]]
+
     def _connect(self, node):
         with contextlib.suppress(IndexError):
             while True:
-                connection, used, process = self._idle[node].pop()
+                connection, used, process = node.idle.pop()
                 # After a fork, two processes on one connection would read each other's answers.
                 if process == os.getpid() and time.monotonic() - used < _IDLE_SECONDS and _is_open(connection):
                     return connection
                 connection.close()
         if node.scheme == "https":
-            connection = http.client.HTTPSConnection(node.netloc, timeout=_ANSWER_SECONDS, context=self._tls)
+            connection = http.client.HTTPSConnection(node.netloc, context=self._tls)
         else:
-            connection = http.client.HTTPConnection(node.netloc, timeout=_ANSWER_SECONDS)
+            connection = http.client.HTTPConnection(node.netloc)
         try:
-            connection.connect()
+            connection.sock = _open_socket(self._pick_addresses(node, node.look_up(connection.host, connection.port)))
+            if node.scheme == "https":
+                connection.sock = self._tls.wrap_socket(connection.sock, server_hostname=connection.host)
             _sockets.add(connection.sock)
             # Closing drops unsent data. An abandoned write must not arrive later.
             connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
@@ -435,13 +491,13 @@ class Client:
             refusal = None if answer.status == 200 else _error_of(answer.status, text)
         except _TRANSPORT_ERRORS as error:
             connection.close()
-            self._close_idle(node)  # They may lead to an old address.
+            node.close_idle()  # They may lead to an old address.
             raise (OutcomeUnknown if is_write else Error)("unavailable", f"{node.netloc}: {error}") from error
         if connection.sock:
-            self._idle[node].append((connection, time.monotonic(), os.getpid()))
-        if answer.status in (421, 503) and refusal.code != "overload" and time.monotonic() >= self._reconnect_at[node]:
-            self._reconnect_at[node] = time.monotonic() + _RECONNECT_SECONDS
-            self._close_idle(node)  # A new connection to the same address may lead to another node.
+            node.idle.append((connection, time.monotonic(), os.getpid()))
+        if answer.status in (421, 503) and refusal.code != "overload" and time.monotonic() >= node.reconnect_at:
+            node.reconnect_at = time.monotonic() + _RECONNECT_SECONDS
+            node.close_idle()  # A new connection to the same address may lead to another node.
         if refusal and refusal.code != "not_found":
             raise refusal
         return None if refusal else text
@@ -455,7 +511,7 @@ class Client:
             except Error as error:
                 if error.code != "other_node":
                     raise
-                self.close()
+                node.close_idle()
         return send(node, "GET", target)
 
     def _list(self, node, prefix, member=None, on_expiring=lambda key: None):
@@ -498,7 +554,7 @@ class Client:
             codes = [problem["code"] for each in members if each["self"] for problem in each.get("problems", [])]
             is_down = any(each["id"] == watched_id and each["state"] in ("down", "left") for each in members)
             if "no_majority" in codes or is_down:
-                self.close()  # A new connection to the same address may lead to another node.
+                node.close_idle()  # A new connection to the same address may lead to another node.
                 return Error("no_majority", f"{node.netloc} reaches too few members")
             if any(problem["code"] == "behind" for each in members if each["id"] == watched_id and not each["self"]
                    for problem in each.get("problems", [])):
@@ -506,6 +562,28 @@ class Client:
             on_healthy(status.get("node_id"))
         except Exception as error:
             return error
+
+    def _find_healthy(self, last, is_needed):
+        """Returns the index and the id of a healthy node, or None. A silent node does not hold up the next check."""
+        count, checks, healthy = len(self._choice), [], []
+
+        def check(index):
+            self._problem_of(self._nodes[index], None, lambda node_id: healthy.append((index, node_id)))
+
+        while not healthy and is_needed():
+            if len(checks) < count:
+                index = (self._nodes.index(last) + 1 + len(checks)) % count
+                checks.append(threading.Thread(target=check, args=[index], daemon=True))
+                try:
+                    checks[-1].start()
+                    checks[-1].join(_PATIENCE_SECONDS)
+                except RuntimeError:  # The interpreter is shutting down, or has too many threads.
+                    check(index)
+            elif any(each.is_alive() for each in checks):
+                time.sleep(_PATIENCE_SECONDS)
+            else:
+                break
+        return healthy[0] if healthy and is_needed() else None
 
 
 class Cache:
@@ -645,18 +723,13 @@ class Cache:
 
     def _monitor(self, node, watched_id, sock, ended):
         """Checks the watched node. After an error, it ends the watch as soon as any node is healthy."""
-        nodes, healthy = self._client._nodes, []
         while not ended.wait(_CHECK_SECONDS):
             if (problem := self._client._problem_of(node, watched_id)) and not ended.is_set():
                 self._error = problem
-            for step in range(1, len(nodes) + 1):
-                index = (nodes.index(node) + step) % len(nodes)
-                if not self._error or ended.is_set():
-                    break
-                if not self._client._problem_of(nodes[index], None, healthy.append):
-                    self._client._choice.use(index)
-                    self._healthy_id = healthy[0]
-                    return _interrupt(sock)
+            if healthy := self._client._find_healthy(node, lambda: self._error and not ended.is_set()):
+                index, self._healthy_id = healthy
+                self._client._choice.use(index)
+                return _interrupt(sock)
 
     def _apply(self, node, events, found, member=None, is_listing=False):
         """Returns whether all keys are settled."""

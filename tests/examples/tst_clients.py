@@ -9,6 +9,7 @@ import pathlib
 import queue
 import re
 import shutil
+import signal
 import socket
 import ssl
 import subprocess
@@ -113,17 +114,21 @@ class ClientTests:
             node.kill()
             node.wait()
 
-    def connect_to_cluster(self, size):
+    def used_node(self, nodes):
+        sockets = subprocess.check_output(["ss", "-Htn", "dport = :6660"], text=True)
+        return max(nodes, key=lambda node: sockets.count(node.args[1]))
+
+    def connect_to_cluster(self, size, addresses=ADDRESSES):
         nodes = self.start_cluster(size=size)
         access = pathlib.Path("app.access")
         self.dynakv("token", access, "--write", "app/")
         # The client begins with the first node.
-        access.write_text(re.sub("(?<=DynaKV-Nodes: ).*", ", ".join(ADDRESSES[:size]), access.read_text()))
+        access.write_text(re.sub("(?<=DynaKV-Nodes: ).*", ", ".join(addresses[:size]), access.read_text()))
         self.connect(access)
         return nodes
 
-    def connect_to_script(self, *replies, first_port=1, handler=ScriptedNode):
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
+    def connect_to_script(self, *replies, first_port=1, handler=ScriptedNode, address=("127.0.0.1", 0)):
+        server = http.server.ThreadingHTTPServer(address, handler)
         server.is_cut_off, server.answers_batches = True, threading.Event()
         server.answers_batches.set()
         server.replies, server.writes, server.events = list(replies), [], queue.Queue()
@@ -263,6 +268,32 @@ class ClientTests:
         wait_for(lambda: server.watches, 4)
         self.assertIn("&node=node4", server.last_target)
 
+    def test_cache_checks_next_node_while_one_is_silent(self):
+        asked = threading.Event()
+
+        class LateNode(ScriptedNode):
+            """Answers only after the next node was asked. A client that asks one node at a time has left by then."""
+
+            def do_GET(self):
+                if self.path.startswith("/readyz") and not self.server.watches:
+                    asked.clear()
+                    asked.wait()
+                with contextlib.suppress(ConnectionError):
+                    super().do_GET()
+
+        class NextNode(ScriptedNode):
+            def do_GET(self):
+                asked.set()
+                self.answer(503, {"code": "not_ready", "request_id": "1"})
+
+        first, late, last = (self.connect_to_script(handler=each) for each in (ScriptedNode, LateNode, NextNode))
+        self.addCleanup(asked.set)
+        first.stored = late.stored = {"keys": []}
+        first.cluster = {"members": [{"id": "a", "self": True, "problems": [{"code": "no_majority"}]}]}
+        self.connect(*[f"http://127.0.0.1:{server.server_port}" for server in (first, late, last)])
+        self.call("watch")
+        wait_for(lambda: late.watches > 0)
+
     def test_cache_leaves_connection_to_node_without_majority(self):
         server = self.connect_to_script(handler=ScriptedBalancer)
         server.stored = {"keys": []}
@@ -400,9 +431,7 @@ class ClientTests:
             self.write("put", "app/n", value=value, w="all")
         wait_for(lambda: dict(self.call("changes") or []), {"app/gone": 1, "app/n": 19})
         before = len(self.call("changes"))
-        # Kill the node that the client uses.
-        sockets = subprocess.check_output(["ss", "-Htn", "dport = :6660"], text=True)
-        max(nodes, key=lambda node: sockets.count(node.args[1])).kill()
+        self.used_node(nodes).kill()
         self.write("delete", "app/gone")
         for value in range(20, 40):
             self.write("put", "app/n", value=value)
@@ -461,7 +490,39 @@ class ClientTests:
         wait_for(lambda: self.call("snapshot"), {"app/changed": 1, "app/deleted": 1})
 
 
-class ResettingClientTests(ClientTests):
+class SocketClientTests(ClientTests):
+    """For clients that open their own connections."""
+
+    def mount_file(self, path, text):
+        (copy := pathlib.Path(os.path.basename(path))).write_text(text)
+        subprocess.check_call(["mount", "--bind", copy, path])
+        self.addCleanup(subprocess.call, ["umount", path])
+
+    def name_machines(self):
+        """Gives three machines the name `db`."""
+        self.mount_file("/etc/hosts", "".join(f"10.0.0.{number} db\n" for number in (1, 2, 3)))
+        self.mount_file("/etc/host.conf", "multi on\n")
+
+    def test_each_address_of_one_name_is_tried(self):
+        self.name_machines()
+        self.command = ["env", "NO_RETRY=1", *self.command]
+        servers = [self.connect_to_script(address=(f"10.0.0.{number}", 7000)) for number in (1, 2, 3)]
+        self.connect("http://db:7000")
+        for good in reversed(servers):
+            for each in servers:
+                each.replies = [(200, {"version": "v"}) if each is good else (503, {"request_id": "1"})] * 9
+                each.writes.clear()
+            self.assertEqual([self.call("put", "k", value=value) for value in (1, 2)], ["v", "v"])
+            self.assertEqual([each for each in servers if (2, None) in each.writes], [good])
+
+    def test_client_and_cache_leave_frozen_address_of_one_name(self):
+        self.name_machines()
+        nodes = self.connect_to_cluster(3, addresses=["db:6660"])
+        self.call("watch", "app/")
+        self.used_node(nodes).send_signal(signal.SIGSTOP)
+        self.write("put", "app/k", value=1)
+        wait_for(lambda: self.call("snapshot"), {"app/k": 1})
+
     def test_abandoned_write_resets_connection(self):
         errors = queue.Queue()
 
@@ -477,7 +538,7 @@ class ResettingClientTests(ClientTests):
         self.assertIsInstance(errors.get(timeout=60), ConnectionResetError)
 
 
-class Python(ResettingClientTests, support.NodeTest):
+class Python(SocketClientTests, support.NodeTest):
     command = [sys.executable, support.HERE / "drivers/driver.py"]
 
     def test_forked_process_opens_own_connection(self):
@@ -586,7 +647,7 @@ class ConcurrentClientTests(ClientTests):
         self.assertLess(len(arrived), 400)
 
 
-class JavaScript(ConcurrentClientTests, ResettingClientTests, support.NodeTest):
+class JavaScript(ConcurrentClientTests, SocketClientTests, support.NodeTest):
     command = ["node", "--expose-gc", support.HERE / "drivers/driver.mjs"]
 
     def test_write_goes_to_next_node_when_name_is_gone(self):
@@ -662,7 +723,7 @@ class JavaScriptWithFetch(ConcurrentClientTests, support.NodeTest):
         self.assertEqual(self.driver.returncode, 0)
 
 
-class Go(ConcurrentClientTests, ResettingClientTests, support.NodeTest):
+class Go(ConcurrentClientTests, SocketClientTests, support.NodeTest):
     command = [support.ROOT / "build/examples/driver"]
 
     def test_deadline_keeps_reason_of_failure(self):
