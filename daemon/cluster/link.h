@@ -51,6 +51,7 @@ public:
 
     [[nodiscard]] core::LinkId id() const { return m_id; }
     [[nodiscard]] bool hasHello() const { return m_hasHello; }
+    [[nodiscard]] bool hasSeenKey() const { return m_cipher && m_cipher->hasSeenKey(); }
     [[nodiscard]] QByteArray localHost() const;
     [[nodiscard]] QByteArray peerHost() const;
     /// Returns the peer's `host:port` for log messages.

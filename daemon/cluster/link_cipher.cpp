@@ -131,6 +131,11 @@ QByteArray LinkCipher::takeHandshake()
     return bytes;
 }
 
+bool LinkCipher::hasSeenKey() const
+{
+    return SSL_session_reused(m_tls.get()) == 1;
+}
+
 QByteArray LinkCipher::encrypt(QByteArrayView bytes)
 {
     m_bytesWithKey += bytes.size();

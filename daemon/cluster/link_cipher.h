@@ -32,6 +32,9 @@ public:
     [[nodiscard]] QByteArray takeHandshake();
     /// Returns whether the peer has proved that it knows the key, so that encrypt() works.
     [[nodiscard]] bool isReady() const { return m_isReady; }
+    /// Returns whether the peer's first message was made with the key. That is known one round trip
+    /// before isReady(), but is no proof: the message can be a recording.
+    [[nodiscard]] bool hasSeenKey() const;
 
     [[nodiscard]] QByteArray encrypt(QByteArrayView bytes);
     /// Decrypts the \a received bytes. Returns the data that is complete. Denied if the peer does

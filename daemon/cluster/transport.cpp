@@ -181,8 +181,8 @@ void Transport::accept()
 }
 
 /// Closes a link without a Hello if there are too many of them: one of the host that has the most,
-/// silent before talking, old before new. So hosts that connect all the time cannot keep out a node
-/// that is far away, whose Hello takes longer.
+/// without the key before with it, silent before talking, old before new. So hosts that connect all
+/// the time cannot keep out a node that is far away, whose Hello takes longer.
 void Transport::limitUnidentified()
 {
     std::vector<core::LinkId> ids;
@@ -197,7 +197,8 @@ void Transport::limitUnidentified()
         return;
     const auto rank = [&](core::LinkId id) {
         const Entry &entry = m_links.at(id);
-        return std::tuple(-counts[entry.host], entry.link->bytesReceived() > 0, id);
+        return std::tuple(-counts[entry.host], entry.link->hasSeenKey(),
+                          entry.link->bytesReceived() > 0, id);
     };
     removeLink(std::ranges::min(ids, {}, rank), "there are too many connections without a Hello");
 }

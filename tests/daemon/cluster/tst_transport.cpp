@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/transport.h"
 #include "daemon/core/effect.h"
 #include "tests/daemon/cluster/raw_peer.h"
@@ -18,8 +19,8 @@ namespace {
 /// A transport that records its events.
 struct RecordingTransport
 {
-    RecordingTransport()
-        : transport([this](core::Event event) { events.push_back(std::move(event)); })
+    explicit RecordingTransport(const QByteArrayList &keys = {})
+        : transport([this](core::Event event) { events.push_back(std::move(event)); }, keys)
     {
     }
 
@@ -62,6 +63,7 @@ private Q_SLOTS:
     void floodDoesNotReplaceOtherHosts();
     void floodFromManyHostsReplacesOldestConnection();
     void floodFromManyHostsReplacesSilentConnectionsFirst();
+    void floodFromManyHostsDoesNotReplacePeerWithKey();
     void noConnectionIsOpenedAfterStop();
     void floodOfConnectionsLeavesTimeForOthers();
 };
@@ -325,6 +327,29 @@ void TestTransport::floodFromManyHostsReplacesSilentConnectionsFirst()
         each.connectToHost(QHostAddress::LocalHost, a.transport.port());
     }
     QTRY_COMPARE(a.of<core::LinkOpened>().size(), 101);
+    for (const core::LinkClosed &each : a.of<core::LinkClosed>())
+        QVERIFY(each.link != a.of<core::LinkOpened>()[0].link || !each.fault.contains("too many"));
+}
+
+void TestTransport::floodFromManyHostsDoesNotReplacePeerWithKey()
+{
+    const QByteArrayList keys{QByteArray(kLinkKeyBytes, 'k')};
+    RecordingTransport a(keys);
+    QVERIFY(a.transport.listen(kLoopback));
+    const QByteArray hello = LinkCipher(keys, true).takeHandshake();
+    std::array<QTcpSocket, 65> peers; // Only the first one sends its whole hello.
+    qint64 sent = 0;
+    for (int host = 1; QTcpSocket & each : peers) {
+        if (&each == &peers.back()) // The last one replaces another.
+            QTRY_COMPARE(a.transport.counts().bytesReceived, sent);
+        if (!each.bind(QHostAddress(QStringLiteral("127.0.0.%1").arg(host++))))
+            QSKIP("this system has only one loopback address");
+        each.connectToHost(QHostAddress::LocalHost, a.transport.port());
+        QVERIFY(each.waitForConnected());
+        sent += each.write(sent == 0 ? hello : hello.first(3));
+        QVERIFY(each.flush());
+    }
+    QTRY_VERIFY(!a.of<core::LinkClosed>().empty());
     for (const core::LinkClosed &each : a.of<core::LinkClosed>())
         QVERIFY(each.link != a.of<core::LinkOpened>()[0].link || !each.fault.contains("too many"));
 }
