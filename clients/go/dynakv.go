@@ -49,7 +49,7 @@ const (
 	rereadsMax       = 60               // How often a key is read again if it is missing after its `put`.
 	nodesTriedMin    = 6                // Also after the time is up: an access file can name two networks.
 	requestsMax      = 64               // Of one kind at the same time. Each needs one of the 1,024 connections of a node.
-	addressesMax     = 16               // Of one name.
+	addressesMax     = 64               // Of one name.
 	answerBytesMax   = 32 << 20
 	eventBytesMax    = 64 << 10
 	batchKeysMax     = 500
@@ -103,11 +103,11 @@ type Client struct {
 	Token     string
 	Cluster   string // If it is set, nodes of other clusters are passed over.
 	RetryTime time.Duration
-	Transport *http.Transport
+	Transport *http.Transport // For the first node. Each other node gets a copy.
 	choice    nodeChoice
 	queues    [callKinds]queue
-	mutex     sync.Mutex        // Guards pinned.
-	pinned    []*http.Transport // One for each address, if the only name in Nodes stands for several machines.
+	mutex     sync.Mutex // Guards known.
+	known     []endpoint // Only grows.
 }
 
 // endpoint is an element of Nodes, or one address of the only element.
@@ -119,19 +119,24 @@ type endpoint struct {
 
 func (e endpoint) String() string { return e.url }
 
-func (c *Client) endpointCount() int {
+func (c *Client) endpoints() []endpoint {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	return len(c.Nodes) + len(c.pinned)
+	for index := len(c.known); index < len(c.Nodes); index++ {
+		transport := c.Transport
+		if index > 0 { // A transport can only close all its idle connections at once.
+			transport = transport.Clone()
+		}
+		c.known = append(c.known, endpoint{index, strings.TrimSuffix(c.Nodes[index], "/"), transport})
+	}
+	return c.known
 }
 
-func (c *Client) endpoint(index int) endpoint {
-	if index < len(c.Nodes) {
-		return endpoint{index, strings.TrimSuffix(c.Nodes[index], "/"), c.Transport}
+// CloseIdleConnections closes the idle connections to all nodes.
+func (c *Client) CloseIdleConnections() {
+	for _, node := range c.endpoints() {
+		node.transport.CloseIdleConnections()
 	}
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	return endpoint{index, strings.TrimSuffix(c.Nodes[0], "/"), c.pinned[index-1]}
 }
 
 // distinct returns each address once, and the number of address families.
@@ -156,8 +161,8 @@ func (c *Client) addEndpoints(lookup httptrace.DNSDoneInfo) {
 	}
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	for len(c.pinned) < len(addresses) && len(c.pinned) < addressesMax {
-		c.pinned = append(c.pinned, pin(c.Transport, len(c.pinned)))
+	for index := len(c.known); index <= len(addresses) && index <= addressesMax; index++ {
+		c.known = append(c.known, endpoint{index, c.known[0].url, pin(c.Transport, index-1)})
 	}
 }
 
@@ -171,10 +176,7 @@ func pin(original *http.Transport, position int) *http.Transport {
 		ctx, cancel := context.WithTimeout(ctx, connectTime)
 		defer cancel()
 		name, port, _ := net.SplitHostPort(address)
-		found, err := net.DefaultResolver.LookupIPAddr(ctx, name)
-		if err != nil {
-			return nil, err
-		}
+		found, _ := net.DefaultResolver.LookupIPAddr(ctx, name) // After an error, connect gets the name.
 		if addresses, _ := distinct(found); len(addresses) > 0 {
 			address = net.JoinHostPort(addresses[position%len(addresses)], port)
 		}
@@ -313,14 +315,13 @@ func (n *nodeChoice) choose(now time.Time, count int, kind callKind, failed node
 	if n.nodes[first].isAlive && !failed[first] {
 		return first, false
 	}
-	order, isUndecided := n.sorted(first, failed), false
+	order := n.sorted(first, failed)
 	for _, index := range order {
 		node := &n.nodes[index]
 		if node.isAlive {
 			n.replaceUnlessAlive(first, index)
-			return index, failed[index] && isUndecided // The next round waits until each other node has failed too.
+			return index, false
 		}
-		isUndecided = isUndecided || !failed[index] && node.deadAt.IsZero()
 		if now.Sub(node.probedAt) >= probePauseTime || node.runningProbes == 0 && node.deadAt.IsZero() {
 			node.probedAt = now
 			node.runningProbes++
@@ -389,21 +390,21 @@ func (n *nodeChoice) noteFailed(index, count int, failure *Error) bool {
 	n.grow(count)
 	n.nodes[index].failedAt = time.Now()
 	isUsed := func(each int) bool { return each == n.current || each == n.reading }
-	wasUsed, next := isUsed(index), n.sorted(index, nodeSet{index: true})[0]
+	next := n.sorted(index, nodeSet{index: true})[0]
 	if failure.Code == "unavailable" {
 		for each := range n.nodes {
-			if each == index || wasUsed && !isUsed(each) { // The same fault may have hit the other nodes.
+			if each == index || isUsed(index) && !isUsed(each) { // The same fault may have hit the other nodes.
 				n.nodes[each].isAlive = false
 			}
 		}
 		n.replaceUnlessAlive(index, next)
-		return wasUsed // Late failures must not disturb the node that has taken over.
+		return true
 	}
 	n.noteAnswered(index)
 	if index == n.current && failure.Is(ErrOutcomeUnknown) {
 		n.current = next
 	}
-	return wasUsed && failure.Code != "overload" && n.reconnects.take(reconnectTime)
+	return failure.Code != "overload" && n.reconnects.take(reconnectTime)
 }
 
 // dial opens a connection that drops unsent data when it closes. An abandoned write must not arrive later.
@@ -587,7 +588,7 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 }
 
 func (c *Client) hasTriedEnough(failed int) bool {
-	count := c.endpointCount()
+	count := len(c.endpoints())
 	return failed >= count || failed >= nodesTriedMin && failed > count/2
 }
 
@@ -631,7 +632,9 @@ func (c *Client) takeTurn(ctx context.Context, q *queue, span *retrySpan) bool {
 }
 
 func (c *Client) probe(index int) {
-	err := c.send(context.Background(), "GET", c.endpoint(index), "/livez", nil, nil)
+	node := c.endpoints()[index]
+	node.transport.CloseIdleConnections() // They may lead to an old address.
+	err := c.send(context.Background(), "GET", node, "/livez", nil, nil)
 	_, isOfNode := err.(*Error)
 	c.choice.noteProbed(index, err == nil || isOfNode)
 }
@@ -639,7 +642,7 @@ func (c *Client) probe(index int) {
 // choose returns the node for an attempt, or false if the call gives up. No round begins after the deadline.
 func (c *Client) choose(ctx context.Context, kind callKind, failed, tried nodeSet, span retrySpan) (int, bool) {
 	for pause := pollTime; ctx.Err() == nil; sleepUpTo(ctx, pause) {
-		index, waits := c.choice.choose(time.Now(), c.endpointCount(), kind, failed, c.probe)
+		index, waits := c.choice.choose(time.Now(), len(c.endpoints()), kind, failed, c.probe)
 		if !waits && !(failed[index] && span.isOver()) {
 			return index, true
 		}
@@ -694,7 +697,7 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 		if failed[index] {
 			failed = nodeSet{} // The next round begins.
 		}
-		node := c.endpoint(index)
+		node := c.endpoints()[index]
 		err := attempt(node)
 		hasExpired := err != nil && ctx.Err() == context.DeadlineExceeded
 		if hasExpired && isFull {
@@ -715,7 +718,7 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 		if ctx.Err() == nil || took > slowTime || hasExpired && took > began.Sub(called) {
 			failed[index] = true
 			q.note(index, false)
-			if c.choice.noteFailed(index, c.endpointCount(), failure) {
+			if c.choice.noteFailed(index, len(c.endpoints()), failure) {
 				node.transport.CloseIdleConnections()
 			}
 		}
@@ -1074,13 +1077,13 @@ func (c *Cache) useHealthy(ctx context.Context, last endpoint) bool {
 		id    string
 		err   error
 	}
-	count := c.client.endpointCount()
+	count := len(c.client.endpoints())
 	checks := make(chan check, count)
 	for started, ended := 0, 0; ended < count && c.Err() != nil; {
 		if started < count {
 			started++
 			go func(index int) {
-				id, err := c.client.problemOf(ctx, c.client.endpoint(index), "")
+				id, err := c.client.problemOf(ctx, c.client.endpoints()[index], "")
 				checks <- check{index, id, err}
 			}((last.index + started) % count)
 		}

@@ -117,6 +117,14 @@ func TestCallsDoNotWaitForDeadNodes(t *testing.T) {
 	}
 }
 
+func TestRefusedCallIsRepeatedWhileProbeHangs(t *testing.T) {
+	now := time.Now()
+	choice := nodeChoice{nodes: []nodeState{{isAlive: true}, {runningProbes: 1, probedAt: now.Add(-patienceTime)}}}
+	if index, waits := choice.choose(now, 2, otherCall, nodeSet{0: true}, ignoreProbe); index != 0 || waits {
+		t.Errorf("node %d, waits: %v", index, waits)
+	}
+}
+
 func TestLateCallGivesUpUnsentIfAllNodesHang(t *testing.T) {
 	c, later := New("http://a"), time.Now().Add(time.Hour)
 	c.RetryTime = 0

@@ -13,7 +13,7 @@ const POLL_MS = 10;
 const REPEATS_PER_SECOND = 10; // Of all calls together. Each served call allows one more.
 const RECONNECT_MS = 50; // Refusals replace at most one connection to a node in that time.
 const MEMBER_TRIES_MAX = 32;
-const ADDRESSES_MAX = 16; // Of one name.
+const ADDRESSES_MAX = 64; // Of one name.
 const NODES_TRIED_MIN = 6; // Also after the time is up: an access file can name two networks.
 const REQUESTS_MAX = 64; // Of one kind at the same time. Each needs one of the 1,024 connections of a node.
 const TRUST_MS = 1000; // After a longer time without an answer, a read precedes the next write.
@@ -127,15 +127,18 @@ async function fetchTransport(url, request) {
 const loadModule = (name) => import(/* webpackIgnore: true */ /* @vite-ignore */ `node:${name}`);
 
 // Node.js runs only two look-ups at a time. So all new connections to a name share one.
+// A result is kept for as long as its look-up took, so the calls after a slow probe do not wait again.
 function sharedLookup(dns) {
-  const waiting = new Map();
+  const lookups = new Map();
   return (name, options, callback) => {
-    if (waiting.has(name)) return void waiting.get(name).push(callback);
+    const [last, beganMs] = [lookups.get(name), performance.now()];
+    if (last?.callbacks) return void last.callbacks.push(callback);
+    if (last?.found && beganMs < last.untilMs) return void setTimeout(callback, 0, null, last.found);
     const callbacks = [callback];
-    waiting.set(name, callbacks);
-    dns.lookup(name, { ...options, all: true }, (...result) => {
-      waiting.delete(name);
-      for (const each of callbacks) each(...result);
+    lookups.set(name, { callbacks });
+    dns.lookup(name, { ...options, all: true }, (error, found) => {
+      lookups.set(name, { found, untilMs: 2 * performance.now() - beganMs });
+      for (const each of callbacks) each(error, found);
     });
   };
 }
@@ -237,8 +240,7 @@ class NodeChoice {
       const node = nodes[index];
       if (node.isAlive) {
         this.#replaceUnlessAlive(first, index);
-        // The next round waits until each other node has failed too.
-        return [index, failed.has(index) && this.countFailed(failed, -1) < nodes.length];
+        return [index, false];
       }
       const isDead = node.deadMs !== undefined;
       if (now - node.probedMs >= PROBE_PAUSE_MS || !(node.runningProbes || isDead)) this.#runProbe(now, index);

@@ -31,7 +31,7 @@ _REPEATS_PER_SECOND = 10  # Of all calls together. Each served call allows one m
 _RECONNECT_SECONDS = 0.25  # Refusals close the idle connections to a node at most once in that time.
 _SLOW_SECONDS = 0.5
 _MEMBER_TRIES_MAX = 32
-_ADDRESSES_MAX = 16  # Of one name.
+_ADDRESSES_MAX = 64  # Of one name.
 _NODES_TRIED_MIN = 6  # Also after the time is up: an access file can name two networks.
 _REREADS_MAX = 60  # How often a key is read again if it is missing after its `put`.
 _SOON_SECONDS = 10  # The clock of this machine may be behind.
@@ -144,8 +144,9 @@ def _take_all(events, wait_seconds):
         return []
 
 
-def _open_socket(addresses):
-    """Connects to the first result of getaddrinfo() that accepts."""
+def _open_socket(addresses, search_seconds=float("inf")):
+    """Connects to the first result of getaddrinfo() that accepts. Tries no further one after `search_seconds`."""
+    deadline = time.monotonic() + search_seconds
     for number, (family, kind, protocol, _, address) in enumerate(addresses, 1):
         try:
             with contextlib.ExitStack() as on_failure:
@@ -156,7 +157,7 @@ def _open_socket(addresses):
                 on_failure.pop_all()
                 return sock
         except OSError:
-            if number == len(addresses):
+            if number == len(addresses) or time.monotonic() >= deadline:
                 raise
 
 
@@ -232,8 +233,7 @@ class _NodeChoice:
             is_awaited = not node.dead_at and len(node.probes) <= 1 and now - node.probed_at < _PATIENCE_SECONDS
             if node.is_alive:
                 self._replace_unless_alive(first, index)
-                # The next round waits until each other node has failed too.
-                return index, index in failed and self.count_failed(failed, 0) < len(nodes)
+                return index, False
             if is_awaited:
                 return index, True
         # An attempt costs little at a node whose probe has failed at once.
@@ -446,14 +446,15 @@ class Client:
         except RuntimeError:  # The interpreter is shutting down, or has too many threads.
             probe()
 
-    def _pick_addresses(self, node, found):
+    def _dial(self, node, host, port):
+        found = node.look_up(host, port)
         addresses = sorted(set(found))
         # One IPv4 and one IPv6 address belong to one machine.
         if not self._has_one_name or len(addresses) == len({family for family, *_ in addresses}):
-            return found
+            return _open_socket(found)
         self._choice.grow(1 + min(len(addresses), _ADDRESSES_MAX))
         # Count from the end, because the name itself often leads to the lowest address.
-        return [addresses[-node.number % len(addresses)] if node.number else found[0]]
+        return _open_socket([addresses[-node.number % len(addresses)]] if node.number else found, _SLOW_SECONDS)
 
     def _connect(self, node):
         with contextlib.suppress(IndexError):
@@ -468,7 +469,7 @@ class Client:
         else:
             connection = http.client.HTTPConnection(node.netloc)
         try:
-            connection.sock = _open_socket(self._pick_addresses(node, node.look_up(connection.host, connection.port)))
+            connection.sock = self._dial(node, connection.host, connection.port)
             if node.scheme == "https":
                 connection.sock = self._tls.wrap_socket(connection.sock, server_hostname=connection.host)
             _sockets.add(connection.sock)

@@ -8,6 +8,7 @@ import os
 import pathlib
 import queue
 import re
+import runpy
 import shutil
 import signal
 import socket
@@ -16,6 +17,7 @@ import subprocess
 import sys
 import threading
 import time
+from unittest import mock
 
 import support
 from support import ADDRESSES, wait_for
@@ -207,7 +209,7 @@ class ClientTests:
         self.connect_to_script((200, {"version": "v"}))
         self.assertEqual(self.call("put", "k", value=1), "v")
 
-    def test_refused_call_waits_for_slow_node(self):
+    def test_refused_call_reaches_slow_node(self):
         class SlowNode(ScriptedNode):
             def do_GET(self):
                 time.sleep(0.5)
@@ -215,7 +217,7 @@ class ClientTests:
 
         for environment in [], ["env", "NO_RETRY=1"]:
             self.command = environment + self.command
-            refusing = self.connect_to_script((503, {"code": "not_ready", "request_id": "1"}))
+            refusing = self.connect_to_script(*[(503, {"code": "not_ready", "request_id": "1"})] * 500)
             self.connect_to_script((200, {"version": "v"}), first_port=refusing.server_port, handler=SlowNode)
             self.assertEqual(self.call("put", "k", value=1), "v")
 
@@ -554,6 +556,13 @@ class Python(SocketClientTests, support.NodeTest):
         self.call("exit")
         self.assertEqual(self.call("get", "k"), port)
 
+    def test_slow_lookup_is_kept_for_a_while(self):
+        client = runpy.run_path(str(support.ROOT / "clients/python/dynakv.py"))
+        node = client["_Endpoint"]("http://db")
+        with mock.patch("socket.getaddrinfo", side_effect=["old", "new"]):
+            with mock.patch.dict(node.look_up.__globals__, time=mock.Mock(monotonic=iter([0, 5, 9, 11, 11]).__next__)):
+                self.assertEqual([node.look_up("db", 80) for _ in range(3)], ["old", "old", "new"])
+
     def test_interrupted_calls_leave_silent_node(self):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         self.connect_to_script(first_port=silent.getsockname()[1])
@@ -661,6 +670,10 @@ class JavaScript(ConcurrentClientTests, SocketClientTests, support.NodeTest):
     def test_new_connections_share_one_lookup(self):
         self.connect(f"http://localhost:{self.connect_to_script().server_port}")
         self.assertEqual(self.call("countLookups", "k"), 1)
+
+    def test_slow_lookup_is_kept_for_a_while(self):
+        self.connect(f"http://localhost:{self.connect_to_script().server_port}")
+        self.assertEqual(self.call("countSlowLookups", "k"), [1, 1, 2])
 
     def connect_to_tls_script(self, host, *replies):
         """Returns the server, and an event that makes the next handshake fail."""

@@ -38,6 +38,19 @@ for await (const line of createInterface({ input: process.stdin })) {
       await Promise.all(Array.from({ length: 4 }, () => client.get(key)));
       return count;
     },
+    countSlowLookups: async () => {
+      const { lookup } = dns;
+      let [count, hours] = [0, 0];
+      performance.now = () => hours * 3_600_000;
+      dns.lookup = (...query) => (count++, hours++, lookup(...query));
+      const counts = [];
+      for (const pause of [0, 0, 2]) {
+        hours += pause;
+        await client.get(key);
+        counts.push(count);
+      }
+      return counts;
+    },
     addDeadAddress: async () => {
       const found = ["127.0.0.99", "127.0.0.1"].map((address) => ({ address, family: 4 }));
       dns.lookup = (_, { all }, done) => setImmediate(done, null, all ? found : found[1].address, 4);
