@@ -110,7 +110,7 @@ type Client struct {
 	known     []endpoint // Only grows.
 }
 
-// endpoint is an element of Nodes, or one address of the only element.
+// endpoint is an element of Nodes, or one address of such an element.
 type endpoint struct {
 	index     int
 	url       string
@@ -153,16 +153,22 @@ func distinct(found []net.IPAddr) (addresses []string, familyCount int) {
 	return addresses, len(families)
 }
 
-// addEndpoints gives each address of the client's only name an endpoint.
-func (c *Client) addEndpoints(lookup httptrace.DNSDoneInfo) {
-	addresses, familyCount := distinct(lookup.Addrs)
+// addEndpoints gives each address of a name an endpoint.
+func (c *Client) addEndpoints(url string, found []net.IPAddr) {
+	addresses, familyCount := distinct(found)
 	if len(addresses) == familyCount { // One IPv4 and one IPv6 address belong to one machine.
 		return
 	}
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	for index := len(c.known); index <= len(addresses) && index <= addressesMax; index++ {
-		c.known = append(c.known, endpoint{index, c.known[0].url, pin(c.Transport, index-1)})
+	count := 0
+	for _, added := range c.known[len(c.Nodes):] {
+		if added.url == url {
+			count++
+		}
+	}
+	for ; count < len(addresses) && count < addressesMax; count++ {
+		c.known = append(c.known, endpoint{len(c.known), url, pin(c.Transport, count)})
 	}
 }
 
@@ -743,9 +749,9 @@ func uploadTime(body []byte) time.Duration { return time.Duration(len(body)/16) 
 
 func (c *Client) open(ctx context.Context, method string, node endpoint, path string, header map[string]string,
 	body []byte) (*answerBody, error) {
-	if len(c.Nodes) == 1 {
-		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{DNSDone: c.addEndpoints})
-	}
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		DNSDone: func(lookup httptrace.DNSDoneInfo) { c.addEndpoints(node.url, lookup.Addrs) },
+	})
 	request, err := http.NewRequestWithContext(ctx, method, node.url+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err

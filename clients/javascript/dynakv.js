@@ -318,7 +318,6 @@ class NodeChoice {
 
 export class Client {
   #nodes;
-  #hasOneName;
   #headers;
   #retryMs;
   #choice;
@@ -333,7 +332,6 @@ export class Client {
     if (!Array.isArray(nodes) || !nodes.length || !nodes.every((node) => /^https?:\/\//.test(node)))
       throw new TypeError("nodes must be a list of addresses such as http://127.0.0.1:6660");
     this.#nodes = nodes.map((node) => endpointOf(new URL(node).origin, 0));
-    this.#hasOneName = nodes.length === 1;
     this.#choice = new NodeChoice(nodes.length, (index) => this.#probe(this.#nodes[index]));
     this.#headers = token ? { Authorization: `Bearer ${token}`.trim() } : {};
     if (cluster) this.#headers["DynaKV-Cluster"] = cluster.trim();
@@ -651,14 +649,14 @@ export class Client {
       .finally(() => clearInterval(timer));
   }
 
-  // Returns the results of a look-up that a node may use. Adds a node for each address of the client's only name.
+  // Returns the results of a look-up that a node may use. Adds a node for each address of its name.
   #pickAddresses({ url, number }, found) {
     const addresses = [...new Set(found.map(({ address }) => address))].sort();
     // One IPv4 and one IPv6 address belong to one machine.
-    if (!this.#hasOneName || addresses.length === new Set(found.map(({ family }) => family)).size) return found;
-    const count = 1 + Math.min(addresses.length, ADDRESSES_MAX);
-    while (this.#nodes.length < count) this.#nodes.push(endpointOf(url, this.#nodes.length));
-    this.#choice.grow(count);
+    if (addresses.length === new Set(found.map(({ family }) => family)).size) return found;
+    let count = this.#nodes.filter((node) => node.url === url && node.number).length;
+    while (count < Math.min(addresses.length, ADDRESSES_MAX)) this.#nodes.push(endpointOf(url, ++count));
+    this.#choice.grow(this.#nodes.length);
     // Count from the end, because the name itself often leads to the lowest address.
     return number ? [found.find(({ address }) => address === addresses.at(-number % addresses.length))] : found;
   }

@@ -310,9 +310,7 @@ class Client:
         self._tls = tls or (ssl.create_default_context() if is_secure else None)  # Too slow for each connection.
         self._retry_seconds = retry_seconds
         self._choice = _NodeChoice(len(self._nodes))
-        self._has_one_name = len(self._nodes) == 1
-        if self._has_one_name:  # The choice grows when a look-up finds several machines.
-            self._nodes += [_Endpoint(self._nodes[0].url, number) for number in range(1, _ADDRESSES_MAX + 1)]
+        self._pinned = {}  # The nodes that were added for single addresses, by URL and number.
 
     @classmethod
     def from_access_file(cls, path, nodes=None, **options):
@@ -450,9 +448,12 @@ class Client:
         found = node.look_up(host, port)
         addresses = sorted(set(found))
         # One IPv4 and one IPv6 address belong to one machine.
-        if not self._has_one_name or len(addresses) == len({family for family, *_ in addresses}):
+        if len(addresses) == len({family for family, *_ in addresses}):
             return _open_socket(found)
-        self._choice.grow(1 + min(len(addresses), _ADDRESSES_MAX))
+        for number in range(1, 1 + min(len(addresses), _ADDRESSES_MAX)):
+            if self._pinned.setdefault((node.url, number), new := _Endpoint(node.url, number)) is new:
+                self._nodes.append(new)
+        self._choice.grow(len(self._nodes))
         # Count from the end, because the name itself often leads to the lowest address.
         return _open_socket([addresses[-node.number % len(addresses)]] if node.number else found, _SLOW_SECONDS)
 

@@ -509,7 +509,7 @@ class SocketClientTests(ClientTests):
         self.name_machines()
         self.command = ["env", "NO_RETRY=1", *self.command]
         servers = [self.connect_to_script(address=(f"10.0.0.{number}", 7000)) for number in (1, 2, 3)]
-        self.connect("http://db:7000")
+        self.connect("http://db:7000", "http://127.0.0.1:1")  # An access file also has old addresses.
         for good in reversed(servers):
             for each in servers:
                 each.replies = [(200, {"version": "v"}) if each is good else (503, {"request_id": "1"})] * 9
