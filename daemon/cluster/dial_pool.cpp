@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/dial_pool.h"
 
+#include "daemon/cluster/socket_options.h"
 #include "shared/base/limits.h"
 
 #include <QHostAddress>
@@ -150,6 +151,8 @@ private:
         m_patience.start(kPatienceMs);
         auto *socket = new QTcpSocket(this);
         socket->setProxy(QNetworkProxy::NoProxy);
+        const QHostAddress address = m_untried.takeFirst();
+        avoidTemporaryAddress(*socket, address, m_target.port);
         const auto fail = [this, socket](Reason reason) {
             // No node runs there only if all addresses refuse.
             if (++m_failures == 1 || reason != Reason::Refused)
@@ -169,7 +172,7 @@ private:
                 std::max(countOf(m_addresses, socket->peerAddress().protocol()), 1);
             finish();
         });
-        socket->connectToHost(m_untried.takeFirst(), m_target.port);
+        socket->connectToHost(address, m_target.port);
     }
 
     void finish()

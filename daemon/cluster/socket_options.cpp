@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/socket_options.h"
 
+#include <QNetworkInterface>
+#include <QNetworkProxy>
 #include <QTcpServer>
 #include <QTcpSocket>
+#include <QUdpSocket>
+
+#include <algorithm>
 
 #ifdef Q_OS_LINUX
 #include <netinet/in.h>
@@ -47,6 +52,40 @@ void limitPacketSize([[maybe_unused]] QTcpServer &server)
     ::setsockopt(static_cast<int>(server.socketDescriptor()), IPPROTO_TCP, TCP_MAXSEG,
                  &segmentBytes, sizeof segmentBytes);
 #endif
+}
+
+QHostAddress lastingAddress(const QHostAddress &own)
+{
+    if (own.protocol() != QAbstractSocket::IPv6Protocol)
+        return own;
+    const auto isTemporary = [&](const QNetworkAddressEntry &entry) {
+        return entry.ip() == own && entry.dnsEligibility() == QNetworkAddressEntry::DnsIneligible;
+    };
+    for (const QNetworkInterface &device : QNetworkInterface::allInterfaces()) {
+        const QList<QNetworkAddressEntry> entries = device.addressEntries();
+        if (std::ranges::none_of(entries, isTemporary))
+            continue;
+        for (const QNetworkAddressEntry &entry : entries) {
+            if (entry.dnsEligibility() == QNetworkAddressEntry::DnsEligible &&
+                entry.ip().isInSubnet(own, 64))
+                return entry.ip();
+        }
+    }
+    return own;
+}
+
+void avoidTemporaryAddress(QTcpSocket &socket, const QHostAddress &target, quint16 port)
+{
+    if (target.protocol() != QAbstractSocket::IPv6Protocol || !target.isGlobal())
+        return;
+    QUdpSocket route; // Shows which address the system would choose. It sends nothing.
+    route.setProxy(QNetworkProxy::NoProxy);
+    route.connectToHost(target, port);
+    const QHostAddress chosen = route.localAddress();
+    if (chosen == target) // A node knows a link to itself by the equal addresses.
+        return;
+    if (const QHostAddress lasting = lastingAddress(chosen); lasting != chosen)
+        socket.bind(lasting); // After an error, the system chooses.
 }
 
 } // namespace dynakv::cluster

@@ -261,7 +261,7 @@ QByteArray Transport::ownHostOn(const Link &link) const
             continue;
         for (const QNetworkAddressEntry &entry : entries) {
             if (isReachable(entry.ip()))
-                return entry.ip().toString().toLatin1();
+                return lastingAddress(entry.ip()).toString().toLatin1();
         }
     }
     return {};

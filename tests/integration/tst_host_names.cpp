@@ -81,6 +81,7 @@ private Q_SLOTS:
     void clusterPortFollowsAdvertisedPort();
     void listedAddressesAreReachable();
     void membersChooseTheIpVersionThatAllReach();
+    void temporaryAddressIsNotListed();
     void nameWithDeadAddressIsReached();
     void sharedNameMayHideACluster_data();
     void sharedNameMayHideACluster();
@@ -519,6 +520,30 @@ void TestHostNames::membersChooseTheIpVersionThatAllReach()
             !m_cluster->ask(0, "GET", "/v1/cluster").body.contains("wrong_address"), 30'000);
         QCOMPARE(m_cluster->node(0).terminate(), 0);
     }
+}
+
+void TestHostNames::temporaryAddressIsNotListed()
+{
+    const auto enableTemporary = [this] {
+        const LocalNetwork::OnMachine at(network(), 1);
+        QFile file(QStringLiteral("/proc/sys/net/ipv6/conf/eth0/use_tempaddr"));
+        return file.open(QIODevice::WriteOnly) && file.write("2") > 0 && file.flush();
+    };
+    const auto prefersTemporary = [this] {
+        const LocalNetwork::OnMachine at(network(), 1);
+        QUdpSocket route;
+        route.connectToHost(QHostAddress(QStringLiteral("fd89::1")), 6660);
+        return route.localAddress().isGlobal() && route.localAddress().toString() != u"fd89::2";
+    };
+    if (!enableTemporary() || !addIpv6())
+        QSKIP("this system has no temporary IPv6 addresses");
+    QTRY_VERIFY_WITH_TIMEOUT(prefersTemporary(), 30'000);
+    writeHosts(0, {});
+    writeHosts(1, {});
+    QVERIFY(launch(0, "::", {}));
+    QVERIFY(launch(1, "::", {"[fd89::1]:6660"}));
+    QTRY_COMPARE_WITH_TIMEOUT(membersAt(0, "127.0.0.1"),
+                              (QList<QByteArray>{"[fd89::1]:6660", "[fd89::2]:6660"}), 30'000);
 }
 
 /// Each name has an IPv6 address at which no machine answers. The system prefers it.

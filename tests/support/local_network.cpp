@@ -122,11 +122,13 @@ void LocalNetwork::setAddresses(int machine, const QStringList &addresses)
 {
     runAt(machine, "ip", words("address flush dev eth0"));
     for (const QString &address : addresses) {
-        // Without `nodad`, an IPv6 address cannot be used for a second.
+        // Without `nodad`, an IPv6 address cannot be used for a second. `mngtmpaddr` adds
+        // temporary addresses if the machine has set use_tempaddr.
         runAt(machine, "ip",
               words("address add")
                   << address << words("dev eth0")
-                  << (address.contains(QLatin1Char(':')) ? words("nodad") : QStringList()));
+                  << (address.contains(QLatin1Char(':')) ? words("nodad mngtmpaddr")
+                                                         : QStringList()));
     }
 }
 
