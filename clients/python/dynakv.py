@@ -24,7 +24,7 @@ _ANSWER_SECONDS = 5  # A node gives up after 3 seconds.
 _SILENCE_SECONDS = 10  # A watch asks for a heartbeat every 2 seconds.
 _IDLE_SECONDS = 30  # A node closes an idle connection after 75 seconds.
 _CHECK_SECONDS = 3
-_PATIENCE_SECONDS = 0.25  # For a probe, before the next node gets one (RFC 8305).
+_PATIENCE_SECONDS = 0.25  # For a probe or an address, before the next one is tried (RFC 8305).
 _PROBE_PAUSE_SECONDS = 1  # Between the starts of two probes of a node that does not answer.
 _POLL_SECONDS = 0.01
 _REPEATS_PER_SECOND = 10  # Of all calls together. Each served call allows one more.
@@ -144,21 +144,34 @@ def _take_all(events, wait_seconds):
         return []
 
 
-def _open_socket(addresses, search_seconds=float("inf")):
-    """Connects to the first result of getaddrinfo() that accepts. Tries no further one after `search_seconds`."""
-    deadline = time.monotonic() + search_seconds
-    for number, (family, kind, protocol, _, address) in enumerate(addresses, 1):
-        try:
-            with contextlib.ExitStack() as on_failure:
-                sock = on_failure.enter_context(socket.socket(family, kind, protocol))
-                sock.settimeout(_ANSWER_SECONDS)
-                sock.connect(address)
-                sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                on_failure.pop_all()
-                return sock
-        except OSError:
-            if number == len(addresses) or time.monotonic() >= deadline:
-                raise
+def _open_socket(addresses):
+    """Connects to one of the results of getaddrinfo(). A silent address does not hold up the next one (RFC 8305)."""
+    untried, failure = list(addresses), None
+    with contextlib.ExitStack() as sockets, selectors.DefaultSelector() as pending:
+        while untried or pending.get_map():
+            try:
+                if untried:
+                    family, kind, protocol, _, address = untried.pop(0)
+                    deadline = time.monotonic() + _ANSWER_SECONDS
+                    sock = sockets.enter_context(socket.socket(family, kind, protocol))
+                    sock.setblocking(False)
+                    with contextlib.suppress(BlockingIOError):
+                        sock.connect(address)
+                    pending.register(sock, selectors.EVENT_WRITE)
+                if ended := pending.select(_PATIENCE_SECONDS):
+                    sock = pending.unregister(ended[0][0].fileobj).fileobj
+                    if code := sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
+                        raise OSError(code, os.strerror(code))
+                    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    # Detach the socket, because the end of the `with` closes all.
+                    kept = socket.socket(sock.family, sock.type, sock.proto, sock.detach())
+                    kept.settimeout(_ANSWER_SECONDS)
+                    return kept
+            except OSError as error:
+                failure = error
+            if not untried and time.monotonic() >= deadline:
+                break
+    raise failure or TimeoutError("timed out")
 
 
 class _Endpoint:
@@ -455,7 +468,7 @@ class Client:
                 self._nodes.append(new)
         self._choice.grow(len(self._nodes))
         # Count from the end, because the name itself often leads to the lowest address.
-        return _open_socket([addresses[-node.number % len(addresses)]] if node.number else found, _SLOW_SECONDS)
+        return _open_socket([addresses[-node.number % len(addresses)]] if node.number else found)
 
     def _connect(self, node):
         with contextlib.suppress(IndexError):

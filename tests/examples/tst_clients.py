@@ -542,6 +542,20 @@ class SocketClientTests(ClientTests):
 
 class Python(SocketClientTests, support.NodeTest):
     command = [sys.executable, support.HERE / "drivers/driver.py"]
+    module = runpy.run_path(str(support.ROOT / "clients/python/dynakv.py"))
+
+    def test_silent_address_does_not_hold_up_the_next(self):
+        silent, live = (self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=0)) for _ in range(2))
+        self.enterContext(socket.create_connection(silent.getsockname()))  # Fills the backlog.
+        addresses = [silent.getsockname(), ("127.0.0.1", 1), ("192.0.2.1", 1), live.getsockname()]
+        found = [(socket.AF_INET, socket.SOCK_STREAM, 0, "", address) for address in addresses]
+        open_socket = self.module["_open_socket"]
+        opened = queue.Queue()
+        with mock.patch.dict(open_socket.__globals__, _ANSWER_SECONDS=3600):
+            threading.Thread(target=lambda: opened.put(open_socket(found)), daemon=True).start()
+            self.assertEqual(self.enterContext(opened.get(timeout=60)).getpeername(), live.getsockname())
+        self.assertRaises(ConnectionRefusedError, open_socket, found[1:2])
+        self.assertRaises(TimeoutError, open_socket, found[:1])
 
     def test_forked_process_opens_own_connection(self):
         class PortNode(ScriptedBalancer):
@@ -557,8 +571,7 @@ class Python(SocketClientTests, support.NodeTest):
         self.assertEqual(self.call("get", "k"), port)
 
     def test_slow_lookup_is_kept_for_a_while(self):
-        client = runpy.run_path(str(support.ROOT / "clients/python/dynakv.py"))
-        node = client["_Endpoint"]("http://db")
+        node = self.module["_Endpoint"]("http://db")
         with mock.patch("socket.getaddrinfo", side_effect=["old", "new"]):
             with mock.patch.dict(node.look_up.__globals__, time=mock.Mock(monotonic=iter([0, 5, 9, 11, 11]).__next__)):
                 self.assertEqual([node.look_up("db", 80) for _ in range(3)], ["old", "old", "new"])
