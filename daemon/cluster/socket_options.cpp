@@ -56,18 +56,22 @@ void limitPacketSize([[maybe_unused]] QTcpServer &server)
 
 QHostAddress lastingAddress(const QHostAddress &own)
 {
+    constexpr int kPrefixBits = 64; // Only such networks have temporary addresses.
     if (own.protocol() != QAbstractSocket::IPv6Protocol)
         return own;
     const auto isTemporary = [&](const QNetworkAddressEntry &entry) {
-        return entry.ip() == own && entry.dnsEligibility() == QNetworkAddressEntry::DnsIneligible;
+        return entry.ip() == own && entry.isTemporary() &&
+               entry.dnsEligibility() == QNetworkAddressEntry::DnsIneligible;
     };
     for (const QNetworkInterface &device : QNetworkInterface::allInterfaces()) {
         const QList<QNetworkAddressEntry> entries = device.addressEntries();
         if (std::ranges::none_of(entries, isTemporary))
             continue;
         for (const QNetworkAddressEntry &entry : entries) {
-            if (entry.dnsEligibility() == QNetworkAddressEntry::DnsEligible &&
-                entry.ip().isInSubnet(own, 64))
+            // An address with a longer prefix may move between machines.
+            if (entry.prefixLength() == kPrefixBits &&
+                entry.dnsEligibility() == QNetworkAddressEntry::DnsEligible &&
+                entry.ip().isInSubnet(own, kPrefixBits))
                 return entry.ip();
         }
     }
