@@ -49,7 +49,7 @@ const (
 	rereadsMax       = 60               // How often a key is read again if it is missing after its `put`.
 	nodesTriedMin    = 6                // Also after the time is up: an access file can name two networks.
 	requestsMax      = 64               // Of one kind at the same time. Each needs one of the 1,024 connections of a node.
-	addressesMax     = 64               // Of one name.
+	addressesMax     = 16               // Of one name.
 	answerBytesMax   = 32 << 20
 	eventBytesMax    = 64 << 10
 	batchKeysMax     = 500

@@ -31,7 +31,7 @@ _REPEATS_PER_SECOND = 10  # Of all calls together. Each served call allows one m
 _RECONNECT_SECONDS = 0.25  # Refusals close the idle connections to a node at most once in that time.
 _SLOW_SECONDS = 0.5
 _MEMBER_TRIES_MAX = 32
-_ADDRESSES_MAX = 64  # Of one name.
+_ADDRESSES_MAX = 16  # Of one name.
 _NODES_TRIED_MIN = 6  # Also after the time is up: an access file can name two networks.
 _REREADS_MAX = 60  # How often a key is read again if it is missing after its `put`.
 _SOON_SECONDS = 10  # The clock of this machine may be behind.
@@ -146,32 +146,33 @@ def _take_all(events, wait_seconds):
 
 def _open_socket(addresses):
     """Connects to one of the results of getaddrinfo(). A silent address does not hold up the next one (RFC 8305)."""
-    untried, failure = list(addresses), None
+    untried, deadline = list(addresses), time.monotonic() + _ANSWER_SECONDS
     with contextlib.ExitStack() as sockets, selectors.DefaultSelector() as pending:
         while untried or pending.get_map():
-            try:
-                if untried:
-                    family, kind, protocol, _, address = untried.pop(0)
-                    deadline = time.monotonic() + _ANSWER_SECONDS
+            if time.monotonic() >= deadline:
+                raise TimeoutError("timed out")
+            if untried:
+                family, kind, protocol, _, address = untried.pop(0)
+                try:
                     sock = sockets.enter_context(socket.socket(family, kind, protocol))
                     sock.setblocking(False)
                     with contextlib.suppress(BlockingIOError):
                         sock.connect(address)
-                    pending.register(sock, selectors.EVENT_WRITE)
-                if ended := pending.select(_PATIENCE_SECONDS):
-                    sock = pending.unregister(ended[0][0].fileobj).fileobj
-                    if code := sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
-                        raise OSError(code, os.strerror(code))
-                    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                    # Detach the socket, because the end of the `with` closes all.
-                    kept = socket.socket(sock.family, sock.type, sock.proto, sock.detach())
-                    kept.settimeout(_ANSWER_SECONDS)
-                    return kept
-            except OSError as error:
-                failure = error
-            if not untried and time.monotonic() >= deadline:
-                break
-    raise failure or TimeoutError("timed out")
+                except OSError as error:
+                    failure = error
+                    continue
+                pending.register(sock, selectors.EVENT_WRITE)
+            for ended, _ in pending.select(_PATIENCE_SECONDS):
+                sock = pending.unregister(ended.fileobj).fileobj
+                if code := sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
+                    failure = OSError(code, os.strerror(code))
+                    continue
+                sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                # Detach the socket, because the end of the `with` closes all.
+                kept = socket.socket(sock.family, sock.type, sock.proto, sock.detach())
+                kept.settimeout(_ANSWER_SECONDS)
+                return kept
+    raise failure
 
 
 class _Endpoint:
