@@ -662,6 +662,11 @@ func (c *Client) choose(ctx context.Context, kind callKind, failed, tried nodeSe
 	return 0, false
 }
 
+// isNodeAtFault is false if the caller cancels early, or if most of the time passed before the failed attempt.
+func isNodeAtFault(contextError error, before, took time.Duration) bool {
+	return contextError == nil || took > slowTime || contextError == context.DeadlineExceeded && took > before
+}
+
 // atAnyNode repeats attempt until a node answers.
 func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node endpoint) error) error {
 	if len(c.Nodes) == 0 {
@@ -705,8 +710,7 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 		}
 		node := c.endpoints()[index]
 		err := attempt(node)
-		hasExpired := err != nil && ctx.Err() == context.DeadlineExceeded
-		if hasExpired && isFull {
+		if isFull && err != nil && ctx.Err() == context.DeadlineExceeded {
 			q.noteExpired()
 		}
 		q.release()
@@ -719,9 +723,7 @@ func (c *Client) atAnyNode(ctx context.Context, kind callKind, attempt func(node
 		if failure == nil {
 			failure = &Error{Status: 503, Code: "unavailable", Detail: err.Error(), cause: err}
 		}
-		// The node is not at fault if the caller cancels early, or if most of the time passed before this attempt.
-		took := time.Since(began)
-		if ctx.Err() == nil || took > slowTime || hasExpired && took > began.Sub(called) {
+		if isNodeAtFault(ctx.Err(), began.Sub(called), time.Since(began)) {
 			failed[index] = true
 			q.note(index, false)
 			if c.choice.noteFailed(index, len(c.endpoints()), failure) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"testing"
 	"time"
 )
@@ -73,19 +74,39 @@ func TestLateFailureKeepsNodeThatTookOver(t *testing.T) {
 }
 
 func TestCallThatExpiresInLateAttemptKeepsNode(t *testing.T) {
-	c, attempts := New("http://a", "http://b"), 0
-	c.choice.nodes = []nodeState{{isAlive: true}, {isAlive: true}}
-	ctx := &hurried{Context: context.Background(), waits: make(chan struct{}, 10)}
-	c.atAnyNode(ctx, otherCall, func(node endpoint) error {
-		if attempts++; attempts > 5 && node.url == "http://a" {
-			ctx.err = context.DeadlineExceeded
-			return ctx.err
-		}
-		return &Error{Status: 503, Code: "not_ready"}
-	})
-	if c.choice.current != 0 {
-		t.Error("new calls left a node that answers")
+	const short, long = slowTime / 10, slowTime / 2
+	if isNodeAtFault(context.DeadlineExceeded, long, short) || isNodeAtFault(context.Canceled, short, long) {
+		t.Error("new calls leave a node that had no time to answer")
 	}
+	if !isNodeAtFault(context.DeadlineExceeded, short, long) || !isNodeAtFault(context.Canceled, 0, 2*slowTime) {
+		t.Error("new calls stay at a silent node")
+	}
+}
+
+func TestIdleConnectionsToAllNodesAreClosed(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer node.Close()
+	c := New(node.URL, node.URL)
+	expectReuse := func(wanted bool) {
+		ctx := httptrace.WithClientTrace(context.Background(), &httptrace.ClientTrace{
+			GotConn: func(connection httptrace.GotConnInfo) {
+				if connection.Reused != wanted {
+					t.Errorf("reused: %v", connection.Reused)
+				}
+			},
+		})
+		for _, each := range c.endpoints() {
+			body, err := c.open(ctx, "GET", each, "/livez", nil, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			body.Close()
+		}
+	}
+	expectReuse(false)
+	expectReuse(true)
+	c.CloseIdleConnections()
+	expectReuse(false)
 }
 
 func ignoreProbe(int) {}
