@@ -81,6 +81,7 @@ private Q_SLOTS:
     void clusterPortFollowsAdvertisedPort();
     void listedAddressesAreReachable();
     void membersChooseTheIpVersionThatAllReach();
+    void temporaryAddressIsNotListed_data();
     void temporaryAddressIsNotListed();
     void nameWithDeadAddressIsReached();
     void sharedNameMayHideACluster_data();
@@ -522,8 +523,23 @@ void TestHostNames::membersChooseTheIpVersionThatAllReach()
     }
 }
 
+void TestHostNames::temporaryAddressIsNotListed_data()
+{
+    QTest::addColumn<QString>("ipCommands");
+    QTest::addColumn<QByteArray>("listed");
+    QTest::newRow("one lasting address") << "" << QByteArray("[fd89::2]:6660");
+    QTest::newRow("a floating address")
+        << "address add fd89::99/128 dev eth0 nodad" << QByteArray("[fd89::2]:6660");
+    QTest::newRow("a route with a deprecated source")
+        << "address add fd89::77/64 dev eth0 nodad preferred_lft 0;"
+           "route add fd89::1 dev eth0 src fd89::77"
+        << QByteArray("[fd89::77]:6660");
+}
+
 void TestHostNames::temporaryAddressIsNotListed()
 {
+    QFETCH(const QString, ipCommands);
+    QFETCH(const QByteArray, listed);
     const auto enableTemporary = [this] {
         const LocalNetwork::OnMachine at(network(), 1);
         QFile file(QStringLiteral("/proc/sys/net/ipv6/conf/eth0/use_tempaddr"));
@@ -538,12 +554,15 @@ void TestHostNames::temporaryAddressIsNotListed()
     if (!enableTemporary() || !addIpv6())
         QSKIP("this system has no temporary IPv6 addresses");
     QTRY_VERIFY_WITH_TIMEOUT(prefersTemporary(), 30'000);
+    for (const QString &command : ipCommands.split(u';', Qt::SkipEmptyParts))
+        network().runAt(1, "ip", QProcess::splitCommand(command));
+    QVERIFY2(network().failure().isEmpty(), qPrintable(network().failure()));
     writeHosts(0, {});
     writeHosts(1, {});
     QVERIFY(launch(0, "::", {}));
     QVERIFY(launch(1, "::", {"[fd89::1]:6660"}));
     QTRY_COMPARE_WITH_TIMEOUT(membersAt(0, "127.0.0.1"),
-                              (QList<QByteArray>{"[fd89::1]:6660", "[fd89::2]:6660"}), 30'000);
+                              (QList<QByteArray>{"[fd89::1]:6660", listed}), 30'000);
 }
 
 /// Each name has an IPv6 address at which no machine answers. The system prefers it.

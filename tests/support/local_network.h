@@ -59,10 +59,11 @@ public:
     void unblockFromTo(int from, int to);
     /// Silently drops larger packets to and from a machine, as a tunnel with a wrong MTU does.
     void setMtu(int machine, int bytes);
+    /// Runs a program on a machine. See failure().
+    void runAt(int machine, const char *program, const QStringList &arguments);
 
 private:
     void run(const char *program, const QStringList &arguments);
-    void runAt(int machine, const char *program, const QStringList &arguments);
 
     int m_home = -1;
     std::vector<int> m_machines; ///< File descriptors of the network namespaces.
