@@ -44,6 +44,16 @@ bool isMinority(QByteArrayView durability)
     return slash > 0 && 2 * counts.first(slash).toUShort() <= counts.sliced(slash + 1).toUShort();
 }
 
+QByteArray refusalText(const transfer::ExportRecord &record, const client::LineAnswer &answer)
+{
+    // Escapes can make a text much larger than it was in etcd or Consul.
+    if (answer.status != kTooLarge || !record.value.startsWith('"') ||
+        !record.contentType.isEmpty())
+        return answer.detail;
+    return answer.detail + " (as JSON, this text has " + QByteArray::number(record.value.size()) +
+           " bytes; `dynakv put --type text/plain` stores it unchanged)";
+}
+
 } // namespace
 
 ImportWriter::ImportWriter(const Access &access, ImportMode mode, const ImportProgress &begin,
@@ -205,7 +215,8 @@ void ImportWriter::onAnswer(qint64 number, const client::LineAnswer &answer, int
     case kForbidden: // The token allows only some keys.
     case kTooLarge:
     case kUnsupportedType:
-        Q_EMIT recordRefused(slot(number).line, slot(number).record.key, answer.detail);
+        Q_EMIT recordRefused(slot(number).line, slot(number).record.key,
+                             refusalText(slot(number).record, answer));
         return close(number, &ImportCounts::failed);
     default:
         // The error is not about this record, so the next ones would fail too.

@@ -89,6 +89,7 @@ private Q_SLOTS:
     void nodeThatFailsProbeGetsNoRecords();
     void invalidAnswerStopsTheImport();
     void refusedRecordDoesNotStopTheImport();
+    void largeTextIsRefusedWithItsSize();
     void errorForAllRecordsStopsTheImport();
     void doneWaitsForEarlierRecords();
     void lastOfEqualKeysWins();
@@ -397,6 +398,20 @@ void TestImportWriter::refusedRecordDoesNotStopTheImport()
     QVERIFY(idles(*writer));
     QCOMPARE(writer->counts(), (ImportCounts{18, 0, 0, 2}));
     QCOMPARE(lines, (QList<qint64>{5, 15}));
+}
+
+void TestImportWriter::largeTextIsRefusedWithItsSize()
+{
+    FakeNode node([](const FakeRequest &request) {
+        return lineByLine(request, [](const QByteArray &) { return 413; });
+    });
+    const auto writer = makeWriter(node.endpoint());
+    QByteArray reason;
+    connect(writer.get(), &ImportWriter::recordRefused, this,
+            [&](qint64, const QByteArray &, const QByteArray &why) { reason = why; });
+    writer->add(record(0, "\"\\n\\n\""), 1);
+    QVERIFY(idles(*writer));
+    QVERIFY2(reason.startsWith("because (as JSON, this text has 6 bytes"), reason.constData());
 }
 
 void TestImportWriter::errorForAllRecordsStopsTheImport()
