@@ -31,15 +31,18 @@ import (
 )
 
 const (
-	answerTime       = 5 * time.Second  // A node gives up after 3 seconds.
-	connectTime      = 7 * time.Second  // A look-up waits 5 seconds for a dead name server.
+	answerTime       = 5 * time.Second // A node gives up after 3 seconds.
+	connectTime      = 7 * time.Second // A look-up waits 5 seconds for a dead name server.
+	staleTime        = time.Second / 2 // After a look-up has run for that long, connections use the last addresses.
+	prefetchDelay    = time.Second     // A client that is used for longer looks up the names of the other nodes too.
+	prefetchTime     = 5 * time.Minute
 	silenceTime      = 35 * time.Second // For a pause within an answer.
 	watchSilenceTime = 10 * time.Second // A watch asks for a heartbeat every 2 seconds.
 	slowTime         = 500 * time.Millisecond
 	attemptTimeMin   = time.Second      // After a queue was too long, a waiting call with less time left is not sent.
 	idleTime         = 30 * time.Second // A node closes an idle connection after 75 seconds.
 	checkTime        = 3 * time.Second
-	patienceTime     = time.Second / 4 // For a probe, before the next node gets one (RFC 8305).
+	patienceTime     = time.Second / 4 // For a probe or an address, before the next one is tried (RFC 8305).
 	probePauseTime   = time.Second     // Between the starts of two probes of a node that does not answer.
 	pollTime         = time.Second / 100
 	reconnectTime    = time.Second      // Refusals close the idle connections once in that time, on average.
@@ -106,6 +109,7 @@ type Client struct {
 	Transport *http.Transport // For the first node. Each other node gets a copy.
 	choice    nodeChoice
 	queues    [callKinds]queue
+	names     names
 	mutex     sync.Mutex // Guards known.
 	known     []endpoint // Only grows.
 }
@@ -168,21 +172,21 @@ func (c *Client) addEndpoints(url string, found []net.IPAddr) {
 		}
 	}
 	for ; count < len(addresses) && count < addressesMax; count++ {
-		c.known = append(c.known, endpoint{len(c.known), url, pin(c.Transport, count)})
+		c.known = append(c.known, endpoint{len(c.known), url, c.pin(count)})
 	}
 }
 
 // pin returns a copy of a transport that uses only the address at one position. Each connection looks the name up.
-func pin(original *http.Transport, position int) *http.Transport {
-	transport, connect := original.Clone(), original.DialContext
+func (c *Client) pin(position int) *http.Transport {
+	transport, connect := c.Transport.Clone(), c.Transport.DialContext
 	if connect == nil {
-		connect = dial
+		connect = c.dial
 	}
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, connectTime)
 		defer cancel()
 		name, port, _ := net.SplitHostPort(address)
-		found, _ := net.DefaultResolver.LookupIPAddr(ctx, name) // After an error, connect gets the name.
+		found, _ := c.names.addresses(ctx, name) // After an error, connect gets the name.
 		if addresses, _ := distinct(found); len(addresses) > 0 {
 			address = net.JoinHostPort(addresses[position%len(addresses)], port)
 		}
@@ -413,24 +417,165 @@ func (n *nodeChoice) noteFailed(index, count int, failure *Error) bool {
 	return failure.Code != "overload" && n.reconnects.take(reconnectTime)
 }
 
+// names keeps the last addresses of each host in use while the name server is slow or down (RFC 8767).
+type names struct {
+	sync.Mutex
+	latest     map[string]*lookup
+	prefetchAt time.Time
+}
+
+type lookup struct {
+	began time.Time
+	stale []net.IPAddr  // From the look-up before.
+	done  chan struct{} // Closed when found and err are set.
+	found []net.IPAddr
+	err   error
+}
+
+// refresh returns the running look-up of a host, or starts one.
+func (n *names) refresh(host string) *lookup {
+	n.Lock()
+	defer n.Unlock()
+	next := &lookup{began: time.Now(), done: make(chan struct{})}
+	if last := n.latest[host]; last != nil {
+		select {
+		case <-last.done:
+			next.stale = last.found
+		default:
+			return last
+		}
+	} else if n.latest == nil {
+		n.latest = map[string]*lookup{}
+	}
+	n.latest[host] = next
+	go func() {
+		defer close(next.done)
+		next.found, next.err = net.DefaultResolver.LookupIPAddr(context.Background(), host)
+		// If the name is gone, another machine may get its address.
+		if failure, ok := next.err.(*net.DNSError); ok && !failure.IsNotFound && next.stale != nil {
+			next.found, next.err = next.stale, nil
+		}
+	}()
+	return next
+}
+
+// addresses also reports its result to the trace of the request, as the dialer of package net does.
+func (n *names) addresses(ctx context.Context, host string) (found []net.IPAddr, err error) {
+	if ip := net.ParseIP(host); ip != nil {
+		return []net.IPAddr{{IP: ip}}, nil
+	}
+	trace, running := httptrace.ContextClientTrace(ctx), n.refresh(host)
+	if trace != nil && trace.DNSStart != nil {
+		trace.DNSStart(httptrace.DNSStartInfo{Host: host})
+	}
+	var overdue <-chan time.Time
+	if running.stale != nil {
+		overdue = time.After(staleTime - time.Since(running.began))
+	}
+	select {
+	case <-running.done:
+		found, err = running.found, running.err
+	case <-overdue:
+		found = running.stale
+	case <-ctx.Done():
+		err = fmt.Errorf("lookup %s: %w", host, ctx.Err())
+	}
+	if trace != nil && trace.DNSDone != nil {
+		trace.DNSDone(httptrace.DNSDoneInfo{Addrs: found, Err: err})
+	}
+	return found, err
+}
+
+// prefetch looks up all names from time to time, because a name server can fail together with the node in use.
+func (n *names) prefetch(nodes []string) {
+	n.Lock()
+	defer n.Unlock()
+	if time.Now().Before(n.prefetchAt) {
+		return
+	}
+	n.prefetchAt = time.Now().Add(prefetchTime)
+	for _, node := range nodes {
+		if parts, err := url.Parse(node); err == nil {
+			go n.refresh(parts.Hostname())
+		}
+	}
+}
+
 // dial opens a connection that drops unsent data when it closes. An abandoned write must not arrive later.
-func dial(ctx context.Context, network, address string) (net.Conn, error) {
-	connection, err := (&net.Dialer{Timeout: connectTime}).DialContext(ctx, network, address)
+func (c *Client) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, connectTime)
+	defer cancel()
+	host, port, _ := net.SplitHostPort(address)
+	found, err := c.names.addresses(ctx, host)
+	if err != nil {
+		return nil, err
+	}
+	connection, err := dialAny(ctx, network, alternate(found), port)
 	if tcp, ok := connection.(*net.TCPConn); ok {
 		tcp.SetLinger(0)
 	}
 	return connection, err
 }
 
+// alternate lets IPv4 and IPv6 addresses take turns.
+func alternate(found []net.IPAddr) (ordered []net.IPAddr) {
+	families := map[bool][]net.IPAddr{}
+	for _, each := range found {
+		isPreferred := len(each.IP.To4()) == len(found[0].IP.To4())
+		families[isPreferred] = append(families[isPreferred], each)
+	}
+	for turn := 0; len(ordered) < len(found); turn++ {
+		if family := families[turn%2 == 0]; turn/2 < len(family) {
+			ordered = append(ordered, family[turn/2])
+		}
+	}
+	return ordered
+}
+
+// dialAny returns the first connection that opens. The next address is tried after a failure, or after patienceTime.
+func dialAny(ctx context.Context, network string, addresses []net.IPAddr, port string) (net.Conn, error) {
+	opened, failed := make(chan net.Conn), make(chan error, len(addresses))
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	try := func(address net.IPAddr) {
+		connection, err := new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(address.String(), port))
+		if err != nil {
+			failed <- err
+			return
+		}
+		select {
+		case opened <- connection:
+		case <-ctx.Done():
+			connection.Close()
+			failed <- ctx.Err()
+		}
+	}
+	err := errors.New("the name has no address")
+	for turn, failures := 0, 0; failures < len(addresses); turn++ {
+		if turn < len(addresses) {
+			go try(addresses[turn])
+		}
+		select {
+		case connection := <-opened:
+			return connection, nil
+		case err = <-failed:
+			failures++
+		case <-time.After(patienceTime):
+		}
+	}
+	return nil, err
+}
+
 // New returns a client for addresses such as http://127.0.0.1:6660.
 func New(nodes ...string) *Client {
 	c := &Client{Nodes: nodes, RetryTime: 15 * time.Second, Transport: &http.Transport{
-		DialContext:           dial,
 		TLSHandshakeTimeout:   answerTime,
 		ResponseHeaderTimeout: answerTime,
 		MaxIdleConnsPerHost:   2 * requestsMax,
 		IdleConnTimeout:       idleTime,
 	}}
+	c.Transport.DialContext = c.dial
+	c.names.prefetchAt = time.Now().Add(prefetchDelay)
 	for _, kind := range []callKind{otherCall, plainRead, renewal} {
 		c.queues[kind].turns = make(chan struct{}, requestsMax)
 	}
@@ -751,6 +896,7 @@ func uploadTime(body []byte) time.Duration { return time.Duration(len(body)/16) 
 
 func (c *Client) open(ctx context.Context, method string, node endpoint, path string, header map[string]string,
 	body []byte) (*answerBody, error) {
+	c.names.prefetch(c.Nodes)
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		DNSDone: func(lookup httptrace.DNSDoneInfo) { c.addEndpoints(node.url, lookup.Addrs) },
 	})

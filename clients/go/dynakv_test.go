@@ -5,6 +5,8 @@ package dynakv
 import (
 	"context"
 	"errors"
+	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httptrace"
@@ -107,6 +109,14 @@ func TestIdleConnectionsToAllNodesAreClosed(t *testing.T) {
 	expectReuse(true)
 	c.CloseIdleConnections()
 	expectReuse(false)
+}
+
+func TestAddressFamiliesTakeTurns(t *testing.T) {
+	v4, v6 := net.IPAddr{IP: net.IPv4zero}, net.IPAddr{IP: net.IPv6zero}
+	ordered := alternate([]net.IPAddr{v6, v6, v6, v4})
+	if fmt.Sprint(ordered) != fmt.Sprint([]net.IPAddr{v6, v4, v6, v6}) {
+		t.Error(ordered)
+	}
 }
 
 func ignoreProbe(int) {}

@@ -3,6 +3,9 @@
 
 const ANSWER_MS = 5000; // A node gives up after 3 seconds.
 const LOOKUP_MS = 2000; // A look-up waits 5 seconds for a dead name server.
+const STALE_MS = 500; // After a look-up has run for that long, new connections use the last addresses.
+const PREFETCH_DELAY_MS = 1000; // A client that is used for longer looks up the names of the other nodes too.
+const PREFETCH_MS = 300_000;
 const UPLOAD_BYTES_PER_MS = 16; // fetch() does not tell how far an upload is, so allow for a slow line.
 const SILENCE_MS = 10000; // A watch asks for a heartbeat every 2 seconds.
 const CHECK_MS = 3000;
@@ -126,40 +129,72 @@ async function fetchTransport(url, request) {
 // The computed name keeps these modules out of bundles for browsers.
 const loadModule = (name) => import(/* webpackIgnore: true */ /* @vite-ignore */ `node:${name}`);
 
-// Node.js runs only two look-ups at a time. So all new connections to a name share one.
-// A result is kept for as long as its look-up took, so the calls after a slow probe do not wait again.
-function sharedLookup(dns) {
-  const lookups = new Map();
-  return (name, options, callback) => {
-    const [last, beganMs] = [lookups.get(name), performance.now()];
-    if (last?.callbacks) return void last.callbacks.push(callback);
-    if (last?.found && beganMs < last.untilMs) return void setTimeout(callback, 0, null, last.found);
-    const callbacks = [callback];
-    lookups.set(name, { callbacks });
-    dns.lookup(name, { ...options, all: true }, (error, found) => {
-      lookups.set(name, { found, untilMs: 2 * performance.now() - beganMs });
-      for (const each of callbacks) each(error, found);
-    });
-  };
+// A host name. Its last addresses stay in use while the name server is slow or down (RFC 8767).
+class Name {
+  static #all = new Map();
+  #ask;
+  #found;
+  #freshUntilMs = -Infinity; // A result is fresh for as long as its look-up took.
+  #running; // Node.js runs only two look-ups at a time. So all new connections to a name share one.
+  #beganMs;
+
+  static of(dns, host) {
+    if (!Name.#all.has(host)) Name.#all.set(host, new Name(dns, host));
+    return Name.#all.get(host);
+  }
+
+  constructor(dns, host) {
+    const hints = process.platform === "win32" ? 0 : dns.ADDRCONFIG; // The default of connections in Node.js.
+    this.#ask = (resolve, reject) =>
+      dns.lookup(host, { all: true, hints }, (error, found) => (error ? reject(error) : resolve(found)));
+  }
+
+  // Never answers at once, because a request must listen to its socket before the connect can fail.
+  async addresses() {
+    if (this.#found && performance.now() < this.#freshUntilMs) {
+      return new Promise((resolve) => setTimeout(resolve, 0, this.#found));
+    }
+    const running = this.refresh();
+    const overdue = sleepInBackground(Math.max(0, this.#beganMs + STALE_MS - performance.now()));
+    await Promise.race([running, overdue]).catch(() => {});
+    return this.#found ?? running;
+  }
+
+  refresh() {
+    return (this.#running ??= this.#lookUp());
+  }
+
+  async #lookUp() {
+    this.#beganMs = performance.now();
+    try {
+      this.#found = await new Promise(this.#ask);
+      this.#freshUntilMs = 2 * performance.now() - this.#beganMs;
+      return this.#found;
+    } catch (error) {
+      if (error.code === "ENOTFOUND") this.#found = undefined; // Another machine may get the address.
+      throw error;
+    } finally {
+      this.#running = undefined;
+    }
+  }
 }
+
+const sleepInBackground = (ms) => new Promise((resolve) => setTimeout(resolve, ms).unref?.());
 
 // Unlike fetch(), this transport can trust its own certificate authority, and knows whether a request was sent.
 async function nodeTransport(tlsOptions) {
   const [http, https, dns] = await Promise.all(["http", "https", "dns"].map(loadModule));
   const options = { keepAlive: true, timeout: ANSWER_MS };
-  const lookUpAll = sharedLookup(dns.default);
   const plain = { module: http, agents: [], options, opened: "connect" };
   const secure = { module: https, agents: [], options: { ...options, ...tlsOptions }, opened: "secureConnect" };
-  return (url, { body, signal, ...request }, { number, pickAddresses }) =>
+  const transport = (url, { body, signal, ...request }, { number, pickAddresses }) =>
     new Promise((resolve, reject) => {
       const { module, agents, options, opened } = url.startsWith("https:") ? secure : plain;
       const agent = (agents[number] ??= new module.Agent(options));
-      const lookup = (name, wanted, callback) =>
-        lookUpAll(name, wanted, (error, found) => {
-          if (error) return callback(error);
-          const picked = pickAddresses(found);
-          return wanted.all ? callback(null, picked) : callback(null, picked[0].address, picked[0].family);
-        });
+      const lookup = (host, { all }, callback) => {
+        const deliver = (found) => (all ? callback(null, found) : callback(null, found[0].address, found[0].family));
+        Name.of(dns.default, host).addresses().then(pickAddresses).then(deliver, callback);
+      };
       let isConnecting = false;
       let isAnswered = false;
       const sending = module.request(url, { ...request, agent, lookup }, (answer) => {
@@ -182,6 +217,13 @@ async function nodeTransport(tlsOptions) {
       });
       sending.on("error", fail).end(body);
     });
+  transport.prefetch = async (hosts) => {
+    for (const host of hosts.filter((each) => !each.startsWith("["))) {
+      await sleepInBackground(POLL_MS); // A process can end only between look-ups.
+      await Name.of(dns.default, host).refresh().catch(() => {});
+    }
+  };
+  return transport;
 }
 
 let sharedTransport; // Clients without an access file share their connections.
@@ -327,6 +369,7 @@ export class Client {
   #readTurns = new Turns(); // Plain reads must not wait behind writes that hang.
   #urgentTurns = new Turns(); // Renewals and caches must not wait behind a burst.
   #transport = (sharedTransport ??= defaultTransport());
+  #prefetchMs = performance.now() + PREFETCH_DELAY_MS;
 
   constructor(nodes = ["http://127.0.0.1:6660"], { token, retrySeconds = 15, cluster } = {}) {
     if (!Array.isArray(nodes) || !nodes.length || !nodes.every((node) => /^https?:\/\//.test(node)))
@@ -649,6 +692,14 @@ export class Client {
       .finally(() => clearInterval(timer));
   }
 
+  // A name server can fail together with the node in use. The other addresses must be known by then.
+  #prefetchNames(transport, used) {
+    if (performance.now() < this.#prefetchMs) return;
+    this.#prefetchMs = performance.now() + PREFETCH_MS;
+    const others = this.#nodes.filter(({ url, number }) => url !== used.url && !number);
+    transport.prefetch?.(others.map(({ url }) => new URL(url).hostname));
+  }
+
   // Returns the results of a look-up that a node may use. Adds a node for each address of its name.
   #pickAddresses({ url, number }, found) {
     const addresses = [...new Set(found.map(({ address }) => address))].sort();
@@ -664,6 +715,7 @@ export class Client {
   // Sends a request. Yields an empty text when the head of the answer has arrived, then the body in parts.
   async *#stream(node, path, { headers, isWrite, signal, onNodeId, silenceMs = ANSWER_MS, ...request } = {}) {
     const transport = await this.#transport;
+    this.#prefetchNames(transport, node);
     const controller = new AbortController();
     const abort = () => controller.abort();
     const within = (ms, promise) => {

@@ -30,6 +30,9 @@ _POLL_SECONDS = 0.01
 _REPEATS_PER_SECOND = 10  # Of all calls together. Each served call allows one more.
 _RECONNECT_SECONDS = 0.25  # Refusals close the idle connections to a node at most once in that time.
 _SLOW_SECONDS = 0.5
+_STALE_SECONDS = 0.5  # After a look-up has run for that long, new connections use the last addresses.
+_PREFETCH_DELAY_SECONDS = 1  # A client that is used for longer looks up the names of the other nodes too.
+_PREFETCH_SECONDS = 300
 _MEMBER_TRIES_MAX = 32
 _ADDRESSES_MAX = 16  # Of one name.
 _NODES_TRIED_MIN = 6  # Also after the time is up: an access file can name two networks.
@@ -175,27 +178,64 @@ def _open_socket(addresses):
     raise failure
 
 
+class _Name:
+    """The host of a URL. Its last addresses stay in use while the name server is slow or down (RFC 8767)."""
+
+    def __init__(self, url):
+        parts = urlsplit(url)
+        self._host, self._port = parts.hostname or "", parts.port or (443 if parts.scheme == "https" else 80)
+        self._is_address = ":" in self._host or self._host.replace(".", "").isdigit()
+        self._found = []
+        self._latest = None, 0, None  # The thread of the latest look-up, its start and its process.
+
+    def addresses(self):
+        if self._found and self.refresh():
+            thread, began, _ = self._latest
+            thread.join(max(0, began + _STALE_SECONDS - time.monotonic()))
+            if found := self._found:
+                return found
+        return self._look_up()
+
+    def refresh(self):
+        """Starts a look-up unless one runs. Returns whether one runs now."""
+        def run():
+            with contextlib.suppress(OSError, ValueError):
+                self._look_up()
+
+        if self._is_address:
+            return False
+        thread, _, process = self._latest
+        if process != os.getpid() or not thread.is_alive():
+            try:
+                (thread := threading.Thread(target=run, daemon=True)).start()
+            except RuntimeError:  # The interpreter is shutting down, or has too many threads.
+                return False
+            self._latest = thread, time.monotonic(), os.getpid()
+        return True
+
+    def _look_up(self):
+        try:
+            found = self._found = socket.getaddrinfo(self._host, self._port, type=socket.SOCK_STREAM)
+        except socket.gaierror as error:
+            if error.errno not in (socket.EAI_AGAIN, socket.EAI_FAIL):
+                self._found = []  # The name is gone, so another machine may get its address.
+            raise
+        return found
+
+
 class _Endpoint:
     """A URL with its idle connections. With a `number` from 1, it uses only that address of its name."""
 
-    def __init__(self, url, number=0):
-        self.url, self.number = url, number
+    def __init__(self, url, name, number=0):
+        self.url, self.name, self.number = url, name, number
         self.scheme, self.netloc = urlsplit(url)[:2]
         self.idle = []
-        self.reconnect_at = self._look_up_at = float("-inf")
-        self._addresses = []
+        self.reconnect_at = float("-inf")
 
     def close_idle(self):
         with contextlib.suppress(IndexError):
             while True:
                 self.idle.pop()[0].close()
-
-    def look_up(self, host, port):
-        """Keeps a result for as long as its look-up took, so a call after a slow probe does not wait again."""
-        if (began := time.monotonic()) >= self._look_up_at:
-            self._addresses = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
-            self._look_up_at = 2 * time.monotonic() - began
-        return self._addresses
 
 
 class _NodeState:
@@ -314,7 +354,7 @@ class Client:
     """
 
     def __init__(self, nodes=("http://127.0.0.1:6660",), *, token=None, tls=None, retry_seconds=15, cluster=None):
-        self._nodes = [_Endpoint(node) for node in nodes]
+        self._nodes = [_Endpoint(node, _Name(node)) for node in nodes]
         if not self._nodes or any(node.scheme not in ("http", "https") for node in self._nodes):
             raise ValueError("nodes must be a list of addresses such as http://127.0.0.1:6660")
         self._headers = {"Authorization": f"Bearer {token.strip()}"} if token else {}
@@ -325,6 +365,7 @@ class Client:
         self._retry_seconds = retry_seconds
         self._choice = _NodeChoice(len(self._nodes))
         self._pinned = {}  # The nodes that were added for single addresses, by URL and number.
+        self._prefetch_at = time.monotonic() + _PREFETCH_DELAY_SECONDS
 
     @classmethod
     def from_access_file(cls, path, nodes=None, **options):
@@ -458,20 +499,28 @@ class Client:
         except RuntimeError:  # The interpreter is shutting down, or has too many threads.
             probe()
 
-    def _dial(self, node, host, port):
-        found = node.look_up(host, port)
+    def _prefetch_names(self, used):
+        """A name server can fail together with the node in use. The other addresses must be known by then."""
+        if (now := time.monotonic()) >= self._prefetch_at:
+            self._prefetch_at = now + _PREFETCH_SECONDS
+            for name in {node.name for node in self._nodes} - {used.name}:
+                name.refresh()
+
+    def _dial(self, node):
+        found = node.name.addresses()
         addresses = sorted(set(found))
         # One IPv4 and one IPv6 address belong to one machine.
         if len(addresses) == len({family for family, *_ in addresses}):
             return _open_socket(found)
         for number in range(1, 1 + min(len(addresses), _ADDRESSES_MAX)):
-            if self._pinned.setdefault((node.url, number), new := _Endpoint(node.url, number)) is new:
+            if self._pinned.setdefault((node.url, number), new := _Endpoint(node.url, node.name, number)) is new:
                 self._nodes.append(new)
         self._choice.grow(len(self._nodes))
         # Count from the end, because the name itself often leads to the lowest address.
         return _open_socket([addresses[-node.number % len(addresses)]] if node.number else found)
 
     def _connect(self, node):
+        self._prefetch_names(node)
         with contextlib.suppress(IndexError):
             while True:
                 connection, used, process = node.idle.pop()
@@ -484,7 +533,7 @@ class Client:
         else:
             connection = http.client.HTTPConnection(node.netloc)
         try:
-            connection.sock = self._dial(node, connection.host, connection.port)
+            connection.sock = self._dial(node)
             if node.scheme == "https":
                 connection.sock = self._tls.wrap_socket(connection.sock, server_hostname=connection.host)
             _sockets.add(connection.sock)

@@ -12,7 +12,9 @@ import runpy
 import shutil
 import signal
 import socket
+import socketserver
 import ssl
+import struct
 import subprocess
 import sys
 import threading
@@ -21,6 +23,8 @@ from unittest import mock
 
 import support
 from support import ADDRESSES, wait_for
+
+SERVER_FAILURE, NO_SUCH_NAME = 2, 3  # Response codes of DNS.
 
 
 class ScriptedNode(http.server.BaseHTTPRequestHandler):
@@ -492,6 +496,21 @@ class ClientTests:
         wait_for(lambda: self.call("snapshot"), {"app/changed": 1, "app/deleted": 1})
 
 
+class NameServer(socketserver.BaseRequestHandler):
+    """Gives the name `nodeN.test` the address 10.0.0.N. `server.code` is the response code, or None for silence."""
+
+    def handle(self):
+        (query, channel), code = self.request, self.server.code
+        question = query[12:query.index(0, 12) + 5]
+        has_address = code == 0 and question.endswith(b"\0\1\0\1")
+        if code is not None:
+            head = query[:2] + struct.pack("!5H", 0x8180 | code, 1, has_address, 0, 0)
+            record = struct.pack("!3HIH4B", 0xC00C, 1, 1, 0, 4, 10, 0, 0, int(question[5:6]))
+            channel.sendto(head + question + record * has_address, self.client_address)
+        if has_address:
+            self.server.answered.add(question[1:6].decode())
+
+
 class SocketClientTests(ClientTests):
     """For clients that open their own connections."""
 
@@ -504,6 +523,31 @@ class SocketClientTests(ClientTests):
         """Gives three machines the name `db`."""
         self.mount_file("/etc/hosts", "".join(f"10.0.0.{number} db\n" for number in (1, 2, 3)))
         self.mount_file("/etc/host.conf", "multi on\n")
+
+    def connect_by_names(self):
+        """Returns a name server and two nodes, after the client has used the first and looked up both."""
+        self.mount_file("/etc/resolv.conf", "nameserver 127.0.0.1\nsearch .\noptions timeout:30 attempts:5\n")
+        self.mount_file("/etc/nsswitch.conf", "hosts: files dns\n")
+        self.command = ["env", "NO_RETRY=1", *self.command]
+        nodes = [self.connect_to_script(address=(f"10.0.0.{number}", 7000)) for number in (1, 2)]
+        names = self.enterContext(socketserver.UDPServer(("127.0.0.1", 53), NameServer))
+        names.code, names.answered = 0, set()
+        threading.Thread(target=names.serve_forever, args=[0.05], daemon=True).start()
+        self.addCleanup(names.shutdown)
+        self.connect("http://node1.test:7000", "http://node2.test:7000")
+        wait_for(lambda: (self.call("get", "k"), names.answered), ([1, "a"], {"node1", "node2"}))
+        return names, nodes
+
+    def test_client_fails_over_without_name_server(self):
+        names, nodes = self.connect_by_names()
+        for names.code, (refusing, good) in (SERVER_FAILURE, nodes), (None, reversed(nodes)):
+            refusing.replies, good.replies = [(503, {"request_id": "1"})] * 9, [(200, {"version": "v"})]
+            self.assertEqual(self.call("put", "k", value=1), "v")
+
+    def test_address_of_removed_name_is_not_used(self):
+        names, _ = self.connect_by_names()
+        names.code = NO_SUCH_NAME
+        wait_for(lambda: "unavailable" in self.call("get", "k"), True)
 
     def test_each_address_of_one_name_is_tried(self):
         self.name_machines()
@@ -569,12 +613,6 @@ class Python(SocketClientTests, support.NodeTest):
         self.assertNotEqual(self.call("get", "k"), port)
         self.call("exit")
         self.assertEqual(self.call("get", "k"), port)
-
-    def test_slow_lookup_is_kept_for_a_while(self):
-        node = self.module["_Endpoint"]("http://db")
-        with mock.patch("socket.getaddrinfo", side_effect=["old", "new"]):
-            with mock.patch.dict(node.look_up.__globals__, time=mock.Mock(monotonic=iter([0, 5, 9, 11, 11]).__next__)):
-                self.assertEqual([node.look_up("db", 80) for _ in range(3)], ["old", "old", "new"])
 
     def test_interrupted_calls_leave_silent_node(self):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))

@@ -28,8 +28,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     startMany: async () => void (many = Promise.allSettled(Array.from({ length: 500 }, () => client.get(key)))),
     countServed: async () => (await many).filter(({ status }) => status === "fulfilled").length,
     loseNames: async () => {
-      const { lookup } = dns;
-      dns.lookup = (_, ...rest) => lookup("gone.invalid", ...rest);
+      dns.lookup = (name, _, done) => setImmediate(done, Object.assign(new Error(name), { code: "ENOTFOUND" }));
     },
     countLookups: async () => {
       const { lookup } = dns;
