@@ -166,7 +166,7 @@ void TestTransport::lastAnswerIsKeptWhileNameServerIsDown()
         names.start("n1");
         QTRY_COMPARE(found.size(), *step + 1);
     }
-    QCOMPARE(found, (QList<List>{known, known, {}, {}}));
+    QCOMPARE(found, (QList<List>{known, known, known, known}));
 }
 
 void TestTransport::slowAnswerOfNameServerIsKeptForTheNextDial()
