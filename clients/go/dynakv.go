@@ -31,11 +31,12 @@ import (
 )
 
 const (
-	answerTime       = 5 * time.Second // A node gives up after 3 seconds.
-	connectTime      = 7 * time.Second // A look-up waits 5 seconds for a dead name server.
-	staleTime        = time.Second / 2 // After a look-up has run for that long, connections use the last addresses.
-	prefetchDelay    = time.Second     // A client that is used for longer looks up the names of the other nodes too.
-	prefetchTime     = 5 * time.Minute
+	answerTime       = 5 * time.Second         // A node gives up after 3 seconds.
+	connectTime      = 7 * time.Second         // A look-up waits 5 seconds for a dead name server.
+	staleTime        = 1800 * time.Millisecond // Then a connection stops waiting for a look-up.
+	recheckTime      = 30 * time.Second        // For that long after such a look-up, connections do not wait at all.
+	prefetchDelay    = time.Second             // A client that is used for longer looks up all its names.
+	prefetchTime     = 30 * time.Second
 	silenceTime      = 35 * time.Second // For a pause within an answer.
 	watchSilenceTime = 10 * time.Second // A watch asks for a heartbeat every 2 seconds.
 	slowTime         = 500 * time.Millisecond
@@ -186,7 +187,7 @@ func (c *Client) pin(position int) *http.Transport {
 		ctx, cancel := context.WithTimeout(ctx, connectTime)
 		defer cancel()
 		name, port, _ := net.SplitHostPort(address)
-		found, _ := c.names.addresses(ctx, name) // After an error, connect gets the name.
+		found, _ := c.resolve(ctx, name) // After an error, connect gets the name.
 		if addresses, _ := distinct(found); len(addresses) > 0 {
 			address = net.JoinHostPort(addresses[position%len(addresses)], port)
 		}
@@ -420,66 +421,85 @@ func (n *nodeChoice) noteFailed(index, count int, failure *Error) bool {
 // names keeps the last addresses of each host in use while the name server is slow or down (RFC 8767).
 type names struct {
 	sync.Mutex
-	latest     map[string]*lookup
+	latest     map[string]lookup
 	prefetchAt time.Time
 }
 
+// lookup has the last result for a host, and its running look-up.
 type lookup struct {
-	began time.Time
-	stale []net.IPAddr  // From the look-up before.
-	done  chan struct{} // Closed when found and err are set.
-	found []net.IPAddr
-	err   error
+	done               chan struct{} // Nil if no look-up runs.
+	staleAt, slowUntil time.Time
+	found              []net.IPAddr // Of the last look-up that has succeeded.
+	isRemoved          bool
+	err                error
 }
 
 // refresh returns the running look-up of a host, or starts one.
-func (n *names) refresh(host string) *lookup {
+func (n *names) refresh(host string) lookup {
 	n.Lock()
 	defer n.Unlock()
-	next := &lookup{began: time.Now(), done: make(chan struct{})}
-	if last := n.latest[host]; last != nil {
-		select {
-		case <-last.done:
-			next.stale = last.found
-		default:
-			return last
-		}
-	} else if n.latest == nil {
-		n.latest = map[string]*lookup{}
+	if n.latest == nil {
+		n.latest = map[string]lookup{}
 	}
-	n.latest[host] = next
-	go func() {
-		defer close(next.done)
-		next.found, next.err = net.DefaultResolver.LookupIPAddr(context.Background(), host)
-		// If the name is gone, another machine may get its address.
-		if failure, ok := next.err.(*net.DNSError); ok && !failure.IsNotFound && next.stale != nil {
-			next.found, next.err = next.stale, nil
+	state := n.latest[host]
+	if state.done == nil {
+		state.done, state.staleAt = make(chan struct{}), time.Now()
+		if state.staleAt.After(state.slowUntil) {
+			state.staleAt = state.staleAt.Add(staleTime)
 		}
-	}()
-	return next
+		n.latest[host] = state
+		go n.lookUp(host, state)
+	}
+	return state
 }
 
-// addresses also reports its result to the trace of the request, as the dialer of package net does.
-func (n *names) addresses(ctx context.Context, host string) (found []net.IPAddr, err error) {
+func (n *names) lookUp(host string, last lookup) {
+	began, next := time.Now(), lookup{}
+	if next.found, next.err = net.DefaultResolver.LookupIPAddr(context.Background(), host); next.err != nil {
+		failure, ok := next.err.(*net.DNSError)
+		next.found, next.isRemoved = last.found, last.isRemoved || ok && failure.IsNotFound
+	}
+	if time.Since(began) >= staleTime {
+		next.slowUntil = time.Now().Add(recheckTime)
+	}
+	n.Lock()
+	defer n.Unlock()
+	n.latest[host] = next
+	close(last.done)
+}
+
+func (n *names) addresses(ctx context.Context, host string, isSecure bool) ([]net.IPAddr, error) {
+	state := n.refresh(host)
+	// An outage can look like a removed name. But only TLS notices if another machine gets the address.
+	isUsable := func() bool { return state.found != nil && (isSecure || !state.isRemoved) }
+	var overdue <-chan time.Time
+	if isUsable() {
+		overdue = time.After(time.Until(state.staleAt))
+	}
+	select {
+	case <-state.done:
+	case <-overdue:
+	case <-ctx.Done():
+		return nil, fmt.Errorf("lookup %s: %w", host, ctx.Err())
+	}
+	n.Lock()
+	defer n.Unlock()
+	if state = n.latest[host]; !isUsable() {
+		return nil, state.err
+	}
+	return state.found, nil
+}
+
+// resolve also reports its result to the trace of the request, as the dialer of package net does.
+func (c *Client) resolve(ctx context.Context, host string) ([]net.IPAddr, error) {
 	if ip := net.ParseIP(host); ip != nil {
 		return []net.IPAddr{{IP: ip}}, nil
 	}
-	trace, running := httptrace.ContextClientTrace(ctx), n.refresh(host)
+	trace := httptrace.ContextClientTrace(ctx)
 	if trace != nil && trace.DNSStart != nil {
 		trace.DNSStart(httptrace.DNSStartInfo{Host: host})
 	}
-	var overdue <-chan time.Time
-	if running.stale != nil {
-		overdue = time.After(staleTime - time.Since(running.began))
-	}
-	select {
-	case <-running.done:
-		found, err = running.found, running.err
-	case <-overdue:
-		found = running.stale
-	case <-ctx.Done():
-		err = fmt.Errorf("lookup %s: %w", host, ctx.Err())
-	}
+	found, err := c.names.addresses(ctx, host, !strings.Contains(strings.Join(c.Nodes, " "), "http://"))
 	if trace != nil && trace.DNSDone != nil {
 		trace.DNSDone(httptrace.DNSDoneInfo{Addrs: found, Err: err})
 	}
@@ -490,7 +510,7 @@ func (n *names) addresses(ctx context.Context, host string) (found []net.IPAddr,
 func (n *names) prefetch(nodes []string) {
 	n.Lock()
 	defer n.Unlock()
-	if time.Now().Before(n.prefetchAt) {
+	if n.latest == nil || time.Now().Before(n.prefetchAt) { // Another dialer would not use the results.
 		return
 	}
 	n.prefetchAt = time.Now().Add(prefetchTime)
@@ -506,7 +526,7 @@ func (c *Client) dial(ctx context.Context, network, address string) (net.Conn, e
 	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
 	host, port, _ := net.SplitHostPort(address)
-	found, err := c.names.addresses(ctx, host)
+	found, err := c.resolve(ctx, host)
 	if err != nil {
 		return nil, err
 	}
@@ -558,8 +578,10 @@ func dialAny(ctx context.Context, network string, addresses []net.IPAddr, port s
 		select {
 		case connection := <-opened:
 			return connection, nil
-		case err = <-failed:
-			failures++
+		case failure := <-failed:
+			if failures++; failures == 1 {
+				err = failure
+			}
 		case <-time.After(patienceTime):
 		}
 	}
@@ -896,7 +918,9 @@ func uploadTime(body []byte) time.Duration { return time.Duration(len(body)/16) 
 
 func (c *Client) open(ctx context.Context, method string, node endpoint, path string, header map[string]string,
 	body []byte) (*answerBody, error) {
-	c.names.prefetch(c.Nodes)
+	if c.Transport.Proxy == nil {
+		c.names.prefetch(c.Nodes)
+	}
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		DNSDone: func(lookup httptrace.DNSDoneInfo) { c.addEndpoints(node.url, lookup.Addrs) },
 	})

@@ -3,9 +3,10 @@
 
 const ANSWER_MS = 5000; // A node gives up after 3 seconds.
 const LOOKUP_MS = 2000; // A look-up waits 5 seconds for a dead name server.
-const STALE_MS = 500; // After a look-up has run for that long, new connections use the last addresses.
-const PREFETCH_DELAY_MS = 1000; // A client that is used for longer looks up the names of the other nodes too.
-const PREFETCH_MS = 300_000;
+const STALE_MS = 1800; // After a look-up has run for that long, new connections use the last addresses.
+const RECHECK_MS = 30_000; // For that long after such a look-up, they do not wait at all.
+const PREFETCH_DELAY_MS = 5000; // A client that is used for longer looks up the names of the other nodes too.
+const PREFETCH_MS = 30_000;
 const UPLOAD_BYTES_PER_MS = 16; // fetch() does not tell how far an upload is, so allow for a slow line.
 const SILENCE_MS = 10000; // A watch asks for a heartbeat every 2 seconds.
 const CHECK_MS = 3000;
@@ -132,8 +133,12 @@ const loadModule = (name) => import(/* webpackIgnore: true */ /* @vite-ignore */
 // A host name. Its last addresses stay in use while the name server is slow or down (RFC 8767).
 class Name {
   static #all = new Map();
+  // Node.js gives up each address but the last after 250 ms. So a failed connect swaps IPv4 and IPv6.
+  isReversed = false;
   #ask;
   #found;
+  #isRemoved = false;
+  #slowUntilMs = -Infinity;
   #freshUntilMs = -Infinity; // A result is fresh for as long as its look-up took.
   #running; // Node.js runs only two look-ups at a time. So all new connections to a name share one.
   #beganMs;
@@ -149,15 +154,20 @@ class Name {
       dns.lookup(host, { all: true, hints }, (error, found) => (error ? reject(error) : resolve(found)));
   }
 
+  get isSlow() {
+    return performance.now() < this.#slowUntilMs;
+  }
+
   // Never answers at once, because a request must listen to its socket before the connect can fail.
-  async addresses() {
+  async addresses(isSecure) {
     if (this.#found && performance.now() < this.#freshUntilMs) {
       return new Promise((resolve) => setTimeout(resolve, 0, this.#found));
     }
     const running = this.refresh();
-    const overdue = sleepInBackground(Math.max(0, this.#beganMs + STALE_MS - performance.now()));
-    await Promise.race([running, overdue]).catch(() => {});
-    return this.#found ?? running;
+    const waitMs = this.isSlow ? 0 : Math.max(0, this.#beganMs + STALE_MS - performance.now());
+    await Promise.race([running, sleepInBackground(waitMs)]).catch(() => {});
+    // An outage can look like a removed name. But only TLS notices if another machine gets the address.
+    return this.#found && (isSecure || !this.#isRemoved) ? this.#found : running;
   }
 
   refresh() {
@@ -168,13 +178,15 @@ class Name {
     this.#beganMs = performance.now();
     try {
       this.#found = await new Promise(this.#ask);
+      this.#isRemoved = false;
       this.#freshUntilMs = 2 * performance.now() - this.#beganMs;
       return this.#found;
     } catch (error) {
-      if (error.code === "ENOTFOUND") this.#found = undefined; // Another machine may get the address.
+      this.#isRemoved ||= error.code === "ENOTFOUND";
       throw error;
     } finally {
       this.#running = undefined;
+      this.#slowUntilMs = performance.now() + (performance.now() - this.#beganMs >= STALE_MS ? RECHECK_MS : 0);
     }
   }
 }
@@ -191,9 +203,15 @@ async function nodeTransport(tlsOptions) {
     new Promise((resolve, reject) => {
       const { module, agents, options, opened } = url.startsWith("https:") ? secure : plain;
       const agent = (agents[number] ??= new module.Agent(options));
+      let noteFailedConnect;
       const lookup = (host, { all }, callback) => {
-        const deliver = (found) => (all ? callback(null, found) : callback(null, found[0].address, found[0].family));
-        Name.of(dns.default, host).addresses().then(pickAddresses).then(deliver, callback);
+        const name = Name.of(dns.default, host);
+        name.addresses(module === https).then(pickAddresses).then((found) => {
+          const { isReversed } = name;
+          noteFailedConnect = (code) => (name.isReversed = !isReversed && code !== "ECONNREFUSED");
+          const ordered = isReversed && found.length === 2 ? [found[1], found[0]] : found;
+          return all ? callback(null, ordered) : callback(null, ordered[0].address, ordered[0].family);
+        }, callback);
       };
       let isConnecting = false;
       let isAnswered = false;
@@ -206,8 +224,10 @@ async function nodeTransport(tlsOptions) {
         isConnecting = socket.connecting;
         if (isConnecting) socket.once(opened, () => (isConnecting = false));
       });
-      const fail = ({ message, code, syscall }) =>
+      const fail = ({ message, code, syscall }) => {
+        if (isConnecting) noteFailedConnect?.(code);
         reject(Object.assign(new Error(message || code), { isUnsent: isConnecting || syscall === "connect" }));
+      };
       signal.addEventListener("abort", () => {
         fail(new Error("no answer in time"));
         // A reset drops the unsent data, so an abandoned write does not arrive later. TLS sockets have no reset.
@@ -217,7 +237,8 @@ async function nodeTransport(tlsOptions) {
       });
       sending.on("error", fail).end(body);
     });
-  transport.prefetch = async (hosts) => {
+  transport.prefetch = async (used, hosts) => {
+    if (Name.of(dns.default, used).isSlow) return;
     for (const host of hosts.filter((each) => !each.startsWith("["))) {
       await sleepInBackground(POLL_MS); // A process can end only between look-ups.
       await Name.of(dns.default, host).refresh().catch(() => {});
@@ -697,7 +718,7 @@ export class Client {
     if (performance.now() < this.#prefetchMs) return;
     this.#prefetchMs = performance.now() + PREFETCH_MS;
     const others = this.#nodes.filter(({ url, number }) => url !== used.url && !number);
-    transport.prefetch?.(others.map(({ url }) => new URL(url).hostname));
+    transport.prefetch?.(new URL(used.url).hostname, others.map(({ url }) => new URL(url).hostname));
   }
 
   // Returns the results of a look-up that a node may use. Adds a node for each address of its name.

@@ -30,9 +30,10 @@ _POLL_SECONDS = 0.01
 _REPEATS_PER_SECOND = 10  # Of all calls together. Each served call allows one more.
 _RECONNECT_SECONDS = 0.25  # Refusals close the idle connections to a node at most once in that time.
 _SLOW_SECONDS = 0.5
-_STALE_SECONDS = 0.5  # After a look-up has run for that long, new connections use the last addresses.
+_STALE_SECONDS = 1.8  # After a look-up has run for that long, new connections use the last addresses.
+_RECHECK_SECONDS = 30  # For that long after such a look-up, they do not wait at all.
 _PREFETCH_DELAY_SECONDS = 1  # A client that is used for longer looks up the names of the other nodes too.
-_PREFETCH_SECONDS = 300
+_PREFETCH_SECONDS = 30
 _MEMBER_TRIES_MAX = 32
 _ADDRESSES_MAX = 16  # Of one name.
 _NODES_TRIED_MIN = 6  # Also after the time is up: an access file can name two networks.
@@ -183,15 +184,18 @@ class _Name:
 
     def __init__(self, url):
         parts = urlsplit(url)
-        self._host, self._port = parts.hostname or "", parts.port or (443 if parts.scheme == "https" else 80)
+        self._is_secure = parts.scheme == "https"
+        self._host, self._port = parts.hostname or "", parts.port or (443 if self._is_secure else 80)
         self._is_address = ":" in self._host or self._host.replace(".", "").isdigit()
         self._found = []
+        self._slow_until = float("-inf")
         self._latest = None, 0, None  # The thread of the latest look-up, its start and its process.
 
     def addresses(self):
         if self._found and self.refresh():
             thread, began, _ = self._latest
-            thread.join(max(0, began + _STALE_SECONDS - time.monotonic()))
+            if began >= self._slow_until:
+                thread.join(max(0, began + _STALE_SECONDS - time.monotonic()))
             if found := self._found:
                 return found
         return self._look_up()
@@ -214,12 +218,17 @@ class _Name:
         return True
 
     def _look_up(self):
+        began = time.monotonic()
         try:
             found = self._found = socket.getaddrinfo(self._host, self._port, type=socket.SOCK_STREAM)
         except socket.gaierror as error:
-            if error.errno not in (socket.EAI_AGAIN, socket.EAI_FAIL):
-                self._found = []  # The name is gone, so another machine may get its address.
+            # An outage can look like a removed name. But only TLS notices if another machine gets the address.
+            if not self._is_secure and error.errno not in (socket.EAI_AGAIN, socket.EAI_FAIL):
+                self._found = []
             raise
+        finally:
+            now = time.monotonic()
+            self._slow_until = now + _RECHECK_SECONDS if now - began >= _STALE_SECONDS else now
         return found
 
 

@@ -544,6 +544,37 @@ class SocketClientTests(ClientTests):
             refusing.replies, good.replies = [(503, {"request_id": "1"})] * 9, [(200, {"version": "v"})]
             self.assertEqual(self.call("put", "k", value=1), "v")
 
+    def connect_to_tls_script(self, host, *replies):
+        """Returns the server, and an event that makes the next handshake fail."""
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key", "-out", "cert",
+                        "-subj", "/CN=node.dynakv.internal", "-addext", "subjectAltName=DNS:node.dynakv.internal"],
+                       check=True, capture_output=True)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain("cert", "key")
+        fails_once = threading.Event()
+
+        def serve(connection, address, server):
+            if fails_once.is_set():
+                return fails_once.clear()
+            with context.wrap_socket(connection, server_side=True) as secure:
+                ScriptedNode(secure, address, server)
+
+        self.command = ["env", "STOPPED_CLOCK=1", *self.command]
+        server = self.connect_to_script(*replies, handler=serve)
+        head = f"Authorization: Bearer t\nDynaKV-Nodes: {host}:{server.server_port}\n"
+        pathlib.Path("app.access").write_text(head + pathlib.Path("cert").read_text())
+        self.connect("app.access")
+        return server, fails_once
+
+    def test_tls_keeps_address_of_removed_name(self):
+        self.mount_file("/etc/nsswitch.conf", "hosts: files\n")
+        self.mount_file("/etc/hosts", "127.0.0.1 db\n")
+        self.command = ["env", "NO_RETRY=1", "GODEBUG=netdns=cgo", *self.command]  # Pure Go caches /etc/hosts.
+        self.connect_to_tls_script("db")
+        self.assertEqual(self.call("get", "k"), [1, "a"])
+        pathlib.Path("hosts").write_text("")
+        self.assertEqual(self.call("get", "k"), [1, "a"])
+
     def test_address_of_removed_name_is_not_used(self):
         names, _ = self.connect_by_names()
         names.code = NO_SUCH_NAME
@@ -726,26 +757,11 @@ class JavaScript(ConcurrentClientTests, SocketClientTests, support.NodeTest):
         self.connect(f"http://localhost:{self.connect_to_script().server_port}")
         self.assertEqual(self.call("countSlowLookups", "k"), [1, 1, 2])
 
-    def connect_to_tls_script(self, host, *replies):
-        """Returns the server, and an event that makes the next handshake fail."""
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key", "-out", "cert",
-                        "-subj", "/CN=node.dynakv.internal"], check=True, capture_output=True)
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain("cert", "key")
-        fails_once = threading.Event()
-
-        def serve(connection, address, server):
-            if fails_once.is_set():
-                return fails_once.clear()
-            with context.wrap_socket(connection, server_side=True) as secure:
-                ScriptedNode(secure, address, server)
-
-        self.command = ["env", "STOPPED_CLOCK=1", *self.command]
-        server = self.connect_to_script(*replies, handler=serve)
-        head = f"Authorization: Bearer t\nDynaKV-Nodes: {host}:{server.server_port}\n"
-        pathlib.Path("app.access").write_text(head + pathlib.Path("cert").read_text())
-        self.connect("app.access")
-        return server, fails_once
+    def test_failed_connect_swaps_address_families(self):
+        self.connect(f"http://db:{self.connect_to_script().server_port}")
+        self.call("tryOneAddress")
+        self.call("addUnreachableAddress")
+        self.assertEqual(self.call("get", "k"), [1, "a"])
 
     def test_tls_works_if_name_also_has_dead_address(self):
         self.connect_to_tls_script("db", (200, {"version": "v"}))

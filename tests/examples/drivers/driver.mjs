@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Lets tst_clients.py call the JavaScript client.
 import dns from "node:dns";
+import net from "node:net";
 import { createInterface } from "node:readline";
 import { Client, Conflict, OutcomeUnknown } from "../../../clients/javascript/dynakv.js";
 
@@ -53,6 +54,12 @@ for await (const line of createInterface({ input: process.stdin })) {
     addDeadAddress: async () => {
       const found = ["127.0.0.99", "127.0.0.1"].map((address) => ({ address, family: 4 }));
       dns.lookup = (_, { all }, done) => setImmediate(done, null, all ? found : found[1].address, 4);
+    },
+    // Node.js then tries only the first address. Over a long distance, only the last one has enough time.
+    tryOneAddress: async () => net.setDefaultAutoSelectFamily(false),
+    addUnreachableAddress: async () => {
+      const found = [{ address: "2001:db8::1", family: 6 }, { address: "127.0.0.1", family: 4 }];
+      dns.lookup = (name, _, done) => setImmediate(done, null, found);
     },
     putNaN: () => client.put(key, [NaN]),
     putMap: () => client.put(key, new Map([[1, 2]])),
