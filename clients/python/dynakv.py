@@ -150,7 +150,7 @@ def _take_all(events, wait_seconds):
 
 def _open_socket(addresses):
     """Connects to one of the results of getaddrinfo(). A silent address does not hold up the next one (RFC 8305)."""
-    untried, deadline = list(addresses), time.monotonic() + _ANSWER_SECONDS
+    untried, failures, deadline = list(addresses), [], time.monotonic() + _ANSWER_SECONDS
     with contextlib.ExitStack() as sockets, selectors.DefaultSelector() as pending:
         while untried or pending.get_map():
             if time.monotonic() >= deadline:
@@ -163,20 +163,20 @@ def _open_socket(addresses):
                     with contextlib.suppress(BlockingIOError):
                         sock.connect(address)
                 except OSError as error:
-                    failure = error
+                    failures.append(error)
                     continue
                 pending.register(sock, selectors.EVENT_WRITE)
             for ended, _ in pending.select(_PATIENCE_SECONDS):
                 sock = pending.unregister(ended.fileobj).fileobj
                 if code := sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
-                    failure = OSError(code, os.strerror(code))
+                    failures.append(OSError(code, os.strerror(code)))
                     continue
                 sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 # Detach the socket, because the end of the `with` closes all.
                 kept = socket.socket(sock.family, sock.type, sock.proto, sock.detach())
                 kept.settimeout(_ANSWER_SECONDS)
                 return kept
-    raise failure
+    raise failures[0]  # The system lists addresses without a route last.
 
 
 class _Name:

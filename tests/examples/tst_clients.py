@@ -619,6 +619,10 @@ class Python(SocketClientTests, support.NodeTest):
     command = [sys.executable, support.HERE / "drivers/driver.py"]
     module = runpy.run_path(str(support.ROOT / "clients/python/dynakv.py"))
 
+    def test_first_error_of_a_name_is_reported(self):
+        found = [(socket.AF_INET, socket.SOCK_STREAM, 0, "", (host, 1)) for host in ("127.0.0.1", "192.0.2.1")]
+        self.assertRaises(ConnectionRefusedError, self.module["_open_socket"], found)
+
     def test_silent_address_does_not_hold_up_the_next(self):
         silent, live = (self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=0)) for _ in range(2))
         self.enterContext(socket.create_connection(silent.getsockname()))  # Fills the backlog.
