@@ -757,7 +757,7 @@ export class Client {
         request.headers.Connection = "close";
         node.closedMs = performance.now();
       }
-      const uploadMs = (request.body?.length ?? 0) / UPLOAD_BYTES_PER_MS;
+      const uploadMs = new TextEncoder().encode(request.body).length / UPLOAD_BYTES_PER_MS;
       const route = { number: node.number, pickAddresses: (found) => this.#pickAddresses(node, found) };
       const answer = await within(ANSWER_MS + LOOKUP_MS + uploadMs, transport(node.url + path, request, route));
       // fetch() repeats a request after a 421, so the next write needs a read first.
