@@ -61,7 +61,7 @@ function conditions(ifVersion, ifAbsent) {
 }
 
 function errorOf(status, text) {
-  const problem = JSON.parse(text);
+  const problem = text.startsWith("{") ? JSON.parse(text) : {}; // A proxy may answer with HTML.
   if (!problem.request_id) return new Error(`status ${status} did not come from a node`);
   const Kind = problem.outcome === "unknown" ? OutcomeUnknown : status === 412 ? Conflict : DynaKVError;
   return new Kind(problem.code, problem.detail, status);

@@ -97,8 +97,8 @@ def _conditions(if_version, if_absent=False):
 
 
 def _error_of(status, body):
-    problem = json.loads(body)
-    if not isinstance(problem, dict) or "request_id" not in problem:
+    problem = json.loads(body) if body.startswith(b"{") else {}  # A proxy may answer with HTML.
+    if "request_id" not in problem:
         raise ValueError(f"status {status} did not come from a node")
     kind = OutcomeUnknown if problem.get("outcome") == "unknown" else Conflict if status == 412 else Error
     return kind(problem.get("code"), problem.get("detail"), status)
