@@ -146,6 +146,15 @@ class ClientTests:
         self.connect(f"http://127.0.0.1:{first_port}", f"http://127.0.0.1:{server.server_port}")
         return server
 
+    def test_error_page_of_proxy_keeps_its_status(self):
+        class Proxy(ScriptedNode):
+            def do_GET(self):
+                self.send_error(429)
+
+        self.command = ["env", "NO_RETRY=1", *self.command]
+        self.connect(f"http://127.0.0.1:{self.connect_to_script(handler=Proxy).server_port}")
+        self.assertIn("status 429", self.call("get", "k"))
+
     def test_only_refused_writes_are_repeated(self):
         refused = {"code": "not_ready", "request_id": "1"}
         server = self.connect_to_script((503, refused), (200, {"version": "v"}),

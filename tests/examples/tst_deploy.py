@@ -53,12 +53,15 @@ class Deploy(support.NodeTest):
         wait_for(lambda: {alert["alertname"] for alert in query('ALERTS{alertstate="firing",code=~"|down"}')},
                  {"DynaKVNodeDown", "DynaKVNeedsAttention"})
 
-    def check_proxy(self, *command):
+    def check_proxy(self, name, *command):
         """Checks keys and events, and kills the node in use. Returns the start of a curl command, and the nodes."""
+        # This is step 2 of a change of the secret. The nodes still use the second certificate of the access file.
+        shell("cp cluster.secret old.secret && dynakv secret new.secret && cat new.secret >>cluster.secret")
         nodes = self.start_cluster()
+        shell("cat new.secret old.secret >cluster.secret")
         self.dynakv("token", "app.access")
-        shell("openssl x509 -in app.access -out authority.pem; openssl req -x509 -newkey ed25519 -nodes "
-              "-subj /CN=localhost -keyout - 2>/dev/null >proxy.pem")
+        shell(re.search("#   (.* authority.pem)", pathlib.Path(name).read_text())[1])
+        shell("openssl req -x509 -newkey ed25519 -nodes -subj /CN=localhost -keyout - 2>/dev/null >proxy.pem")
         self.start(*command)
         curl = "curl -sN --cacert proxy.pem -H @app.access https://localhost"
         wait_for(lambda: '"key":"a//b"' in shell(curl + """/key/a//b?w=all -X PUT -d '{"value":1}'"""))
@@ -72,7 +75,7 @@ class Deploy(support.NodeTest):
 
     def test_haproxy_passes_keys_and_events_and_avoids_lost_node(self):
         install("haproxy.cfg")
-        curl, nodes = self.check_proxy("haproxy", "-q", "-n", "100", "-f", "haproxy.cfg")
+        curl, nodes = self.check_proxy("haproxy.cfg", "haproxy", "-q", "-n", "100", "-f", "haproxy.cfg")
         wait_for(lambda: shell(curl + "/key/a//b"), '{"value":1}')
         for node in nodes:
             node.kill()
@@ -80,7 +83,7 @@ class Deploy(support.NodeTest):
 
     def test_haproxy_shares_its_connections_between_clients(self):
         pathlib.Path("haproxy.cfg").write_text("global\n stats socket unix@stats\n" + install("haproxy.cfg"))
-        curl, _ = self.check_proxy("haproxy", "-q", "-n", "100", "-f", "haproxy.cfg")
+        curl, _ = self.check_proxy("haproxy.cfg", "haproxy", "-q", "-n", "100", "-f", "haproxy.cfg")
 
         def is_connection_reused():
             shell(curl + "/version")
@@ -95,7 +98,7 @@ class Deploy(support.NodeTest):
         paths = "".join(f"{name}_temp_path .;" for name in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         pathlib.Path("main.conf").write_text("daemon off; master_process off; user root; pid pid; events {}"
                                              f"http {{ access_log off; {paths}\n{install('nginx.conf')} }}")
-        curl, nodes = self.check_proxy("nginx", "-p", os.getcwd(), "-e", "stderr", "-c", "main.conf")
+        curl, nodes = self.check_proxy("nginx.conf", "nginx", "-p", os.getcwd(), "-e", "stderr", "-c", "main.conf")
         self.assertIn('"key":"a//b"', shell(curl + """/key/a//b -X PUT -d '{"value":2}'"""))
         self.assertEqual(shell(curl + "/key/a//b"), '{"value":2}')
         # After this, nginx avoids all nodes. It must still find the first one that is back.
