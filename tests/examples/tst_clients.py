@@ -153,7 +153,7 @@ class ClientTests:
 
         self.command = ["env", "NO_RETRY=1", *self.command]
         self.connect(f"http://127.0.0.1:{self.connect_to_script(handler=Proxy).server_port}")
-        self.assertIn("status 429", self.call("get", "k"))
+        self.assertIn("status 429", self.call("errorText", "k"))
 
     def test_only_refused_writes_are_repeated(self):
         refused = {"code": "not_ready", "request_id": "1"}

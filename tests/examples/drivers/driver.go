@@ -43,6 +43,10 @@ func main() {
 		case "get":
 			entry, failure := client.Get(ctx, call.Key, dynakv.Options{R: "quorum"})
 			result, err = []any{entry.Value, entry.Version}, failure
+		case "errorText":
+			if _, failure := client.Get(ctx, call.Key, call.Options); failure != nil {
+				result = failure.Error()
+			}
 		case "startMany":
 			for i := 0; i < cap(failures); i++ {
 				go func() {

@@ -25,6 +25,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   const { op, key, value, ...options } = JSON.parse(line);
   const operations = {
     get: () => client.get(key, { r: "quorum" }).then((entry) => entry && [entry.value, entry.version]),
+    errorText: () => client.get(key).catch(String),
     put: () => client.put(key, value, options),
     startMany: async () => void (many = Promise.allSettled(Array.from({ length: 500 }, () => client.get(key)))),
     countServed: async () => (await many).filter(({ status }) => status === "fulfilled").length,

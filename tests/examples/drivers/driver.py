@@ -23,6 +23,13 @@ def get_until_cancelled(key):
         return False
 
 
+def error_text(key):
+    try:
+        client.get(key)
+    except dynakv.Error as error:
+        return str(error)
+
+
 retry_seconds = 0 if "NO_RETRY" in os.environ else 120
 if sys.argv[1].endswith(".access"):
     client = dynakv.Client.from_access_file(sys.argv[1], retry_seconds=retry_seconds)
@@ -33,6 +40,7 @@ for line in sys.stdin:
     call = json.loads(line)
     key, ttl, version = call["key"], call.get("ttl"), call.get("ifVersion")
     operations = {
+        "errorText": lambda: error_text(key),
         "get": lambda: client.get(key, r="quorum"),
         "getUntilCancelled": lambda: get_until_cancelled(key),
         "put": lambda: client.put(key, call["value"], ttl=ttl, w=call.get("w"), if_version=version,
