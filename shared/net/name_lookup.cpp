@@ -61,7 +61,7 @@ bool NameLookup::isRunningLong(const QByteArray &name) const
 void NameLookup::finish(const QByteArray &name, Addresses addresses)
 {
     const auto last = m_known.extract(name);
-    if (!addresses || addresses->isEmpty())
+    if (!addresses || (addresses->isEmpty() && isRunningLong(name)))
         addresses = last ? last.mapped().addresses : QList<QHostAddress>();
     if (!addresses->isEmpty() && m_known.size() < base::limits::kMembersMax)
         m_known[name] = {*addresses, isRunningLong(name)};

@@ -18,8 +18,8 @@ namespace dynakv::net {
 /// Each lookup asks the system, whereas QHostInfo repeats its old answer for a minute. Each has a
 /// detached thread, so a silent name server delays neither other names nor the end of the program.
 /// If a name server is too slow for a dial, its last answer is used while the next lookup runs.
-/// That answer also stays in use while lookups fail. With a search domain, an outage of the name
-/// server can look like an unknown name.
+/// That answer also stays in use while the name server is down. A slow "unknown name" counts as an
+/// outage: the system reports that if the server of a search domain is silent.
 ///
 /// Thread: the owner's.
 class NameLookup final : public QObject
@@ -45,7 +45,7 @@ public:
     void start(const QByteArray &name);
 
 Q_SIGNALS:
-    /// \a addresses is empty if no lookup has ever found the name.
+    /// \a addresses is empty if the name is unknown.
     void found(const QByteArray &name, const QList<QHostAddress> &addresses);
 
 private:
