@@ -158,11 +158,6 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
                           link.peerHost + " to " + toHex16(hello.clusterId) +
                           "; grown clusters never merge: empty one data directory to join it");
     case Admission::AdoptTheirs:
-        if (m_node.state.clusterId == 0 && m_founding.isDialledByChance(hello)) {
-            return refuse(link, Refusal::Reason::ForeignCluster,
-                          "a new node has the address of member " + toHex16(hello.wanted) +
-                              "; it joins only through the names in its own list");
-        }
         if (m_node.state.clusterId == 0 && !m_founding.mayJoin(hello.clusterId)) {
             return refuse(
                 link, Refusal::Reason::ForeignCluster,

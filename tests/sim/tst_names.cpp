@@ -70,8 +70,6 @@ private Q_SLOTS:
     void nodesAskForSizeIfNamesMayBeShared_data();
     void nodesAskForSizeIfNamesMayBeShared();
     void listedNodesIgnoreDeadAddresses();
-    void newClusterMayReuseAddressOfLostMember();
-    void emptyMemberRejoinsThroughNames();
     void oneListNeverLeadsToTwoClusters();
 };
 
@@ -150,49 +148,6 @@ void TestNames::listedNodesIgnoreDeadAddresses()
 
 /// Each name leads to one or two machines and maybe to a dead address. Nodes start late or
 /// crash, and the network is cut.
-void TestNames::newClusterMayReuseAddressOfLostMember()
-{
-    for (quint64 seed = 0; seed < 10; ++seed) {
-        SimCluster cluster(seed);
-        const int size = 2 + static_cast<int>(seed % 2); // One of two has no majority.
-        for (int node = 0; node <= size; ++node)
-            cluster.addNode(node == 0 ? std::vector<int>() : std::vector{0}, true);
-        for (int node = 0; node < size; ++node)
-            cluster.start(node);
-        QVERIFY(cluster.runUntil(20'000, [&] { return cluster.isFormed(); }));
-        const int reused = size - 1;
-        cluster.crash(reused);
-        cluster.wipe(reused);
-        cluster.updateNames();
-        cluster.resetSent();
-        for (const int node : {reused, size}) {
-            cluster.setJoinNames(node, {reused, size});
-            cluster.start(node);
-            cluster.run(30'000);
-        }
-        QCOMPARE(clusterCount(cluster), 2U);
-        QCOMPARE(cluster.view(reused).clusterId, cluster.view(size).clusterId);
-        QCOMPARE_LT(cluster.sent<Hello>(), 200);
-    }
-}
-
-void TestNames::emptyMemberRejoinsThroughNames()
-{
-    for (quint64 seed = 0; seed < 20; ++seed) {
-        SimCluster cluster(seed);
-        addNodes(cluster, 3, {{"10.0.0.1"}, {"10.0.0.2"}, {"10.0.0.3"}});
-        cluster.startAll();
-        QVERIFY(cluster.runUntil(20'000, [&] { return cluster.isFormed(); }));
-        cluster.crash(2);
-        cluster.wipe(2);
-        cluster.run(cluster.randomBelow(1000));
-        cluster.start(2);
-        // A new node replaces a member that has been down for a minute.
-        QVERIFY(cluster.runUntil(70'000, [&] { return cluster.allReady(); }));
-        QCOMPARE(clusterCount(cluster), 1U);
-    }
-}
-
 void TestNames::oneListNeverLeadsToTwoClusters()
 {
     const int seeds = 4 * environmentOr("DYNAKV_SIM_SEEDS", 50);

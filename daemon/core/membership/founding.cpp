@@ -224,15 +224,6 @@ bool Founding::isBound() const
     return m_node.state.founders != 0 && m_node.state.founders != hashOf({m_node.state.node});
 }
 
-bool Founding::isDialledByChance(const Hello &hello) const
-{
-    const auto isNamed = [](const base::JoinTarget &target) {
-        return isName(target.api.host) && !target.api.isLoopback();
-    };
-    return hello.wanted != 0 && hello.wanted != m_node.state.node &&
-           hello.advertisedHost.isEmpty() && hasOthers() && std::ranges::all_of(m_join, isNamed);
-}
-
 quint64 Founding::founders() const
 {
     return m_node.state.founders != 0 ? m_node.state.founders : hashOf(ids());

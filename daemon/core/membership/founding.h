@@ -100,10 +100,6 @@ public:
         return !isBound() || clusterId == clusterIdOf(m_node.state.founders);
     }
 
-    /// Whether the sender of \a hello may have reached this new node only because its IP address
-    /// once belonged to a member. If that is the right cluster, a name leads from one to the other.
-    [[nodiscard]] bool isDialledByChance(const Hello &hello) const;
-
     /// Says what this node waits for, for an operator.
     [[nodiscard]] QByteArray detail() const;
     /// Whether detail() has changed since the last call.
