@@ -78,6 +78,7 @@ private Q_SLOTS:
     void bothSidesOfCutExchangeMissedWrites();
     void returningNodeListsNothingBeforeItHasCompared_data();
     void returningNodeListsNothingBeforeItHasCompared();
+    void returningNodeDialsAllWithoutGossip();
     void allLinksFollowTheFirstOne();
     void listAvoidsNodesWhoseLinksAreComingBack();
     void listWaitsForLinksAfterEvenSplit();
@@ -212,6 +213,27 @@ void TestMissedWrites::returningNodeListsNothingBeforeItHasCompared()
         failed += page ? 0 : 1;
     }
     QCOMPARE_LE(failed, writer.isEmpty() ? 1 : 30);
+}
+
+/// Gossip about the return would cause the dials too, so it comes late here.
+void TestMissedWrites::returningNodeDialsAllWithoutGossip()
+{
+    int quick = 0;
+    for (quint64 seed = 1; seed <= 40; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(cluster.form(5));
+        isolate(cluster, 4);
+        cluster.run(60'000);
+        bool hasLink = false;
+        cluster.setDelay([&hasLink](int from, int to, const Message &message) {
+            hasLink |= from == 4 && std::holds_alternative<Heartbeat>(message);
+            return hasLink && from != 4 && to != 4 ? 600 : 0;
+        });
+        cluster.healAll();
+        QVERIFY(cluster.runUntil(30'000, [&] { return hasLink; }));
+        quick += cluster.runUntil(500, [&] { return cluster.isLinkedWithAll(4); }) ? 1 : 0;
+    }
+    QCOMPARE_GE(quick, 30); // Measured: 35, and 24 with the usual pauses between dials.
 }
 
 /// Until all links are back, nodes cannot know which writes they lack. The first link has to make
