@@ -526,6 +526,9 @@ func (c *Client) dial(ctx context.Context, network, address string) (net.Conn, e
 	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
 	host, port, _ := net.SplitHostPort(address)
+	if host == "" { // As in net.Dial.
+		host = "localhost"
+	}
 	found, err := c.resolve(ctx, host)
 	if err != nil {
 		return nil, err

@@ -119,6 +119,17 @@ func TestAddressFamiliesTakeTurns(t *testing.T) {
 	}
 }
 
+func TestEmptyHostIsThisMachine(t *testing.T) {
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	_, port, _ := net.SplitHostPort(server.Listener.Addr().String())
+	connection, err := New().dial(context.Background(), "tcp", ":"+port)
+	if err != nil {
+		t.Fatal(err)
+	}
+	connection.Close()
+}
+
 func ignoreProbe(int) {}
 
 func TestEachSilentAddressCostsOnePatience(t *testing.T) {
