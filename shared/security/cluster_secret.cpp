@@ -33,6 +33,12 @@ QByteArray keyedHash(const QByteArray &key, const QByteArray &text)
     return QMessageAuthenticationCode::hash(text, key, QCryptographicHash::Sha256);
 }
 
+/// Whether a secret or a token was given in place of a file. An error must not repeat it.
+bool isSecretText(const QString &path)
+{
+    return path.contains(u"dks1_") || path.contains(u"dkt1_");
+}
+
 } // namespace
 
 ClusterSecret ClusterSecret::generate()
@@ -98,7 +104,7 @@ Result<ClusterSecrets> parseSecrets(const QByteArray &text)
 
 Result<ClusterSecrets> readSecrets(const QString &path)
 {
-    if (!QFileInfo::exists(path)) {
+    if (!QFileInfo::exists(path) && !isSecretText(path)) {
         const QByteArray name = path.toUtf8();
         return {ErrorCode::NotFound,
                 "there is no " + name + "; make a secret with: dynakv secret " + name};
@@ -117,6 +123,8 @@ Result<QByteArray> readSmallFile(const QString &path)
 {
     QFile file(path);
     const bool isOpen = file.open(QIODevice::ReadOnly);
+    if (!isOpen && isSecretText(path))
+        return {ErrorCode::Invalid, "give the name of a file, not the secret or token itself"};
     QByteArray text;
     while (isOpen && text.size() < kFileBytesMax) { // A pipe gives one piece after another.
         const QByteArray piece = file.read(kFileBytesMax - text.size());

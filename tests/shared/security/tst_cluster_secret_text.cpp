@@ -25,6 +25,7 @@ private Q_SLOTS:
     void fileIsRead_data();
     void fileIsRead();
     void readableFileIsRefused();
+    void errorDoesNotRepeatSecret();
     void byteOrderMarkIsIgnored();
 };
 
@@ -106,6 +107,13 @@ void TestClusterSecretText::readableFileIsRefused()
     QVERIFY(file.setPermissions(QFileDevice::ReadOwner | QFileDevice::ReadOther));
     const auto refused = security::readSecrets(file.fileName());
     QVERIFY(!refused && refused.error().message.contains("chmod o="));
+}
+
+void TestClusterSecretText::errorDoesNotRepeatSecret()
+{
+    const auto refused = security::readSecrets(QString::fromLatin1(kText));
+    QVERIFY(!refused);
+    QCOMPARE(refused.error().message, "give the name of a file, not the secret or token itself");
 }
 
 void TestClusterSecretText::byteOrderMarkIsIgnored()
