@@ -9,6 +9,7 @@
 #include "daemon/app/service.h"
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/store/change_ring.h"
 #include "shared/base/monotonic_clock.h"
 #include "shared/base/api/amount_text.h"
 #include "shared/base/task_thread.h"
@@ -362,7 +363,10 @@ int DaemonApp::serve()
                      &QCoreApplication::quit);
     QObject::connect(&m_statusTimer, &QTimer::timeout, &m_statusTimer, [this] { reportStatus(); });
     m_statusTimer.start(kStatusMs);
-    QObject::connect(&m_memoryTimer, &QTimer::timeout, &m_memoryTimer, returnFreeMemory);
+    QObject::connect(&m_memoryTimer, &QTimer::timeout, &m_memoryTimer, [this] {
+        m_table.changes().compressBefore(store::steadyNs() - qint64{kMemoryMs} * 1'000'000);
+        returnFreeMemory();
+    });
     m_memoryTimer.start(kMemoryMs);
     notifyServiceManager("READY=1");
     reportStatus();

@@ -103,8 +103,8 @@ void ChangeRing::startSegment(quint64 firstSeq, qint64 nowMs)
     auto segment = std::make_shared<Segment>();
     segment->firstSeq = firstSeq;
     segment->firstMs = m_tailMs = nowMs;
-    segment->bytes.reset(new char[m_segmentBytes]);
-    m_tail = segment->bytes.get();
+    segment->bytes = QByteArray(static_cast<qsizetype>(m_segmentBytes), '\0');
+    m_tail = segment->bytes.data();
     m_tailBytes = 0;
     const std::scoped_lock lock(m_mutex);
     m_segments.push_back(std::move(segment));
@@ -115,7 +115,8 @@ void ChangeRing::startSegment(quint64 firstSeq, qint64 nowMs)
 /// Drops the oldest segment, which is not the last one.
 void ChangeRing::dropSegment()
 {
-    const char *at = m_segments.front()->bytes.get();
+    const QByteArray entries = m_segments.front()->entries();
+    const char *at = entries.data();
     for (quint64 seq = m_segments[0]->firstSeq; seq < m_segments[1]->firstSeq; ++seq) {
         const Entry entry = entryAt(at);
         m_missingClock = std::max(m_missingClock, entry.change.clock());
@@ -143,7 +144,8 @@ quint64 ChangeRing::placeAt(qint64 timeNs) const
     const Segment &segment = **std::prev(next);
     const quint64 end = next == m_segments.end() ? last : std::min(last, (*next)->firstSeq - 1);
     quint64 seq = segment.firstSeq - 1;
-    for (const char *at = segment.bytes.get(); seq < end; ++seq) {
+    const QByteArray entries = segment.entries();
+    for (const char *at = entries.data(); seq < end; ++seq) {
         const Entry entry = entryAt(at);
         if (segment.firstMs + entry.afterMs >= timeMs)
             break;
@@ -181,6 +183,7 @@ ChangeRead ChangeRing::read(ChangeCursor &cursor, int max,
         const Found found = find(cursor.seq + 1);
         if (!found.segment)
             return ChangeRead::Lost;
+        const QByteArray entries = found.segment->entries();
         quint64 next = found.segment->firstSeq;
         std::size_t offset = 0;
         if (cursor.segmentSeq == next) {
@@ -188,7 +191,7 @@ ChangeRead ChangeRing::read(ChangeCursor &cursor, int max,
             offset = cursor.offset;
         }
         for (; goesOn && max > 0 && next <= last && next < found.endSeq; ++next) {
-            const Entry entry = entryAt(found.segment->bytes.get() + offset);
+            const Entry entry = entryAt(entries.data() + offset);
             offset += entry.bytes;
             if (next <= cursor.seq)
                 continue; // Already read; only skipped to reach the cursor.
@@ -225,10 +228,35 @@ void ChangeRing::wakeAll() const
         wake();
 }
 
+void ChangeRing::compressBefore(qint64 timeNs) const
+{
+    constexpr std::size_t kSegmentsPerCall = 256;
+    constexpr int kFastestLevel = 1;
+    std::vector<std::shared_ptr<const Segment>> old;
+    {
+        const std::scoped_lock lock(m_mutex);
+        for (std::size_t i = 0; i + 1 < m_segments.size() && old.size() < kSegmentsPerCall; ++i) {
+            if (!m_segments[i]->isCompressed && m_segments[i + 1]->firstMs <= timeNs / kNsPerMs)
+                old.push_back(m_segments[i]);
+        }
+    }
+    for (const auto &segment : old) {
+        auto compressed = std::make_shared<Segment>(*segment);
+        compressed->bytes = qCompress(segment->bytes, kFastestLevel);
+        compressed->bytes.squeeze();
+        compressed->isCompressed = true;
+        const std::scoped_lock lock(m_mutex);
+        std::ranges::replace(m_segments, segment, compressed);
+    }
+}
+
 qint64 ChangeRing::memoryBytes() const
 {
     const std::scoped_lock lock(m_mutex);
-    return static_cast<qint64>(m_segments.size() * (m_segmentBytes + sizeof(Segment)));
+    qint64 sum = 0;
+    for (const auto &segment : m_segments)
+        sum += segment->bytes.capacity() + qint64{sizeof(Segment)};
+    return sum;
 }
 
 } // namespace dynakv::store

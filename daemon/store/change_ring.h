@@ -4,7 +4,7 @@
 #include "daemon/core/replication/hybrid_clock.h"
 #include "daemon/core/version.h"
 
-#include <QByteArrayView>
+#include <QByteArray>
 
 #include <atomic>
 #include <deque>
@@ -96,6 +96,9 @@ public:
     /// append(). \a wake must be fast and must not call the ring or its table.
     void whenMore(quint64 seq, std::function<void()> wake) const;
 
+    /// Compresses up to 16 MiB of the changes from before \a timeNs, see steadyNs(). Readers get
+    /// the same changes as before. It takes up to 0.5 s, and does not block other calls.
+    void compressBefore(qint64 timeNs) const;
     [[nodiscard]] qint64 memoryBytes() const;
 
 private:
@@ -103,7 +106,13 @@ private:
     {
         quint64 firstSeq = 0;
         qint64 firstMs = 0; ///< When it was begun, see steadyNs().
-        std::unique_ptr<char[]> bytes = {};
+        QByteArray bytes = {};
+        bool isCompressed = false;
+
+        [[nodiscard]] QByteArray entries() const
+        {
+            return isCompressed ? qUncompress(bytes) : bytes;
+        }
     };
     /// A segment that stays valid while it is in use, and the number of the first change after it.
     struct Found
@@ -130,7 +139,7 @@ private:
     mutable std::atomic<bool> m_hasWaiting = false;
 
     mutable std::mutex m_mutex;
-    std::deque<std::shared_ptr<const Segment>> m_segments = {};
+    mutable std::deque<std::shared_ptr<const Segment>> m_segments = {};
     quint64 m_missingClock = 0; ///< Greatest clock of the changes that the ring no longer holds.
     mutable std::vector<std::function<void()>> m_waiting = {};
 };
