@@ -21,8 +21,8 @@ constexpr const char *kConnectionsFull =
     "has no free connection for new clients, or for one token; raise --max-connections and the "
     "limit on open files";
 constexpr const char *kWrongAddress =
-    "is not reached at this address by all members; check its firewall, its --advertise, and the "
-    "address that it listens on";
+    "is not reached at this address by all members; check its --advertise, the address that it "
+    "listens on, and the firewalls of all members";
 constexpr std::size_t kPausesMin = 3;
 constexpr qint64 kPausesWithinMs = 60'000;
 constexpr const char *kFetching = "is behind, and is fetching the writes that it has missed";
@@ -397,7 +397,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     if (const QByteArray fault = addressFault(member.id); link != nullptr && !fault.isEmpty())
         addProblem(row, ProblemKind::WrongAddress,
                    "runs at " + link->peerHost + ", but does not answer at its own address" +
-                       fault + "; check its --advertise and its firewall");
+                       fault + "; check its --advertise and the firewalls of both nodes");
     else
         addTold(ProblemKind::WrongAddress, kWrongAddress);
     addTold(ProblemKind::NotJoined,
