@@ -325,6 +325,7 @@ void describe(Of<core::MemberRecord> auto &member, auto &&visit)
     visit(12, AtMost{member.standing, core::Standing::New});
     visit(13, Bytes{member.name.host, kHostBytesMax, hostFault});
     visit(14, member.name.port);
+    visit(15, member.joinHash);
 }
 
 void put(Output &out, const core::Groups &groups);

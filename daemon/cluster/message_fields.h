@@ -76,6 +76,8 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(23, m.wallMs);
     visit(24, m.mayHaveDeletes);
     visit(25, List{m.linked, core::kLinkedMax});
+    visit(26, m.joinHash);
+    visit(27, List{m.invited, core::kLinkedMax});
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)

@@ -17,8 +17,8 @@ namespace dynakv::core {
 /// Nodes with different numbers refuse each other. A receiver skips unknown fields and messages.
 /// But a missing field is an error, so a field that is added after a release must be made optional.
 inline constexpr quint16 kProtocol = 1;
-inline constexpr std::size_t kLinkedMax =
-    256; ///< Limit for Hello::linked and Heartbeat::unreached.
+/// Limit for Hello::linked, Hello::invited and Heartbeat::unreached.
+inline constexpr std::size_t kLinkedMax = 256;
 
 /// The first message on a link, in both directions. Nothing else is accepted before it.
 struct Hello
@@ -57,6 +57,9 @@ struct Hello
     /// Members that have opened a link to the sender. Only if it has dialled a join
     /// address, which can lead to one of them. See settleDuplicate().
     std::vector<NodeId> linked = {};
+    quint64 joinHash = 0; ///< Hash of its join addresses, in any order. 0: it has none.
+    /// A node may join on this link only if its joinHash is one of these. Empty: any node may.
+    std::vector<quint64> invited = {};
     bool operator==(const Hello &) const = default;
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/node.h"
 
+#include "daemon/core/membership/admission.h"
 #include "daemon/core/node_impl.h"
 
 #include <algorithm>
@@ -112,6 +113,7 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     }
     MemberRecord self{.id = m_node.state.node, .generation = m_node.state.generation};
     self.programVersion = m_node.config.programVersion;
+    self.joinHash = joinHashOf(m_node.config);
     const auto stored = std::ranges::find(m_node.state.members, self.id, &MemberRecord::id);
     const bool hasRun = stored != m_node.state.members.end();
     if (hasRun)

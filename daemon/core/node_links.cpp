@@ -22,6 +22,18 @@ QByteArray otherProtocol(const Hello &mine, const Hello &theirs)
            protocolOf(theirs) + "; upgrade node " + toHex16(older.node);
 }
 
+QByteArray notInvited(const Link &link)
+{
+    const QByteArray peer = base::Endpoint{link.peerHost, link.theirs->apiPort}.toString();
+    if (link.isOutgoing)
+        return "the new node at " + peer +
+               " has other join addresses than the members; it joins only if one of them leads to "
+               "this cluster";
+    return "the cluster of " + peer +
+           " looks for a member at this address; this node joins only if its own join addresses "
+           "lead there";
+}
+
 } // namespace
 
 void Node::Impl::on(const LinkOpened &opened)
@@ -98,6 +110,8 @@ Hello Node::Impl::makeHello(const Link &link) const
     hello.claim = m_identity.claim();
     hello.memoryBytesMax = m_node.config.memoryBytesMax;
     hello.zone = m_node.config.zone;
+    hello.joinHash = m_node.members.self().joinHash;
+    hello.invited = invitedOn(link, m_node);
     hello.isYoung = m_now.monoMs < m_youngUntilMs;
     if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member)
         hello.wanted = link.dialled->id;
@@ -144,7 +158,7 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
         dropLink(link.id);
         return updateReadiness(); // The next delete must be refused already.
     }
-    if (admission != Admission::NotYet)
+    if (admission != Admission::NotYet && admission != Admission::Uninvited)
         m_single.endWait(hello.node);
     switch (admission) {
     case Admission::NotYet:
@@ -157,6 +171,9 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
                       "this node belongs to cluster " + toHex16(m_node.state.clusterId) + " and " +
                           link.peerHost + " to " + toHex16(hello.clusterId) +
                           "; grown clusters never merge: empty one data directory to join it");
+    case Admission::Uninvited:
+        warn(notInvited(link));
+        return dropLink(link.id, Redial::Soon, "a new node with other join addresses answers");
     case Admission::AdoptTheirs:
         if (m_node.state.clusterId == 0 && !m_founding.mayJoin(hello.clusterId)) {
             return refuse(

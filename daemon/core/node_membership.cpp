@@ -39,7 +39,8 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
     // Who belongs to the cluster, and where, is stored at once. The members' states can wait.
     const bool isRosterChange = known == nullptr || update.state == MemberState::Left ||
                                 known->standing != update.standing ||
-                                known->cluster != update.cluster;
+                                known->cluster != update.cluster ||
+                                known->joinHash != update.joinHash;
     if (!m_node.members.merge(update))
         return;
     m_dissemination.add(update.id);

@@ -57,6 +57,23 @@ size_t clusterCount(const SimCluster &cluster)
     return clusters.size();
 }
 
+/// Forms a cluster of \a size machines that join through the name of the first one. With
+/// \a hasFullLists, they name all machines. Then the last one loses its disk.
+bool loseLastMember(SimCluster &cluster, int size, bool hasFullLists)
+{
+    std::vector<int> list(static_cast<size_t>(hasFullLists ? size : 1));
+    std::iota(list.begin(), list.end(), 0);
+    for (int node = 0; node < size; ++node)
+        cluster.addNode({}, true);
+    for (int node = hasFullLists ? 0 : 1; node < size; ++node)
+        cluster.setJoinNames(node, list);
+    cluster.startAll();
+    const bool isFormed = cluster.runUntil(20'000, [&] { return cluster.isFormed(); });
+    cluster.crash(size - 1);
+    cluster.wipe(size - 1);
+    return isFormed;
+}
+
 } // namespace
 
 /// Empty nodes found a cluster with a list of names, of which some have several IP addresses.
@@ -70,6 +87,10 @@ private Q_SLOTS:
     void nodesAskForSizeIfNamesMayBeShared_data();
     void nodesAskForSizeIfNamesMayBeShared();
     void listedNodesIgnoreDeadAddresses();
+    void newClusterMayReuseAddressOfLostMember();
+    void singleNodeMayReuseAddressOfLostMember();
+    void wipedMembersRejoinWithPartialLists();
+    void wipedMemberRejoinsWithNewList();
     void oneListNeverLeadsToTwoClusters();
 };
 
@@ -144,6 +165,65 @@ void TestNames::listedNodesIgnoreDeadAddresses()
     }
     cluster.startAll();
     QVERIFY(cluster.runUntil(20'000, [&] { return cluster.isFormed(); }));
+}
+
+void TestNames::newClusterMayReuseAddressOfLostMember()
+{
+    for (quint64 seed = 0; seed < 24; ++seed) {
+        SimCluster cluster(seed);
+        const int size = (seed & 1) != 0 ? 2 : 3; // One of two has no majority.
+        QVERIFY(loseLastMember(cluster, size, (seed & 2) != 0));
+        const std::vector list{size - 1, cluster.addNode({}, true)};
+        cluster.resetSent();
+        for (const int node : list) {
+            (seed & 4) != 0 ? cluster.setJoinNames(node, list) : cluster.setJoin(node, list);
+            cluster.start(node);
+            cluster.run(30'000);
+        }
+        QCOMPARE(clusterCount(cluster), 2U);
+        QCOMPARE(cluster.view(list[0]).clusterId, cluster.view(list[1]).clusterId);
+        QCOMPARE_LT(cluster.sent<Hello>(), 200);
+    }
+}
+
+void TestNames::singleNodeMayReuseAddressOfLostMember()
+{
+    SimCluster cluster(1);
+    QVERIFY(loseLastMember(cluster, 3, false));
+    cluster.setJoin(2, {});
+    cluster.start(2);
+    cluster.run(90'000);
+    QCOMPARE(clusterCount(cluster), 2U);
+}
+
+/// No list leads to the member that still runs.
+void TestNames::wipedMembersRejoinWithPartialLists()
+{
+    for (quint64 seed = 0; seed < 20; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(loseLastMember(cluster, 3, false));
+        cluster.crash(0);
+        cluster.wipe(0);
+        for (const int node : {2, 0}) {
+            cluster.start(node);
+            cluster.run(10'000);
+            QCOMPARE(cluster.view(node).clusterId, cluster.view(1).clusterId);
+        }
+    }
+}
+
+void TestNames::wipedMemberRejoinsWithNewList()
+{
+    for (quint64 seed = 0; seed < 20; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(loseLastMember(cluster, 3, seed % 2 == 0));
+        cluster.run(cluster.randomBelow(1000));
+        cluster.setJoinNames(2, {1});
+        cluster.start(2);
+        // A new node replaces a member that has been down for a minute.
+        QVERIFY(cluster.runUntil(70'000, [&] { return cluster.allReady(); }));
+        QCOMPARE(clusterCount(cluster), 1U);
+    }
 }
 
 /// Each name leads to one or two machines and maybe to a dead address. Nodes start late or

@@ -183,12 +183,13 @@ void TestStandIns::mergingNodeForwardsNothing()
     cluster.crash(kJoiner);
     cluster.wipe(kJoiner);
     cluster.setJoin(kJoiner, {});
-    isolate(cluster, kJoiner);
     cluster.start(kJoiner);
     cluster.run(1000);
     const WriteRequest lock{.key = "lock", .value = "1", .condition = kIsNew};
     QVERIFY(succeeds(cluster, cluster.write(kJoiner, lock)));
-    cluster.healAll();
+    cluster.crash(kJoiner);
+    cluster.setJoin(kJoiner, {0});
+    cluster.start(kJoiner);
     QVERIFY(cluster.runUntil(20'000, [&] { return cluster.isLinkedWithAll(kJoiner); }));
     cluster.run(1000);
     QCOMPARE(statusOf(cluster, cluster.write(kJoiner, lock)), WriteStatus::NotReady);

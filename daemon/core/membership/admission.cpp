@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/membership/admission.h"
 
+#include "daemon/core/key_hash.h"
+
+#include <algorithm>
+#include <set>
 #include <tuple>
 
 namespace dynakv::core {
@@ -37,9 +41,14 @@ bool mustPurge(const Hello &one, const Hello &other)
     return one.mayHaveDeletes && !(one.isYoung && other.wanted != 0);
 }
 
-} // namespace
+/// A node that has agreed to found a cluster can join only that one, see Founding::mayJoin().
+bool isInvited(const Hello &one, const Hello &other)
+{
+    return other.invited.empty() || one.hasAgreed || other.wanted == one.node ||
+           std::ranges::count(other.invited, one.joinHash) > 0;
+}
 
-Admission admit(const Hello &mine, const Hello &theirs)
+Admission chooseCluster(const Hello &mine, const Hello &theirs)
 {
     if (mine.clusterId == theirs.clusterId)
         return mine.clusterId == 0 ? Admission::NotYet : Admission::Accept;
@@ -61,6 +70,52 @@ Admission admit(const Hello &mine, const Hello &theirs)
     if (mineYields)
         return Admission::AdoptTheirs;
     return theirsYields ? Admission::Accept : Admission::Refuse;
+}
+
+} // namespace
+
+quint64 joinHashOf(const NodeConfig &config)
+{
+    std::set<QByteArray> addresses;
+    for (const base::JoinTarget &target : config.join)
+        addresses.insert(target.api.toString().toLower());
+    if (!config.listedAs.isEmpty())
+        addresses.insert(config.listedAs.toString().toLower());
+    quint64 hash = 0;
+    for (const QByteArray &address : addresses)
+        hash = hashBytes(address, hash);
+    return hash;
+}
+
+std::vector<quint64> invitedOn(const Link &link, const NodeContext &node)
+{
+    if (!link.dialled || node.members.all().size() <= 1)
+        return {};
+    const MemberRecord *const wanted = link.dialled->kind == Dialer::Key::Kind::Member
+                                           ? node.members.find(link.dialled->id)
+                                           : nullptr;
+    std::set<quint64> hashes;
+    if (wanted != nullptr)
+        hashes.insert(wanted->joinHash);
+    // The operator has listed this address, so the node there needs no list of its own.
+    if (wanted == nullptr ||
+        std::ranges::count(node.config.join, wanted->cluster, &base::JoinTarget::cluster) > 0)
+        hashes.insert(0);
+    for (const auto &[id, member] : node.members.all()) {
+        if (member.joinHash != 0 && hashes.size() < kLinkedMax)
+            hashes.insert(member.joinHash);
+    }
+    return {hashes.begin(), hashes.end()};
+}
+
+Admission admit(const Hello &mine, const Hello &theirs)
+{
+    const Admission admission = chooseCluster(mine, theirs);
+    const bool isJoined = admission == Admission::Accept && mine.clusterId != theirs.clusterId;
+    if ((admission == Admission::AdoptTheirs && !isInvited(mine, theirs)) ||
+        (isJoined && !isInvited(theirs, mine)))
+        return Admission::Uninvited;
+    return admission;
 }
 
 bool mustPurgeFirst(const Hello &mine, const Hello &theirs)

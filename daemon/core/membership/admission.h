@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/message.h"
+#include "daemon/core/node_context.h"
 
 namespace dynakv::core {
 
@@ -11,7 +11,13 @@ enum class Admission : quint8 {
     AdoptTheirs, ///< This node joins the peer's cluster and brings its data along.
     NotYet,      ///< It is not decided yet whose cluster both will be in. Try again later.
     Refuse,      ///< They belong to two clusters with other members. Those never merge.
+    Uninvited,   ///< A cluster has dialled a node that was started for another cluster.
 };
+
+/// Returns Hello::joinHash for a node with \a config.
+quint64 joinHashOf(const NodeConfig &config);
+/// Returns Hello::invited for \a link. See docs/decisions/0032-reused-addresses.md.
+std::vector<quint64> invitedOn(const Link &link, const NodeContext &node);
 
 /// Decides for the sender of \a mine, by the rules of "Starting a cluster" in docs/operations.md.
 /// From the same two messages both nodes come to matching decisions.

@@ -62,6 +62,7 @@ struct MemberRecord
     /// The name in the node's own list of join addresses that leads to it alone. Empty: none.
     /// A new machine with this name replaces a lost one, see Replacement.
     base::Endpoint name = {};
+    quint64 joinHash = 0; ///< Of the node's last start, see Hello.
     bool operator==(const MemberRecord &) const = default;
 };
 

@@ -15,14 +15,14 @@ auto rankOf(const MemberRecord &record)
     return std::tie(record.generation, record.incarnation, record.state, record.api.host,
                     record.api.port, record.cluster.host, record.cluster.port,
                     record.programVersion, record.claim, record.outranks, record.standing,
-                    record.name.host, record.name.port);
+                    record.name.host, record.name.port, record.joinHash);
 }
 
 quint64 hashOf(const MemberRecord &record)
 {
     QByteArray bytes =
         toHex16(record.id) + toHex16(record.generation) + toHex16(record.incarnation);
-    bytes += toHex16(record.claim) + toHex16(record.outranks);
+    bytes += toHex16(record.claim) + toHex16(record.outranks) + toHex16(record.joinHash);
     bytes += static_cast<char>(record.state);
     bytes += static_cast<char>(record.standing);
     bytes += record.api.toString() + ' ' + record.cluster.toString() + ' ' + record.programVersion;

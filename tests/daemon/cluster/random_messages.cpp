@@ -66,6 +66,7 @@ core::MemberRecord RandomMessages::member()
     member.programVersion = "0.1." + QByteArray::number(m_random.bounded(100));
     member.claim = number();
     member.outranks = number();
+    member.joinHash = number();
     member.standing = static_cast<core::Standing>(m_random.bounded(4));
     member.name = {host(), static_cast<quint16>(number())};
     return member;
@@ -235,6 +236,8 @@ core::Message RandomMessages::message(std::size_t index)
                            coin(),
                            signedNumber(),
                            coin(),
+                           std::vector(m_random.bounded(3U), number()),
+                           number(),
                            std::vector(m_random.bounded(3U), number())};
     case 1:
         return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(4)), "no",

@@ -92,11 +92,11 @@ void TestMessageCodec::helloMatchesDocumentation()
     hello.programVersion = "0.1.0";
     hello.claim = 0x654f0007;
     QCOMPARE(encodeMessage(hello).toHex(),
-             "0000004e0100b819"
+             "000000540100b81b"
              "0101021b11223344556677880318a104030507"
              "064007191a0508194115"
              "09020af50bf40c45302e312e30"
-             "0d1a654f00070e000ff4100011f41200134014f4150016f417001818f4181980");
+             "0d1a654f00070e000ff4100011f41200134014f4150016f417001818f4181980181a00181b80");
 }
 
 // Golden bytes: every later version must be able to read them.

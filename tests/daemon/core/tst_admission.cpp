@@ -113,9 +113,11 @@ void TestAdmission::nodesJoinOrRefuse()
 void TestAdmission::bothSidesDecideConsistently()
 {
     Random random(21);
-    int counts[4] = {};
+    int counts[5] = {};
     for (int i = 0; i < 100'000; ++i) {
-        const Hello one = randomHello(random);
+        Hello one = randomHello(random);
+        one.wanted = random.below(2);
+        one.invited.assign(random.below(2), 7);
         const Hello other = randomHello(random);
         const Admission seen = admit(one, other);
         const Admission mirrored = admit(other, one);
@@ -132,6 +134,7 @@ void TestAdmission::bothSidesDecideConsistently()
             break;
         case Admission::NotYet:
         case Admission::Refuse:
+        case Admission::Uninvited:
             QCOMPARE(mirrored, seen);
             break;
         }
