@@ -71,10 +71,7 @@ const MemberRecord *Replacement::predecessorOf(const MemberRecord &member) const
             continue;
         // One that was lost while it was new does not count for quorums, so it comes last.
         const bool isNew = other.standing == Standing::New;
-        const bool hasOtherName =
-            !member.name.isEmpty() && !other.name.isEmpty() && other.name != member.name;
-        if (other.cluster == member.cluster && !hasOtherName && !m_node.links.isLinked(id) &&
-            (!isNew || !atAddress))
+        if (other.cluster == member.cluster && !m_node.links.isLinked(id) && (!isNew || !atAddress))
             atAddress = &other;
         if (!isNew && !member.name.isEmpty() && other.name == member.name) {
             namesake = &other;

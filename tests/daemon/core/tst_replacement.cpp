@@ -97,19 +97,6 @@ private Q_SLOTS:
         QVERIFY(!cluster.replacement.replacedMember(0, at(0)));
     }
 
-    void machineWithOtherNameReplacesNobody()
-    {
-        Cluster cluster;
-        MemberRecord lost = cluster.lost();
-        lost.name = {"c", 6660};
-        QVERIFY(cluster.members.merge(lost));
-        QVERIFY(cluster.replacement.replacedMember(0, at(0)));
-        MemberRecord self = cluster.members.self();
-        self.name = {"d", 6660};
-        cluster.members.setSelf(self);
-        QVERIFY(!cluster.replacement.replacedMember(0, at(0)));
-    }
-
     /// It runs somewhere else, although it names the same address.
     void runningMemberIsNotReplaced()
     {
