@@ -111,7 +111,7 @@ Hello Node::Impl::makeHello(const Link &link) const
     hello.memoryBytesMax = m_node.config.memoryBytesMax;
     hello.zone = m_node.config.zone;
     hello.joinHash = m_node.members.self().joinHash;
-    hello.invited = invitedOn(link, m_node);
+    hello.invited = invitedOn(link, m_node, m_founding);
     hello.isYoung = m_now.monoMs < m_youngUntilMs;
     if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member)
         hello.wanted = link.dialled->id;
@@ -160,6 +160,8 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     }
     if (admission != Admission::NotYet && admission != Admission::Uninvited)
         m_single.endWait(hello.node);
+    if (admission == Admission::Refuse || admission == Admission::Uninvited)
+        m_single.stayedApart(link, m_now.monoMs);
     switch (admission) {
     case Admission::NotYet:
         m_founding.met(hello, m_now.monoMs);

@@ -89,6 +89,7 @@ private Q_SLOTS:
     void listedNodesIgnoreDeadAddresses();
     void newClusterMayReuseAddressOfLostMember();
     void singleNodeMayReuseAddressOfLostMember();
+    void listedMemberRejoinsWithoutList();
     void wipedMembersRejoinWithPartialLists();
     void wipedMemberRejoinsWithNewList();
     void oneListNeverLeadsToTwoClusters();
@@ -194,6 +195,25 @@ void TestNames::singleNodeMayReuseAddressOfLostMember()
     cluster.start(2);
     cluster.run(90'000);
     QCOMPARE(clusterCount(cluster), 2U);
+    QVERIFY(isApart(cluster, 2));
+    cluster.crash(0);
+    cluster.crash(1);
+    QVERIFY(cluster.runUntil(70'000, [&] { return !isApart(cluster, 2); }));
+}
+
+void TestNames::listedMemberRejoinsWithoutList()
+{
+    for (quint64 seed = 0; seed < 10; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(loseLastMember(cluster, 3, true));
+        cluster.setJoin(2, {});
+        isolate(cluster, 2);
+        cluster.start(2);
+        cluster.run(1000);
+        QVERIFY(succeeds(cluster, cluster.put(2, "k", "1")));
+        cluster.healAll();
+        QVERIFY(cluster.runUntil(30'000, [&] { return clusterCount(cluster) == 1; }));
+    }
 }
 
 /// No list leads to the member that still runs.

@@ -79,7 +79,7 @@ quint64 joinHashOf(const NodeConfig &config)
     std::set<QByteArray> addresses;
     for (const base::JoinTarget &target : config.join)
         addresses.insert(target.api.toString().toLower());
-    if (!config.listedAs.isEmpty())
+    if (!addresses.empty() && !config.listedAs.isEmpty())
         addresses.insert(config.listedAs.toString().toLower());
     quint64 hash = 0;
     for (const QByteArray &address : addresses)
@@ -87,7 +87,7 @@ quint64 joinHashOf(const NodeConfig &config)
     return hash;
 }
 
-std::vector<quint64> invitedOn(const Link &link, const NodeContext &node)
+std::vector<quint64> invitedOn(const Link &link, const NodeContext &node, const Founding &founding)
 {
     if (!link.dialled || node.members.all().size() <= 1)
         return {};
@@ -98,8 +98,7 @@ std::vector<quint64> invitedOn(const Link &link, const NodeContext &node)
     if (wanted != nullptr)
         hashes.insert(wanted->joinHash);
     // The operator has listed this address, so the node there needs no list of its own.
-    if (wanted == nullptr ||
-        std::ranges::count(node.config.join, wanted->cluster, &base::JoinTarget::cluster) > 0)
+    if (wanted == nullptr || founding.lists(wanted->cluster))
         hashes.insert(0);
     for (const auto &[id, member] : node.members.all()) {
         if (member.joinHash != 0 && hashes.size() < kLinkedMax)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/membership/founding.h"
 
 namespace dynakv::core {
 
@@ -17,7 +17,7 @@ enum class Admission : quint8 {
 /// Returns Hello::joinHash for a node with \a config.
 quint64 joinHashOf(const NodeConfig &config);
 /// Returns Hello::invited for \a link. See docs/decisions/0032-reused-addresses.md.
-std::vector<quint64> invitedOn(const Link &link, const NodeContext &node);
+std::vector<quint64> invitedOn(const Link &link, const NodeContext &node, const Founding &founding);
 
 /// Decides for the sender of \a mine, by the rules of "Starting a cluster" in docs/operations.md.
 /// From the same two messages both nodes come to matching decisions.

@@ -106,6 +106,19 @@ bool Founding::isUnanswered(const base::Endpoint &name) const
     return false;
 }
 
+bool Founding::lists(const base::Endpoint &address) const
+{
+    for (std::size_t join = 0; join < m_join.size(); ++join) {
+        const Answer *const answer = answerAt(join);
+        const bool hasLedThere = answer != nullptr && !m_node.members.find(answer->node) &&
+                                 answer->hosts.contains(address.host);
+        const base::Endpoint &listed = m_join[join].cluster;
+        if (listed.port == address.port && (listed.host == address.host || hasLedThere))
+            return true;
+    }
+    return false;
+}
+
 bool Founding::hasOthers() const
 {
     for (std::size_t join = 0; join < m_join.size(); ++join) {

@@ -55,6 +55,8 @@ public:
     [[nodiscard]] base::Endpoint ownName(const base::Endpoint &last) const;
     /// Whether \a name is in the list, and nothing has answered there yet.
     [[nodiscard]] bool isUnanswered(const base::Endpoint &name) const;
+    /// Whether a join address is \a address, or has last led to a node there that is no member.
+    [[nodiscard]] bool lists(const base::Endpoint &address) const;
     /// Whether a join address may lead to another node.
     [[nodiscard]] bool hasOthers() const;
     /// Whether the next dial of this join address may reach another node than the last one.

@@ -101,6 +101,15 @@ void SingleNode::prepareMerge(const Link &link, bool yields, Time now)
     m_node.saver.purge({m_purgedClock, std::max(expiredMs, m_node.state.expiredMs)});
 }
 
+void SingleNode::stayedApart(const Link &link, qint64 nowMs)
+{
+    if (link.theirs->wanted == 0)
+        return;
+    if (m_dialledBy.isEmpty())
+        m_dialledBy = addressOf(link);
+    m_dialledMs = nowMs;
+}
+
 void SingleNode::merged()
 {
     std::erase_if(m_merges, [](const auto &each) { return each.second.yields; });
@@ -112,6 +121,8 @@ void SingleNode::proceed(qint64 nowMs)
         m_isPurging = false;
         m_purgedMs = nowMs;
     }
+    if (nowMs - m_dialledMs > 2 * Dialer::kForeignRetryMs)
+        m_dialledBy.clear();
     const auto isGone = [nowMs](const auto &each) {
         return nowMs - each.second.heardMs > Founding::kFreshMs;
     };
@@ -162,6 +173,11 @@ QByteArray SingleNode::whyApart() const
     }
     if (const QByteArray detail = mergeDetail(kPurgeLastsMs); !detail.isEmpty())
         return "is " + detail;
+    if (!m_dialledBy.isEmpty() && m_node.members.all().size() == 1 && !wantsToJoin()) {
+        return "serves alone at the address of a lost member of the cluster of " + m_dialledBy +
+               "; to replace that member, restart this node with that address as JOIN. Otherwise "
+               "give this node another address";
+    }
     if (!wantsToJoin() || m_node.config.clusterSize == 1)
         return {};
     return "is still alone, although it has join addresses: " + m_founding.detail();

@@ -41,6 +41,8 @@ public:
     void prepareMerge(const Link &link, bool yields, Time now);
     /// A link with \a peer is admitted or refused for good.
     void endWait(NodeId peer) { m_merges.erase(peer); }
+    /// Notes whether the other cluster on \a link has dialled this node as one of its members.
+    void stayedApart(const Link &link, qint64 nowMs);
     /// A link is established. So this node is no longer single, and joins no other cluster.
     void merged();
     /// Call it at each tick, and after each save of the state.
@@ -57,8 +59,8 @@ public:
     }
     /// Says why this node, which has a cluster, must not serve yet. Empty: it may.
     [[nodiscard]] QByteArray whyNotServing(qint64 sinceStartMs) const;
-    /// Says why this node, which has a cluster, is not in one with the nodes at its join addresses.
-    /// Empty: it is, as far as it knows.
+    /// Says why this node, which has a cluster, is not in one with the nodes at its join addresses,
+    /// or with those that dial it. Empty: it is, as far as it knows.
     [[nodiscard]] QByteArray whyApart() const;
 
 private:
@@ -85,7 +87,9 @@ private:
     std::map<NodeId, Merge> m_merges = {}; ///< By the peer.
     quint64 m_purgedClock = 0;             ///< The bound of the last purge. 0: there was none.
     bool m_isPurging = false;
-    qint64 m_purgedMs = 0; ///< When that purge was stored.
+    qint64 m_purgedMs = 0;       ///< When that purge was stored.
+    QByteArray m_dialledBy = {}; ///< The address of the peer in stayedApart(). Empty: none lately.
+    qint64 m_dialledMs = 0;
 };
 
 } // namespace dynakv::core
