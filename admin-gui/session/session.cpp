@@ -3,8 +3,6 @@
 
 #include "admin-gui/models/display_text.h"
 
-#include <QSslCertificate>
-
 #include <utility>
 
 namespace dynakv::admin {
@@ -86,8 +84,7 @@ bool Session::useFallback()
 bool Session::renewAccess(std::shared_ptr<const client::Credentials> credentials)
 {
     if (!m_client || !credentials ||
-        (m_credentials && credentials->token == m_credentials->token &&
-         credentials->tls.caCertificates() == m_credentials->tls.caCertificates()))
+        (m_credentials && credentials->fileHash == m_credentials->fileHash))
         return false;
     m_credentials = credentials;
     m_tokenRights = credentials->rights;

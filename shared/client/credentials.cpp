@@ -3,6 +3,7 @@
 
 #include "shared/base/limits.h"
 
+#include <QCryptographicHash>
 #include <QSslCertificate>
 
 namespace dynakv::client {
@@ -15,7 +16,7 @@ constexpr QByteArrayView kNodesField = "DynaKV-Nodes: ";
 constexpr qsizetype kNodesNamedMax = 16;
 
 std::shared_ptr<const Credentials> credentialsFrom(const QByteArray &authorities,
-                                                   const QByteArray &token)
+                                                   const QByteArray &token, const QByteArray &file)
 {
     QSslConfiguration tls;
     tls.setCaCertificates(QSslCertificate::fromData(authorities));
@@ -23,7 +24,8 @@ std::shared_ptr<const Credentials> credentialsFrom(const QByteArray &authorities
     tls.setPeerVerifyMode(QSslSocket::VerifyPeer);
     const auto rights = security::readToken(token);
     return std::make_shared<const Credentials>(
-        Credentials{tls, token, rights ? rights : security::unlimitedRights()});
+        Credentials{tls, token, rights ? rights : security::unlimitedRights(),
+                    QCryptographicHash::hash(file, QCryptographicHash::Sha256)});
 }
 
 QByteArray authoritiesOf(const security::ClusterSecrets &secrets)
@@ -49,7 +51,7 @@ base::Result<AccessFile> parseAccessFile(const QString &path, const QByteArray &
     };
     if (text.startsWith(kTokenField)) {
         const QByteArray token = text.split('\n').first().mid(kTokenField.size()).trimmed();
-        auto credentials = credentialsFrom(text, token);
+        auto credentials = credentialsFrom(text, token, text);
         if (credentials->tls.caCertificates().isEmpty())
             return invalid("has a token but no certificate; make it again with `dynakv token`");
         return AccessFile{std::move(credentials), {}};
@@ -59,7 +61,7 @@ base::Result<AccessFile> parseAccessFile(const QString &path, const QByteArray &
     auto secrets = security::parseSecrets(text);
     if (!secrets)
         return invalid("is not valid: " + secrets.error().message);
-    auto credentials = credentialsFrom(authoritiesOf(*secrets), secrets->front().rootToken());
+    auto credentials = credentialsFrom(authoritiesOf(*secrets), secrets->front().rootToken(), text);
     return AccessFile{std::move(credentials), *std::move(secrets)};
 }
 

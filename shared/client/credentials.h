@@ -19,6 +19,8 @@ struct Credentials
     QByteArray token = {};      ///< Sent with each request.
     /// What the token says that it allows. Nodes decide it.
     std::shared_ptr<const security::Rights> rights = security::unlimitedRights();
+    /// Tells whether the access file has changed. Certificates made from one secret always differ.
+    QByteArray fileHash = {};
 };
 
 /// The content of a file that gives access to a protected cluster.

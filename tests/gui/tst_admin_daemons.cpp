@@ -17,6 +17,7 @@
 #include <QRandomGenerator>
 #include <QTableView>
 #include <QTemporaryDir>
+#include <QTemporaryFile>
 #include <QTest>
 #include <QToolButton>
 #include <QTreeView>
@@ -64,6 +65,7 @@ private Q_SLOTS:
     void hangingNodeIsReplacedByAnother();
     void otherClusterAtKnownAddressIsNotUsed();
     void actionsWithoutRightsAreDisabled();
+    void outageIsShownWithTheSecret();
     void renewedAccessFileIsUsed();
     void readOnlyConnectionShowsCompressedValue();
 };
@@ -392,6 +394,21 @@ void AdminDaemonsTest::actionsWithoutRightsAreDisabled()
     QVERIFY(!m_driver->find<QPushButton>("newKeyButton").isEnabled());
     m_driver->shortcut(Qt::Key_N);
     QVERIFY(!QApplication::activeModalWidget());
+}
+
+/// The window reads its access file again at each failure, and tries at once if that has changed.
+void AdminDaemonsTest::outageIsShownWithTheSecret()
+{
+    Cluster cluster(1);
+    const QByteArray secret = dynakv::security::ClusterSecret::generate().toText();
+    cluster.node(0).protect(secret);
+    QVERIFY(cluster.start());
+    QTemporaryFile file;
+    QVERIFY(file.open() && file.write(secret) > 0 && file.flush());
+    m_driver->window().setAccessFile(file.fileName());
+    QVERIFY(m_driver->connectTo(cluster.node(0).address()));
+    cluster.node(0).killHard();
+    QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(u"No node of the cluster"), kWaitMs);
 }
 
 /// Tokens expire while the window is open.
