@@ -103,7 +103,7 @@ void SingleNode::prepareMerge(const Link &link, bool yields, Time now)
 
 void SingleNode::stayedApart(const Link &link, qint64 nowMs)
 {
-    if (link.theirs->wanted == 0)
+    if (link.theirs->invited.empty())
         return;
     if (m_dialledBy.isEmpty())
         m_dialledBy = addressOf(link);
@@ -174,9 +174,9 @@ QByteArray SingleNode::whyApart() const
     if (const QByteArray detail = mergeDetail(kPurgeLastsMs); !detail.isEmpty())
         return "is " + detail;
     if (!m_dialledBy.isEmpty() && m_node.members.all().size() == 1 && !wantsToJoin()) {
-        return "serves alone at the address of a lost member of the cluster of " + m_dialledBy +
-               "; to replace that member, restart this node with that address as JOIN. Otherwise "
-               "give this node another address";
+        return "serves alone, but the cluster of " + m_dialledBy +
+               " looks for a member here; to join it, restart this node with that address as JOIN. "
+               "Otherwise give this node another address";
     }
     if (!wantsToJoin() || m_node.config.clusterSize == 1)
         return {};
