@@ -160,6 +160,7 @@ void TestLaterWrites::minorityStoresNoQuorumWrite()
         const qint64 beganMs = cluster.nowMs();
         const WriteOutcome smaller = writeAt(0, "refused");
         QCOMPARE(smaller.status, WriteStatus::NotReady);
+        QVERIFY2(smaller.detail.contains("reaches only 1"), smaller.detail.constData());
         QVERIFY(cluster.nowMs() - beganMs <= 10); // At once, not after a time-out.
         QCOMPARE(valueOn(cluster, 0, "k"), "1");
         cluster.healAll();

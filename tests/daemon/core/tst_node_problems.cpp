@@ -551,12 +551,14 @@ void TestNodeProblems::wrongClockIsStillNamedWhenVoteIsSplit()
 
 void TestNodeProblems::tooFewMembersForTheDefaultsAreShown()
 {
-    for (const bool isForReads : {false, true}) {
+    using enum WriteConcern::Kind;
+    for (const auto &[isForReads, kind] :
+         {std::pair{false, All}, {true, All}, {false, Quorum}, {true, Quorum}}) {
         Bench bench;
-        (isForReads ? bench.config.readConcern
-                    : bench.config.writeConcern) = {WriteConcern::Kind::All};
+        (isForReads ? bench.config.readConcern : bench.config.writeConcern) = {kind};
         bench.start();
-        bench.join(20);
+        if (kind == All)
+            bench.join(20);
         const Bench::Peer lost = bench.join(21);
         QVERIFY(bench.row(kSelf).problems.empty());
         bench.feed(LinkClosed{lost.link});
