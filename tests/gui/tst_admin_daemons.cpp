@@ -400,11 +400,10 @@ void AdminDaemonsTest::actionsWithoutRightsAreDisabled()
 void AdminDaemonsTest::outageIsShownWithTheSecret()
 {
     Cluster cluster(1);
-    const QByteArray secret = dynakv::security::ClusterSecret::generate().toText();
-    cluster.node(0).protect(secret);
+    cluster.node(0).protect();
     QVERIFY(cluster.start());
     QTemporaryFile file;
-    QVERIFY(file.open() && file.write(secret) > 0 && file.flush());
+    QVERIFY(file.open() && file.write(dynakv::test::kTestSecret) > 0 && file.flush());
     m_driver->window().setAccessFile(file.fileName());
     QVERIFY(m_driver->connectTo(cluster.node(0).address()));
     cluster.node(0).killHard();
