@@ -165,13 +165,18 @@ bool ChangeRing::holdsAllAfter(quint64 seq) const
 ChangeRing::Found ChangeRing::find(quint64 seq) const
 {
     const std::scoped_lock lock(m_mutex);
-    const auto next = std::upper_bound(
-        m_segments.begin(), m_segments.end(), seq,
-        [](quint64 wanted, const auto &segment) { return wanted < segment->firstSeq; });
+    const auto next =
+        std::upper_bound(m_segments.begin(), m_segments.end(), seq,
+                         [](quint64 wanted, const auto &each) { return wanted < each->firstSeq; });
     if (next == m_segments.begin())
         return {};
+    // After a failover, many readers want the same old changes. Only the first one decompresses.
+    auto &segment = *std::prev(next);
+    if (segment->isCompressed)
+        segment = std::make_shared<Segment>(
+            Segment{segment->firstSeq, segment->firstMs, segment->entries()});
     const bool isTail = next == m_segments.end();
-    return {*std::prev(next), isTail ? std::numeric_limits<quint64>::max() : (*next)->firstSeq};
+    return {segment, isTail ? std::numeric_limits<quint64>::max() : (*next)->firstSeq};
 }
 
 ChangeRead ChangeRing::read(ChangeCursor &cursor, int max,
@@ -183,7 +188,6 @@ ChangeRead ChangeRing::read(ChangeCursor &cursor, int max,
         const Found found = find(cursor.seq + 1);
         if (!found.segment)
             return ChangeRead::Lost;
-        const QByteArray entries = found.segment->entries();
         quint64 next = found.segment->firstSeq;
         std::size_t offset = 0;
         if (cursor.segmentSeq == next) {
@@ -191,7 +195,7 @@ ChangeRead ChangeRing::read(ChangeCursor &cursor, int max,
             offset = cursor.offset;
         }
         for (; goesOn && max > 0 && next <= last && next < found.endSeq; ++next) {
-            const Entry entry = entryAt(entries.data() + offset);
+            const Entry entry = entryAt(found.segment->bytes.data() + offset);
             offset += entry.bytes;
             if (next <= cursor.seq)
                 continue; // Already read; only skipped to reach the cursor.

@@ -96,8 +96,8 @@ public:
     /// append(). \a wake must be fast and must not call the ring or its table.
     void whenMore(quint64 seq, std::function<void()> wake) const;
 
-    /// Compresses up to 16 MiB of the changes from before \a timeNs, see steadyNs(). Readers get
-    /// the same changes as before. It takes up to 0.5 s, and does not block other calls.
+    /// Compresses up to 16 MiB of the changes from before \a timeNs, see steadyNs(). It does not
+    /// block other calls. Changes that are read again stay decompressed until the next call.
     void compressBefore(qint64 timeNs) const;
     [[nodiscard]] qint64 memoryBytes() const;
 

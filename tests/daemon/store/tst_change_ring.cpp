@@ -79,6 +79,8 @@ private Q_SLOTS:
             QCOMPARE_LT(ring.memoryBytes(), plain.memoryBytes() / 2);
             QVERIFY(readAll(ring, cursor) == readAll(plain, plainCursor));
             QCOMPARE(cursor.seq, first + 999);
+            // The next reader finds these changes decompressed.
+            QCOMPARE_GT(ring.memoryBytes(), plain.memoryBytes() / 2);
         }
         for (quint64 clock = 0; clock <= 5000; ++clock)
             QCOMPARE(ring.placeBeforeAllAbove(clock), plain.placeBeforeAllAbove(clock));
