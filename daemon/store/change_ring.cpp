@@ -60,6 +60,14 @@ qint64 steadyNs()
     return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
 }
 
+QByteArray ChangeRing::Segment::entries() const
+{
+    QByteArray plain = isCompressed ? qUncompress(bytes) : bytes;
+    if (plain.isEmpty())
+        qBadAlloc();
+    return plain;
+}
+
 ChangeRing::ChangeRing(std::size_t bytesMax)
     : m_segmentBytes(std::clamp(bytesMax / 16, kSegmentBytesMin, kSegmentBytesMax))
     , m_segmentsMax(std::max<std::size_t>(2, bytesMax / m_segmentBytes))
@@ -91,6 +99,7 @@ void ChangeRing::append(const KeyChange &change)
     std::memcpy(m_tail + m_tailBytes, &header, kHeaderBytes);
     std::ranges::copy(change.key, m_tail + m_tailBytes + kHeaderBytes);
     m_tailBytes += kHeaderBytes + keyBytes;
+    m_greatestClock = std::max(m_greatestClock, change.clock());
     // whenMore() accesses these two in the opposite order. Thus at least one side sees the other's
     // change, and no reader misses its wake-up.
     m_lastSeq.store(seq);
@@ -103,26 +112,15 @@ void ChangeRing::startSegment(quint64 firstSeq, qint64 nowMs)
     auto segment = std::make_shared<Segment>();
     segment->firstSeq = firstSeq;
     segment->firstMs = m_tailMs = nowMs;
+    segment->clockBefore = m_greatestClock;
     segment->bytes = QByteArray(static_cast<qsizetype>(m_segmentBytes), '\0');
     m_tail = segment->bytes.data();
     m_tailBytes = 0;
     const std::scoped_lock lock(m_mutex);
     m_segments.push_back(std::move(segment));
     if (m_segments.size() > m_segmentsMax)
-        dropSegment();
-}
-
-/// Drops the oldest segment, which is not the last one.
-void ChangeRing::dropSegment()
-{
-    const QByteArray entries = m_segments.front()->entries();
-    const char *at = entries.data();
-    for (quint64 seq = m_segments[0]->firstSeq; seq < m_segments[1]->firstSeq; ++seq) {
-        const Entry entry = entryAt(at);
-        m_missingClock = std::max(m_missingClock, entry.change.clock());
-        at += entry.bytes;
-    }
-    m_segments.pop_front();
+        m_segments.pop_front();
+    m_missingClock = std::max(m_missingClock, m_segments.front()->clockBefore);
 }
 
 std::optional<quint64> ChangeRing::placeBeforeAllAbove(quint64 clock) const
@@ -174,7 +172,7 @@ ChangeRing::Found ChangeRing::find(quint64 seq) const
     auto &segment = *std::prev(next);
     if (segment->isCompressed)
         segment = std::make_shared<Segment>(
-            Segment{segment->firstSeq, segment->firstMs, segment->entries()});
+            Segment{segment->firstSeq, segment->firstMs, segment->clockBefore, segment->entries()});
     const bool isTail = next == m_segments.end();
     return {segment, isTail ? std::numeric_limits<quint64>::max() : (*next)->firstSeq};
 }
@@ -247,6 +245,8 @@ void ChangeRing::compressBefore(qint64 timeNs) const
     for (const auto &segment : old) {
         auto compressed = std::make_shared<Segment>(*segment);
         compressed->bytes = qCompress(segment->bytes, kFastestLevel);
+        if (compressed->bytes.isEmpty())
+            return; // Out of memory.
         compressed->bytes.squeeze();
         compressed->isCompressed = true;
         const std::scoped_lock lock(m_mutex);

@@ -105,14 +105,12 @@ private:
     struct Segment
     {
         quint64 firstSeq = 0;
-        qint64 firstMs = 0; ///< When it was begun, see steadyNs().
+        qint64 firstMs = 0;      ///< When it was begun, see steadyNs().
+        quint64 clockBefore = 0; ///< Greatest clock of the changes in all earlier segments.
         QByteArray bytes = {};
         bool isCompressed = false;
 
-        [[nodiscard]] QByteArray entries() const
-        {
-            return isCompressed ? qUncompress(bytes) : bytes;
-        }
+        [[nodiscard]] QByteArray entries() const;
     };
     /// A segment that stays valid while it is in use, and the number of the first change after it.
     struct Found
@@ -122,7 +120,6 @@ private:
     };
 
     void startSegment(quint64 firstSeq, qint64 nowMs);
-    void dropSegment();
     [[nodiscard]] Found find(quint64 seq) const;
     void wakeAll() const;
 
@@ -133,6 +130,7 @@ private:
     char *m_tail = nullptr;
     std::size_t m_tailBytes = 0;
     qint64 m_tailMs = 0;
+    quint64 m_greatestClock = 0;
 
     /// Increased after the change was written, so that readers see complete changes only.
     std::atomic<quint64> m_lastSeq = 0;

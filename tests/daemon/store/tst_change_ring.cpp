@@ -229,8 +229,8 @@ private Q_SLOTS:
         const auto follow = [&ring, &isConsistent] {
             ChangeCursor cursor;
             while (cursor.seq < count) {
-                const quint64 before = cursor.seq;
-                quint64 expected = before;
+                ring.compressBefore(steadyNs());
+                quint64 expected = cursor.seq;
                 const auto read = ring.read(cursor, 64, [&](quint64 seq, const KeyChange &change) {
                     if (seq != ++expected || change.version.clock != seq ||
                         change.key != QByteArrayView(keyOf(seq)))
