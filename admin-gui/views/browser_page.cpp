@@ -36,8 +36,10 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     m_value->setMinimumWidth(420);
     fillBox(new QVBoxLayout(this), {}, 0, {splitter});
 
-    connect(&m_session, &Session::rightsChanged, m_keys,
-            [this] { m_keys->setCanCreate(m_session.mayWrite()); });
+    connect(&m_session, &Session::rightsChanged, m_keys, [this] {
+        m_keys->setCanCreate(m_session.mayWrite());
+        m_keys->changeScope(m_session.status().clusterId, scope());
+    });
     connect(&m_document, &KeyDocument::changed, this, &BrowserPage::setLastChange);
     connect(&m_document, &KeyDocument::undone, this, &BrowserPage::showUndoResult);
     // Queued, because a click makes the row the current one before it selects the row.
@@ -138,9 +140,13 @@ void BrowserPage::importKeys()
 void BrowserPage::start(const QString &accessFile)
 {
     m_accessFile = accessFile;
+    m_keys->start(m_session.status().clusterId, scope());
+}
+
+QByteArray BrowserPage::scope() const
+{
     const security::Rights &rights = m_session.rights();
-    m_keys->start(m_session.status().clusterId,
-                  rights.mayRead({}) ? QByteArray() : rights.firstPrefix());
+    return rights.mayRead({}) ? QByteArray() : rights.firstPrefix();
 }
 
 void BrowserPage::stop()

@@ -44,6 +44,7 @@ Q_SIGNALS:
 
 private:
     void buildMenu();
+    [[nodiscard]] QByteArray scope() const;
     void showNewKey(const QByteArray &key);
     void openKey(const QByteArray &key);
     /// Sets the change that undo() reverses. If its key is empty, there is nothing to undo.

@@ -157,6 +157,14 @@ void KeyPanel::start(const QByteArray &clusterId, const QByteArray &scope)
     m_refreshTimer.start();
 }
 
+void KeyPanel::changeScope(const QByteArray &clusterId, const QByteArray &scope)
+{
+    if (!m_refreshTimer.isActive() || scope == m_scope)
+        return;
+    rows().clear();
+    start(clusterId, scope);
+}
+
 void KeyPanel::stop()
 {
     m_refreshTimer.stop();

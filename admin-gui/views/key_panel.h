@@ -31,6 +31,8 @@ public:
 
     /// \a scope is the prefix of the keys that the user may read.
     void start(const QByteArray &clusterId, const QByteArray &scope);
+    /// Starts again if the panel runs with another \a scope.
+    void changeScope(const QByteArray &clusterId, const QByteArray &scope);
     void stop();
     void focusFilter();
     [[nodiscard]] const QByteArray &prefix() const { return m_typed; }

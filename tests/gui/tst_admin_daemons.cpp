@@ -439,13 +439,15 @@ void AdminDaemonsTest::renewedAccessFileIsUsed()
     m_driver->shortcut(Qt::Key_S);
     QVERIFY(cluster.waitForValue("a", "2"));
 
+    QVERIFY(cluster.rest(0).putValue("b1", "1") && cluster.rest(0).putValue("b2", "1"));
     cluster.node(0).killHard();
     const QByteArray secret = dynakv::security::ClusterSecret::generate().toText();
     cluster.node(0).protect(secret);
     QVERIFY(cluster.node(0).launch());
     QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(u"secret has changed"), kWaitMs);
-    writeAccess(file, cluster.node(0), {.writePrefixes = {""}}, secret);
+    writeAccess(file, cluster.node(0), {.writePrefixes = {"b"}}, secret);
     QTRY_VERIFY_WITH_TIMEOUT(m_driver->isConnected(), kWaitMs);
+    QVERIFY(m_driver->waitForKeys(2)); // The list follows the narrower prefix.
 }
 
 void AdminDaemonsTest::readOnlyConnectionShowsCompressedValue()
