@@ -401,7 +401,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     else
         addTold(ProblemKind::WrongAddress, kWrongAddress);
     addTold(ProblemKind::NotJoined,
-            "has a join address where another cluster runs; ask that node for details");
+            "has met another cluster through a join address; ask that node for details");
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,

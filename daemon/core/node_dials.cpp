@@ -98,7 +98,7 @@ void Node::Impl::markSelfDial(const Link &link)
 /// \a node, which may be this one, has answered at a join address. So this node may learn its name.
 void Node::Impl::answered(size_t join, NodeId node, const QByteArray &host)
 {
-    if (m_founding.isForeign(join))
+    if (m_founding.isVacant(join))
         m_node.dialer.outdate();
     m_founding.answered(join, node, host);
     const base::Endpoint &name = m_node.members.self().name;
@@ -174,14 +174,22 @@ void Node::Impl::dialDue()
         m_out.push_back(std::move(dial));
 }
 
-/// Returns the members without a link. While there are any, or this node is not ready, the join
-/// addresses are dialled too: a missing member may have another address now. So may the node at any
-/// of these names, also if the name has led to this node or to a linked one. An address
-/// of another cluster is dialled until that cluster is gone.
+/// Returns whether this node looks for its cluster or for a member at this join address. A missing
+/// member may be at any of them now, also if the name has led to this node or to a linked one.
+bool Node::Impl::searchesAt(size_t join) const
+{
+    const bool hasLeft = m_node.members.self().state == MemberState::Left;
+    const int others = m_node.members.memberCount() - (hasLeft ? 0 : 1);
+    return others == 0 || std::ssize(m_node.links.byPeer()) < others ||
+           m_node.readiness != Readiness::Ready ||
+           m_single.awaitsMergeAt({Dialer::Key::Kind::Join, join});
+}
+
+/// Returns the members without a link, and the join addresses where this node searches. It also
+/// dials those that lead to no member: new nodes there could form a second cluster unnoticed.
 std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
 {
     std::map<Dialer::Key, Dialer::Wanted> wanted;
-    int members = 0;
     auto linked =
         m_node.links.byPeer().begin(); // Both maps have the same order: no search is needed.
     const auto end = m_node.links.byPeer().end();
@@ -189,7 +197,6 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
         if (id == m_node.state.node || member.state == MemberState::Left ||
             member.cluster.isEmpty())
             continue;
-        ++members;
         while (linked != end && linked->first < id)
             ++linked;
         if (linked == end || linked->first != id) {
@@ -200,11 +207,9 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
             wanted[{Dialer::Key::Kind::Check, id}] = {member.cluster, Dialer::kRetryMsMax};
         }
     }
-    const bool needsSeeds = members == 0 || m_node.readiness != Readiness::Ready ||
-                            static_cast<int>(m_node.links.byPeer().size()) < members;
     for (size_t i = 0; i < m_node.config.join.size(); ++i) {
-        if (!needsSeeds && !m_founding.isForeign(i) &&
-            !m_single.awaitsMergeAt({Dialer::Key::Kind::Join, i}))
+        const bool searches = searchesAt(i);
+        if (!searches && !m_founding.isVacant(i))
             continue;
         const base::Endpoint &target = m_node.config.join[i].cluster;
         const bool isKnown = std::ranges::any_of(m_node.members.all(), [&](const auto &each) {
@@ -212,7 +217,7 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
                    each.second.cluster == target;
         });
         if (!isKnown || m_founding.isForeign(i))
-            wanted[{Dialer::Key::Kind::Join, i}] = {target, 0};
+            wanted[{Dialer::Key::Kind::Join, i}] = {target, searches ? 0 : Dialer::kRetryMsMax};
     }
     return wanted;
 }

@@ -142,6 +142,7 @@ private:
     [[nodiscard]] bool isLostToOtherCluster() const;
     void dialDue();
     void proceedFounding();
+    [[nodiscard]] bool searchesAt(size_t join) const;
     [[nodiscard]] std::map<Dialer::Key, Dialer::Wanted> wantedDials() const;
 
     // node_heartbeats.cpp

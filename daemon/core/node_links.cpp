@@ -111,7 +111,8 @@ Hello Node::Impl::makeHello(const Link &link) const
     hello.memoryBytesMax = m_node.config.memoryBytesMax;
     hello.zone = m_node.config.zone;
     hello.joinHash = m_node.members.self().joinHash;
-    hello.invited = invitedOn(link, m_node, m_founding);
+    const auto join = joinOf(link);
+    hello.invited = invitedOn(link, m_node, m_founding, join && searchesAt(*join));
     hello.isYoung = m_now.monoMs < m_youngUntilMs;
     if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member)
         hello.wanted = link.dialled->id;
@@ -140,7 +141,8 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
             return meetDuplicate(link, hello);
         markSelfDial(link);
         const auto join = joinOf(link);
-        const bool mayChange = join && m_founding.mayLeadElsewhere(*join);
+        // Two members may have swapped their IP addresses, and the names follow late.
+        const bool mayChange = !join || m_founding.mayLeadElsewhere(*join);
         return dropLink(link.id, mayChange ? Redial::Soon : Redial::Later);
     }
     if (const auto join = joinOf(link))
@@ -177,7 +179,7 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
         warn(notInvited(link));
         return dropLink(link.id, Redial::Soon, "a new node with other join addresses answers");
     case Admission::AdoptTheirs:
-        if (m_node.state.clusterId == 0 && !m_founding.mayJoin(hello.clusterId)) {
+        if (m_node.state.clusterId == 0 && !m_founding.mayJoin(hello)) {
             return refuse(
                 link, Refusal::Reason::ForeignCluster,
                 "node " + toHex16(m_node.state.node) +

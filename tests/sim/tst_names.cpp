@@ -3,6 +3,7 @@
 
 #include <QTest>
 
+#include <array>
 #include <numeric>
 #include <set>
 
@@ -74,6 +75,35 @@ bool loseLastMember(SimCluster &cluster, int size, bool hasFullLists)
     return isFormed;
 }
 
+/// Forms a cluster of five that all list the first two. These two are then lost and forgotten.
+bool loseBothSeeds(SimCluster &cluster, bool hasNames)
+{
+    for (int node = 0; node < 5; ++node)
+        cluster.addNode({}, true);
+    for (int node = 0; node < 5; ++node)
+        hasNames ? cluster.setJoinNames(node, {0, 1}) : cluster.setJoin(node, {0, 1});
+    cluster.startAll();
+    const bool isFormed = cluster.runUntil(60'000, [&] { return cluster.isFormed(); });
+    for (const int node : {0, 1}) {
+        cluster.crash(node);
+        cluster.wipe(node);
+    }
+    cluster.run(20'000);
+    forget(cluster, 2, kAllDown);
+    cluster.run(60'000);
+    return isFormed;
+}
+
+/// Starts the two seeds, which reach only each other.
+void startSeedsCutOff(SimCluster &cluster)
+{
+    for (const int node : {0, 1}) {
+        for (const int other : {2, 3, 4})
+            cluster.setCutBothWays(node, other, true);
+        cluster.start(node);
+    }
+}
+
 } // namespace
 
 /// Empty nodes found a cluster with a list of names, of which some have several IP addresses.
@@ -92,6 +122,10 @@ private Q_SLOTS:
     void listedMemberRejoinsWithoutList();
     void wipedMembersRejoinWithPartialLists();
     void wipedMemberRejoinsWithNewList();
+    void replacedSeedsRejoin();
+    void secondClusterOfSeedsIsReported();
+    void founderFollowsAnotherIntoOldCluster();
+    void formerSeedMayServeAlone();
     void oneListNeverLeadsToTwoClusters();
 };
 
@@ -244,6 +278,87 @@ void TestNames::wipedMemberRejoinsWithNewList()
         QVERIFY(cluster.runUntil(70'000, [&] { return cluster.allReady(); }));
         QCOMPARE(clusterCount(cluster), 1U);
     }
+}
+
+void TestNames::replacedSeedsRejoin()
+{
+    for (quint64 seed = 0; seed < 6; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(loseBothSeeds(cluster, seed % 2 == 0));
+        for (const int node : {0, 1}) {
+            seed % 2 == 0 ? cluster.setJoinNames(node, {1, 0}) : cluster.setJoin(node, {1, 0});
+            cluster.start(node);
+            cluster.run(10'000);
+            QCOMPARE(cluster.view(node).clusterId, cluster.view(2).clusterId);
+        }
+        cluster.run(60'000);
+        cluster.resetSent();
+        cluster.run(60'000);
+        QCOMPARE(cluster.sent<Hello>(), 0);
+    }
+}
+
+void TestNames::secondClusterOfSeedsIsReported()
+{
+    for (quint64 seed = 0; seed < 4; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(loseBothSeeds(cluster, seed % 2 == 0));
+        startSeedsCutOff(cluster);
+        cluster.run(5000);
+        cluster.healAll();
+        const auto apartCount = [&] {
+            return std::ranges::count_if(std::array{0, 1, 2, 3, 4},
+                                         [&](int node) { return isApart(cluster, node); });
+        };
+        QVERIFY(cluster.runUntil(15'000, [&] { return apartCount() == 5; }));
+        QVERIFY(!cluster.runUntil(120'000, [&] { return apartCount() < 5; }));
+        for (const int node : {0, 1}) {
+            cluster.crash(node);
+            cluster.wipe(node);
+            cluster.setJoin(node, {2});
+        }
+        for (const int node : {0, 1})
+            cluster.start(node);
+        QVERIFY(cluster.runUntil(15'000, [&] { return cluster.allReady() && apartCount() == 0; }));
+        QCOMPARE(clusterCount(cluster), 1U);
+    }
+}
+
+/// The old cluster takes in one new seed just after the other has agreed to found a cluster.
+void TestNames::founderFollowsAnotherIntoOldCluster()
+{
+    int reached = 0;
+    for (quint64 seed = 0; seed < 8; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(loseBothSeeds(cluster, seed % 2 == 0));
+        startSeedsCutOff(cluster);
+        const auto hasAgreed = [&](int node) { return cluster.diskState(node).founders != 0; };
+        QVERIFY(cluster.runUntil(10'000, [&] { return hasAgreed(0) || hasAgreed(1); }));
+        const int late = hasAgreed(0) ? 1 : 0;
+        cluster.crash(late);
+        if (hasAgreed(late))
+            continue;
+        ++reached;
+        cluster.healAll();
+        cluster.setCutBothWays(0, 1, true);
+        cluster.start(late);
+        cluster.run(20'000);
+        cluster.healAll();
+        QVERIFY(cluster.runUntil(20'000, [&] { return cluster.allReady(); }));
+        QCOMPARE(clusterCount(cluster), 1U);
+    }
+    QCOMPARE_GT(reached, 1);
+}
+
+void TestNames::formerSeedMayServeAlone()
+{
+    SimCluster cluster(1);
+    QVERIFY(loseBothSeeds(cluster, true));
+    cluster.setJoin(0, {});
+    cluster.start(0);
+    cluster.run(60'000);
+    QCOMPARE(clusterCount(cluster), 2U);
+    QVERIFY(isApart(cluster, 0));
 }
 
 /// Each name leads to one or two machines and maybe to a dead address. Nodes start late or

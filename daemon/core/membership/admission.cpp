@@ -41,7 +41,7 @@ bool mustPurge(const Hello &one, const Hello &other)
     return one.mayHaveDeletes && !(one.isYoung && other.wanted != 0);
 }
 
-/// A node that has agreed to found a cluster can join only that one, see Founding::mayJoin().
+/// For a node that has agreed to found a cluster, Founding::mayJoin() decides.
 bool isInvited(const Hello &one, const Hello &other)
 {
     return other.invited.empty() || one.hasAgreed || other.wanted == one.node ||
@@ -87,7 +87,8 @@ quint64 joinHashOf(const NodeConfig &config)
     return hash;
 }
 
-std::vector<quint64> invitedOn(const Link &link, const NodeContext &node, const Founding &founding)
+std::vector<quint64> invitedOn(const Link &link, const NodeContext &node, const Founding &founding,
+                               bool isSearching)
 {
     if (!link.dialled || node.members.all().size() <= 1)
         return {};
@@ -98,7 +99,7 @@ std::vector<quint64> invitedOn(const Link &link, const NodeContext &node, const 
     if (wanted != nullptr)
         hashes.insert(wanted->joinHash);
     // The operator has listed this address, so the node there needs no list of its own.
-    if (wanted == nullptr || founding.lists(wanted->cluster))
+    if (wanted != nullptr ? founding.lists(wanted->cluster) : isSearching)
         hashes.insert(0);
     for (const auto &[id, member] : node.members.all()) {
         if (member.joinHash != 0 && hashes.size() < kLinkedMax)

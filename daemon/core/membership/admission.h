@@ -17,7 +17,9 @@ enum class Admission : quint8 {
 /// Returns Hello::joinHash for a node with \a config.
 quint64 joinHashOf(const NodeConfig &config);
 /// Returns Hello::invited for \a link. See docs/decisions/0032-reused-addresses.md.
-std::vector<quint64> invitedOn(const Link &link, const NodeContext &node, const Founding &founding);
+/// \a isSearching: the link leads to a join address where this node looks for a member.
+std::vector<quint64> invitedOn(const Link &link, const NodeContext &node, const Founding &founding,
+                               bool isSearching);
 
 /// Decides for the sender of \a mine, by the rules of "Starting a cluster" in docs/operations.md.
 /// From the same two messages both nodes come to matching decisions.

@@ -119,6 +119,15 @@ bool Founding::lists(const base::Endpoint &address) const
     return false;
 }
 
+bool Founding::isVacant(std::size_t join) const
+{
+    const auto at = m_answers.find(join);
+    if (at == m_answers.end() || at->second.isForeign)
+        return true;
+    const MemberRecord *const member = m_node.members.find(at->second.node);
+    return !at->second.isTranslated && (member == nullptr || member->state == MemberState::Left);
+}
+
 bool Founding::hasOthers() const
 {
     for (std::size_t join = 0; join < m_join.size(); ++join) {
@@ -230,6 +239,23 @@ bool Founding::hasCertainAddress() const
 {
     return !m_node.config.listedAs.isEmpty() ||
            std::ranges::any_of(m_answers, [](const auto &each) { return each.second.isCertain(); });
+}
+
+bool Founding::mayJoin(const Hello &hello) const
+{
+    if (!isBound() || hello.clusterId == clusterIdOf(m_node.state.founders))
+        return true;
+    // A founder can join another cluster before it agrees. Then the new one is never founded.
+    std::set<NodeId> ids{m_node.state.node};
+    if (m_size != 0) {
+        for (const auto &[id, other] : m_others)
+            ids.insert(id);
+    } else {
+        for (const auto &[join, answer] : m_answers)
+            ids.insert(answer.node);
+    }
+    return hello.memberCount > 1 && ids.contains(hello.node) &&
+           hashOf(ids) == m_node.state.founders;
 }
 
 bool Founding::isBound() const

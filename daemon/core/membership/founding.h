@@ -57,6 +57,8 @@ public:
     [[nodiscard]] bool isUnanswered(const base::Endpoint &name) const;
     /// Whether a join address is \a address, or has last led to a node there that is no member.
     [[nodiscard]] bool lists(const base::Endpoint &address) const;
+    /// Whether this join address has last led to no member, or was never answered.
+    [[nodiscard]] bool isVacant(std::size_t join) const;
     /// Whether a join address may lead to another node.
     [[nodiscard]] bool hasOthers() const;
     /// Whether the next dial of this join address may reach another node than the last one.
@@ -96,11 +98,8 @@ public:
     static quint64 clusterIdOf(quint64 founders) { return founders | 1; }
     /// Whether this node has agreed to found a cluster with others, which join no other one.
     [[nodiscard]] bool isBound() const;
-    /// Whether this node, which has no cluster yet, may join this one.
-    [[nodiscard]] bool mayJoin(quint64 clusterId) const
-    {
-        return !isBound() || clusterId == clusterIdOf(m_node.state.founders);
-    }
+    /// Whether this node, which has no cluster yet, may join that of the sender of \a hello.
+    [[nodiscard]] bool mayJoin(const Hello &hello) const;
 
     /// Says what this node waits for, for an operator.
     [[nodiscard]] QByteArray detail() const;

@@ -103,7 +103,10 @@ void SingleNode::prepareMerge(const Link &link, bool yields, Time now)
 
 void SingleNode::stayedApart(const Link &link, qint64 nowMs)
 {
-    if (link.theirs->invited.empty())
+    const std::vector<quint64> &invited = link.theirs->invited;
+    const bool hasSameList =
+        link.sent.joinHash != 0 && std::ranges::count(invited, link.sent.joinHash) > 0;
+    if (invited.empty() || (m_node.members.all().size() > 1 && !hasSameList))
         return;
     if (m_dialledBy.isEmpty())
         m_dialledBy = addressOf(link);
@@ -112,6 +115,8 @@ void SingleNode::stayedApart(const Link &link, qint64 nowMs)
 
 void SingleNode::merged()
 {
+    if (m_node.members.all().size() == 1)
+        m_dialledBy.clear();
     std::erase_if(m_merges, [](const auto &each) { return each.second.yields; });
 }
 
@@ -168,15 +173,20 @@ QByteArray SingleNode::whyApart() const
 {
     if (const auto join = m_founding.foreignJoin()) {
         return "has the join address " + m_node.config.join[*join].api.toString() +
-               ", where another cluster runs; remove that address, or export the keys of one "
-               "cluster and empty its data directories";
+               ", where another cluster runs; remove that address, or see \"There are two "
+               "clusters\" in docs/recovery.md";
     }
     if (const QByteArray detail = mergeDetail(kPurgeLastsMs); !detail.isEmpty())
         return "is " + detail;
-    if (!m_dialledBy.isEmpty() && m_node.members.all().size() == 1 && !wantsToJoin()) {
+    if (!m_dialledBy.isEmpty() && m_node.members.all().size() > 1) {
+        return "has the same join addresses as another cluster, which has a member at " +
+               m_dialledBy + "; see \"There are two clusters\" in docs/recovery.md";
+    }
+    if (!m_dialledBy.isEmpty() && !wantsToJoin()) {
         return "serves alone, but the cluster of " + m_dialledBy +
                " looks for a member here; to join it, restart this node with that address as JOIN. "
-               "Otherwise give this node another address";
+               "Otherwise give this node another address, or remove it from that cluster and its "
+               "JOIN";
     }
     if (!wantsToJoin() || m_node.config.clusterSize == 1)
         return {};

@@ -41,7 +41,8 @@ public:
     void prepareMerge(const Link &link, bool yields, Time now);
     /// A link with \a peer is admitted or refused for good.
     void endWait(NodeId peer) { m_merges.erase(peer); }
-    /// Notes whether the other cluster on \a link has dialled this node to find a member.
+    /// Notes whether the other cluster on \a link has dialled this node to find a member. A node
+    /// with other members notes only a cluster that has its join addresses.
     void stayedApart(const Link &link, qint64 nowMs);
     /// A link is established. So this node is no longer single, and joins no other cluster.
     void merged();
