@@ -3,7 +3,7 @@ set(tests
     tst_client_histories tst_cluster_secret tst_ctrl_c tst_curl tst_damaged_file tst_dead_nodes
     tst_downloads tst_everyday_tasks tst_fenced_node tst_growing_cluster
     tst_forgotten_node tst_full_disk tst_full_nodes tst_host_names tst_key_ranges tst_kill_loop
-    tst_keys_of_others tst_load_balancer tst_locks tst_membership
+    tst_keys_of_others tst_load_balancer tst_locks tst_membership tst_names_in_commands
     tst_operations tst_other_nodes tst_protocol_versions tst_purge_cluster tst_quick_start tst_replaced_machine
     tst_replica_reads
     tst_standard_streams tst_start_errors tst_transfer tst_watch_and_edit tst_watch_cluster)
@@ -12,7 +12,7 @@ if(NOT DYNAKV_SANITIZE) # These take minutes, and the other tests cover the same
     list(APPEND tests tst_system_limits) # Sanitizers need more address space than it allows.
     list(APPEND tests tst_corrected_clock) # Sanitizers do not work with a preloaded library.
 endif()
-qt_wrap_cpp(mocs naive_backend.h)
+qt_wrap_cpp(mocs naive_backend.h named_machines.h)
 dynakv_tests(integration_tests
     TESTS ${tests}
     SOURCES
@@ -21,6 +21,7 @@ dynakv_tests(integration_tests
         frame_relay.h frame_relay.cpp
         front_proxy.h front_proxy.cpp
         naive_backend.h naive_backend.cpp ${mocs}
+        named_machines.h named_machines.cpp
         smuggling_cases.h smuggling_cases.cpp
         smuggling_judge.h smuggling_judge.cpp
         wire_client.h wire_client.cpp
