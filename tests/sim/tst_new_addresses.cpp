@@ -63,6 +63,7 @@ private Q_SLOTS:
     void allMachinesMove();
     void twoOfThreeMachinesMove();
     void machinesSwapAddresses();
+    void memberAtOwnAddressIsDialledOften();
     void machinesMoveSoonAfterSwap();
     void machinesMoveInQuickSuccession();
     void movedFounderWithoutJoinIsFoundByName();
@@ -143,6 +144,21 @@ void TestNewAddresses::machinesSwapAddresses()
         QVERIFY2(cluster.runUntil(60'000, [&] { return isFoundAgain(cluster); }),
                  QByteArray::number(seed).constData());
     }
+}
+
+/// After a swap, the name that a member advertises leads to the dialling node for a while.
+void TestNewAddresses::memberAtOwnAddressIsDialledOften()
+{
+    SimCluster cluster(1);
+    cluster.addNode({}, true);
+    cluster.addNode({0}, true);
+    cluster.startAll();
+    QVERIFY(converges(cluster));
+    cluster.crash(1);
+    cluster.moveTo({0, 1}, {cluster.hostOf(1), cluster.hostOf(0)});
+    cluster.resetSent();
+    cluster.run(60'000);
+    QCOMPARE_GE(cluster.sent<Hello>(), 20); // Two for each dial.
 }
 
 /// After the swap, the name has led to a linked node. The next dial of it must not wait for 30 s.
