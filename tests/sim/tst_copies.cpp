@@ -121,9 +121,27 @@ private Q_SLOTS:
     void copyFromBeforeJoiningDoesNotVote_data();
     void copyFromBeforeJoiningDoesNotVote();
     void copyCannotMakeOriginalLeave();
+    void copyForgetsOnlyMembersThatAreGone();
     void writesWithEqualClocksConverge();
     void oneProcessServesAfterRandomFaults();
 };
+
+void TestCopies::copyForgetsOnlyMembersThatAreGone()
+{
+    SimCluster cluster(1);
+    QVERIFY(cluster.form(3));
+    cluster.run(5000);
+    const int copy = copyOf(cluster, 0, {1, 2});
+    cluster.start(copy);
+    for (int attempt = 0; attempt < 40; ++attempt) {
+        cluster.run(3000);
+        QCOMPARE(forget(cluster, copy, kAllDown).status, OperatorOutcome::Status::Conflict);
+    }
+    for (const int node : {0, 1, 2})
+        cluster.crash(node);
+    cluster.run(30'000);
+    QCOMPARE(forget(cluster, copy, kAllDown).status, OperatorOutcome::Status::Done);
+}
 
 /// Most members get rare heartbeats from the original, so they could take the copy for a restart.
 void TestCopies::copyIsRefusedInLargeCluster()

@@ -38,10 +38,14 @@ bool IdentityGuard::endSilence(qint64 nowMs)
     return true;
 }
 
+bool IdentityGuard::hasFreshProof(qint64 nowMs) const
+{
+    return hasProof() && nowMs - m_provenMs <= kStandDownMs + kRefusalMs;
+}
+
 bool IdentityGuard::isDuplicate(int members, qint64 nowMs) const
 {
-    const bool isProofOld = nowMs - m_provenMs > kStandDownMs + kRefusalMs;
-    return m_original && !(isProofOld && members <= 1);
+    return members > 1 ? hasProof() : hasFreshProof(nowMs);
 }
 
 bool IdentityGuard::isRefused(const MemberTable &members, qint64 nowMs) const

@@ -49,6 +49,8 @@ public:
 
     /// Whether there is proof that an earlier process runs.
     [[nodiscard]] bool hasProof() const { return m_original.has_value(); }
+    /// Whether that process was seen at the last attempt to link.
+    [[nodiscard]] bool hasFreshProof(qint64 nowMs) const;
     /// Whether this process must not serve. The proof lasts until a member accepts this process. A
     /// node without other members waits until the other process has not been seen for a while.
     [[nodiscard]] bool isDuplicate(int members, qint64 nowMs) const;
