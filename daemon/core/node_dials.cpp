@@ -102,8 +102,11 @@ void Node::Impl::answered(size_t join, NodeId node, const QByteArray &host)
         m_node.dialer.outdate();
     m_founding.answered(join, node, host);
     const base::Endpoint &name = m_node.members.self().name;
-    if (m_founding.ownName(name) != name)
-        updateSelf();
+    if (m_founding.ownName(name) == name)
+        return;
+    if (m_firstName.isEmpty())
+        m_firstName = name;
+    updateSelf();
 }
 
 /// Returns the index of the join address that was dialled for \a link.
@@ -207,9 +210,11 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
             wanted[{Dialer::Key::Kind::Check, id}] = {member.cluster, Dialer::kRetryMsMax};
         }
     }
+    // Outdated names can make this node take another member's name. Check all until they follow.
+    const bool isRenamed = !m_firstName.isEmpty() && m_firstName != m_node.members.self().name;
     for (size_t i = 0; i < m_node.config.join.size(); ++i) {
         const bool isUrgent = searchesAt(i) || m_node.links.byPeer().empty();
-        if (!isUrgent && !m_founding.isVacant(i))
+        if (!isUrgent && !isRenamed && !m_founding.isVacant(i))
             continue;
         const base::Endpoint &target = m_node.config.join[i].cluster;
         const bool isKnown = std::ranges::any_of(m_node.members.all(), [&](const auto &each) {

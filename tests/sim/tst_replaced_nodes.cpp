@@ -64,6 +64,7 @@ private Q_SLOTS:
     void memberKeepsJoiningNodeWhoseAddressItGets();
     void replacementsNeverGrowTheCluster();
     void newMachinesWithOldNamesReplaceLostOnes();
+    void membersKeepTheirNamesAfterSwap();
     void runningMemberIsNotReplacedByNamesake();
     void operatorReplacesTwoLostMembers();
     void oldMemberDoesNotServeBesideNewCluster();
@@ -236,6 +237,28 @@ void TestReplacedNodes::newMachinesWithOldNamesReplaceLostOnes()
             QCOMPARE(stateSeenBy(cluster, node, old), MemberState::Left);
         }
         QCOMPARE(valueOn(cluster, 0, "k"), "1");
+    }
+}
+
+/// Two members restart with each other's address, and the names follow late.
+void TestReplacedNodes::membersKeepTheirNamesAfterSwap()
+{
+    for (quint64 seed = 0; seed < 6; ++seed) {
+        SimCluster cluster(seed);
+        QVERIFY(formByName(cluster));
+        cluster.run(5000);
+        cluster.crash(1);
+        cluster.crash(2);
+        cluster.moveTo({1, 2}, {cluster.hostOf(2), cluster.hostOf(1)});
+        cluster.startAll();
+        cluster.run(20'000);
+        cluster.updateNames();
+        cluster.run(60'000);
+        loseDisk(cluster, 1);
+        cluster.moveTo({1}, {"10.9.9.1"});
+        cluster.updateNames();
+        cluster.start(1);
+        QVERIFY(cluster.runUntil(90'000, [&] { return hasMembers(cluster, 3); }));
     }
 }
 
