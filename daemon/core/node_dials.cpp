@@ -183,7 +183,7 @@ bool Node::Impl::searchesAt(size_t join) const
 {
     const bool hasLeft = m_node.members.self().state == MemberState::Left;
     const int others = m_node.members.memberCount() - (hasLeft ? 0 : 1);
-    return m_node.members.all().size() == 1 || std::ssize(m_node.links.byPeer()) < others ||
+    return others == 0 || std::ssize(m_node.links.byPeer()) < others ||
            m_node.readiness != Readiness::Ready ||
            m_single.awaitsMergeAt({Dialer::Key::Kind::Join, join});
 }
@@ -213,8 +213,8 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
     // Outdated names can make this node take another member's name. Check all until they follow.
     const bool isRenamed = !m_firstName.isEmpty() && m_firstName != m_node.members.self().name;
     for (size_t i = 0; i < m_node.config.join.size(); ++i) {
-        const bool isUrgent = searchesAt(i) || m_node.links.byPeer().empty();
-        if (!isUrgent && !isRenamed && !m_founding.isVacant(i))
+        const bool searches = searchesAt(i);
+        if (!searches && !isRenamed && !m_founding.isVacant(i))
             continue;
         const base::Endpoint &target = m_node.config.join[i].cluster;
         const bool isKnown = std::ranges::any_of(m_node.members.all(), [&](const auto &each) {
@@ -222,7 +222,7 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
                    each.second.cluster == target;
         });
         if (!isKnown || m_founding.isForeign(i))
-            wanted[{Dialer::Key::Kind::Join, i}] = {target, isUrgent ? 0 : Dialer::kRetryMsMax};
+            wanted[{Dialer::Key::Kind::Join, i}] = {target, searches ? 0 : Dialer::kRetryMsMax};
     }
     return wanted;
 }

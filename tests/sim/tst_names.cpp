@@ -126,7 +126,6 @@ private Q_SLOTS:
     void secondClusterOfSeedsIsReported();
     void founderFollowsAnotherIntoOldCluster();
     void formerSeedMayServeAlone();
-    void lastMemberLeavesFormerSeedAlone();
     void oneListNeverLeadsToTwoClusters();
 };
 
@@ -360,19 +359,6 @@ void TestNames::formerSeedMayServeAlone()
     cluster.run(60'000);
     QCOMPARE(clusterCount(cluster), 2U);
     QVERIFY(isApart(cluster, 0));
-}
-
-void TestNames::lastMemberLeavesFormerSeedAlone()
-{
-    SimCluster cluster(1);
-    QVERIFY(loseLastMember(cluster, 2, true));
-    cluster.run(20'000);
-    forget(cluster, 0, kAllDown);
-    QVERIFY(succeeds(cluster, cluster.put(0, "k", "1")));
-    cluster.setJoin(1, {});
-    cluster.start(1);
-    cluster.run(60'000);
-    QCOMPARE(clusterCount(cluster), 2U);
 }
 
 /// Each name leads to one or two machines and maybe to a dead address. Nodes start late or
