@@ -33,6 +33,7 @@ protected:
 
 private Q_SLOTS:
     void init();
+    void cleanup() { m_api.reset(); }
 };
 
 } // namespace dynakv::test

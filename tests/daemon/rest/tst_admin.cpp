@@ -37,6 +37,7 @@ private:
 
 private Q_SLOTS:
     void init() { m_api = std::make_unique<test::ApiFixture>(1'700'000'000'000); }
+    void cleanup() { m_api.reset(); }
 
     void compactionStartsJob()
     {

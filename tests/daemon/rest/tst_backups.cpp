@@ -36,6 +36,7 @@ class TestBackups : public QObject
 
 private Q_SLOTS:
     void init() { m_server = std::make_unique<test::ServerFixture>(); }
+    void cleanup() { m_server.reset(); }
     void newBackupIsSentAndNotKept();
     void nodeThatIsBehindSendsBackupOnlyWithForce();
     void webPageCannotStartBackup();

@@ -91,6 +91,7 @@ private:
 
 private Q_SLOTS:
     void init();
+    void cleanup() { m_api.reset(); }
     void answersFollowTheOrderOfLines();
     void laterLinesSeeEarlierWrites();
     void valueWithLineBreaksStaysInItsLine();

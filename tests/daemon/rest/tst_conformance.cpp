@@ -52,6 +52,7 @@ class TestConformance : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void initTestCase();
+    void cleanupTestCase() { m_fixture.reset(); }
     void wholeRequest_data() { cases(); }
     void wholeRequest();
     void byteByByte_data() { cases(); }

@@ -73,6 +73,7 @@ private:
 
 private Q_SLOTS:
     void init() { m_api = std::make_unique<test::ApiFixture>(kNowMs); }
+    void cleanup() { m_api.reset(); }
     void outbidQuorumDeleteNeedsOnlyEnoughCopies();
 
     void thousandKeysAreDeletedAtOnce()

@@ -30,6 +30,7 @@ class TestKeyReads : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void init();
+    void cleanup() { m_api.reset(); }
     void readsOneReplicaFromTable();
     void asksCoordinatorForMoreReplicas_data();
     void asksCoordinatorForMoreReplicas();

@@ -14,6 +14,7 @@ class TestMemoryBackup : public QObject
 
 private Q_SLOTS:
     void init();
+    void cleanup() { m_bench.reset(); }
     void backupHasAllRecordsWhileTheStorageThreadHangs();
     void emptyTableGivesWholeBackup();
     void keysThatChangeMeanwhileAreThereOnce();
