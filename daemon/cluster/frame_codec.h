@@ -16,7 +16,7 @@ inline constexpr QByteArrayView kPreamble("DKV1");
 /// Size of the frame head: length (u32, big endian, without these four bytes), type, flags.
 inline constexpr qsizetype kFrameHeadBytes = 6;
 /// Limit for frames until the peer's Hello has arrived.
-inline constexpr qsizetype kFirstFrameBytesMax = qsizetype{4} << 10;
+inline constexpr qsizetype kFirstFrameBytesMax = qsizetype{8} << 10;
 
 // Frame flags:
 

@@ -162,7 +162,8 @@ void TestFrameCodec::mismatchedPartsAreRefused_data()
     QTest::newRow("other flags") << first + encodeFrame({9, 3, "last"});
     QTest::newRow("more, but no part") << encodeFrame({9, 4, "x"});
     QTest::newRow("more together than a frame may have")
-        << encodeFrame({9, 6, QByteArray(3000, 'x')}) + encodeFrame({9, 6, QByteArray(1091, 'x')});
+        << encodeFrame({9, 6, QByteArray(3000, 'x')}) +
+               encodeFrame({9, 6, QByteArray(kFirstFrameBytesMax - 3005, 'x')});
 }
 
 void TestFrameCodec::mismatchedPartsAreRefused()

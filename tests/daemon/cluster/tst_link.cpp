@@ -322,7 +322,7 @@ void TestLink::malformedBytesBeforeHelloCloseLink_data()
     QTest::newRow("http") << QByteArray("GET /membership HTTP/1.1\r\nHost: a\r\n\r\n");
     QTest::newRow("garbage") << QByteArray(5000, '\x7f');
     QTest::newRow("giant length") << preamble + QByteArray::fromHex("ffffffff0100a0");
-    QTest::newRow("more than a Hello") << preamble + QByteArray::fromHex("000010000100");
+    QTest::newRow("more than a Hello") << preamble + QByteArray::fromHex("000020000100");
     QTest::newRow("no Hello first") << preamble + encodeMessage(core::RootsRequest{1});
     QTest::newRow("damaged Hello") << preamble + encodeFrame({1, 0, "\xa1\x01\x01"});
     QTest::newRow("long version") << preamble + encodeMessage(hello);

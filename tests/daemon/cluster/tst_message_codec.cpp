@@ -43,6 +43,7 @@ class TestMessageCodec : public QObject
 private Q_SLOTS:
     void messagesRoundTripExactly();
     void helloMatchesDocumentation();
+    void helloWithFullListsFitsInFirstFrame();
     void heartbeatMatchesGoldenBytes();
     void copyMessagesMatchGoldenBytes();
     void listMessagesMatchGoldenBytes();
@@ -75,6 +76,14 @@ void TestMessageCodec::messagesRoundTripExactly()
             QVERIFY(**back == message);
         }
     }
+}
+
+void TestMessageCodec::helloWithFullListsFitsInFirstFrame()
+{
+    constexpr qsizetype kOtherFieldsBytesMax = 1024;
+    core::Hello hello;
+    hello.linked = hello.invited = std::vector(core::kLinkedMax, ~quint64{0});
+    QVERIFY(encodeMessage(hello).size() + kOtherFieldsBytesMax <= kFirstFrameBytesMax);
 }
 
 // The worked example of docs/formats/cluster_wire.md.
