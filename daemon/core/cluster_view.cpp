@@ -49,7 +49,8 @@ QByteArray toText(ProblemKind kind)
                                       "pausing",
                                       "not_joined",
                                       "wrong_address",
-                                      "too_few_disks"};
+                                      "too_few_disks",
+                                      "duplicate_id"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

@@ -50,8 +50,9 @@ enum class ProblemKind : quint8 {
     NotJoined,       ///< It serves, but is not in one cluster with the nodes at its join addresses.
     WrongAddress,    ///< Its address leads to another member, or nowhere.
     TooFewDisks,     ///< It reaches a majority, but too few of their disks take values.
+    DuplicateId,     ///< It has met two running processes with one node id.
 };
-inline constexpr std::size_t kProblemKinds = 23;
+inline constexpr std::size_t kProblemKinds = 24;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {

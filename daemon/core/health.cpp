@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/health.h"
 
+#include "daemon/core/membership/identity_guard.h"
 #include "shared/base/api/timestamp.h"
 
 #include <algorithm>
@@ -118,6 +119,13 @@ void Health::wokeUp(qint64 nowMs)
         m_wakeUpsMs.pop_front();
 }
 
+void Health::sawDuplicate(const base::Endpoint &one, const base::Endpoint &other, qint64 nowMs)
+{
+    m_duplicates = one.toString() + " and " + other.toString();
+    // A process that has stood down dials again within this time.
+    m_duplicatesUntilMs = nowMs + IdentityGuard::kStandDownMs + IdentityGuard::kRefusalMs;
+}
+
 bool Health::isPausing(Time now) const
 {
     return m_wakeUpsMs.size() == kPausesMin && now.monoMs - m_wakeUpsMs.front() < kPausesWithinMs;
@@ -140,6 +148,7 @@ quint32 Health::ownProblems(Time now) const
            bitIf(!m_api.certificateWarning.isEmpty(), ProblemKind::CertificateExpiring) |
            bitIf(m_api.wasFull, ProblemKind::ConnectionsFull) |
            bitIf(isPausing(now), ProblemKind::Pausing) |
+           bitIf(now.monoMs < m_duplicatesUntilMs, ProblemKind::DuplicateId) |
            bitIf(m_node.readiness == Readiness::Ready && !m_single.whyApart().isEmpty(),
                  ProblemKind::NotJoined) |
            bitIf(hasWrongAddress(), ProblemKind::WrongAddress) |
@@ -262,6 +271,11 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::ConnectionsFull, kConnectionsFull);
     if (isPausing(now))
         addProblem(row, ProblemKind::Pausing, kPausing);
+    if (now.monoMs < m_duplicatesUntilMs)
+        addProblem(
+            row, ProblemKind::DuplicateId,
+            "has met two nodes with one id, at " + m_duplicates +
+                "; stop the one that runs from a copied disk, before you restart any member");
     if (hasWrongAddress())
         addProblem(row, ProblemKind::WrongAddress, kWrongAddress);
     if (!isReady)
@@ -402,6 +416,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
         addTold(ProblemKind::WrongAddress, kWrongAddress);
     addTold(ProblemKind::NotJoined,
             "has met another cluster through a join address; ask that node for details");
+    addTold(ProblemKind::DuplicateId, "has met two nodes with one id; ask that node for details");
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,

@@ -5,6 +5,7 @@
 #include "daemon/core/replication/client_requests.h"
 
 #include <deque>
+#include <limits>
 
 namespace dynakv::core {
 
@@ -23,6 +24,8 @@ public:
     void setApiState(const ApiState &api) { m_api = api; }
     /// This node has not run for more than a second.
     void wokeUp(qint64 nowMs);
+    /// The processes at \a one and \a other both run, and have the same node id.
+    void sawDuplicate(const base::Endpoint &one, const base::Endpoint &other, qint64 nowMs);
 
     /// Returns what the other members have to know of this node: the bits of Heartbeat::problems.
     [[nodiscard]] quint32 ownProblems(Time now) const;
@@ -55,6 +58,8 @@ private:
     const SingleNode &m_single;
     ApiState m_api = {};
     std::deque<qint64> m_wakeUpsMs = {}; ///< The ends of the last pauses.
+    QByteArray m_duplicates = {};        ///< The addresses from sawDuplicate().
+    qint64 m_duplicatesUntilMs = std::numeric_limits<qint64>::min();
 };
 
 } // namespace dynakv::core

@@ -29,6 +29,7 @@ void Node::Impl::claimId()
 void Node::Impl::meetDuplicate(Link &link, const Hello &hello)
 {
     const base::Endpoint api{link.peerHost, hello.apiPort};
+    m_health.sawDuplicate({link.localHost, m_node.config.api.port}, api, m_now.monoMs);
     refuse(link, Refusal::Reason::DuplicateId, duplicateText(hello.node));
     if (hello.clusterId == m_node.state.clusterId &&
         isEarlierClaim(hello.claim, m_identity.claim()))
@@ -49,6 +50,9 @@ bool Node::Impl::settleRival(Link &link, Link &linked)
     }
     const bool isAsked = linked.rival && linked.rival->bootId == hello.bootId;
     const bool isAnswered = isAsked && linked.rival->isAnswered;
+    const base::Endpoint other{linked.peerHost, linked.theirs->apiPort};
+    if (isAnswered)
+        m_health.sawDuplicate(other, {link.peerHost, hello.apiPort}, m_now.monoMs);
     if (isAnswered && isEarlierClaim(hello.claim, claim)) {
         refuse(linked, Refusal::Reason::DuplicateId, duplicateText(hello.node), hello.claim);
         return true;
@@ -62,7 +66,6 @@ bool Node::Impl::settleRival(Link &link, Link &linked)
         linked.rival = Link::Rival{hello.bootId, ++m_node.ids, m_now.monoMs};
         send(linked.id, ProbeRequest{linked.rival->probe, hello.node});
     }
-    const base::Endpoint other{linked.peerHost, linked.theirs->apiPort};
     refuse(link, Refusal::Reason::DuplicateId,
            duplicateText(hello.node) + ". The other one is at " + other.toString(),
            isAnswered ? claim : 0);

@@ -45,6 +45,14 @@ bool hasAll(const SimCluster &cluster, int node, const std::vector<QByteArray> &
     });
 }
 
+bool reportsCopy(SimCluster &cluster, int node)
+{
+    const ClusterView view = cluster.view(node);
+    return std::ranges::any_of(view.members, [](const MemberView &member) {
+        return std::ranges::count(member.problems, ProblemKind::DuplicateId, &Problem::kind) > 0;
+    });
+}
+
 /// Returns the keys of all acknowledged writes.
 std::vector<QByteArray> acknowledgedKeys(const SimCluster &cluster)
 {
@@ -122,6 +130,9 @@ private Q_SLOTS:
     void copyFromBeforeJoiningDoesNotVote();
     void copyCannotMakeOriginalLeave();
     void copyForgetsOnlyMembersThatAreGone();
+    void membersReportRunningCopy_data();
+    void membersReportRunningCopy();
+    void restartIsNotReportedAsCopy();
     void writesWithEqualClocksConverge();
     void oneProcessServesAfterRandomFaults();
 };
@@ -141,6 +152,54 @@ void TestCopies::copyForgetsOnlyMembersThatAreGone()
         cluster.crash(node);
     cluster.run(30'000);
     QCOMPARE(forget(cluster, copy, kAllDown).status, OperatorOutcome::Status::Done);
+}
+
+void TestCopies::membersReportRunningCopy_data()
+{
+    QTest::addColumn<int>("join");
+    QTest::addColumn<bool>("forgets");
+    QTest::newRow("dials all members") << 1 << false;
+    QTest::newRow("dials only the original") << 0 << true;
+    QTest::newRow("dials only another member") << 1 << true;
+}
+
+void TestCopies::membersReportRunningCopy()
+{
+    QFETCH(const int, join);
+    QFETCH(const bool, forgets);
+    SimCluster cluster(1);
+    QVERIFY(cluster.form(3));
+    cluster.run(5000);
+    const int copy = copyOf(cluster, 0, {join});
+    isolate(cluster, copy);
+    cluster.start(copy);
+    cluster.run(30'000);
+    if (forgets)
+        QCOMPARE(forget(cluster, copy, kAllDown).status, OperatorOutcome::Status::Done);
+    cluster.healAll();
+    cluster.run(20'000);
+    for (int second = 0; second < 120; ++second) {
+        cluster.run(1000);
+        for (const int node : {0, 1, 2})
+            QVERIFY(reportsCopy(cluster, node) && isReady(cluster, node));
+    }
+    cluster.crash(copy);
+    cluster.run(30'000);
+    for (const int node : {0, 1, 2})
+        QVERIFY(!reportsCopy(cluster, node));
+}
+
+/// After a power failure, the members still have their links with the old process.
+void TestCopies::restartIsNotReportedAsCopy()
+{
+    SimCluster cluster(1);
+    QVERIFY(cluster.form(3));
+    for (int round = 0; round < 30; ++round) {
+        cluster.powerOff(0);
+        cluster.start(0);
+        cluster.run(cluster.randomBelow(5000));
+        QVERIFY(!reportsCopy(cluster, 1));
+    }
 }
 
 /// Most members get rare heartbeats from the original, so they could take the copy for a restart.

@@ -41,6 +41,7 @@ class TestForget : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void minorityForgetsOnlyByForce();
+    void forgottenMajorityStopsWhenItReturns();
     void forgottenMemberIsNotCounted();
     void newMemberCopiesFromBothThatRemain();
     void oneOfTwoThatRemainIsReplaced();
@@ -301,6 +302,25 @@ void TestForget::minorityForgetsOnlyByForce()
     }
     cluster.healAll();
     QVERIFY(converges(cluster));
+}
+
+/// Only the dials of the survivor can tell them, because they do not know its new address.
+void TestForget::forgottenMajorityStopsWhenItReturns()
+{
+    SimCluster cluster(22);
+    QVERIFY(cluster.form(3));
+    isolate(cluster, 2);
+    cluster.run(30'000);
+    QCOMPARE(forget(cluster, 2, kAllDown).status, OperatorStatus::Done);
+    cluster.run(1000); // Time to save the state.
+    cluster.crash(2);
+    cluster.moveTo({2}, {"10.9.0.1"});
+    cluster.setJoin(2, {0, 1});
+    cluster.healAll();
+    cluster.start(2);
+    QVERIFY(cluster.runUntil(10'000,
+                             [&] { return isForgotten(cluster, 0) && isForgotten(cluster, 1); }));
+    QVERIFY(isReady(cluster, 2));
 }
 
 QTEST_APPLESS_MAIN(TestForget)
