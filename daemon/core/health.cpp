@@ -272,10 +272,9 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
     if (isPausing(now))
         addProblem(row, ProblemKind::Pausing, kPausing);
     if (now.monoMs < m_duplicatesUntilMs)
-        addProblem(
-            row, ProblemKind::DuplicateId,
-            "has met two nodes with one id, at " + m_duplicates +
-                "; stop the one that runs from a copied disk, before you restart any member");
+        addProblem(row, ProblemKind::DuplicateId,
+                   "has met two nodes with one id, at " + m_duplicates +
+                       "; one is a copy of the other. Stop the one with the older data now");
     if (hasWrongAddress())
         addProblem(row, ProblemKind::WrongAddress, kWrongAddress);
     if (!isReady)
