@@ -328,6 +328,13 @@ void describe(Of<core::MemberRecord> auto &member, auto &&visit)
     visit(15, member.joinHash);
 }
 
+void describe(Of<core::NodeRun> auto &run, auto &&visit)
+{
+    visit(1, Id{run.node});
+    visit(2, run.claim);
+    visit(3, run.until);
+}
+
 void put(Output &out, const core::Groups &groups);
 Fault take(Input &in, core::Groups &groups);
 /// A layout is a message, and a part of the stored state. Its keys follow \a lastKey.

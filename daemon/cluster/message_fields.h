@@ -78,6 +78,8 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(25, List{m.linked, core::kLinkedMax});
     visit(26, m.joinHash);
     visit(27, List{m.invited, core::kLinkedMax});
+    visit(28, List{m.runs, core::kToldRunsMax});
+    visit(29, List{m.forgotten, core::kToldRunsMax});
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)
@@ -118,6 +120,7 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(27, m.isClockSteady);
     visit(28, m.lastForwarded);
     visit(29, List{m.unreached, core::kLinkedMax});
+    visit(30, m.runsUntil);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

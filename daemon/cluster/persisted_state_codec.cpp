@@ -30,6 +30,8 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(23, state.clockMark.clock);
     visit(24, state.clockMark.wallMs);
     visit(25, state.owedPartitions);
+    visit(26, List{state.runs, core::kStoredRunsMax});
+    visit(27, List{state.copyClaims, core::kToldRunsMax});
 }
 
 } // namespace dynakv::cluster::cbor
@@ -57,6 +59,8 @@ base::Result<core::PersistedState> decodeState(QByteArrayView bytes)
         return damaged("members are not sorted by id");
     if (!std::ranges::is_sorted(state->revokedTokens, core::hasSmallerId))
         return damaged("tokens are not sorted by id");
+    if (!std::ranges::is_sorted(state->runs))
+        return damaged("runs are not sorted");
     return state;
 }
 

@@ -42,6 +42,7 @@ dynakv_library(dynakv_core
         membership/dissemination.h membership/dissemination.cpp
         membership/failure_detector.h membership/failure_detector.cpp
         membership/founding.h membership/founding.cpp
+        membership/run_history.h membership/run_history.cpp
         membership/single_node.h membership/single_node.cpp
         membership/identity_guard.h membership/identity_guard.cpp
         membership/links.h membership/links.cpp

@@ -121,9 +121,18 @@ void Health::wokeUp(qint64 nowMs)
 
 void Health::sawDuplicate(const base::Endpoint &one, const base::Endpoint &other, qint64 nowMs)
 {
-    m_duplicates = one.toString() + " and " + other.toString();
-    // A process that has stood down dials again within this time.
-    m_duplicatesUntilMs = nowMs + IdentityGuard::kStandDownMs + IdentityGuard::kRefusalMs;
+    m_duplicates = "has met two nodes with one id, at " + one.toString() + " and " +
+                   other.toString() +
+                   "; one is a copy of the other. Stop the one with the older data now";
+    m_duplicatesUntilMs = nowMs + IdentityGuard::kRedialMs;
+}
+
+void Health::sawClone(const base::Endpoint &peer, qint64 nowMs)
+{
+    m_duplicates = "refuses " + peer.toString() +
+                   ", which belongs to a second cluster. One cluster was made from disk copies of "
+                   "the other. Stop all nodes of the one that you do not need";
+    m_duplicatesUntilMs = nowMs + IdentityGuard::kRedialMs;
 }
 
 bool Health::isPausing(Time now) const
@@ -272,9 +281,7 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
     if (isPausing(now))
         addProblem(row, ProblemKind::Pausing, kPausing);
     if (now.monoMs < m_duplicatesUntilMs)
-        addProblem(row, ProblemKind::DuplicateId,
-                   "has met two nodes with one id, at " + m_duplicates +
-                       "; one is a copy of the other. Stop the one with the older data now");
+        addProblem(row, ProblemKind::DuplicateId, m_duplicates);
     if (hasWrongAddress())
         addProblem(row, ProblemKind::WrongAddress, kWrongAddress);
     if (!isReady)

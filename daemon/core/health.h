@@ -26,6 +26,8 @@ public:
     void wokeUp(qint64 nowMs);
     /// The processes at \a one and \a other both run, and have the same node id.
     void sawDuplicate(const base::Endpoint &one, const base::Endpoint &other, qint64 nowMs);
+    /// The node at \a peer belongs to a clone of this cluster, see RunHistory.
+    void sawClone(const base::Endpoint &peer, qint64 nowMs);
 
     /// Returns what the other members have to know of this node: the bits of Heartbeat::problems.
     [[nodiscard]] quint32 ownProblems(Time now) const;
@@ -58,7 +60,7 @@ private:
     const SingleNode &m_single;
     ApiState m_api = {};
     std::deque<qint64> m_wakeUpsMs = {}; ///< The ends of the last pauses.
-    QByteArray m_duplicates = {};        ///< The addresses from sawDuplicate().
+    QByteArray m_duplicates = {};        ///< The text for ProblemKind::DuplicateId.
     qint64 m_duplicatesUntilMs = std::numeric_limits<qint64>::min();
 };
 

@@ -60,6 +60,8 @@ struct Hello
     quint64 joinHash = 0; ///< Hash of its join addresses, in any order. 0: it has none.
     /// A node may join on this link only if its joinHash is one of these. Empty: any node may.
     std::vector<quint64> invited = {};
+    std::vector<NodeRun> runs = {};     ///< The last runs of the sender and of its members.
+    std::vector<NodeId> forgotten = {}; ///< Members that have left its cluster.
     bool operator==(const Hello &) const = default;
 };
 
@@ -120,6 +122,7 @@ struct Heartbeat
     /// no later one.
     quint64 lastForwarded = 0;
     std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
+    quint64 runsUntil = 0;              ///< NodeRun::until of its process, as stored on its disk.
     bool operator==(const Heartbeat &) const = default;
 };
 

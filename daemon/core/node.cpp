@@ -186,6 +186,7 @@ void Node::Impl::saveState()
     if (!m_node.saver.isDue(m_now.monoMs))
         return;
     m_purger.beginSave();
+    m_runs.extend(m_now);
     m_node.saver.save(m_node.members.records(), turn());
 }
 

@@ -21,7 +21,56 @@ QByteArray duplicateText(NodeId id)
 void Node::Impl::claimId()
 {
     m_node.saver.edit().claim =
-        m_identity.claimId(m_node.state.claim, m_node.config.bootId, m_now.wallMs);
+        m_identity.claimId(m_runs.lastClock(), m_node.config.bootId, m_now.wallMs);
+    m_runs.begin(m_identity.claim(), m_now);
+}
+
+/// Closes \a link and returns true if the peer belongs to a clone of this cluster. Then neither
+/// its members nor its records may reach this node.
+bool Node::Impl::refuseClone(Link &link)
+{
+    const RunHistory::Verdict verdict = m_runs.judge(link, m_now.monoMs);
+    if (verdict == RunHistory::Verdict::Copy)
+        return refuseCopy(link);
+    if (verdict == RunHistory::Verdict::Unclear)
+        dropLink(link.id);
+    if (verdict == RunHistory::Verdict::Clone) {
+        const base::Endpoint peer{link.peerHost, link.theirs->apiPort};
+        m_health.sawClone(peer, m_now.monoMs);
+        refuse(link, Refusal::Reason::Protocol,
+               peer.toString() + " and " + m_node.members.self().api.toString() +
+                   " belong to two clusters, and one was made from disk copies of the other. They "
+                   "never merge: stop all nodes of one");
+    }
+    return verdict != RunHistory::Verdict::Same;
+}
+
+/// The peer is a copy that was started beside its original. Returns true and closes \a link if the
+/// original runs or may just be restarting. Its later claim must not cost the original its place.
+bool Node::Impl::refuseCopy(Link &link)
+{
+    constexpr quint64 kEarliestClaim = 1;
+    const Hello &hello = *link.theirs;
+    const base::Endpoint copy{link.peerHost, hello.apiPort};
+    const MemberRecord *const original = m_node.members.find(hello.node);
+    // Another member may have let the copy in, or the operator has given it the original's address.
+    if (original == nullptr || original->claim == hello.claim || original->api == copy ||
+        m_node.members.memberCount() <= 1)
+        return false;
+    const Link *const linked = m_node.links.to(hello.node);
+    const MemberHistory &last = m_node.history[hello.node];
+    // A contact with the copy itself must not begin the minute again.
+    if ((linked != nullptr ? linked->theirs->bootId : last.bootId) == hello.bootId)
+        return false;
+    const qint64 silentMs = m_now.monoMs - last.contactMs.value_or(m_started.monoMs);
+    if (hello.node != m_node.state.node && linked == nullptr && silentMs >= Replacement::kLostMs)
+        return false;
+    m_health.sawDuplicate(original->api, copy, m_now.monoMs);
+    refuse(link, Refusal::Reason::DuplicateId,
+           copy.toString() + " is a copy of the node at " + original->api.toString() +
+               ", and can take its place only after that node has been down for a minute",
+           kEarliestClaim);
+    return true;
 }
 
 /// The peer on \a link is another process of this node's id. Each of the two decides for itself

@@ -35,6 +35,7 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
                      link.last.caughtUp != heartbeat.caughtUp;
     const auto offsetMs =
         link.last.sequence != 0 ? std::optional(link.clockOffsetMs) : std::nullopt;
+    m_runs.heard(link, heartbeat);
     link.last = heartbeat;
     if ((heartbeat.problems & kIsStopping) != 0)
         m_requests.peerStops(link, turn());
@@ -125,6 +126,7 @@ void Node::Impl::sendHeartbeats()
     beat.isClockConfirmed = m_node.clockVote.isConfirmed();
     beat.isClockSteady = m_purger.isClockSteady(m_now);
     beat.unreached = m_node.unreached;
+    beat.runsUntil = m_runs.storedUntil();
     const TreeRoots roots = m_node.records.treeRoots();
     while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
         link->isSeldom = !m_node.links.isMonitor(link->theirs->node);

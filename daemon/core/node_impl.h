@@ -9,6 +9,7 @@
 #include "daemon/core/membership/own_address.h"
 #include "daemon/core/membership/replacement.h"
 #include "daemon/core/membership/revocations.h"
+#include "daemon/core/membership/run_history.h"
 #include "daemon/core/placement/mover.h"
 #include "daemon/core/repair/catch_up.h"
 #include "daemon/core/repair/purger.h"
@@ -120,6 +121,8 @@ private:
 
     // node_duplicates.cpp
     void claimId();
+    [[nodiscard]] bool refuseClone(Link &link);
+    [[nodiscard]] bool refuseCopy(Link &link);
     void meetDuplicate(Link &link, const Hello &hello);
     [[nodiscard]] bool settleRival(Link &link, Link &linked);
     void refusedAsDuplicate(Link &link, const Refusal &refusal);
@@ -186,6 +189,7 @@ private:
     Replacement m_replacement{m_node};       ///< Lets a new node replace a lost machine.
     Revocations m_revocations{m_node};       ///< Spreads the revoked tokens.
     IdentityGuard m_identity;                ///< Finds another process with this node's id.
+    RunHistory m_runs{m_node, m_liveness};   ///< Finds a cluster that was made from disk copies.
     CatchUp m_catchUp{m_node};               ///< Decides when this node may answer reads.
     ClusterMemory m_clusterMemory{m_node};   ///< Refuses values when a member is full.
     HintedHandoff m_handoff{m_node};         ///< Sends members the writes that they missed.

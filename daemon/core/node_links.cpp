@@ -63,6 +63,7 @@ void Node::Impl::on(const LinkOpened &opened)
     if (const auto join = joinOf(link))
         m_founding.setAddresses(*join, opened);
     link.sent = makeHello(link);
+    m_runs.describe(link.sent);
     if (joinOf(link)) {
         for (const auto &[peer, other] : m_node.links.byPeer()) {
             if (!other->isOutgoing && link.sent.linked.size() < kLinkedMax)
@@ -136,6 +137,8 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
                       "this cluster was told to forget node " + toHex16(hello.node));
     if (hello.protocol != kProtocol)
         return refuse(link, Refusal::Reason::Protocol, otherProtocol(link.sent, hello));
+    if (refuseClone(link))
+        return;
     if (hello.node == m_node.state.node) {
         if (hello.bootId != m_node.config.bootId)
             return meetDuplicate(link, hello);
@@ -258,6 +261,7 @@ void Node::Impl::establish(Link &link)
         m_node.gap.linking(m_now.monoMs);
     }
     m_node.links.establish(link, isStranger, m_now.monoMs);
+    m_runs.accepted(*link.theirs);
     m_mover.introduce(link.id, turn());
     m_catchUp.markBack(peer);
     m_single.merged();

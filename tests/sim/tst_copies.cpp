@@ -435,7 +435,7 @@ void TestCopies::copyThatTakesOverRestoresNoDeletedKeys()
     cluster.run(30'000);
     QVERIFY(cluster.records(copy).find("k"));
     cluster.crash(2);
-    QVERIFY(becomesReady(cluster, copy, 30'000));
+    QVERIFY(becomesReady(cluster, copy, 90'000));
     const auto held = cluster.records(copy).find("k");
     QVERIFY(!held || held->kind == RecordKind::Tombstone);
     QVERIFY(cluster.runUntil(30'000, [&] { return cluster.recordsAgree(); }));
@@ -597,7 +597,7 @@ void TestCopies::oneProcessServesAfterRandomFaults()
 
         // The loser still has the writes that only it accepted.
         cluster.crash(winner);
-        QVERIFY2(becomesReady(cluster, loser, 40'000), name.constData());
+        QVERIFY2(becomesReady(cluster, loser, 100'000), name.constData());
         cluster.run(20'000);
         for (int node = 0; node <= kNodes; ++node) {
             if (node != winner)

@@ -40,7 +40,7 @@ bool IdentityGuard::endSilence(qint64 nowMs)
 
 bool IdentityGuard::hasFreshProof(qint64 nowMs) const
 {
-    return hasProof() && nowMs - m_provenMs <= kStandDownMs + kRefusalMs;
+    return hasProof() && nowMs - m_provenMs <= kRedialMs;
 }
 
 bool IdentityGuard::isDuplicate(int members, qint64 nowMs) const

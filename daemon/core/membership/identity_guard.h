@@ -27,6 +27,8 @@ public:
     static constexpr qint64 kStandDownMs = 10'000;
     /// A member's refusal counts this long. It is longer than the pause between two dials.
     static constexpr qint64 kRefusalMs = 15'000;
+    /// A process that has stood down dials again within this time.
+    static constexpr qint64 kRedialMs = kStandDownMs + kRefusalMs;
 
     /// Claims the id now. \a lastClaim is the one in the data directory: the new one is always
     /// later, whatever the wall clock says. \a bootId tells two processes apart.

@@ -5,6 +5,7 @@
 #include "daemon/core/replication/hybrid_clock.h"
 #include "daemon/core/version.h"
 #include "shared/base/endpoint.h"
+#include "shared/base/limits.h"
 
 #include <limits>
 #include <vector>
@@ -103,6 +104,19 @@ inline MemberRecord asForgotten(MemberRecord member)
     return member;
 }
 
+/// The time for which one process has used a node id. See RunHistory.
+struct NodeRun
+{
+    NodeId node = 0;
+    quint64 claim = 0; ///< The beginning, see Hello.
+    quint64 until = 0; ///< A clock. Each later claim of the same data directory is greater.
+    auto operator<=>(const NodeRun &) const = default;
+};
+inline constexpr std::size_t kRunsPerNodeMax = 8;
+inline constexpr std::size_t kStoredRunsMax = kRunsPerNodeMax * base::limits::kMembersMax;
+/// Limit for Hello::runs, Hello::forgotten and PersistedState::copyClaims.
+inline constexpr std::size_t kToldRunsMax = 56;
+
 /// What must survive a restart, stored in storage.db. A new generation is stored before the first
 /// message is sent.
 struct PersistedState
@@ -138,6 +152,8 @@ struct PersistedState
     ClockMark clockMark = {};
     /// Partitions of which this node may hold the only copy of a record, see Mover.
     PartitionSet owedPartitions = {};
+    std::vector<NodeRun> runs = {};       ///< The last runs of each node, sorted.
+    std::vector<quint64> copyClaims = {}; ///< Of processes that are known to be copies.
 
     /// Whether this node has Standing::Sound.
     [[nodiscard]] bool isSound() const { return caughtUpOnce && !mayLack; }

@@ -28,6 +28,8 @@ core::PersistedState sampleState(quint32 seed)
     state.founders = seed % 2 == 0 ? 0 : ~quint64{seed};
     state.owedPartitions.set(seed % 256);
     state.clockMark = {quint64{seed} << 30, qint64{seed}};
+    state.runs = {{1, seed, seed + 1}, {state.node, 5, 6}};
+    state.copyClaims = {seed};
     RandomMessages random(seed);
     for (quint32 i = 0; i < seed; ++i)
         state.members.push_back(random.member());
@@ -49,6 +51,7 @@ private Q_SLOTS:
     void unknownKeyIsIgnored();
     void stateMatchesGoldenBytes();
     void unsortedMembersAreRefused();
+    void unsortedRunsAreRefused();
     void damagedStateDoesNotCrash();
     void startPurgesAndClosesHoles();
 };
@@ -102,9 +105,9 @@ void TestPersistedStateCodec::stateMatchesGoldenBytes()
     state.mayLack = true;
     state.claim = 9;
     QCOMPARE(encodeState(state).toHex(),
-             QByteArray("b8190118a102030305040705f5068007f508f409000af40b090c000d000e800f00"
+             QByteArray("b81b0118a102030305040705f5068007f508f409000af40b090c000d000e800f00"
                         "1000110012001340140015001600170018180018195820") +
-                 QByteArray(64, '0'));
+                 QByteArray(64, '0') + "181a80181b80");
 }
 
 void TestPersistedStateCodec::unsortedMembersAreRefused()
@@ -113,6 +116,13 @@ void TestPersistedStateCodec::unsortedMembersAreRefused()
     std::swap(state.members[0], state.members[1]);
     QVERIFY(!decodeState(encodeState(state)));
     state.members[0] = state.members[1];
+    QVERIFY(!decodeState(encodeState(state)));
+}
+
+void TestPersistedStateCodec::unsortedRunsAreRefused()
+{
+    core::PersistedState state = sampleState(2);
+    std::swap(state.runs[0], state.runs[1]);
     QVERIFY(!decodeState(encodeState(state)));
 }
 
