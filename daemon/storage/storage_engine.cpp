@@ -249,11 +249,15 @@ base::Result<void> StorageEngine::writeFrame(FrameBuilder &frame)
     if (!m_open.file)
         return m_broken ? *m_broken
                         : base::Error{base::ErrorCode::Unavailable, "storage.db is not open"};
+    checkLastFrame();
     if (m_broken)
         return *m_broken;
     const QByteArrayView bytes = frame.seal(m_open.chain, m_syncedEnd);
     if (const auto appended = append(bytes); !appended)
         return appended;
+    constexpr qsizetype kHeadBytes = 64;
+    m_lastHead = bytes.first(qMin(bytes.size(), kHeadBytes)).toByteArray();
+    m_lastOffset = m_open.chain.offset;
     m_open.chain = chainAfter(bytes, m_open.chain);
     m_statedEnd = m_syncedEnd;
     m_isSealed = frame.type() == FrameType::Seal;
@@ -393,6 +397,18 @@ void StorageEngine::checkFile()
         markBroken(checked.error());
     else if ((size && *size < m_open.chain.offset) || (head && head->count('\0') == head->size()))
         markBroken({base::ErrorCode::Corrupt, "another program has truncated the file"});
+    checkLastFrame();
+}
+
+/// Notices `cp old.db storage.db`. That keeps the inode, and the next frame would restore the size.
+void StorageEngine::checkLastFrame()
+{
+    if (m_broken || m_lastHead.isEmpty())
+        return;
+    const auto head = m_open.file->readAt(m_lastOffset, m_lastHead.size());
+    if (head && *head != m_lastHead)
+        markBroken(
+            {base::ErrorCode::Corrupt, "another program has truncated or overwritten the file"});
 }
 
 base::Error StorageEngine::markBroken(const base::Error &why)
@@ -536,6 +552,7 @@ base::Result<void> StorageEngine::reopen(const FrameChain &chain)
     m_open.file = *std::move(file);
     m_open.chain = chain;
     m_open.reservedBytes = *size;
+    m_lastHead.clear();
     return {};
 }
 

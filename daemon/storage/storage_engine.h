@@ -78,7 +78,7 @@ public:
     /// Returns how long the last sync took, if there was one since the last call.
     std::optional<qint64> takeSyncUs() { return std::exchange(m_syncUs, std::nullopt); }
 
-    /// Notices that storage.db was deleted, moved, replaced or truncated, which would lose writes.
+    /// Notices that storage.db was deleted, moved, replaced, truncated or overwritten.
     /// Replaces a lock that was deleted, because a second node could use the file.
     void checkFile();
     /// Returns why writes are refused until the file has been rewritten. Nothing: they are not.
@@ -111,6 +111,7 @@ private:
     base::Result<void> lockAgain();
     base::Error whyDeleted();
     base::Result<void> checkPath();
+    void checkLastFrame();
     [[nodiscard]] core::Durability modeOf(const CommitRequest &request) const;
     void commitFrame(std::span<CommitRequest> requests, const Done &done);
     /// Removes the records that the table already holds in the same or a newer version. Replication
@@ -135,12 +136,14 @@ private:
     OpenFile m_open;
     SharedMetas m_sharedMetas;
     FrameBuilder m_frame;
-    QByteArray m_zeros;          ///< Allocated on first use.
-    qint64 m_dataEnd = 0;        ///< End of the last frame with records or metas.
-    qint64 m_ackedEnd = 0;       ///< End of the last frame with an acknowledged commit.
-    qint64 m_syncedEnd = 0;      ///< Everything before it is on the disk.
-    qint64 m_statedEnd = 0;      ///< The synced end that the file itself records.
-    bool m_isSealed = false;     ///< The last frame is a seal.
+    QByteArray m_lastHead;   ///< The first bytes of the last frame that was written to this file.
+    qint64 m_lastOffset = 0; ///< Of that frame.
+    QByteArray m_zeros;      ///< Allocated on first use.
+    qint64 m_dataEnd = 0;    ///< End of the last frame with records or metas.
+    qint64 m_ackedEnd = 0;   ///< End of the last frame with an acknowledged commit.
+    qint64 m_syncedEnd = 0;  ///< Everything before it is on the disk.
+    qint64 m_statedEnd = 0;  ///< The synced end that the file itself records.
+    bool m_isSealed = false; ///< The last frame is a seal.
     bool m_hasInterval = false;  ///< A commit in `interval` mode is not synced yet.
     bool m_hasHalfFrame = false; ///< Part of a failed write may follow the last frame.
     bool m_isClosing = false;

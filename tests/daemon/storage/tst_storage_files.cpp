@@ -218,6 +218,36 @@ private Q_SLOTS:
 #endif
     }
 
+    void overwrittenFileIsRewritten_data()
+    {
+        QTest::addColumn<bool>("isWrittenAfter");
+        QTest::newRow("idle") << false;
+        QTest::newRow("a commit comes before the check") << true;
+    }
+
+    void overwrittenFileIsRewritten()
+    {
+#ifdef Q_OS_UNIX
+        QFETCH(bool, isWrittenAfter);
+        {
+            Engine running(m_directory);
+            const QByteArray old = readAll(file());
+            QVERIFY(running.takesWrites());
+            QVERIFY(writeAll(file(), old));
+            if (isWrittenAfter)
+                running.engine.commit({CommitRequest { {makeRecord(9)}, {} }});
+            else
+                running.engine.checkFile();
+            QVERIFY(running.engine.broken());
+            QVERIFY(running.engine.broken()->message.contains("overwritten"));
+            QVERIFY(running.rewrite() && running.takesWrites() && running.takesWrites());
+        }
+        Node node;
+        QVERIFY(node.worker.open(m_directory) && node.table.find("key2"));
+        QVERIFY(!node.table.find("key9"));
+#endif
+    }
+
     void otherFileAtThePathIsNeverReplaced()
     {
 #ifdef Q_OS_UNIX
