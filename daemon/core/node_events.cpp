@@ -156,6 +156,7 @@ void Node::Impl::on(const Tick &tick)
     proceedLeaving();
     beginSync();
     m_purger.raiseFloor(m_now);
+    m_runs.tick(m_now.monoMs);
     renewClockMark();
     updateReadiness();
     m_purger.tick(turn());

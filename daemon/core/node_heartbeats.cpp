@@ -150,6 +150,8 @@ void Node::Impl::sendHeartbeats()
 void Node::Impl::on(const Stopping &)
 {
     m_node.isStopping = true;
+    if (m_node.members.all().size() > 1)
+        m_node.saver.edit(); // Stores the end of this run, and the last changes of the members.
     m_node.links.beatToAll(m_now.monoMs);
     sendHeartbeats();
 }

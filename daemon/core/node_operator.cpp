@@ -78,8 +78,9 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
         outcome.detail.prepend(loss);
         warn(outcome.detail);
     }
-    if (outcome.status == Status::Done && isOrphaned)
-        m_node.saver.edit().caughtUpOnce = true; // Nobody is left to copy from.
+    // Saves the members at once. An orphaned node has nobody left to copy from.
+    if (outcome.status == Status::Done)
+        m_node.saver.edit().caughtUpOnce |= isOrphaned;
     return outcome;
 }
 

@@ -96,6 +96,8 @@ public:
     void crashAll();
     /// Cuts the power. Links stay half-open, and the host does not answer until the next start().
     void powerOff(int node);
+    /// Tells the node that its process will end soon. Call crash() to end it.
+    void beginStop(int node) { deliver(node, m_nodes[at(node)].boot, core::Stopping{}); }
     void setPaused(int node, bool isPaused);
     void setWallOffset(int node, qint64 offsetMs) { m_nodes[at(node)].wallOffsetMs = offsetMs; }
     /// Makes a machine's clocks too fast, by \a ppm millionths. Call it before the first start().

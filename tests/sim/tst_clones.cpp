@@ -19,10 +19,10 @@ struct Drill
         : cluster(static_cast<quint64>(seed))
     {
     }
-    bool form()
+    bool form(qint64 purgeDelayMs = 20'000)
     {
-        cluster.setPurgeDelay(20'000);
-        return cluster.form(3) &&
+        cluster.setPurgeDelay(purgeDelayMs);
+        return cluster.form(static_cast<int>(real.size())) &&
                statusAfter(cluster, 5000, cluster.put(0, "old", "1", kAll)) == WriteStatus::Done;
     }
     /// Adds a machine behind the firewall, with a copy of the disk of \a original or an empty one.
@@ -48,10 +48,23 @@ struct Drill
         for (const int node : nodes)
             cluster.crash(node);
     }
+    /// Afterwards \a nodes remember none of their earlier runs.
+    void restartOften(const std::vector<int> &nodes)
+    {
+        for (std::size_t i = 0; i <= kRunsPerNodeMax; ++i) {
+            stop(nodes);
+            start(nodes);
+        }
+    }
+    bool leaves(int node)
+    {
+        const OperatorRequest leave{OperatorRequest::Kind::Leave};
+        return operatorOutcomeOf(cluster, node, leave, 60'000).status == OperatorStatus::Done;
+    }
     bool forgetsOthers()
     {
         const bool isDone = forget(cluster, clone[0], kAllDown).status == OperatorStatus::Done;
-        cluster.run(1000); // Time to save the state.
+        cluster.run(100); // Time to save the state.
         return isDone;
     }
     /// Writes on both sides, and waits for the purge.
@@ -131,6 +144,13 @@ private Q_SLOTS:
     void cloneDoesNoHarm();
     void cloneCallsFirstWhileOriginalIsOff();
     void cloneWithFastClockIsRefused();
+    void cloneIsRefusedAfterClocksWereFast();
+    void cutOffMemberRefusesCloneOfAllDisks();
+    void cloneIsKnownAfterManyRestarts();
+    void lostMembersStopAfterManyRestarts();
+    void quietClusterKnowsCloneAfterRestart_data();
+    void quietClusterKnowsCloneAfterRestart();
+    void largeClusterKnowsClone();
     void laterMemberKnowsCloneOfRetiredDisk();
     void newNodeDoesNotConnectBothClusters();
     void copyWaitsUntilOriginalIsLost();
@@ -139,6 +159,7 @@ private Q_SLOTS:
     void oldSiteStopsAfterFailoverOfAllDisks();
     void imageWithSlowClockRejoins();
     void restoredSnapshotsAcceptNewerMember();
+    void missedRunOfForgottenMemberIsNoCopy();
     void movedMembersAreLetInByJoin();
     void restartsWithWrongClocksMakeNoClone();
 };
@@ -172,11 +193,8 @@ void TestClones::cloneDoesNoHarm()
             QVERIFY(drill.forgetsOthers());
         if (steps.contains("grow"))
             drill.start({drill.add()});
-        if (steps.contains("leave")) {
-            const OperatorRequest leave{OperatorRequest::Kind::Leave};
-            QCOMPARE(operatorOutcomeOf(cluster, drill.clone[2], leave, 60'000).status,
-                     OperatorStatus::Done);
-        }
+        if (steps.contains("leave"))
+            QVERIFY(drill.leaves(drill.clone[2]));
         QVERIFY(drill.diverges());
         if (steps.contains("stop"))
             cluster.crash(drill.clone[0]);
@@ -215,6 +233,131 @@ void TestClones::cloneWithFastClockIsRefused()
     QCOMPARE(drill.damage(), "");
     drill.runFaults();
     QCOMPARE(drill.damage(), "");
+}
+
+/// The claims of the members lie in the future, so nobody seems to run when the copy starts.
+void TestClones::cloneIsRefusedAfterClocksWereFast()
+{
+    Drill drill(1);
+    QVERIFY(drill.form());
+    for (const qint64 offsetMs : {3'600'000, 0}) {
+        drill.stop(drill.real);
+        for (const int node : drill.real)
+            drill.cluster.setWallOffset(node, offsetMs * (node + 1));
+        drill.start(drill.real);
+    }
+    drill.start({drill.add(0)});
+    QVERIFY(drill.forgetsOthers());
+    drill.start({drill.add()});
+    QVERIFY(drill.diverges());
+    drill.cluster.healAll();
+    drill.cluster.run(40'000);
+    QCOMPARE(drill.damage(), "");
+}
+
+/// The member has not heard the other originals since their copies were started.
+void TestClones::cutOffMemberRefusesCloneOfAllDisks()
+{
+    for (int seed = 1; seed <= environmentOr("DYNAKV_SIM_DRILLS", 3); ++seed) {
+        Drill drill(seed);
+        SimCluster &cluster = drill.cluster;
+        QVERIFY(drill.form());
+        const std::vector copies{drill.add(0), drill.add(1), drill.add(2)};
+        QVERIFY(succeeds(cluster, cluster.put(0, "new", "1", kAll)));
+        isolate(cluster, 2);
+        cluster.run(2000);
+        drill.start(copies);
+        QVERIFY(succeeds(cluster, cluster.remove(copies[0], "old")));
+        for (const int copy : copies)
+            cluster.setCutBothWays(2, copy, false);
+        cluster.run(60'000);
+        cluster.healAll();
+        cluster.run(30'000);
+        QCOMPARE(drill.damage(), "");
+    }
+}
+
+void TestClones::cloneIsKnownAfterManyRestarts()
+{
+    Drill drill(1);
+    QVERIFY(drill.form());
+    drill.start({drill.add(0)});
+    QVERIFY(drill.forgetsOthers());
+    drill.start({drill.add()});
+    QVERIFY(drill.diverges() && drill.leaves(drill.clone[0]));
+    drill.stop({drill.clone[0]});
+    drill.restartOften({0});
+    drill.cluster.healAll();
+    drill.cluster.run(40'000);
+    QCOMPARE(drill.damage(), "");
+    QVERIFY(drill.isReported());
+}
+
+/// The same steps with a real survivor instead of a copy.
+void TestClones::lostMembersStopAfterManyRestarts()
+{
+    Drill drill(1);
+    QVERIFY(drill.form());
+    drill.real = {1, 2};
+    drill.clone = {0};
+    isolate(drill.cluster, 0);
+    drill.cluster.run(30'000);
+    QVERIFY(drill.forgetsOthers());
+    drill.start({drill.add()});
+    QVERIFY(drill.leaves(0));
+    drill.stop({0});
+    drill.restartOften(drill.real);
+    drill.cluster.healAll();
+    drill.cluster.run(40'000);
+    QVERIFY(isForgotten(drill.cluster, 1) && isForgotten(drill.cluster, 2));
+}
+
+void TestClones::quietClusterKnowsCloneAfterRestart_data()
+{
+    QTest::addColumn<bool>("isCrash");
+    QTest::newRow("stop at once") << false;
+    QTest::newRow("crash later") << true;
+}
+
+/// With a long purge delay, the members have no other reason to save their state.
+void TestClones::quietClusterKnowsCloneAfterRestart()
+{
+    QFETCH(bool, isCrash);
+    Drill drill(1);
+    SimCluster &cluster = drill.cluster;
+    QVERIFY(drill.form(86'400'000));
+    cluster.run(200'000);
+    drill.start({drill.add(0)});
+    QVERIFY(drill.forgetsOthers());
+    if (!isCrash) {
+        for (const int node : drill.real)
+            cluster.beginStop(node);
+    }
+    cluster.run(isCrash ? 60'000 : 100);
+    drill.stop(drill.real);
+    drill.start(drill.real);
+    QVERIFY(drill.diverges());
+    cluster.healAll();
+    cluster.run(40'000);
+    QCOMPARE(drill.damage(), "");
+}
+
+/// The members have more runs than fit into a Hello.
+void TestClones::largeClusterKnowsClone()
+{
+    Drill drill(1);
+    drill.real = {0, 1, 2, 3, 4, 5, 6, 7, 8};
+    QVERIFY(drill.real.size() * kRunsPerNodeMax > kToldRunsMax);
+    QVERIFY(drill.form());
+    drill.restartOften(drill.real);
+    drill.start({drill.add(0)});
+    QVERIFY(drill.forgetsOthers());
+    drill.start({drill.add()});
+    QVERIFY(drill.diverges());
+    drill.cluster.healAll();
+    drill.cluster.run(40'000);
+    QCOMPARE(drill.damage(), "");
+    QVERIFY(drill.isReported());
 }
 
 void TestClones::laterMemberKnowsCloneOfRetiredDisk()
@@ -359,6 +502,36 @@ void TestClones::restoredSnapshotsAcceptNewerMember()
     cluster.healAll();
     cluster.run(30'000);
     QVERIFY(cluster.isLinkedWithAll(added) && !drill.isReported());
+}
+
+/// Member 0 misses the last restart of one member, and later the replacement of another.
+void TestClones::missedRunOfForgottenMemberIsNoCopy()
+{
+    for (const qint64 offsetMs : {0, 86'400'000}) {
+        Drill drill(1);
+        SimCluster &cluster = drill.cluster;
+        drill.real = {0, 1, 2, 3};
+        QVERIFY(drill.form());
+        drill.stop({0, 3});
+        cluster.setWallOffset(3, offsetMs);
+        drill.start({3});
+        drill.stop({3});
+        drill.start({0});
+        QCOMPARE(forget(cluster, 1, kAllDown).status, OperatorStatus::Done);
+        cluster.run(60'000);
+        drill.stop({0});
+        const int added = cluster.addNode({1});
+        drill.start({added});
+        const NodeId replaced = cluster.idOf(2);
+        drill.stop({2});
+        cluster.run(30'000);
+        QCOMPARE(forget(cluster, 1, replaced).status, OperatorStatus::Done);
+        cluster.run(30'000);
+        drill.stop({1});
+        drill.start({0});
+        QVERIFY(!drill.isReported());
+        QVERIFY(cluster.stateSeenBy(0, added));
+    }
 }
 
 /// The operator has started the copies of two members before stopping the originals.

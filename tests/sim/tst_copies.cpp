@@ -274,6 +274,7 @@ void TestCopies::isolatedCopyStandsDownWhenItMeetsOthers()
     QVERIFY(isReady(cluster, 2) && !isReady(cluster, copy));
     // The copy still has its write. The others get it when the copy takes over.
     cluster.crash(2);
+    QVERIFY(!becomesReady(cluster, copy, 55'000));
     QVERIFY(becomesReady(cluster, copy, 30'000));
     QVERIFY(cluster.runUntil(5000, [&] { return hasAll(cluster, 0, {"alone"}); }));
 }

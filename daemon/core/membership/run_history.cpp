@@ -39,6 +39,15 @@ void RunHistory::extend(Time now)
     // A wall clock that jumps ahead must not delay the later claims.
     const quint64 byUptime = run.claim + clockAt(now.monoMs - m_beganMs);
     run.until = std::max(run.until, std::min(byUptime, clockAt(now.wallMs)));
+    m_extendedMs = now.monoMs;
+    m_isClaimAhead |= run.claim > clockAt(now.wallMs + 1);
+}
+
+void RunHistory::tick(qint64 nowMs)
+{
+    constexpr qint64 kSaveMs = 80'000; // With the default purge delay, Purger saves sooner.
+    if (nowMs - m_extendedMs >= kSaveMs)
+        m_node.saver.edit();
 }
 
 quint64 RunHistory::storedUntil() const
@@ -109,10 +118,11 @@ RunHistory::Verdict RunHistory::judge(const Link &link, qint64 nowMs)
     for (NodeRun run : hello.runs) {
         if (run.claim == hello.claim)
             run.until = kStillRuns;
-        if (std::ranges::count(runsOf(m_node.state.runs, run.node), run.claim, &NodeRun::claim) > 0)
+        if (isKnown(run.node, run.claim))
             continue;
         const bool followsCopy = !proven.empty() && proven.back().node == run.node;
-        const bool isProven = followsCopy || isProvenCopy(run, isParted);
+        const bool isProven =
+            followsCopy || isProvenCopy(run) || (isParted && isFalseSurvivor(run, hello));
         if (isProven)
             proven.push_back(run);
         if (isProven || isRival(run, nowMs))
@@ -126,23 +136,37 @@ RunHistory::Verdict RunHistory::judge(const Link &link, qint64 nowMs)
         suspect(suspected, nowMs);
         return Verdict::Unclear;
     }
-    if (proven.empty() || !beganBesideOriginal(proven.front(), hello))
+    if (proven.empty() || proven.front().node != hello.node ||
+        !(isRemembered(proven.front().claim) || beganBesideOriginal(proven.front(), hello)))
         return Verdict::Same;
     remember(proven);
     return Verdict::Copy;
 }
 
-/// Returns whether \a copy is a run of the sender that began before the run ended from which its
-/// directory was copied. That is never true for the original.
+/// Returns whether \a copy began before the run ended from which its directory was copied. That is
+/// never true for the original.
 bool RunHistory::beganBesideOriginal(const NodeRun &copy, const Hello &hello) const
 {
     const auto wasCopied = [&](const NodeRun &run) {
-        return run.claim < copy.claim && copy.claim <= run.until &&
+        return run.claim < copy.claim && copy.claim <= endOf(run) &&
                std::ranges::count(hello.runs, run.claim, &NodeRun::claim) > 0;
     };
-    return copy.node == hello.node &&
-           (isRemembered(copy.claim) ||
-            std::ranges::any_of(runsOf(m_node.state.runs, copy.node), wasCopied));
+    return std::ranges::any_of(runsOf(m_node.state.runs, copy.node), wasCopied);
+}
+
+quint64 RunHistory::endOf(const NodeRun &known) const
+{
+    return known.claim == m_node.state.claim ? kStillRuns : known.until;
+}
+
+bool RunHistory::isKnown(NodeId node, quint64 claim) const
+{
+    return std::ranges::count(runsOf(m_node.state.runs, node), claim, &NodeRun::claim) > 0;
+}
+
+bool RunHistory::isMember(NodeId node) const
+{
+    return m_node.members.find(node) != nullptr && !m_node.members.hasLeft(node);
 }
 
 bool RunHistory::isRemembered(quint64 claim) const
@@ -173,7 +197,7 @@ void RunHistory::remember(const std::vector<NodeRun> &copies)
 
 /// Returns whether \a run, which this node does not have, overlaps with another run of its node. A
 /// run between two known ones proves nothing: a restored snapshot has lost such runs.
-bool RunHistory::isProvenCopy(const NodeRun &run, bool hasParted) const
+bool RunHistory::isProvenCopy(const NodeRun &run) const
 {
     if (isRemembered(run.claim))
         return true;
@@ -183,14 +207,31 @@ bool RunHistory::isProvenCopy(const NodeRun &run, bool hasParted) const
     if (link != nullptr && suspected != m_suspectedMs.end() && run.claim > link->theirs->claim &&
         link->last.echoMs > suspected->second)
         return true;
-    const auto known = runsOf(m_node.state.runs, run.node);
-    if (known.empty() || run.until < known.front().claim)
-        return false;
     const auto overlaps = [&](const NodeRun &other) {
-        const quint64 until = other.claim == m_node.state.claim ? kStillRuns : other.until;
-        return run.claim <= until && other.claim <= run.until;
+        return run.claim <= endOf(other) && other.claim <= run.until;
     };
-    return std::ranges::any_of(known, overlaps) || (hasParted && m_node.members.hasLeft(run.node));
+    return std::ranges::any_of(runsOf(m_node.state.runs, run.node), overlaps);
+}
+
+/// The sender has forgotten members. Returns whether the unknown \a run has outlived them there,
+/// although its node cannot be a real survivor.
+bool RunHistory::isFalseSurvivor(const NodeRun &run, const Hello &hello) const
+{
+    const auto known = runsOf(m_node.state.runs, run.node);
+    if (known.empty())
+        return false;
+    const bool isLast = std::ranges::none_of(hello.runs, [&](const NodeRun &other) {
+        return isMember(other.node) && other.until > run.until;
+    });
+    // A real survivor would not have gone on to run in this cluster.
+    if (run.until < known.front().claim)
+        return isLast && isMember(run.node) && known.size() == kRunsPerNodeMax;
+    // The disk of a retired member. If both have forgotten it, this node may have missed a restart.
+    const auto hasForgotten = [&](NodeId id) {
+        return std::ranges::count(hello.forgotten, id) > 0;
+    };
+    return m_node.members.hasLeft(run.node) &&
+           (!hasForgotten(run.node) || (isLast && hasForgotten(m_node.state.node)));
 }
 
 /// Returns whether \a run began after that of a member which still seems to run.
@@ -205,7 +246,7 @@ bool RunHistory::isRival(const NodeRun &run, qint64 nowMs) const
 bool RunHistory::hasClusterRunAt(quint64 clock) const
 {
     const auto own = runsOf(m_node.state.runs, m_node.state.node);
-    return clock >= own.back().claim ||
+    return m_isClaimAhead || clock >= own.back().claim ||
            (own.size() == kRunsPerNodeMax && clock < own.front().claim) ||
            std::ranges::any_of(m_node.state.runs, [clock](const NodeRun &run) {
                return run.claim <= clock && clock <= run.until;
@@ -215,11 +256,9 @@ bool RunHistory::hasClusterRunAt(quint64 clock) const
 /// Returns whether the sender has forgotten a member of this node's cluster, or knows none of them.
 bool RunHistory::hasParted(const Hello &hello) const
 {
-    const auto isMember = [this](NodeId id) {
-        return m_node.members.find(id) != nullptr && !m_node.members.hasLeft(id);
-    };
-    return std::ranges::any_of(hello.forgotten, isMember) ||
-           std::ranges::none_of(hello.runs, isMember, &NodeRun::node);
+    const auto isOurs = [this](NodeId id) { return isMember(id); };
+    return std::ranges::any_of(hello.forgotten, isOurs) ||
+           std::ranges::none_of(hello.runs, isOurs, &NodeRun::node);
 }
 
 /// Returns whether the peer on \a link belongs to a clone, given that \a copies are runs of copies.
@@ -228,9 +267,17 @@ bool RunHistory::isClone(const Link &link, const std::vector<NodeRun> &copies) c
     const Hello &hello = *link.theirs;
     const MemberRecord *const member = m_node.members.find(hello.node);
     const auto copiesOf = [&](NodeId id) { return std::ranges::count(copies, id, &NodeRun::node); };
-    // A real member may have met a copy. It still belongs to this cluster.
-    if (copies.empty() || (member != nullptr && copiesOf(hello.node) == 0))
+    if (copies.empty())
         return false;
+    const bool hasOldAddress =
+        member != nullptr && member->cluster == base::Endpoint{link.peerHost, hello.clusterPort};
+    // A real member may have met a copy. But an unknown process at a new address that has met a
+    // copy of this node was copied along with it.
+    if (member != nullptr && copiesOf(hello.node) == 0) {
+        const auto own = std::ranges::find(copies, m_node.state.node, &NodeRun::node);
+        return own != copies.end() && beganBesideOriginal(*own, hello) && !hasOldAddress &&
+               !isKnown(hello.node, hello.claim);
+    }
     // Copies that were started while the whole cluster was off have taken its place.
     const quint64 first = std::ranges::min(copies, {}, &NodeRun::claim).claim;
     if (!hasClusterRunAt(first) && !isRemembered(first))
@@ -240,8 +287,7 @@ bool RunHistory::isClone(const Link &link, const std::vector<NodeRun> &copies) c
     // IdentityGuard decides about a single copy. An operator who moves members puts their copies
     // where this node looks for them.
     const bool isSingle = copiesOf(hello.node) == std::ssize(copies);
-    const bool isMoved = member->cluster == base::Endpoint{link.peerHost, hello.clusterPort} ||
-                         (link.isOutgoing && copiesOf(m_node.state.node) == 0);
+    const bool isMoved = hasOldAddress || (link.isOutgoing && copiesOf(m_node.state.node) == 0);
     return !isSingle && !isMoved;
 }
 

@@ -25,6 +25,8 @@ public:
     void begin(quint64 claim, Time now);
     /// Extends this node's run up to \a now. Call it before each save of the state.
     void extend(Time now);
+    /// Has the state saved if the last save was long ago, so that a crash loses little of the run.
+    void tick(qint64 nowMs);
     /// Returns Heartbeat::runsUntil.
     [[nodiscard]] quint64 storedUntil() const;
     /// Fills in Hello::runs and Hello::forgotten.
@@ -46,19 +48,25 @@ public:
     Verdict judge(const Link &link, qint64 nowMs);
 
 private:
-    [[nodiscard]] bool isProvenCopy(const NodeRun &run, bool hasParted) const;
+    [[nodiscard]] bool isProvenCopy(const NodeRun &run) const;
+    [[nodiscard]] bool isFalseSurvivor(const NodeRun &run, const Hello &hello) const;
     [[nodiscard]] bool isRival(const NodeRun &run, qint64 nowMs) const;
     [[nodiscard]] bool hasClusterRunAt(quint64 clock) const;
     [[nodiscard]] bool hasParted(const Hello &hello) const;
     [[nodiscard]] bool isClone(const Link &link, const std::vector<NodeRun> &copies) const;
     [[nodiscard]] bool beganBesideOriginal(const NodeRun &copy, const Hello &hello) const;
     [[nodiscard]] bool isRemembered(quint64 claim) const;
+    [[nodiscard]] bool isKnown(NodeId node, quint64 claim) const;
+    [[nodiscard]] bool isMember(NodeId node) const;
+    [[nodiscard]] quint64 endOf(const NodeRun &known) const;
     void suspect(const std::vector<NodeRun> &runs, qint64 nowMs);
     void remember(const std::vector<NodeRun> &copies);
     void replace(NodeId node, std::vector<NodeRun> runs);
 
     const Liveness &m_liveness;
     qint64 m_beganMs = 0; ///< Of this node's run, by the monotonic clock.
+    qint64 m_extendedMs = 0;
+    bool m_isClaimAhead = false; ///< Of the wall clock. Then it does not tell when this run began.
     /// When this node first heard of each claim that has led to Verdict::Unclear.
     std::map<quint64, qint64> m_suspectedMs = {};
 };
