@@ -116,8 +116,15 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     self.joinHash = joinHashOf(m_node.config);
     const auto stored = std::ranges::find(m_node.state.members, self.id, &MemberRecord::id);
     const bool hasRun = stored != m_node.state.members.end();
-    if (hasRun)
+    if (hasRun) {
         self.name = stored->name;
+        // If a stored member has the same address, this node may have taken the address from it.
+        if (std::ranges::none_of(m_node.state.members, [&](const MemberRecord &other) {
+                return other.id != self.id && other.state != MemberState::Left &&
+                       other.cluster == stored->cluster;
+            }))
+            m_homeAddress = stored->cluster;
+    }
     m_address.start(hasRun && m_node.members.memberCount() > 0 ? stored->api.host : QByteArray());
     m_node.members.setSelf(self);
     updateSelf();

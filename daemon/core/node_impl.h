@@ -206,7 +206,7 @@ private:
     qint64 m_syncPausedUntilMs = 0;    ///< While the disk fails, no comparison begins before.
     bool m_isSyncUrgent = false;       ///< At the end of this turn the next comparison begins.
     bool m_isLost = false;             ///< See isLostToOtherCluster().
-    base::Endpoint m_joinAddress = {}; ///< Its address when it joined. Empty after a restart.
+    base::Endpoint m_homeAddress = {}; ///< Where this node may forget failed attempts to join.
     base::Endpoint m_firstName = {};   ///< Its name before the first change. Empty: no change.
     QByteArray m_joinRefusal = {};     ///< Why its own cluster does not let this node in.
     bool m_isAnnounced = false;        ///< As a new member that belongs to N from now on.

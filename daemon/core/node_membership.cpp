@@ -63,13 +63,13 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
     update.state == MemberState::Down ? warn(news) : info(news);
 }
 
-/// A machine that starts empty several times in a row leaves a member behind each time.
+/// Each start with an empty directory leaves a member behind, for example if a volume is missing.
 void Node::Impl::forgetFailedAttempt()
 {
     // A member that has moved may have got the address of a machine that is only switched off.
     if (!m_node.state.caughtUpOnce)
-        m_joinAddress = m_node.members.self().cluster;
-    else if (m_joinAddress != m_node.members.self().cluster)
+        m_homeAddress = m_node.members.self().cluster;
+    else if (m_homeAddress != m_node.members.self().cluster)
         return;
     const MemberRecord *const failed = m_replacement.failedAttempt(m_now);
     if (failed == nullptr || m_node.state.isForgotten || !m_catchUp.hasAskedAllThatAreUp())

@@ -61,6 +61,7 @@ private Q_SLOTS:
     void predecessorThatReturnsIsNotReplaced();
     void startsThatNeverJoinedAreForgotten_data();
     void startsThatNeverJoinedAreForgotten();
+    void startWithoutDataVolumeIsForgotten();
     void memberKeepsJoiningNodeWhoseAddressItGets();
     void replacementsNeverGrowTheCluster();
     void newMachinesWithOldNamesReplaceLostOnes();
@@ -156,6 +157,31 @@ void TestReplacedNodes::startsThatNeverJoinedAreForgotten()
     QCOMPARE(valueOn(cluster, 2, "k"), "1");
 }
 
+/// The volume is mounted too late, so the machine first starts with an empty directory.
+void TestReplacedNodes::startWithoutDataVolumeIsForgotten()
+{
+    for (const bool hasNames : {false, true}) {
+        SimCluster cluster(6);
+        QVERIFY(hasNames ? formByName(cluster) : cluster.form(3));
+        const NodeId member = cluster.idOf(2);
+        const int volume = cluster.addNode({});
+        cluster.run(5000);
+        cluster.crash(2);
+        cluster.copyDisk(2, volume);
+        for (int start = 0; start < 2; ++start) {
+            cluster.wipe(2);
+            cluster.start(2);
+            cluster.run(10'000);
+            cluster.crash(2);
+        }
+        cluster.copyDisk(volume, 2);
+        cluster.start(2);
+        QCOMPARE(membersOf(cluster, 0), 5);
+        QVERIFY(cluster.runUntil(90'000, [&] { return hasMembers(cluster, 3); }));
+        QCOMPARE(cluster.idOf(2), member);
+    }
+}
+
 void TestReplacedNodes::memberKeepsJoiningNodeWhoseAddressItGets()
 {
     SimCluster cluster(5);
@@ -167,6 +193,10 @@ void TestReplacedNodes::memberKeepsJoiningNodeWhoseAddressItGets()
     cluster.crash(joiner);
     cluster.moveTo({joiner, 2}, {"10.9.9.2", "10.9.9.1"});
     cluster.updateNames();
+    cluster.run(120'000);
+    QCOMPARE(membersOf(cluster, 0), 4);
+    cluster.crash(2);
+    cluster.start(2);
     cluster.run(120'000);
     QCOMPARE(membersOf(cluster, 0), 4);
     cluster.start(joiner);
