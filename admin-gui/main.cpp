@@ -3,6 +3,7 @@
 #include "admin-gui/app/theme.h"
 #include "admin-gui/session/connections.h"
 #include "admin-gui/views/main_window.h"
+#include "shared/console/core_dumps.h"
 #include "shared/console/terminal.h"
 
 #include <QApplication>
@@ -14,6 +15,7 @@ int main(int argc, char **argv)
     using namespace dynakv::admin;
 
     dynakv::console::prepareStreams();
+    dynakv::console::forbidCoreDumps();
     QCoreApplication::setOrganizationName(QStringLiteral("DynaKV"));
     QCoreApplication::setApplicationName(QStringLiteral("dynakv-admin"));
     QCoreApplication::setApplicationVersion(QStringLiteral(DYNAKV_VERSION));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/app/service.h"
 
+#include "shared/console/core_dumps.h"
+
 #include <algorithm>
 #include <csignal>
 #ifdef __APPLE__
@@ -47,10 +49,7 @@ void prepareProcess()
     ::mallopt(M_MMAP_THRESHOLD, kLargeBytes);
     ::mallopt(M_TRIM_THRESHOLD, kLargeBytes);
 #endif
-    // A core dump would contain the secret of the cluster. Linux ignores a limit of 0 if a program
-    // collects the dumps, but not a limit of 1.
-    const rlimit noCore = {1, 1};
-    setrlimit(RLIMIT_CORE, &noCore); // Fails if the limit is 0 already.
+    console::forbidCoreDumps();
     rlim_t wanted = 65536;
 #ifdef __APPLE__
     wanted = OPEN_MAX; // macOS refuses more, whatever the hard limit is.

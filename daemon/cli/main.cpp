@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cli/program.h"
 #include "daemon/cli/without_glib.h"
+#include "shared/console/core_dumps.h"
 #include "shared/console/stop_signals.h"
 #include "shared/console/terminal.h"
 
@@ -15,6 +16,7 @@ int main(int argc, char **argv)
     using namespace dynakv;
 
     console::prepareStreams();
+    console::forbidCoreDumps();
     console::StopSignals::endFirstProcessToo();
 #ifndef Q_OS_WIN
     // If the parent ignores this signal, the system would discard the exit codes of commands.

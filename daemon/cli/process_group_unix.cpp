@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cli/process_group.h"
 
+#include "shared/console/core_dumps.h"
+
 #include <QFile>
 #include <QFileInfo>
 #include <QProcess>
@@ -94,6 +96,7 @@ base::Result<void> ProcessGroup::start(QProcess &command)
         // Programs such as Node.js stop although their parent ignores Ctrl-Z. If the command stops
         // too, undoSuspend() notices that.
         std::signal(SIGTSTP, SIG_DFL);
+        console::restoreCoreDumps();
     });
     useShellForPlainScript(command);
     command.start();

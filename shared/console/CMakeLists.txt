@@ -10,6 +10,7 @@ dynakv_library(dynakv_console
         address.h address.cpp
         command_line.h command_line.cpp
         config_file.h config_file.cpp
+        core_dumps.h core_dumps.cpp
         exit_code.h
         stop_signals.h ${platform_sources}
         surroundings.h surroundings.cpp

@@ -7,6 +7,10 @@
 
 #include <csignal>
 
+#ifdef Q_OS_LINUX
+#include <sys/resource.h>
+#endif
+
 using namespace dynakv;
 
 namespace {
@@ -57,6 +61,7 @@ private Q_SLOTS:
     void initTestCase();
     void exitCodeIsThatOfCommand();
     void exitCodeSurvivesParentThatIgnoresItsChildren();
+    void onlyCommandMayDumpCore();
     void firstProcessOfContainerLeavesNoZombies();
     void scriptWithoutInterpreterRuns();
     void takenLockMakesOthersWait();
@@ -129,6 +134,24 @@ void TestLocks::exitCodeSurvivesParentThatIgnoresItsChildren()
     client->setChildProcessModifier([] { std::signal(SIGCHLD, SIG_IGN); });
     client->start();
     QCOMPARE(codeOf(*client), 42);
+#endif
+}
+
+/// A core dump of the client would contain its token.
+void TestLocks::onlyCommandMayDumpCore()
+{
+#ifdef Q_OS_LINUX
+    rlimit limit = {};
+    QCOMPARE(::getrlimit(RLIMIT_CORE, &limit), 0);
+    if (limit.rlim_max < 4096)
+        QSKIP("the hard limit forbids core dumps already");
+    limit.rlim_cur = 4096;
+    QCOMPARE(::setrlimit(RLIMIT_CORE, &limit), 0);
+    const auto client = start("lock dumps", address(0),
+                              "echo $(awk '/core file/ {print $5}' /proc/$PPID/limits "
+                              "/proc/$$/limits)");
+    QCOMPARE(nextLine(*client), "1 4096");
+    QCOMPARE(codeOf(*client), 0);
 #endif
 }
 
