@@ -45,7 +45,7 @@ ExitCode runReplicas(Session &session, const QByteArray &key, bool isJson)
         return print(exchange.body + '\n');
     const QJsonObject answer = objectIn(exchange);
     std::vector<Row> rows{{"NODE", "HOLDS", "SIZE", "AGE", "VERSION"}};
-    for (const QJsonValue &each : answer[QLatin1String("replicas")].toArray()) {
+    for (const auto &each : answer[QLatin1String("replicas")].toArray()) {
         const auto text = [&each](const char *name) {
             return safe(each[QLatin1String(name)].toString().toUtf8());
         };

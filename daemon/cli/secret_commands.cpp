@@ -180,7 +180,7 @@ ExitCode listRevoked(Session &session)
     const Exchange exchange = session.ask(request(Method::Get, "/v1/revoked-tokens"));
     if (!isDone(exchange))
         return fail(exchange);
-    for (const QJsonValue &each : objectIn(exchange)[QLatin1String("tokens")].toArray()) {
+    for (const auto &each : objectIn(exchange)[QLatin1String("tokens")].toArray()) {
         print(safe(each[QLatin1String("id")].toString().toUtf8()) + "  would be valid until " +
               safe(each[QLatin1String("expires_at")].toString().toUtf8()) + '\n');
     }

@@ -23,7 +23,7 @@ std::optional<Bound> ListQuery::startFromBelow() const
         QByteArray end = endOfPrefix(after->left(groupBytes));
         if (end.isEmpty())
             return std::nullopt;
-        return Bound{std::max(start.key, std::move(end)), false};
+        return Bound{std::max(start.key, end), false};
     }
     if (*after >= start.key)
         start = {*after, true};

@@ -33,7 +33,7 @@ std::optional<quint64> parseHex16(QByteArrayView text)
         if (c >= '0' && c <= '9')
             digit = static_cast<quint64>(c - '0');
         else if (c >= 'a' && c <= 'f')
-            digit = static_cast<quint64>(c - 'a' + 10);
+            digit = static_cast<quint64>(c - 'a') + 10;
         else
             return std::nullopt;
         number = number << 4 | digit;

@@ -51,6 +51,7 @@ void VirtualSocket::dispatch(Method method, QByteArrayView path)
 
 qint64 VirtualSocket::bytesAvailable() const
 {
+    // NOLINTNEXTLINE(bugprone-parent-virtual-call): there is no real socket to ask.
     return m_unread.size() + QIODevice::bytesAvailable();
 }
 

@@ -148,7 +148,7 @@ Pending<OperatorRequest> operate(OperatorRequest wanted, Describe describe)
         }
         return jsonReply(describe(outcome));
     };
-    return Pending<OperatorRequest>{std::move(wanted), toReply};
+    return Pending<OperatorRequest>{wanted, toReply};
 }
 
 } // namespace

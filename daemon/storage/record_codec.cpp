@@ -21,9 +21,9 @@ constexpr quint8 kFlagsKnown = kHasExpiry | kHasContentType | kHasContext | kIsA
 
 constexpr qsizetype kCrcBytes = 4;
 
-base::Error corrupt(QByteArray why)
+base::Error corrupt(const QByteArray &why)
 {
-    return {base::ErrorCode::Corrupt, "record: " + std::move(why)};
+    return {base::ErrorCode::Corrupt, "record: " + why};
 }
 
 quint8 flagsOf(const core::RecordView &record)
@@ -98,8 +98,8 @@ const char *takeLengths(QByteArrayView &in, quint8 op, quint8 flags, Lengths &le
 
 base::Result<void> checkRecord(const core::Record &record)
 {
-    const auto invalid = [](QByteArray why) {
-        return base::Error{base::ErrorCode::Invalid, "record: " + std::move(why)};
+    const auto invalid = [](const QByteArray &why) {
+        return base::Error{base::ErrorCode::Invalid, "record: " + why};
     };
     if (record.key.isEmpty() || record.key.size() > limits::kKeyBytesMax)
         return invalid("the key must have 1 to 1024 bytes");

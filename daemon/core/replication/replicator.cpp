@@ -206,6 +206,7 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
         const auto end = all.begin() + static_cast<std::ptrdiff_t>(count);
         const std::vector<Record> records(std::exchange(first, end), end);
         std::vector<QByteArray> keys;
+        keys.reserve(records.size());
         for (const Record &record : records)
             keys.push_back(record.key);
         for (const Recipient &to : recipients) {

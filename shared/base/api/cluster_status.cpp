@@ -102,7 +102,7 @@ Result<MemberStatus> memberFromJson(const QJsonObject &object)
     member.zone = reader.optionalText("zone");
     member.isGivingAway = reader.optionalFlag("giving_away");
     member.holdsMovesBack = reader.optionalFlag("holds_moves_back");
-    for (const QJsonValue &value : object.value(QLatin1String("problems")).toArray()) {
+    for (const auto &value : object.value(QLatin1String("problems")).toArray()) {
         const QJsonObject each = value.toObject();
         JsonReader problem(each, "problem of a member");
         member.problems.push_back({problem.text("code"), problem.text("detail")});
@@ -214,7 +214,7 @@ Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object)
     if (members.size() > limits::kMembersMax)
         return {ErrorCode::Invalid, "cluster status: too many members"};
     status.members.reserve(static_cast<std::size_t>(members.size()));
-    for (const QJsonValue &value : members) {
+    for (const auto &value : members) {
         auto member = memberFromJson(value.toObject());
         if (!member)
             return member.error();

@@ -102,13 +102,13 @@ Result<KeyPage> keyPageFromJson(const QJsonObject &object)
     if (keys.size() + prefixes.size() > limits::kPageKeysMax)
         return {ErrorCode::Invalid, "key page: too many rows for one page"};
     page.keys.reserve(static_cast<std::size_t>(keys.size()));
-    for (const QJsonValue &value : keys) {
+    for (const auto &value : keys) {
         auto entry = entryFromJson(value.toObject());
         if (!entry)
             return entry.error();
         page.keys.push_back(*std::move(entry));
     }
-    for (const QJsonValue &value : prefixes) {
+    for (const auto &value : prefixes) {
         auto entry = prefixFromJson(value.toObject());
         if (!entry)
             return entry.error();
