@@ -50,7 +50,8 @@ QByteArray toText(ProblemKind kind)
                                       "not_joined",
                                       "wrong_address",
                                       "too_few_disks",
-                                      "duplicate_id"};
+                                      "duplicate_id",
+                                      "connection_slow"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

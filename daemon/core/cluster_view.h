@@ -51,8 +51,9 @@ enum class ProblemKind : quint8 {
     WrongAddress,    ///< Its address leads to another member, or nowhere.
     TooFewDisks,     ///< It reaches a majority, but too few of their disks take values.
     DuplicateId,     ///< It has met two running processes with one node id.
+    ConnectionSlow,  ///< Its round trip to this node is too long for lists and backups.
 };
-inline constexpr std::size_t kProblemKinds = 24;
+inline constexpr std::size_t kProblemKinds = 25;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {

@@ -434,6 +434,11 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
                        "; check the network and its MTU");
     else
         addTold(ProblemKind::ConnectionBroken, "does not reach all members that are up");
+    if (link != nullptr && link->isSlow())
+        addProblem(row, ProblemKind::ConnectionSlow,
+                   "has a round trip of " + QByteArray::number(qRound64(*link->rttMs)) + " ms to " +
+                       m_node.members.self().api.toString() +
+                       ", so lists, backups and other requests can fail; check the network");
     // If this node's clock is wrong, those of all others seem to be.
     const qint64 offsetMs = row.clockOffsetMs.value_or(0);
     if (isClockOffset(offsetMs, link) && !m_node.clockVote.isOff() && ownClockErrorMs() == 0)

@@ -50,6 +50,10 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
     const auto rttMs = roundTripOf(heartbeat, m_now.monoMs);
     if (rttMs)
         link.rttMs = static_cast<double>(*rttMs);
+    if (rttMs.value_or(0) < Link::kSlowRttMs)
+        link.slowSinceMs.reset();
+    else if (!link.slowSinceMs)
+        link.slowSinceMs = m_now.monoMs;
     const qint64 wallMs = std::clamp<qint64>(heartbeat.wallMs, 0, qint64{1} << 48);
     link.noteClock(wallMs + rttMs.value_or(0) / 2 - m_now.wallMs,
                    rttMs ? *rttMs / 2 : Link::kClockErrorUnknownMs, m_now.monoMs);

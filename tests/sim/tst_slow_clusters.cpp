@@ -60,6 +60,12 @@ struct Busy : Split
         });
     }
 
+    /// Delays all messages from and to node 0.
+    void setRoundTrip(int ms)
+    {
+        setDelay([ms](int from, int to, const Message &) { return from * to == 0 ? ms / 2 : 0; });
+    }
+
     int writes = 0;
 };
 
@@ -130,6 +136,50 @@ private Q_SLOTS:
             QVERIFY(cluster.areAllBehind());
             QCOMPARE(cluster.faultOfList(0), "");
         }
+    }
+
+    /// A satellite link has this round trip.
+    void farMemberStopsNoBackupOrDeletion()
+    {
+        Busy cluster;
+        QVERIFY(cluster.begin(3));
+        cluster.setRoundTrip(600);
+        cluster.work(4000);
+        for (int i = 0; i < 12; ++i) {
+            QVERIFY(cluster.areAllBehind());
+            QVERIFY(cluster.waitsForWrites(i % 3));
+            QCOMPARE(cluster.faultOfList(i % 3, true), "");
+        }
+    }
+
+    void longRoundTripNeedsAttention()
+    {
+        Busy cluster;
+        QVERIFY(cluster.begin(3));
+        const auto shown = [&cluster] {
+            QByteArray pairs;
+            for (int node = 0; node < 3; ++node) {
+                const auto members = cluster.view(node).members;
+                for (int peer = 0; peer < 3; ++peer) {
+                    const auto row =
+                        std::ranges::find(members, cluster.idOf(peer), &MemberView::id);
+                    if (std::ranges::count(row->problems, ProblemKind::ConnectionSlow,
+                                           &Problem::kind) > 0)
+                        pairs += QByteArray::number(node) + '-' + QByteArray::number(peer) + ' ';
+                }
+            }
+            return pairs.trimmed();
+        };
+        for (const int roundTripMs : {400, 600, 400, 600}) {
+            cluster.setRoundTrip(roundTripMs);
+            cluster.work(roundTripMs == 400 ? 15'000 : 8000);
+            QCOMPARE(shown(), "");
+        }
+        cluster.work(5000);
+        QCOMPARE(shown(), "0-1 0-2 1-0 2-0");
+        cluster.setRoundTrip(0);
+        cluster.work(3000);
+        QCOMPARE(shown(), "");
     }
 
     /// Node 0 misses the acknowledgements, so it calls the healthy members behind.

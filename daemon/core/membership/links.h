@@ -59,6 +59,9 @@ struct Link
     qint64 clockErrorMs = kClockErrorUnknownMs;
     qint64 clockNotedMs = 0; ///< When it was measured.
     std::optional<double> rttMs = {};
+    /// Lists take a peer for silent from this round trip on, see MissingWrites::kSilentMs.
+    static constexpr qint64 kSlowRttMs = 500;
+    std::optional<qint64> slowSinceMs = {}; ///< Every round trip has been slow since then.
     /// Heartbeats in a row with another table hash. A difference from before the link counts at the
     /// first one.
     int tableMismatches = kTableMismatchesMax - 1;
@@ -70,6 +73,11 @@ struct Link
     [[nodiscard]] bool isSilent(qint64 nowMs) const
     {
         return heardMs == 0 || nowMs - heardMs > qint64{last.intervalMs} + 1500;
+    }
+    /// Whether the round trips have been slow for ten seconds, up to the last heartbeat.
+    [[nodiscard]] bool isSlow() const
+    {
+        return slowSinceMs && peerSentAtMs - *slowSinceMs >= 10'000;
     }
     [[nodiscard]] bool isClockOff() const { return std::abs(clockOffsetMs) > kClockOffMsMax; }
     /// Takes a measurement of clockOffsetMs, unless a better one is less than a minute old and

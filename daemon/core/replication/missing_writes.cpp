@@ -69,6 +69,9 @@ void MissingWrites::begin(quint64 id, Wait &wait, const Turn &turn)
         // A peer whose links keep breaking counts as cut off.
         wait.awaited[link->id] = isLost ? m_losses.at(peer).isRepeated : !link->last.hasHints;
         turn.send(link->id, FlushRequest{id});
+        const auto roundTripMs = static_cast<qint64>(link->rttMs.value_or(0));
+        if (demand == Demand::All && roundTripMs <= kRoundTripMsMax)
+            wait.replyMs = std::max(wait.replyMs, kSilentMs + roundTripMs);
     }
 }
 
@@ -114,7 +117,7 @@ std::optional<bool> MissingWrites::resultOf(Wait &wait, qint64 nowMs) const
     // A small gap closes soon. For a large one, the client asks another member.
     if (m_node.gap.lacksWrites(nowMs))
         return nowMs - wait.sinceMs < kSilentMs ? std::nullopt : std::optional(false);
-    if (!wait.awaited.empty() && nowMs - wait.sinceMs < kSilentMs)
+    if (!wait.awaited.empty() && nowMs - wait.sinceMs < wait.replyMs)
         return std::nullopt;
     if (wait.skipsPeer || !wait.awaited.empty()) {
         // If most peers are silent, this node's own connection is probably at fault.

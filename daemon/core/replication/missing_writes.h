@@ -17,7 +17,9 @@ namespace dynakv::core {
 class MissingWrites : Part
 {
 public:
-    static constexpr qint64 kSilentMs = 500;      ///< How long a peer has for its reply.
+    static constexpr qint64 kSilentMs = 500; ///< How long a peer has for its reply.
+    /// Demand::All adds a round trip up to this long. A longer one would use up a listing's time.
+    static constexpr qint64 kRoundTripMsMax = 700;
     static constexpr std::size_t kWaitsMax = 256; ///< Further waits fail at once.
     using Done = std::function<void(bool hasWrites, const Turn &)>;
 
@@ -59,6 +61,7 @@ private:
         Demand demand = Demand::All;
         qint64 deadlineMs = 0;
         qint64 sinceMs = 0;
+        qint64 replyMs = kSilentMs; ///< How long the awaited peers have for their replies.
         /// The links without a reply. True: Demand::Heard may skip that peer.
         std::map<LinkId, bool> awaited = {};
         bool skipsPeer = false;   ///< A lost or silent peer may have writes that this node lacks.
