@@ -79,6 +79,7 @@ LockedCommand::LockedCommand(const Access &access, const LeaseOptions &options,
 
 ExitCode LockedCommand::run()
 {
+    dropBlockedNotes(); // A service manager must see the end of this process, to start it again.
     m_lease.acquire();
     m_loop.exec();
     m_group.passOnInterrupt(m_command);

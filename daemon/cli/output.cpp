@@ -14,6 +14,8 @@ namespace {
 /// The exit code of a program that writes into a closed pipe, such as `dynakv list | head`.
 constexpr int kBrokenPipe = 128 + 13;
 
+bool dropsBlockedNotes = false;
+
 qsizetype widthOf(const QByteArray &text)
 {
     return QString::fromUtf8(text).size();
@@ -36,8 +38,15 @@ console::ExitCode print(const QByteArray &output)
     std::_Exit(static_cast<int>(console::ExitCode::Io));
 }
 
+void dropBlockedNotes()
+{
+    dropsBlockedNotes = true;
+}
+
 void printNote(const QByteArray &text)
 {
+    if (dropsBlockedNotes && console::isBlocked(stderr, 2000))
+        return;
     const QByteArray line = "dynakv: " + safe(text) + '\n';
     std::fwrite(line.constData(), 1, static_cast<std::size_t>(line.size()), stderr);
 }

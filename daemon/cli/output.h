@@ -17,6 +17,8 @@ namespace dynakv::cli {
 console::ExitCode print(const QByteArray &output);
 /// Prints a line to standard error. Escapes it, because it can contain text from a node.
 void printNote(const QByteArray &text);
+/// From now on, printNote() drops its line if standard error stays blocked for two seconds.
+void dropBlockedNotes();
 /// Prints \a why like printNote(), and returns \a code.
 console::ExitCode fail(console::ExitCode code, const QByteArray &why);
 /// The same for an error of a file.

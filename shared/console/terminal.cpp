@@ -67,13 +67,13 @@ bool isTerminal(std::FILE *stream)
 #endif
 }
 
-bool isBlocked([[maybe_unused]] std::FILE *stream)
+bool isBlocked([[maybe_unused]] std::FILE *stream, [[maybe_unused]] int waitMs)
 {
 #ifdef _WIN32
     return false;
 #else
     pollfd output = {::fileno(stream), POLLOUT, 0};
-    return ::poll(&output, 1, 0) == 0;
+    return ::poll(&output, 1, waitMs) <= 0; // A signal ends the wait too.
 #endif
 }
 

@@ -11,8 +11,9 @@ namespace dynakv::console {
 /// Returns whether \a stream is a terminal, where a person reads or types.
 bool isTerminal(std::FILE *stream);
 
-/// Returns whether a write to \a stream would wait for its reader now. Always false on Windows.
-bool isBlocked(std::FILE *stream);
+/// Returns whether a write to \a stream would still wait for its reader after \a waitMs. Always
+/// false on Windows.
+bool isBlocked(std::FILE *stream, int waitMs = 0);
 
 /// Prepares the standard streams. Call it first in main(), before the process opens anything.
 ///

@@ -74,6 +74,7 @@ private Q_SLOTS:
     void unknownOutcomeIsLookedUp();
     void lateWriteOfOwnValueIsRecognised();
     void commandEndsWithoutRenewal();
+    void blockedErrorStreamDoesNotKeepClientAlive();
     void slowClusterGetsMoreTime();
     void lockOutlivesItsNodeButNotItsKey();
 
@@ -323,6 +324,25 @@ void TestLocks::commandEndsWithoutRenewal()
     node.setSilent(true);
     QCOMPARE(codeOf(*holder), 75);
     QVERIFY(holder->readAllStandardError().contains("not renewed in time"));
+}
+
+void TestLocks::blockedErrorStreamDoesNotKeepClientAlive()
+{
+    const QString pipe = m_cluster.directory() + QStringLiteral("/unread");
+    QCOMPARE(QProcess::execute(QStringLiteral("mkfifo"), {pipe}), 0);
+    QFile reader(pipe);
+    QVERIFY(reader.open(QIODevice::ReadWrite));
+    const auto holder = start("lock blocked", address(0), "true");
+    QCOMPARE(codeOf(*holder), 0);
+    QStringList arguments = holder->arguments();
+    arguments.last() = QStringLiteral("yes >&2 & echo started; wait");
+    holder->setStandardErrorFile(pipe);
+    holder->start(holder->program(), arguments);
+    QCOMPARE(nextLine(*holder), "started");
+    QVERIFY(test::waitUntil(
+        [this] { return m_cluster.rest(1).del("/key/blocked?w=quorum").status == 200; },
+        kPatienceMs));
+    QCOMPARE(codeOf(*holder), 75);
 }
 
 void TestLocks::slowClusterGetsMoreTime()
