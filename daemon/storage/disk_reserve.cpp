@@ -115,8 +115,8 @@ QByteArray DiskReserve::whyFull() const
     const auto mib = [](qint64 bytes) { return QByteArray::number(bytes >> 20) + " MiB"; };
     return "the disk is full: " + mib(m_space.free) + " of " + mib(m_space.total) +
            " are free, and the node needs " + mib(liveBytes() + 3 * spareOn(m_space)) +
-           " to compact its data file, plus twice the size of each new value; delete keys or "
-           "free space";
+           " to take values again, plus twice their size; " +
+           (liveBytes() >= (1 << 20) ? "delete keys or free space" : "free space on that disk");
 }
 
 bool DiskReserve::isTight() const

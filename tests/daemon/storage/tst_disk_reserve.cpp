@@ -25,6 +25,7 @@ class TestDiskReserve : public QObject
 private Q_SLOTS:
     void init();
     void valuesLeaveRoomForASecondCopy();
+    void nodeWithoutDataDoesNotAdviseDeleting();
     void fullDiskNeedsAGapToBeFreeAgain();
     void tooLargeValueFillsTheDiskUntilTheNextMeasurement();
     void copiesLeaveRoomForDueCompaction();
@@ -136,6 +137,13 @@ void TestDiskReserve::valuesLeaveRoomForASecondCopy()
     QVERIFY(!m_reserve->refusesCopies());
     measure(0); // Another program has taken the reserve.
     QVERIFY(m_reserve->refusesCopies());
+    QVERIFY(m_reserve->whyFull().contains("delete keys"));
+}
+
+void TestDiskReserve::nodeWithoutDataDoesNotAdviseDeleting()
+{
+    measure(0);
+    QVERIFY(m_reserve->whyFull().endsWith("; free space on that disk"));
 }
 
 void TestDiskReserve::fullDiskNeedsAGapToBeFreeAgain()
