@@ -436,7 +436,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
         addTold(ProblemKind::ConnectionBroken, "does not reach all members that are up");
     if (link != nullptr && link->isSlow())
         addProblem(row, ProblemKind::ConnectionSlow,
-                   "has a round trip of " + QByteArray::number(qRound64(*link->rttMs)) + " ms to " +
+                   "has a round trip of " + QByteArray::number(link->slowRttMs) + " ms to " +
                        m_node.members.self().api.toString() +
                        ", so lists, backups and other requests can fail; check the network");
     // If this node's clock is wrong, those of all others seem to be.

@@ -45,15 +45,11 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
         m_purger.heard(link.theirs->node, heartbeat.holdings);
     heardWatermark(link, heartbeat.holdings.watermark);
     m_node.detector.expectWithin(link.theirs->node, heartbeat.intervalMs, m_now.monoMs);
-    link.peerSentMs = heartbeat.sentMs;
-    link.peerSentAtMs = m_now.monoMs;
     const auto rttMs = roundTripOf(heartbeat, m_now.monoMs);
     if (rttMs)
-        link.rttMs = static_cast<double>(*rttMs);
-    if (rttMs.value_or(0) < Link::kSlowRttMs)
-        link.slowSinceMs.reset();
-    else if (!link.slowSinceMs)
-        link.slowSinceMs = m_now.monoMs;
+        link.noteRoundTrip(*rttMs, m_now.monoMs - link.peerSentAtMs);
+    link.peerSentMs = heartbeat.sentMs;
+    link.peerSentAtMs = m_now.monoMs;
     const qint64 wallMs = std::clamp<qint64>(heartbeat.wallMs, 0, qint64{1} << 48);
     link.noteClock(wallMs + rttMs.value_or(0) / 2 - m_now.wallMs,
                    rttMs ? *rttMs / 2 : Link::kClockErrorUnknownMs, m_now.monoMs);

@@ -170,15 +170,27 @@ private Q_SLOTS:
             }
             return pairs.trimmed();
         };
-        for (const int roundTripMs : {400, 600, 400, 600}) {
+        const auto workWith = [&cluster](int roundTripMs, qint64 ms) {
             cluster.setRoundTrip(roundTripMs);
-            cluster.work(roundTripMs == 400 ? 15'000 : 8000);
-            QCOMPARE(shown(), "");
-        }
-        cluster.work(5000);
+            cluster.work(ms);
+        };
+        workWith(400, 15'000);
+        QCOMPARE(shown(), "");
+        cluster.setPaused(0, true);
+        cluster.run(12'000);
+        cluster.setPaused(0, false);
+        workWith(600, 5000);
+        QCOMPARE(shown(), "");
+        workWith(600, 8000);
         QCOMPARE(shown(), "0-1 0-2 1-0 2-0");
-        cluster.setRoundTrip(0);
-        cluster.work(3000);
+        workWith(0, 40'000);
+        QCOMPARE(shown(), "");
+        for (int round = 0; round < 6; ++round) { // A saturated line is quick at times.
+            workWith(900, 4000);
+            workWith(300, 2000);
+        }
+        QCOMPARE(shown(), "0-1 0-2 1-0 2-0");
+        workWith(0, 12'000);
         QCOMPARE(shown(), "");
     }
 

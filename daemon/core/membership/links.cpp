@@ -6,6 +6,18 @@
 
 namespace dynakv::core {
 
+void Link::noteRoundTrip(qint64 ms, qint64 gapMs)
+{
+    constexpr qint64 kSlowRttMs = 500; // Then lists take the peer for silent, see MissingWrites.
+    constexpr qint64 kGapMsMax = 2500; // One heartbeat after a pause says little about the line.
+    constexpr qint64 kSlowMsMax = 15'000;
+    rttMs = static_cast<double>(ms);
+    const qint64 stepMs = std::min(gapMs, kGapMsMax);
+    if (ms >= kSlowRttMs)
+        slowRttMs = ms;
+    slowMs = std::clamp<qint64>(slowMs + (ms >= kSlowRttMs ? stepMs : -stepMs / 2), 0, kSlowMsMax);
+}
+
 void Link::noteClock(qint64 offsetMs, qint64 errorMs, qint64 nowMs)
 {
     constexpr qint64 kKeptMs = 60'000;

@@ -59,9 +59,8 @@ struct Link
     qint64 clockErrorMs = kClockErrorUnknownMs;
     qint64 clockNotedMs = 0; ///< When it was measured.
     std::optional<double> rttMs = {};
-    /// Lists take a peer for silent from this round trip on, see MissingWrites::kSilentMs.
-    static constexpr qint64 kSlowRttMs = 500;
-    std::optional<qint64> slowSinceMs = {}; ///< Every round trip has been slow since then.
+    qint64 slowRttMs = 0; ///< The last round trip that was too long for lists.
+    qint64 slowMs = 0;    ///< Grows with the time of such round trips, and shrinks with the others.
     /// Heartbeats in a row with another table hash. A difference from before the link counts at the
     /// first one.
     int tableMismatches = kTableMismatchesMax - 1;
@@ -74,11 +73,10 @@ struct Link
     {
         return heardMs == 0 || nowMs - heardMs > qint64{last.intervalMs} + 1500;
     }
-    /// Whether the round trips have been slow for ten seconds, up to the last heartbeat.
-    [[nodiscard]] bool isSlow() const
-    {
-        return slowSinceMs && peerSentAtMs - *slowSinceMs >= 10'000;
-    }
+    /// Whether the round trips have often been too long lately, for ten seconds in all.
+    [[nodiscard]] bool isSlow() const { return slowMs >= 10'000; }
+    /// Takes the round trip of a heartbeat that has arrived \a gapMs after the one before.
+    void noteRoundTrip(qint64 ms, qint64 gapMs);
     [[nodiscard]] bool isClockOff() const { return std::abs(clockOffsetMs) > kClockOffMsMax; }
     /// Takes a measurement of clockOffsetMs, unless a better one is less than a minute old and
     /// agrees with it: on a full line, one direction can take seconds longer than the other.
