@@ -151,7 +151,9 @@ void TestLocks::onlyCommandMayDumpCore()
     const auto client = start("lock dumps", address(0),
                               "echo $(awk '/core file/ {print $5}' /proc/$PPID/limits "
                               "/proc/$$/limits)");
-    QCOMPARE(nextLine(*client), "1 4096");
+    // A sanitizer sets the limit to 0 before the client's main() runs.
+    const QByteArray limits = nextLine(*client);
+    QVERIFY2(limits == "1 4096" || limits == "1 0", limits.constData());
     QCOMPARE(codeOf(*client), 0);
 #endif
 }
