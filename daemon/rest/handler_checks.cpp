@@ -56,8 +56,10 @@ QByteArray allowedKeysText(const security::Rights &rights, bool isWrite)
         return "The token does not allow " + verb + " keys.";
     QByteArrayList shown;
     for (const QByteArray &prefix : prefixes) {
-        if (shown.size() < shownMax)
-            shown += base::api::isPlainText(prefix) ? prefix : prefix.toPercentEncoding();
+        const QByteArray text =
+            base::api::isPlainText(prefix) ? prefix : prefix.toPercentEncoding();
+        if (shown.size() < shownMax && !shown.contains(text))
+            shown += text;
     }
     return "The token allows " + verb + " only keys that begin with " + shown.join(" or ") + ".";
 }

@@ -180,7 +180,7 @@ void TestRights::refusalNamesAllowedKeys()
 {
     HttpRequest request = test::requestFor(Method::Get, "/v1/keys");
     request.rights = std::make_shared<const Rights>(
-        Rights{.readPrefixes = {"a/", "\xFF"}, .writePrefixes = {"b/"}});
+        Rights{.readPrefixes = {"a/", "b/", "\xFF"}, .writePrefixes = {"b/"}});
     QVERIFY(reply(request).body.contains("reading only keys that begin with b/ or a/ or %FF."));
     request.method = Method::Delete;
     QVERIFY(reply(request).body.contains("changing only keys that begin with b/."));
