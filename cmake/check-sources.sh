@@ -81,7 +81,7 @@ without_final_newline() {
 # this check finds out early.
 mutants_that_do_not_apply() {
     local patch
-    for patch in tests/sim/mutants/*.patch; do
+    for patch in tests/*/*/mutants/*.patch; do
         patch -p1 --dry-run -s -f <"$patch" >/dev/null 2>&1 || echo "$patch"
     done
 }
