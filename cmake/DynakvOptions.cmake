@@ -56,8 +56,9 @@ find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     # ccache needs CCACHE_SLOPPINESS and CCACHE_PCH_EXTSUM to store anything that uses a precompiled
     # header. CCACHE_BASEDIR and CCACHE_NOHASHDIR let a second checkout use the cache of the first.
+    # CCACHE_DEPEND saves a run of the preprocessor for each source that is not in the cache.
     set(CMAKE_CXX_COMPILER_LAUNCHER "${CMAKE_COMMAND}" -E env
         CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
-        "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_NOHASHDIR=true CCACHE_PCH_EXTSUM=true
+        "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_NOHASHDIR=true CCACHE_PCH_EXTSUM=true CCACHE_DEPEND=true
         "${CCACHE_PROGRAM}")
 endif()

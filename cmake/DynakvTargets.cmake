@@ -117,3 +117,13 @@ int main(int argc, char **argv)
     set_tests_properties(${ARG_TESTS} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}"
         ENVIRONMENT "QT_QPA_PLATFORM=offscreen;LC_ALL=C.UTF-8;QTEST_FUNCTION_TIMEOUT=3600000")
 endfunction()
+
+# Gives tests the label `slow`, which leaves them to `./test.sh --all` and `.ci/run all`.
+#   dynakv_slow_tests([ALWAYS <tst_names...>] [SANITIZED <tests that are slow only with a sanitizer...>])
+function(dynakv_slow_tests)
+    cmake_parse_arguments(ARG "" "" "ALWAYS;SANITIZED" ${ARGN})
+    if(DYNAKV_SANITIZE)
+        list(APPEND ARG_ALWAYS ${ARG_SANITIZED})
+    endif()
+    set_property(TEST ${ARG_ALWAYS} APPEND PROPERTY LABELS slow)
+endfunction()

@@ -33,7 +33,8 @@ Groups:
                   builds the libraries for it from source packages
   windows-test    Wine and a virtual display, to test it
   contract        Node.js, for the tools that compare the API document with the daemon
-  examples        Go and Prometheus, to check the clients and the files in deploy/
+  clients         Node.js and Go, to test the clients
+  examples        Prometheus and Python's packaging, to check deploy/ and the packages of the clients
 TEXT
 }
 
@@ -48,9 +49,9 @@ packages_of() {
         echo "libabsl-dev libssl-dev libxxhash-dev rapidjson-dev zlib1g-dev"
         ;;
     run) echo "curl" ;;
-    test) echo "curl iproute2 fonts-dejavu-core nginx haproxy python3 libfaketime" ;;
+    test) echo "curl iproute2 fonts-dejavu-core nginx haproxy openssl python3 libfaketime" ;;
     display) echo "xvfb openbox" ;;
-    lint) echo "clang clang-tidy clang-format lld shellcheck git patch" ;;
+    lint) echo "clang libclang-rt-dev clang-tidy clang-format lld shellcheck git patch" ;;
     package) echo "dpkg-dev file git" ;;
     package-checks) echo "desktop-file-utils appstream lintian man-db shellcheck rpm" ;;
     package-test) echo "mmdebstrap systemd-container" ;;
@@ -63,7 +64,8 @@ packages_of() {
     windows-libraries) echo "dpkg-dev make perl python3 xz-utils" ;;
     windows-test) echo "wine wine64 xvfb x11-apps x11-utils imagemagick fonts-dejavu-core procps curl" ;;
     contract) echo "nodejs npm" ;;
-    examples) echo "golang-go prometheus openssl python3-setuptools python3-wheel" ;;
+    clients) echo "golang-go nodejs" ;;
+    examples) echo "prometheus openssl python3-setuptools python3-wheel" ;;
     *)
         echo "install-dependencies: unknown group '$1'" >&2
         usage >&2

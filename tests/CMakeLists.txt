@@ -1,6 +1,7 @@
 # Compile options for tests. They are in a separate library, because they must come after those of
 # dynakv_options.
 add_library(dynakv_test_options INTERFACE)
+target_compile_definitions(dynakv_test_options INTERFACE DYNAKV_SANITIZED=$<BOOL:${DYNAKV_SANITIZE}>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # g++ warns of a class with a member from an anonymous namespace, unless the class is in the main
     # file. Tests are included there (see dynakv_tests()).
@@ -15,7 +16,7 @@ endif()
 # The folders mirror the sources. Each folder lists its own tests. The largest programs come first, so
 # that no processor waits for one of them at the end of the build.
 foreach(folder IN ITEMS
-        support integration gui sim examples
+        support integration gui sim
         daemon/rest daemon/core daemon/cluster daemon/storage daemon/store daemon/http daemon/app daemon/cli
         shared/client shared/transfer shared/console shared/base shared/security shared/text contract bench)
     if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")

@@ -26,7 +26,7 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y git && git config --global safe.directory "$PWD"
       - uses: actions/checkout@v5
-      - run: .ci/run tests packages
+      - run: .ci/run seeds packages
       - run: cmake --preset package && cmake --build --preset package && mkdir dist
       - run: installer/tests/apt_repository.sh
       - name: Make and test the portable archive, and compare two builds

@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Checks the clients, generated clients, deploy/ and the commands in the documents, with the dynakvd and
-# dynakv of the PATH. Installs npm packages in build/examples. `.ci/run examples` builds and calls this.
+# Checks the packages of the clients, generated clients, deploy/ and the commands in the documents, with the
+# dynakvd and dynakv of the PATH. Installs npm packages in build/examples. `.ci/run examples` calls this.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 readonly root=$PWD here=$PWD/tests/examples document=$PWD/resources/api/openapi.json
 
-cmake/install-dependencies.sh test examples
+cmake/install-dependencies.sh test clients examples
 command -v npm >/dev/null || cmake/install-dependencies.sh contract
 mkdir -p build/examples
 cd build/examples
-cp "$here"/{package.json,package-lock.json,typed.mts,manifests.mjs} .
+cp "$here"/{package.json,package-lock.json,typed.mts} "$root/tests/deploy/manifests.mjs" .
 if ! cmp -s package-lock.json installed.json; then
     npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
     cp package-lock.json installed.json
@@ -28,8 +28,6 @@ PYTHONPATH=$(echo python/dist/*.whl) python3 -c 'from dynakv import Client'
 cmp "$root/LICENSE" node_modules/dynakv/LICENSE
 python3 -m zipfile -e python/dist/*.whl python/unpacked
 cmp "$root/LICENSE" "$(find python/unpacked -name LICENSE)"
-(cd "$root/clients/go" && go test .)
-(cd "$here/drivers" && go build -buildvcs=false -o "$root/build/examples/driver")
 
 echo "== generated clients"
 REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true redocly lint --config "$here/redocly.yaml" "$document"
@@ -49,8 +47,8 @@ if sed 's/replicas: 3/replicas: three/' "$root/deploy/kubernetes.yaml" | node ma
 fi
 
 failed=0
-for test in clients deploy documents; do
+for test in deploy/tst_deploy.py docs/tst_documents.py; do
     echo "== $test"
-    python3 "$here/tst_$test.py" || failed=1
+    python3 "$root/tests/$test" || failed=1
 done
 exit "$failed"

@@ -25,6 +25,7 @@ dynakv_tests(window_tests
     TIMEOUT 240)
 # These take longest, so ctest starts them first.
 set_tests_properties(tst_admin_daemons tst_admin_faults tst_admin_jobs tst_admin_memory PROPERTIES COST 1500)
+dynakv_slow_tests(SANITIZED tst_admin_memory tst_admin_numbers tst_folder_model tst_key_model)
 
 qt_add_executable(admin_screenshots admin_screenshots.cpp)
 target_link_libraries(admin_screenshots PRIVATE dynakv_options dynakv_window_driver)

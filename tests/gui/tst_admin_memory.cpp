@@ -24,11 +24,7 @@ using namespace dynakv::test;
 
 namespace {
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr bool kIsSanitized = true;
-#else
-constexpr bool kIsSanitized = false;
-#endif
+constexpr bool kIsSanitized = DYNAKV_SANITIZED;
 
 /// Returns the memory that this process uses now, or 0 if the system does not report it.
 int residentMb()
@@ -122,8 +118,10 @@ void AdminMemoryTest::memoryOfLargeValueIsFreed()
 {
     QFETCH(QByteArray, json);
     QFETCH(bool, isEdited);
-    if (kIsSanitized || residentMb() == 0)
-        QSKIP("memory cannot be measured here");
+    if (kIsSanitized)
+        QSKIP("a sanitizer needs additional memory");
+    if (residentMb() == 0)
+        QSKIP("this system does not report the memory of a process");
     FakeCluster cluster(1);
     cluster.putJson("large", json);
     cluster.putJson("small", "1");

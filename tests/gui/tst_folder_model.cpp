@@ -500,7 +500,7 @@ void FolderModelTest::failedRequestIsRepeatedOnlyByRefresh()
     source.answerAll();
     const int requests = source.requests();
     QCOMPARE(textsIn(model, folder), QByteArrayList{"No answer. Trying again…"});
-    QTest::qWait(10); // The model sends its requests from the event loop.
+    QCoreApplication::processEvents(); // The model sends its requests from the event loop.
     QCOMPARE(source.requests(), requests);
     source.setFailing(false);
     model.refreshVisible(allRows(model));

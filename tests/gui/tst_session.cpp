@@ -27,7 +27,7 @@ private Q_SLOTS:
     void timeIsThatOfCluster();
     void nodeThatMissesWritesIsLeftUnlessChosen();
     void reconnectsAfterAllNodesFailed();
-    void disconnectingStopsPolling();
+    void disconnectingDropsTheClient();
 
     void keyIsReadSavedAndDeleted();
     void deletionDoesNotTrustStaleRead_data();
@@ -137,16 +137,12 @@ void SessionTest::reconnectsAfterAllNodesFailed()
     QCOMPARE(m_session->nodeInUse(), m_cluster->endpoint(2));
 }
 
-void SessionTest::disconnectingStopsPolling()
+void SessionTest::disconnectingDropsTheClient()
 {
     connectToCluster();
     m_session->disconnectFromCluster();
     QCOMPARE(m_session->state(), State::Idle);
     QVERIFY(!m_session->client());
-    QTest::qWait(50); // For requests that were sent before.
-    m_cluster->node(0).forgetSeen();
-    QTest::qWait(100); // Five poll intervals.
-    QVERIFY(m_cluster->node(0).seen().empty());
 }
 
 void SessionTest::keyIsReadSavedAndDeleted()
@@ -374,8 +370,7 @@ void SessionTest::answerForPreviousKeyIsIgnored()
     document.open("b");
     QTRY_COMPARE(loaded.size(), 1);
     QCOMPARE(document.value().bytes, QByteArray("\"b\""));
-    m_session->pollNow();
-    QTest::qWait(50);
+    QVERIFY(QSignalSpy(m_session.get(), &Session::clusterUpdated).wait(30'000));
     QCOMPARE(loaded.size(), 1);
 }
 

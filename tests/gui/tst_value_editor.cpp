@@ -9,6 +9,7 @@
 #include <QClipboard>
 #include <QLineEdit>
 #include <QPushButton>
+#include <QSignalSpy>
 #include <QTableView>
 #include <QTest>
 
@@ -83,7 +84,10 @@ void ValueEditorTest::invalidJsonIsLocatedAndNotSaved()
     QTRY_VERIFY(m_driver->check().startsWith(QStringLiteral("Line 1, column %1:").arg(column)));
     QVERIFY(!m_driver->find<QPushButton>("saveButton").isEnabled());
     m_driver->shortcut(Qt::Key_S);
-    QTest::qWait(100);
+    // A save would have arrived before the answer to this later request.
+    Session &session = m_driver->window().session();
+    session.pollNow();
+    QVERIFY(QSignalSpy(&session, &Session::clusterUpdated).wait(30'000));
     QCOMPARE(m_cluster->find("k")->bytes, QByteArray("1"));
     QCOMPARE(m_driver->editor().json(), text.toUtf8());
     QCOMPARE(m_driver->editor().textCursor().positionInBlock(), column - 1);

@@ -30,9 +30,19 @@ dynakv_tests(integration_tests
     TIMEOUT 300)
 # They take long because they wait a lot, so start them first. Of these, the longest ones.
 set_tests_properties(${tests} PROPERTIES COST 1000)
-set_tests_properties(tst_behind_proxies tst_replaced_machine tst_transfer PROPERTIES COST 2000)
+set_tests_properties(tst_behind_proxies tst_transfer PROPERTIES COST 2000)
 if(NOT DYNAKV_SANITIZE)
     set_tests_properties(tst_memory tst_namespaces tst_write_sessions PROPERTIES COST 2000)
     set_tests_properties(tst_namespaces PROPERTIES TIMEOUT 900)
+    dynakv_slow_tests(ALWAYS tst_memory tst_namespaces tst_write_sessions)
 endif()
 set_tests_properties(tst_behind_proxies tst_kill_loop tst_client_histories PROPERTIES TIMEOUT 900)
+dynakv_slow_tests(ALWAYS tst_behind_proxies tst_host_names)
+
+find_program(DYNAKV_PYTHON python3)
+if(DYNAKV_PYTHON AND CMAKE_SYSTEM_NAME STREQUAL "Linux")
+    add_test(NAME tst_web_pages COMMAND "${DYNAKV_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/tst_web_pages.py")
+    set_tests_properties(tst_web_pages PROPERTIES
+        LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 ENVIRONMENT_MODIFICATION
+        "PATH=path_list_prepend:$<TARGET_FILE_DIR:dynakvd>;PATH=path_list_prepend:$<TARGET_FILE_DIR:dynakv>")
+endif()

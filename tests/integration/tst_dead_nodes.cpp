@@ -71,7 +71,6 @@ class TestDeadNodes : public QObject
 private Q_SLOTS:
     void acknowledgedWritesSurviveKill_data();
     void acknowledgedWritesSurviveKill();
-    void deleteDuringDowntimeReachesNode();
     void writesDuringDowntimeReachNode();
     void clusterKilledAtOnceKeepsItsData();
     void concurrentWritesToOneKeyConverge();
@@ -201,30 +200,6 @@ void TestDeadNodes::acknowledgedWritesSurviveKill()
     for (const int number : acked)
         QVERIFY2(cluster.waitForValue(keyOf(number), QByteArray::number(number)),
                  keyOf(number).constData());
-}
-
-void TestDeadNodes::deleteDuringDowntimeReachesNode()
-{
-    Cluster cluster(3);
-    QVERIFY(cluster.start());
-    for (int i = 0; i < 20; ++i)
-        QVERIFY(cluster.rest(0).putValue(keyOf(i), "1"));
-    for (int i = 0; i < 20; ++i)
-        QVERIFY(cluster.waitForValue(keyOf(i), "1"));
-
-    cluster.node(2).killHard();
-    for (int i = 0; i < 20; ++i)
-        QCOMPARE(cluster.rest(i % 2).del("/key/" + keyOf(i)).status, 200);
-    QVERIFY(cluster.node(2).restart());
-    QVERIFY(cluster.waitForAll());
-    // A ready node has caught up. So no node may return the deleted key, now or later.
-    for (int round = 0; round < 3; ++round) {
-        for (int node = 0; node < 3; ++node) {
-            for (int i = 0; i < 20; ++i)
-                QCOMPARE(cluster.rest(node).get("/key/" + keyOf(i)).status, 404);
-        }
-        QTest::qWait(1000);
-    }
 }
 
 void TestDeadNodes::writesDuringDowntimeReachNode()

@@ -196,10 +196,14 @@ void TestForgottenNode::directoryReturnsAsNewNode()
     QVERIFY(m_cluster->waitForAll());
     QVERIFY(m_cluster->rest(kVictim).nodeId() != m_id);
     QVERIFY(victim().log().contains(aside.toUtf8() + " holds the data of a forgotten node"));
-    QTest::qWait(1500); // Enough time for the node to send old data, if it still had any.
+    const auto isCounted = [&](int node) {
+        return m_cluster->rest(node).get("/key/" + keyOf(4) + "?r=3").status == 200;
+    };
+    QVERIFY(test::waitUntil([&] { return isCounted(0) && isCounted(1) && isCounted(2); }, 30'000));
+    // `r=all` asks the new node too, so it would find old data there.
     for (int node = 0; node < 3; ++node) {
-        QCOMPARE(m_cluster->rest(node).get("/key/alone").status, 404);
-        QCOMPARE(m_cluster->rest(node).get("/key/" + keyOf(3)).status, 404);
+        QCOMPARE(m_cluster->rest(node).get("/key/alone?r=all").status, 404);
+        QCOMPARE(m_cluster->rest(node).get("/key/" + keyOf(3) + "?r=all").status, 404);
         QCOMPARE(m_cluster->rest(node).value(keyOf(4)), QByteArray("4"));
     }
     const HttpAnswer all = m_cluster->rest(1).put("/key/k?w=all", R"({"value":1})");

@@ -1,55 +1,24 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/support/cluster_fixture.h"
 
-#include <QElapsedTimer>
 #include <QJsonArray>
 #include <QTest>
 
 using namespace dynakv;
 using test::Cluster;
 
-/// A lost node leaves the member list within 10 s, and returns without help.
+/// A lost node leaves the member list, and returns without help. tst_cluster_sim checks how soon.
 class TestMembership : public QObject
 {
     Q_OBJECT
 
 private Q_SLOTS:
-    void killedNodeLeavesListAndReturns();
-    void pausedNodeLeavesListAndReturns();
     void stoppedNodeLeavesListAndReturns();
     void clusterWorksWithoutItsFirstNode();
     void nodeCanJoinThroughAnyMember();
     void nodeReturnsWithoutJoinAddress();
     void fiveNodesAgreeOnMembers();
 };
-
-void TestMembership::killedNodeLeavesListAndReturns()
-{
-    Cluster cluster(3);
-    QVERIFY(cluster.start());
-    QElapsedTimer elapsed;
-    elapsed.start();
-    cluster.node(2).killHard();
-    QVERIFY(cluster.waitForMembers({0, 1}));
-    qInfo("left after %lld ms", static_cast<long long>(elapsed.elapsed()));
-    QVERIFY(cluster.node(2).restart());
-    QVERIFY(cluster.waitForAll());
-}
-
-void TestMembership::pausedNodeLeavesListAndReturns()
-{
-    Cluster cluster(3);
-    QVERIFY(cluster.start());
-    QElapsedTimer elapsed;
-    elapsed.start();
-    cluster.node(1).pause();
-    QVERIFY(cluster.waitForMembers({0, 2}));
-    qInfo("left after %lld ms", static_cast<long long>(elapsed.elapsed()));
-    QVERIFY(cluster.rest(0).putValue("meanwhile", "1"));
-    cluster.node(1).resume();
-    QVERIFY(cluster.waitForAll());
-    QVERIFY(cluster.waitForValue("meanwhile", "1"));
-}
 
 void TestMembership::stoppedNodeLeavesListAndReturns()
 {

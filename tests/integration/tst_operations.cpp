@@ -7,8 +7,6 @@
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
-#include <QProcess>
-#include <QStandardPaths>
 #include <QTest>
 
 using namespace dynakv;
@@ -34,7 +32,6 @@ private Q_SLOTS:
     void initTestCase();
     void examplesOfApiDocumentWork();
     void metricsDescribeCluster();
-    void promtoolAcceptsMetrics();
     void keyReplicasShowsAllCopies();
     void logLevelChangesAtRuntime();
     void logLinesHaveRequestId();
@@ -185,23 +182,6 @@ void TestOperations::metricsDescribeCluster()
         QVERIFY(m_cluster->waitForAll());
     }
     QVERIFY(isOlder);
-}
-
-void TestOperations::promtoolAcceptsMetrics()
-{
-    const QString promtool = QStandardPaths::findExecutable(QStringLiteral("promtool"));
-    if (promtool.isEmpty())
-        QSKIP("promtool is not installed (Debian package prometheus)");
-    const HttpAnswer metrics = m_cluster->rest(0).get("/metrics");
-    QCOMPARE(metrics.status, 200);
-    QProcess process;
-    process.start(promtool, {QStringLiteral("check"), QStringLiteral("metrics")});
-    QVERIFY(process.waitForStarted());
-    process.write(metrics.body);
-    process.closeWriteChannel();
-    QVERIFY(process.waitForFinished());
-    const QByteArray output = process.readAllStandardError() + process.readAllStandardOutput();
-    QVERIFY2(process.exitCode() == 0 && output.isEmpty(), output.constData());
 }
 
 void TestOperations::keyReplicasShowsAllCopies()

@@ -7,7 +7,8 @@
 
 using namespace dynakv;
 
-/// Tests a machine that loses its disk and starts again at the same address.
+/// Tests a machine that loses its disk and starts again at the same address. The operator does not
+/// wait for the minute after which it replaces the lost member: tst_replaced_nodes does.
 class TestReplacedMachine : public QObject
 {
     Q_OBJECT
@@ -22,12 +23,17 @@ void TestReplacedMachine::emptyNodeReplacesLostOne()
     QVERIFY(cluster.start());
     QVERIFY(cluster.rest(0).putValue("k", "1"));
     test::DaemonProcess &lost = cluster.node(2);
+    const QByteArray lostId = lost.rest().nodeId();
     lost.killHard();
     QVERIFY(QDir(lost.dataDirectory()).removeRecursively());
     QVERIFY(lost.start({cluster.node(0).address().toString()}));
     QVERIFY(test::waitUntil([&] { return lost.rest().get("/readyz").body.contains("it replaces"); },
                             20'000));
-    QVERIFY(test::waitUntil([&] { return lost.rest().isReady(); }, 120'000));
+    const auto forget = [&] {
+        return cluster.rest(0).begin("POST", "/v1/admin/forget?member=" + lostId).finish().status;
+    };
+    QVERIFY(test::waitUntil([&] { return forget() == 200; }, 30'000));
+    QVERIFY(cluster.waitForAll());
 
     QCOMPARE(lost.rest().value("k"), QByteArray("1"));
     QCOMPARE(cluster.rest(0).put("/key/k?w=all", R"({"value":2})").status, 200);

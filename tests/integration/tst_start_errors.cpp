@@ -194,7 +194,7 @@ void TestStartErrors::readOnlyDataDirectoryIsReported()
 {
 #ifdef Q_OS_UNIX
     if (::geteuid() == 0)
-        QSKIP("root writes everywhere");
+        QSKIP("root can write to every directory");
     const QString path = m_directory->filePath(QStringLiteral("closed"));
     QVERIFY(QDir().mkpath(path));
     QVERIFY(QFile::setPermissions(path, QFile::ReadOwner | QFile::ExeOwner));

@@ -165,7 +165,8 @@ void TestTransfer::exportAndImportKeepEveryByte()
 
     const ExitResult exported = run({"export", "--node", address(*m_from), "--output", "a.ndjson"});
     QVERIFY2(exported.code == 0, exported.err.constData());
-    QTest::qWait(1100); // The import must skip keys that have expired since the export.
+    // The import must skip keys that have expired since the export.
+    QVERIFY(test::waitUntil([&] { return from.get(targetOf("gone")).status == 404; }, 30'000));
     const ExitResult imported =
         run({"import", "a.ndjson", "--node", address(*m_to), "--only-missing"});
     QVERIFY2(imported.code == 0, imported.err.constData());

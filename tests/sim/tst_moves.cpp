@@ -388,7 +388,8 @@ private Q_SLOTS:
 
     void everyReadSeesEveryDefaultWrite()
     {
-        runSeeds(environmentOr("DYNAKV_SIM_SEEDS", 5), 0, false);
+        // Each of these seeds takes long, and without faults they differ little.
+        runSeeds((environmentOr("DYNAKV_SIM_SEEDS", 20) + 3) / 4, 0, false);
         const int failed = m_counts["reads that failed"] + m_counts["writes that failed"];
         QVERIFY(failed * 10'000 < m_counts["reads"] + m_counts["writes"]);
     }

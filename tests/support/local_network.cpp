@@ -154,23 +154,6 @@ void LocalNetwork::join(const std::vector<int> &machines)
         run("ip", words("link set master switch0 dev") << portOf(machine));
 }
 
-// A queue with length 0 drops all packets. Not every kernel has the usual tool for this, netem.
-void LocalNetwork::blockIncoming(int machine)
-{
-    run("tc", words("qdisc replace dev") << portOf(machine) << words("root pfifo limit 0"));
-}
-
-void LocalNetwork::blockOutgoing(int machine)
-{
-    runAt(machine, "tc", words("qdisc replace dev eth0 root pfifo limit 0"));
-}
-
-void LocalNetwork::unblock(int machine)
-{
-    run("tc", words("qdisc replace dev") << portOf(machine) << words("root pfifo limit 1000"));
-    runAt(machine, "tc", words("qdisc replace dev eth0 root pfifo limit 1000"));
-}
-
 /// Sends the packets to a MAC address that does not exist.
 void LocalNetwork::blockFromTo(int from, int to)
 {
@@ -214,9 +197,6 @@ void LocalNetwork::unplug(int) {}
 void LocalNetwork::plug(int) {}
 void LocalNetwork::split(const std::vector<int> &) {}
 void LocalNetwork::join(const std::vector<int> &) {}
-void LocalNetwork::blockIncoming(int) {}
-void LocalNetwork::blockOutgoing(int) {}
-void LocalNetwork::unblock(int) {}
 void LocalNetwork::blockFromTo(int, int) {}
 void LocalNetwork::unblockFromTo(int, int) {}
 void LocalNetwork::setMtu(int, int) {}

@@ -49,11 +49,6 @@ public:
     void split(const std::vector<int> &machines);
     /// Reverts split().
     void join(const std::vector<int> &machines);
-    /// Drops all packets to a machine, or all packets from it.
-    void blockIncoming(int machine);
-    void blockOutgoing(int machine);
-    /// Reverts blockIncoming() and blockOutgoing().
-    void unblock(int machine);
     /// Drops the packets from one machine to another one.
     void blockFromTo(int from, int to);
     void unblockFromTo(int from, int to);

@@ -6,5 +6,5 @@ dynakv_tests(cluster_tests
         tst_send_queue tst_transport tst_write_window
     SOURCES random_messages.h random_messages.cpp raw_peer.h raw_peer.cpp ${mocs}
     LINK dynakv_cluster dynakv_security)
-set_tests_properties(tst_repair_traffic PROPERTIES LABELS "unit;slow")
 set_tests_properties(tst_listing_worker tst_node_service PROPERTIES LABELS "unit;threads")
+dynakv_slow_tests(SANITIZED tst_change_follower tst_persisted_state_codec tst_repair_traffic)

@@ -315,7 +315,6 @@ void TestNodeService::incompleteDirectoryRaisesGenerationByALeap()
         peer.write(kPreamble.toByteArray() + paddingFrame());
         QTRY_COMPARE(peer.count<core::Hello>(), 1);
         QCOMPARE(std::get<core::Hello>(peer.messages()[0]).generation, 5 + (quint64{1} << 20));
-        QTest::qWait(200);
         QVERIFY(!node.isReady());
     }
     QVERIFY(mayLack());

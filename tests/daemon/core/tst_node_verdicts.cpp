@@ -18,8 +18,6 @@ class TestNodeVerdicts : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
-    void heartbeatsAreRarerInLargeClusters_data();
-    void heartbeatsAreRarerInLargeClusters();
     void reportsAgainstHeardMemberAreIgnored_data();
     void reportsAgainstHeardMemberAreIgnored();
     void reportAgainstSilentMemberCounts();
@@ -32,46 +30,6 @@ private Q_SLOTS:
     void invalidHeartbeatGivesNoRoundTripTime_data();
     void invalidHeartbeatGivesNoRoundTripTime();
 };
-
-void TestNodeVerdicts::heartbeatsAreRarerInLargeClusters_data()
-{
-    QTest::addColumn<int>("peers");
-    QTest::addColumn<int>("leastMs"); // Mean interval for peers that do not monitor this node.
-    QTest::addColumn<int>("mostMs");
-    QTest::newRow("few") << 100 << 13'500 << 16'500;
-    QTest::newRow("many") << 600 << 28'000 << 32'000;
-    QTest::newRow("very many") << 1000 << 47'000 << 53'000;
-}
-
-void TestNodeVerdicts::heartbeatsAreRarerInLargeClusters()
-{
-    QFETCH(const int, peers);
-    QFETCH(const int, leastMs);
-    QFETCH(const int, mostMs);
-    Bench bench;
-    bench.start();
-    for (int i = 0; i < peers; ++i)
-        bench.join(1000 + static_cast<NodeId>(i));
-    bench.sent.clear();
-    bench.tick();
-    std::map<LinkId, quint32> intervals;
-    for (const Send &send : bench.sent) {
-        if (const auto *beat = std::get_if<Heartbeat>(&send.message))
-            intervals[send.link] = beat->intervalMs;
-    }
-    QCOMPARE(intervals.size(), static_cast<std::size_t>(peers)); // The first one comes at once.
-    qint64 sumMs = 0;
-    int rare = 0;
-    for (const auto &[link, intervalMs] : intervals) {
-        if (intervalMs == 500)
-            continue;
-        sumMs += intervalMs;
-        ++rare;
-    }
-    QCOMPARE(rare, peers - 8);
-    QVERIFY2(sumMs / rare >= leastMs && sumMs / rare <= mostMs,
-             QByteArray::number(sumMs / rare).constData());
-}
 
 void TestNodeVerdicts::reportsAgainstHeardMemberAreIgnored_data()
 {

@@ -24,3 +24,4 @@ foreach(test tst_conformance tst_rest_limits tst_rest_server tst_tokens)
     set_tests_properties(${test}_tls PROPERTIES
         LABELS unit TIMEOUT 360 ENVIRONMENT "LC_ALL=C.UTF-8;DYNAKV_TEST_TLS=1")
 endforeach()
+dynakv_slow_tests(SANITIZED tst_conformance_tls tst_watch)

@@ -420,10 +420,11 @@ void TestConformance::wholeRequest()
 void TestConformance::byteByByte()
 {
     QFETCH(QByteArray, bytes);
-    if (bytes.size() > 1000)
-        QSKIP("too long to send byte by byte; the system splits it in the other tests anyway");
     RawClient client(m_fixture->server.port());
-    client.sendByteByByte(bytes);
+    constexpr qsizetype kSingleBytesMax = 1000; // More would take too long.
+    client.sendByteByByte(bytes.left(kSingleBytesMax));
+    if (bytes.size() > kSingleBytesMax)
+        client.send(bytes.mid(kSingleBytesMax));
     checkAfter(client);
 }
 

@@ -30,11 +30,7 @@ constexpr char kNoHandshake[] = "the clients would wait for a handshake that doe
 /// TLS, the clients in this process need memory too. A sanitizer keeps freed memory.
 qint64 residentBytes()
 {
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__) ||                               \
-    __has_feature(address_sanitizer)
-    return -1;
-#endif
-    if (test::isEncrypted())
+    if (DYNAKV_SANITIZED || test::isEncrypted())
         return -1;
     QFile file(QStringLiteral("/proc/self/statm"));
     if (!file.open(QIODevice::ReadOnly))

@@ -28,7 +28,7 @@ private:
     }
 
     /// Returns the number of random disk images for each crash. DYNAKV_CRASH_ROUNDS reduces it for
-    /// the sanitizers.
+    /// a quick run.
     static int rounds(int normal)
     {
         bool isGiven = false;

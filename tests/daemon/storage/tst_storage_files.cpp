@@ -463,7 +463,7 @@ private Q_SLOTS:
     /// If the directory seemed to be empty, a start would replace the data file.
     void failedListingIsAnError()
     {
-#if defined(Q_OS_UNIX) && !__has_feature(address_sanitizer)
+#if defined(Q_OS_UNIX) && !DYNAKV_SANITIZED
         base::FileSystem &files = base::realFileSystem();
         const QString directory = QDir::tempPath();
         rlimit before = {};

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Starts real nodes for the tests of this folder. dynakvd and dynakv come from the PATH."""
+"""Starts real nodes for the tests in Python. dynakvd and dynakv come from the PATH."""
 
 import os
 import pathlib
@@ -9,8 +9,7 @@ import tempfile
 import time
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 ADDRESSES = [f"10.0.0.{number}:6660" for number in (1, 2, 3)]
 # Runs a command in a network of its own that has these addresses. All its processes end with it.
 ISOLATED = ["unshare", "--map-root-user", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-ec",
@@ -26,7 +25,7 @@ def main():
     environment["PATH"] += ":/usr/sbin"
     if subprocess.call([*ISOLATED, "true"], env=environment):
         print("skipped: the system does not allow namespaces")
-        sys.exit(77)
+        sys.exit(1 if os.environ.get("CI") == "true" else 77)
     os.execvpe(ISOLATED[0], [*ISOLATED, sys.executable, *sys.argv], environment)
 
 

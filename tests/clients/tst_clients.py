@@ -21,8 +21,10 @@ import threading
 import time
 from unittest import mock
 
-import support
-from support import ADDRESSES, wait_for
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "support"))
+import real_nodes
+from real_nodes import ADDRESSES, wait_for
 
 SERVER_FAILURE, NO_SUCH_NAME = 2, 3  # Response codes of DNS.
 
@@ -624,9 +626,9 @@ class SocketClientTests(ClientTests):
         self.assertIsInstance(errors.get(timeout=60), ConnectionResetError)
 
 
-class Python(SocketClientTests, support.NodeTest):
-    command = [sys.executable, support.HERE / "drivers/driver.py"]
-    module = runpy.run_path(str(support.ROOT / "clients/python/dynakv.py"))
+class Python(SocketClientTests, real_nodes.NodeTest):
+    command = [sys.executable, HERE / "drivers/driver.py"]
+    module = runpy.run_path(str(real_nodes.ROOT / "clients/python/dynakv.py"))
 
     def test_first_error_of_a_name_is_reported(self):
         found = [(socket.AF_INET, socket.SOCK_STREAM, 0, "", (host, 1)) for host in ("127.0.0.1", "192.0.2.1")]
@@ -751,8 +753,8 @@ class ConcurrentClientTests(ClientTests):
         self.assertLess(len(arrived), 400)
 
 
-class JavaScript(ConcurrentClientTests, SocketClientTests, support.NodeTest):
-    command = ["node", "--expose-gc", support.HERE / "drivers/driver.mjs"]
+class JavaScript(ConcurrentClientTests, SocketClientTests, real_nodes.NodeTest):
+    command = ["node", "--expose-gc", HERE / "drivers/driver.mjs"]
 
     def test_write_goes_to_next_node_when_name_is_gone(self):
         self.command = ["env", "STOPPED_CLOCK=1", *self.command]
@@ -804,7 +806,7 @@ class JavaScript(ConcurrentClientTests, SocketClientTests, support.NodeTest):
         self.assertEqual(self.call("snapshot"), {"throw": 1})
 
 
-class JavaScriptWithFetch(ConcurrentClientTests, support.NodeTest):
+class JavaScriptWithFetch(ConcurrentClientTests, real_nodes.NodeTest):
     command = ["env", "USE_FETCH=1", *JavaScript.command]
 
     def test_cache_closes_although_fetch_ignores_abort(self):
@@ -816,8 +818,8 @@ class JavaScriptWithFetch(ConcurrentClientTests, support.NodeTest):
         self.assertEqual(self.driver.returncode, 0)
 
 
-class Go(ConcurrentClientTests, SocketClientTests, support.NodeTest):
-    command = [support.ROOT / "build/examples/driver"]
+class Go(ConcurrentClientTests, SocketClientTests, real_nodes.NodeTest):
+    command = [real_nodes.ROOT / "build/clients/driver"]
 
     def test_deadline_keeps_reason_of_failure(self):
         self.connect("http://127.0.0.1:1")
@@ -829,4 +831,4 @@ class Go(ConcurrentClientTests, SocketClientTests, support.NodeTest):
         wait_for(lambda: self.call("getUntilCancelled", "k"), True)
 
 
-support.main()
+real_nodes.main()

@@ -6,13 +6,16 @@ import http.client
 import pathlib
 import ssl
 import subprocess
+import sys
 
-import support
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "support"))
+import real_nodes
 
 ORIGIN = "https://app.example.org"
 
 
-class WebPages(support.NodeTest):
+class WebPages(real_nodes.NodeTest):
     def start_with_token(self, *options):
         self.start_cluster(*options, size=1)
         self.dynakv("token", "page.access", "--write", "a")
@@ -20,7 +23,7 @@ class WebPages(support.NodeTest):
 
     def ask(self, method, path, body=None, **headers):
         tls = ssl.create_default_context(cafile="page.access")
-        with contextlib.closing(http.client.HTTPSConnection(support.ADDRESSES[0], context=tls)) as connection:
+        with contextlib.closing(http.client.HTTPSConnection(real_nodes.ADDRESSES[0], context=tls)) as connection:
             connection.request(method, path, body, {name.replace("_", "-"): text for name, text in headers.items()})
             answer = connection.getresponse()
             return answer.status, answer.headers, "" if "watch" in path else answer.read().decode()
@@ -36,7 +39,7 @@ class WebPages(support.NodeTest):
         status, headers, _ = self.ask("OPTIONS", "/key/a", Origin=ORIGIN)
         self.assertEqual((status, headers["Access-Control-Allow-Headers"]), (204, "Authorization, *"))
         self.assertEqual(headers["Vary"], "Origin")
-        support.wait_for(lambda: self.from_page(ORIGIN, *put, Authorization=self.token), (200, ORIGIN))
+        real_nodes.wait_for(lambda: self.from_page(ORIGIN, *put, Authorization=self.token), (200, ORIGIN))
         self.assertEqual(self.from_page(ORIGIN, "GET", "/v1/watch?prefix=a", Authorization=self.token), (200, ORIGIN))
         self.assertEqual(self.from_page(ORIGIN, "GET", "/key/b", Authorization=self.token), (403, ORIGIN))
         self.assertEqual(self.from_page(ORIGIN, "GET", "/key/a"), (401, ORIGIN))
@@ -53,7 +56,7 @@ class WebPages(support.NodeTest):
 
     def test_start_page_hides_version_from_strangers(self):
         self.start_with_token()
-        support.wait_for(lambda: "<b>ready</b>" in self.ask("GET", "/", Accept="text/html,*/*")[2])
+        real_nodes.wait_for(lambda: "<b>ready</b>" in self.ask("GET", "/", Accept="text/html,*/*")[2])
         self.assertNotIn("version", self.ask("GET", "/", Accept="text/html")[2])
         self.assertIn("It runs version", self.ask("GET", "/", Accept="text/html", Authorization=self.token)[2])
         self.assertEqual(self.ask("GET", "/")[0], 401)
@@ -61,4 +64,4 @@ class WebPages(support.NodeTest):
         self.assertEqual(self.from_page(ORIGIN, "OPTIONS", "/key/a"), (403, None))
 
 
-support.main()
+real_nodes.main()

@@ -6,13 +6,13 @@
 # passes if the node was always available, answered the other clients quickly and disconnected the slow
 # ones. Needs slowhttptest and curl. Takes about two minutes and uses only the loopback.
 #
-#   tests/door/slowhttptest.sh [BUILD_DIR [PART...]]      build/release head body range read
+#   tests/daemon/http/slowhttptest.sh [BUILD_DIR [PART...]]      build/release head body range read
 #
 # DYNAKV_DOOR_PORT    port of the node (17700)
 # DYNAKV_DOOR_P99_MS  highest allowed p99 latency of the other clients (500)
 set -euo pipefail
 
-cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 build=${1:-build/release}
 shift $(($# < 1 ? $# : 1))
 parts=("$@")

@@ -12,8 +12,11 @@ import re
 import shlex
 import sqlite3
 import subprocess
+import sys
 
-import support
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "support"))
+import real_nodes
 
 # The pages. For each: what must happen before the first block that contains a text, see machine.sh.
 PAGES = {
@@ -88,10 +91,10 @@ def checked(found):
 
 def script_of(page):
     before = dict(PAGES[page])
-    yield f"root={shlex.quote(str(support.ROOT))}"
-    yield '. "$root/tests/examples/machine.sh"; names; cp "$root/clients/python/dynakv.py" .'
+    yield f"root={shlex.quote(str(real_nodes.ROOT))}"
+    yield '. "$root/tests/docs/machine.sh"; names; cp "$root/clients/python/dynakv.py" .'
     blocks = r"^```(\w*)\n(.*?)^```|^((?:\|[^\n]*\n)+)"
-    for language, block, table in re.findall(blocks, (support.ROOT / page).read_text(), re.M | re.S):
+    for language, block, table in re.findall(blocks, (real_nodes.ROOT / page).read_text(), re.M | re.S):
         if reasons := [reason for text, reason in NOT_RUN.items() if text in block + table]:
             print(f"\n  not run, {reasons[0]}: {(block + table).splitlines()[0]:.60}", flush=True)
         elif name := re.match(r"(?:#|//) (\w+\.\w+)\n", block):
@@ -112,17 +115,17 @@ def anchors_of(path):
     return [re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-") for heading in headings]
 
 
-class Documents(support.NodeTest):
+class Documents(real_nodes.NodeTest):
     def check(self, page):
         os.remove("cluster.secret")
-        result = subprocess.run([*support.ISOLATED, "bash", "-c", "\n".join(script_of(page))], text=True, timeout=600,
-                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        result = subprocess.run([*real_nodes.ISOLATED, "bash", "-c", "\n".join(script_of(page))], text=True,
+                                timeout=600, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(result.returncode, 0, result.stdout[-3000:])
 
     def test_links_have_targets(self):
         broken = []
-        for path in [path for pattern in ("*.md", "*/*.md", "docs/*/*.md") for path in support.ROOT.glob(pattern)]:
-            page, text = str(path.relative_to(support.ROOT)), path.read_text()
+        for path in [path for pattern in ("*.md", "*/*.md", "docs/*/*.md") for path in real_nodes.ROOT.glob(pattern)]:
+            page, text = str(path.relative_to(real_nodes.ROOT)), path.read_text()
             if "```sh" in text and page not in PAGES:
                 print(f"\n  not run, {PAGES_NOT_RUN[page]}: {page}", end="", flush=True)
             for name, anchor in re.findall(r'(?:\]\(|src=")([\w./-]*)(?:#([\w-]+))?[)"]', text):
@@ -133,11 +136,11 @@ class Documents(support.NodeTest):
 
     def test_check_needs_exit_code_and_whole_words(self):
         for command, passes in {"echo ok": True, "echo token": False, "echo ok; false": False}.items():
-            script = ["bash", "-c", '. "$0"; prints ok "$1"', support.HERE / "machine.sh", command]
+            script = ["bash", "-c", '. "$0"; prints ok "$1"', HERE / "machine.sh", command]
             self.assertEqual(subprocess.run(script, capture_output=True).returncode == 0, passes, command)
 
     def test_fencing_statement_refuses_old_holder(self):
-        statement = re.search("```sql\n(.*)", (support.ROOT / "docs/locks.md").read_text())[1]
+        statement = re.search("```sql\n(.*)", (real_nodes.ROOT / "docs/locks.md").read_text())[1]
         database = sqlite3.connect(":memory:")
         self.addCleanup(database.close)
         database.execute("CREATE TABLE reports AS SELECT 7 AS id, '' AS body, '' AS token")
@@ -145,10 +148,10 @@ class Documents(support.NodeTest):
         self.assertEqual(changed, [1, 1, 0, 1])
 
     def test_speed_picture_is_current(self):
-        script = support.ROOT / "docs/pictures/speed.py"
+        script = real_nodes.ROOT / "docs/pictures/speed.py"
         self.assertEqual(subprocess.check_output(script), script.with_suffix(".svg").read_bytes())
 
 
 for each in PAGES:
     setattr(Documents, "test_" + re.sub(r"\W", "_", each), lambda self, page=each: self.check(page))
-support.main()
+real_nodes.main()

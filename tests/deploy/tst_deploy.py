@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the files of deploy/, and the generated clients of run.sh, with real nodes."""
+"""Runs the files of deploy/, and the generated clients of tests/examples, with real nodes."""
 
 import csv
 import json
@@ -8,9 +8,12 @@ import pathlib
 import re
 import socket
 import subprocess
+import sys
 
-import support
-from support import wait_for
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "support"))
+import real_nodes
+from real_nodes import wait_for
 
 
 def shell(command):
@@ -19,7 +22,7 @@ def shell(command):
 
 def install(name):
     """Copies a file of deploy/ to the current directory, with shorter times."""
-    text = (support.ROOT / "deploy" / name).read_text()
+    text = (real_nodes.ROOT / "deploy" / name).read_text()
     text = re.sub("/etc/(nginx|haproxy)", os.getcwd(), text)
     text = re.sub(r"(_interval|for): \w+", r"\1: 2s", text)
     pathlib.Path(name).write_text(text)
@@ -31,11 +34,18 @@ def query(expression):
     return [row["metric"] for row in json.loads(answer)["data"]["result"]] if answer else []
 
 
-class Deploy(support.NodeTest):
+class Deploy(real_nodes.NodeTest):
     def test_generated_clients_write_and_read(self):
         self.start("dynakvd", "127.0.0.1:6660", "--log-level", "warning")
         shell("dynakv health --wait 2m")
-        subprocess.check_call(["node", support.ROOT / "build/examples/typed.mjs"])
+        subprocess.check_call(["node", real_nodes.ROOT / "build/examples/typed.mjs"])
+
+    def test_promtool_accepts_metrics(self):
+        self.start("dynakvd", "127.0.0.1:6660", "--log-level", "warning")
+        shell("dynakv health --wait 2m")
+        metrics = shell("curl -sf 127.0.0.1:6660/metrics")
+        self.assertIn("dynakv_keys", metrics)
+        subprocess.run(["promtool", "check", "metrics"], input=metrics, text=True, check=True)
 
     def test_each_query_has_data_and_lost_node_alerts(self):
         nodes = self.start_cluster()
@@ -112,4 +122,4 @@ class Deploy(support.NodeTest):
         self.assertIn('"version"', shell(curl + "/version"))
 
 
-support.main()
+real_nodes.main()

@@ -1,0 +1,26 @@
+# Runs what each change must pass, see docs/testing.md.
+name: checks
+on:
+  push:
+    branches: ["**"]
+  pull_request:
+permissions:
+  contents: read
+concurrency:
+  group: checks-${{ github.ref }}
+  cancel-in-progress: true
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  debian:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    container:
+      image: debian:12
+      options: --privileged --init # The tests make namespaces and mounts.
+    steps:
+      - run: apt-get update && apt-get install -y git && git config --global safe.directory "$PWD"
+      - uses: actions/checkout@v5
+      - run: .ci/run
