@@ -1,4 +1,5 @@
 add_subdirectory(core)
+add_subdirectory(updates)
 add_subdirectory(store)
 add_subdirectory(storage)
 add_subdirectory(cluster)

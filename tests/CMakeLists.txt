@@ -18,7 +18,8 @@ endif()
 foreach(folder IN ITEMS
         support integration gui sim
         daemon/rest daemon/core daemon/cluster daemon/storage daemon/store daemon/http daemon/app daemon/cli
-        shared/client shared/transfer shared/console shared/base shared/security shared/text contract bench)
+        daemon/updates shared/client shared/transfer shared/console shared/base shared/security shared/text
+        contract bench)
     if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")
         if(NOT folder STREQUAL "gui" OR DYNAKV_BUILD_ADMIN)
             add_subdirectory(${folder})

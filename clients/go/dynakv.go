@@ -64,6 +64,7 @@ const (
 var (
 	ErrNotFound       = errors.New("the key does not exist")
 	ErrConflict       = errors.New("a condition did not hold")
+	ErrOutOfBounds    = errors.New("the counter would be outside its bounds")
 	ErrOutcomeUnknown = errors.New("the write may have taken effect, or may still do so")
 )
 
@@ -82,7 +83,7 @@ func (e *Error) Unwrap() error { return e.cause }
 
 func (e *Error) Is(kind error) bool {
 	return kind == ErrNotFound && e.Code == "not_found" || kind == ErrConflict && e.Status == 412 ||
-		kind == ErrOutcomeUnknown && e.Outcome == "unknown"
+		kind == ErrOutOfBounds && e.Code == "out_of_bounds" || kind == ErrOutcomeUnknown && e.Outcome == "unknown"
 }
 
 // Entry is a value with its version. Both are empty for a missing key.
@@ -97,8 +98,13 @@ type Options struct {
 	TTLSeconds int
 	IfVersion  string
 	IfAbsent   bool
+	Min, Max   *int64 // The bounds of the result of Add, see Bound.
+	amount     *int64
 	keepsTTL   bool
 }
+
+// Bound returns a value for Options.Min or Options.Max.
+func Bound(number int64) *int64 { return &number }
 
 // Client uses one node until it fails, then the next one. Set its fields before the first request.
 // After that, goroutines can share it.
@@ -635,13 +641,11 @@ func (c *Client) Get(ctx context.Context, key string, options Options) (Entry, e
 
 // Put stores a value as JSON and returns its version.
 func (c *Client) Put(ctx context.Context, key string, value any, options Options) (string, error) {
-	var body bytes.Buffer
-	encoder := json.NewEncoder(&body)
-	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(map[string]any{"value": value}); err != nil {
+	body, err := encodeJSON(map[string]any{"value": value})
+	if err != nil {
 		return "", err
 	}
-	answer, err := c.keyRequest(ctx, "PUT", key, body.Bytes(), options)
+	answer, err := c.keyRequest(ctx, "PUT", key, body, options)
 	return answer.Version, err
 }
 
@@ -658,6 +662,28 @@ func (c *Client) Touch(ctx context.Context, key string, options Options) (bool, 
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// Add adds to a counter and returns its new value. A missing counter is 0, and only then gets options.TTLSeconds.
+// It fails with ErrOutOfBounds if the result would be below options.Min or above options.Max.
+func (c *Client) Add(ctx context.Context, key string, amount int64, options Options) (sum int64, err error) {
+	options.amount = &amount
+	answer, err := c.keyRequest(ctx, "POST", key, nil, options)
+	if err == nil {
+		err = json.Unmarshal(answer.Value, &sum)
+	}
+	return sum, err
+}
+
+// Merge applies a JSON merge patch (RFC 7396) and returns the result. Without options.TTLSeconds, the expiry stays.
+// It fails with ErrNotFound if the key does not exist.
+func (c *Client) Merge(ctx context.Context, key string, patch any, options Options) (Entry, error) {
+	body, err := encodeJSON(patch)
+	if err != nil {
+		return Entry{}, err
+	}
+	answer, err := c.keyRequest(ctx, "PATCH", key, body, options)
+	return answer.Entry, err
 }
 
 // Update stores and returns change(old value or zero). It starts again if another client wrote in between.
@@ -706,6 +732,14 @@ type row struct {
 	tries   int
 }
 
+func encodeJSON(value any) ([]byte, error) {
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(value)
+	return text.Bytes(), err
+}
+
 // escape avoids "+", which a node does not read as a space.
 func escape(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
 
@@ -737,6 +771,11 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 	} else if o.keepsTTL {
 		query.Set("ttl", "keep")
 	}
+	for name, number := range map[string]*int64{"add": o.amount, "min": o.Min, "max": o.Max} {
+		if number != nil {
+			query.Set(name, fmt.Sprint(*number))
+		}
+	}
 	if o.IfVersion != "" {
 		header["If-Match"] = `"` + o.IfVersion + `"`
 	}
@@ -744,7 +783,9 @@ func (c *Client) keyRequest(ctx context.Context, method, key string, body []byte
 		header["If-None-Match"] = "*"
 	}
 	kind := otherCall
-	if method == "PATCH" {
+	if method == "PATCH" && body != nil {
+		header["Content-Type"] = "application/merge-patch+json"
+	} else if method == "PATCH" {
 		kind = renewal
 	} else if method == "GET" && (o.R == "" || o.R == "1") {
 		kind = plainRead

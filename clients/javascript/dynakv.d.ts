@@ -30,6 +30,8 @@ export class DynaKVError extends Error {
 }
 /** A condition did not hold. Nothing was changed. */
 export class Conflict extends DynaKVError {}
+/** The result of `add` would be outside its bounds. Nothing was changed. */
+export class OutOfBounds extends DynaKVError {}
 /** The write may have taken effect, or may still do so. */
 export class OutcomeUnknown extends DynaKVError {}
 
@@ -50,6 +52,17 @@ export class Client {
   delete(key: string, options?: WriteOptions): Promise<boolean>;
   /** Lets a key expire `ttl` seconds from now. Returns whether it exists. */
   touch(key: string, ttl: number, options?: { ifVersion?: string }): Promise<boolean>;
+  /**
+   * Adds to a counter of 64 bits and returns its new value, as a bigint if a number cannot hold it. A missing counter
+   * is 0, and only then gets `ttl`. Fails with OutOfBounds if the result would be below `min` or above `max`.
+   */
+  add(
+    key: string,
+    amount?: number | bigint,
+    options?: { min?: number | bigint; max?: number | bigint; ttl?: number; ifVersion?: string },
+  ): Promise<number | bigint>;
+  /** Applies a JSON merge patch (RFC 7396). Without `ttl`, the expiry stays. Fails with `not_found` without a value. */
+  merge<T = Json>(key: string, patch: Json | object, options?: { ttl?: number; ifVersion?: string }): Promise<Entry<T>>;
   /** Stores and returns the result of `change`. Starts again if another client wrote in between. */
   update<T = Json>(key: string, change: (old: T | undefined) => T | Promise<T>, options?: { ttl?: number }): Promise<T>;
   list<T = Json>(prefix?: string): Promise<Map<string, Entry<T>>>;

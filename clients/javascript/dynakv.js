@@ -35,6 +35,7 @@ export class DynaKVError extends Error {
   }
 }
 export class Conflict extends DynaKVError {}
+export class OutOfBounds extends DynaKVError {}
 export class OutcomeUnknown extends DynaKVError {}
 
 const sleepUpTo = (ms) => new Promise((resolve) => setTimeout(resolve, (ms * (1 + Math.random())) / 2));
@@ -64,7 +65,7 @@ function errorOf(status, text) {
   const problem = text.startsWith("{") ? JSON.parse(text) : {}; // A proxy may answer with HTML.
   if (!problem.request_id) return new Error(`status ${status} did not come from a node`);
   const Kind = problem.outcome === "unknown" ? OutcomeUnknown : status === 412 ? Conflict : DynaKVError;
-  return new Kind(problem.code, problem.detail, status);
+  return new (problem.code === "out_of_bounds" ? OutOfBounds : Kind)(problem.code, problem.detail, status);
 }
 
 // JSON.stringify would store NaN and Infinity as null, and a Map or a Set as {}.
@@ -72,6 +73,12 @@ function refuseNonJson(_, value) {
   if (value instanceof Map || value instanceof Set) throw new TypeError("JSON has no Map and no Set");
   if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`JSON has no number ${value}`);
   return value;
+}
+
+// JSON.parse would round a counter above 2^53.
+function counterOf(answer) {
+  const digits = /"value": ?(-?\d+)\s*}\s*$/.exec(answer)[1];
+  return Number.isSafeInteger(Number(digits)) ? Number(digits) : BigInt(digits);
 }
 
 function ignoreNotFound(error) {
@@ -413,21 +420,34 @@ export class Client {
 
   async get(key, { r } = {}) {
     const isPlainRead = Number(r ?? 1) === 1;
-    const found = await this.#request("GET", keyTarget(key, { meta: true, r }), {}, undefined, isPlainRead);
+    const found = await this.#request("GET", keyTarget(key, { meta: true, r }), { isPlainRead }).catch(ignoreNotFound);
     return found && entryOf(found);
   }
 
   async put(key, value, { ttl, w, ifVersion, ifAbsent } = {}) {
     const body = JSON.stringify({ value }, refuseNonJson);
-    return (await this.#request("PUT", keyTarget(key, { ttl, w }), conditions(ifVersion, ifAbsent), body)).version;
+    const headers = conditions(ifVersion, ifAbsent);
+    return (await this.#request("PUT", keyTarget(key, { ttl, w }), { headers, body })).version;
   }
 
   async delete(key, { w, ifVersion } = {}) {
-    return (await this.#request("DELETE", keyTarget(key, { w }), conditions(ifVersion))).existed;
+    return (await this.#request("DELETE", keyTarget(key, { w }), { headers: conditions(ifVersion) })).existed;
   }
 
   async touch(key, ttl, { ifVersion } = {}) {
-    return (await this.#request("PATCH", keyTarget(key, { ttl }), conditions(ifVersion))) !== undefined;
+    const request = { headers: conditions(ifVersion), isUrgent: true };
+    return (await this.#request("PATCH", keyTarget(key, { ttl }), request).catch(ignoreNotFound)) !== undefined;
+  }
+
+  async add(key, amount = 1, { min, max, ttl, ifVersion } = {}) {
+    const path = keyTarget(key, { add: amount, min, max, ttl });
+    return this.#request("POST", path, { headers: conditions(ifVersion), parse: counterOf });
+  }
+
+  async merge(key, patch, { ttl, ifVersion } = {}) {
+    const headers = { ...conditions(ifVersion), "Content-Type": "application/merge-patch+json" };
+    const body = JSON.stringify(patch, refuseNonJson);
+    return entryOf(await this.#request("PATCH", keyTarget(key, { ttl }), { headers, body }));
   }
 
   async update(key, change, { ttl } = {}) {
@@ -625,13 +645,13 @@ export class Client {
     }
   }
 
-  #request(method, path, headers, body, isPlainRead) {
+  #request(method, path, { headers = {}, body, isUrgent, isPlainRead, parse = JSON.parse }) {
     const isWrite = method !== "GET";
     return this.#atAnyNode(async (node) => {
       // A browser does not say whether a failed request was sent. So find a dead node with a read.
       if (isWrite && performance.now() - node.answeredMs > TRUST_MS) await join(this.#stream(node, "/livez"));
-      return JSON.parse(await join(this.#stream(node, path, { method, headers, body, isWrite })));
-    }, { isUrgent: method === "PATCH", isPlainRead }).catch(ignoreNotFound);
+      return parse(await join(this.#stream(node, path, { method, headers, body, isWrite })));
+    }, { isUrgent, isPlainRead });
   }
 
   // An urgent attempt is also repeated after an unknown outcome.

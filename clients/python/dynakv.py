@@ -64,6 +64,10 @@ class Conflict(Error):
     """A condition did not hold. Nothing was changed."""
 
 
+class OutOfBounds(Error):
+    """The result of `add` would be outside its bounds. Nothing was changed."""
+
+
 class OutcomeUnknown(Error):
     """The write may have taken effect, or may still do so."""
 
@@ -96,11 +100,17 @@ def _conditions(if_version, if_absent=False):
     return {**headers, "If-None-Match": "*"} if if_absent else headers
 
 
+def _json_bytes(value):
+    return json.dumps(value, allow_nan=False, ensure_ascii=False).encode(errors="backslashreplace")
+
+
 def _error_of(status, body):
     problem = json.loads(body) if body.startswith(b"{") else {}  # A proxy may answer with HTML.
     if "request_id" not in problem:
         raise ValueError(f"status {status} did not come from a node")
     kind = OutcomeUnknown if problem.get("outcome") == "unknown" else Conflict if status == 412 else Error
+    if problem.get("code") == "out_of_bounds":
+        kind = OutOfBounds
     return kind(problem.get("code"), problem.get("detail"), status)
 
 
@@ -394,7 +404,7 @@ class Client:
 
     def put(self, key, value, *, ttl=None, w=None, if_version=None, if_absent=False):
         """Stores a value and returns its version. `ttl` is in seconds."""
-        body = json.dumps({"value": value}, allow_nan=False, ensure_ascii=False).encode(errors="backslashreplace")
+        body = _json_bytes({"value": value})
         return self._request("PUT", _key_target(key, ttl=ttl, w=w), body, _conditions(if_version, if_absent))["version"]
 
     def delete(self, key, *, w=None, if_version=None):
@@ -403,7 +413,27 @@ class Client:
 
     def touch(self, key, ttl, *, if_version=None):
         """Lets a key expire `ttl` seconds from now. Returns whether it exists."""
-        return self._request("PATCH", _key_target(key, ttl=ttl), None, _conditions(if_version)) is not None
+        target = _key_target(key, ttl=ttl)
+        return self._request("PATCH", target, None, _conditions(if_version), is_repeatable=True) is not None
+
+    def add(self, key, amount=1, *, min=None, max=None, ttl=None, if_version=None):
+        """Adds to a counter of 64 bits and returns its new value. A missing counter is 0, and only then gets `ttl`.
+
+        Raises OutOfBounds if the result would be below `min` or above `max`.
+        """
+        target = _key_target(key, add=amount, min=min, max=max, ttl=ttl)
+        return self._request("POST", target, None, _conditions(if_version))["value"]
+
+    def merge(self, key, patch, *, ttl=None, if_version=None):
+        """Applies a JSON merge patch (RFC 7396) and returns the new Entry. Without `ttl`, the expiry stays.
+
+        Raises an Error with the code `not_found` if the key does not exist.
+        """
+        headers = {**_conditions(if_version), "Content-Type": "application/merge-patch+json"}
+        merged = self._request("PATCH", _key_target(key, ttl=ttl), _json_bytes(patch), headers)
+        if merged is None:
+            raise Error("not_found", "There is no value under this key.", 404)
+        return Entry(merged["value"], merged["version"])
 
     def update(self, key, change, *, ttl=None):
         """Stores and returns `change(old value or None)`. Starts again if another client wrote in between."""
@@ -433,9 +463,9 @@ class Client:
         for node in self._nodes:
             node.close_idle()
 
-    def _request(self, method, *request, is_plain_read=False):
+    def _request(self, method, *request, is_repeatable=False, is_plain_read=False):
         body = self._at_any_node(lambda node: self._send(node, method, *request, is_write=method != "GET"),
-                                 is_repeatable=method == "PATCH", is_plain_read=is_plain_read)
+                                 is_repeatable=is_repeatable, is_plain_read=is_plain_read)
         return None if body is None else json.loads(body)
 
     def _at_any_node(self, attempt, is_repeatable=False, is_plain_read=False):

@@ -10,6 +10,7 @@
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/persisted_state_codec.h"
 #include "daemon/store/change_ring.h"
+#include "daemon/updates/functions.h"
 #include "shared/base/monotonic_clock.h"
 #include "shared/base/api/amount_text.h"
 #include "shared/base/task_thread.h"
@@ -224,6 +225,7 @@ std::optional<StartFailure> DaemonApp::startNode()
     config.node.readConcern = m_options.readConcern;
     config.node.memoryBytesMax = m_memoryBytesMax;
     config.node.purgeDelayMs = qint64{m_options.purgeAfterS} * 1000;
+    config.node.functions = updates::functions();
     config.node.programVersion = DYNAKV_VERSION;
     m_node = std::make_unique<cluster::NodeService>(std::move(config), m_table, *m_storage);
     if (const auto started = m_node->start(); !started) {

@@ -34,6 +34,7 @@ dynakv_library(dynakv_cli
         session.h session.cpp
         target.h target.cpp
         transfer_command.h transfer_command.cpp
+        update_commands.cpp
         use_command.cpp
         value_text.h value_text.cpp
         without_glib.h

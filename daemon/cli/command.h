@@ -44,6 +44,8 @@ Command getCommand();    // key_commands.cpp
 Command putCommand();    // key_commands.cpp
 Command deleteCommand(); // delete_command.cpp
 Command editCommand();   // key_commands.cpp
+Command addCommand();    // update_commands.cpp
+Command mergeCommand();  // update_commands.cpp
 Command listCommand();   // list_command.cpp
 Command watchCommand();  // watch_command.cpp
 Command lockCommand();   // lock_commands.cpp

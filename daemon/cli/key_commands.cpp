@@ -279,7 +279,7 @@ Command putCommand()
                          {"put greeting bye --if-version VERSION",
                           "replace a value that nobody has changed"},
                          {"put leader node1 --new", "create a key, but never overwrite it"}},
-            .synonyms = {"set", "write", "store", "add", "create", "update"},
+            .synonyms = {"set", "write", "store", "create", "update"},
             .run = [options](Session &session) { return runPut(session, *options); }};
 }
 

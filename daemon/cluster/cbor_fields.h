@@ -266,7 +266,7 @@ void put(Output &out, const List<V> &list)
     for (const auto &value : list.values) {
         if constexpr (std::same_as<V, const std::vector<QByteArray>>)
             putBytes(out, value);
-        else if constexpr (Number<typename V::value_type>)
+        else if constexpr (std::integral<typename V::value_type>)
             put(out, value);
         else
             writeMap(out, value);
@@ -285,7 +285,7 @@ Fault take(Input &in, List<V> list)
         Fault fault = nullptr;
         if constexpr (std::same_as<V, std::vector<QByteArray>>)
             fault = take(in, Bytes{list.values.emplace_back(), kKeyBytesMax, keyFault});
-        else if constexpr (Number<typename V::value_type>)
+        else if constexpr (std::integral<typename V::value_type>)
             fault = take(in, list.values.emplace_back());
         else
             fault = readMap(in, list.values.emplace_back());

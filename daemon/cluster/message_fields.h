@@ -155,9 +155,8 @@ void describe(Of<core::PushAck> auto &m, auto &&visit)
     visit(1, m.id);
     visit(2, m.isStored);
     visit(3, AtMost{m.durability, core::Durability::Sync});
-    visit(4, m.isOutbid);
-    visit(5, m.replicas);
-    visit(6, List{m.outbidDeletes, core::kPushRecordsMax});
+    visit(4, m.replicas);
+    visit(5, List{m.outbid, core::kPushRecordsMax});
 }
 
 void describe(Of<core::RootsRequest> auto &m, auto &&visit)
@@ -239,9 +238,11 @@ void describe(Of<core::WriteRequest> auto &write, auto &&visit)
     visit(10, write.condition.ifMatch);
     visit(11, write.condition.ifNoneMatch);
     visit(12, write.isForHome);
-    visit(13, write.keepsValue);
+    visit(13, Bytes{write.function, core::kFunctionBytesMax, textFault});
     visit(14, write.asOfClock);
-    visit(15, write.keepsExpiry);
+    visit(15, List{write.arguments, core::kArgumentsMax});
+    visit(16, write.origin);
+    visit(17, write.wantsRecord);
 }
 
 void describe(Of<core::ForwardedWrite> auto &m, auto &&visit)
@@ -254,7 +255,7 @@ void describe(Of<core::ForwardedWrite> auto &m, auto &&visit)
 
 void describe(Of<core::WriteOutcome> auto &outcome, auto &&visit)
 {
-    visit(1, AtMost{outcome.status, core::WriteOutcome::Status::ConditionFailed});
+    visit(1, AtMost{outcome.status, core::WriteOutcome::Status::Rejected});
     visit(2, outcome.version.clock);
     visit(3, outcome.version.writer);
     visit(4, outcome.existed);
@@ -264,6 +265,8 @@ void describe(Of<core::WriteOutcome> auto &outcome, auto &&visit)
     visit(8, AtMost{outcome.replicas, kCountMax});
     visit(9, Text{outcome.detail, kReasonTextMax});
     visit(10, outcome.tag);
+    visit(11, Bytes{outcome.reply, base::limits::kValueBytesMax});
+    visit(12, outcome.records);
 }
 
 void describe(Of<core::ForwardedOutcome> auto &m, auto &&visit)

@@ -32,6 +32,7 @@ dynakv_library(dynakv_core
         state_saver.h state_saver.cpp
         time.h
         turn.h
+        update.h
         version.h version.cpp
         write_condition.h
 
@@ -61,14 +62,13 @@ dynakv_library(dynakv_core
         placement/room.h placement/room.cpp
 
         replication/acceptor.h replication/acceptor.cpp
-        replication/client_deletes.cpp
         replication/client_reads.cpp
         replication/client_requests.h replication/client_requests.cpp
         replication/client_routes.cpp
+        replication/client_updates.cpp
         replication/client_writes.cpp
         replication/clock_round.h replication/clock_round.cpp
         replication/cluster_memory.h replication/cluster_memory.cpp
-        replication/condition_judge.h replication/condition_judge.cpp
         replication/disk_space.h replication/disk_space.cpp
         replication/missing_writes.h replication/missing_writes.cpp
         replication/forwarder.h replication/forwarder.cpp
@@ -79,6 +79,8 @@ dynakv_library(dynakv_core
         replication/quorum_reader.h replication/quorum_reader.cpp
         replication/replica_inquiry.h replication/replica_inquiry.cpp
         replication/replicator.h replication/replicator.cpp
+        replication/update_judge.h replication/update_judge.cpp
+        replication/update_round.h replication/update_round.cpp
 
         repair/anti_entropy.h repair/anti_entropy.cpp
         repair/catch_up.h repair/catch_up.cpp

@@ -9,7 +9,7 @@
 namespace dynakv::core {
 
 /// How many values WriteOutcome::Status has.
-inline constexpr std::size_t kWriteStatuses = 7;
+inline constexpr std::size_t kWriteStatuses = 8;
 
 /// Anti-entropy led by this node.
 struct SyncCounts

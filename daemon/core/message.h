@@ -167,10 +167,9 @@ struct PushAck
     quint64 id = 0;
     bool isStored = false;
     Durability durability = Durability::Sync;
-    bool isOutbid = false; ///< A record is not accepted, see Acceptor.
-    quint32 replicas = 0;  ///< N as the sender knows it.
-    /// Indexes of the tombstones that a renewal of their key may replace.
-    std::vector<quint64> outbidDeletes = {};
+    quint32 replicas = 0; ///< N as the sender knows it.
+    std::vector<quint64> outbid =
+        {}; ///< Indexes of the records that are not accepted, see Acceptor.
     bool operator==(const PushAck &) const = default;
 };
 
@@ -274,7 +273,7 @@ struct ForwardedWrite
 {
     quint64 id = 0;
     std::vector<WriteRequest> writes = {}; ///< As in WriteGroup.
-    /// The home of a single conditional write. Another member passes the write on to it.
+    /// The home of a single update. Another member passes the write on to it.
     NodeId home = kNoHome;
     quint64 clock = 0; ///< The new versions have to be above it.
     bool operator==(const ForwardedWrite &) const = default;

@@ -4,6 +4,7 @@
 #include "daemon/core/effect.h"
 #include "daemon/core/event.h"
 #include "daemon/core/record_source.h"
+#include "daemon/core/update.h"
 #include "daemon/core/time.h"
 
 #include <memory>
@@ -33,6 +34,7 @@ struct NodeConfig
     quint64 seed = 0;     ///< Seed of every random choice. The same seed gives the same run.
     QByteArray zone = {}; ///< Copies of a key go to different zones, if possible. Empty: none.
     int copies = kCopiesDefault; ///< Of each key, until an operator sets the number.
+    UpdateFunctions functions = {};
 };
 
 /// One node of the cluster as a pure state machine. Events and the current time go in, effects come
@@ -41,10 +43,9 @@ struct NodeConfig
 ///
 /// What happens in the cluster, and where to read on:
 /// - **A write** gets a version and is stored here. Then it is pushed to the members of its key.
-/// The
-///   client is answered when enough members have it: Replicator. A conditional write is first
-///   judged by one member, the home of its key: ConditionJudge. A write with `w=quorum` first asks
-///   for the clocks of a majority: ClockRound. The other members' part is in Acceptor.
+///   The client is answered when enough members have it: Replicator. An update is first judged by
+///   one member, the home of its key: UpdateJudge. A write with `w=quorum` first asks for the
+///   clocks of a majority: ClockRound. The other members' part is in Acceptor.
 /// - **A read** is answered from the table, without this class. Only if the client wants several
 ///   members to agree, or this node may lack something, others are asked: QuorumReader.
 /// - **A missed write** leaves a hint and is sent when the member is back: HintedHandoff. Whatever
@@ -71,11 +72,12 @@ struct NodeConfig
 /// - **serves**: answers from its own table, and coordinates writes.
 /// - **stand-in**: the member that coordinates the writes of a node that does not serve yet.
 /// - **merging**: a node that joins with records of its own.
-/// - **home** of a key: the member that judges its conditional writes.
+/// - **update**: a write that depends on the old value, by a condition or a function.
+/// - **home** of a key: the member that judges its updates.
 /// - **standing**: whether a member belongs to N, and whether it is *sound*, so that its answers
 /// count.
-/// - **strong**: a request with a condition, or for a majority. These are linearizable.
-/// - **ballot**: the version that a conditional write will get. Members promise it, as in Paxos.
+/// - **strong**: an update, or a request for a majority. These are linearizable.
+/// - **ballot**: the version that a round of updates will get. Members promise it, as in Paxos.
 /// - **copy**: the record of one member. In Acceptor: one that it stores but has not accepted.
 /// - **promise** for purging: a clock. The node has stored all versions that it made up to there,
 ///   and makes no others.

@@ -14,7 +14,20 @@ namespace {
 
 /// Result of headHashOf() for a JSON value without expiry and context, like most records.
 constexpr quint64 kPlainHeadHash = 0x5F51'D22E'C770'4EE3;
-constexpr qsizetype kTagBytes = 16;
+constexpr qsizetype kVersionBytes = 16;
+
+void appendVersion(QByteArray &bytes, const Version &version)
+{
+    std::array<char, kVersionBytes> encoded;
+    qToLittleEndian(version.clock, encoded.data());
+    qToLittleEndian(version.writer, encoded.data() + 8);
+    bytes.append(encoded.data(), kVersionBytes);
+}
+
+Version versionAt(const char *bytes)
+{
+    return {qFromLittleEndian<quint64>(bytes), qFromLittleEndian<quint64>(bytes + 8)};
+}
 
 /// Returns the hash of all fields except key, version and value.
 quint64 headHashOf(const RecordView &record)
@@ -52,13 +65,21 @@ void Record::setUpdatedAt(qint64 wallMs)
         std::clamp<qint64>(aheadMs / 1000, 0, std::numeric_limits<quint32>::max()));
 }
 
+void Record::setTagAndOrigin(const Version &tag, const Version &origin)
+{
+    context.clear();
+    if (tag != version || origin != tag)
+        appendVersion(context, tag);
+    if (origin != tag)
+        appendVersion(context, origin);
+}
+
 void Record::takeOver(const Version &newVersion)
 {
     const Version tag = tagOf(*this);
-    context.resize(kTagBytes);
-    qToLittleEndian(tag.clock, context.data());
-    qToLittleEndian(tag.writer, context.data() + 8);
+    const Version origin = originOf(*this);
     version = newVersion;
+    setTagAndOrigin(tag, origin);
     isCopy = false;
 }
 
@@ -71,15 +92,21 @@ bool Record::operator==(const Record &other) const
 
 Version tagOf(const RecordView &record)
 {
-    if (record.context.size() != kTagBytes)
-        return record.version;
-    const char *const tag = record.context.data();
-    return {qFromLittleEndian<quint64>(tag), qFromLittleEndian<quint64>(tag + 8)};
+    const qsizetype bytes = record.context.size();
+    return bytes == kVersionBytes || bytes == 2 * kVersionBytes ? versionAt(record.context.data())
+                                                                : record.version;
 }
 
 Version tagOf(const Record &record)
 {
     return tagOf(viewOf(record));
+}
+
+Version originOf(const Record &record)
+{
+    return record.context.size() == 2 * kVersionBytes
+               ? versionAt(record.context.constData() + kVersionBytes)
+               : tagOf(record);
 }
 
 RecordView viewOf(const Record &record)

@@ -20,7 +20,7 @@ struct Record
     Version version = {};
     qint64 expiresAtMs = 0;      ///< Unix ms, 0: never. An expired record counts as a tombstone.
     QByteArray contentType = {}; ///< Empty: `value` is JSON text. Else the value's media type.
-    QByteArray context = {};     ///< Empty, or 16 bytes for tagOf().
+    QByteArray context = {};     ///< See tagOf() and originOf().
     QByteArray value = {};       ///< Empty for a tombstone.
     quint32 aheadS = 0;          ///< See setUpdatedAt().
     /// Whether this node stored the record without accepting it, see Acceptor. Each node has its
@@ -38,7 +38,9 @@ struct Record
     /// Sets the Unix time of the write. The version must be set before. Its clock is for order
     /// only, and can be ahead of real time. The record keeps by how many seconds it is.
     void setUpdatedAt(qint64 wallMs);
-    /// Gives the record a new version. Its tag and the time of its write stay.
+    /// Sets what tagOf() and originOf() return. The version must be set before.
+    void setTagAndOrigin(const Version &tag, const Version &origin);
+    /// Gives the record a new version. Its tag, its origin and the time of its write stay.
     void takeOver(const Version &newVersion);
     bool operator==(const Record &other) const;
 };
@@ -71,6 +73,9 @@ RecordView viewOf(const Record &record);
 /// ETag. It differs from `version` after Record::takeOver().
 Version tagOf(const RecordView &record);
 Version tagOf(const Record &record);
+/// Returns the version of the last plain write in the history of \a record: of the put or delete
+/// without a condition from which all later updates were computed. Zero if there was none.
+Version originOf(const Record &record);
 
 /// Returns when \a record was written, Unix ms. At most a second too late.
 template <typename R>

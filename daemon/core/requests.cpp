@@ -76,6 +76,8 @@ QByteArray toText(WriteOutcome::Status status)
         return "failed";
     case WriteOutcome::Status::ConditionFailed:
         return "condition_failed";
+    case WriteOutcome::Status::Rejected:
+        return "rejected";
     }
     return {};
 }

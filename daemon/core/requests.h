@@ -54,7 +54,8 @@ using ReadConcern = WriteConcern;
 std::optional<WriteConcern> parseWriteConcern(QByteArrayView text);
 std::optional<ReadConcern> parseReadConcern(QByteArrayView text);
 
-/// A client's put or delete. The REST layer has checked its limits.
+/// A client's write. The REST layer has checked its limits. A put or delete without a condition is
+/// a *plain write*. All others are *updates*: the home of the key decides them, see UpdateJudge.
 struct WriteRequest
 {
     using Outcome = struct WriteOutcome;
@@ -64,24 +65,30 @@ struct WriteRequest
     QByteArray contentType = {};
     std::optional<qint64> ttlMs = {};
     WriteConcern concern = {};
-    /// Judged by the home of the key, one write after the other.
     WriteCondition condition = {};
-    /// Whether any write of its batch on this key has a condition. Then all of them go to the home.
+    /// Whether any write of its batch on this key is an update. Then all of them go to the home.
     bool isForHome = false;
     /// Durability at the coordinator, if it differs from that node's mode. The other members use
     /// their own mode.
     std::optional<Durability> durability = {};
     int timeoutMs = 3000;
-    /// Whether only the expiry changes. A client's write needs `condition.ifMatch` then.
-    bool keepsValue = false;
-    /// Clock to use instead of a new one, for deletions by prefix. Only an older record is
-    /// replaced. If the key has a newer one, nothing is written, and the outcome has no version.
-    /// With a condition, it is part of that: the value is older, and was renewed since.
+    /// Name of the UpdateFunction that computes the new value. Empty: this is a put or delete.
+    QByteArray function = {};
+    std::vector<qint64> arguments = {}; ///< For that function. At most kArgumentsMax.
+    /// Clock to use instead of a new one, for deletions by prefix. Only a value with an older tag
+    /// is replaced. Otherwise nothing is written, and the outcome has no version.
     std::optional<quint64> asOfClock = {};
-    /// Whether the value gets the expiry of the one that it replaces. Needs `condition.ifMatch`.
-    bool keepsExpiry = false;
+    /// The version that a plain write has got before it went to its home. The home writes it only
+    /// if it is above originOf() the current record. Not for clients.
+    std::optional<Version> origin = {};
+    bool wantsRecord = false; ///< See WriteOutcome::records. Not for clients.
+
+    [[nodiscard]] bool isUpdate() const { return !function.isEmpty() || !condition.isEmpty(); }
     bool operator==(const WriteRequest &) const = default;
 };
+
+inline constexpr std::size_t kArgumentsMax = 8;
+inline constexpr qsizetype kFunctionBytesMax = 32;
 
 /// Writes that are stored with one append, and sent to each peer in one message, or in a few if
 /// there are more than kGroupWritesMax. Not atomic: each has its own outcome. Those of one key
@@ -109,6 +116,7 @@ struct WriteOutcome
         Failed,          ///< The file could not be written.
         ConditionFailed, ///< `version` and `existed` describe the current value. Nothing was
                          ///< changed.
+        Rejected,        ///< By its UpdateFunction. Nothing was changed.
     };
     Status status = Status::Done;
     Version version = {};
@@ -120,13 +128,19 @@ struct WriteOutcome
     int required = 1;
     int replicas = 1; ///< N, see Placement::replicasOf().
     QByteArray detail = {};
-    std::optional<Version> tag = {}; ///< If set, clients get it instead of `version`, see tagOf().
-    /// A renewal may bring the deleted value back. Only the coordinator knows that.
-    bool isOutbid = false;
+    std::optional<Version> tag = {};  ///< If set, clients get it instead of `version`, see tagOf().
+    QByteArray reply = {};            ///< From the UpdateFunction. Core does not read it.
+    std::vector<Record> records = {}; ///< With `wantsRecord`: the record that the update found.
     bool operator==(const WriteOutcome &) const = default;
 };
 /// Returns the name in snake_case.
 QByteArray toText(WriteOutcome::Status status);
+/// Returns whether a node has refused the write and changed nothing, so that another one may try.
+inline bool isRefusal(WriteOutcome::Status status)
+{
+    using Status = WriteOutcome::Status;
+    return status == Status::NotReady || status == Status::NoSpace || status == Status::ClockOff;
+}
 
 /// The record that one node holds for a key.
 struct ReplicaCopy

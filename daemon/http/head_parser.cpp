@@ -341,7 +341,7 @@ Parse::Fault Parse::expectation()
 Parse::Fault Parse::condition()
 {
     const bool isWrite = m_head.method == Method::Put || m_head.method == Method::Delete ||
-                         m_head.method == Method::Patch;
+                         m_head.method == Method::Patch || m_head.method == Method::Post;
     if (isWrite && m_head.value("if-match").isNull() &&
         !m_head.value("if-unmodified-since").isNull())
         return Refusal{

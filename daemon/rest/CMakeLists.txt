@@ -30,7 +30,7 @@ dynakv_library(dynakv_rest
         router.h router.cpp
         watch_event.h watch_event.cpp
         watch_hub.h watch_hub.cpp
-    LINK dynakv_http dynakv_storage dynakv_store)
+    LINK dynakv_http dynakv_storage dynakv_store dynakv_updates)
 set(resources "${CMAKE_CURRENT_SOURCE_DIR}/../../resources")
 qt_add_resources(dynakv_rest "dynakv_api" PREFIX "/" BASE "${resources}"
     FILES "${resources}/api/openapi.json")

@@ -110,7 +110,7 @@ Answer writesOf(const std::shared_ptr<Batch> &batch, const core::WriteRequest &o
     if (!batch->hasWrites())
         return linesReply(batch->answer({}, core::Readiness::Ready));
     return Pending<core::WriteGroup>{
-        {batch->takeWrites(options)},
+        {batch->takeWrites(options, context.settings.valueBytesMax)},
         [batch, &coordinator = context.coordinator](const auto &outcomes) {
             HttpReply reply =
                 linesReply(batch->answer(outcomes, coordinator.clusterView()->readiness));
@@ -190,12 +190,16 @@ void Batch::linkWrites()
     }
 }
 
-std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &options)
+std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &options,
+                                                  qsizetype valueBytesMax)
 {
-    std::set<QByteArrayView> conditional;
+    std::set<QByteArrayView> updated;
+    qsizetype merges = 0;
     for (const Row &row : m_rows) {
-        if (row.write != kNone && !row.line.condition.isEmpty())
-            conditional.insert(row.line.key);
+        if (row.write != kNone && row.line.isUpdate()) {
+            updated.insert(row.line.key);
+            merges += row.line.op == BatchLine::Op::Merge ? 1 : 0;
+        }
     }
     std::vector<core::WriteRequest> writes;
     writes.reserve(m_writeCount);
@@ -204,14 +208,18 @@ std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &opti
             continue;
         core::WriteRequest &write = writes.emplace_back(options);
         write.key = row.line.key;
-        write.kind = row.line.op == BatchLine::Op::Put ? core::RecordKind::Value
-                                                       : core::RecordKind::Tombstone;
+        write.kind = row.line.op == BatchLine::Op::Delete ? core::RecordKind::Tombstone
+                                                          : core::RecordKind::Value;
         write.value = row.line.value;
         write.contentType = row.line.contentType;
         write.ttlMs = row.line.ttlMs;
         write.condition = row.line.condition;
+        if (row.line.op == BatchLine::Op::Add)
+            updates::makeAddition(write, row.line.addition);
+        else if (row.line.op == BatchLine::Op::Merge) // Their results share the size of an answer.
+            updates::makeMerge(write, valueBytesMax, base::limits::kBatchBytesMax / merges);
         // All lines of a key are handled in one place, which keeps their order.
-        write.isForHome = !conditional.empty() && conditional.contains(row.line.key);
+        write.isForHome = !updated.empty() && updated.contains(row.line.key);
     }
     return writes;
 }
@@ -248,6 +256,8 @@ void Batch::appendRow(QByteArray &json, const Row &row,
     } else if (const auto &outcome = outcomes[row.write]; outcome.status == Status::Done) {
         appendHead(json, row.line.key, 200);
         appendVersion(json, etagOf(outcome));
+        if (!outcome.reply.isEmpty())
+            json.append(",\"value\":").append(text::toJsonLine(outcome.reply));
     } else {
         appendFault(json, row.line.key, failureOf(outcome, readiness));
         if (isUnknown(outcome))
@@ -274,6 +284,7 @@ void Batch::appendRead(QByteArray &json, const Row &row,
         case Status::ClockOff:
         case Status::NoSpace:
         case Status::ConditionFailed:
+        case Status::Rejected:
             continue; // It changed nothing, so the previous write counts.
         case Status::TooFewReplicas:
         case Status::Failed:
@@ -281,10 +292,12 @@ void Batch::appendRead(QByteArray &json, const Row &row,
         case Status::Done:
             break;
         }
-        isThere = write.line.op == BatchLine::Op::Put;
+        isThere = write.line.op != BatchLine::Op::Delete;
         seen.version = outcome.version;
         seen.contentType = write.line.contentType;
-        seen.value = write.line.value;
+        seen.value = write.line.op == BatchLine::Op::Put ? write.line.value : outcome.reply;
+        if (write.line.op == BatchLine::Op::Merge && seen.value.isEmpty())
+            return appendFault(json, row.line.key, tooMuch());
         break;
     }
     if (!isThere)

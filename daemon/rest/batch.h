@@ -28,7 +28,8 @@ public:
     void readAll(const std::function<core::ReadOutcome(const QByteArray &key)> &read,
                  qint64 wallMs);
     /// Returns the writes in the order of their lines, with \a options. Call it once.
-    std::vector<core::WriteRequest> takeWrites(const core::WriteRequest &options);
+    std::vector<core::WriteRequest> takeWrites(const core::WriteRequest &options,
+                                               qsizetype valueBytesMax);
     /// Counts the lines in \a pool, for a batch that has to wait. Returns false if they do not fit.
     [[nodiscard]] bool reserveIn(const std::shared_ptr<core::MemoryPool> &pool);
     /// Counts the values of the gets too. Null before reserveIn().

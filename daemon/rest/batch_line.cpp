@@ -26,11 +26,15 @@ enum Name : quint8 {
     Ttl,
     IfMatch,
     IfNoneMatch,
-    AtLeast
+    AtLeast,
+    Amount,
+    Min,
+    Max,
+    Patch
 };
-constexpr std::array<QByteArrayView, 10> kNames{
-    "op",           "key", "key_b64",  "value",         "value_b64",
-    "content_type", "ttl", "if_match", "if_none_match", "at_least"};
+constexpr std::array<QByteArrayView, 14> kNames{
+    "op",       "key",           "key_b64",  "value",  "value_b64", "content_type", "ttl",
+    "if_match", "if_none_match", "at_least", "amount", "min",       "max",          "patch"};
 
 /// Source text of each member; null if it is missing.
 using Members = std::array<QByteArrayView, kNames.size()>;
@@ -60,6 +64,9 @@ private:
     bool takeAtLeast();
     bool takeRest();
     bool takeValue();
+    bool takeAddition();
+    bool takePatch();
+    bool takeTtl();
 
     [[nodiscard]] bool has(Name name) const { return !m_members[name].isNull(); }
     /// Returns a string member, decoded if \a isBase64. Sets the fault if it is malformed.
@@ -95,7 +102,7 @@ bool LineReader::takeMembers(QByteArrayView text)
     refuse(400, "bad_line",
            "The member " + unknown +
                " is not one of op, key, key_b64, value, value_b64, content_type, "
-               "ttl, if_match, if_none_match, at_least.");
+               "ttl, if_match, if_none_match, at_least, amount, min, max, patch.");
     takeKey();
     return false;
 }
@@ -132,10 +139,11 @@ bool LineReader::takeKey()
 
 bool LineReader::takeOp()
 {
-    static constexpr std::array<QByteArrayView, 3> ops{"\"put\"", "\"get\"", "\"delete\""};
+    static constexpr std::array<QByteArrayView, 5> ops{"\"put\"", "\"get\"", "\"delete\"",
+                                                       "\"add\"", "\"merge\""};
     const auto op = std::ranges::find(ops, m_members[Op]);
     if (op == ops.end())
-        return refuse(400, "bad_line", "The member 'op' must be put, get or delete.");
+        return refuse(400, "bad_line", "The member 'op' must be put, get, delete, add or merge.");
     m_line.op = static_cast<BatchLine::Op>(op - ops.begin());
     return true;
 }
@@ -181,14 +189,25 @@ bool LineReader::takeAtLeast()
 
 bool LineReader::takeRest()
 {
-    if (m_line.op == BatchLine::Op::Put)
-        return takeValue();
-    for (const Name name : {Value, ValueB64, ContentType, Ttl}) {
-        if (has(name))
-            return refuse(400, "bad_line",
-                          "Only a put has a '" + kNames[name].toByteArray() + "'.");
-    }
-    return true;
+    const bool isPut = m_line.op == BatchLine::Op::Put;
+    const bool isAdd = m_line.op == BatchLine::Op::Add;
+    const bool isMerge = m_line.op == BatchLine::Op::Merge;
+    const auto allows = [this](bool isAllowed, const char *who, std::initializer_list<Name> names) {
+        const auto *const name =
+            std::ranges::find_if(names, [this](Name each) { return has(each); });
+        return isAllowed || name == names.end() ||
+               refuse(400, "bad_line",
+                      "Only " + QByteArray(who) + " has '" + kNames[*name].toByteArray() + "'.");
+    };
+    if (!allows(isPut, "a put", {Value, ValueB64, ContentType}) ||
+        !allows(isAdd, "an add", {Amount, Min, Max}) || !allows(isMerge, "a merge", {Patch}) ||
+        !allows(isPut || isAdd || isMerge, "a put, an add or a merge", {Ttl}))
+        return false;
+    if ((isPut && !takeValue()) || (isAdd && !takeAddition()) || (isMerge && !takePatch()))
+        return false;
+    if (m_line.value.size() > m_valueBytesMax)
+        return refuse(413, "too_large", valueTooLargeText(m_valueBytesMax));
+    return takeTtl();
 }
 
 bool LineReader::takeValue()
@@ -209,8 +228,26 @@ bool LineReader::takeValue()
         m_line.value = *std::move(bytes);
         m_line.contentType = *std::move(type);
     }
-    if (m_line.value.size() > m_valueBytesMax)
-        return refuse(413, "too_large", valueTooLargeText(m_valueBytesMax));
+    return true;
+}
+
+bool LineReader::takeAddition()
+{
+    const auto addition = additionFrom("amount", m_members[Amount], m_members[Min], m_members[Max]);
+    if (!addition)
+        return refuse(400, "bad_line", addition.error().message);
+    m_line.addition = *addition;
+    return true;
+}
+
+bool LineReader::takePatch()
+{
+    m_line.value = m_members[Patch].toByteArray();
+    return has(Patch) || refuse(400, "bad_line", "A merge needs a 'patch'.");
+}
+
+bool LineReader::takeTtl()
+{
     if (!has(Ttl))
         return true;
     const auto ttlMs = ttlMsFrom(m_members[Ttl]);

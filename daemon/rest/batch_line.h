@@ -3,6 +3,7 @@
 
 #include "daemon/core/write_condition.h"
 #include "daemon/rest/http_names.h"
+#include "daemon/updates/functions.h"
 
 #include <QByteArray>
 
@@ -13,16 +14,22 @@ namespace dynakv::rest {
 /// One checked line of `POST /v1/batch`: an operation, or the reason why it is refused.
 struct BatchLine
 {
-    enum class Op : quint8 { Put, Get, Delete };
+    enum class Op : quint8 { Put, Get, Delete, Add, Merge };
 
     Op op = Op::Get;
     QByteArray key = {};         ///< 1 to 1024 bytes. Empty if a refused line has no valid key.
-    QByteArray value = {};       ///< The value of a put: the exact JSON text, or raw bytes.
+    QByteArray value = {};       ///< Of a put or a merge: the exact JSON text, or raw bytes.
     QByteArray contentType = {}; ///< The type of raw bytes. Empty for JSON.
     std::optional<qint64> ttlMs = {};
     core::WriteCondition condition = {};
     std::optional<Failure> fault = {};
     std::optional<core::Version> atLeast = {}; ///< For a get: an older record is no answer.
+    updates::Addition addition = {};
+
+    [[nodiscard]] bool isUpdate() const
+    {
+        return op == Op::Add || op == Op::Merge || !condition.isEmpty();
+    }
 };
 
 /// Parses one line, without its line end. A member that is unknown or does not belong to the

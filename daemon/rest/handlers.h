@@ -12,7 +12,8 @@ using Handler = Answer(const HttpRequest &request, const Query &query, const Api
 // Single keys.
 Handler getKey;
 Handler putKey;
-Handler patchKey; ///< Sets a new expiry. The value and its ETag stay.
+Handler patchKey; ///< Merges the body into the value. Without a body, it sets only the expiry.
+Handler postKey;  ///< Adds to a counter.
 Handler deleteKey;
 Handler getKeyReplicas; ///< What each member holds for the key, or why that is unknown.
 /// Returns the key of a request: the rest of the path, percent-decoded once, or `k64`.

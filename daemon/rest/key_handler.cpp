@@ -113,14 +113,6 @@ Answer pending(const HttpRequest &request, core::WriteRequest write, const ApiCo
     return Pending<core::WriteRequest>{std::move(write), std::move(reply)};
 }
 
-HttpReply putOrMissingReply(const QByteArray &key, const core::WriteOutcome &outcome,
-                            core::Readiness readiness)
-{
-    if (outcome.status == core::WriteOutcome::Status::ConditionFailed && !outcome.existed)
-        return problemReply(404, "not_found", "There is no value under this key.");
-    return putReply(key, outcome, readiness);
-}
-
 void addCopy(QJsonObject &object, const core::ReplicaCopy &copy, qint64 wallMs)
 {
     object.insert(QStringLiteral("held"), copy.isHeld);
@@ -256,18 +248,40 @@ Answer patchKey(const HttpRequest &request, const Query &query, const ApiContext
     core::WriteRequest write;
     if (auto refused = readWrite(request, query, context, write))
         return *std::move(refused);
-    if (!request.body.isEmpty())
+    if (!request.body.isEmpty() || bareType(request.contentType) == kMergePatchType) {
+        if (auto refused = readMergeBody(request, query, context.settings.valueBytesMax, write))
+            return *std::move(refused);
+    } else {
+        const auto ttlMs = ttlMsFrom(query.value("ttl").value_or(QByteArray()));
+        if (!ttlMs)
+            return problemReply(400, "bad_ttl", ttlMs.error().message);
+        write.ttlMs = *ttlMs;
+        updates::makeRenewal(write);
+    }
+    return pending(request, std::move(write), context, putReply);
+}
+
+Answer postKey(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    core::WriteRequest write;
+    if (auto refused = readWrite(request, query, context, write))
+        return *std::move(refused);
+    if (!query.has("add"))
         return problemReply(400, "bad_parameter",
-                            "PATCH only sets the expiry. Use PUT to write a value.");
-    const auto ttlMs = ttlMsFrom(query.value("ttl").value_or(QByteArray()));
-    if (!ttlMs)
-        return problemReply(400, "bad_ttl", ttlMs.error().message);
-    write.ttlMs = *ttlMs;
-    write.keepsValue = true;
-    if (write.condition.ifMatch)
-        return pending(request, std::move(write), context, putReply);
-    write.condition.ifMatch = core::VersionSet{true};
-    return pending(request, std::move(write), context, putOrMissingReply);
+                            "POST adds to a counter, as in ?add=1. Use PUT to write a value.");
+    if (auto refused = refusedBody(request))
+        return *std::move(refused);
+    const auto textOf = [&query](const char *name) {
+        const auto text = query.value(name);
+        return text && text->isEmpty() ? QByteArray("") : text.value_or(QByteArray());
+    };
+    const auto addition = additionFrom("add", textOf("add"), textOf("min"), textOf("max"));
+    if (!addition)
+        return problemReply(400, "bad_parameter", addition.error().message);
+    if (auto refused = readTtlParameter(query, write))
+        return *std::move(refused);
+    updates::makeAddition(write, *addition);
+    return pending(request, std::move(write), context, putReply);
 }
 
 Answer deleteKey(const HttpRequest &request, const Query &query, const ApiContext &context)

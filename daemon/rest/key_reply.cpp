@@ -216,6 +216,11 @@ Failure failureOf(const core::WriteOutcome &outcome, core::Readiness readiness)
                 outcome.existed
                     ? "The current value does not match the condition; nothing was changed."
                     : "There is no value under this key; nothing was changed."};
+    case Status::Rejected:
+        return {outcome.reply == "not_found"   ? 404
+                : outcome.reply == "too_large" ? 413
+                                               : 409,
+                outcome.reply, outcome.detail};
     case Status::Failed:
     case Status::Done:
         break;
@@ -242,6 +247,8 @@ HttpReply failureReply(const core::WriteOutcome &outcome, core::Readiness readin
     if (outcome.status == Status::ConditionFailed)
         return conditionFailedReply(outcome.existed ? std::optional(etagOf(outcome)) : std::nullopt,
                                     failure.detail);
+    if (outcome.status == Status::Rejected)
+        return problemReply(failure.status, failure.code, failure.detail);
     if (!isUnknown(outcome))
         return unavailableReply(failure.code, failure.detail);
     QJsonObject unknown{{QLatin1String("outcome"), QLatin1String("unknown")}};
@@ -284,7 +291,12 @@ HttpReply putReply(const QByteArray &key, const core::WriteOutcome &outcome,
     if (outcome.status != Status::Done)
         return failureReply(outcome, readiness);
     const QByteArray version = etagOf(outcome).toString();
-    HttpReply reply = doneReply(bodyOf("{", key, version), outcome);
+    QByteArray body = bodyOf("{", key, version);
+    if (!outcome.reply.isEmpty()) {
+        body.chop(1);
+        body.append(",\"value\":").append(outcome.reply).append('}');
+    }
+    HttpReply reply = doneReply(std::move(body), outcome);
     reply.headers.emplace_back(QByteArrayLiteral("ETag"), '"' + version + '"');
     return reply;
 }

@@ -21,7 +21,8 @@ HttpReply conditionFailedReply(const std::optional<core::Version> &version,
 /// Whether an Accept field asks for bytes instead of JSON.
 bool prefersBytes(QByteArrayView accept);
 
-/// Return the answer for the outcome of a write. \a readiness is that of this node, now.
+/// Return the answer for the outcome of a write. \a readiness is that of this node, now. The
+/// reply of an addition or a merge becomes the member `value`.
 HttpReply putReply(const QByteArray &key, const core::WriteOutcome &outcome,
                    core::Readiness readiness);
 HttpReply deleteReply(const QByteArray &key, const core::WriteOutcome &outcome,

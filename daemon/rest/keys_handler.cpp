@@ -177,15 +177,9 @@ HttpReply deletedReply(qint64 deleted, bool wasBehind)
 }
 
 /// Answers for the first keys, which the request itself has deleted. Leaves the rest to a job.
-HttpReply firstStepReply(std::vector<core::WriteOutcome> outcomes, PrefixDeletions::Order rest,
-                         bool hasMore, const ApiContext &context)
+HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
+                         PrefixDeletions::Order rest, bool hasMore, const ApiContext &context)
 {
-    // A deletion by prefix is not linearizable. So enough copies suffice, even below a promise.
-    for (core::WriteOutcome &each : outcomes) {
-        if (each.status == core::WriteOutcome::Status::TooFewReplicas &&
-            each.acked >= each.required)
-            each.status = core::WriteOutcome::Status::Done;
-    }
     const auto failed = std::ranges::find_if(
         outcomes, [](const auto &each) { return each.status != core::WriteOutcome::Status::Done; });
     const auto held = weakest(outcomes);

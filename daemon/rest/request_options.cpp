@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 
 namespace dynakv::rest {
 namespace {
@@ -54,27 +55,41 @@ HttpReply unsupported(const QByteArray &detail)
     return reply;
 }
 
-/// Reads the time to live from the parameter `ttl` or from \a member, which the body had.
-std::optional<HttpReply> readTtl(const Query &query, const std::optional<QByteArray> &member,
-                                 core::WriteRequest &write)
+std::optional<HttpReply> readTtl(const std::optional<QByteArray> &text, core::WriteRequest &write)
 {
-    const auto parameter = query.value("ttl");
-    if (parameter && member)
-        return problemReply(400, "bad_ttl",
-                            "The time to live is given twice, as a parameter and in the body.");
-    const auto &text = parameter ? parameter : member;
     if (!text)
-        return std::nullopt;
-    write.keepsExpiry = parameter && *parameter == "keep";
-    if (write.keepsExpiry && !write.condition.ifMatch)
-        return problemReply(400, "bad_ttl", "'ttl=keep' needs If-Match, with a version or with *.");
-    if (write.keepsExpiry)
         return std::nullopt;
     const auto ttlMs = ttlMsFrom(*text);
     if (!ttlMs)
         return problemReply(400, "bad_ttl", ttlMs.error().message);
     write.ttlMs = *ttlMs;
     return std::nullopt;
+}
+
+/// Reads the time to live of a PUT from the parameter `ttl` or from \a member, which the body had.
+std::optional<HttpReply> readPutTtl(const Query &query, const std::optional<QByteArray> &member,
+                                    core::WriteRequest &write)
+{
+    const auto parameter = query.value("ttl");
+    if (parameter && member)
+        return problemReply(400, "bad_ttl",
+                            "The time to live is given twice, as a parameter and in the body.");
+    if (!parameter || *parameter != "keep")
+        return readTtl(parameter ? parameter : member, write);
+    if (!write.condition.ifMatch)
+        return problemReply(400, "bad_ttl", "'ttl=keep' needs If-Match, with a version or with *.");
+    updates::makeReplacement(write);
+    return std::nullopt;
+}
+
+std::optional<HttpReply> refusedEncoding(const HttpRequest &request)
+{
+    const QByteArray fault = encodingFault(request);
+    if (fault.isEmpty())
+        return std::nullopt;
+    HttpReply reply = unsupported(fault);
+    reply.headers.emplace_back("Accept-Encoding", "identity");
+    return reply;
 }
 
 } // namespace
@@ -231,11 +246,8 @@ std::optional<HttpReply> readPutBody(const HttpRequest &request, const Query &qu
 {
     if (!request.hasBody)
         return lengthRequiredReply();
-    if (const QByteArray fault = encodingFault(request); !fault.isEmpty()) {
-        HttpReply reply = unsupported(fault);
-        reply.headers.emplace_back("Accept-Encoding", "identity");
-        return reply;
-    }
+    if (auto refused = refusedEncoding(request))
+        return refused;
     const auto raw = query.flag("raw");
     if (!raw)
         return problemReply(400, "bad_parameter", raw.error().message);
@@ -258,7 +270,56 @@ std::optional<HttpReply> readPutBody(const HttpRequest &request, const Query &qu
     }
     if (write.value.size() > valueBytesMax)
         return problemReply(413, "too_large", valueTooLargeText(valueBytesMax));
-    return readTtl(query, ttl, write);
+    return readPutTtl(query, ttl, write);
+}
+
+std::optional<HttpReply> readMergeBody(const HttpRequest &request, const Query &query,
+                                       qsizetype valueBytesMax, core::WriteRequest &write)
+{
+    // The type is required, so that {"value": ...} as for a PUT is not merged by mistake.
+    if (bareType(request.contentType) != kMergePatchType) {
+        HttpReply reply = problemReply(
+            415, "unsupported_type",
+            "PATCH takes a JSON merge patch as application/merge-patch+json. Without a body, it "
+            "sets only the expiry. Use PUT to write a whole value.");
+        reply.headers.emplace_back("Accept", kMergePatchType);
+        reply.headers.emplace_back("Accept-Patch", kMergePatchType);
+        return reply;
+    }
+    if (auto refused = refusedEncoding(request))
+        return refused;
+    if (request.body.size() > valueBytesMax)
+        return problemReply(413, "too_large", valueTooLargeText(valueBytesMax));
+    if (const auto fault = text::findJsonFault(request.body))
+        return problemReply(400, "bad_json", "The patch is invalid. " + toText(*fault) + '.');
+    write.value = request.body;
+    updates::makeMerge(write, valueBytesMax, valueBytesMax);
+    return readTtlParameter(query, write);
+}
+
+std::optional<HttpReply> readTtlParameter(const Query &query, core::WriteRequest &write)
+{
+    return readTtl(query.value("ttl"), write);
+}
+
+base::Result<updates::Addition> additionFrom(const char *amountName, QByteArrayView amount,
+                                             QByteArrayView min, QByteArrayView max)
+{
+    updates::Addition addition;
+    for (const auto &[name, given, number] :
+         {std::tuple(amountName, amount, &addition.amount), std::tuple("min", min, &addition.min),
+          std::tuple("max", max, &addition.max)}) {
+        if (given.isNull() && number != &addition.amount)
+            continue;
+        const auto parsed = text::integerFrom(given);
+        if (!parsed)
+            return {base::ErrorCode::Invalid,
+                    '\'' + QByteArray(name) + "' must be an integer of 64 bits, such as 1 or -5."};
+        *number = *parsed;
+    }
+    if (addition.min > addition.max)
+        return {base::ErrorCode::Invalid, "'min' is greater than 'max'."};
+    return addition;
 }
 
 } // namespace dynakv::rest

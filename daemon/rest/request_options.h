@@ -3,12 +3,15 @@
 
 #include "daemon/rest/api_context.h"
 #include "daemon/rest/query.h"
+#include "daemon/updates/functions.h"
 
 #include <optional>
 
 /// Reads the options and the body of a request. Functions that return an optional answer return the
 /// one that refuses the request, or nothing if it is fine.
 namespace dynakv::rest {
+
+inline constexpr const char *kMergePatchType = "application/merge-patch+json";
 
 /// Parses a list of entity tags, or `*` (RFC 9110, 8.8.3), into versions. A tag that is not one of
 /// our versions matches nothing; a weak tag (`W/`) matches only if \a takesWeak.
@@ -33,6 +36,15 @@ std::optional<HttpReply> readWriteOptions(const Query &query, const ApiContext &
 /// `application/octet-stream` or `?raw`, and JSON otherwise.
 std::optional<HttpReply> readPutBody(const HttpRequest &request, const Query &query,
                                      qsizetype valueBytesMax, core::WriteRequest &write);
+/// Reads a merge patch, and a time to live if there is one, from a PATCH into \a write.
+std::optional<HttpReply> readMergeBody(const HttpRequest &request, const Query &query,
+                                       qsizetype valueBytesMax, core::WriteRequest &write);
+/// Reads the parameter `ttl`, if there is one, into \a write.
+std::optional<HttpReply> readTtlParameter(const Query &query, core::WriteRequest &write);
+/// Converts the numbers of an addition. A bound that is not given is null. \a amountName is for the
+/// error message.
+base::Result<updates::Addition> additionFrom(const char *amountName, QByteArrayView amount,
+                                             QByteArrayView min, QByteArrayView max);
 /// Converts a time to live, from one second to ten years, to milliseconds.
 base::Result<qint64> ttlMsFrom(QByteArrayView seconds);
 QByteArray valueTooLargeText(qsizetype valueBytesMax);

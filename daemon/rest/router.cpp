@@ -15,6 +15,8 @@ namespace {
 constexpr ParameterNames kReadNames{"k64", "raw", "meta", "timeout", "r", "node"};
 constexpr ParameterNames kPutNames{"k64", "raw", "ttl", "w", "durability", "timeout", "node"};
 constexpr ParameterNames kPatchNames{"k64", "w", "durability", "timeout", "ttl", "node"};
+constexpr ParameterNames kPostNames{"k64", "add",        "min",     "max", "ttl",
+                                    "w",   "durability", "timeout", "node"};
 constexpr ParameterNames kDeleteNames{"k64", "w", "durability", "timeout", "node"};
 constexpr ParameterNames kListNames{"prefix",  "delimiter", "from",   "after", "limit",
                                     "reverse", "values",    "search", "node"};
@@ -25,10 +27,12 @@ constexpr std::array kRoutes{
     Route{Method::Get, "/key/{key}", getKey, Need::ReadKey, kReadNames},
     Route{Method::Put, "/key/{key}", putKey, Need::WriteKey, kPutNames},
     Route{Method::Patch, "/key/{key}", patchKey, Need::WriteKey, kPatchNames},
+    Route{Method::Post, "/key/{key}", postKey, Need::WriteKey, kPostNames},
     Route{Method::Delete, "/key/{key}", deleteKey, Need::WriteKey, kDeleteNames},
     Route{Method::Get, "/key", getKey, Need::ReadKey, kReadNames},
     Route{Method::Put, "/key", putKey, Need::WriteKey, kPutNames},
     Route{Method::Patch, "/key", patchKey, Need::WriteKey, kPatchNames},
+    Route{Method::Post, "/key", postKey, Need::WriteKey, kPostNames},
     Route{Method::Delete, "/key", deleteKey, Need::WriteKey, kDeleteNames},
     Route{Method::Get, "/membership", getMembership, Need::AnyToken},
     Route{Method::Get, "/v1/keys", getKeys, Need::ReadPrefix, kListNames},

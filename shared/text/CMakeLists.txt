@@ -6,6 +6,7 @@ dynakv_library(dynakv_text
         chunked_decoder.h chunked_decoder.cpp
         field_text.h field_text.cpp
         json_fault.h json_fault.cpp
+        merge_patch.h merge_patch.cpp
         name_scopes.h
         strict_json.h strict_json.cpp json_string.cpp
         typed_value.h typed_value.cpp

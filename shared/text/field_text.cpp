@@ -73,4 +73,11 @@ std::optional<qint64> decimalFrom(QByteArrayView text)
     return static_cast<qint64>(number);
 }
 
+std::optional<qint64> integerFrom(QByteArrayView text)
+{
+    qint64 number = 0;
+    const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+    return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
+}
+
 } // namespace dynakv::text

@@ -28,5 +28,7 @@ bool isMediaType(QByteArrayView text);
 
 /// Parses a decimal number of at most 18 digits and nothing else.
 std::optional<qint64> decimalFrom(QByteArrayView text);
+/// Parses a decimal number of 64 bits, which may begin with a minus, and nothing else.
+std::optional<qint64> integerFrom(QByteArrayView text);
 
 } // namespace dynakv::text

@@ -33,10 +33,13 @@ constexpr char kNoObject[] = "it must be an object";
 class Handler
 {
 public:
-    Handler(QByteArrayView source, const rapidjson::MemoryStream &stream, int levels)
+    Handler(QByteArrayView source, const rapidjson::MemoryStream &stream, int levels,
+            bool keepsElements)
         : m_source(source)
         , m_stream(stream)
         , m_levels(static_cast<std::size_t>(levels))
+        , m_keptLevels(m_levels)
+        , m_keepsElements(keepsElements)
     {
         m_open.reserve(m_levels + 1);
     }
@@ -52,7 +55,11 @@ public:
     bool EndObject(SizeType) { return close(); }
     bool StartArray()
     {
-        return m_levels > 0 && m_names.depth() == 0 ? refuse(kNoObject, 1) : open();
+        if (m_levels > 0 && m_names.depth() == 0)
+            return refuse(kNoObject, 1);
+        if (!m_keepsElements && isKept())
+            m_keptLevels = m_names.depth(); // Until the array ends.
+        return open();
     }
     bool EndArray(SizeType) { return close(); }
     bool Key(const char *text, SizeType length, bool);
@@ -75,7 +82,7 @@ private:
         return false;
     }
     [[nodiscard]] qsizetype at() const { return static_cast<qsizetype>(m_stream.Tell()); }
-    [[nodiscard]] bool isKept() const { return m_names.depth() <= m_levels; }
+    [[nodiscard]] bool isKept() const { return m_names.depth() <= m_keptLevels; }
     bool isSound(const char *text, SizeType length);
     [[nodiscard]] QByteArray nameFrom(const char *text, qsizetype length) const;
     bool open();
@@ -87,6 +94,8 @@ private:
     QByteArrayView m_source;
     const rapidjson::MemoryStream &m_stream;
     std::size_t m_levels;
+    std::size_t m_keptLevels;
+    bool m_keepsElements;
     NameScopes m_names = {};             ///< Of each open object; arrays have none.
     QByteArray m_name = {};              ///< Of the next value.
     qsizetype m_last = 0;                ///< Where the last name, bracket or value ended.
@@ -123,8 +132,10 @@ bool Handler::open()
 bool Handler::close()
 {
     m_names.close();
-    if (isKept())
+    if (isKept()) {
         end();
+        m_keptLevels = m_levels;
+    }
     return true;
 }
 
@@ -196,10 +207,10 @@ struct Parsed
 };
 
 /// Parses one value and keeps what is in its outer \a levels.
-Parsed parse(QByteArrayView text, int levels)
+Parsed parse(QByteArrayView text, int levels, bool keepsElements = true)
 {
     rapidjson::MemoryStream stream(text.data(), static_cast<size_t>(text.size()));
-    Handler handler(text, stream, levels);
+    Handler handler(text, stream, levels, keepsElements);
     rapidjson::Reader reader;
     constexpr unsigned flags = rapidjson::kParseNumbersAsStringsFlag;
     constexpr unsigned slowFlags = flags | rapidjson::kParseValidateEncodingFlag;
@@ -217,6 +228,17 @@ Parsed parse(QByteArrayView text, int levels)
         return {handler.takeRoot(), {}};
     const auto offset = static_cast<qsizetype>(result.Offset());
     return {{}, Fault{offset, explain(result.Code(), text, offset)}};
+}
+
+base::Result<JsonMember> objectOf(Parsed parsed)
+{
+    if (!parsed.fault && !parsed.root.text.startsWith('{'))
+        parsed.fault = {0, kNoObject};
+    if (parsed.fault)
+        return base::Error{base::ErrorCode::Invalid, parsed.fault->what + " (at byte " +
+                                                         QByteArray::number(parsed.fault->offset) +
+                                                         ')'};
+    return std::move(parsed.root);
 }
 
 base::Error invalidBody(const QByteArray &why)
@@ -248,14 +270,15 @@ QByteArray toText(const JsonFault &fault)
 
 base::Result<std::vector<JsonMember>> parseJsonObject(QByteArrayView text, int levels)
 {
-    Parsed parsed = parse(text, levels);
-    if (!parsed.fault && !parsed.root.text.startsWith('{'))
-        parsed.fault = {0, kNoObject};
-    if (parsed.fault)
-        return base::Error{base::ErrorCode::Invalid, parsed.fault->what + " (at byte " +
-                                                         QByteArray::number(parsed.fault->offset) +
-                                                         ')'};
-    return std::move(parsed.root.parts);
+    auto object = objectOf(parse(text, levels));
+    if (!object)
+        return object.error();
+    return std::move(object->parts);
+}
+
+base::Result<JsonMember> parseJsonMembers(QByteArrayView text, int levels)
+{
+    return objectOf(parse(text, levels, false));
 }
 
 const JsonMember *findMember(const std::vector<JsonMember> &members, QByteArrayView name)

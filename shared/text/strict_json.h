@@ -49,6 +49,8 @@ std::optional<JsonFault> findJsonFault(QByteArrayView text);
 /// Parses one object as strictly. Returns its members and, with more \a levels, also the parts of
 /// the members and so on. The values in the last level may have kJsonDepthMax levels themselves.
 base::Result<std::vector<JsonMember>> parseJsonObject(QByteArrayView text, int levels = 1);
+/// Like parseJsonObject(), but returns the object itself, and keeps no elements of arrays.
+base::Result<JsonMember> parseJsonMembers(QByteArrayView text, int levels);
 /// Returns the member \a name, or null.
 const JsonMember *findMember(const std::vector<JsonMember> &members, QByteArrayView name);
 

@@ -1,7 +1,7 @@
 -- SPDX-License-Identifier: GPL-3.0-or-later
 -- Script for wrk. The first argument selects the requests. Prints one line at the end: requests per second,
 -- p50, p99 and p99.9 in milliseconds, and the number of failed requests.
---   get | paced MS | put [QUERY] | paced-put MS | webdis | etcd | etcd-get | batch LINES
+--   get | paced MS | put [QUERY] | paced-put MS | post | webdis | etcd | etcd-get | etcd-count | batch LINES
 
 wrk.headers["Authorization"] = os.getenv("DYNAKV_BENCH_AUTHORIZATION")
 if (os.getenv("DYNAKV_BENCH_CLOSE") or "") ~= "" then wrk.headers["Connection"] = "close" end
@@ -43,11 +43,29 @@ local function make(kind, i, argument)
   return wrk.format("POST", "/v1/batch", nil, table.concat(body, "\n") .. "\n")
 end
 
+-- A compare-and-swap loop with one request for each attempt: a failed one returns the current version. The key has
+-- been written as often as its version says. Needs one thread for each connection.
+local function count_in_etcd()
+  local key, version = '"key":"' .. base64("counter") .. '"', 0
+  request = function()
+    return wrk.format("POST", "/v3/kv/txn", nil, string.format(
+      '{"compare":[{%s,"target":"VERSION","version":%d}],"success":[{"requestPut":{%s,"value":"%s"}}],' ..
+      '"failure":[{"requestRange":{%s}}]}', key, version, key, base64(tostring(version + 1)), key))
+  end
+  response = function(_, _, body)
+    version = tonumber(body:match('"version":"(%d+)"')) or version + 1
+  end
+end
+
 function init(args)
   local kind = args[1]
   if kind == "paced" then
     local pause = tonumber(args[2])
     delay = function() return pause end
+  elseif kind == "post" then
+    wrk.method, wrk.body = "POST", ""
+  elseif kind == "etcd-count" then
+    count_in_etcd()
   elseif kind ~= "get" then
     if kind == "paced-put" then
       local pause = tonumber(args[2])

@@ -52,6 +52,8 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
             self.wfile.write(b"".join(b"%x\r\n%s\r\n" % (len(chunk), chunk) for chunk in chunks))
 
     def do_POST(self):
+        if self.path.startswith("/key"):
+            return self.do_PATCH()
         gets = [json.loads(line) for line in self.rfile.read(int(self.headers["Content-Length"])).splitlines()]
         self.server.batch_target = self.path
         self.server.batches += 1
@@ -70,6 +72,7 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
             self.answer(*reply)
 
     def do_PATCH(self):
+        self.rfile.read(int(self.headers["Content-Length"] or 0))
         if reply := self.server.replies.pop(0):
             self.answer(*reply)
 
@@ -251,6 +254,13 @@ class ClientTests:
         self.connect_to_script(None, (503, {"outcome": "unknown", "request_id": "1"}), (200, {"version": "v"}))
         self.assertIs(self.call("touch", "k", ttl=60), True)
 
+    def test_add_and_merge_are_repeated_only_after_refusal(self):
+        refused, done = {"code": "not_ready", "request_id": "1"}, (200, {"version": "v", "value": 1})
+        for op, options, result in ("add", {"amount": "1"}, "1"), ("merge", {"value": 1}, [1, "v"]):
+            server = self.connect_to_script((503, refused), done, None, (503, {**refused, "outcome": "unknown"}), done)
+            self.assertEqual([self.call(op, "k", **options) for _ in range(3)], [result, "unknown", "unknown"])
+            self.assertEqual(server.replies, [done])
+
     def test_update_starts_again_after_conflict(self):
         server = self.connect_to_script((412, {"request_id": "1"}), (200, {"version": "c"}))
         self.assertEqual(self.call("increment", "k"), 8)
@@ -412,6 +422,25 @@ class ClientTests:
         self.assertLess(self.write("increment", "app/n"), self.write("increment", "app/n"))
         self.assertEqual(self.write("put", "other", value=1), "forbidden")
         self.assertEqual(self.call("watch", "other"), "forbidden")
+
+    def test_add_counts_exactly_within_bounds(self):
+        self.connect_to_cluster(1)
+        self.assertEqual(self.call("add", "app/n", amount="2", max=2), "2")
+        self.assertEqual(self.call("add", "app/n", amount="1", max=2), "bounds")
+        self.assertEqual(self.call("add", "app/n", amount="-3", min=0), "bounds")
+        self.assertEqual(self.call("add", "app/n", amount=str(2**63 - 3)), str(2**63 - 1))
+        self.assertEqual(self.call("add", "app/n", amount="1"), "overflow")
+        self.assertEqual(self.call("add", "app/short", amount="-1", ttl=1), "-1")
+        wait_for(lambda: self.call("get", "app/short"), None)
+
+    def test_merge_changes_only_named_members(self):
+        self.connect_to_cluster(1)
+        self.assertEqual(self.call("merge", "app/u", value={"a": 1}), "not_found")
+        old = self.write("put", "app/u", value={"a": 1, "b": {"c": 2}, "d": 3})
+        merged = self.call("merge", "app/u", value={"a": None, "b": {"é": "<"}}, ifVersion=old)
+        self.assertEqual(merged[0], {"b": {"c": 2, "é": "<"}, "d": 3})
+        self.assertEqual(self.call("get", "app/u"), merged)
+        self.assertEqual(self.call("merge", "app/u", value={}, ifVersion=old), "conflict")
 
     def test_touch_sets_expiry(self):
         self.connect_to_cluster(1)

@@ -22,6 +22,7 @@ using test::Validated;
 namespace {
 
 constexpr const char *kJson = "Content-Type: application/json\r\n";
+constexpr const char *kMergePatch = "Content-Type: application/merge-patch+json\r\n";
 constexpr const char *kBytes = "Content-Type: application/octet-stream\r\n";
 constexpr const char *kLines = "Content-Type: application/x-ndjson\r\n";
 
@@ -343,6 +344,14 @@ void TestContract::valuesPass()
         expect(404, "PATCH", with(target, "ttl=60"));
         expect(412, "PATCH", with(target, "ttl=60"), "If-Match: *\r\n");
         expect(404, "GET", with(target, "raw=true"));
+        expect(412, "POST", with(target, "add=1"), "If-Match: *\r\n");
+        expect(200, "POST", with(target, "add=-1&min=-1&ttl=60"));
+        expect(409, "POST", with(target, "add=-1&min=-1"));
+        expect(200, "PATCH", with(target, "ttl=60"));
+        expect(200, "PATCH", target, kMergePatch, R"({"a":{"b":null}})");
+        expect(413, "PATCH", target, kMergePatch, '"' + QByteArray(1 << 20, 'x') + '"');
+        expect(415, "PATCH", target, kJson, "{}");
+        expect(200, "DELETE", target);
         for (const char *wrong : {"ttl=0", "w=4", "w=most", "timeout=0", "durability=memory",
                                   "raw=perhaps", "ttl=1&ttl=2", "ttl=%25"})
             expect(400, "PUT", with(target, wrong), kJson, R"({"value":1})");
@@ -503,8 +512,8 @@ void TestContract::directRequestsMatchDocument()
     expectDirectly(200, "GET", "/key/%FF");
     expectDirectly(200, "GET", "/v1/keys?prefix=%FF");
     expectDirectly(404, "GET", "/no/such/path");
-    const HttpAnswer refused = expectDirectly(405, "POST", "/key/k", "Content-Length: 0\r\n");
-    QCOMPARE(fieldOf(refused, "allow"), "GET, HEAD, PUT, PATCH, DELETE, OPTIONS");
+    const HttpAnswer refused = expectDirectly(405, "POST", "/v1/keys", "Content-Length: 0\r\n");
+    QCOMPARE(fieldOf(refused, "allow"), "GET, HEAD, DELETE, OPTIONS");
     expectDirectly(204, "OPTIONS", "/v1/keys");
     expectDirectly(411, "PUT", "/key/k");
     expectDirectly(411, "PUT", "/key?k64=aw");
@@ -536,6 +545,7 @@ void TestContract::tooFewReplicasAreReported()
         expect(503, "PUT", with(target, few), kJson, R"({"value":1})");
         expect(503, "GET", with(target, "r=all&timeout=300"));
         expect(503, "DELETE", with(target, few));
+        expect(503, "POST", with(target, "add=1&" + few));
     }
     expectLines("{\"op\":\"put\",\"key\":\"few\",\"value\":1}\n{\"op\":\"get\",\"key\":\"few\"}\n",
                 "?" + few);

@@ -17,6 +17,7 @@ endfunction()
 
 dynakv_fuzzer(fuzz_http_head LINK dynakv_http)
 dynakv_fuzzer(fuzz_json_body LINK dynakv_rest)
+dynakv_fuzzer(fuzz_merge_patch LINK dynakv_text)
 dynakv_fuzzer(fuzz_cursor LINK dynakv_rest)
 dynakv_fuzzer(fuzz_batch LINK dynakv_rest)
 dynakv_fuzzer(fuzz_event_id LINK dynakv_rest)

@@ -34,22 +34,28 @@ void checkLine(const BatchLine &line)
     rest::appendKey(named, line.key);
     require(text::parseJsonObject('{' + named + '}').ok());
     const bool isPut = line.op == BatchLine::Op::Put;
-    require(isPut || (line.value.isEmpty() && !line.ttlMs));
+    const bool isMerge = line.op == BatchLine::Op::Merge;
+    require(isPut || isMerge || line.value.isEmpty());
+    require(isPut || isMerge || line.op == BatchLine::Op::Add || !line.ttlMs);
     require(line.value.size() <= kValueBytesMax);
-    require(!isPut || !line.contentType.isEmpty() ||
+    require(!(isPut || isMerge) || !line.contentType.isEmpty() ||
             text::parsePutBody("{\"value\":" + line.value + '}').ok());
 }
 
 /// Returns an outcome for a write. It depends on \a seed.
 core::WriteOutcome outcomeOf(const core::WriteRequest &write, std::size_t seed)
 {
-    constexpr int kinds = static_cast<int>(core::WriteOutcome::Status::ConditionFailed) + 1;
+    constexpr int kinds = static_cast<int>(core::WriteOutcome::Status::Rejected) + 1;
     core::WriteOutcome outcome;
     outcome.status = static_cast<core::WriteOutcome::Status>(
         (static_cast<std::size_t>(write.key[0]) + seed) % kinds);
     outcome.version = {seed + 1, 1};
     outcome.existed = seed % 2 == 0;
     outcome.detail = "why \"it\" failed\n";
+    if (outcome.status == core::WriteOutcome::Status::Rejected)
+        outcome.reply = "overflow";
+    else if (!write.function.isEmpty())
+        outcome.reply = "1";
     return outcome;
 }
 
@@ -75,15 +81,8 @@ void checkAnswer(const QByteArray &json, const BatchLine &line)
 void checkBatch(const QByteArray &body)
 {
     std::vector<BatchLine> lines;
-    rest::Batch batch([](const QByteArray &key) {
-        std::optional<core::Record> record;
-        if (key.size() % 2 == 0) {
-            record.emplace();
-            record->value = "1";
-        }
-        return record;
-    });
-    std::map<QByteArray, bool> conditional;
+    rest::Batch batch;
+    std::map<QByteArray, bool> isUpdated;
     std::size_t writeCount = 0;
     for (const QByteArray &text : body.split('\n').mid(0, kLinesMax)) {
         const BatchLine &line = lines.emplace_back(rest::parseBatchLine(text, kValueBytesMax));
@@ -92,14 +91,22 @@ void checkBatch(const QByteArray &body)
         if (line.fault || line.op == BatchLine::Op::Get)
             continue;
         ++writeCount;
-        conditional[line.key] |= !line.condition.isEmpty();
+        isUpdated[line.key] |= line.isUpdate();
     }
-    const std::vector<core::WriteRequest> writes = batch.takeWrites({});
+    batch.readAll(
+        [](const QByteArray &key) {
+            core::ReadOutcome outcome;
+            if (key.size() % 2 == 0)
+                outcome.record = core::Record{.key = key, .value = "1"};
+            return outcome;
+        },
+        0);
+    const std::vector<core::WriteRequest> writes = batch.takeWrites({}, kValueBytesMax);
     require(writes.size() == writeCount && batch.hasWrites() == (writeCount != 0));
     std::vector<core::WriteOutcome> outcomes;
     for (const core::WriteRequest &write : writes) {
         // All writes of one key must take the same path, so that they keep their order.
-        require(write.isForHome == conditional[write.key]);
+        require(write.isForHome == isUpdated[write.key]);
         outcomes.push_back(outcomeOf(write, outcomes.size()));
     }
     const QByteArray answer = batch.answer(outcomes, core::Readiness::Ready);

@@ -5,6 +5,7 @@ import itertools
 import json
 import random
 import time
+from bisect import bisect
 from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPException
 from math import inf
@@ -13,6 +14,7 @@ from checker import ABSENT, ANY, Step, first_unexplained
 from hosts import PORT
 
 UNSEEN = "unseen"  # Stands for all values whose version no client has learned.
+COUNTERS = [f"counter{number}" for number in range(5)]
 SHORT_TTL_S = 1
 CLOCK_ERROR_S = 0.1
 
@@ -58,6 +60,8 @@ class Client:
     def send(self, request):
         request.host, connection = random.choice(list(self.connections.items()))
         target = f"/key/{request.key}?timeout=500&{'r' if request.method == 'GET' else 'w'}=quorum"
+        if request.method == "POST":
+            target += "&add=1"
         if request.expires or request.method == "PATCH":
             target += f"&ttl={SHORT_TTL_S if request.expires else 1_000_000}"
         headers = {ANY: {}, ABSENT: {"If-None-Match": "*"}}.get(
@@ -85,7 +89,7 @@ def read_answer(request, answer):
         request.outcome = "done"
         if request.method != "DELETE":
             request.version = answer.headers["ETag"].strip('"')
-        if request.method == "GET":
+        if request.method in ("GET", "POST"):
             request.value = body["value"]
     elif answer.status == 404 and request.method == "GET":
         request.outcome = "done"
@@ -98,8 +102,31 @@ def read_answer(request, answer):
         request.outcome = "unexpected"
 
 
+def counter_violation(requests):
+    """Returns why the increments and reads of one counter are wrong, or None."""
+    additions = [request for request in requests if request.method == "POST"]
+    done = [request for request in additions if request.outcome == "done"]
+    if len({request.value for request in done}) < len(done):
+        return f"two increments of {done[0].key} have the same result"
+    ends = sorted(request.end for request in done)
+    starts = sorted(request.start for request in additions if request.outcome in ("done", "unknown"))
+    answered = sorted((request for request in requests if request.outcome == "done"), key=lambda request: request.end)
+    answer_ends = [request.end for request in answered]
+    values = [0 if request.value == ABSENT else request.value for request in answered]
+    greatest = [0, *itertools.accumulate(values, max)]
+    for request, value in zip(answered, values):
+        # It counts all acknowledged increments and what was seen before, and at most those with an unknown outcome.
+        least = max(bisect(ends, request.start), greatest[bisect(answer_ends, request.start)])
+        least += request.method == "POST"
+        if not least <= value <= bisect(starts, request.end):
+            return f"not from {least} to {bisect(starts, request.end)}: {request}"
+    return None
+
+
 def violation(requests):
     """Returns why the requests of one key are not linearizable, or None."""
+    if requests[0].key in COUNTERS:
+        return counter_violation(requests)
     version_of = {ABSENT: ABSENT}
     for request in requests:
         if request.outcome == "done" and request.method in ("GET", "PUT"):

@@ -17,7 +17,7 @@ from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
 from pathlib import Path
 
 from checker import ABSENT, check_examples
-from clients import Client, Request, random_request, violation
+from clients import COUNTERS, Client, Request, random_request, violation
 from hosts import Host, enter_namespaces, wait_until
 
 CLIENTS = 8
@@ -49,6 +49,9 @@ class Run:
                 request = client.send(random_request(key, versions.get(key, ABSENT)))
                 if request.outcome in ("done", "mismatch"):
                     versions[key] = request.version
+            counter = COUNTERS[newest % len(COUNTERS)]
+            for _ in range(2):
+                client.send(Request(counter, random.choice(["POST", "POST", "POST", "GET"])))
 
     def strike(self, faults):
         """Strikes one host at a time. A host counts as faulty until its node is ready again."""
@@ -99,7 +102,7 @@ class Run:
         violations = list(filter(None, map(violation, by_key.values())))
         problems = list(violations)
         print("faults:", dict(Counter(name for name, _ in self.faults)))
-        for method in ("GET", "PUT", "DELETE", "PATCH"):
+        for method in ("GET", "PUT", "DELETE", "PATCH", "POST"):
             outcomes = Counter(request.outcome for request in self.history if request.method == method)
             print(f"{method}:", dict(outcomes))
             if outcomes["unexpected"]:

@@ -38,7 +38,6 @@ struct MethodRow
     std::array<int, 7> absent; ///< Status for each condition if it does not.
 };
 
-constexpr std::array<int, 7> kNotAllowed{405, 405, 405, 405, 405, 405, 405};
 constexpr std::array<int, 7> kNoContent{204, 204, 204, 204, 204, 204, 204};
 
 constexpr std::array<MethodRow, 7> kMethods{{
@@ -49,7 +48,10 @@ constexpr std::array<MethodRow, 7> kMethods{{
      {200, 200, 412, 200, 412, 200, 412},
      {200, 412, 412, 412, 200, 200, 200}},
     {"DELETE", "", {200, 200, 412, 200, 412, 200, 412}, {200, 412, 412, 412, 200, 200, 200}},
-    {"POST", R"(-d|{"value":"new"})", kNotAllowed, kNotAllowed},
+    {"POST",
+     "-G|-d|add=1",
+     {200, 200, 412, 200, 412, 200, 412},
+     {200, 412, 412, 412, 200, 200, 200}},
     {"PATCH",
      "-G|-d|ttl=3600",
      {200, 200, 412, 200, 412, 200, 412},
@@ -61,6 +63,8 @@ QByteArray afterOf(const QByteArray &method, int status, bool isThere)
 {
     if (status == 200 && method == "PUT")
         return kNew;
+    if (status == 200 && method == "POST")
+        return isThere ? R"({"value":2})" : R"({"value":1})";
     if (status == 200 && method == "DELETE")
         return {};
     return isThere ? kThere : QByteArray();
@@ -73,8 +77,6 @@ QByteArray bodyOf(const QByteArray &method, int status, bool isThere)
         return method == "HEAD" ? "" : isThere ? R"("version":"{version}")" : R"("version":null)";
     case 404:
         return method == "HEAD" ? "" : R"("code":"not_found")";
-    case 405:
-        return R"("code":"method_not_allowed")";
     case 200:
         break;
     default:
@@ -209,6 +211,10 @@ std::vector<CurlCase> refusalCases()
                          "\"code\":\"" + code,
                          {}});
     };
+    row("a value for POST", "POST", R"(-d|{"value":2})", 400, "bad_parameter");
+    row("a patch without its type", "PATCH", R"(-d|{"a":2})", 415, "unsupported_type");
+    row("an addition from another origin", "POST", "-H|Origin: http://example.org", 403, "",
+        "?add=1");
     row("no JSON", "PUT", "-d|hello", 400, "bad_json");
     row("no value", "PUT", "-d|{}", 400, "bad_json");
     row("an unknown member", "PUT", R"(-d|{"value":2,"TTL":1})", 400, "bad_json");

@@ -13,7 +13,7 @@ using test::CurlCase;
 
 namespace {
 
-constexpr char kAllowed[] = "GET, HEAD, PUT, PATCH, DELETE, OPTIONS";
+constexpr char kAllowed[] = "GET, HEAD, PUT, PATCH, POST, DELETE, OPTIONS";
 
 /// The output of one curl call.
 struct CurlResult
@@ -157,7 +157,7 @@ void TestCurl::checkTags(const CurlCase &each, const CurlResult &result, const Q
     } else if (result.status == 412) {
         // A failed condition must return the current version.
         QCOMPARE(tag, isAbsent ? QByteArray() : '"' + version + '"');
-    } else if (each.method == "PUT" && result.status == 200) {
+    } else if ((each.method == "PUT" || each.method == "POST") && result.status == 200) {
         QVERIFY(!tag.isEmpty() && tag != '"' + version + '"');
         QVERIFY2(result.body.contains("\"version\":" + tag), result.body.constData());
     } else {

@@ -4,7 +4,7 @@ dynakv_library(dynakv_sim
         random_clients.h random_clients.cpp random_faults.h random_faults.cpp
         split_cluster.h write_sessions.h write_sessions.cpp
         node_store.h real_store.h real_store.cpp real_wire.h real_wire.cpp
-    LINK dynakv_map_records dynakv_cluster dynakv_storage dynakv_sim_disk)
+    LINK dynakv_map_records dynakv_cluster dynakv_storage dynakv_updates dynakv_sim_disk)
 
 dynakv_tests(sim_tests
     TESTS
@@ -14,7 +14,7 @@ dynakv_tests(sim_tests
         tst_move_steps tst_moves tst_names tst_new_addresses tst_partitions tst_room
         tst_purge tst_purge_faults tst_quorum_reads tst_random_faults tst_renewed_keys tst_repair
         tst_replaced_nodes tst_returns tst_revocations tst_single_nodes tst_slow_clusters tst_slow_members tst_stand_ins
-        tst_truncated_files tst_two_faults tst_wrong_clocks
+        tst_truncated_files tst_two_faults tst_updates tst_wrong_clocks
     LINK dynakv_sim
     LABELS sim
     TIMEOUT 600)

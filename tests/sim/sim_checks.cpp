@@ -78,7 +78,7 @@ QByteArray errorOf(const core::Record &record, const WriteResult &newest)
 {
     if (record.version < newest.outcome.version)
         return "an acknowledged write to " + record.key + " lost to an older one";
-    if (record.version == newest.outcome.version &&
+    if (record.version == newest.outcome.version && !newest.isComputed &&
         (record.kind != newest.kind || record.value != newest.value))
         return "the value of " + record.key + " was never written with that version";
     return {};

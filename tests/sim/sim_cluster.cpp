@@ -95,6 +95,7 @@ void SimCluster::start(int node)
         machine.store->save(state);
     machine.config.bootId = m_random.next();
     machine.config.seed = m_random.next();
+    machine.config.functions = updates::functions();
     machine.records->setTreeKey(machine.disk.clusterId);
     const core::RecordSource &source = machine.store ? machine.store->source() : *machine.records;
     machine.node = std::make_unique<core::Node>(machine.config, machine.disk, source);
@@ -256,6 +257,7 @@ size_t SimCluster::write(int node, const core::WriteRequest &request)
         m_writeResults.emplace_back(WriteResult{node, request.key, request.kind, request.value});
     result.diskLosses = m_diskLosses;
     result.mayExpire = request.ttlMs.has_value();
+    result.isComputed = !request.function.isEmpty();
     if (!isRunning(node))
         return index;
     if (const auto stamp = records(node).stampOf(request.key))

@@ -3,6 +3,7 @@
 
 #include "daemon/core/node.h"
 #include "daemon/core/random.h"
+#include "daemon/updates/functions.h"
 #include "tests/sim/node_store.h"
 #include "tests/support/map_records.h"
 
@@ -36,6 +37,7 @@ struct WriteResult
     core::Version floor = {}; ///< Version that the node held when the write arrived.
     int diskLosses = 0;       ///< Value of m_diskLosses when the write arrived.
     bool mayExpire = false;
+    bool isComputed = false; ///< By an update function, so `value` is not what it stores.
     bool isAnswered = false;
     core::WriteOutcome outcome{WriteStatus::Failed}; ///< Failed until the answer.
 };

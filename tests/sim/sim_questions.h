@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/key_hash.h"
 #include "tests/sim/sim_cluster.h"
 
 #include <QDebug>
@@ -43,6 +44,30 @@ inline bool waitForState(SimCluster &cluster, int node, core::NodeId id, core::M
 inline QByteArray keyOf(int number)
 {
     return "k" + QByteArray::number(number);
+}
+
+inline core::WriteRequest renewalOf(const QByteArray &key, qint64 ttlMs = 3'600'000)
+{
+    core::WriteRequest write{.key = key, .ttlMs = ttlMs, .concern = core::kDefaultWriteConcern};
+    updates::makeRenewal(write);
+    return write;
+}
+
+inline core::WriteRequest additionOf(const QByteArray &key, const updates::Addition &addition = {1})
+{
+    core::WriteRequest write{.key = key, .concern = core::kDefaultWriteConcern};
+    updates::makeAddition(write, addition);
+    return write;
+}
+
+/// Returns the home of \a key in a healthy cluster in which each node has it.
+inline int homeOf(const SimCluster &cluster, const QByteArray &key)
+{
+    const auto rank = [&](int node) { return core::hashBytes(key, cluster.idOf(node)); };
+    int home = 0;
+    for (int node = 1; node < cluster.count(); ++node)
+        home = rank(node) > rank(home) ? node : home;
+    return home;
 }
 
 /// Returns the value of \a key on \a node, "(none)" or "(deleted)".

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/key_hash.h"
 #include "tests/sim/sim_questions.h"
 
 #include <QTest>
@@ -26,19 +25,9 @@ WriteRequest creating(const QByteArray &key, const QByteArray &value)
     return request;
 }
 
-/// Returns the home of \a key: the member with the highest rank for it.
-int homeOf(const SimCluster &cluster, const QByteArray &key)
-{
-    const auto rank = [&](int node) { return hashBytes(key, cluster.idOf(node)); };
-    int home = 0;
-    for (int node = 1; node < kNodes; ++node)
-        home = rank(node) > rank(home) ? node : home;
-    return home;
-}
-
 } // namespace
 
-/// The home of a key judges all conditional writes of the key. See core::ConditionJudge.
+/// The home of a key judges all conditional writes of the key. See core::UpdateJudge.
 class TestConditionalWrites : public QObject
 {
     Q_OBJECT

@@ -171,7 +171,7 @@ void TestFullMembers::quorumReadsAndRenewalsKeepTheLimit()
     };
     const auto renew = [&](int i) {
         WriteRequest renewal{.key = keyOf(i), .ttlMs = 3'600'000, .concern = kQuorum};
-        renewal.keepsValue = true;
+        dynakv::updates::makeRenewal(renewal);
         return statusAfter(cluster, 1000, cluster.write(2, renewal));
     };
     // The two other members are a majority.

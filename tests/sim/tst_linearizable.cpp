@@ -2,6 +2,8 @@
 #include "tests/sim/real_wire.h"
 #include "tests/sim/sim_questions.h"
 
+#include <QJsonDocument>
+#include <QJsonObject>
 #include <QTest>
 
 #include <array>
@@ -14,18 +16,23 @@ using namespace dynakv::sim;
 namespace {
 
 constexpr std::size_t kOperationsMax = 50; ///< For one key, without the last reads.
-constexpr int kNothing = -1;               ///< The key does not exist.
 constexpr qint64 kNever = std::numeric_limits<qint64>::max();
 
-/// One operation on a key. A value is the number of the operation that wrote it. A failed condition
-/// is a read, and a refused request neither finds nor writes anything.
+/// The set of the operations that have made a value, as bits. So a value shows each addition or
+/// merge that was lost, and each addition that was done twice.
+using Value = qint64;
+constexpr Value kNothing = 0; ///< The key does not exist.
+
+/// One operation on a key. A failed condition is a read, and a refused request neither finds nor
+/// writes anything.
 struct Operation
 {
-    std::optional<int> finds = {};
-    std::optional<int> writes = {};
+    std::optional<Value> finds = {};
+    std::optional<Value> writes = {};
     qint64 beganMs = 0;
     qint64 endedMs = kNever; ///< Never: it may take effect at any time, once or not at all.
     bool mayExpire = false;
+    Value adds = 0; ///< To the value that it finds.
 };
 using History = std::vector<Operation>;
 
@@ -33,15 +40,21 @@ using History = std::vector<Operation>;
 /// at one moment between its begin and its end (Wing and Gong 1993, with the cache of Lowe 2017).
 bool isLinearizable(const History &history)
 {
+    Value found = 0;
+    Value expiring = 0;
+    for (const Operation &each : history) {
+        found |= each.finds.value_or(0);
+        expiring |= each.mayExpire ? *each.writes : 0;
+    }
     quint64 ignored = 0; // Operations without any trace, to keep the search short.
     for (std::size_t i = 0; i < history.size(); ++i) {
         const Operation &each = history[i];
-        const bool isFound =
-            each.writes && std::ranges::count(history, each.writes, &Operation::finds) > 0;
-        ignored |= quint64{each.endedMs == kNever && !isFound && !each.mayExpire} << i;
+        const bool hasTrace = each.writes == kNothing || each.mayExpire ||
+                              ((each.writes.value_or(0) | each.adds) & found) != 0;
+        ignored |= quint64{each.endedMs == kNever && !hasTrace} << i;
     }
-    std::set<std::pair<quint64, int>> seen;
-    std::vector<std::pair<quint64, int>> open{{ignored, kNothing}};
+    std::set<std::pair<quint64, Value>> seen;
+    std::vector<std::pair<quint64, Value>> open{{ignored, kNothing}};
     while (!open.empty()) {
         const auto [done, value] = open.back();
         open.pop_back();
@@ -53,16 +66,30 @@ bool isLinearizable(const History &history)
                 (done >> i & 1) != 0 ? firstEndMs : std::min(firstEndMs, history[i].endedMs);
         if (firstEndMs == kNever)
             return true;
-        if (value != kNothing && history.at(static_cast<std::size_t>(value)).mayExpire)
+        if ((value & expiring) != 0)
             open.emplace_back(done, kNothing);
         for (std::size_t i = 0; i < history.size(); ++i) {
             const Operation &each = history[i];
             if ((done >> i & 1) == 0 && each.beganMs <= firstEndMs &&
                 each.finds.value_or(value) == value)
-                open.emplace_back(done | quint64{1} << i, each.writes.value_or(value));
+                open.emplace_back(done | quint64{1} << i, each.writes.value_or(value) | each.adds);
         }
     }
     return false;
+}
+
+/// A value is stored as a number, or as an object with one member for each operation.
+QByteArray objectOf(std::size_t operation)
+{
+    return "{\"" + QByteArray::number(operation) + "\":true}";
+}
+
+Value valueOf(const QByteArray &json)
+{
+    Value value = json.toLongLong();
+    for (const QString &member : QJsonDocument::fromJson(json).object().keys())
+        value |= Value{1} << member.toInt();
+    return value;
 }
 
 WriteRequest replacing(const QByteArray &key, const Version &tag, const QByteArray &value)
@@ -72,7 +99,8 @@ WriteRequest replacing(const QByteArray &key, const Version &tag, const QByteArr
 
 using Counts = std::map<QByteArray, int>;
 
-/// Runs one seed: clients send all kinds of strong requests for a few keys.
+/// Runs one seed: clients send all kinds of strong requests for a few keys, and plain writes for
+/// one of them.
 class Run
 {
 public:
@@ -85,8 +113,6 @@ public:
     {
         if (seed % 8 == 0)
             useRealWire(m_cluster);
-        m_cluster.onStore(
-            [this](const Record &record) { m_values[tagOf(record)] = record.value.toInt(); });
     }
 
     /// Returns the error. Empty if there was none.
@@ -148,16 +174,23 @@ private:
         std::optional<std::size_t> request = {};
         bool isReading = false;
         std::size_t operation = 0;
-        int known = kNothing; ///< The latest value that the client has seen.
+        Value known = kNothing; ///< The latest value that the client has seen.
+    };
+    enum class Use : quint8 {
+        Register, ///< Puts, deletes and renewals.
+        Counter,  ///< Also additions.
+        Document, ///< Also merges.
+        Session,  ///< Like a document, with more renewals and with writes without `w`.
     };
     struct Key
     {
         QByteArray name;
         int blindOfFour = 0; ///< The share of writes without a condition.
         bool hasTtls = false;
+        Use use = Use::Register;
         std::array<Client, 4> clients = {};
         History history = {};
-        std::map<int, Version> tags = {}; ///< As clients have seen them.
+        std::map<Value, Version> tags = {}; ///< As clients have seen them.
     };
 
     int random(int bound) { return m_cluster.randomBelow(bound); }
@@ -180,6 +213,12 @@ private:
 
     void begin(Key &key, Client &client, int node, bool isReading)
     {
+        const int choice = random(4);
+        const bool isComputed = key.use != Use::Register && random(3) > 0;
+        const bool isBlind = !isComputed && choice < key.blindOfFour;
+        // The later of two plain writes wins only if its node knows the earlier one.
+        if (key.use == Use::Session && isBlind && !isReading)
+            node = 0;
         // A node without a stand-in refuses at once, which would fill the history.
         if (!m_cluster.isRunning(node) ||
             !(isReady(m_cluster, node) || m_cluster.view(node).hasStandIn || random(20) == 0))
@@ -192,29 +231,53 @@ private:
             client.request = m_cluster.read(node, {key.name, kQuorum, {}, 1000});
             return;
         }
-        WriteRequest write{.key = key.name, .timeoutMs = 1000};
+        WriteRequest write{.key = key.name, .timeoutMs = 1000, .wantsRecord = true};
         if (client.operation % 2 == 0)
             write.concern = kDefaultWriteConcern;
-        if (random(4) < key.blindOfFour)
-            write.concern = kQuorum;
+        if (isComputed)
+            makeComputed(key, client, write);
+        else
+            makeWrite(key, client, write, isBlind);
+        client.request = m_cluster.write(node, write);
+    }
+
+    void makeComputed(Key &key, const Client &client, WriteRequest &write)
+    {
+        const Value own = Value{1} << client.operation;
+        if (key.use == Use::Session && random(4) > 0) {
+            write.ttlMs = 3'600'000;
+            return dynakv::updates::makeRenewal(write);
+        }
+        key.history.back().adds = own;
+        if (key.use == Use::Counter)
+            return dynakv::updates::makeAddition(write, {own, 0, random(6) == 0 ? own : kNever});
+        write.value = objectOf(client.operation);
+        dynakv::updates::makeMerge(write, 10'000, 10'000);
+    }
+
+    void makeWrite(Key &key, const Client &client, WriteRequest &write, bool isBlind)
+    {
+        Operation &operation = key.history.back();
+        if (isBlind)
+            write.concern = key.use == Use::Session ? kDefaultWriteConcern : kQuorum;
         else if (operation.finds = client.known; client.known == kNothing)
             write.condition.ifNoneMatch = VersionSet{true};
         else
             write.condition.ifMatch = VersionSet{false, {key.tags.at(client.known)}};
         if (write.condition.ifMatch && random(6) == 0) {
-            write.keepsValue = true;
+            dynakv::updates::makeRenewal(write);
             write.ttlMs = 3'600'000;
         } else if (random(8) == 0) {
             write.kind = RecordKind::Tombstone;
             operation.writes = kNothing;
         } else {
-            write.value = QByteArray::number(client.operation);
-            operation.writes = static_cast<int>(client.operation);
+            operation.writes = Value{1} << client.operation;
+            write.value = key.use >= Use::Document ? objectOf(client.operation)
+                                                   : QByteArray::number(*operation.writes);
             operation.mayExpire = key.hasTtls && random(3) == 0;
             if (operation.mayExpire)
                 write.ttlMs = 5 + random(150);
         }
-        client.request = m_cluster.write(node, write);
     }
 
     /// Takes the client's answer if it is there. Gives up on a node that does not answer.
@@ -241,7 +304,7 @@ private:
             return;
         // Core decides whether the value of a strong read has expired.
         const bool isLive = outcome.record && outcome.record->isLive(0);
-        end(key, client, isLive ? outcome.record->value.toInt() : kNothing,
+        end(key, client, isLive ? valueOf(outcome.record->value) : kNothing,
             isLive ? tagOf(*outcome.record) : Version{});
         key.history[client.operation].finds = client.known;
     }
@@ -250,26 +313,42 @@ private:
     {
         ++m_counts[key.name + ' ' + toText(outcome.status)];
         Operation &operation = key.history[client.operation];
+        const bool wasLive = !outcome.records.empty() && outcome.records[0].isLive(0);
+        const Value found = wasLive ? valueOf(outcome.records[0].value) : kNothing;
         if (outcome.status == WriteStatus::Done) {
-            end(key, client, operation.writes.value_or(client.known),
-                outcome.tag.value_or(outcome.version));
-        } else if (outcome.status == WriteStatus::ConditionFailed) {
-            const int found = outcome.existed ? m_values.at(outcome.tag.value()) : kNothing;
+            if (outcome.acked < majorityOf(outcome.replicas))
+                return; // Such a write has no promise.
+            if (!operation.writes && !operation.finds)
+                operation.finds = found;
+            const Value result = operation.writes.value_or(found | operation.adds);
+            if (operation.adds != 0 && valueOf(outcome.reply) != result)
+                m_wrong = "an update has answered with a wrong value";
+            end(key, client, result, outcome.tag.value_or(outcome.version));
+        } else if (outcome.status == WriteStatus::ConditionFailed ||
+                   outcome.status == WriteStatus::Rejected) {
             if (found == operation.finds)
                 m_wrong = "a condition failed although it held";
             operation = {found, {}, operation.beganMs};
-            end(key, client, found, outcome.tag.value_or(Version{}));
+            end(key, client, found,
+                outcome.tag.value_or(wasLive ? tagOf(outcome.records[0]) : Version{}));
         } else if (outcome.status != WriteStatus::TooFewReplicas) {
             operation = {};
         }
     }
 
-    void end(Key &key, Client &client, int value, const Version &tag)
+    void end(Key &key, Client &client, Value value, const Version &tag)
     {
         key.history[client.operation].endedMs = m_cluster.nowMs();
         client.known = value;
-        if (value != kNothing && key.tags.try_emplace(value, tag).first->second != tag)
+        if (value == kNothing)
+            return;
+        if (key.tags.try_emplace(value, tag).first->second != tag)
             m_wrong = "a value has changed its ETag";
+        for (const auto &[other, otherTag] : key.tags) {
+            const bool isEarlier = (other & value) == other;
+            if (other != value && (otherTag == tag || (isEarlier && otherTag > tag)))
+                m_wrong = "a later value has no greater ETag";
+        }
     }
 
     /// Reads the key at every member, now that all records have spread, and checks its history.
@@ -288,9 +367,9 @@ private:
             return;
         m_wrong = "no order explains the answers for the key " + key.name;
         for (const Operation &each : key.history) {
-            if (each.finds || each.writes) {
-                qInfo("%lld to %lld: finds %d, writes %d (-2: none)", each.beganMs, each.endedMs,
-                      each.finds.value_or(-2), each.writes.value_or(-2));
+            if (each.finds || each.writes || each.adds != 0) {
+                qInfo("%lld to %lld: finds %lld, writes %lld (-1: none), adds %lld", each.beganMs,
+                      each.endedMs, each.finds.value_or(-1), each.writes.value_or(-1), each.adds);
             }
         }
     }
@@ -337,9 +416,13 @@ private:
     bool m_hasMoves;
     bool m_hasFullDisks;
     Counts &m_counts;
-    std::array<Key, 4> m_keys{
-        {{"blind", 4}, {"mixed", 1}, {"mixed with ttl", 2, true}, {"lock", 0, true}}};
-    std::map<Version, int> m_values; ///< By tag.
+    std::array<Key, 7> m_keys{{{"blind", 4},
+                               {"mixed", 1},
+                               {"mixed with ttl", 2, true},
+                               {"lock", 0, true},
+                               {"counter", 2, true, Use::Counter},
+                               {"document", 2, false, Use::Document},
+                               {"session", 4, false, Use::Session}}};
     QByteArray m_wrong;
 };
 
@@ -372,7 +455,8 @@ QByteArray readAt(SimCluster &cluster, int node)
 
 } // namespace
 
-/// Quorum reads, quorum writes and conditions of one key are linearizable.
+/// Quorum reads, quorum writes and updates of one key are linearizable. Updates undo no plain write
+/// that a majority has stored.
 class TestLinearizable : public QObject
 {
     Q_OBJECT
@@ -395,21 +479,26 @@ private:
 
 void TestLinearizable::searchFindsWrongAnswers()
 {
-    const Operation created{kNothing, 0, 0, 10};
-    const Operation replaced{0, 1, 20, 30};
+    const Operation created{kNothing, 1, 0, 10};
+    const Operation replaced{1, 2, 20, 30};
     QVERIFY(isLinearizable({created, replaced}));
     // Two writes replaced the same value.
-    QVERIFY(!isLinearizable({created, replaced, {0, 2, 20, 30}}));
+    QVERIFY(!isLinearizable({created, replaced, {1, 4, 20, 30}}));
     // A read may return the old value only if it overlaps with the replacement.
-    QVERIFY(!isLinearizable({created, replaced, {0, {}, 40, 50}}));
-    QVERIFY(isLinearizable({created, replaced, {0, {}, 25, 50}}));
+    QVERIFY(!isLinearizable({created, replaced, {1, {}, 40, 50}}));
+    QVERIFY(isLinearizable({created, replaced, {1, {}, 25, 50}}));
     // A write with an unknown outcome may come late, but only if it has no condition.
-    QVERIFY(isLinearizable({created, replaced, {{}, 2, 15}, {2, {}, 40, 50}}));
-    QVERIFY(!isLinearizable({created, replaced, {0, 2, 15}, {2, {}, 40, 50}}));
+    QVERIFY(isLinearizable({created, replaced, {{}, 4, 15}, {4, {}, 40, 50}}));
+    QVERIFY(!isLinearizable({created, replaced, {1, 4, 15}, {4, {}, 40, 50}}));
     // A value expires once.
-    const Operation lease{{}, 0, 0, 10, true};
+    const Operation lease{{}, 1, 0, 10, true};
     QVERIFY(isLinearizable({lease, {kNothing, {}, 20, 30}}));
-    QVERIFY(!isLinearizable({lease, {kNothing, {}, 20, 30}, {0, {}, 40, 50}}));
+    QVERIFY(!isLinearizable({lease, {kNothing, {}, 20, 30}, {1, {}, 40, 50}}));
+    // An addition with an unknown outcome counts once or not at all.
+    const Operation added{.beganMs = 20, .adds = 2};
+    QVERIFY(isLinearizable({created, added, {1, {}, 40, 50}, {3, {}, 60, 70}}));
+    QVERIFY(!isLinearizable({created, added, {3, {}, 40, 50}, {1, {}, 60, 70}}));
+    QVERIFY(!isLinearizable({created, added, {5, {}, 40, 50}}));
 }
 
 void TestLinearizable::unfinishedWriteNeverReplacesValueThatWasRead_data()
@@ -492,11 +581,12 @@ void TestLinearizable::overtakenBallotIsNotUsed()
     cluster.setDelay([](int, int, const Message &message) {
         return std::holds_alternative<CopyRequest>(message) ? 500 : 0;
     });
-    const std::size_t renewal = cluster.write(
-        0, {.key = "k", .ttlMs = 60'000, .condition = {VersionSet{true}}, .keepsValue = true});
+    const std::size_t renewal = cluster.write(0, renewalOf("k"));
     cluster.run(50);
     cluster.setDelay({});
-    const Version newer = outcomeOf(cluster, cluster.put(1, "k", "new", kQuorum)).version;
+    // A group never follows the updates of its keys to their homes.
+    const WriteGroup put{{{.key = "k", .value = "new", .concern = kQuorum}}};
+    const Version newer = cluster.outcomesOf(1, put).at(0).version;
     QVERIFY(outcomeOf(cluster, renewal).tag == newer);
     QVERIFY(cluster.records(0).find("k")->expiresAtMs != 0);
 }
@@ -540,15 +630,18 @@ void TestLinearizable::runSeeds(int seeds, bool hasFaults, bool hasMoves)
     for (const auto &[what, count] : m_counts)
         qInfo("%s: %d", what.constData(), count);
     QVERIFY(m_counts["read"] > 20 * seeds && m_counts["lock done"] > 3 * seeds);
+    for (const char *each : {"counter done", "counter rejected", "document done", "session done"})
+        QVERIFY2(m_counts[each] > seeds / 2, each);
 }
 
-/// Only writes with and without a condition disturb each other.
 void TestLinearizable::healthyClusterDecidesEverything()
 {
     runSeeds(environmentOr("DYNAKV_SIM_SEEDS", 50), false);
-    for (const char *never : {"read failed", "no answer", "lock too_few_replicas", "lock not_ready",
-                              "blind too_few_replicas", "blind not_ready"})
-        QVERIFY2(!m_counts.contains(never), never);
+    for (const auto &[what, count] : m_counts) {
+        QVERIFY2(what == "read" || what == "layouts" || what.endsWith("done") ||
+                     what.endsWith("condition_failed") || what.endsWith("rejected"),
+                 what.constData());
+    }
 }
 
 void TestLinearizable::strongRequestsHaveOneOrder()

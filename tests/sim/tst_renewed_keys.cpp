@@ -9,11 +9,6 @@ using namespace dynakv::sim;
 
 namespace {
 
-WriteRequest renewalOf(const QByteArray &key)
-{
-    return {.key = key, .ttlMs = 3'600'000, .condition = {VersionSet{true}}, .keepsValue = true};
-}
-
 /// Returns the delete of a deletion by prefix that began just after \a put.
 WriteRequest prefixDeleteAfter(const QByteArray &key, const Version &put)
 {
@@ -82,8 +77,7 @@ void TestRenewedKeys::deletedKeyStaysDeleted()
             cluster.write(cluster.randomBelow(nodes), renewalOf(key));
             cluster.run(cluster.randomBelow(15));
         }
-        const bool isStrongDelete = round % 6 == 0; // Its outcome can be unknown.
-        QVERIFY(outcomeAtOnce(cluster, deletion).status == WriteStatus::Done || isStrongDelete);
+        QCOMPARE(outcomeAtOnce(cluster, deletion).status, WriteStatus::Done);
         QVERIFY2(!exists(cluster, key), key.constData());
     }
     QCOMPARE(cluster.violation(), "");
@@ -102,8 +96,9 @@ void TestRenewedKeys::groupDeletesTheRenewedKeyAgain()
                                         std::holds_alternative<Push>(message));
         return isLost ? std::nullopt : std::optional(0);
     });
-    QCOMPARE(outcomeAtOnce(cluster, cluster.write(1, renewalOf("renewed"))).status,
-             WriteStatus::Done);
+    WriteRequest renewal = renewalOf("renewed");
+    renewal.concern = kQuorum;
+    QCOMPARE(outcomeAtOnce(cluster, cluster.write(1, renewal)).status, WriteStatus::Done);
     QCOMPARE(cluster.records(0).find("renewed")->version, old);
     int forwarded = 0;
     cluster.setDelay([&](int, int, const Message &message) {
@@ -143,11 +138,16 @@ void TestRenewedKeys::secondDeleteKeepsValueThatIsOnItsWay()
     for (int round = 0; round < 60; ++round) {
         const QByteArray key = keyOf(round);
         const Version old = outcomeOf(cluster, cluster.put(0, key, "old", kAll)).version;
-        const std::size_t renewal = cluster.write(1, renewalOf(key));
+        WriteRequest quick = renewalOf(key);
+        quick.concern = kQuorum;
+        const std::size_t renewal = cluster.write(1, quick);
         cluster.run(round);
         const std::size_t deletion = cluster.write(0, prefixDeleteAfter(key, old));
         outcomeAtOnce(cluster, renewal);
-        QVERIFY(succeeds(cluster, cluster.put(2, key, "new")) && succeeds(cluster, deletion));
+        // A line of a batch does not follow the renewal to the home.
+        const WriteGroup put{{{.key = key, .value = "new", .concern = kDefaultWriteConcern}}};
+        QCOMPARE(cluster.outcomesOf(2, put).at(0).status, WriteStatus::Done);
+        QVERIFY(succeeds(cluster, deletion));
         QVERIFY(converges(cluster));
         QCOMPARE(valueOn(cluster, 0, key), "new");
     }

@@ -31,6 +31,7 @@ WriteSessions::Outcome WriteSessions::outcomeOf(const Write &write) const
     case Status::ClockOff:
     case Status::NoSpace:
     case Status::ConditionFailed:
+    case Status::Rejected:
         return Outcome::Refused;
     }
     return Outcome::Unknown;

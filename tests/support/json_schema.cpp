@@ -32,6 +32,7 @@ const QSet<QString> &knownKeywords()
     static const QSet<QString> words{QStringLiteral("$ref"),
                                      QStringLiteral("type"),
                                      QStringLiteral("description"),
+                                     QStringLiteral("format"), // Only a hint for code generators.
                                      QStringLiteral("properties"),
                                      QStringLiteral("required"),
                                      QStringLiteral("items"),

@@ -115,6 +115,8 @@ Exchange RestProbe::begin(const QByteArray &method, const QByteArray &target,
     if (method == "PUT" || method == "POST") {
         head += "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: " +
                 QByteArray::number(body.size()) + "\r\n";
+    } else if (!body.isEmpty() && !fields.contains("Content-Length")) {
+        head += "Content-Length: " + QByteArray::number(body.size()) + "\r\n";
     }
     return {m_node, head, body, m_token};
 }

@@ -23,11 +23,15 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
     PushAck ack{push.id, true, std::min(m_node.config.durability, m_heldAtLeast)};
     ack.replicas = static_cast<quint32>(turn.replicas);
     std::vector<Record> newer;
+    const auto markOutbid = [&](const Record &record) {
+        if (ack.outbid.size() < kPushRecordsMax)
+            ack.outbid.push_back(static_cast<quint64>(&record - push.records.data()));
+    };
     for (const Record &record : push.records) {
         m_node.clock.observe(record.version.clock, turn.now);
         const quint8 group = m_node.placement.groupOf(record.key);
         if (m_node.placement.ownRole(group) == Role::None) {
-            ack.isOutbid = true; // The sender has an older layout, and gets this node's first.
+            markOutbid(record); // The sender has an older layout, and gets this node's first.
             continue;
         }
         const auto held = m_node.records.stampOf(record.key);
@@ -44,14 +48,10 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
         }
         const bool isAccepted = accepts(record.key, record.version);
         const bool isOther = held && held->version == record.version && stampOf(record) < *held;
-        ack.isOutbid |= !isAccepted || isOther;
+        if (!isAccepted || isOther)
+            markOutbid(record);
         if (held ? *held < stampOf(record) : !isPurgedEarly)
             newer.emplace_back(record).isCopy = !isAccepted;
-        if (!isAccepted && record.kind == RecordKind::Tombstone &&
-            ack.outbidDeletes.size() < kPushRecordsMax &&
-            (m_node.promises.isOutbid(record.key, record.version) ||
-             (held && record.version < held->version)))
-            ack.outbidDeletes.push_back(static_cast<quint64>(&record - push.records.data()));
     }
     if (push.wasMissed)
         m_node.noteMissed(m_node.links.at(link).theirs->node, newer, turn);
@@ -190,8 +190,10 @@ void Acceptor::enter(const Record &record)
     const qint64 growth = std::max(flight.growthBytes, m_node.ownMemory.growthOf(record));
     m_node.ownMemory.expect(growth - std::exchange(flight.growthBytes, growth));
     ++flight.count;
-    if (flight.state.version < record.version)
+    if (flight.state.version < record.version) {
         flight.state = {record.version, record.kind == RecordKind::Value};
+        flight.tag = tagOf(record);
+    }
 }
 
 void Acceptor::leave(const Record &record, const Turn &turn)
@@ -221,6 +223,15 @@ KeyState Acceptor::stateOnTheWay(const QByteArray &key) const
 {
     const auto flying = m_inFlight.find(key);
     return flying == m_inFlight.end() ? KeyState{} : flying->second.state;
+}
+
+Version Acceptor::newestTagOf(const QByteArray &key) const
+{
+    const auto held = m_node.records.find(key);
+    const auto flying = m_inFlight.find(key);
+    if (flying != m_inFlight.end() && (!held || held->version < flying->second.state.version))
+        return flying->second.tag;
+    return held ? tagOf(*held) : Version{};
 }
 
 quint64 Acceptor::oldestPushed() const

@@ -51,6 +51,8 @@ public:
     /// Returns the newest state of \a key, in the table or on its way there.
     [[nodiscard]] KeyState stateOf(const QByteArray &key, qint64 wallMs) const;
     [[nodiscard]] KeyState stateOnTheWay(const QByteArray &key) const;
+    /// Returns the tag of the record that stateOf() describes.
+    [[nodiscard]] Version newestTagOf(const QByteArray &key) const;
     /// Returns whether this node accepts \a version of \a key now, or has accepted it before.
     [[nodiscard]] bool accepts(const QByteArray &key, const Version &version) const;
 
@@ -90,6 +92,7 @@ private:
     struct InFlight
     {
         KeyState state = {}; ///< The state after all of them.
+        Version tag = {};
         int count = 0;
         qint64 growthBytes = 0; ///< Of the table, by the largest of them.
     };

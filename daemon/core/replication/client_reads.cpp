@@ -100,8 +100,7 @@ void ClientRequests::ask(ReadJob read, quint8 partition, const Turn &turn)
     m_reader.read(std::move(read), links, countsItself, turn, partition);
 }
 
-/// Sends \a home a write whose condition never holds. The home settles the record of the read
-/// before it refuses that write. If it has settled another record, the read begins again.
+/// Makes the read an update at \a home, which changes nothing and returns the settled record.
 void ClientRequests::settleAt(NodeId home, Job<ReadRequest>::Answer answer, Found found,
                               const Turn &turn)
 {
@@ -109,7 +108,8 @@ void ClientRequests::settleAt(NodeId home, Job<ReadRequest>::Answer answer, Foun
         linkTowards(home, m_node.placement.groupOf(found.read.key), turn.now.monoMs);
     const bool isForwarded = link != nullptr;
     WriteRequest probe{found.read.key, RecordKind::Tombstone};
-    probe.condition.ifMatch = VersionSet{};
+    probe.condition.ifMatch = VersionSet{}; // It never holds.
+    probe.wantsRecord = true;
     // If the home is silent, this node needs time to do the work itself.
     const qint64 timeoutMs = (found.deadlineMs - turn.now.monoMs) / (isForwarded ? 4 : 1);
     probe.timeoutMs = static_cast<int>(std::max<qint64>(timeoutMs, 1));
@@ -118,14 +118,16 @@ void ClientRequests::settleAt(NodeId home, Job<ReadRequest>::Answer answer, Foun
         const bool isDecided = verdict.status == WriteOutcome::Status::ConditionFailed;
         if (!isDecided && isForwarded)
             return settleAt(m_node.state.node, answer, found, later);
-        outcome.isSettled = isDecided && verdict.version == outcome.record->version;
-        found.read.timeoutMs = static_cast<int>(found.deadlineMs - later.now.monoMs);
-        if (isDecided && !outcome.isSettled && found.read.timeoutMs > 0)
-            return read({found.read, answer}, later);
-        if (!outcome.isSettled) {
+        const qsizetype countedBytes = std::exchange(outcome.record, {})->value.size();
+        outcome.isSettled = isDecided;
+        if (!isDecided) {
             outcome.status = ReadOutcome::Status::TooFewReplicas;
-            outcome.detail = isDecided ? "the key changed too often" : verdict.detail;
-            outcome.record.reset();
+            outcome.detail = verdict.detail;
+        } else if (!verdict.records.empty()) {
+            outcome.record = verdict.records.front();
+            const qsizetype moreBytes = outcome.record->value.size() - countedBytes;
+            if (moreBytes > 0 && found.read.memory && !found.read.memory->take(moreBytes))
+                outcome = core::refusalOf(found.read, RequestMemory::kRefusal);
         }
         answer(outcome, later);
     };

@@ -11,8 +11,9 @@ ClientRequests::ClientRequests(NodeContext &node, const ClusterMemory &clusterMe
     : Part(node)
     , m_clusterMemory(clusterMemory)
     , m_handoff(handoff)
-    , m_judge(node, m_replicator,
-              [this](auto &write, auto &turn) { return refusalOf(write, turn); })
+    , m_judge(node, m_replicator, [this](auto &write, bool keepsValue, auto &turn) {
+        return refusalToPropose(write, keepsValue, turn);
+    })
 {
 }
 
@@ -72,6 +73,8 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
 void ClientRequests::proceed(const Turn &turn)
 {
     for (bool hasMore = true; hasMore;) {
+        for (Replicator::Outbid &outbid : m_replicator.takeOutbid())
+            settleOutbid(std::move(outbid), turn);
         for (ReadJob &question : m_judge.takeQuestions())
             ask(std::move(question), turn);
         for (const auto &[partition, each] : m_clockRounds) {

@@ -4,11 +4,11 @@
 #include "daemon/core/repair/hinted_handoff.h"
 #include "daemon/core/replication/clock_round.h"
 #include "daemon/core/replication/cluster_memory.h"
-#include "daemon/core/replication/condition_judge.h"
 #include "daemon/core/replication/missing_writes.h"
 #include "daemon/core/replication/forwarder.h"
 #include "daemon/core/replication/listing_reader.h"
 #include "daemon/core/replication/replica_inquiry.h"
+#include "daemon/core/replication/update_judge.h"
 
 #include <memory>
 
@@ -18,13 +18,12 @@ namespace dynakv::core {
 /// this node's own table must not answer. It decides which node does the work, which members take
 /// part, and what is refused. The classes that it owns do the work.
 ///
-/// Replicator coordinates a write without a condition at the node that was asked. A conditional
-/// write is forwarded to the home of its key. That node judges the conditional writes of the key
-/// one after the other (ConditionJudge). A node that joins or catches up, or does not have the
-/// key, forwards its writes to a voter.
+/// Replicator coordinates a plain write at the node that was asked. An update is forwarded to the
+/// home of its key, which decides it (UpdateJudge). A node that joins or catches up, or does not
+/// have the key, forwards its writes to a voter.
 ///
-/// A write begins in client_routes.cpp and goes on in client_writes.cpp. Reads are in
-/// client_reads.cpp.
+/// A write begins in client_routes.cpp and goes on in client_writes.cpp. Plain writes that meet
+/// updates are in client_updates.cpp, and reads in client_reads.cpp.
 class ClientRequests final : Part
 {
 public:
@@ -128,12 +127,12 @@ private:
     [[nodiscard]] const Link *standInFor(const WriteRequest &write, bool isForwarded, qint64 nowMs,
                                          LinkId except = kOwnLink) const;
     [[nodiscard]] bool mayJudge(quint8 partition, NodeId member) const;
-    void distribute(Job<WriteGroup> group, const Turn &turn);
+    void distribute(Job<WriteGroup> group, Origin origin, const Turn &turn);
     void write(Job<WriteGroup> group, const Turn &turn);
     void coordinate(Job<WriteGroup> group, const Turn &turn);
-    void guardDeletes(Job<WriteGroup> &group, const Turn &turn);
-    void repeatOutbidDeletes(const Job<WriteGroup> &asked, WriteGroup::Outcome outcomes,
-                             qint64 deadlineMs, const Turn &turn);
+    [[nodiscard]] bool followsUpdates(const WriteRequest &write) const;
+    void followUpdates(Job<WriteGroup> job, const Turn &turn);
+    void settleOutbid(Replicator::Outbid outbid, const Turn &turn);
     void judge(Job<WriteGroup> write, bool mayReturn, const Turn &turn);
     void judgeAt(NodeId home, const Link *link, Job<WriteGroup> write, bool mayReturn,
                  const Turn &turn);
@@ -149,14 +148,15 @@ private:
     [[nodiscard]] bool hasBadLine(NodeId member, qint64 nowMs) const;
     [[nodiscard]] const Link *linkTowards(NodeId member, quint8 partition, qint64 nowMs) const;
 
-    [[nodiscard]] std::optional<WriteOutcome> refusalOf(const WriteRequest &write,
-                                                        const Turn &turn) const;
+    [[nodiscard]] std::optional<WriteOutcome>
+    refusalToPropose(const WriteRequest &write, bool keepsValue, const Turn &turn) const;
     [[nodiscard]] std::optional<WriteOutcome> refusalOf(const WriteRequest &write,
                                                         bool isConditional, const Turn &turn) const;
     [[nodiscard]] int requiredFor(const WriteRequest &write, bool isConditional,
                                   int replicas) const;
-    [[nodiscard]] std::optional<WriteOutcome>
-    refusalForSpace(const WriteRequest &write, bool isConditional, const Turn &turn) const;
+    [[nodiscard]] std::optional<WriteOutcome> refusalForSpace(const WriteRequest &write,
+                                                              bool isConditional, bool keepsValue,
+                                                              const Turn &turn) const;
 
     [[nodiscard]] std::vector<Recipient> recipients(quint8 partition, qint64 nowMs) const;
     [[nodiscard]] std::vector<NodeId> absentMembers(quint8 partition) const;
@@ -169,7 +169,7 @@ private:
     Replicator m_replicator{m_node, m_acceptor};
     std::map<quint8, std::shared_ptr<ClockRound>> m_clockRounds; ///< By Placement::groupOf().
     Forwarder m_forwarder{m_node};
-    ConditionJudge m_judge;
+    UpdateJudge m_judge;
     ReplicaInquiry m_inquiry{m_node};
     QuorumReader m_reader{m_node, m_acceptor};
     MissingWrites m_missingWrites{m_node, m_acceptor};

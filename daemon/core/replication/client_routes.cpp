@@ -82,7 +82,7 @@ void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
 }
 
 /// A write passes four functions. route() chooses between this node and a stand-in. distribute()
-/// sends conditional writes to their homes. write() lets strong writes wait for the clocks of a
+/// sends updates to their homes. write() lets strong writes wait for the clocks of a
 /// majority. coordinate() refuses the write, or passes it to the Replicator.
 void ClientRequests::route(Job<WriteGroup> group, Origin origin, const Turn &turn)
 {
@@ -92,7 +92,7 @@ void ClientRequests::route(Job<WriteGroup> group, Origin origin, const Turn &tur
     };
     scatter(std::move(group), linkOf, [&](LinkId link, Job<WriteGroup> &part) {
         if (link == kOwnLink)
-            distribute(std::move(part), turn);
+            distribute(std::move(part), origin, turn);
         else
             m_forwarder.forward(std::move(part), kNoHome, link, origin == Origin::Client, turn);
     });
@@ -159,21 +159,24 @@ const Link *ClientRequests::standIn(qint64 nowMs, LinkId except) const
     return nullptr;
 }
 
-/// Writes without a condition are coordinated here. Each conditional write goes to the home of its
-/// key. If the home refuses a single write, this node judges it. For a line of a batch it does not,
-/// because a later line for the same key may have passed.
-void ClientRequests::distribute(Job<WriteGroup> group, const Turn &turn)
+/// Plain writes are coordinated here. Each update goes to the home of its key. If the home refuses
+/// a single update, this node judges it. For a line of a batch it does not, because a later line
+/// for the same key may have passed.
+void ClientRequests::distribute(Job<WriteGroup> group, Origin origin, const Turn &turn)
 {
     constexpr std::size_t kFirstGroup = std::size_t{1} << 30;
     const bool isSingle = group.what.writes.size() == 1;
-    // A conditional write is a part of its own. The others are one part for each group.
+    // An update is a part of its own. The others are one part for each group.
     const auto partOf = [this](const WriteRequest &write, std::size_t place) {
         return isJudged(write) ? place : kFirstGroup + m_node.placement.groupOf(write.key);
     };
     scatter(std::move(group), partOf, [&](std::size_t name, Job<WriteGroup> &part) {
-        const bool mayReturn = isSingle && !part.what.writes.front().isForHome;
+        const WriteRequest &first = part.what.writes.front();
+        const bool mayReturn = first.origin || (isSingle && !first.isForHome);
         if (name < kFirstGroup)
             judge(std::move(part), mayReturn, turn);
+        else if (isSingle && origin != Origin::Batch && followsUpdates(first))
+            followUpdates(std::move(part), turn);
         else
             write(std::move(part), turn);
     });
@@ -181,7 +184,7 @@ void ClientRequests::distribute(Job<WriteGroup> group, const Turn &turn)
 
 bool ClientRequests::isJudged(const WriteRequest &write)
 {
-    return write.isForHome || write.keepsValue || !write.condition.isEmpty();
+    return write.isUpdate() || write.isForHome || write.origin;
 }
 
 /// Returns the link to \a member. If this node does not hear it, returns the link to a member that
@@ -254,7 +257,7 @@ bool ClientRequests::mayJudge(quint8 partition, NodeId member) const
     return role == Role::Incoming || role == Role::Reader;
 }
 
-/// Returns the member that judges conditional writes of \a key: the one that ranks highest for it
+/// Returns the member that judges the updates of \a key: the one that ranks highest for it
 /// (rendezvous hashing) among its voters that are up. Voters with a problem rank lower, from bad to
 /// worst: a slow one, one with broken connections, one that cannot store.
 NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const

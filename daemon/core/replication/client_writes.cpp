@@ -29,9 +29,8 @@ void ClientRequests::coordinate(Job<WriteGroup> group, const Turn &turn)
     if (const auto refused = refusalOf(group.what.writes.front(), false, turn))
         return group.answer(std::vector(group.what.writes.size(), *refused), turn);
     const auto refusal = [&](const WriteRequest &each) {
-        return refusalForSpace(each, false, turn);
+        return refusalForSpace(each, false, false, turn);
     };
-    guardDeletes(group, turn);
     m_replicator.write(std::move(group), refusal, turn);
 }
 
@@ -133,11 +132,11 @@ int ClientRequests::votersWithout(quint32 problems, quint8 partition, qint64 now
 }
 
 /// Returns why this node cannot propose \a write as the judge of its key.
-std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
-                                                      const Turn &turn) const
+std::optional<WriteOutcome>
+ClientRequests::refusalToPropose(const WriteRequest &write, bool keepsValue, const Turn &turn) const
 {
     auto refused = refusalOf(write, true, turn);
-    return refused ? refused : refusalForSpace(write, true, turn);
+    return refused ? refused : refusalForSpace(write, true, keepsValue, turn);
 }
 
 int ClientRequests::requiredFor(const WriteRequest &write, bool isConditional, int replicas) const
@@ -217,11 +216,10 @@ QByteArray ClientRequests::clockFault() const
 }
 
 std::optional<WriteOutcome> ClientRequests::refusalForSpace(const WriteRequest &write,
-                                                            bool isConditional,
+                                                            bool isConditional, bool keepsValue,
                                                             const Turn &turn) const
 {
-    const bool isRenewal = isConditional && write.keepsValue;
-    if (auto reason = isRenewal ? std::nullopt : m_clusterMemory.refusalOf(write)) {
+    if (auto reason = keepsValue ? std::nullopt : m_clusterMemory.refusalOf(write)) {
         return WriteOutcome{.status = WriteOutcome::Status::NoSpace,
                             .replicas = turn.replicas,
                             .detail = *std::move(reason)};
@@ -230,7 +228,7 @@ std::optional<WriteOutcome> ClientRequests::refusalForSpace(const WriteRequest &
     const int replicas = m_node.placement.replicasOf(group, turn.replicas);
     const int required = requiredFor(write, isConditional, replicas);
     // Deletes make room on a full disk, and renewals keep locks. Both are worth a try.
-    const quint32 obstacle = isRenewal || write.kind == RecordKind::Tombstone
+    const quint32 obstacle = keepsValue || write.kind == RecordKind::Tombstone
                                  ? bitOf(ProblemKind::FileBroken)
                                  : kRefusesCopies;
     if (required <= 1 || required <= votersWithout(obstacle, group, turn.now.monoMs))

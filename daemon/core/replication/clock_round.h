@@ -7,7 +7,7 @@
 
 namespace dynakv::core {
 
-/// Holds strong writes without a condition until a majority has told its clock. The version of such
+/// Holds strong plain writes until a majority has told its clock. The version of such
 /// a write is then above that of every strong request that ended before it began, however wrong the
 /// wall clocks are. One question serves all writes of a group that wait. The driver limits their
 /// number.

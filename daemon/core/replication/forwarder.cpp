@@ -27,7 +27,7 @@ void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool ma
         (m_node.problems & kCannotStore) == 0 &&
         m_node.ownMemory.usedPermille() <=
             (home != kNoHome ? OwnMemory::kLimitPermille : OwnMemory::kFullPermille);
-    // Reachable can replace Quorum only for a conditional write, which needs a majority anyway.
+    // Reachable can replace Quorum only for an update, which needs a majority anyway.
     Kind &kind = first.concern.kind;
     const bool mayWaitForAll = kind == Kind::Reachable || (kind == Kind::Quorum && home != kNoHome);
     const bool needsCopy = canStore || !mayWaitForAll;
@@ -55,10 +55,7 @@ std::optional<Forwarder::Forwarded> Forwarder::receive(LinkId link, const Forwar
         m_node.clock.observe(outcome.version.clock, turn.now);
     int &leftMs = group.what.writes.front().timeoutMs;
     leftMs = static_cast<int>(group.deadlineMs - kReturnMs - turn.now.monoMs);
-    const Status status = group.outcomes.front().status;
-    const bool isRefused =
-        status == Status::NotReady || status == Status::NoSpace || status == Status::ClockOff;
-    if (isRefused && group.mayReturn && leftMs > 0)
+    if (isRefusal(group.outcomes.front().status) && group.mayReturn && leftMs > 0)
         return group;
     awaitCopies(std::move(group), turn);
     return std::nullopt;
@@ -131,7 +128,7 @@ std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedWri
                 later.send(link, Push{++m_node.ids, {*std::move(record)}});
         }
         for (WriteOutcome &outcome : outcomes) {
-            if (!outcome.detail.isEmpty())
+            if (!outcome.detail.isEmpty() && outcome.status != Status::Rejected)
                 outcome.detail.prepend(m_node.members.self().api.toString() + " says: ");
         }
         later.send(link, ForwardedOutcome{id, std::move(outcomes)});

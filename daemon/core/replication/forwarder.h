@@ -8,8 +8,8 @@
 
 namespace dynakv::core {
 
-/// Writes that travel between the node that a client asked and the one that coordinates them. A
-/// conditional write goes to the home of its key. A node that joins or catches up, or does not
+/// Writes that travel between the node that a client asked and the one that coordinates them. An
+/// update goes to the home of its key. A node that joins or catches up, or does not
 /// have the key, sends all writes to a voter that serves, its *stand-in*. This class handles both
 /// ends.
 ///
@@ -33,7 +33,7 @@ public:
 
     using Part::Part;
 
-    /// Sends a conditional write to \a home over \a link, which leads there or to a member that
+    /// Sends an update to \a home over \a link, which leads there or to a member that
     /// passes it on. If \a home is kNoHome, sends any writes to the stand-in on \a link.
     void forward(Job<WriteGroup> group, NodeId home, LinkId link, bool mayReturn, const Turn &turn);
     /// Takes the outcomes of such writes. If the write was refused and \a mayReturn was set,

@@ -13,16 +13,19 @@ bool Promises::allows(QByteArrayView key, const Version &version) const
 {
     if (!m_saver.state().isSound() || version < m_floor)
         return false;
-    return !isOutbid(key, version);
+    return version >= m_greatest || version >= promiseOf(key);
 }
 
-bool Promises::isOutbid(QByteArrayView key, const Version &version) const
+/// Returns zero if \a key has only the floor.
+Version Promises::promiseOf(QByteArrayView key) const
 {
-    const auto isOutbidIn = [&](const auto &promises) {
-        const auto at = promises.find(hashBytes(key, 0));
-        return at != promises.end() && version < at->second;
-    };
-    return version < m_greatest && (isOutbidIn(m_recent) || isOutbidIn(m_old));
+    if (m_recent.empty() && m_old.empty())
+        return {};
+    const quint64 hash = hashBytes(key, 0);
+    if (const auto recent = m_recent.find(hash); recent != m_recent.end())
+        return recent->second;
+    const auto old = m_old.find(hash);
+    return old != m_old.end() ? old->second : Version{};
 }
 
 bool Promises::give(QByteArrayView key, const Version &ballot)

@@ -30,8 +30,8 @@ public:
     /// Returns whether no promise for \a key is above \a version. Always false at a new or damaged
     /// node, which does not know its promises yet.
     [[nodiscard]] bool allows(QByteArrayView key, const Version &version) const;
-    /// Returns whether a promise for \a key itself is above \a version. Ignores the floor.
-    [[nodiscard]] bool isOutbid(QByteArrayView key, const Version &version) const;
+    /// Returns whether \a key has a promise of its own, which means that it had an update lately.
+    [[nodiscard]] bool has(QByteArrayView key) const { return promiseOf(key) != Version{}; }
     /// Promises \a ballot, or returns false. Tell other nodes only when isDurable().
     bool give(QByteArrayView key, const Version &ballot);
     /// Stores a limit above \a ballot, early enough that a steady load never waits for it.
@@ -47,6 +47,7 @@ public:
     void tick(qint64 nowMs);
 
 private:
+    [[nodiscard]] Version promiseOf(QByteArrayView key) const;
     void mergeOld();
 
     StateSaver &m_saver;

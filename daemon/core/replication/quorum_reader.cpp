@@ -102,7 +102,7 @@ void QuorumReader::answered(LinkId link, const PushAck &ack, const Turn &turn)
         return;
     updateReplicas(at->second, ack.replicas);
     at->second.answers[link].repair =
-        ack.isStored && !ack.isOutbid ? Repair::Accepted : Repair::Refused;
+        ack.isStored && ack.outbid.empty() ? Repair::Accepted : Repair::Refused;
     proceed(at, turn);
 }
 

@@ -28,8 +28,6 @@ std::vector<std::size_t> pushEnds(const std::vector<Record> &records)
     return ends;
 }
 
-} // namespace
-
 Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn)
 {
     Record record{std::move(write.key), write.kind, version};
@@ -40,11 +38,24 @@ Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn)
     return record;
 }
 
+/// Returns the plain write that has stored \a record.
+WriteRequest writeOf(const Record &record, const Turn &turn)
+{
+    WriteRequest write{record.key, record.kind, record.value, record.contentType};
+    if (record.expiresAtMs != 0) {
+        write.ttlMs = std::clamp(record.expiresAtMs - turn.wallMs(), base::limits::kTtlMsMin,
+                                 base::limits::kTtlMsMax);
+    }
+    write.origin = originOf(record);
+    return write;
+}
+
+} // namespace
+
 void Replicator::write(Job<WriteGroup> group, const Refusal &refusal, const Turn &turn)
 {
     std::vector<WriteRequest> &writes = group.what.writes;
     Pending pending = begin(std::move(group.answer), writes.front(), turn);
-    const auto durability = writes.front().durability;
     pending.records.reserve(writes.size());
     pending.outcomes.reserve(writes.size());
     for (WriteRequest &write : writes) {
@@ -53,32 +64,38 @@ void Replicator::write(Job<WriteGroup> group, const Refusal &refusal, const Turn
         else
             stamp(pending, std::move(write), writes.size() == 1, turn);
     }
-    append(std::move(pending), durability, turn);
+    append(std::move(pending), false, turn);
 }
 
-bool Replicator::propose(const Job<WriteGroup> &write, Record record, const KeyState &judged,
-                         const Turn &turn)
+Version Replicator::newVersion(const QByteArray &key, Time now)
 {
-    if (judged.version < m_acceptor.stateOf(record.key, 0).version)
+    m_node.clock.observe(m_acceptor.stateOf(key, 0).version.clock, now);
+    return newBallot(now);
+}
+
+bool Replicator::propose(const Job<WriteGroup> &write, Record record, const Version &judged,
+                         bool keepsValue, const Turn &turn)
+{
+    if (judged < m_acceptor.stateOf(record.key, 0).version)
         return false;
     if (!m_acceptor.accepts(record.key, record.version) || record.version.clock <= m_purgePromise)
         return false;
-    const WriteRequest &asked = write.what.writes.front();
-    Pending pending = begin(write.answer, asked, turn);
-    pending.isStrong = true;
+    Pending pending = begin(write.answer, write.what.writes.front(), turn);
+    pending.isStrong = pending.isProposal = true;
     updateReplicas(pending, turn.replicas);
-    pending.outcomes.push_back({.version = record.version, .existed = judged.isLive});
-    if (asked.keepsValue)
-        pending.shared.tag = tagOf(record);
+    pending.outcomes.push_back({.version = record.version});
+    // A small value that is stored again may use the disk reserve, so that locks stay held.
+    constexpr qsizetype kSmallBytes = 4096;
+    const bool mayUseReserve = keepsValue && record.value.size() <= kSmallBytes;
     m_acceptor.enter(pending.records.emplace_back(std::move(record)));
-    append(std::move(pending), asked.durability, turn);
+    append(std::move(pending), mayUseReserve, turn);
     return true;
 }
 
 Replicator::Pending Replicator::begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,
                                       const Turn &turn) const
 {
-    Pending pending{std::move(answer), first.concern,
+    Pending pending{std::move(answer), first.concern, first.durability, first.asOfClock,
                     isStrong(first.concern, turn.replicas) && !first.asOfClock};
     pending.partition = slotOf(first.key).partition;
     pending.sinceMs = turn.now.monoMs;
@@ -112,13 +129,10 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
                             m_node.records.newestClock() <= m_node.clock.at(now);
     const KeyState newest = isAboveAll ? m_acceptor.stateOnTheWay(asked.key)
                                        : m_acceptor.stateOf(asked.key, turn.wallMs());
-    if (asked.asOfClock && newest.version.clock >= *asked.asOfClock) {
-        // A newer value stays, but not an old one that was only taken over.
-        const auto held = m_node.records.find(asked.key);
-        outcome.isOutbid = !held || held->version != newest.version; // Its tag is not known yet.
-        if (outcome.isOutbid || tagOf(*held).clock >= *asked.asOfClock)
-            return;
-    }
+    // A newer value stays, but not an old one that was only renewed or taken over.
+    if (asked.asOfClock && newest.version.clock >= *asked.asOfClock &&
+        m_acceptor.newestTagOf(asked.key).clock >= *asked.asOfClock)
+        return;
     if (asked.asOfClock && *asked.asOfClock <= m_purgePromise)
         return refuse(WriteOutcome::Status::NotReady,
                       "it began so long ago that its clock cannot be given any more");
@@ -136,29 +150,30 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
                        m_node.config.bootId};
     Record &record =
         pending.records.emplace_back(recordOf(std::move(asked), outcome.version, turn));
-    record.isCopy = asOfClock.has_value(); // An old clock can be below a promise.
-    outcome.isOutbid = asOfClock && m_node.promises.isOutbid(record.key, record.version);
+    if (asOfClock && outcome.version.clock > *asOfClock)
+        record.setTagAndOrigin(record.version, {*asOfClock, 0}); // Later writes must stay.
+    // Only an old clock can be below a promise of this node.
+    record.isCopy = asOfClock && !m_acceptor.accepts(record.key, record.version);
+    if (record.isCopy)
+        pending.outbidAt[pending.records.size() - 1].insert(m_node.state.node);
     m_acceptor.enter(record);
 }
 
-void Replicator::append(Pending pending, std::optional<Durability> durability, const Turn &turn)
+void Replicator::append(Pending pending, bool mayUseReserve, const Turn &turn)
 {
     if (pending.records.empty())
         return answer(pending, WriteOutcome::Status::Done, {}, turn);
-    // A small value that is stored again may use the disk reserve, so that locks stay held.
-    constexpr qsizetype kSmallBytes = 4096;
-    const bool mayUseReserve = pending.shared.tag && pending.records[0].value.size() <= kSmallBytes;
     const Ticket ticket = ++m_node.ids;
-    turn.out.push_back(Append{ticket, pending.records, mayUseReserve, durability});
-    if (durability)
-        m_acceptor.appended(ticket, *durability);
+    turn.out.push_back(Append{ticket, pending.records, mayUseReserve, pending.durability});
+    if (pending.durability)
+        m_acceptor.appended(ticket, *pending.durability);
     m_pending.emplace(ticket, std::move(pending));
 }
 
 const std::vector<Record> *Replicator::coordinatedAs(Ticket ticket) const
 {
     const auto it = m_pending.find(ticket);
-    return it == m_pending.end() || it->second.records.empty() ? nullptr : &it->second.records;
+    return it == m_pending.end() ? nullptr : &it->second.records;
 }
 
 std::optional<std::vector<SentPush>> Replicator::committed(const Committed &event,
@@ -183,7 +198,7 @@ std::optional<std::vector<SentPush>> Replicator::committed(const Committed &even
     } else {
         pending.state = State::Spreading;
         pending.sinceMs = turn.now.monoMs;
-        pending.holders.append({m_node.state.node, true});
+        pending.holders.append(m_node.state.node);
         pending.shared.durability = event.durability;
         proceed(write, turn);
     }
@@ -199,7 +214,7 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
     const bool isAwaited = pending.state != State::Abandoned &&
                            (pending.isStrong || pending.concern != kOneCopy ||
                             !m_node.placement.isVoter(pending.partition, m_node.state.node));
-    const std::vector<Record> all = std::exchange(pending.records, {});
+    const std::vector<Record> &all = pending.records;
     pending.pushIds.first = m_node.ids;
     auto first = all.begin();
     for (const std::size_t count : pushEnds(all)) {
@@ -234,8 +249,7 @@ void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, con
         return;
     const auto write = m_pending.find(it->second.write);
     Pending &pending = write->second;
-    for (const quint64 index : ack.outbidDeletes)
-        pending.outbidDeletes.insert(it->second.firstRecord + index);
+    const std::size_t firstRecord = it->second.firstRecord;
     m_awaited.erase(it);
     updateReplicas(pending, static_cast<int>(std::min(ack.replicas, kReplicasMax)));
     const auto at = pending.shares.find(link);
@@ -243,11 +257,14 @@ void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, con
         return;
     Share &share = at->second;
     share.durability = std::min(share.durability, ack.durability);
-    share.isOutbid |= ack.isOutbid;
+    for (const quint64 index : ack.outbid) {
+        if (index < pending.records.size() - firstRecord)
+            pending.outbidAt[firstRecord + index].insert(share.member);
+    }
     if (ack.isStored && isSound) {
         if (--share.pushes > 0)
             return;
-        pending.holders.append({share.member, !share.isOutbid});
+        pending.holders.append(share.member);
         pending.shared.durability = std::min(pending.shared.durability, share.durability);
     }
     pending.shares.erase(at);
@@ -255,7 +272,8 @@ void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, con
 }
 
 /// A write without `w` waits up to kKeepUpMs for all prompt members. After that it waits only for a
-/// second copy, as long as a member that is heard can still store one.
+/// second copy, as long as a member that is heard can still store one. A write that is outbid
+/// waits in the same way, because it may still get its majority.
 bool Replicator::waitsForReachable(const Pending &pending) const
 {
     const auto isAwaited = [&](const auto &each) {
@@ -264,8 +282,15 @@ bool Replicator::waitsForReachable(const Pending &pending) const
                ((pending.state == State::Spreading && share.pace == Pace::Prompt) ||
                 (pending.shared.acked == 1 && share.pace != Pace::Silent));
     };
-    return pending.concern.kind == WriteConcern::Kind::Reachable &&
-           std::ranges::any_of(pending.shares, isAwaited);
+    return std::ranges::any_of(pending.shares, isAwaited);
+}
+
+/// Returns how many voters hold the write and are not in \a outbidAt.
+int Replicator::acceptedBy(const Pending &pending, const std::set<NodeId> &outbidAt) const
+{
+    return static_cast<int>(std::ranges::count_if(pending.holders, [&](NodeId member) {
+        return m_node.placement.isVoter(pending.partition, member) && !outbidAt.contains(member);
+    }));
 }
 
 /// Answers a write that waits for other members, if its outcome is clear or its time is up.
@@ -274,20 +299,24 @@ void Replicator::proceed(Writes::iterator write, const Turn &turn)
     Pending &pending = write->second;
     updateReplicas(pending, turn.replicas);
     const bool isDue = turn.now.monoMs >= pending.deadlineMs;
-    int accepted = 0;
-    pending.shared.acked = 0;
-    for (const Holder &holder : pending.holders) {
-        const bool counts = m_node.placement.isVoter(pending.partition, holder.member);
-        pending.shared.acked += counts ? 1 : 0;
-        accepted += counts && holder.hasAccepted ? 1 : 0;
-    }
-    const int missing = pending.isStrong ? majorityOf(pending.shared.replicas) - accepted : 0;
-    if (missing <= 0 && pending.shared.acked >= pending.shared.required) {
-        if (!isDue && waitsForReachable(pending))
+    const int acked = pending.shared.acked = acceptedBy(pending, {});
+    int accepted = acked;
+    for (const auto &[record, members] : pending.outbidAt)
+        accepted = std::min(accepted, acceptedBy(pending, members));
+    const int majority = majorityOf(pending.shared.replicas);
+    const bool isOutbid = acked >= majority && accepted < majority;
+    const int missing = pending.isProposal ? majority - accepted
+                        : pending.isStrong ? majority - acked
+                                           : 0;
+    if (missing <= 0 && acked >= pending.shared.required) {
+        if (!isDue && (isOutbid || pending.concern.kind == WriteConcern::Kind::Reachable) &&
+            waitsForReachable(pending))
             return;
-        answer(pending, WriteOutcome::Status::Done, {}, turn);
+        if (isOutbid)
+            handOver(pending, turn);
+        else
+            answer(pending, WriteOutcome::Status::Done, {}, turn);
     } else if (isDue || missing > std::ssize(pending.shares)) {
-        const bool isOutbid = accepted < pending.shared.acked && missing > 0;
         answer(pending, WriteOutcome::Status::TooFewReplicas,
                isOutbid ? "another request for the same key came at the same time"
                : isDue  ? "too few replicas answered in time"
@@ -301,25 +330,45 @@ void Replicator::proceed(Writes::iterator write, const Turn &turn)
     m_pending.erase(write);
 }
 
-void Replicator::answer(Pending &pending, WriteOutcome::Status status, const QByteArray &detail,
-                        const Turn &turn)
+void Replicator::handOver(Pending &pending, const Turn &turn)
 {
-    pending.shared.status = status;
-    pending.shared.detail = detail;
-    if (pending.isStrong && status == WriteOutcome::Status::Done)
-        pending.outbidDeletes.clear(); // A majority has accepted them.
-    quint64 record = 0;
+    Outbid group{std::move(pending.answer), takeOutcomes(pending, WriteOutcome::Status::Done, {})};
+    group.deadlineMs = pending.deadlineMs;
+    for (std::size_t place = 0, record = 0; place < group.outcomes.size(); ++place) {
+        if (group.outcomes[place].version == Version{})
+            continue; // The write has no record.
+        const std::size_t index = record++;
+        if (acceptedBy(pending, pending.outbidAt[index]) >= majorityOf(pending.shared.replicas))
+            continue;
+        WriteRequest &write = group.writes.emplace_back(writeOf(pending.records[index], turn));
+        write.concern = pending.concern;
+        write.durability = pending.durability;
+        write.asOfClock = pending.asOfClock;
+        group.places.push_back(place);
+    }
+    m_outbid.push_back(std::move(group));
+}
+
+WriteGroup::Outcome Replicator::takeOutcomes(Pending &pending, WriteOutcome::Status status,
+                                             const QByteArray &detail)
+{
     for (WriteOutcome &each : pending.outcomes) {
         if (each.status != WriteOutcome::Status::Done)
             continue; // Refused.
-        pending.shared.version = each.version;
-        pending.shared.existed = each.existed;
-        pending.shared.isOutbid = each.isOutbid;
-        if (each.version != Version{}) // Otherwise the write has no record.
-            pending.shared.isOutbid |= pending.outbidDeletes.contains(record++);
-        each = pending.shared;
+        each.status = status;
+        each.detail = detail;
+        each.durability = pending.shared.durability;
+        each.acked = pending.shared.acked;
+        each.required = pending.shared.required;
+        each.replicas = pending.shared.replicas;
     }
-    pending.answer(std::move(pending.outcomes), turn);
+    return std::move(pending.outcomes);
+}
+
+void Replicator::answer(Pending &pending, WriteOutcome::Status status, const QByteArray &detail,
+                        const Turn &turn)
+{
+    pending.answer(takeOutcomes(pending, status, detail), turn);
 }
 
 void Replicator::stopWaitingFor(LinkId link, const Turn &turn)
@@ -352,12 +401,11 @@ std::set<LinkId> Replicator::expire(const Turn &turn)
             answer(pending, WriteOutcome::Status::TooFewReplicas,
                    "the disk of this node did not take it in time", turn);
         }
-        if (pending.state == State::Spreading &&
-            pending.concern.kind == WriteConcern::Kind::Reachable &&
-            turn.now.monoMs - pending.sinceMs >= kKeepUpMs) {
+        if (pending.state == State::Spreading && turn.now.monoMs - pending.sinceMs >= kKeepUpMs) {
             pending.state = State::Late;
             for (const auto &[link, share] : pending.shares) {
-                if (share.pace == Pace::Prompt)
+                if (share.pace == Pace::Prompt &&
+                    pending.concern.kind == WriteConcern::Kind::Reachable)
                     slow.insert(link);
             }
         }
@@ -377,6 +425,8 @@ quint64 Replicator::promise(quint64 wanted, qint64 nowMs)
         below(m_asOfUntilMs.begin()->first);
     below(m_acceptor.oldestPushed());
     for (const auto &[ticket, pending] : m_pending) {
+        if (pending.state >= State::Spreading)
+            continue; // It is in the table.
         for (const Record &record : pending.records)
             below(record.version.clock);
     }

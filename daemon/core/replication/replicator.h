@@ -35,15 +35,12 @@ struct SentPush
     std::vector<QByteArray> keys = {};
 };
 
-/// Returns the record that \a write stores under \a version.
-Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn);
-
 /// Coordinates writes: stamps them, appends them here, pushes them to the other members, counts who
 /// has them durably, and answers. A write has one version, and is in one State:
 ///
 ///     default write ---------------+
 ///     w=quorum --> ClockRound -----+
-///     condition -> ConditionJudge -+
+///     update ----> UpdateJudge ----+
 ///                                  v
 ///          error <-- disk fails - Storing -- time-out: "unknown" --> Abandoned
 ///                                  | stored here: push                  | stored here: push
@@ -53,6 +50,9 @@ Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn);
 ///                                  +-----------+-----------+
 ///                                              v
 ///                   "done" if enough members hold it, "unknown" if they cannot in time
+///
+/// If a majority holds a plain write, but promises keep it from accepting it, an update may undo
+/// the write. Then it is not answered here, see takeOutbid().
 ///
 /// Learners get the pushes too. Acknowledgements count by the layout at the time of the answer.
 ///
@@ -70,7 +70,7 @@ public:
     {
     }
 
-    /// Stamps writes without a condition, and appends them together. A single write is a group of
+    /// Stamps plain writes, and appends them together. A single write is a group of
     /// one. All must have one Placement::groupOf(). The caller has checked that this node may
     /// coordinate them. \a refusal is called right
     /// before a write is stamped. A refused write does not stop the others.
@@ -78,10 +78,13 @@ public:
     void write(Job<WriteGroup> group, const Refusal &refusal, const Turn &turn);
     /// Returns a version above all that this node has seen.
     Version newBallot(Time now) { return {m_node.clock.next(now, 0), m_node.config.bootId}; }
+    /// The same for a write of \a key.
+    Version newVersion(const QByteArray &key, Time now);
     /// Writes \a record, whose version a majority has promised, in place of the version \a judged.
-    /// Returns false and stores nothing if this node has seen a newer record or promise since.
-    bool propose(const Job<WriteGroup> &write, Record record, const KeyState &judged,
-                 const Turn &turn);
+    /// \a write has the options. Returns false and stores nothing if this node has seen a newer
+    /// record or promise since. \a keepsValue: the judged record has the same value.
+    bool propose(const Job<WriteGroup> &write, Record record, const Version &judged,
+                 bool keepsValue, const Turn &turn);
     /// Pushes what is now stored here to \a recipients. Returns the pushes, or nothing if \a event
     /// does not answer an Append of this replicator.
     std::optional<std::vector<SentPush>>
@@ -96,6 +99,17 @@ public:
     void linkLost(LinkId link, const Turn &turn);
     /// Answers the writes whose time is up. Returns the links whose members did not keep up.
     std::set<LinkId> expire(const Turn &turn);
+
+    /// A group that is stored, but with plain writes that the homes of their keys have to decide.
+    struct Outbid
+    {
+        Job<WriteGroup>::Answer answer = {};
+        WriteGroup::Outcome outcomes = {};     ///< Of the group, if no write was undone.
+        std::vector<WriteRequest> writes = {}; ///< For the homes.
+        std::vector<std::size_t> places = {};  ///< Their indexes in `outcomes`.
+        qint64 deadlineMs = 0;
+    };
+    std::vector<Outbid> takeOutbid() { return std::exchange(m_outbid, {}); }
 
     /// Returns a promise for PurgeWatermark, at most \a wanted. The clock must be above \a wanted.
     [[nodiscard]] quint64 promise(quint64 wanted, qint64 nowMs);
@@ -122,33 +136,30 @@ private:
         std::size_t pushes = 0;
         Durability durability = Durability::Sync; ///< The weakest one of its acknowledgements.
         Recipient::Pace pace = Recipient::Pace::Silent;
-        bool isOutbid = false; ///< See PushAck.
         NodeId member = 0;
-    };
-    /// A member that has stored a write.
-    struct Holder
-    {
-        NodeId member = 0;
-        bool hasAccepted = false; ///< It has no greater promise.
     };
     /// One write, or a group of them: appended, acknowledged and answered as one.
     struct Pending
     {
         Job<WriteGroup>::Answer answer = {};
         WriteConcern concern = {};
-        bool isStrong = false; ///< A majority has to accept it.
+        std::optional<Durability> durability = {};
+        std::optional<quint64> asOfClock = {};
+        bool isStrong = false;   ///< A majority has to store it.
+        bool isProposal = false; ///< A majority has to accept it.
         State state = State::Storing;
         qint64 sinceMs = 0; ///< When it began to wait for the disk, or for other members.
         qint64 deadlineMs = 0;
-        std::vector<Record> records = {}; ///< Until they are pushed.
+        std::vector<Record> records = {};
         /// Version and existence of each write; one that was refused has its whole outcome.
         std::vector<WriteOutcome> outcomes = {};
         WriteOutcome shared = {}; ///< The other fields, which are the same for all writes.
         quint8 partition = 0;     ///< Of the first write.
-        QVarLengthArray<Holder, 4> holders = {};
+        QVarLengthArray<NodeId, 4> holders = {}; ///< The members that have stored it.
         std::map<LinkId, Share> shares = {};
         std::pair<quint64, quint64> pushIds = {}; ///< Above the first, up to the second.
-        std::set<quint64> outbidDeletes = {};     ///< Indexes in `records`, see PushAck.
+        /// The members that do not accept a record, by its index in `records`.
+        std::map<std::size_t, std::set<NodeId>> outbidAt = {};
     };
     using Writes = std::map<Ticket, Pending>;
     struct Awaited
@@ -164,17 +175,22 @@ private:
     [[nodiscard]] Pending begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,
                                 const Turn &turn) const;
     void stamp(Pending &pending, WriteRequest &&asked, bool isAlone, const Turn &turn);
-    void append(Pending pending, std::optional<Durability> durability, const Turn &turn);
+    void append(Pending pending, bool mayUseReserve, const Turn &turn);
     std::vector<SentPush> push(Writes::iterator write, const std::vector<Recipient> &recipients,
                                const Turn &turn);
     void updateReplicas(Pending &pending, int members) const;
     [[nodiscard]] bool waitsForReachable(const Pending &pending) const;
+    [[nodiscard]] int acceptedBy(const Pending &pending, const std::set<NodeId> &outbidAt) const;
     void proceed(Writes::iterator write, const Turn &turn);
+    void handOver(Pending &pending, const Turn &turn);
+    static WriteGroup::Outcome takeOutcomes(Pending &pending, WriteOutcome::Status status,
+                                            const QByteArray &detail);
     static void answer(Pending &pending, WriteOutcome::Status status, const QByteArray &detail,
                        const Turn &turn);
 
     Acceptor &m_acceptor;
     Writes m_pending;
+    std::vector<Outbid> m_outbid;
     std::map<quint64, Awaited> m_awaited;    ///< Pushes that a write waits for.
     quint64 m_purgePromise = 0;              ///< The greatest result of promise().
     std::map<quint64, qint64> m_asOfUntilMs; ///< Clocks that a deletion by prefix may still use.

@@ -8,6 +8,7 @@ import (
 	"dynakv"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"sync"
@@ -34,6 +35,7 @@ func main() {
 			Op, Key string
 			Value   any
 			TTL     int
+			Amount  int64 `json:",string"`
 			dynakv.Options
 		}
 		var result any
@@ -79,6 +81,14 @@ func main() {
 			result, err = client.Delete(ctx, call.Key, call.Options)
 		case "touch":
 			result, err = client.Touch(ctx, call.Key, call.Options)
+		case "add":
+			sum, failure := client.Add(ctx, call.Key, call.Amount, call.Options)
+			result, err = fmt.Sprint(sum), failure
+		case "merge":
+			entry, failure := client.Merge(ctx, call.Key, call.Value, call.Options)
+			if result, err = []any{entry.Value, entry.Version}, failure; errors.Is(err, dynakv.ErrNotFound) {
+				result, err = "not_found", nil
+			}
 		case "increment":
 			result, err = dynakv.Update(ctx, client, call.Key, func(old int) int { return old + 1 }, call.Options)
 		case "count":
@@ -106,6 +116,8 @@ func main() {
 			result = nil
 		case errors.Is(err, dynakv.ErrConflict):
 			result = "conflict"
+		case errors.Is(err, dynakv.ErrOutOfBounds):
+			result = "bounds"
 		case errors.Is(err, dynakv.ErrOutcomeUnknown):
 			result = "unknown"
 		case err != nil:

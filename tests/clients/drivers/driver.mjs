@@ -3,7 +3,7 @@
 import dns from "node:dns";
 import net from "node:net";
 import { createInterface } from "node:readline";
-import { Client, Conflict, OutcomeUnknown } from "../../../clients/javascript/dynakv.js";
+import { Client, Conflict, OutcomeUnknown, OutOfBounds } from "../../../clients/javascript/dynakv.js";
 
 // The client then never checks a node before a write.
 if (process.env.STOPPED_CLOCK) Object.defineProperty(performance, "now", { value: () => 0 });
@@ -66,6 +66,8 @@ for await (const line of createInterface({ input: process.stdin })) {
     putMap: () => client.put(key, new Map([[1, 2]])),
     delete: () => client.delete(key, options),
     touch: () => client.touch(key, options.ttl),
+    add: () => client.add(key, BigInt(options.amount), options).then(String),
+    merge: () => client.merge(key, value, options).then((entry) => [entry.value, entry.version]),
     increment: () => client.update(key, (old = 0) => old + 1),
     count: async () => (await client.list(key)).size,
     watch: async () => void (cache = await client.watch(key, onChange)),
@@ -78,7 +80,7 @@ for await (const line of createInterface({ input: process.stdin })) {
       cache.close();
     },
   };
-  const nameOf = (error) =>
-    error instanceof Conflict ? "conflict" : error instanceof OutcomeUnknown ? "unknown" : (error.code ?? error.stack);
+  const names = new Map([[Conflict, "conflict"], [OutcomeUnknown, "unknown"], [OutOfBounds, "bounds"]]);
+  const nameOf = (error) => names.get(error.constructor) ?? error.code ?? error.stack;
   console.log(JSON.stringify((await operations[op]().catch(nameOf)) ?? null));
 }

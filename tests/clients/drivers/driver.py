@@ -47,6 +47,8 @@ for line in sys.stdin:
                                   if_absent=call.get("ifAbsent")),
         "delete": lambda: client.delete(key, w=call.get("w"), if_version=version),
         "touch": lambda: client.touch(key, ttl),
+        "add": lambda: str(client.add(key, int(call["amount"]), min=call.get("min"), max=call.get("max"), ttl=ttl)),
+        "merge": lambda: client.merge(key, call["value"], if_version=version),
         "increment": lambda: client.update(key, lambda old: (old or 0) + 1),
         "count": lambda: len(client.list(key)),
         "watch": lambda: caches.append(client.watch(key, lambda key, entry: changes.append([key, entry and entry.value]))),
@@ -61,5 +63,6 @@ for line in sys.stdin:
         result = operations[call["op"]]()
     except dynakv.Error as raised:
         error = pickle.loads(pickle.dumps(raised))  # As a pool of processes does.
-        result = {dynakv.Conflict: "conflict", dynakv.OutcomeUnknown: "unknown"}.get(type(error), error.code)
+        names = {dynakv.Conflict: "conflict", dynakv.OutcomeUnknown: "unknown", dynakv.OutOfBounds: "bounds"}
+        result = names.get(type(error), error.code)
     print(json.dumps(result), flush=True)

@@ -108,8 +108,12 @@ core::ForwardedWrite RandomMessages::forwardedWrite()
     result.writes.resize(coin() ? 1 : 2);
     for (core::WriteRequest &write : result.writes) {
         write.isForHome = coin();
-        write.keepsValue = coin();
-        write.keepsExpiry = coin();
+        write.wantsRecord = coin();
+        if (coin()) {
+            write.function = "add";
+            write.arguments = {static_cast<qint64>(any()), -1};
+            write.origin = {number(), number()};
+        }
         write.key = bytes(1, 1024);
         write.kind = coin() ? core::RecordKind::Value : core::RecordKind::Tombstone;
         write.value = bytes(0, 300);
@@ -133,7 +137,7 @@ core::ForwardedWrite RandomMessages::forwardedWrite()
 core::WriteOutcome RandomMessages::outcome()
 {
     core::WriteOutcome result;
-    result.status = static_cast<core::WriteOutcome::Status>(m_random.bounded(7));
+    result.status = static_cast<core::WriteOutcome::Status>(m_random.bounded(8));
     result.version = {number(), number()};
     result.existed = coin();
     if (coin())
@@ -143,6 +147,9 @@ core::WriteOutcome RandomMessages::outcome()
     result.required = m_random.bounded(100);
     result.replicas = m_random.bounded(100);
     result.detail = coin() ? "the disk is full" : "";
+    result.reply = bytes(0, 30);
+    if (coin())
+        result.records = {record()};
     return result;
 }
 
@@ -282,7 +289,6 @@ core::Message RandomMessages::message(std::size_t index)
         return core::PushAck{number(),
                              coin(),
                              static_cast<core::Durability>(m_random.bounded(4)),
-                             coin(),
                              static_cast<quint32>(number()),
                              {number(), number()}};
     case 8:

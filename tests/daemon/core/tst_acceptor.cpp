@@ -150,7 +150,8 @@ void TestAcceptor::receivedRecordIsStoredIfNewer()
     }
     QCOMPARE(bench.acks.size(), 1U);
     QCOMPARE(bench.acks[0].first, LinkId{10});
-    QVERIFY(bench.acks[0].second == (PushAck{77, true, Durability::Sync, isOutbid, 1}));
+    QVERIFY(bench.acks[0].second ==
+            (PushAck{77, true, Durability::Sync, 1, std::vector<quint64>(isOutbid ? 1 : 0)}));
 }
 
 void TestAcceptor::pushStoresOnlyNewerRecords()
@@ -290,7 +291,7 @@ void TestAcceptor::recordBelowPromiseIsOnlyACopy()
         bench.commit(
             bench.receive(10, {77, {record("k", {clock, 9}), record("other", {clock, 9})}}));
         QVERIFY(bench.acks.back().second.isStored);
-        QCOMPARE(bench.acks.back().second.isOutbid, clock == 8);
+        QCOMPARE(bench.acks.back().second.outbid.size() == 1, clock == 8);
         QCOMPARE(bench.records.find("k")->isCopy, clock == 8);
         QVERIFY(!bench.records.find("other")->isCopy);
     }

@@ -254,7 +254,7 @@ void TestReplicator::conditionalWriteNeedsMajority()
         const auto propose = [&](Version ballot, Version judged) {
             return bench.run([&](const Turn &turn) {
                 return bench.replicator.propose(bench.jobOf({.concern = concern}),
-                                                record("k", ballot), {judged}, turn);
+                                                record("k", ballot), judged, false, turn);
             });
         };
         bench.records.apply(record("k", {5, 5}));
@@ -332,8 +332,7 @@ void TestReplicator::newMembersRaiseTheQuorum()
         bench.commit(bench.put("k", {WriteConcern::Kind::Quorum}, 3));
         bench.replicas = isInAcknowledgement ? 3 : 5;
         bench.answerPush(
-            10,
-            {bench.pushes[0].second.id, true, Durability::Sync, {}, isInAcknowledgement ? 5U : 0U});
+            10, {bench.pushes[0].second.id, true, Durability::Sync, isInAcknowledgement ? 5U : 0U});
         QVERIFY(bench.replies.empty());
         bench.acknowledge(1);
         QCOMPARE(bench.outcome().required, 3);

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/daemon/rest/fake_coordinator.h"
 
+#include "daemon/core/replication/update_round.h"
+#include "daemon/updates/functions.h"
+
 #include <utility>
 
 namespace dynakv::test {
@@ -257,6 +260,15 @@ core::WriteOutcome FakeCoordinator::apply(const core::WriteRequest &request)
     outcome.replicas = 3;
     const auto before = m_table->find(request.key);
     outcome.existed = before && before->isLive(outcome.version.clockMs());
+    if (!request.function.isEmpty()) {
+        core::UpdateRound round(before, outcome.version, 1, outcome.version.clockMs());
+        core::UpdateRound::Step step = round.run(request, updates::functions());
+        if (step.next) {
+            round.apply(*step.next);
+            m_table->apply(round.proposal());
+        }
+        return step.outcome;
+    }
     const auto live = outcome.existed ? std::optional(before->version) : std::nullopt;
     if (!request.condition.holds(live)) {
         outcome.status = core::WriteOutcome::Status::ConditionFailed;

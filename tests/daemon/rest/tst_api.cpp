@@ -220,9 +220,9 @@ void TestApi::indexListsAllEndpoints()
 
 void TestApi::returnsAllowedMethods()
 {
-    const HttpReply refused = reply(request(Method::Post, "/key/a"));
+    const HttpReply refused = reply(request(Method::Post, "/v1/keys"));
     QCOMPARE(refused.status, 405);
-    QCOMPARE(headerOf(refused, "Allow"), "GET, HEAD, PUT, PATCH, DELETE, OPTIONS");
+    QCOMPARE(headerOf(refused, "Allow"), "GET, HEAD, DELETE, OPTIONS");
     const HttpReply options = reply(request(Method::Options, "/membership"));
     QCOMPARE(options.status, 204);
     QCOMPARE(headerOf(options, "Allow"), "GET, HEAD, OPTIONS");

@@ -31,6 +31,8 @@ private Q_SLOTS:
     void passesDurabilityToCoordinator();
     void refusesUnavailableDurability_data();
     void refusesUnavailableDurability();
+    void refusesUpdates_data();
+    void refusesUpdates();
     void answersFinishedPut();
     void answersFinishedDelete();
     void answersUnknownOutcome();
@@ -274,6 +276,36 @@ void TestApiWrites::refusesUnavailableDurability()
     }
     QCOMPARE(m_api->coordinator.submittedCount(), 0);
     QCOMPARE(get(target).status, 400); // A read has no durability.
+}
+
+void TestApiWrites::refusesUpdates_data()
+{
+    QTest::addColumn<QByteArray>("query");
+    QTest::addColumn<QByteArray>("patch"); // Null for an addition.
+    QTest::addColumn<QByteArray>("code");
+    for (const char *query :
+         {"", "min=0", "add", "add=", "add=1.0", "add=1e3", "add=x", "add=1&min",
+          "add=1&max=", "add=1&min=2&max=1", "add=9223372036854775808"})
+        QTest::addRow("?%s", query)
+            << QByteArray(query) << QByteArray() << QByteArray("bad_parameter");
+    QTest::newRow("ttl=keep") << QByteArray("add=1&ttl=keep") << QByteArray()
+                              << QByteArray("bad_ttl");
+    for (const char *patch : {"", "{", R"({"a":1,"a":2})"})
+        QTest::addRow("patch '%s'", patch)
+            << QByteArray("ttl=1") << QByteArray(patch) << QByteArray("bad_json");
+    QTest::newRow("large patch") << QByteArray() << '"' + QByteArray(kValueBytesMax, 'x') + '"'
+                                 << QByteArray("too_large");
+}
+
+void TestApiWrites::refusesUpdates()
+{
+    QFETCH(const QByteArray, query);
+    QFETCH(const QByteArray, patch);
+    QFETCH(const QByteArray, code);
+    HttpRequest asked = put("/key/k?" + query, patch, "application/merge-patch+json");
+    asked.method = patch.isNull() ? Method::Post : Method::Patch;
+    const QByteArray answer = reply(asked).body;
+    QVERIFY2(answer.contains("\"code\":\"" + code), answer.constData());
 }
 
 void TestApiWrites::answersFinishedPut()

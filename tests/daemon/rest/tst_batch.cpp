@@ -94,6 +94,9 @@ private Q_SLOTS:
     void cleanup() { m_api.reset(); }
     void answersFollowTheOrderOfLines();
     void laterLinesSeeEarlierWrites();
+    void additionsAndMergesAnswerWithTheirValue();
+    void invalidUpdatesAreRefused();
+    void resultsOfMergesShareTheSizeOfTheAnswer();
     void valueWithLineBreaksStaysInItsLine();
     void getsAreNotWeakerThanReadReplicas();
     void nodeThatLacksWritesAsksOthers_data();
@@ -164,6 +167,56 @@ void TestBatch::answersFollowTheOrderOfLines()
     QVERIFY(!m_api->table.find("there")->isLive(kNowMs));
     QCOMPARE(m_api->table.find(QByteArray("\xFF\0", 2))->contentType, "application/octet-stream");
     QCOMPARE(m_api->table.find("typed")->contentType, "text/plain");
+}
+
+void TestBatch::additionsAndMergesAnswerWithTheirValue()
+{
+    store("user", "{\n\"a\": 1.0}");
+    store("raw", "1", "text/plain");
+    const HttpReply reply = post(R"({"op":"add","key":"n","amount":5,"ttl":60}
+{"op":"add","key":"n","amount":-6,"min":0}
+{"op":"get","key":"n"}
+{"op":"merge","key":"user","patch":{"b":2}}
+{"op":"get","key":"user"}
+{"op":"merge","key":"raw","patch":{}}
+{"op":"merge","key":"missing","patch":{}}
+{"op":"put","key":"n","value":1})");
+    QCOMPARE(statusesOf(reply), (QList{200, 409, 200, 200, 200, 409, 404, 200}));
+    const QByteArrayList lines = reply.body.split('\n');
+    QVERIFY2(lines[0].endsWith(R"("value":5})"), lines[0].constData());
+    QCOMPARE(lines[2], lines[0]);
+    QVERIFY2(lines[3].endsWith(R"("value":{ "a": 1.0, "b": 2}})"), lines[3].constData());
+    QCOMPARE(lines[4], lines[3]);
+    QCOMPARE(codeOf(linesOf(reply)[1]), u"out_of_bounds");
+    QCOMPARE(codeOf(linesOf(reply)[5]), u"not_json");
+    QVERIFY(m_api->coordinator.lastRequest().isForHome); // The put must stay behind the additions.
+}
+
+void TestBatch::invalidUpdatesAreRefused()
+{
+    for (const char *members :
+         {R"("op":"add")", R"("op":"add","amount":1.5)", R"("op":"add","amount":"1")",
+          R"("op":"add","amount":9223372036854775808)", R"("op":"add","amount":1,"min":2,"max":1)",
+          R"("op":"add","amount":1,"max":null)", R"("op":"add","amount":1,"value":1)",
+          R"("op":"merge")", R"("op":"merge","value":{})", R"("op":"merge","patch":{},"min":1)",
+          R"("op":"put","value":1,"patch":{})", R"("op":"delete","amount":1)"}) {
+        const HttpReply reply = post("{\"key\":\"k\"," + QByteArray(members) + '}');
+        QVERIFY2(codeOf(linesOf(reply).first()) == u"bad_line", members);
+    }
+    QCOMPARE(m_api->coordinator.submittedCount(), 0);
+}
+
+void TestBatch::resultsOfMergesShareTheSizeOfTheAnswer()
+{
+    store("large", R"({"text":")" + QByteArray(900'000, 'x') + "\"}");
+    store("small", "{}");
+    const QByteArray merge = R"({"op":"merge","key":"large","patch":{"n":1}})"
+                             "\n";
+    const auto lines = linesOf(post(merge.repeated(20) + R"({"op":"get","key":"large"}
+{"op":"merge","key":"small","patch":{"n":1}})"));
+    QCOMPARE(lines[0].keys().join(u' '), u"key status version");
+    QCOMPARE(codeOf(lines[20]), u"too_large");
+    QVERIFY(lines[21].contains(u"value"));
 }
 
 void TestBatch::laterLinesSeeEarlierWrites()

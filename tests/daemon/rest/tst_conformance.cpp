@@ -374,8 +374,8 @@ void TestConformance::methods()
 {
     QTest::newRow("OPTIONS") << request("OPTIONS /key/a HTTP/1.1") << 204 << kStays;
     QTest::newRow("OPTIONS *") << request("OPTIONS * HTTP/1.1") << 204 << kStays;
-    QTest::newRow("POST on a key")
-        << request("POST /key/a HTTP/1.1", {"Host: localhost", "Content-Length: 2"}, "{}") << 405
+    QTest::newRow("POST on the list of keys")
+        << request("POST /v1/keys HTTP/1.1", {"Host: localhost", "Content-Length: 2"}, "{}") << 405
         << kStays;
     QTest::newRow("PATCH on the membership")
         << request("PATCH /membership HTTP/1.1", {"Host: localhost", "Content-Length: 2"}, "{}")

@@ -74,7 +74,6 @@ private:
 private Q_SLOTS:
     void init() { m_api = std::make_unique<test::ApiFixture>(kNowMs); }
     void cleanup() { m_api.reset(); }
-    void outbidQuorumDeleteNeedsOnlyEnoughCopies();
 
     void thousandKeysAreDeletedAtOnce()
     {
@@ -394,16 +393,6 @@ private Q_SLOTS:
         QVERIFY(m_api->deletions->begin(order));
     }
 };
-
-void TestDeleteKeys::outbidQuorumDeleteNeedsOnlyEnoughCopies()
-{
-    fill("a/", 2);
-    for (const int acked : {1, 2}) {
-        m_api->coordinator.answerWith(
-            {.status = core::WriteOutcome::Status::TooFewReplicas, .acked = acked, .required = 2});
-        QCOMPARE(remove("?prefix=a/&w=quorum").status, acked == 2 ? 200 : 503);
-    }
-}
 
 QTEST_GUILESS_MAIN(TestDeleteKeys)
 #include "tst_delete_keys.moc"

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/client_requests.h"
+
+#include <algorithm>
+#include <utility>
+
+/// Keeps updates from undoing plain writes: rules 8 and 9 of docs/decisions/0034-updates.md.
+namespace dynakv::core {
+namespace {
+
+using Status = WriteOutcome::Status;
+
+/// Returns the time that a home gets, of \a leftMs. The rest is for the step after its answer.
+int homeTimeoutOf(qint64 leftMs)
+{
+    return static_cast<int>(std::max<qint64>(leftMs * 3 / 4, 1));
+}
+
+} // namespace
+
+bool ClientRequests::followsUpdates(const WriteRequest &write) const
+{
+    return write.concern != WriteConcern{} && !write.asOfClock && m_node.promises.has(write.key);
+}
+
+/// Sends a single plain write to the home of its key. If the home refuses, this node writes it.
+void ClientRequests::followUpdates(Job<WriteGroup> job, const Turn &turn)
+{
+    WriteRequest update = job.what.writes.front();
+    const qint64 deadlineMs = turn.now.monoMs + update.timeoutMs;
+    update.timeoutMs = homeTimeoutOf(update.timeoutMs);
+    // With this version, a write that reaches its home late cannot replace a later one. A strong
+    // write would need the clocks of a majority for it.
+    if (!isStrong(update.concern, turn.replicas))
+        update.origin = m_replicator.newVersion(update.key, turn.now);
+    const auto then = [this, job = std::move(job), deadlineMs](WriteOutcome outcome,
+                                                               const Turn &later) mutable {
+        if (!isRefusal(outcome.status) || later.now.monoMs >= deadlineMs)
+            return job.answer({std::move(outcome)}, later);
+        job.what.writes.front().timeoutMs = static_cast<int>(deadlineMs - later.now.monoMs);
+        write(std::move(job), later);
+    };
+    judge(groupOf(std::move(update), then), false, turn);
+}
+
+/// Lets the homes of their keys decide the writes that were outbid, and answers their group.
+void ClientRequests::settleOutbid(Replicator::Outbid outbid, const Turn &turn)
+{
+    WriteGroup again{std::move(outbid.writes)};
+    for (WriteRequest &write : again.writes)
+        write.timeoutMs = homeTimeoutOf(outbid.deadlineMs - turn.now.monoMs);
+    auto then = [group = std::move(outbid)](WriteGroup::Outcome verdicts,
+                                            const Turn &later) mutable {
+        for (std::size_t i = 0; i < verdicts.size(); ++i) {
+            WriteOutcome &outcome = group.outcomes[group.places[i]];
+            if (verdicts[i].status != Status::Done) {
+                outcome.status = Status::TooFewReplicas;
+                outcome.acked = 0;
+                outcome.detail = "an update of the same key came at the same time, and the "
+                                 "members did not agree on their order in time";
+            } else if (verdicts[i].version > outcome.version) {
+                outcome = std::move(verdicts[i]); // The home has written it again.
+            }
+        }
+        group.answer(std::move(group.outcomes), later);
+    };
+    route({std::move(again), std::move(then)}, Origin::Batch, turn);
+}
+
+} // namespace dynakv::core

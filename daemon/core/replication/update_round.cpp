@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/replication/update_round.h"
+
+namespace dynakv::core {
+namespace {
+
+using Status = WriteOutcome::Status;
+
+std::optional<Version> liveTagOf(const std::optional<Record> &record, qint64 wallMs)
+{
+    return record && record->isLive(wallMs) ? std::optional(tagOf(*record)) : std::nullopt;
+}
+
+/// The function of a put or a delete.
+Change replace(const WriteRequest &write, qint64 wallMs)
+{
+    if (write.kind == RecordKind::Tombstone)
+        return {Change::Kind::Delete};
+    return {Change::Kind::Value, write.value, write.contentType,
+            write.ttlMs ? wallMs + *write.ttlMs : 0};
+}
+
+} // namespace
+
+UpdateRound::UpdateRound(std::optional<Record> found, const Version &ballot, std::size_t updates,
+                         qint64 wallMs)
+    : m_record(std::move(found))
+    , m_ballot(ballot)
+    , m_updatesLeft(updates)
+    , m_wallMs(wallMs)
+{
+    // Without the tombstone, a member with a slower clock would show the value again.
+    if (m_record && m_record->isExpired(wallMs))
+        apply(recordOf(m_record->key, {Change::Kind::Delete}, originOf(*m_record)));
+}
+
+bool UpdateRound::mayChange(const WriteRequest &write, const std::optional<Record> &record,
+                            qint64 wallMs)
+{
+    const auto live = liveTagOf(record, wallMs);
+    if (write.asOfClock)
+        return live && live->clock < write.asOfClock;
+    if (write.origin)
+        return !record || originOf(*record) < write.origin;
+    return write.condition.holds(live);
+}
+
+UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFunctions &functions)
+{
+    --m_updatesLeft;
+    const auto live = liveTagOf(m_record, m_wallMs);
+    Step step{{.existed = live.has_value()}};
+    WriteOutcome &outcome = step.outcome;
+    if (write.wantsRecord && m_record)
+        outcome.records = {*m_record};
+    if (!write.condition.holds(live)) {
+        outcome.status = Status::ConditionFailed;
+        outcome.version = m_record ? m_record->version : Version{};
+        outcome.tag = live;
+        return step;
+    }
+    if (!mayChange(write, m_record, m_wallMs)) {
+        outcome.version = write.origin.value_or(Version{});
+        return step;
+    }
+
+    Change change;
+    if (write.function.isEmpty()) {
+        change = replace(write, m_wallMs);
+    } else if (const auto known = functions.find(write.function); known != functions.end()) {
+        m_bytes += write.value.size() + (live ? m_record->value.size() : 0);
+        change = known->second(write, live ? &*m_record : nullptr, m_wallMs);
+    } else {
+        return {refusalOf(write, "this member does not know the update '" + write.function +
+                                     "'; nothing was changed")};
+    }
+    outcome.reply = std::move(change.reply);
+    if (change.kind == Change::Kind::Rejected) {
+        outcome.status = Status::Rejected;
+        outcome.detail = std::move(change.detail);
+    } else if (change.kind == Change::Kind::Value || change.kind == Change::Kind::Delete) {
+        outcome.version = tag();
+        step.next = recordOf(write.key, std::move(change), originAfter(write));
+    } else if (outcome.tag = live; live && change.kind == Change::Kind::Expiry) {
+        outcome.version = tag();
+        step.next = m_record;
+        step.next->expiresAtMs = change.expiresAtMs;
+        step.keepsValue = true;
+    }
+    return step;
+}
+
+void UpdateRound::apply(Record next)
+{
+    m_record = std::move(next);
+    m_hasChanged = true;
+}
+
+Record UpdateRound::proposal() const
+{
+    Record record = m_record.value();
+    record.takeOver(m_ballot);
+    return record;
+}
+
+/// A plain write begins a new line of values. All others continue the line of the old record.
+Version UpdateRound::originAfter(const WriteRequest &write) const
+{
+    if (write.asOfClock)
+        return {*write.asOfClock, 0};
+    if (write.function.isEmpty() && write.condition.isEmpty())
+        return write.origin.value_or(tag());
+    return m_record ? originOf(*m_record) : Version{};
+}
+
+Record UpdateRound::recordOf(const QByteArray &key, Change change, const Version &origin) const
+{
+    Record record{key, RecordKind::Tombstone, m_ballot};
+    if (change.kind == Change::Kind::Value) {
+        record.kind = RecordKind::Value;
+        record.value = std::move(change.value);
+        record.contentType = std::move(change.contentType);
+        record.expiresAtMs = change.expiresAtMs;
+    }
+    record.setTagAndOrigin(tag(), origin);
+    record.setUpdatedAt(m_wallMs);
+    return record;
+}
+
+} // namespace dynakv::core

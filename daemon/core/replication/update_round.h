@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/update.h"
+
+namespace dynakv::core {
+
+/// Applies the updates of one round of Paxos to the record of a key, one after the other. Only the
+/// last state is stored. See docs/decisions/0034-updates.md.
+///
+/// Each new value gets its own tag. The tags count up to the ballot, in its writer half. That half
+/// is random, so no other version has them.
+///
+/// Pure: it changes nothing outside itself, so a round can be discarded.
+class UpdateRound
+{
+public:
+    /// The result of one update.
+    struct Step
+    {
+        WriteOutcome outcome = {};       ///< Without the fields that say who has stored it.
+        std::optional<Record> next = {}; ///< The new state, if the update changes the key.
+        bool keepsValue = false;         ///< Only the expiry changes.
+    };
+
+    /// Begins with the record \a found, whose clock must be below that of \a ballot. At most
+    /// \a updates follow. If \a found has expired at the Unix time \a wallMs, it becomes a
+    /// tombstone.
+    UpdateRound(std::optional<Record> found, const Version &ballot, std::size_t updates,
+                qint64 wallMs);
+
+    /// Returns false if \a write leaves \a record as it is, whatever its function does.
+    static bool mayChange(const WriteRequest &write, const std::optional<Record> &record,
+                          qint64 wallMs);
+
+    /// Runs the next update. Its change counts only after apply().
+    Step run(const WriteRequest &write, const UpdateFunctions &functions);
+    void apply(Record next);
+
+    /// Returns whether the updates have read so many bytes that the others should wait.
+    [[nodiscard]] bool isFull() const { return m_bytes >= kGroupBytesMax; }
+    [[nodiscard]] bool hasChanged() const { return m_hasChanged; }
+    /// Returns the last state, under the ballot. The key must have a record.
+    [[nodiscard]] Record proposal() const;
+
+private:
+    [[nodiscard]] Version tag() const { return {m_ballot.clock, m_ballot.writer - m_updatesLeft}; }
+    [[nodiscard]] Version originAfter(const WriteRequest &write) const;
+    [[nodiscard]] Record recordOf(const QByteArray &key, Change change,
+                                  const Version &origin) const;
+
+    std::optional<Record> m_record;
+    Version m_ballot;
+    std::size_t m_updatesLeft;
+    qint64 m_wallMs;
+    qsizetype m_bytes = 0;
+    bool m_hasChanged = false;
+};
+
+} // namespace dynakv::core

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/result.h"
+
+#include <QByteArray>
+
+namespace dynakv::text {
+
+/// Applies a JSON merge patch (RFC 7396) to \a target. Both must be valid, see findJsonFault().
+///
+/// Members that the patch does not name keep their text, their order and the space around them.
+/// New members come last, indented like the one before. The time grows with the size of both texts.
+/// Fails if a text has more than 100,000 members in the levels that the patch reaches.
+base::Result<QByteArray> mergePatch(QByteArrayView target, QByteArrayView patch);
+
+} // namespace dynakv::text
