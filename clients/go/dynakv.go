@@ -664,7 +664,8 @@ func (c *Client) Touch(ctx context.Context, key string, options Options) (bool, 
 	return err == nil, err
 }
 
-// Add adds to a counter and returns its new value. A missing counter is 0, and only then gets options.TTLSeconds.
+// Add adds to a counter and returns its new value. A missing counter is 0. options.TTLSeconds applies only
+// when the call creates the counter.
 // It fails with ErrOutOfBounds if the result would be below options.Min or above options.Max.
 func (c *Client) Add(ctx context.Context, key string, amount int64, options Options) (sum int64, err error) {
 	options.amount = &amount

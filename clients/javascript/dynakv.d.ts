@@ -54,7 +54,8 @@ export class Client {
   touch(key: string, ttl: number, options?: { ifVersion?: string }): Promise<boolean>;
   /**
    * Adds to a counter of 64 bits and returns its new value, as a bigint if a number cannot hold it. A missing counter
-   * is 0, and only then gets `ttl`. Fails with OutOfBounds if the result would be below `min` or above `max`.
+   * is 0. `ttl` applies only when the call creates the counter.
+   * Fails with OutOfBounds if the result would be below `min` or above `max`.
    */
   add(
     key: string,

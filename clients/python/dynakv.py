@@ -417,7 +417,8 @@ class Client:
         return self._request("PATCH", target, None, _conditions(if_version), is_repeatable=True) is not None
 
     def add(self, key, amount=1, *, min=None, max=None, ttl=None, if_version=None):
-        """Adds to a counter of 64 bits and returns its new value. A missing counter is 0, and only then gets `ttl`.
+        """Adds to a counter of 64 bits and returns its new value. A missing counter is 0.
+        `ttl` applies only when the call creates the counter.
 
         Raises OutOfBounds if the result would be below `min` or above `max`.
         """

@@ -121,6 +121,9 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(28, m.lastForwarded);
     visit(29, List{m.unreached, core::kLinkedMax});
     visit(30, m.runsUntil);
+    visit(31, List{m.slow, core::kLinkedMax});
+    visit(32, m.requestsPerSecond);
+    visit(33, m.meanLatencyUs);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

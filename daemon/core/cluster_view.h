@@ -115,6 +115,10 @@ struct MemberView
     QByteArray zone = {};         ///< Empty: it has none, or there is no link with it.
     bool isGivingAway = false;    ///< It wants to leave, and its places go to the others.
     bool holdsMovesBack = false;  ///< Partitions have to move, and it has not confirmed the layout.
+    std::optional<qint64> requestsPerSecond = {}; ///< See ApiState.
+    qint64 meanLatencyUs = 0;
+    std::vector<NodeId> unreached = {}; ///< See Heartbeat.
+    std::vector<NodeId> slow = {};
     bool operator==(const MemberView &) const = default;
 };
 

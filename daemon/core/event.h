@@ -29,11 +29,13 @@ struct DiskUse
     qint64 heldBytes = -1; ///< RecordSource::byteCount() at the time of roomBytes. -1: not known.
 };
 
-/// What needs attention at the REST API.
+/// The load of the REST API, and what needs attention there.
 struct ApiState
 {
     QByteArray certificateWarning = {}; ///< About the expiry of --tls-cert. Empty: none.
     bool wasFull = false;               ///< It could not accept new clients lately.
+    quint32 requestsPerSecond = 0; ///< Requests for single keys and batches in the last second.
+    quint32 meanLatencyUs = 0;     ///< Their mean time until the answer.
 };
 
 /// Comes every kTickMs, or later if the driver was busy.

@@ -22,6 +22,7 @@ public:
     }
 
     void setApiState(const ApiState &api) { m_api = api; }
+    [[nodiscard]] const ApiState &apiState() const { return m_api; }
     /// This node has not run for more than a second.
     void wokeUp(qint64 nowMs);
     /// The processes at \a one and \a other both run, and have the same node id.

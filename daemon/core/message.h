@@ -17,7 +17,7 @@ namespace dynakv::core {
 /// Nodes with different numbers refuse each other. A receiver skips unknown fields and messages.
 /// But a missing field is an error, so a field that is added after a release must be made optional.
 inline constexpr quint16 kProtocol = 1;
-/// Limit for Hello::linked, Hello::invited and Heartbeat::unreached.
+/// Limit for Hello::linked, Hello::invited and the lists of Heartbeat.
 inline constexpr std::size_t kLinkedMax = 256;
 
 /// The first message on a link, in both directions. Nothing else is accepted before it.
@@ -123,6 +123,9 @@ struct Heartbeat
     quint64 lastForwarded = 0;
     std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
     quint64 runsUntil = 0;              ///< NodeRun::until of its process, as stored on its disk.
+    std::vector<NodeId> slow = {};      ///< See ClientRequests::slowMembers().
+    quint32 requestsPerSecond = 0;      ///< See ApiState.
+    quint32 meanLatencyUs = 0;
     bool operator==(const Heartbeat &) const = default;
 };
 

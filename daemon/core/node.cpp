@@ -22,6 +22,10 @@ void showPeer(const Link &link, const HintedHandoff::Backlog &backlog, MemberVie
     row.keys = link.last.keys;
     row.bytes = link.last.bytes;
     row.mayLack = link.last.mayLack;
+    row.requestsPerSecond = link.last.requestsPerSecond;
+    row.meanLatencyUs = link.last.meanLatencyUs;
+    row.unreached = link.last.unreached;
+    row.slow = link.last.slow;
     if (link.last.memoryUsedPermille != 0)
         row.memoryUsedPermille = link.last.memoryUsedPermille;
     if (link.last.diskUsedPermille != 0)
@@ -228,6 +232,10 @@ ClusterView Node::Impl::view() const
         row.areHintsDropped = backlog.areHintsDropped;
         if (row.isSelf) {
             row.mayLack = m_node.state.mayLack;
+            row.requestsPerSecond = m_health.apiState().requestsPerSecond;
+            row.meanLatencyUs = m_health.apiState().meanLatencyUs;
+            row.unreached = m_node.unreached;
+            row.slow = m_node.slow;
             if (m_node.config.memoryBytesMax > 0)
                 row.memoryUsedPermille = m_node.ownMemory.usedPermille();
             if (m_node.disk.usedPermille() != 0)

@@ -54,6 +54,7 @@ struct NodeContext
     FailureDetector detector = {};
     Links links = {};
     std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
+    std::vector<NodeId> slow = {};      ///< See ClientRequests::slowMembers().
     Gap gap{links, members, ids};
     ClockVote clockVote{links};
     Dialer dialer = {};

@@ -126,6 +126,9 @@ void Node::Impl::sendHeartbeats()
     beat.isClockConfirmed = m_node.clockVote.isConfirmed();
     beat.isClockSteady = m_purger.isClockSteady(m_now);
     beat.unreached = m_node.unreached;
+    beat.slow = m_node.slow;
+    beat.requestsPerSecond = m_health.apiState().requestsPerSecond;
+    beat.meanLatencyUs = m_health.apiState().meanLatencyUs;
     beat.runsUntil = m_runs.storedUntil();
     const TreeRoots roots = m_node.records.treeRoots();
     while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
@@ -163,10 +166,12 @@ void Node::Impl::tellProblems()
     const quint32 added = problems & ~m_node.problems;
     const bool isCutOff = (problems & bitOf(ProblemKind::ConnectionBroken)) != 0;
     auto unreached = isCutOff ? m_health.unreachedMembers(m_now) : std::vector<NodeId>();
-    if (problems == m_node.problems && unreached == m_node.unreached)
+    auto slow = m_requests.slowMembers(m_now.monoMs);
+    if (problems == m_node.problems && unreached == m_node.unreached && slow == m_node.slow)
         return;
     m_node.problems = problems;
     m_node.unreached = std::move(unreached);
+    m_node.slow = std::move(slow);
     m_node.links.beatToAll(m_now.monoMs);
     if ((added & bitOf(ProblemKind::ClockWrong)) != 0)
         warn("refusing writes: " + m_requests.clockFault());

@@ -20,6 +20,14 @@ namespace {
 using core::OperatorOutcome;
 using core::OperatorRequest;
 
+QByteArrayList idsOf(const std::vector<core::NodeId> &members)
+{
+    QByteArrayList ids;
+    for (const core::NodeId id : members)
+        ids.append(core::toHex16(id));
+    return ids;
+}
+
 base::api::MemberStatus toStatus(const core::MemberView &member)
 {
     std::vector<base::api::MemberProblem> problems;
@@ -49,7 +57,11 @@ base::api::MemberStatus toStatus(const core::MemberView &member)
             member.places,
             member.zone,
             member.isGivingAway,
-            member.holdsMovesBack};
+            member.holdsMovesBack,
+            member.requestsPerSecond,
+            member.meanLatencyUs,
+            idsOf(member.unreached),
+            idsOf(member.slow)};
 }
 
 base::api::PlacementStatus toStatus(const core::PlacementView &view)
@@ -85,21 +97,12 @@ void estimateTotals(base::api::ClusterStatus &status)
     status.placement.bytes = scaled(bytes);
 }
 
-QJsonArray groupsOf(const core::Groups &groups)
+QList<base::api::GroupStatus> groupsOf(const core::Groups &groups)
 {
-    const auto idOf = [](core::NodeId id) { return QString::fromLatin1(core::toHex16(id)); };
-    QJsonArray list;
-    for (const core::Group &group : groups) {
-        QJsonArray voters;
-        for (const core::NodeId id : group.voters)
-            voters.append(idOf(id));
-        QJsonObject each{{QStringLiteral("voters"), voters}};
-        if (group.incoming != 0)
-            each.insert(QStringLiteral("incoming"), idOf(group.incoming));
-        if (group.outgoing != 0)
-            each.insert(QStringLiteral("outgoing"), idOf(group.outgoing));
-        list.append(each);
-    }
+    const auto idOf = [](core::NodeId id) { return id == 0 ? QByteArray() : core::toHex16(id); };
+    QList<base::api::GroupStatus> list;
+    for (const core::Group &group : groups)
+        list.append({idsOf(group.voters), idOf(group.incoming), idOf(group.outgoing)});
     return list;
 }
 
@@ -179,10 +182,9 @@ Answer getCluster(const HttpRequest &, const Query &query, const ApiContext &con
         self->bytes = context.table.byteCount();
     }
     estimateTotals(status);
-    QJsonObject object = toJson(status);
     if (*wantsGroups)
-        object.insert(QStringLiteral("groups"), groupsOf(view->placement.groups));
-    return jsonReply(object);
+        status.groups = groupsOf(view->placement.groups);
+    return jsonReply(toJson(status));
 }
 
 Answer postCopies(const HttpRequest &, const Query &query, const ApiContext &)

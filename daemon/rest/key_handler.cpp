@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/handlers.h"
 
+#include "daemon/core/key_hash.h"
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/key_reply.h"
@@ -170,6 +171,7 @@ HttpReply replicasReply(const QByteArray &key, const std::vector<core::ReplicaVi
     for (const core::ReplicaView &replica : replicas)
         list.append(toJson(replica, wallMs));
     QJsonObject object{{QStringLiteral("replicas"), list},
+                       {QStringLiteral("partition"), core::slotOf(key).partition},
                        {QStringLiteral("equal"), areEqual(replicas)}};
     base::api::putKey(object, key);
     return jsonReply(object);

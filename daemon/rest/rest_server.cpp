@@ -130,4 +130,14 @@ void RestServer::stop()
     m_deletions.stop();
 }
 
+base::HistogramCounts RestServer::keyRequestsUs() const
+{
+    base::HistogramCounts us;
+    for (const Route &route : routes()) {
+        if (QByteArrayView(route.path).startsWith("/key") || route.handler == postBatch)
+            us += m_metrics.tookUs(endpointIndexOf(&route));
+    }
+    return us;
+}
+
 } // namespace dynakv::rest

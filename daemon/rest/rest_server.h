@@ -50,6 +50,8 @@ public:
     /// Stops accepting, gives requests in flight 2 s to finish, and closes. Idempotent.
     void stop();
     [[nodiscard]] quint16 port() const { return m_port; }
+    /// Returns the times of all requests for single keys and batches so far, in microseconds.
+    [[nodiscard]] base::HistogramCounts keyRequestsUs() const;
 
 private:
     base::Endpoint m_listen;

@@ -91,15 +91,9 @@ Change merge(const WriteRequest &write, const Record *live, qint64 wallMs)
         return missing();
     if (!live->contentType.isEmpty())
         return rejected("not_json", "The value is raw bytes, and only JSON can be merged");
-    const auto merged = text::mergePatch(live->value, write.value);
+    const auto merged = text::mergePatch(live->value, write.value, valueBytesMax);
     if (!merged)
         return rejected("too_large", "Value and patch cannot be merged: " + merged.error().message);
-    if (merged->size() > valueBytesMax) {
-        return rejected("too_large", "The result would have " + QByteArray::number(merged->size()) +
-                                         " bytes, and a value has at most " +
-                                         QByteArray::number(valueBytesMax) +
-                                         " (--max-value-bytes)");
-    }
     return {Change::Kind::Value,
             *merged,
             {},

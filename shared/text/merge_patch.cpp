@@ -24,7 +24,9 @@ int depthOf(const JsonMember &value)
 }
 
 /// Appends \a target with \a patch applied to \a out. \a target is null if it does not exist.
-void appendMerged(QByteArray &out, const JsonMember *target, const JsonMember &patch)
+/// Adds no member once \a out has more than \a bytesMax bytes.
+void appendMerged(QByteArray &out, const JsonMember *target, const JsonMember &patch,
+                  qsizetype bytesMax)
 {
     if (!isObject(patch)) {
         out.append(patch.text);
@@ -53,28 +55,36 @@ void appendMerged(QByteArray &out, const JsonMember *target, const JsonMember &p
             continue;
         out.append(out.size() == start ? head.sliced(comma + 1) : head);
         if (change)
-            appendMerged(out, &member, *change.mapped());
+            appendMerged(out, &member, *change.mapped(), bytesMax);
         else
             out.append(member.text);
     }
     for (const JsonMember &member : patch.parts) {
+        if (out.size() > bytesMax) // Each new member repeats the indent, which can be long.
+            return;
         if (member.text == "null" || !changes.contains(member.name))
             continue;
         out.append(out.size() == start ? "" : ",").append(indent);
         out.append(toJsonString(member.name)).append(colon);
-        appendMerged(out, nullptr, member);
+        appendMerged(out, nullptr, member, bytesMax);
     }
     out.append(QByteArrayView(end, object.text.end()));
 }
 
 } // namespace
 
-base::Result<QByteArray> mergePatch(QByteArrayView target, QByteArrayView patch)
+base::Result<QByteArray> mergePatch(QByteArrayView target, QByteArrayView patch, qsizetype bytesMax)
 {
     patch = patch.trimmed();
     target = target.trimmed();
+    const auto checked = [bytesMax](QByteArray merged) -> base::Result<QByteArray> {
+        if (merged.size() <= bytesMax)
+            return merged;
+        return {base::ErrorCode::Invalid,
+                "the result would have more than " + QByteArray::number(bytesMax) + " bytes"};
+    };
     if (!patch.startsWith('{'))
-        return patch.toByteArray();
+        return checked(patch.toByteArray());
     const auto changes = parseJsonMembers(patch, kJsonDepthMax);
     if (!changes)
         return changes.error();
@@ -82,8 +92,8 @@ base::Result<QByteArray> mergePatch(QByteArrayView target, QByteArrayView patch)
     if (!old)
         return old.error();
     QByteArray merged;
-    appendMerged(merged, &*old, *changes);
-    return merged;
+    appendMerged(merged, &*old, *changes, bytesMax);
+    return checked(std::move(merged));
 }
 
 } // namespace dynakv::text

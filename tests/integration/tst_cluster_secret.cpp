@@ -302,10 +302,11 @@ void TestClusterSecret::tokenIsLimited()
     QVERIFY(made.err.contains("on other machines, use it with --node")); // It has the loopback.
     QCOMPARE(run("get a/1", token).out, QByteArray("1"));
     QCOMPARE(run("list", token).out, QByteArray("a/1\n")); // Only keys that the token allows.
+    QCOMPARE(run("replicas a/1", token).code, 0);
     QCOMPARE(run("put a/w/1 x", token).code, 0);
     QCOMPARE(run("delete --prefix a/w/ --yes", token).code, 0);
     for (const char *forbidden :
-         {"get b", "put a/1 x", "delete a/1", "list b", "backup x.db", "replicas a/1"}) {
+         {"get b", "put a/1 x", "delete a/1", "list b", "backup x.db", "replicas b"}) {
         const ExitResult refused = run(forbidden, token);
         QVERIFY2(
             refused.code == 4,

@@ -7,8 +7,9 @@
 
 using namespace dynakv;
 
-/// Tests a machine that loses its disk and starts again at the same address. The operator does not
-/// wait for the minute after which it replaces the lost member: tst_replaced_nodes does.
+/// Tests a machine that loses its disk and starts again at the same address. After a minute, the
+/// new node would replace the lost member by itself. tst_replaced_nodes tests that in the
+/// simulator.
 class TestReplacedMachine : public QObject
 {
     Q_OBJECT

@@ -343,6 +343,11 @@ void TestMissedWrites::listOfSmallSideIsCompleteOrResetsWatches()
     cluster.setCutBothWays(4, 1, false);
     QVERIFY(cluster.runUntil(30'000, [&] { return cluster.aliveSeenBy(4).size() > 2; }));
     cluster.run(50);
+    QSet<QByteArray> withoutEvent; // Node 4 has these keys already, so no event will name them.
+    for (int i = 0; i < 300; ++i) {
+        if (cluster.records(4).find(keyOf(i)))
+            withoutEvent += keyOf(i);
+    }
     const size_t listing = cluster.list(4, {{.limit = 1000}});
     cluster.run(isWriterLate ? 3000 : 0);
     QCOMPARE(cluster.view(4).watchResets, 0); // Another list would be short too.
@@ -355,7 +360,10 @@ void TestMissedWrites::listOfSmallSideIsCompleteOrResetsWatches()
         QCOMPARE_LT(std::ssize(page->listing.keys), stored);
         QCOMPARE(cluster.view(4).watchResets, 1);
     } else {
-        QCOMPARE(std::ssize(page->listing.keys), stored);
+        // Whether the list is complete depends on which link returns first.
+        for (const ListedKey &listed : page->listing.keys)
+            withoutEvent -= listed.key;
+        QVERIFY(withoutEvent.isEmpty() || cluster.view(4).watchResets == 1);
     }
     QCOMPARE(cluster.view(0).watchResets, 0);
 }

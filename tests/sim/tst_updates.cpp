@@ -72,6 +72,9 @@ private Q_SLOTS:
     void plainWritesDoNotStarveUpdates();
     void plainWriteOfUpdatedKeyNeedsNoMajority();
     void lateWriteAtHomeReplacesNoLaterOne();
+    void membersAgreeOnTheNextHome_data();
+    void membersAgreeOnTheNextHome();
+    void plainWriteSurvivesTheLossOfItsHome();
 
 private:
     std::unique_ptr<SimCluster> m_cluster;
@@ -344,6 +347,52 @@ void TestUpdates::lateWriteAtHomeReplacesNoLaterOne()
     QVERIFY(succeeds(cluster, cluster.put(m_home, "k", "2", kDefaultWriteConcern)));
     cluster.run(2000);
     QCOMPARE(readAt(cluster, m_home), "2");
+}
+
+void TestUpdates::membersAgreeOnTheNextHome_data()
+{
+    QTest::addColumn<bool>("isStopped");
+    QTest::newRow("the home has stopped") << true;
+    QTest::newRow("one member has seen the home lag") << false;
+}
+
+void TestUpdates::membersAgreeOnTheNextHome()
+{
+    QFETCH(bool, isStopped);
+    SimCluster &cluster = *m_cluster;
+    if (isStopped) {
+        cluster.beginStop(m_home);
+        cluster.run(50);
+        cluster.crash(m_home);
+        cluster.run(50);
+    } else {
+        cluster.setDelay([this](int from, int to, const Message &message) {
+            return from == m_other && to == m_home && std::holds_alternative<Push>(message) ? 2500
+                                                                                            : 0;
+        });
+        cluster.put(m_other, "other", "1");
+        cluster.run(3000);
+        cluster.setDelay({});
+    }
+    std::vector<std::size_t> writes;
+    for (int i = 0; i < 400; ++i) {
+        writes.push_back(cluster.write((m_other + i % 2) % 3, additionOf("k")));
+        cluster.run(2);
+    }
+    for (const std::size_t write : writes)
+        QVERIFY(succeeds(cluster, write));
+}
+
+void TestUpdates::plainWriteSurvivesTheLossOfItsHome()
+{
+    SimCluster &cluster = *m_cluster;
+    QVERIFY(succeeds(cluster, cluster.write(0, additionOf("k"))));
+    delay<ForwardedWrite>(cluster, 100);
+    const std::size_t write = cluster.put(m_other, "k", "7", kDefaultWriteConcern);
+    cluster.run(10);
+    cluster.crash(m_home);
+    QVERIFY(succeeds(cluster, write));
+    QCOMPARE(readAt(cluster, m_other), "7");
 }
 
 QTEST_APPLESS_MAIN(TestUpdates)

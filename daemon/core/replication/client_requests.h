@@ -112,6 +112,8 @@ public:
     [[nodiscard]] int reachableVoters(quint8 partition, qint64 nowMs) const;
     /// The same without the other members that report one of \a problems.
     [[nodiscard]] int votersWithout(quint32 problems, quint8 partition, qint64 nowMs) const;
+    /// Returns the members to which this node's connection is slow, at most kLinkedMax.
+    [[nodiscard]] std::vector<NodeId> slowMembers(qint64 nowMs) const;
     /// See Replicator::promise().
     [[nodiscard]] quint64 promise(quint64 wanted, qint64 nowMs)
     {

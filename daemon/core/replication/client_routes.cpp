@@ -48,24 +48,32 @@ void scatter(Job<WriteGroup> group, auto partOf, auto handle)
     }
 }
 
-/// Returns both ends of each broken connection between the voters of \a partition. One end's report
-/// is enough, because \a node may not hear the other end.
-std::multiset<NodeId> brokenEndsOf(const NodeContext &node, quint8 partition)
+/// Returns both ends of each connection between the voters of \a partition that a member reports in
+/// \a list. \a own is that list of \a node. One end's report is enough, because \a node may not
+/// hear the other end.
+std::multiset<NodeId> reportedEndsOf(const NodeContext &node, quint8 partition,
+                                     const std::vector<NodeId> &own,
+                                     std::vector<NodeId> Heartbeat::*list)
 {
     std::set<std::pair<NodeId, NodeId>> connections;
     std::multiset<NodeId> ends;
-    const auto add = [&](NodeId reporter, const std::vector<NodeId> &unreached) {
-        for (const NodeId other : unreached) {
+    const auto add = [&](NodeId reporter, const std::vector<NodeId> &reported) {
+        for (const NodeId other : reported) {
             if (node.placement.isVoter(partition, reporter) &&
                 node.placement.isVoter(partition, other) &&
                 connections.emplace(std::minmax(reporter, other)).second)
                 ends.insert({reporter, other});
         }
     };
-    add(node.state.node, node.unreached);
+    add(node.state.node, own);
     for (const auto &[peer, link] : node.links.byPeer())
-        add(peer, link->last.unreached);
+        add(peer, link->last.*list);
     return ends;
+}
+
+std::multiset<NodeId> brokenEndsOf(const NodeContext &node, quint8 partition)
+{
+    return reportedEndsOf(node, partition, node.unreached, &Heartbeat::unreached);
 }
 
 } // namespace
@@ -259,30 +267,45 @@ bool ClientRequests::mayJudge(quint8 partition, NodeId member) const
 
 /// Returns the member that judges the updates of \a key: the one that ranks highest for it
 /// (rendezvous hashing) among its voters that are up. Voters with a problem rank lower, from bad to
-/// worst: a slow one, one with broken connections, one that cannot store.
+/// worst: slow connections, a slow process, broken connections, unable to store, gone.
+///
+/// Two homes at once outbid each other. So the rank uses only what all members are told.
 NodeId ClientRequests::homeOf(QByteArrayView key, qint64 nowMs) const
 {
-    const auto isGood = [&](const auto &each) { return !hasBadLine(each.first, nowMs); };
-    const bool isOwnLineBad = std::ranges::none_of(m_node.links.byPeer(), isGood);
-    std::tuple<bool, std::size_t, bool, quint64, NodeId> highest;
+    std::tuple<bool, bool, std::size_t, bool, std::size_t, quint64, NodeId> highest;
     const quint8 group = m_node.placement.groupOf(key);
     const auto brokenEnds = brokenEndsOf(m_node, group);
+    const auto slowEnds = reportedEndsOf(m_node, group, m_node.slow, &Heartbeat::slow);
     for (const auto &[id, member] : m_node.members.all()) {
         if (!isUp(member) || !mayJudge(group, id))
             continue;
+        const bool isSelf = id == m_node.state.node;
         const Link *const link = m_node.links.to(id);
-        const quint32 problems = id == m_node.state.node ? m_node.problems
-                                 : link != nullptr       ? link->last.problems
-                                                         : 0;
-        const bool isPrompt = (problems & kSlow) == 0 && (isOwnLineBad || !hasBadLine(id, nowMs));
-        const quint32 used = id == m_node.state.node ? m_node.ownMemory.usedPermille()
-                             : link != nullptr       ? link->last.memoryUsedPermille
-                                                     : 0;
+        const bool isThere = isSelf || linkTowards(id, group, nowMs) != nullptr;
+        const quint32 problems = isSelf ? m_node.problems | (m_node.isStopping ? kIsStopping : 0)
+                                 : link != nullptr ? link->last.problems
+                                                   : 0;
+        const quint32 used = isSelf            ? m_node.ownMemory.usedPermille()
+                             : link != nullptr ? link->last.memoryUsedPermille
+                                               : 0;
         const bool stores = (problems & kRefusesWrites) == 0 && used <= OwnMemory::kLimitPermille;
-        const std::size_t reach = brokenEnds.size() - brokenEnds.count(id);
-        highest = std::max(highest, {stores, reach, isPrompt, hashBytes(key, id), id});
+        highest = std::max(highest, {isThere, stores, brokenEnds.size() - brokenEnds.count(id),
+                                     (problems & kSlow) == 0, slowEnds.size() - slowEnds.count(id),
+                                     hashBytes(key, id), id});
     }
-    return std::get<4>(highest);
+    return std::get<6>(highest);
+}
+
+std::vector<NodeId> ClientRequests::slowMembers(qint64 nowMs) const
+{
+    std::vector<NodeId> slow;
+    for (const auto &[id, member] : m_node.members.all()) {
+        const Link *const link = m_node.links.to(id);
+        if (id != m_node.state.node && isUp(member) && slow.size() < kLinkedMax &&
+            (hasBadLine(id, nowMs) || (link != nullptr && link->isSlow())))
+            slow.push_back(id);
+    }
+    return slow;
 }
 
 /// Returns whether writes do not reach \a member although it has a link, or had one lately.

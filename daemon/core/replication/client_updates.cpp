@@ -23,7 +23,8 @@ bool ClientRequests::followsUpdates(const WriteRequest &write) const
     return write.concern != WriteConcern{} && !write.asOfClock && m_node.promises.has(write.key);
 }
 
-/// Sends a single plain write to the home of its key. If the home refuses, this node writes it.
+/// Sends a single plain write to the home of its key. If the home refuses, this node writes it. If
+/// the home is lost or outbid, a write with a version is settled like one that was outbid.
 void ClientRequests::followUpdates(Job<WriteGroup> job, const Turn &turn)
 {
     WriteRequest update = job.what.writes.front();
@@ -33,9 +34,15 @@ void ClientRequests::followUpdates(Job<WriteGroup> job, const Turn &turn)
     // write would need the clocks of a majority for it.
     if (!isStrong(update.concern, turn.replicas))
         update.origin = m_replicator.newVersion(update.key, turn.now);
-    const auto then = [this, job = std::move(job), deadlineMs](WriteOutcome outcome,
-                                                               const Turn &later) mutable {
-        if (!isRefusal(outcome.status) || later.now.monoMs >= deadlineMs)
+    const auto then = [this, job = std::move(job), update, deadlineMs](WriteOutcome outcome,
+                                                                       const Turn &later) mutable {
+        const bool hasTime = later.now.monoMs < deadlineMs;
+        if (hasTime && update.origin && outcome.status == Status::TooFewReplicas) {
+            // If the value is no longer there, nobody knows its tag, and the outcome stays unknown.
+            outcome.version = *update.origin;
+            return settleOutbid({job.answer, {outcome}, {update}, {0}, deadlineMs}, later);
+        }
+        if (!hasTime || !isRefusal(outcome.status))
             return job.answer({std::move(outcome)}, later);
         job.what.writes.front().timeoutMs = static_cast<int>(deadlineMs - later.now.monoMs);
         write(std::move(job), later);
@@ -53,12 +60,13 @@ void ClientRequests::settleOutbid(Replicator::Outbid outbid, const Turn &turn)
                                             const Turn &later) mutable {
         for (std::size_t i = 0; i < verdicts.size(); ++i) {
             WriteOutcome &outcome = group.outcomes[group.places[i]];
-            if (verdicts[i].status != Status::Done) {
+            const bool isDecided = verdicts[i].status == Status::Done;
+            if (!isDecided && outcome.status == Status::Done) {
                 outcome.status = Status::TooFewReplicas;
                 outcome.acked = 0;
                 outcome.detail = "an update of the same key came at the same time, and the "
                                  "members did not agree on their order in time";
-            } else if (verdicts[i].version > outcome.version) {
+            } else if (isDecided && verdicts[i].version > outcome.version) {
                 outcome = std::move(verdicts[i]); // The home has written it again.
             }
         }

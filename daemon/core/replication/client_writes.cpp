@@ -151,12 +151,12 @@ int ClientRequests::requiredFor(const WriteRequest &write, bool isConditional, i
 std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write, bool isConditional,
                                                       const Turn &turn) const
 {
-    using Status = WriteOutcome::Status;
     const Placement &placement = m_node.placement;
     const quint8 group = placement.groupOf(write.key);
     const int replicas = placement.replicasOf(group, turn.replicas);
     const int required = requiredFor(write, isConditional, replicas);
-    const auto refusal = [&](const QByteArray &detail, Status status = Status::NotReady) {
+    const auto refusal = [&](const QByteArray &detail,
+                             WriteOutcome::Status status = WriteOutcome::Status::NotReady) {
         return WriteOutcome{
             .status = status, .required = required, .replicas = replicas, .detail = detail};
     };
@@ -174,7 +174,7 @@ std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
         votersWithout(kDiskLags | kRefusesWrites, group, turn.now.monoMs) > 1)
         return refusal("the disk of this node is too slow; nothing was changed, ask another node");
     if (const QByteArray fault = clockFault(); !fault.isEmpty())
-        return refusal(fault, Status::ClockOff);
+        return refusal(fault, WriteOutcome::Status::ClockOff);
     if (!placement.isVoter(group, m_node.state.node))
         return refusal("this node reaches none of the members that have this key; nothing was "
                        "changed");

@@ -43,9 +43,9 @@ void UpdateJudge::ask(Queues::iterator at, const Turn &turn)
         m_queues.erase(at);
         return;
     }
-    // A key that rests is asked for by tick(), which ends its rest.
-    queue.isResting = !queue.isResting && queue.rounds >= kQuickRoundsMax;
-    if (queue.isResting)
+    // A backoff lasts until tick() calls this function again.
+    queue.isInBackoff = !queue.isInBackoff && queue.rounds >= kQuickRoundsMax;
+    if (queue.isInBackoff)
         return;
     ReadRequest read{at->first, {ReadConcern::Kind::Quorum}};
     read.timeoutMs = static_cast<int>(queue.waiting.front().deadlineMs - turn.now.monoMs);
@@ -257,7 +257,7 @@ void UpdateJudge::tick(const Turn &turn)
                 return true;
             });
         }
-        if (queue.isResting)
+        if (queue.isInBackoff)
             ask(at, turn);
     }
     for (const auto &[answer, isProposed] : late)

@@ -41,7 +41,7 @@ public:
     void add(Job<WriteRequest> update, const Turn &turn);
     /// Takes the reads that have to be begun.
     std::vector<ReadJob> takeQuestions() { return std::exchange(m_questions, {}); }
-    /// Answers the updates whose time is up, and asks again for keys that rest.
+    /// Answers the updates whose time is up, and ends the backoff of keys.
     void tick(const Turn &turn);
 
 private:
@@ -56,13 +56,13 @@ private:
         bool isChange = false;     ///< The proposal contains its change.
     };
     using Updates = std::deque<Update>;
-    /// The updates of a key. Unless it rests, one question or proposal is under way.
+    /// The updates of a key. Except in a backoff, one question or proposal is under way.
     struct Queue
     {
         Updates waiting = {};
         Updates proposed = {};
         int rounds = 0; ///< Since the last decision.
-        bool isResting = false;
+        bool isInBackoff = false;
     };
     using Queues = std::map<QByteArray, Queue>;
 

@@ -60,7 +60,10 @@ UpdateRound::Step UpdateRound::run(const WriteRequest &write, const UpdateFuncti
         return step;
     }
     if (!mayChange(write, m_record, m_wallMs)) {
-        outcome.version = write.origin.value_or(Version{});
+        // An earlier round may have stored this very value, under a tag of its own.
+        const bool isStored = write.origin && originOf(*m_record) == write.origin &&
+                              m_record->kind == write.kind && m_record->value == write.value;
+        outcome.version = isStored ? tagOf(*m_record) : write.origin.value_or(Version{});
         return step;
     }
 
@@ -103,7 +106,7 @@ Record UpdateRound::proposal() const
     return record;
 }
 
-/// A plain write begins a new line of values. All others continue the line of the old record.
+/// A plain write sets a new origin. All other updates keep the origin of the old record.
 Version UpdateRound::originAfter(const WriteRequest &write) const
 {
     if (write.asOfClock)

@@ -18,6 +18,48 @@ void putText(QJsonObject &object, const char *name, const QByteArray &text)
     object.insert(QLatin1String(name), QString::fromUtf8(text));
 }
 
+/// Leaves an empty list out.
+void putTexts(QJsonObject &object, const char *name, const QByteArrayList &texts)
+{
+    QJsonArray array;
+    for (const QByteArray &text : texts)
+        array.append(QString::fromUtf8(text));
+    if (!array.isEmpty())
+        object.insert(QLatin1String(name), array);
+}
+
+QByteArrayList textsOf(const QJsonValue &array)
+{
+    QByteArrayList texts;
+    for (const auto &value : array.toArray())
+        texts.append(value.toString().toUtf8());
+    return texts;
+}
+
+QJsonArray groupsToJson(const QList<GroupStatus> &groups)
+{
+    QJsonArray array;
+    for (const GroupStatus &group : groups) {
+        QJsonObject object{{QLatin1String("voters"), QJsonArray()}};
+        putTexts(object, "voters", group.voters);
+        if (!group.incoming.isEmpty())
+            putText(object, "incoming", group.incoming);
+        if (!group.outgoing.isEmpty())
+            putText(object, "outgoing", group.outgoing);
+        array.append(object);
+    }
+    return array;
+}
+
+QList<GroupStatus> groupsFromJson(const QJsonArray &array)
+{
+    QList<GroupStatus> groups;
+    for (const QJsonValue group : array)
+        groups.append({textsOf(group[u"voters"]), group[u"incoming"].toString().toUtf8(),
+                       group[u"outgoing"].toString().toUtf8()});
+    return groups;
+}
+
 QJsonObject memberToJson(const MemberStatus &member)
 {
     QJsonObject object;
@@ -62,6 +104,12 @@ QJsonObject memberToJson(const MemberStatus &member)
         object.insert(QLatin1String("giving_away"), true);
     if (member.holdsMovesBack)
         object.insert(QLatin1String("holds_moves_back"), true);
+    if (member.requestsPerSecond) {
+        object.insert(QLatin1String("requests_per_second"), *member.requestsPerSecond);
+        object.insert(QLatin1String("mean_latency_us"), member.meanLatencyUs);
+    }
+    putTexts(object, "unreached", member.unreached);
+    putTexts(object, "slow", member.slow);
     QJsonArray problems;
     for (const MemberProblem &problem : member.problems) {
         QJsonObject each;
@@ -102,6 +150,10 @@ Result<MemberStatus> memberFromJson(const QJsonObject &object)
     member.zone = reader.optionalText("zone");
     member.isGivingAway = reader.optionalFlag("giving_away");
     member.holdsMovesBack = reader.optionalFlag("holds_moves_back");
+    member.requestsPerSecond = reader.optionalInteger("requests_per_second");
+    member.meanLatencyUs = reader.optionalInteger("mean_latency_us").value_or(0);
+    member.unreached = textsOf(object.value(QLatin1String("unreached")));
+    member.slow = textsOf(object.value(QLatin1String("slow")));
     for (const auto &value : object.value(QLatin1String("problems")).toArray()) {
         const QJsonObject each = value.toObject();
         JsonReader problem(each, "problem of a member");
@@ -185,6 +237,8 @@ QJsonObject toJson(const ClusterStatus &status)
     object.insert(QLatin1String("takes_writes"), status.takesWrites);
     object.insert(QLatin1String("members"), members);
     object.insert(QLatin1String("placement"), placementToJson(status.placement));
+    if (status.groups)
+        object.insert(QLatin1String("groups"), groupsToJson(*status.groups));
     if (status.purgedUpToMs)
         putText(object, "purged_up_to", toTimestamp(*status.purgedUpToMs));
     return object;
@@ -211,6 +265,10 @@ Result<ClusterStatus> clusterStatusFromJson(const QJsonObject &object)
             return placement.error();
         status.placement = *placement;
     }
+    if (const QJsonValue groups = object.value(QLatin1String("groups")); groups.isArray())
+        status.groups = groupsFromJson(groups.toArray());
+    if (status.groups && !status.groups->isEmpty() && status.groups->size() != kPartitions)
+        return {ErrorCode::Invalid, "cluster status: there must be 256 groups"};
     if (members.size() > limits::kMembersMax)
         return {ErrorCode::Invalid, "cluster status: too many members"};
     status.members.reserve(static_cast<std::size_t>(members.size()));

@@ -3,7 +3,7 @@
 
 #include "shared/base/result.h"
 
-#include <QByteArray>
+#include <QByteArrayList>
 #include <QJsonObject>
 
 #include <optional>
@@ -55,10 +55,27 @@ struct MemberStatus
     QByteArray zone = {};                     ///< Empty if it has none, or is not reached.
     bool isGivingAway = false;   ///< It wants to leave, and its partitions go to the others.
     bool holdsMovesBack = false; ///< Moving partitions wait for it.
+    std::optional<qint64> requestsPerSecond = {}; ///< For single keys and batches.
+    qint64 meanLatencyUs = 0;                     ///< Of these requests.
+    QByteArrayList unreached = {}; ///< Ids of members that are up, but have no connection to it.
+    QByteArrayList slow = {};      ///< Ids of members to which its connection is slow.
 
     /// Returns whether one of its problems has \a code.
     [[nodiscard]] bool has(const char *code) const;
     bool operator==(const MemberStatus &) const = default;
+};
+
+inline constexpr int kPartitions = 256;
+
+/// The members that have one partition, by their ids.
+struct GroupStatus
+{
+    QByteArrayList voters = {};
+    QByteArray incoming = {}; ///< The partition moves to this member. It is a voter once it has it.
+    QByteArray outgoing = {}; ///< The partition moves away from this voter.
+
+    [[nodiscard]] bool isMoving() const { return !incoming.isEmpty() || !outgoing.isEmpty(); }
+    bool operator==(const GroupStatus &) const = default;
 };
 
 /// Where the keys of a cluster are, and how much fits.
@@ -100,6 +117,8 @@ struct ClusterStatus
     /// Tombstones and expired records up to this time are purged (Unix ms); empty if none are yet.
     std::optional<qint64> purgedUpToMs = {};
     PlacementStatus placement = {};
+    /// Only with `?placement`. It has kPartitions entries, or none without a layout.
+    std::optional<QList<GroupStatus>> groups = {};
 
     /// Returns the entry of the answering node. It is empty if the answer has none.
     [[nodiscard]] MemberStatus self() const;

@@ -14,8 +14,6 @@
 namespace dynakv::base::api {
 namespace {
 
-constexpr qint64 kPartitions = 256;
-
 QByteArray allKeysAre(qint64 count)
 {
     return count == 1   ? "The only key is"

@@ -133,13 +133,16 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
     beat.diskUsedPermille = 900;
     beat.replaceable = 7;
     beat.problems = 4;
-    QCOMPARE(encodeMessage(beat).toHex(), "000000710300b81e"
+    beat.slow = {5};
+    beat.requestsPerSecond = 2;
+    beat.meanLatencyUs = 3;
+    QCOMPARE(encodeMessage(beat).toHex(), "0000007b0300b821"
                                           "0107021b0123456789abcdef031bfffffffffffffffe"
                                           "041b0000018bcfe56800051913880600072008030919012c0af5"
                                           "0b1903b70cf50d1901f40e1b11223344556677890f0710081109"
                                           "12f413190384"
                                           "14071504160017f41818201819f4181af4181bf4181c00181d80"
-                                          "181e00");
+                                          "181e00181f8105182002182103");
 }
 
 void TestMessageCodec::copyMessagesMatchGoldenBytes()

@@ -41,6 +41,7 @@ private Q_SLOTS:
     void longArraysAreNoObstacle();
     void deepestPatchGivesValidValue();
     void tooManyMembersAreRefused();
+    void repeatedIndentStopsAtTheLimit();
 };
 
 /// The table is that of RFC 7396, appendix A.
@@ -111,6 +112,19 @@ void TestMergePatch::tooManyMembersAreRefused()
         many += '"' + QByteArray::number(i) + "\":0,";
     many.back() = '}';
     QVERIFY(mergePatch(many, R"({"a":1})").error().message.contains("too many members"));
+}
+
+/// The whole result would have 10 GB.
+void TestMergePatch::repeatedIndentStopsAtTheLimit()
+{
+    QByteArray patch = "{";
+    for (int i = 0; i < 20'000; ++i)
+        patch += '"' + QByteArray::number(i) + "\":0,";
+    patch.back() = '}';
+    const QByteArray target = '{' + QByteArray(500'000, ' ') + R"("a":1})";
+    QVERIFY(mergePatch(target, patch, 1 << 20).error().message.contains("more than 1048576"));
+    QCOMPARE(mergePatch("{}", R"({"a":1})", 7).value(), R"({"a":1})");
+    QVERIFY(!mergePatch("{}", R"({"a":1})", 6));
 }
 
 QTEST_APPLESS_MAIN(TestMergePatch)
