@@ -46,7 +46,7 @@ packages_of() {
         # The CMake file of Qt HttpServer needs Qt WebSockets, but its package does not depend on it.
         echo "qt6-base-dev qt6-httpserver-dev qt6-websockets-dev qt6-svg-dev|libqt6svg6-dev"
         echo "qt6-svg-plugins|libqt6svg6 qt6-image-formats-plugins"
-        echo "libabsl-dev libssl-dev libxxhash-dev rapidjson-dev zlib1g-dev"
+        echo "libabsl-dev libssl-dev libxxhash-dev libyaml-dev rapidjson-dev zlib1g-dev"
         ;;
     run) echo "curl" ;;
     test) echo "curl iproute2 fonts-dejavu-core nginx haproxy openssl python3 libfaketime" ;;
@@ -60,7 +60,7 @@ packages_of() {
     release) echo "apt-utils gnupg python3" ;;
     qt68) echo "mmdebstrap" ;;
     container-test) echo "mmdebstrap buildah iproute2 python3 python3-yaml curl" ;;
-    windows) echo "g++-mingw-w64-x86-64-posix libz-mingw-w64-dev librsvg2-bin icoutils nsis" ;;
+    windows) echo "g++-mingw-w64-x86-64-posix libz-mingw-w64-dev librsvg2-bin icoutils nsis dpkg-dev" ;;
     windows-libraries) echo "dpkg-dev make perl python3 xz-utils" ;;
     windows-test) echo "wine wine64 xvfb x11-apps x11-utils imagemagick fonts-dejavu-core procps curl" ;;
     contract) echo "nodejs npm" ;;

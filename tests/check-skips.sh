@@ -7,7 +7,7 @@
 #   tests/check-skips.sh LOG...
 set -euo pipefail
 
-# The reasons that the tests give. Each is a test that another configuration runs, or that needs another machine.
+# The reasons that the tests give. Each test needs another configuration, another machine or another user.
 readonly allowed=(
     "a sanitizer needs additional memory"
     "cannot measure the memory of the server here"

@@ -60,6 +60,7 @@ QString styleSheetOf(const Tokens &colours)
         {"@muted", colours.muted},        {"@accent", colours.accent},
         {"@on-accent", colours.onAccent}, {"@selection", colours.selection},
         {"@bad-tint", colours.badTint},   {"@bad", colours.bad},
+        {"@good-fill", colours.goodFill},
     };
     for (const auto &[name, colour] : names)
         sheet.replace(QLatin1String(name) + QLatin1Char(';'), colour.name() + QLatin1Char(';'));

@@ -162,6 +162,7 @@ void CompareDialog::moveByDifferences(int step)
 void CompareDialog::choose(Side side)
 {
     m_model.choose(m_difference, side);
+    m_table->setFocus(); // The pressed button is disabled now, and Qt would move on to Save.
     update();
 }
 

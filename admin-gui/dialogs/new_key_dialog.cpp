@@ -3,7 +3,7 @@
 
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/base/limits.h"
@@ -22,7 +22,7 @@ NewKeyDialog::NewKeyDialog(const QByteArray &suggestedKey, QWidget *parent)
     : QDialog(parent)
     , m_key(named(new QLineEdit(this), "newKeyName"))
     , m_kind(named(new QComboBox(this), "newKeyKind"))
-    , m_value(named(new JsonEditor(this), "newKeyValue"))
+    , m_value(named(new ValueEditor(this), "newKeyValue"))
     , m_ttl(new ExpiryField(this))
     , m_message(named(newHelpLabel({}, this), "newKeyMessage", "muted"))
     , m_create(named(new QPushButton(tr("Create key"), this), "newKeyCreate", "primary"))
@@ -71,13 +71,10 @@ NewKeyDialog::NewKeyDialog(const QByteArray &suggestedKey, QWidget *parent)
 
 void NewKeyDialog::changeKind()
 {
-    m_value->setPlain(m_kind->currentIndex() != Json);
     m_value->setEnabled(m_kind->currentIndex() != File);
     m_value->setPlaceholderText({});
     m_file.reset();
-    if (m_value->document()->isModified())
-        m_value->replaceText(QString::fromUtf8(m_value->json())); // Updates the colours.
-    else
+    if (!m_value->document()->isModified())
         m_value->clear();
     check();
     if (m_kind->currentIndex() == File)
@@ -111,7 +108,7 @@ QString NewKeyDialog::inputError() const
         return tr("The key has %1 bytes; at most %2 are possible.")
             .arg(key->size())
             .arg(base::limits::kKeyBytesMax);
-    if (const auto fault = m_value->fault())
+    if (const auto fault = m_value->isJson() ? m_value->fault() : std::nullopt)
         return QString::fromUtf8(toText(*fault)) + QLatin1Char('.');
     if (m_kind->currentIndex() == File && !m_file)
         return tr("Choose a file.");
@@ -122,15 +119,21 @@ QString NewKeyDialog::inputError() const
 
 void NewKeyDialog::check()
 {
+    m_value->setSyntax(m_kind->currentIndex() == Json
+                           ? Syntax::Json
+                           : syntaxOf(m_key->text().toUtf8(), {}, m_value->utf8()));
     const QString why = inputError();
     m_create->setEnabled(!m_isBusy && (why.isEmpty() || !m_wasSubmitted));
-    const bool isErrorShown = !why.isEmpty() && (m_wasSubmitted || !m_key->text().isEmpty());
-    setRole(m_message, isErrorShown ? "bad" : "muted");
-    m_message->setText(isErrorShown ? why
-                       : m_value->isPlain()
-                           ? QString()
-                           : tr("Any JSON: an object, a list, text in quotes, a number."));
-    const auto fault = isErrorShown ? m_value->fault() : std::nullopt;
+    const bool hasBegun = m_wasSubmitted || !m_key->text().isEmpty();
+    // An error in YAML is shown, but does not prevent the key.
+    const auto fault = hasBegun ? m_value->fault() : std::nullopt;
+    const QString error = hasBegun && !why.isEmpty() ? why
+                          : fault                    ? displaySentence(toText(*fault))
+                                                     : QString();
+    setRole(m_message, error.isEmpty() ? "muted" : "bad");
+    m_message->setText(error.isEmpty() && m_value->isJson()
+                           ? tr("Any JSON: an object, a list, text in quotes, a number.")
+                           : error);
     m_value->markFaultyLine(fault ? fault->line : 0);
 }
 
@@ -143,9 +146,9 @@ void NewKeyDialog::submit()
     m_isBusy = true;
     m_create->setEnabled(false);
     m_message->setText(tr("Creating…"));
-    const QByteArray typed = m_value->json();
+    const QByteArray typed = m_value->utf8();
     client::Value value =
-        m_file.value_or(client::Value{m_value->isPlain() ? text::toJsonString(typed) : typed});
+        m_file.value_or(client::Value{m_value->isJson() ? typed : text::toJsonString(typed)});
     value.ttlSeconds = m_ttl->seconds();
     Q_EMIT createRequested(*keyFromDisplay(m_key->text()), value);
 }

@@ -14,7 +14,7 @@ class QPushButton;
 namespace dynakv::admin {
 
 class ExpiryField;
-class JsonEditor;
+class ValueEditor;
 
 /// Lets the user enter a new key and its value. Stays open until the key is created.
 class NewKeyDialog final : public QDialog
@@ -45,7 +45,7 @@ private:
 
     QLineEdit *m_key;
     QComboBox *m_kind;
-    JsonEditor *m_value;
+    ValueEditor *m_value;
     ExpiryField *m_ttl;
     std::optional<client::Value> m_file;
     QLabel *m_message;

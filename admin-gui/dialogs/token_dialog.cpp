@@ -29,6 +29,18 @@ static QString displayPrefixes(const std::vector<QByteArray> &prefixes)
     return texts.join(QLatin1String(", "));
 }
 
+/// Splits a list with commas. A comma in a prefix is written `\x2C`.
+static std::vector<QByteArray> prefixesIn(const QLineEdit *field)
+{
+    std::vector<QByteArray> prefixes;
+    for (const QString &part : field->text().split(u',')) {
+        const QByteArray text = keyFromDisplay(part.trimmed()).value_or("").left(1024);
+        if (!text.isEmpty())
+            prefixes.push_back(text.chopped(text.endsWith('*') ? 1 : 0));
+    }
+    return prefixes;
+}
+
 /// Returns what is still open after the \a answer to a revocation. Empty if all nodes have stored
 /// it.
 static QString warningOfRevocation(const QByteArray &answer)
@@ -93,7 +105,7 @@ TokenDialog::TokenDialog(Session &session, const QString &accessFile, QWidget *p
 void TokenDialog::createToken(const security::ClusterSecrets &secrets)
 {
     auto *form = new QFormLayout(new QWidget);
-    QLineEdit *read = newField("tokenRead", tr("a prefix, or * for all keys"), nullptr);
+    QLineEdit *read = newField("tokenRead", tr("config/, flags/ or * for all keys"), nullptr);
     QLineEdit *write = newField("tokenWrite", read->placeholderText(), nullptr);
     auto *days = new QSpinBox;
     days->setRange(1, 3650);
@@ -102,13 +114,8 @@ void TokenDialog::createToken(const security::ClusterSecrets &secrets)
     form->addRow(tr("May &write"), write);
     form->addRow(tr("&Days valid"), days);
     form->parentWidget()->setFocusProxy(read);
-    const auto prefixIn = [](const QLineEdit *field) -> std::vector<QByteArray> {
-        const QByteArray text = keyFromDisplay(field->text()).value_or("").left(1024);
-        return text.isEmpty() ? std::vector<QByteArray>()
-                              : std::vector{text.chopped(text.endsWith('*') ? 1 : 0)};
-    };
     const auto check = [=](const Question::Verdict &verdict) {
-        const bool isEmpty = prefixIn(read).empty() && prefixIn(write).empty();
+        const bool isEmpty = prefixesIn(read).empty() && prefixesIn(write).empty();
         verdict(isEmpty ? tr("Type a prefix to read or to write.") : QString());
     };
     const Question question{Tone::Accent,
@@ -119,8 +126,8 @@ void TokenDialog::createToken(const security::ClusterSecrets &secrets)
                             check};
     confirm(this, question, [=, this] {
         const security::Rights rights{.id = QRandomGenerator::system()->generate64() | 1,
-                                      .readPrefixes = prefixIn(read),
-                                      .writePrefixes = prefixIn(write),
+                                      .readPrefixes = prefixesIn(read),
+                                      .writePrefixes = prefixesIn(write),
                                       .untilSeconds = m_session.status().timeMs / 1000 +
                                                       days->value() * qint64(86'400)};
         askForFile(

@@ -1,10 +1,13 @@
 # The data behind the lists and tables. It needs neither a window nor a network.
 dynakv_library(dynakv_admin_models
     SOURCES
+        cluster_history.h cluster_history.cpp
+        cluster_state.h cluster_state.cpp cluster_verdict.cpp
         display_text.h display_text.cpp
         folder.h folder.cpp
         folder_model.h folder_model.cpp folder_cells.cpp
         key_model.h key_model.cpp
         key_rows.h key_rows.cpp
         member_model.h member_model.cpp
-    LINK dynakv_base dynakv_client Qt6::Core)
+        value_preview.h value_preview.cpp
+    LINK dynakv_base dynakv_client dynakv_text Qt6::Core)

@@ -92,7 +92,7 @@ QString displaySize(qint64 bytes)
 {
     if (bytes < 1024)
         return tr("%1 B").arg(bytes);
-    static constexpr const char *kUnits[] = {"KB", "MB", "GB", "TB", "PB"};
+    static constexpr const char *kUnits[] = {"KiB", "MiB", "GiB", "TiB", "PiB"};
     double size = static_cast<double>(bytes) / 1024.0;
     std::size_t unit = 0;
     while (size >= 1023.95 && unit + 1 < std::size(kUnits)) {

@@ -22,7 +22,7 @@ QString toolTipOf(const QString &text);
 /// escape than `\\` or `\xHH`.
 std::optional<QByteArray> keyFromDisplay(const QString &text);
 
-/// Returns a size such as `312 B`, `1.2 KB` or `1.0 MB`. A kilobyte has 1024 bytes.
+/// Returns a size such as `312 B`, `1.2 KiB` or `1.0 MiB`.
 QString displaySize(qint64 bytes);
 /// Returns a share such as `12 %`, rounded up, or a dash if it is not known.
 QString displayShare(const std::optional<qint64> &permille);

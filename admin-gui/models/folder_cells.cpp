@@ -132,7 +132,7 @@ QVariant FolderModel::data(const QModelIndex &index, int role) const
 {
     if (!checkIndex(index, CheckIndexOption::IndexIsValid))
         return {};
-    if (role == Qt::TextAlignmentRole && index.column() != KeyColumn)
+    if (role == Qt::TextAlignmentRole && index.column() > ValueColumn)
         return QVariant::fromValue(Qt::Alignment(Qt::AlignRight | Qt::AlignVCenter));
     const FolderRow *row = rowAt(index);
     if (index.column() != KeyColumn && (!row || row->folder()))
@@ -169,6 +169,8 @@ QVariant FolderModel::folderCell(const FolderRow &row, int role) const
     switch (role) {
     case RangeRole:
         return QVariant::fromValue(KeyRange{row.shownName(), {}, keys, entry.isEstimated});
+    case IconRole:
+        return QByteArray("folder");
     case CountRole:
         return entry.isEstimated ? displayEstimate(entry.count) : displayCount(entry.count);
     case Qt::AccessibleTextRole:

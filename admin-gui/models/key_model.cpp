@@ -430,7 +430,7 @@ QVariant KeyModel::data(const QModelIndex &index, int role) const
 {
     if (!checkIndex(index, CheckIndexOption::IndexIsValid | CheckIndexOption::ParentIsInvalid))
         return {};
-    if (role == Qt::TextAlignmentRole && index.column() != KeyColumn)
+    if (role == Qt::TextAlignmentRole && index.column() > ValueColumn)
         return QVariant::fromValue(Qt::Alignment(Qt::AlignRight | Qt::AlignVCenter));
     const KeyEntry *entry = entryAt(index.row());
     if (!entry) {

@@ -83,6 +83,8 @@ QVariant KeyRows::cell(const KeyEntry &entry, int column, int role) const
     case Qt::DisplayRole:
         if (column == KeyColumn)
             return displayKey(entry.key);
+        if (column == ValueColumn)
+            return m_source.previewOf(entry).text;
         if (column == SizeColumn)
             return displaySize(entry.size);
         if (column == ExpiresColumn)
@@ -91,9 +93,13 @@ QVariant KeyRows::cell(const KeyEntry &entry, int column, int role) const
     case Qt::ToolTipRole:
         if (column == KeyColumn)
             return toolTipOf(displayKey(entry.key)); // The key may be too long for the column.
+        if (column == ValueColumn)
+            return toolTipOf(displaySize(entry.size) + u'\n' + m_source.previewOf(entry).text);
         if (column == ExpiresColumn && entry.expiresAtMs)
             return displayTime(*entry.expiresAtMs);
         return column == UpdatedColumn ? displayTime(entry.updatedAtMs) : QVariant();
+    case IconRole:
+        return QByteArray(m_source.previewOf(entry).icon);
     case KeyRole:
         return entry.key;
     case RangeRole:
@@ -109,11 +115,12 @@ QVariant KeyRows::headerData(int section, Qt::Orientation orientation, int role)
         return {};
     if (role == Qt::TextAlignmentRole)
         return QVariant::fromValue(Qt::Alignment(
-            (section == KeyColumn ? Qt::AlignLeft : Qt::AlignRight) | Qt::AlignVCenter));
+            (section <= ValueColumn ? Qt::AlignLeft : Qt::AlignRight) | Qt::AlignVCenter));
     if (role != Qt::DisplayRole)
         return {};
-    static constexpr const char *kTitles[] = {QT_TR_NOOP("Key"), QT_TR_NOOP("Size"),
-                                              QT_TR_NOOP("Expires in"), QT_TR_NOOP("Changed")};
+    static constexpr const char *kTitles[] = {QT_TR_NOOP("Key"), QT_TR_NOOP("Value"),
+                                              QT_TR_NOOP("Size"), QT_TR_NOOP("Expires in"),
+                                              QT_TR_NOOP("Changed")};
     return tr(kTitles[section]);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "admin-gui/models/value_preview.h"
 #include "shared/base/api/key_page.h"
 #include "shared/client/answer.h"
 
@@ -37,6 +38,8 @@ public:
     /// was deleted.
     virtual void fetchKeys(const client::ListQuery &query, QObject *context,
                            client::Callback<base::api::KeyPage> done) = 0;
+    /// Returns what is known of a value, and may begin to load it. Call it only for visible rows.
+    [[nodiscard]] virtual ValuePreview previewOf(const base::api::KeyEntry &) { return {}; }
     /// Returns the time of the cluster, Unix ms. The clock of this machine may be wrong.
     [[nodiscard]] virtual qint64 nowMs() const;
 };
@@ -49,11 +52,12 @@ class KeyRows : public QAbstractItemModel
 {
     Q_OBJECT
 public:
-    enum Column { KeyColumn, SizeColumn, ExpiresColumn, UpdatedColumn, ColumnCount };
+    enum Column { KeyColumn, ValueColumn, SizeColumn, ExpiresColumn, UpdatedColumn, ColumnCount };
     enum Role {
         KeyRole = Qt::UserRole, ///< The whole key, or empty if the row is not a key.
         CountRole,              ///< The number of keys in a folder, as text.
         RangeRole,              ///< The KeyRange of a key or folder.
+        IconRole,               ///< The name of the icon for the type of the value.
     };
 
     /// Starts again with the first keys of \a prefix.

@@ -5,4 +5,7 @@ dynakv_library(dynakv_admin_session
         connections.h connections.cpp
         session.h session.cpp
         heap.h heap.cpp
-    LINK dynakv_admin_models dynakv_client Qt6::Core)
+        readable_keys.h readable_keys.cpp
+        sample_cluster.h sample_cluster.cpp
+        value_previews.h value_previews.cpp
+    LINK dynakv_admin_models dynakv_client Qt6::Network)

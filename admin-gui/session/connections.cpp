@@ -33,6 +33,7 @@ void store(const std::vector<Connection> &all)
         settings.setArrayIndex(static_cast<int>(&each - all.data()));
         settings.setValue(QStringLiteral("address"), each.address);
         settings.setValue(QStringLiteral("accessFile"), each.accessFile);
+        settings.setValue(QStringLiteral("access"), each.access);
         settings.setValue(QStringLiteral("clusterId"), each.clusterId);
         settings.setValue(QStringLiteral("name"), each.name);
         settings.setValue(QStringLiteral("colour"), each.colour);
@@ -68,6 +69,7 @@ std::vector<Connection> all()
         settings.setArrayIndex(static_cast<int>(&each - all.data()));
         each.address = settings.value(QStringLiteral("address")).toString();
         each.accessFile = settings.value(QStringLiteral("accessFile")).toString();
+        each.access = settings.value(QStringLiteral("access")).toString();
         each.clusterId = settings.value(QStringLiteral("clusterId")).toByteArray();
         each.name = settings.value(QStringLiteral("name")).toString();
         each.colour = settings.value(QStringLiteral("colour")).toString();

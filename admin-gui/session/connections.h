@@ -20,6 +20,7 @@ struct Connection
     QString colour = {}; ///< See ClusterColour; empty for none.
     bool isReadOnly = false;
     std::vector<base::Endpoint> members = {}; ///< For the case that `address` does not answer.
+    QString access = {};                      ///< See Session::accessText().
 
     [[nodiscard]] const QString &title() const { return name.isEmpty() ? address : name; }
     /// Returns whether both use the same node and the same access file.

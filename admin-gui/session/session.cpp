@@ -2,6 +2,8 @@
 #include "admin-gui/session/session.h"
 
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/session/readable_keys.h"
+#include "admin-gui/session/value_previews.h"
 
 #include <utility>
 
@@ -49,6 +51,9 @@ void Session::connectTo(const base::Endpoint &node,
 {
     disconnectFromCluster();
     m_client = std::make_unique<client::RestClient>(std::vector<base::Endpoint>{node});
+    m_client->requestGroups();
+    m_previews = new ValuePreviews(*m_client);
+    connect(m_previews, &ValuePreviews::loaded, this, &Session::previewLoaded);
     m_isReadOnly = false;
     m_credentials.reset();
     m_tokenRights = m_rights = security::unlimitedRights();
@@ -219,7 +224,24 @@ void Session::fetchKeys(const client::ListQuery &query, QObject *context,
                         client::Callback<KeyPage> done)
 {
     if (m_client)
-        m_client->keys(query, context, std::move(done));
+        listReadableKeys(*m_client, *m_rights, query, context, std::move(done));
+}
+
+ValuePreview Session::previewOf(const base::api::KeyEntry &entry)
+{
+    return m_client ? m_previews->of(entry) : ValuePreview();
+}
+
+QString Session::accessText() const
+{
+    if (!isProtected() || isSecret())
+        return isSecret() ? tr("secret") : QString();
+    QStringList prefixes;
+    for (const QByteArray &prefix : readablePrefixesOf(*m_tokenRights))
+        prefixes += displayKey(prefix + '*');
+    return m_tokenRights->isUnlimited ? tr("token for everything")
+           : prefixes.isEmpty()       ? tr("token for monitoring")
+                                      : tr("token for %1").arg(prefixes.join(u", "));
 }
 
 } // namespace dynakv::admin

@@ -52,6 +52,14 @@ public:
     /// Returns whether the next status is late. To try all nodes can take much longer, so the state
     /// may still be Connected.
     [[nodiscard]] bool isOverdue() const { return m_isPolling && !m_overdueTimer.isActive(); }
+    /// Returns whether status() is from the last second or two.
+    [[nodiscard]] bool isCurrent() const { return m_state == State::Connected && !isOverdue(); }
+    /// Returns whether the cluster needs an access file.
+    [[nodiscard]] bool isProtected() const { return m_credentials != nullptr; }
+    /// Returns whether the access file has the secret of the cluster, and not a token.
+    [[nodiscard]] bool isSecret() const { return isProtected() && m_tokenRights->id == 0; }
+    /// Returns `secret`, or a text such as `token for config/*`. Empty without an access file.
+    [[nodiscard]] QString accessText() const;
     [[nodiscard]] bool isOpen() const { return m_client && m_state != State::Connecting; }
     /// Returns the client, or null while idle. Do not store it, because connectTo() replaces it.
     [[nodiscard]] client::RestClient *client() const { return m_client.get(); }
@@ -68,6 +76,7 @@ public:
 
     void fetchKeys(const client::ListQuery &query, QObject *context,
                    client::Callback<base::api::KeyPage> done) override;
+    [[nodiscard]] ValuePreview previewOf(const base::api::KeyEntry &entry) override;
     [[nodiscard]] qint64 nowMs() const override { return KeySource::nowMs() + m_clockOffsetMs; }
 
 Q_SIGNALS:
@@ -77,6 +86,8 @@ Q_SIGNALS:
     void nodeChanged(const dynakv::base::Endpoint &from, const dynakv::base::Endpoint &to,
                      const QString &reason);
     void rightsChanged();
+    /// previewOf() knows another value now.
+    void previewLoaded();
     /// isOverdue() has become true.
     void overdue();
     /// The first request failed. The state is Idle again.
@@ -92,6 +103,7 @@ private:
     void setState(State state);
 
     std::unique_ptr<client::RestClient> m_client;
+    class ValuePreviews *m_previews = nullptr; ///< Belongs to the client.
     std::shared_ptr<const security::Rights> m_rights = security::unlimitedRights();
     std::shared_ptr<const security::Rights> m_tokenRights = m_rights;
     std::shared_ptr<const client::Credentials> m_credentials;

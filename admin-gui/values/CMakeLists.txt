@@ -2,13 +2,14 @@
 dynakv_library(dynakv_admin_values
     SOURCES
         comparison_model.h comparison_model.cpp
-        json_editor.h json_editor.cpp json_gutter.cpp
         json_folds.h json_folds.cpp
-        json_highlighter.h json_highlighter.cpp
         json_text.h json_text.cpp
         line_diff.h line_diff.cpp
+        syntax.h syntax.cpp
+        syntax_colours.h syntax_colours.cpp
         value_binary.h value_cbor.cpp value_message_pack.cpp
         value_display.h value_display.cpp
+        value_editor.h value_editor.cpp value_editor_gutter.cpp value_editor_keys.cpp
         value_find_bar.h value_find_bar.cpp
         value_image.h value_image.cpp
         value_kind.h value_kind.cpp
@@ -19,3 +20,8 @@ dynakv_library(dynakv_admin_values
         value_view.h value_view.cpp
         value_viewer.h value_viewer.cpp value_viewer_accessible.cpp
     LINK dynakv_admin_widgets dynakv_admin_models dynakv_client dynakv_text Qt6::Widgets ZLIB::ZLIB)
+
+find_path(YAML_INCLUDE_DIR yaml.h REQUIRED)
+find_library(YAML_LIBRARY yaml REQUIRED)
+target_include_directories(dynakv_admin_values SYSTEM PRIVATE "${YAML_INCLUDE_DIR}")
+target_link_libraries(dynakv_admin_values PRIVATE "${YAML_LIBRARY}")

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/value_display.h"
 
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/values/value_find_bar.h"
 #include "admin-gui/values/value_image.h"
 #include "admin-gui/values/value_viewer.h"
@@ -27,7 +27,7 @@ ValueDisplay::ValueDisplay(QWidget *parent)
     : QWidget(parent)
     , m_findBar(new ValueFindBar(this))
     , m_views(new QStackedWidget(this))
-    , m_editor(named(new JsonEditor(this), "valueEditor"))
+    , m_editor(named(new ValueEditor(this), "valueEditor"))
     , m_viewer(named(new ValueViewer(this), "valueViewer"))
     , m_image(named(new ValueImage(this), "valueImage"))
 {
@@ -45,8 +45,9 @@ ValueDisplay::~ValueDisplay()
 }
 
 /// Does all slow work. Can run on any thread.
-ValueDisplay::Prepared ValueDisplay::prepare(const client::Value &value, bool isForEditing,
-                                             const ValueChoice &choice, int columns)
+ValueDisplay::Prepared ValueDisplay::prepare(const QByteArray &key, const client::Value &value,
+                                             bool isForEditing, const ValueChoice &choice,
+                                             int columns)
 {
     Prepared result{viewOf(value, isForEditing, choice), {}, {}};
     ValueView &view = result.view;
@@ -55,6 +56,8 @@ ValueDisplay::Prepared ValueDisplay::prepare(const client::Value &value, bool is
         if (!result.image.fault.isEmpty())
             showPlain(view, result.image.fault);
     }
+    if (view.kind == ValueKind::Text)
+        view.syntax = choice.syntax ? *choice.syntax : syntaxOf(key, value.contentType, view.text);
     if (view.kind != ValueKind::Image && !view.fitsEditor()) {
         result.lines.emplace(view.text, view.form);
         result.lines->setWidth(columns);
@@ -62,17 +65,18 @@ ValueDisplay::Prepared ValueDisplay::prepare(const client::Value &value, bool is
     return result;
 }
 
-void ValueDisplay::showValue(const client::Value &value, bool isForEditing,
+void ValueDisplay::showValue(const QByteArray &key, const client::Value &value, bool isForEditing,
                              const ValueChoice &choice)
 {
     clear();
+    m_key = key;
     m_choice = choice;
     const int columns = m_viewer->columns();
     const bool isShortJson = isStoredJson(value, choice) && value.bytes.size() <= kEditBytesAtOnce;
     if (isShortJson || isForEditing || !m_thread.start())
-        return showPrepared(prepare(value, isForEditing, choice, columns));
-    m_thread.post([this, value, choice, columns, generation = m_generation] {
-        const auto result = std::make_shared<Prepared>(prepare(value, false, choice, columns));
+        return showPrepared(prepare(key, value, isForEditing, choice, columns));
+    m_thread.post([this, key, value, choice, columns, generation = m_generation] {
+        const auto result = std::make_shared<Prepared>(prepare(key, value, false, choice, columns));
         m_prepared.post([this, generation, result] {
             if (generation == m_generation)
                 showPrepared(std::move(*result));
@@ -82,10 +86,11 @@ void ValueDisplay::showValue(const client::Value &value, bool isForEditing,
 
 void ValueDisplay::showUpdate(const client::Value &value)
 {
-    const QByteArray before = m_editor->json();
+    const QByteArray before = m_editor->utf8();
     const int scrolled = m_editor->verticalScrollBar()->value();
     const int position = m_editor->textCursor().position();
-    showValue(value, m_view.isEditable() && value.bytes.size() <= kEditBytesAtOnce, m_choice);
+    showValue(m_key, value, m_view.isEditable() && value.bytes.size() <= kEditBytesAtOnce,
+              m_choice);
     QTextCursor cursor = m_editor->textCursor();
     cursor.setPosition(qMin(position, m_editor->document()->characterCount() - 1));
     m_editor->setTextCursor(cursor);
@@ -116,7 +121,7 @@ QWidget *ValueDisplay::fillView(Prepared &prepared, const QByteArray &text)
         m_findBar->setTarget(m_viewer);
         return m_viewer;
     }
-    m_editor->setPlain(m_view.kind == ValueKind::Text);
+    m_editor->setSyntax(m_view.syntax);
     m_editor->setPlainText(toEditorText(text));
     m_editor->document()->setModified(false);
     m_findBar->setTarget(m_editor);

@@ -11,7 +11,7 @@ class QStackedWidget;
 
 namespace dynakv::admin {
 
-class JsonEditor;
+class ValueEditor;
 class ValueFindBar;
 class ValueImage;
 class ValueViewer;
@@ -26,7 +26,9 @@ public:
 
     /// Shows the value and then emits shown(): immediately for short JSON and with \a isForEditing,
     /// and later for other values. Large JSON gets into the editor only with \a isForEditing.
-    void showValue(const client::Value &value, bool isForEditing, const ValueChoice &choice);
+    /// The extension of \a key can name the language of a text.
+    void showValue(const QByteArray &key, const client::Value &value, bool isForEditing,
+                   const ValueChoice &choice);
     void clear();
     /// Shows a newer version of the value at the same place, and marks the lines that changed.
     void showUpdate(const client::Value &value);
@@ -38,7 +40,7 @@ public:
     [[nodiscard]] const QString &detail() const { return m_detail; }
     /// Returns the size of the text shown, before any edit.
     [[nodiscard]] qsizetype shownBytes() const { return m_shownBytes; }
-    [[nodiscard]] JsonEditor *editor() const { return m_editor; }
+    [[nodiscard]] ValueEditor *editor() const { return m_editor; }
     [[nodiscard]] ValueFindBar &findBar() const { return *m_findBar; }
     /// Makes the next save store the text as it is shown, even if the value was on one line. This
     /// counts as an edit.
@@ -53,17 +55,18 @@ protected:
 
 private:
     struct Prepared;
-    static Prepared prepare(const client::Value &value, bool isForEditing,
+    static Prepared prepare(const QByteArray &key, const client::Value &value, bool isForEditing,
                             const ValueChoice &choice, int columns);
     void showPrepared(Prepared prepared);
     QWidget *fillView(Prepared &prepared, const QByteArray &text);
 
     ValueFindBar *m_findBar;
     QStackedWidget *m_views;
-    JsonEditor *m_editor; ///< For JSON of moderate size.
+    ValueEditor *m_editor; ///< For JSON of moderate size.
     ValueViewer *m_viewer;
     ValueImage *m_image;
     ValueView m_view;
+    QByteArray m_key;
     ValueChoice m_choice;
     QString m_detail;
     qsizetype m_shownBytes = 0;

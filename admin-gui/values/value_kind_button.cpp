@@ -15,8 +15,13 @@ ValueKindButton::ValueKindButton(QWidget *parent)
     setMenu(menu);
     addChoice(tr("&Automatic"), {});
     menu->addSeparator();
-    for (const ValueKind kind : kValueKinds)
-        addChoice(displayKind(kind), {kind});
+    for (const ValueKind kind : kValueKinds) {
+        if (kind != ValueKind::Text)
+            addChoice(displayKind(kind), {kind});
+        else
+            for (const Syntax syntax : kTextSyntaxes)
+                addChoice(displaySyntax(syntax), {.kind = kind, .syntax = syntax});
+    }
     menu->addSeparator();
     m_asStored = addChoice(tr("Hex, as &stored"), {ValueKind::Hex, true});
     setWaiting();
@@ -39,7 +44,8 @@ void ValueKindButton::setWaiting()
 
 void ValueKindButton::setView(const ValueView &view, const ValueChoice &choice)
 {
-    const QString kind = displayKind(view.kind);
+    const QString kind =
+        view.kind == ValueKind::Text ? displaySyntax(view.syntax) : displayKind(view.kind);
     setText(view.packing.isEmpty() ? kind : tr("%1 → %2").arg(view.packing, kind));
     setAccessibleName(tr("Format of the value: %1").arg(text()));
     for (const auto &[action, actionChoice] : m_choices)

@@ -85,7 +85,7 @@ QString ValueView::hint(qint64 storedBytes) const
                   "it by a file.")
             .arg(displaySize(storedBytes));
     case Edit::LongText:
-        return tr("This value has a line of more than 64 KB. It is read only, but you can replace "
+        return tr("This value has a line of more than 64 KiB. It is read only, but you can replace "
                   "it by a file.");
     case Edit::Never:
         break;

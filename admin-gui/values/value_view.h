@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin-gui/values/json_text.h"
+#include "admin-gui/values/syntax.h"
 #include "admin-gui/values/value_kind.h"
 #include "admin-gui/values/value_lines.h"
 #include "shared/client/answer.h"
@@ -15,6 +16,7 @@ struct ValueChoice
 {
     std::optional<ValueKind> kind = {};
     bool isAsStored = false; ///< Whether a compressed value is shown without unpacking it.
+    std::optional<Syntax> syntax = {}; ///< The language, if the kind is text.
     bool operator==(const ValueChoice &) const = default;
 };
 
@@ -34,8 +36,9 @@ struct ValueView
     ValueLines::Form form = ValueLines::Form::Json;
     Edit edit = Edit::Never;
     ValueKind kind = ValueKind::Json;
-    QString packing = {}; ///< The format that was unpacked: `gzip`, `zlib` or empty.
-    QString fault = {};   ///< Why the value is not shown in its format, as a sentence.
+    Syntax syntax = Syntax::Json; ///< The language in the editor.
+    QString packing = {};         ///< The format that was unpacked: `gzip`, `zlib` or empty.
+    QString fault = {};           ///< Why the value is not shown in its format, as a sentence.
     /// Set if the value is stored on one line with these spaces, but shown on several lines.
     std::optional<JsonSpaces> oneLine = {};
     bool isString = false; ///< The text is stored as a JSON string.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/value_viewer.h"
 
-#include "admin-gui/values/json_highlighter.h"
+#include "admin-gui/values/syntax_colours.h"
 #include "admin-gui/widgets/tokens.h"
 
 #include <QAction>
@@ -111,7 +111,7 @@ void ValueViewer::layOut(QTextLayout &layout, int line) const
 {
     layout.setText(m_lines.line(line));
     if (m_lines.isWholeJsonLine(line))
-        layout.setFormats(jsonFormats(layout.text()));
+        layout.setFormats(coloursOf(Syntax::Json, layout.text()).formats);
     QTextOption option;
     option.setWrapMode(QTextOption::NoWrap);
     layout.setTextOption(option);

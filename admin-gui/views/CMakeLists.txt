@@ -3,16 +3,15 @@ dynakv_library(dynakv_admin_views
     SOURCES
         browser_page.h browser_page.cpp
         changes_page.h changes_page.cpp
-        cluster_page.h cluster_page.cpp
         connect_page.h connect_page.cpp
         folder_choice.h folder_choice.cpp
         header_bar.h header_bar.cpp
         key_actions.h key_actions.cpp
+        key_delegate.h key_delegate.cpp
         key_panel.h key_panel.cpp
         key_tree.h key_tree.cpp
         key_view.h key_view.cpp
         main_window.h main_window.cpp main_menus.cpp
-        node_panel.h node_panel.cpp
         value_panel.h value_panel.cpp value_files.cpp value_saving.cpp
-    LINK dynakv_admin_dialogs dynakv_admin_values dynakv_admin_widgets dynakv_admin_session dynakv_admin_models
-        dynakv_commit dynakv_transfer Qt6::Widgets)
+    LINK dynakv_admin_cluster dynakv_admin_dialogs dynakv_admin_values dynakv_admin_widgets dynakv_admin_session
+        dynakv_admin_models dynakv_commit dynakv_transfer Qt6::Widgets)

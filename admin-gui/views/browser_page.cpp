@@ -4,6 +4,7 @@
 #include "admin-gui/dialogs/new_key_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/session/readable_keys.h"
 #include "admin-gui/session/session.h"
 #include "admin-gui/views/key_actions.h"
 #include "admin-gui/views/key_panel.h"
@@ -31,15 +32,20 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     splitter->setHandleWidth(1);
     splitter->addWidget(m_keys);
     splitter->addWidget(m_value);
-    splitter->setSizes({520, 760});
+    splitter->setSizes({580, 700});
     m_keys->setMinimumWidth(300);
     m_value->setMinimumWidth(420);
     fillBox(new QVBoxLayout(this), {}, 0, {splitter});
 
     connect(&m_session, &Session::rightsChanged, m_keys, [this] {
         m_keys->setCanCreate(m_session.mayWrite());
-        m_keys->changeScope(m_session.status().clusterId, scope());
+        const QByteArrayList readable = readablePrefixesOf(m_session.rights());
+        if (std::exchange(m_readable, readable) != readable)
+            m_keys->restart();
     });
+    connect(&m_session, &Session::previewLoaded, m_keys, &KeyPanel::updatePreviews);
+    connect(m_value, &ValuePanel::locateRequested, this,
+            [this] { Q_EMIT locateRequested(m_document.key()); });
     connect(&m_document, &KeyDocument::changed, this, &BrowserPage::setLastChange);
     connect(&m_document, &KeyDocument::undone, this, &BrowserPage::showUndoResult);
     // Queued, because a click makes the row the current one before it selects the row.
@@ -103,6 +109,8 @@ void BrowserPage::buildMenu()
     add(tr("Copy as d&ynakv command"), Any,
         [this](Ranges all) { m_actions->copyText(all, Text::Dynakv, m_accessFile); });
     m_menu->addSeparator();
+    add(tr("&Where is this key?"), Key,
+        [this](Ranges all) { Q_EMIT locateRequested(all[0].name); });
     add(tr("Show as &list"), Folder, [this](Ranges all) { m_keys->showAsList(all[0].name); });
     add(tr("&New key here…"), Folder | Write, [this](Ranges all) { newKey(all[0].name); });
     add(tr("&Rename…"), One | Write, [this](Ranges all) {
@@ -140,13 +148,7 @@ void BrowserPage::importKeys()
 void BrowserPage::start(const QString &accessFile)
 {
     m_accessFile = accessFile;
-    m_keys->start(m_session.status().clusterId, scope());
-}
-
-QByteArray BrowserPage::scope() const
-{
-    const security::Rights &rights = m_session.rights();
-    return rights.mayRead({}) ? QByteArray() : rights.firstPrefix();
+    m_keys->start(m_session.status().clusterId);
 }
 
 void BrowserPage::stop()
@@ -199,6 +201,35 @@ void BrowserPage::showUndoResult(const QByteArray &key, const QString &why, bool
         m_document.open(key);
     else if (key == m_document.key())
         m_value->handleNewerVersion();
+}
+
+void BrowserPage::restore(const QByteArray &key, const client::Value &value)
+{
+    m_session.client()->getSettled(key, this, [=, this](const client::Answer<client::Value> &now) {
+        if (!now.ok() && !now.hasStatus(404))
+            return showText(this, tr("Nothing was restored"), displaySentence(now.failure.message));
+        const QString text =
+            now.ok() ? tr("Now: %1\n\nRestored: %2")
+                           .arg(previewOf(*now.value).text, previewOf(value).text)
+                     : tr("The key is created again, without an expiry.\n\nRestored: %1")
+                           .arg(previewOf(value).text);
+        // The version makes sure that only the value of the question is replaced.
+        const KeyDocument::Change change{
+            .key = key, .before = value, .version = now.ok() ? now.value->version : QByteArray()};
+        confirm(window(),
+                {Tone::Warning,
+                 tr("Restore “%1”?").arg(displayKey(key)),
+                 text,
+                 {{tr("Restore"), Question::Kind::Destructive}}},
+                [this, change] { m_document.undo(change); });
+    });
+}
+
+void BrowserPage::showKey(const QByteArray &key)
+{
+    if (!key.startsWith(m_keys->prefix()))
+        m_keys->clearFilter();
+    showNewKey(key);
 }
 
 void BrowserPage::refresh()

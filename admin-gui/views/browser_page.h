@@ -32,6 +32,10 @@ public:
     void newKey(const QByteArray &prefix);
     void importKeys();
     void refresh();
+    /// Opens \a key, and shows it in the list.
+    void showKey(const QByteArray &key);
+    /// Shows the present value of \a key beside \a value, and stores that if the user agrees.
+    void restore(const QByteArray &key, const client::Value &value);
     /// Undoes the last save or deletion.
     void undo();
     [[nodiscard]] QString undoText() const;
@@ -41,10 +45,11 @@ Q_SIGNALS:
     /// \a text is for the status bar.
     void statusMessage(const QString &text);
     void undoChanged();
+    /// The user asks which nodes have \a key.
+    void locateRequested(const QByteArray &key);
 
 private:
     void buildMenu();
-    [[nodiscard]] QByteArray scope() const;
     void showNewKey(const QByteArray &key);
     void openKey(const QByteArray &key);
     /// Sets the change that undo() reverses. If its key is empty, there is nothing to undo.
@@ -61,6 +66,7 @@ private:
     KeyActions *m_actions;
     QMenu *m_menu;
     QString m_accessFile;
+    QByteArrayList m_readable; ///< The prefixes of the token.
 };
 
 } // namespace dynakv::admin

@@ -3,7 +3,7 @@
 
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/values/line_diff.h"
 #include "admin-gui/values/value_view.h"
 #include "admin-gui/widgets/parts.h"
@@ -20,15 +20,19 @@
 namespace dynakv::admin {
 
 constexpr int kChangeRowsMax = 500;
+constexpr int kTintedLinesMax = 1000;
 constexpr int kChangeBytesMax = 64 << 10;
-constexpr int kBeforeCell = 3; ///< The two cells after the visible ones hold the values.
 
-static QString comparedText(const client::Value &value)
+static ChangesPage::State stateOf(const client::Value &value)
 {
-    if (value.bytes.size() > kChangeBytesMax || !value.bytes.isValidUtf8())
-        return ChangesPage::tr("(%1 of data)").arg(displaySize(value.bytes.size()));
+    const QString size = ChangesPage::tr("(%1 of data)").arg(displaySize(value.bytes.size()));
+    if (value.bytes.size() > kChangeBytesMax)
+        return {size};
+    if (!value.bytes.isValidUtf8())
+        return {size, value};
     const auto plain = value.isRaw ? value.bytes : text::fromJsonString(value.bytes);
-    return QString::fromUtf8(plain ? *plain : prettyJson(value.bytes).left(2 * kChangeBytesMax));
+    return {QString::fromUtf8(plain ? *plain : prettyJson(value.bytes).left(2 * kChangeBytesMax)),
+            value};
 }
 
 ChangesPage::ChangesPage(Session &session, QWidget *parent)
@@ -38,18 +42,38 @@ ChangesPage::ChangesPage(Session &session, QWidget *parent)
     , m_filter(newField("changeFilter", tr("Show only keys that contain…"), this))
     , m_pause(named(new QPushButton(tr("&Pause"), this), "changePause"))
     , m_list(newList("changeList", {tr("Key"), tr("Change"), tr("Time")}, this))
-    , m_difference(named(new JsonEditor(this), "changeDifference"))
+    , m_difference(named(new ValueEditor(this), "changeDifference"))
     , m_state(named(newHelpLabel({}, this), "changeState", "muted"))
+    , m_open(named(new QPushButton(tr("&Open key"), this), "changeOpen"))
+    , m_restoreBefore(
+          named(new QPushButton(tr("Restore the value &before…"), this), "changeRestoreBefore"))
+    , m_restore(named(new QPushButton(tr("Restore &this value…"), this), "changeRestore"))
 {
+    setFocusProxy(m_list);
     m_pause->setCheckable(true);
     m_list->setColumnWidth(1, 90);
     m_difference->setReadOnly(true);
-    m_difference->setPlain(true);
+    m_difference->setSyntax(Syntax::Plain);
     m_difference->setAccessibleName(tr("Difference"));
     fillBox(new QVBoxLayout(this), QMargins() + space::kMedium, space::kMedium,
             {fillBox(new QHBoxLayout, {}, space::kSmall, {m_prefix, m_filter, m_pause}),
              {fillBox(new QHBoxLayout, {}, space::kSmall, {{m_list, 1}, {m_difference, 1}}), 1},
-             m_state});
+             fillBox(new QHBoxLayout, {}, space::kSmall,
+                     {{m_state, 1}, m_open, m_restoreBefore, m_restore})});
+    const auto open = [this] {
+        if (const QByteArray key = currentChange().key; !key.isEmpty())
+            Q_EMIT keyRequested(key);
+    };
+    connect(m_open, &QPushButton::clicked, this, open);
+    connect(m_list, &QTreeWidget::itemActivated, this, open);
+    for (const auto &[button, side] :
+         {std::pair(m_restoreBefore, &Change::before), std::pair(m_restore, &Change::after)}) {
+        connect(button, &QPushButton::clicked, this, [this, state = side] {
+            if (const Change change = currentChange(); (change.*state).value)
+                Q_EMIT restoreRequested(change.key, *(change.*state).value);
+        });
+    }
+    showDifference();
     connect(m_prefix, &QLineEdit::returnPressed, this, &ChangesPage::follow);
     connect(m_filter, &QLineEdit::textChanged, this, &ChangesPage::showRows);
     connect(m_pause, &QPushButton::toggled, this, &ChangesPage::showRows);
@@ -99,8 +123,9 @@ void ChangesPage::loadValues(client::ListQuery query, int pagesLeft)
     m_session.client()->values(query, m_source.get(), [=, this](const auto &answer) mutable {
         const client::ValuePage page = answer.value.value_or(client::ValuePage());
         for (const client::ListedValue &each : page.keys) {
-            const QString value = comparedText(each.value);
-            m_values.insert(each.entry.key, new QString(value), value.size() + 1024);
+            m_values.insert(each.entry.key, new State(stateOf(each.value)),
+                            2 * each.value.bytes.size() + 1024);
+            isRepeated("put", each.entry.key, each.entry.version);
         }
         query.after = page.next;
         query.limit -= static_cast<int>(page.keys.size());
@@ -128,7 +153,10 @@ void ChangesPage::add(const client::Event &event)
     m_sinceMs = std::min(m_sinceMs, m_session.nowMs() - m_followed.elapsed());
     const bool isOld = at && *at < m_sinceMs && event.name != "expire";
     m_hasMoved |= m_session.nodeInUse() != m_firstNode;
-    if (m_hasMoved && (isKnown || isOld))
+    // A renewal repeats the version and the time of the write.
+    const bool isRenewal =
+        event.name == "put" && (isKnown || (isOld && !m_values.contains(key.ok() ? *key : "")));
+    if (isRenewal || (m_hasMoved && (isKnown || isOld)))
         return;
     if (m_waiting.isEmpty())
         QTimer::singleShot(200, this, &ChangesPage::showRows);
@@ -136,21 +164,23 @@ void ChangesPage::add(const client::Event &event)
         m_waiting.removeFirst();
     if (!key) {
         m_values.clear();
-        return m_waiting.append({tr("Some changes are missing here")});
+        return m_waiting.append({{tr("Some changes are missing here")}});
     }
     const auto value = client::readValue({.body = event.data});
     const bool isPut = event.name == "put";
-    const QString after = value   ? comparedText(*value)
-                          : isPut ? tr("(too large, or already replaced)")
-                                  : QString();
-    m_waiting.append({displayKey(*key),
-                      isPut                    ? tr("Written")
-                      : event.name == "delete" ? tr("Deleted")
-                                               : tr("Expired"),
-                      displayTime(at && event.name != "expire" ? *at : m_session.status().timeMs),
-                      m_values.contains(*key) ? *m_values[*key] : tr("(no earlier value seen)"),
-                      after});
-    m_values.insert(*key, new QString(after), after.size() + 1024);
+    const State after = value   ? stateOf(*value)
+                        : isPut ? State{tr("(too large, or already replaced)")}
+                                : State();
+    m_waiting.append(
+        {{displayKey(*key),
+          isPut                    ? tr("Written")
+          : event.name == "delete" ? tr("Deleted")
+                                   : tr("Expired"),
+          displayTime(at && event.name != "expire" ? *at : m_session.status().timeMs)},
+         *key,
+         m_values.contains(*key) ? *m_values[*key] : State{tr("(no earlier value seen)")},
+         after});
+    m_values.insert(*key, new State(after), 2 * event.data.size() + 1024);
 }
 
 /// Notes an event, and returns whether it was known.
@@ -167,7 +197,10 @@ void ChangesPage::showRows()
 {
     m_pause->setText(m_pause->isChecked() ? tr("&Resume") : tr("&Pause"));
     while (!m_pause->isChecked() && !m_waiting.isEmpty()) {
-        m_list->insertTopLevelItem(0, new QTreeWidgetItem(m_waiting.takeFirst()));
+        const Change change = m_waiting.takeFirst();
+        auto *added = new QTreeWidgetItem(change.cells);
+        added->setData(0, Qt::UserRole, QVariant::fromValue(change));
+        m_list->insertTopLevelItem(0, added);
         QTreeWidgetItem *const oldest = m_list->topLevelItem(kChangeRowsMax);
         if (oldest == m_list->currentItem()) // Otherwise Qt would scroll to its neighbour.
             m_list->setCurrentItem(nullptr);
@@ -180,17 +213,28 @@ void ChangesPage::showRows()
                        !row->text(0).contains(m_filter->text(), Qt::CaseInsensitive));
 }
 
+ChangesPage::Change ChangesPage::currentChange() const
+{
+    const QTreeWidgetItem *const row = m_list->currentItem();
+    return row ? row->data(0, Qt::UserRole).value<Change>() : Change();
+}
+
 void ChangesPage::showDifference()
 {
-    const auto linesIn = [row = m_list->currentItem()](int cell) {
+    const Change change = currentChange();
+    const bool mayWrite = m_session.rights().mayWrite(change.key);
+    m_open->setEnabled(!change.key.isEmpty());
+    m_restoreBefore->setEnabled(mayWrite && change.before.value);
+    m_restore->setEnabled(mayWrite && change.after.value);
+    const auto linesIn = [](const State &state) {
         QByteArrayList lines;
-        if (row && !row->text(cell).isEmpty())
-            for (const QString &line : row->text(cell).split(u'\n'))
-                lines += "  " + line.left(kLineBytesMax).toUtf8();
+        if (!state.text.isEmpty())
+            for (const QString &line : state.text.split(u'\n'))
+                lines += "  " + line.left(kLineBytesMax).toUtf8().replace('\r', "");
         return lines;
     };
-    const QByteArrayList before = linesIn(kBeforeCell);
-    const QByteArrayList after = linesIn(kBeforeCell + 1);
+    const QByteArrayList before = linesIn(change.before);
+    const QByteArrayList after = linesIn(change.after);
     QByteArrayList lines = after;
     for (const Difference &each : differencesOf(before, after)) {
         qsizetype at = each.right + lines.size() - after.size();
@@ -200,7 +244,11 @@ void ChangesPage::showDifference()
             lines[at + i][0] = '+';
     }
     m_difference->setPlainText(toEditorText(lines.join('\n')));
-    m_difference->markChangesSince(after.join('\n'));
+    QMap<int, Tone> tints;
+    for (int i = 0; i < lines.size() && tints.size() < kTintedLinesMax; ++i)
+        if (!lines[i].startsWith(' '))
+            tints[i] = lines[i].startsWith('+') ? Tone::Good : Tone::Bad;
+    m_difference->tintLines(tints);
 }
 
 } // namespace dynakv::admin

@@ -4,6 +4,7 @@
 #include "admin-gui/dialogs/connection_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/session/sample_cluster.h"
 #include "admin-gui/widgets/cluster_colour.h"
 #include "admin-gui/widgets/icon.h"
 #include "admin-gui/widgets/parts.h"
@@ -24,6 +25,8 @@ static QString connectionText(const Connection &connection)
     QString text = connection.name.isEmpty()
                        ? connection.address
                        : connection.name + QStringLiteral("  ·  ") + connection.address;
+    if (!connection.access.isEmpty())
+        text += QStringLiteral("  ·  ") + connection.access;
     if (connection.isReadOnly)
         text += QStringLiteral("  ·  ") + tr("read only");
     return text.replace(QLatin1Char('&'), QLatin1String("&&"));
@@ -37,6 +40,11 @@ ConnectPage::ConnectPage(QWidget *parent)
     , m_connect(named(new QPushButton(this), "connectButton", "primary"))
     , m_message(named(newHelpLabel({}, this), "connectMessage"))
     , m_list(new QWidget(this))
+    , m_sample(
+          named(new QPushButton(icon("cluster"), tr("&Start a cluster on this computer"), this),
+                "startSample"))
+    , m_install(newField("installCommand", tr("The command that installs dynakvd"), this))
+    , m_sampleHelp(named(newHelpLabel({}, this), "sampleHelp", "muted"))
 {
     setObjectName(QStringLiteral("connectPage"));
     auto *mark = new QLabel(this);
@@ -51,6 +59,9 @@ ConnectPage::ConnectPage(QWidget *parent)
     m_accessFile->setAccessibleName(tr("File with the cluster secret or a token"));
     m_accessFile->setPlaceholderText(tr("only if the cluster is protected"));
     m_browse->setAutoDefault(false);
+    m_install->setText(SampleCluster::installCommand());
+    m_install->setReadOnly(true);
+    checkForDaemon();
 
     auto *card = setRole(new QFrame(this), "card");
     card->setFixedWidth(kCardWidth);
@@ -59,7 +70,9 @@ ConnectPage::ConnectPage(QWidget *parent)
              m_list, help, gap(space::kMedium), newFieldLabel(tr("Node &address"), m_address),
              m_address, newFieldLabel(tr("Access &file"), m_accessFile),
              fillBox(new QHBoxLayout, {}, space::kSmall, {{m_accessFile, 1}, m_browse}),
-             gap(space::kSmall), m_connect, m_message});
+             gap(space::kSmall), m_connect, m_message, gap(space::kMedium),
+             newHelpLabel(tr("No cluster yet?"), this, "field"), m_sample, m_sampleHelp,
+             m_install});
     auto *content = new QWidget(this);
     auto *layout = new QVBoxLayout(content);
     layout->addStretch(2);
@@ -76,6 +89,7 @@ ConnectPage::ConnectPage(QWidget *parent)
     setFocusPolicy(Qt::NoFocus);
 
     connect(m_connect, &QPushButton::clicked, this, &ConnectPage::submit);
+    connect(m_sample, &QPushButton::clicked, this, &ConnectPage::requestSample);
     connect(m_address, &QLineEdit::returnPressed, this, &ConnectPage::submit);
     connect(m_accessFile, &QLineEdit::returnPressed, this, &ConnectPage::submit);
     connect(m_browse, &QPushButton::clicked, this, [this] {
@@ -134,13 +148,34 @@ void ConnectPage::setBusy(bool isBusy)
     m_accessFile->setEnabled(!isBusy);
     m_browse->setEnabled(!isBusy);
     m_list->setEnabled(!isBusy);
+    m_sample->setEnabled(!isBusy);
     m_connect->setText(isBusy ? tr("Cancel") : tr("Connect"));
 }
 
-void ConnectPage::showBusy(const QString &address)
+bool ConnectPage::checkForDaemon()
+{
+    const bool isInstalled = !SampleCluster::findDaemon().isEmpty();
+    m_sampleHelp->setText(
+        isInstalled
+            ? tr("Three nodes with a few sample keys. They and their data end with this window.")
+            : tr("This needs the server dynakvd. Install it from the folder with the DynaKV "
+                 "packages:"));
+    m_install->setVisible(!isInstalled);
+    return isInstalled;
+}
+
+void ConnectPage::requestSample()
+{
+    if (checkForDaemon()) // The user may have installed it by now.
+        return Q_EMIT sampleRequested();
+    m_install->setFocus();
+    m_install->selectAll();
+}
+
+void ConnectPage::showBusy(const QString &text)
 {
     setBusy(true);
-    setRole(m_message, "muted")->setText(tr("Connecting to %1…").arg(address));
+    setRole(m_message, "muted")->setText(text);
     m_message->show();
 }
 
@@ -185,7 +220,7 @@ void ConnectPage::addRow(const Connection &connection)
     auto *open =
         named(new QPushButton(clusterIcon(connection.colour), connectionText(connection), row),
               "savedConnection", "row");
-    open->setToolTip(connection.accessFile);
+    open->setToolTip(toolTipOf((connection.accessFile + u'\n' + connection.access).trimmed()));
     open->setAutoDefault(false);
     open->setMinimumWidth(0);
     open->setSizePolicy(QSizePolicy::Ignored, QSizePolicy::Fixed);

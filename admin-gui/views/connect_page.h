@@ -15,7 +15,8 @@ class QPushButton;
 
 namespace dynakv::admin {
 
-/// The first page: asks for the address of any node, and offers the saved connections.
+/// The first page: asks for the address of any node, and offers the saved connections and a sample
+/// cluster.
 class ConnectPage final : public QScrollArea
 {
     Q_OBJECT
@@ -28,12 +29,13 @@ public:
     [[nodiscard]] base::Result<std::shared_ptr<const client::Credentials>> credentials() const;
     /// Returns a connection without name and colour. They follow when the cluster is known.
     [[nodiscard]] Connection connectionTo(const base::Endpoint &node) const;
-    void showBusy(const QString &address);
+    void showBusy(const QString &text);
     void showFailure(const QString &why);
     void refreshList();
 
 Q_SIGNALS:
     void connectRequested(const dynakv::base::Endpoint &node);
+    void sampleRequested();
     void cancelRequested();
 
 protected:
@@ -41,6 +43,9 @@ protected:
 
 private:
     void submit();
+    /// Returns whether `dynakvd` is installed. If not, shows how to install it.
+    bool checkForDaemon();
+    void requestSample();
     void addRow(const Connection &connection);
     void setBusy(bool isBusy);
 
@@ -50,6 +55,9 @@ private:
     QPushButton *m_connect;
     QLabel *m_message;
     QWidget *m_list; ///< The saved connections.
+    QPushButton *m_sample;
+    QLineEdit *m_install;
+    QLabel *m_sampleHelp;
     bool m_isBusy = false;
 };
 

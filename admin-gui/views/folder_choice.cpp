@@ -101,8 +101,10 @@ void FolderChoice::applyDelimiter()
     const auto typed = keyFromDisplay(m_delimiters->currentText());
     if (!typed || typed->isEmpty())
         return m_delimiters->setEditText(displayKey(m_delimiter));
-    if (*typed != m_delimiter)
+    if (*typed != m_delimiter) {
         QSettings().setValue(m_setting, *typed);
+        m_isDecided = true;
+    }
     setDelimiter(*typed);
 }
 
@@ -115,12 +117,18 @@ void FolderChoice::setDelimiter(const QByteArray &delimiter)
         Q_EMIT changed();
 }
 
-void FolderChoice::recognise(const QByteArray &clusterId, KeySource &source,
-                             const QByteArray &prefix)
+void FolderChoice::start(const QByteArray &clusterId)
 {
     m_setting = QLatin1String("delimiters/") + QLatin1String(clusterId.toPercentEncoding());
-    if (QSettings().contains(m_setting))
-        return setDelimiter(QSettings().value(m_setting).toByteArray());
+    m_isDecided = QSettings().contains(m_setting);
+    if (m_isDecided)
+        setDelimiter(QSettings().value(m_setting).toByteArray());
+}
+
+void FolderChoice::recognise(KeySource &source)
+{
+    if (m_isDecided)
+        return;
     const auto score = [](const client::Answer<base::api::KeyPage> &answer) {
         qint64 sum = 0; // With the same number of keys, fewer folders are better.
         if (answer.ok())
@@ -128,14 +136,14 @@ void FolderChoice::recognise(const QByteArray &clusterId, KeySource &source,
                 sum += 2 * std::clamp<qint64>(folder.count, 0, INT_MAX) - 1;
         return sum;
     };
-    source.fetchKeys(
-        {.prefix = prefix, .delimiter = ":"}, this, [=, this, &source](const auto &colons) {
-            source.fetchKeys(
-                {.prefix = prefix, .delimiter = "/"}, this, [=, this](const auto &slashes) {
-                    if (!QSettings().contains(m_setting) && score(slashes) != score(colons))
-                        setDelimiter(score(slashes) > score(colons) ? "/" : ":");
-                });
+    source.fetchKeys({.delimiter = ":"}, this, [=, this, &source](const auto &colons) {
+        source.fetchKeys({.delimiter = "/"}, this, [=, this](const auto &slashes) {
+            if (m_isDecided || score(slashes) == score(colons))
+                return;
+            m_isDecided = true;
+            setDelimiter(score(slashes) > score(colons) ? "/" : ":");
         });
+    });
 }
 
 } // namespace dynakv::admin

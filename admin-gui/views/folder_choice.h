@@ -31,8 +31,10 @@ public:
     void useList();
     /// Switches between folders and list, and saves the choice.
     void toggle();
-    /// Uses the delimiter that the user chose for this cluster, or the one that groups most keys.
-    void recognise(const QByteArray &clusterId, KeySource &source, const QByteArray &prefix);
+    /// Uses the delimiter that the user chose for this cluster, if there is one.
+    void start(const QByteArray &clusterId);
+    /// Uses the delimiter that groups most keys, unless the user or earlier keys have decided.
+    void recognise(KeySource &source);
 
 Q_SIGNALS:
     void changed();
@@ -52,6 +54,7 @@ private:
     QComboBox *m_delimiters;
     QByteArray m_delimiter = ":";
     QString m_setting; ///< Name of the setting with the delimiter of the cluster.
+    bool m_isDecided = false;
 };
 
 } // namespace dynakv::admin

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/header_bar.h"
 
+#include "admin-gui/cluster/cluster_banner.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/models/member_model.h"
 #include "admin-gui/session/connections.h"
@@ -26,6 +27,7 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
     , m_session(session)
     , m_pages(new QButtonGroup(this))
     , m_name(named(new TextLabel(this), "clusterTitle", "title"))
+    , m_access(named(new Pill(this), "accessPill"))
     , m_readOnly(named(new Pill(this), "readOnlyPill"))
     , m_health(named(new Pill(this), "healthPill"))
     , m_node(named(new QToolButton(this), "nodeButton"))
@@ -45,9 +47,10 @@ HeaderBar::HeaderBar(Session &session, QWidget *parent)
         addPage(ChangesPage, "history", tr("Changes"), tr("What changes right now (Ctrl+3)"));
     QToolButton *refreshTool = newTool("refreshButton", icon("refresh"), tr("Refresh (F5)"), this);
     refreshTool->setAccessibleName(tr("Refresh"));
-    fillBox(new QHBoxLayout(this), {space::kMedium, space::kSmall, space::kMedium, space::kSmall},
-            space::kSmall,
-            {keys, cluster, changes, {m_name, 1}, m_readOnly, m_health, m_node, refreshTool});
+    fillBox(
+        new QHBoxLayout(this), {space::kMedium, space::kSmall, space::kMedium, space::kSmall},
+        space::kSmall,
+        {keys, cluster, changes, {m_name, 1}, m_access, m_readOnly, m_health, m_node, refreshTool});
 
     connect(refreshTool, &QToolButton::clicked, this, &HeaderBar::refreshRequested);
     connect(m_health, &Pill::clicked, cluster, &QPushButton::click);
@@ -84,6 +87,11 @@ void HeaderBar::setConnection(const Connection &connection)
 {
     m_colour = clusterColour(connection.colour);
     m_name->setFullText(connection.name);
+    const bool isSecret = m_session.isSecret();
+    m_access->setContent(Tone::Muted, isSecret ? tr("Secret") : tr("Token"),
+                         isSecret ? "lock" : "key");
+    m_access->setToolTip(toolTipOf(tr("Connected with the %1").arg(connection.access)));
+    m_access->setVisible(m_session.isProtected());
     m_readOnly->setVisible(connection.isReadOnly);
     update();
 }
@@ -104,22 +112,17 @@ void HeaderBar::refresh()
     const auto &members = m_session.status().members;
     const qint64 up = countUp(members);
     const qint64 all = countAll(members);
-    const auto problems = problemsOf(m_session.status());
-    const auto show = [this](Tone tone, const QString &text, const QString &toolTip) {
-        m_health->setContent(tone, text, toneIcon(tone));
-        m_health->setToolTip(toolTip);
-    };
-    if (m_session.state() == Session::State::Unreachable) {
-        show(Tone::Bad, m_session.isRefused() ? tr("Access refused") : tr("No node answers"), {});
-    } else if (m_session.isOverdue()) {
-        show(Tone::Warning, tr("Waiting for an answer"), {});
-    } else {
-        show(problems.empty() ? Tone::Good : Tone::Warning,
-             up == all && !problems.empty()
-                 ? tr("Needs attention")
-                 : tr("%1 of %2 up").arg(up).arg(displayCount(all, tr("1 node"), tr("%1 nodes"))),
-             toolTipOf(problemText(problems)));
-    }
+    const Verdict verdict = verdictOf(m_session);
+    const QString count =
+        tr("%1 of %2 up").arg(up).arg(displayCount(all, tr("1 node"), tr("%1 nodes")));
+    const Tone tone = toneOf(verdict.level);
+    m_health->setContent(tone,
+                         !m_session.isCurrent()               ? verdict.headline
+                         : tone == Tone::Bad                  ? tr("Outage: %1").arg(count)
+                         : tone == Tone::Warning && up == all ? tr("Needs attention")
+                                                              : count,
+                         toneIcon(tone));
+    m_health->setToolTip(toolTipOf((QStringList(verdict.headline) + verdict.causes).join(u'\n')));
     const QString node = QString::fromUtf8(m_session.nodeInUse().toString());
     m_node->setText(node + QLatin1Char(' '));
     m_node->setToolTip(tr("The node in use. Click to choose another one."));

@@ -45,6 +45,7 @@ private:
     QButtonGroup *m_pages;
     QColor m_colour;
     TextLabel *m_name;
+    Pill *m_access;
     Pill *m_readOnly;
     Pill *m_health;
     QToolButton *m_node;

@@ -3,6 +3,7 @@
 
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/views/folder_choice.h"
+#include "admin-gui/views/key_delegate.h"
 #include "admin-gui/views/key_tree.h"
 #include "admin-gui/views/key_view.h"
 #include "admin-gui/widgets/empty_state.h"
@@ -44,6 +45,7 @@ KeyPanel::KeyPanel(KeySource &source, QWidget *parent)
     setObjectName(QStringLiteral("keyPanel"));
     setAttribute(Qt::WA_StyledBackground);
     auto *table = named(new RowTable(kKeyRowHeight, this), "keyTable");
+    table->setItemDelegate(new KeyDelegate(table));
     m_listView = addView(m_listRows, table, table->horizontalHeader());
     m_treeView = addView(m_folders, m_tree, m_tree->header());
     m_shown = m_choice->hasFolders() ? m_treeView : m_listView;
@@ -131,12 +133,13 @@ KeyView *KeyPanel::addView(KeyRows &rows, QAbstractItemView *widget, QHeaderView
 
 void KeyPanel::handleProgress()
 {
-    const bool isOutOfScope = !m_failure.isEmpty() && !m_typed.startsWith(m_scope);
-    if ((rows().hasAnswer() || isOutOfScope) && std::exchange(m_maySearch, false) &&
-        rows().rowCount() == 0)
+    if (rows().hasAnswer() && std::exchange(m_maySearch, false) && rows().rowCount() == 0)
         return search();
     if (rows().hasAnswer())
         m_failure.clear();
+    // The first keys of a cluster may have come only now.
+    if (rows().hasAnswer() && std::exchange(m_rowCount, rows().rowCount()) != rows().rowCount())
+        m_choice->recognise(m_source);
     m_shown->fitColumns(width());
     updateState();
     openTypedKey();
@@ -147,22 +150,25 @@ KeyRows &KeyPanel::rows() const
     return m_shown->rows();
 }
 
-void KeyPanel::start(const QByteArray &clusterId, const QByteArray &scope)
+void KeyPanel::start(const QByteArray &clusterId)
 {
-    m_scope = scope;
-    m_filter->setText(displayKey(scope));
+    m_filter->clear();
     m_tree->forgetOpenFolders();
-    m_choice->recognise(clusterId, m_source, scope);
+    m_choice->start(clusterId);
+    m_choice->recognise(m_source);
     applyFilter();
     m_refreshTimer.start();
 }
 
-void KeyPanel::changeScope(const QByteArray &clusterId, const QByteArray &scope)
+void KeyPanel::restart()
 {
-    if (!m_refreshTimer.isActive() || scope == m_scope)
-        return;
-    rows().clear();
-    start(clusterId, scope);
+    if (m_refreshTimer.isActive())
+        clearFilter();
+}
+
+void KeyPanel::updatePreviews()
+{
+    m_shown->widget()->viewport()->update();
 }
 
 void KeyPanel::stop()
@@ -177,6 +183,12 @@ void KeyPanel::focusFilter()
 {
     m_filter->setFocus(Qt::ShortcutFocusReason);
     m_filter->selectAll();
+}
+
+void KeyPanel::clearFilter()
+{
+    m_filter->clear();
+    applyFilter();
 }
 
 void KeyPanel::setCanCreate(bool canCreate)
@@ -217,7 +229,7 @@ void KeyPanel::useView(KeyView *view)
 void KeyPanel::search()
 {
     useView(m_listView);
-    m_listRows.search(m_scope, m_typed);
+    m_listRows.search({}, m_typed);
 }
 
 void KeyPanel::reload()
@@ -235,7 +247,7 @@ void KeyPanel::applyFilter()
     useView(m_choice->hasFolders() ? m_treeView : m_listView);
     m_folders.setDelimiter(m_choice->delimiter());
     rows().setPrefix(*prefix);
-    m_maySearch = m_typed != m_scope && !m_typed.isEmpty();
+    m_maySearch = !m_typed.isEmpty();
     if (m_tree->openKey().startsWith(m_typed))
         m_treeView->reveal(m_tree->openKey());
 }

@@ -29,12 +29,14 @@ public:
     /// Borrows the source, which must outlive the panel.
     explicit KeyPanel(KeySource &source, QWidget *parent = nullptr);
 
-    /// \a scope is the prefix of the keys that the user may read.
-    void start(const QByteArray &clusterId, const QByteArray &scope);
-    /// Starts again if the panel runs with another \a scope.
-    void changeScope(const QByteArray &clusterId, const QByteArray &scope);
+    void start(const QByteArray &clusterId);
+    /// Clears the filter and loads all rows again, if the panel runs.
+    void restart();
+    /// Paints the previews of the values again.
+    void updatePreviews();
     void stop();
     void focusFilter();
+    void clearFilter();
     [[nodiscard]] const QByteArray &prefix() const { return m_typed; }
     [[nodiscard]] const QByteArray &delimiter() const { return m_folders.delimiter(); }
     /// Reloads the visible rows, or repeats the search.
@@ -92,7 +94,7 @@ private:
     QTimer m_refreshTimer;
     QString m_failure;
     QByteArray m_typed;
-    QByteArray m_scope;
+    int m_rowCount = 0;            ///< After the last answer.
     bool m_maySearch = false;      ///< Search for the typed text if no key begins with it.
     bool m_isEnterPending = false; ///< Enter was pressed in the filter before its keys arrived.
 };

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/key_tree.h"
 
+#include "admin-gui/views/key_delegate.h"
 #include "admin-gui/widgets/tokens.h"
 
 #include <QGuiApplication>
 #include <QHeaderView>
 #include <QKeyEvent>
 #include <QPainter>
-#include <QStyledItemDelegate>
 #include <QTimer>
 
 #include <utility>
@@ -16,11 +16,11 @@ namespace dynakv::admin {
 namespace {
 
 /// Paints the number of keys at the right of a folder's name, and the open key in bold.
-class FolderDelegate final : public QStyledItemDelegate
+class FolderDelegate final : public KeyDelegate
 {
 public:
     FolderDelegate(int rowHeight, KeyTree &tree)
-        : QStyledItemDelegate(&tree)
+        : KeyDelegate(&tree)
         , m_tree(tree)
         , m_rowHeight(rowHeight)
     {
@@ -61,7 +61,7 @@ public:
 protected:
     void initStyleOption(QStyleOptionViewItem *option, const QModelIndex &index) const override
     {
-        QStyledItemDelegate::initStyleOption(option, index);
+        KeyDelegate::initStyleOption(option, index);
         const QByteArray &open = m_tree.openKey();
         if (index.column() == KeyRows::KeyColumn && !open.isEmpty() &&
             index.data(KeyRows::KeyRole).toByteArray() == open)

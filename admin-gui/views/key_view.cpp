@@ -67,12 +67,13 @@ KeyView::KeyView(KeyRows &rows, QAbstractItemView *widget, QHeaderView *header)
 
 void KeyView::fitColumns(int width)
 {
-    // The last number is the width that must be left for the keys. The expiry takes its room from
-    // them, so that no other column vanishes when a key expires.
+    m_header->setSectionHidden(KeyRows::ValueColumn, width < 380);
+    // The last number is the width that must be left for keys and values. The expiry takes its room
+    // from them, so that no other column vanishes when a key expires.
     const std::tuple<KeyRows::Column, const char *, int> columns[] = {
-        {KeyRows::UpdatedColumn, "59 min ago", 220},
-        {KeyRows::SizeColumn, "1023.9 KB", 220},
-        {KeyRows::ExpiresColumn, "23 h 59 min", m_rows.hasExpiringKeys() ? 140 : width}};
+        {KeyRows::UpdatedColumn, "59 min ago", 380},
+        {KeyRows::SizeColumn, "1023.9 KiB", 500},
+        {KeyRows::ExpiresColumn, "23 h 59 min", m_rows.hasExpiringKeys() ? 280 : width}};
     for (const auto &[column, widestText, keyWidthMin] : columns) {
         const int needed =
             m_widget->fontMetrics().horizontalAdvance(QLatin1String(widestText)) + space::kHuge;
@@ -81,6 +82,7 @@ void KeyView::fitColumns(int width)
         m_header->resizeSection(column, needed);
         width -= fits ? needed : 0;
     }
+    m_header->resizeSection(KeyRows::ValueColumn, width * 2 / 5);
 }
 
 void KeyView::refresh()

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/main_window.h"
 
+#include "admin-gui/cluster/cluster_page.h"
 #include "admin-gui/dialogs/command_palette.h"
 #include "admin-gui/dialogs/connection_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/dialogs/token_dialog.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/views/browser_page.h"
 #include "admin-gui/views/changes_page.h"
-#include "admin-gui/views/cluster_page.h"
 #include "admin-gui/views/connect_page.h"
 #include "admin-gui/views/header_bar.h"
 #include "admin-gui/views/key_panel.h"
@@ -58,7 +58,7 @@ void MainWindow::buildMenus()
     const Needs ownKey = [=, &value] { return openKey() && value.document().mayWrite(); };
     const Needs edits = [=, &value] { return ownKey() && value.isModified(); };
     const Needs json = [=, editor = value.editor()] {
-        return ownKey() && !editor->isReadOnly() && !editor->isPlain();
+        return ownKey() && !editor->isReadOnly() && editor->isJson();
     };
     QMenu *file = menuBar()->addMenu(tr("&Connection"));
     addAction(file, "add", tr("New &window"), QKeySequence(tr("Ctrl+Shift+N")), {},
@@ -110,7 +110,7 @@ void MainWindow::buildMenus()
 
     menuBar()->addMenu(m_browser->menu());
     QMenu *node = menuBar()->addMenu(tr("&Node"));
-    for (QPushButton *button : m_clusterPage->findChildren<QPushButton *>()) {
+    for (QPushButton *button : m_clusterPage->commands()) {
         QAction *action = addAction(node, nullptr, button->text(), {}, cluster, [=, this] {
             showPage(HeaderBar::ClusterPage);
             button->click();
@@ -150,7 +150,7 @@ void MainWindow::buildMenus()
     QAction *wrap =
         addAction(view, "wrap", tr("&Wrap long lines"), QKeySequence(tr("Alt+Z")), {}, [] {});
     wrap->setCheckable(true);
-    connect(wrap, &QAction::toggled, value.editor(), &JsonEditor::setWrapping);
+    connect(wrap, &QAction::toggled, value.editor(), &ValueEditor::setWrapping);
     QMenu *theme = view->addMenu(icon("theme", Tone::Muted), tr("&Theme"));
     auto *group = new QActionGroup(this);
     const std::pair<QString, ThemeChoice> themes[] = {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/views/main_window.h"
 
+#include "admin-gui/cluster/cluster_page.h"
 #include "admin-gui/dialogs/key_job.h"
 #include "admin-gui/models/display_text.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/views/browser_page.h"
 #include "admin-gui/views/changes_page.h"
-#include "admin-gui/views/cluster_page.h"
 #include "admin-gui/views/connect_page.h"
 #include "admin-gui/views/header_bar.h"
 #include "admin-gui/views/key_panel.h"
@@ -40,7 +41,7 @@ MainWindow::MainWindow(QWidget *parent)
     , m_banner(new Banner(this))
     , m_pages(new QStackedWidget(this))
     , m_browser(new BrowserPage(m_session, this))
-    , m_clusterPage(new ClusterPage(m_session, this))
+    , m_clusterPage(new ClusterPage(m_session, m_sample, this))
     , m_changes(new ChangesPage(m_session, this))
     , m_statusNode(named(newHelpLabel({}, this), "statusNode", "muted"))
     , m_undo(named(new QToolButton(this), "undoButton"))
@@ -50,7 +51,8 @@ MainWindow::MainWindow(QWidget *parent)
     m_pages->addWidget(m_browser);
     m_pages->addWidget(m_clusterPage);
     m_pages->addWidget(m_changes);
-    fillBox(new QVBoxLayout(m_clusterArea), {}, 0, {m_header, m_banner, {m_pages, 1}});
+    // The banner is below the pages, so that no row moves when it comes or goes.
+    fillBox(new QVBoxLayout(m_clusterArea), {}, 0, {m_header, {m_pages, 1}, m_banner});
     m_stack->addWidget(m_connectPage);
     m_stack->addWidget(m_clusterArea);
     setCentralWidget(m_stack);
@@ -61,7 +63,15 @@ MainWindow::MainWindow(QWidget *parent)
     statusBar()->addPermanentWidget(m_statusNode);
     statusBar()->setSizeGripEnabled(false);
     connectSession();
+    connectSample();
+    connectPages();
+    showPage(HeaderBar::KeysPage);
+    showState(Session::State::Idle);
+    restoreLayout();
+}
 
+void MainWindow::connectPages()
+{
     connect(m_connectPage, &ConnectPage::connectRequested, this, &MainWindow::connectTo);
     connect(m_connectPage, &ConnectPage::cancelRequested, &m_session,
             &Session::disconnectFromCluster);
@@ -70,9 +80,35 @@ MainWindow::MainWindow(QWidget *parent)
             [this](const QString &what) { statusBar()->showMessage(what, kStatusMessageMs); });
     connect(m_browser, &BrowserPage::undoChanged, this, &MainWindow::updateActions);
     connect(&m_browser->value(), &ValuePanel::stateChanged, this, &MainWindow::updateActions);
-    showPage(HeaderBar::KeysPage);
-    showState(Session::State::Idle);
-    restoreLayout();
+    connect(m_browser, &BrowserPage::locateRequested, this, [this](const QByteArray &key) {
+        showPage(HeaderBar::ClusterPage);
+        m_clusterPage->locate(key);
+    });
+    connect(m_changes, &ChangesPage::keyRequested, this, [this](const QByteArray &key) {
+        showPage(HeaderBar::KeysPage);
+        m_browser->showKey(key);
+    });
+    connect(m_changes, &ChangesPage::restoreRequested, m_browser, &BrowserPage::restore);
+}
+
+void MainWindow::connectSample()
+{
+    connect(m_connectPage, &ConnectPage::sampleRequested, this, [this] {
+        m_connectPage->showBusy(tr("Starting the nodes…"));
+        m_sample.start();
+    });
+    connect(m_connectPage, &ConnectPage::cancelRequested, &m_sample, &SampleCluster::cancelStart);
+    connect(&m_sample, &SampleCluster::ready, this, [this](const base::Endpoint &node) {
+        setAccessFile({});
+        connectTo(node);
+        showPage(HeaderBar::ClusterPage);
+    });
+    connect(&m_sample, &SampleCluster::failed, this, [this](const QString &why) {
+        if (m_session.isOpen())
+            m_banner->showMessage(Tone::Bad, why);
+        else
+            m_connectPage->showFailure(why);
+    });
 }
 
 void MainWindow::restoreLayout()
@@ -148,7 +184,7 @@ void MainWindow::connectTo(const base::Endpoint &node)
         m_session.connectTo(node, *credentials);
         const Connection saved = connections::recognise(m_connection);
         m_session.setFallback(saved.members, saved.clusterId);
-        m_connectPage->showBusy(QString::fromUtf8(node.toString()));
+        m_connectPage->showBusy(tr("Connecting to %1…").arg(QString::fromUtf8(node.toString())));
         m_stack->setCurrentWidget(m_connectPage);
     });
 }
@@ -168,7 +204,7 @@ void MainWindow::showState(Session::State state)
         m_connectPage->showFailure({});
         m_stack->setCurrentWidget(m_clusterArea);
         m_browser->start(m_connection.accessFile);
-        m_browser->keys().focusFilter();
+        focusPage();
     } else if (state == Session::State::Connected && m_wasUnreachable) {
         m_wasUnreachable = false;
         m_banner->showMessage(Tone::Good,
@@ -186,7 +222,11 @@ void MainWindow::applyConnection(const Connection &connection)
     m_connection = connection;
     m_connection.clusterId = m_session.status().clusterId;
     m_connection.members = client::addressesOf(m_session.status(), m_session.nodeInUse());
-    connections::remember(m_connection);
+    m_connection.access = m_session.accessText();
+    if (!m_sample.hasNode(m_session.status().self().address)) // That one ends with this window.
+        connections::remember(m_connection);
+    else if (m_connection.name.isEmpty())
+        m_connection.name = tr("Sample cluster");
     m_connectPage->refreshList();
     m_header->setConnection(m_connection);
     m_session.setReadOnly(m_connection.isReadOnly);
@@ -230,7 +270,31 @@ void MainWindow::showPage(int page)
 {
     m_pages->setCurrentIndex(page);
     m_header->setPage(static_cast<HeaderBar::Page>(page));
+    // Qt gives the focus to the widget that had it last on this page.
+    if (qobject_cast<QAbstractButton *>(focusWidget()) && m_pages->isAncestorOf(focusWidget()))
+        focusPage();
     updateActions();
+}
+
+void MainWindow::focusPage()
+{
+    if (m_pages->currentWidget() != m_browser)
+        m_pages->currentWidget()->setFocus();
+    else if (QWidget *editor = m_browser->value().editor(); editor->isVisible())
+        editor->setFocus();
+    else
+        m_browser->keys().focusFilter();
+}
+
+/// Qt also calls this when the widget with the focus is disabled or hidden. The next widget may be
+/// a button that writes, and a space would press it.
+bool MainWindow::focusNextPrevChild(bool isNext)
+{
+    const QWidget *const from = focusWidget();
+    if (!from || (from->isEnabled() && from->isVisible()) || !m_pages->isVisible())
+        return QMainWindow::focusNextPrevChild(isNext);
+    focusPage();
+    return focusWidget() != from;
 }
 
 void MainWindow::updateStatusBar()

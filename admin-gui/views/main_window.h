@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin-gui/session/connections.h"
+#include "admin-gui/session/sample_cluster.h"
 #include "admin-gui/session/session.h"
 
 #include <QMainWindow>
@@ -44,6 +45,7 @@ Q_SIGNALS:
 
 protected:
     void closeEvent(QCloseEvent *event) override;
+    bool focusNextPrevChild(bool isNext) override;
 
 private:
     void buildMenus();
@@ -53,12 +55,16 @@ private:
                        const QKeySequence &shortcut, Needs needs, std::function<void()> run);
     void updateActions();
     void connectSession();
+    void connectSample();
+    void connectPages();
     void showUnreachable(const QString &why, int status);
     void showState(Session::State state);
     void showNodeChange(const base::Endpoint &from, const base::Endpoint &to,
                         const QString &reason);
     void hideOutdatedWarning();
     void showPage(int page);
+    /// Moves the focus to a place on the current page where no key press writes.
+    void focusPage();
     void updateStatusBar();
     void updateTitle();
     void recogniseCluster();
@@ -66,6 +72,7 @@ private:
     void applyConnection(const Connection &connection);
     void restoreLayout();
 
+    SampleCluster m_sample;
     Session m_session;
     QStackedWidget *m_stack;
     ConnectPage *m_connectPage;

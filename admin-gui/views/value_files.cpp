@@ -3,7 +3,7 @@
 
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/banner.h"
 #include "shared/base/limits.h"
 #include "shared/text/strict_json.h"

@@ -3,7 +3,7 @@
 
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/heap.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/values/json_text.h"
 #include "admin-gui/values/value_display.h"
 #include "admin-gui/values/value_find_bar.h"
@@ -54,9 +54,10 @@ ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
                           "and asks first if they have a change that you have not seen.\n"
                           "The value shown comes from one node and can be out of date."));
     m_discard->setToolTip(tr("Go back to what is stored"));
+    m_checkIcon->setObjectName(QStringLiteral("valueCheckIcon"));
     fillBox(new QHBoxLayout(footer), {space::kLarge, space::kSmall, space::kMedium, space::kSmall},
             space::kSmall, {m_checkIcon, BoxPart(m_check, 1), m_discard, m_save});
-    fillBox(new QVBoxLayout(m_page), {}, 0, {newHeader(), m_notice, BoxPart(m_display, 1), footer});
+    fillBox(new QVBoxLayout(m_page), {}, 0, {newHeader(), BoxPart(m_display, 1), m_notice, footer});
     m_stack->addWidget(m_empty);
     m_stack->addWidget(m_page);
     fillBox(new QVBoxLayout(this), {}, 0, {m_stack});
@@ -69,7 +70,7 @@ ValuePanel::ValuePanel(KeyDocument &document, QWidget *parent)
             &ValuePanel::updateControls);
     connect(m_display, &ValueDisplay::shown, this, &ValuePanel::refreshDetails);
     connect(m_kind, &ValueKindButton::chosen, this, [this](const ValueChoice &choice) {
-        m_display->showValue(m_document.value(), false, choice);
+        m_display->showValue(m_document.key(), m_document.value(), false, choice);
     });
     connect(m_save, &QPushButton::clicked, this, &ValuePanel::save);
     connect(m_discard, &QPushButton::clicked, this, &ValuePanel::discard);
@@ -99,6 +100,8 @@ QWidget *ValuePanel::newHeader()
         add("stringButton", "edit", tr("Edit the string at the cursor as text (Ctrl+E)"));
     stringTool->setText(tr("String"));
     m_find = add("findButton", "search", tr("Find in the value (F3, or Ctrl+F in it)"));
+    auto *locate = add("locateButton", "locate", tr("Where is this key?"));
+    connect(locate, &QToolButton::clicked, this, &ValuePanel::locateRequested);
     m_toFile = add("toFileButton", "download", tr("Save the stored value to a file"));
     auto *fromFile = add("fromFileButton", "upload", tr("Replace the value by a file"));
     auto *remove = add("deleteButton", "delete", tr("Delete this key"));
@@ -115,7 +118,7 @@ QWidget *ValuePanel::newHeader()
     fillBox(new QVBoxLayout(header), {space::kLarge, space::kMedium, space::kMedium, space::kSmall},
             space::kTiny,
             {fillBox(new QHBoxLayout, {}, space::kSmall,
-                     {m_key, m_modified, spring(1), m_find, m_toFile, fromFile, remove}),
+                     {m_key, m_modified, spring(1), m_find, locate, m_toFile, fromFile, remove}),
              fillBox(new QHBoxLayout, {}, space::kSmall,
                      {m_kind, BoxPart(m_facts, 1), formatTool, minifyTool, stringTool})});
     return header;
@@ -208,7 +211,7 @@ void ValuePanel::clearValue()
 void ValuePanel::showValue(bool isForEditing)
 {
     const bool isSameKey = std::exchange(m_shownKey, m_document.key()) == m_document.key();
-    m_display->showValue(m_document.value(), isForEditing,
+    m_display->showValue(m_document.key(), m_document.value(), isForEditing,
                          isSameKey ? ValueChoice(m_display->choice()) : ValueChoice());
 }
 
@@ -295,25 +298,29 @@ void ValuePanel::handleNewerVersion()
 void ValuePanel::checkText()
 {
     m_checkTimer.stop();
-    const bool isChecked =
+    const bool canEdit =
         m_display->view().isEditable() && m_document.isOpen() && m_document.mayWrite();
-    const auto fault = isChecked ? m_editor->fault() : std::nullopt;
-    m_hasFault = fault.has_value();
+    const auto fault = canEdit ? m_editor->fault() : std::nullopt;
+    m_hasJsonFault = fault && m_editor->isJson();
     m_editor->markFaultyLine(fault ? fault->line : 0);
     const QString facts = m_display->view().oneLine
                               ? tr("stored on one line")
                               : displayCount(m_editor->blockCount(), tr("1 line"), tr("%1 lines"));
-    const QString valid = m_editor->isPlain() ? tr("Text  ·  %1") : tr("Valid JSON  ·  %1");
-    m_check->setFullText(fault                   ? QString::fromUtf8(toText(*fault))
-                         : isChecked             ? valid.arg(facts)
-                         : m_document.mayWrite() ? tr("Read only")
-                                                 : tr("Read only: you may not change this key"));
-    setRole(m_check, fault ? "bad" : "muted");
-    const Tone tone = fault ? Tone::Bad : isChecked ? Tone::Good : Tone::Muted;
-    m_checkIcon->setPixmap(iconPixmap(fault       ? "error"
-                                      : isChecked ? "good"
-                                                  : "lock",
-                                      tone, 18, devicePixelRatioF()));
+    const auto show = [this](const char *iconName, Tone tone, const QString &text) {
+        setRole(m_check, tone == Tone::Bad ? "bad" : "muted")->setFullText(text);
+        m_checkIcon->setPixmap(iconPixmap(iconName, tone, 18, devicePixelRatioF()));
+    };
+    const QString language = displaySyntax(m_editor->syntax());
+    if (fault)
+        show("error", Tone::Bad, QString::fromUtf8(toText(*fault)));
+    else if (canEdit && isChecked(m_editor->syntax()))
+        show("good", Tone::Good, tr("Valid %1  ·  %2").arg(language, facts));
+    else if (canEdit)
+        show("text", Tone::Muted, tr("%1, not checked  ·  %2").arg(language, facts));
+    else
+        show("lock", Tone::Muted,
+             m_document.mayWrite() ? tr("Read only")
+                                   : tr("Read only: you may not change this key"));
     updateControls();
 }
 
@@ -328,11 +335,11 @@ void ValuePanel::updateControls()
     m_find->setEnabled(m_display->findBar().hasTarget());
     m_modified->setVisible(isModified());
     m_discard->setEnabled(isReady && isModified());
-    m_save->setEnabled(canEdit && isModified() && !m_hasFault);
+    m_save->setEnabled(canEdit && isModified() && !m_hasJsonFault);
     m_save->setText(m_document.state() == KeyDocument::State::Saving ? tr("Saving…") : tr("Save"));
     for (QWidget *tool : m_textTools) {
-        tool->setVisible(mayWrite && !m_editor->isPlain() && m_display->view().isEditable());
-        tool->setEnabled(canEdit && !m_hasFault);
+        tool->setVisible(mayWrite && m_editor->isJson() && m_display->view().isEditable());
+        tool->setEnabled(canEdit && !m_hasJsonFault);
     }
     m_toFile->setEnabled(isReady);
     for (QWidget *tool : m_writeTools)
@@ -349,14 +356,14 @@ bool ValuePanel::isModified() const
 void ValuePanel::format()
 {
     if (canReformat())
-        replaceLayout(prettyJson(m_editor->json()));
+        replaceLayout(prettyJson(m_editor->utf8()));
 }
 
 void ValuePanel::minify()
 {
     if (!canReformat())
         return;
-    const QByteArray compact = compactJson(m_editor->json());
+    const QByteArray compact = compactJson(m_editor->utf8());
     if (compact.size() > kLineBytesMax)
         return m_notice->showMessage(Tone::Warning,
                                      tr("The value would be a line of %1, too long to edit.")
@@ -366,14 +373,14 @@ void ValuePanel::minify()
 
 bool ValuePanel::canReformat() const
 {
-    return m_display->view().isEditable() && !m_editor->isReadOnly() && !m_editor->isPlain() &&
+    return m_display->view().isEditable() && !m_editor->isReadOnly() && m_editor->isJson() &&
            !m_editor->fault();
 }
 
 void ValuePanel::replaceLayout(const QByteArray &json)
 {
     m_display->storeAsShown();
-    if (json != m_editor->json())
+    if (json != m_editor->utf8())
         m_editor->replaceText(toEditorText(json));
     checkText();
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin-gui/session/key_document.h"
+#include "shared/text/strict_json.h"
 
 #include <QTimer>
 #include <QWidget>
@@ -18,7 +19,7 @@ namespace dynakv::admin {
 
 class Banner;
 class EmptyState;
-class JsonEditor;
+class ValueEditor;
 class Pill;
 struct Question;
 class TextLabel;
@@ -50,7 +51,7 @@ public:
     void editString();
     void saveToFile();
     void replaceFromFile();
-    [[nodiscard]] JsonEditor *editor() const { return m_editor; }
+    [[nodiscard]] ValueEditor *editor() const { return m_editor; }
     /// Finds the next match in the value, or the previous one if \a step is -1.
     void find(int step);
     /// Reloads the open key, because another client changed it. Keeps unsaved text and shows a
@@ -62,6 +63,8 @@ Q_SIGNALS:
     void stateChanged();
     /// \a text is for the status bar.
     void statusMessage(const QString &text);
+    /// The user asks which nodes have the open key.
+    void locateRequested();
 
 protected:
     void resizeEvent(QResizeEvent *event) override;
@@ -83,6 +86,8 @@ private:
     void askAboutKey(const Question &question, std::function<void(int)> answered);
     /// Returns whether \a key is still open. If not, tells the user that it was not changed.
     bool isStillOpen(const QByteArray &key);
+    /// Asks whether to save a text that has a syntax error.
+    void askAboutFault(const text::JsonFault &fault);
     void showConflict(KeyDocument::Conflict conflict);
     [[nodiscard]] Question conflictQuestion(KeyDocument::Conflict conflict) const;
     void askAboutConflict(KeyDocument::Conflict conflict);
@@ -124,7 +129,7 @@ private:
     TextLabel *m_facts;
     Banner *m_notice;
     ValueDisplay *m_display;
-    JsonEditor *m_editor; ///< Belongs to the display.
+    ValueEditor *m_editor; ///< Belongs to the display.
     QLabel *m_checkIcon;
     TextLabel *m_check;
     QPushButton *m_save;
@@ -133,8 +138,8 @@ private:
     std::vector<QWidget *> m_writeTools;    ///< Enabled only for keys that the user may change.
     QTimer m_checkTimer;
     QTimer m_expiryTimer;
-    QByteArray m_shownKey; ///< The key for which the user may have chosen a format.
-    bool m_hasFault = false;
+    QByteArray m_shownKey;             ///< The key for which the user may have chosen a format.
+    bool m_hasJsonFault = false;       ///< Nodes refuse such a value, so it cannot be saved.
     bool m_isOutdated = false;         ///< The key changed while a question was open.
     QString m_news;                    ///< Says that another client wrote the value that is shown.
     Sent m_sent;                       ///< The last value sent. Sent again after a conflict.

@@ -4,7 +4,7 @@
 #include "admin-gui/dialogs/compare_dialog.h"
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/values/json_text.h"
 #include "admin-gui/values/value_display.h"
 #include "admin-gui/widgets/banner.h"
@@ -79,7 +79,7 @@ void ValuePanel::askAboutKey(const Question &question, std::function<void(int)> 
 client::Value ValuePanel::editedValue() const
 {
     client::Value value = m_document.value();
-    value.bytes = m_display->view().toStored(m_editor->json());
+    value.bytes = m_display->view().toStored(m_editor->utf8());
     return value;
 }
 
@@ -91,13 +91,26 @@ void ValuePanel::save()
     }
     if (!isModified() || m_document.state() != KeyDocument::State::Ready)
         return cancelFollowUps();
-    if (const auto fault = m_editor->fault()) {
-        checkText();
-        m_editor->goTo(fault->line, fault->column);
-        cancelFollowUps();
-        return;
-    }
-    send(editedValue(), {});
+    const auto fault = m_editor->fault();
+    if (!fault)
+        return send(editedValue(), {});
+    checkText();
+    m_editor->goTo(fault->line, fault->column);
+    m_editor->isJson() ? cancelFollowUps() : askAboutFault(*fault);
+}
+
+/// A template for YAML is often no valid YAML, so the user may save it.
+void ValuePanel::askAboutFault(const text::JsonFault &fault)
+{
+    m_isAsking = true;
+    askAboutKey({Tone::Warning,
+                 tr("This is not valid %1").arg(displaySyntax(m_editor->syntax())),
+                 displaySentence(toText(fault)),
+                 {{tr("Save anyway"), Question::Kind::Destructive}, {tr("Keep editing")}}},
+                [this](int choice) {
+                    m_isAsking = false;
+                    choice == 0 ? send(editedValue(), {}) : cancelFollowUps();
+                });
 }
 
 void ValuePanel::send(const client::Value &value, const QString &file)
@@ -168,7 +181,7 @@ void ValuePanel::showConflict(KeyDocument::Conflict conflict)
         return askAboutConflict(conflict);
     m_document.fetchStored([this, conflict](const client::Answer<client::Value> &found) {
         if (found.ok() && found.value->isRaw == m_document.value().isRaw &&
-            (!m_editor->isPlain() || textOf(*found.value)) &&
+            (m_editor->isJson() || textOf(*found.value)) &&
             found.value->bytes.size() <= kEditBytesMax)
             compare(tr("Somebody else changed this key"),
                     tr("“%1” was saved after you opened it. For each difference, click the "
@@ -182,14 +195,14 @@ void ValuePanel::showConflict(KeyDocument::Conflict conflict)
 
 void ValuePanel::compare(const QString &title, const QString &text, const client::Value &theirs)
 {
-    const QByteArray mine = m_editor->json();
+    const QByteArray mine = m_editor->utf8();
     // The user may have typed or saved again before the stored value arrived.
     if (m_isAsking)
         return;
-    if (m_editor->fault())
+    const bool isText = !m_editor->isJson();
+    if (!isText && m_editor->fault())
         return cancelFollowUps();
     m_isAsking = true;
-    const bool isText = m_editor->isPlain();
     const auto shown = [isText](const client::Value &value) {
         return isText ? textOf(value).value_or("") : value.bytes;
     };
@@ -263,9 +276,9 @@ void ValuePanel::editString()
     const ValueView view = viewOf({cursor.selectedText().toUtf8()}, true, {ValueKind::Text});
     if (!view.isString || !view.isEditable())
         return Q_EMIT statusMessage(view.isString ? view.fault : tr("Click into a string first"));
-    auto *text = named(new JsonEditor, "stringEditor");
+    auto *text = named(new ValueEditor, "stringEditor");
     text->setAccessibleName(tr("String"));
-    text->setPlain(true);
+    text->setSyntax(syntaxOf({}, {}, view.text));
     text->setPlainText(toEditorText(view.text));
     text->setMinimumSize(640, 280);
     m_isAsking = true;
@@ -277,7 +290,7 @@ void ValuePanel::editString()
                 [=, this](int choice) mutable {
                     m_isAsking = false;
                     if (choice == 0 && text->document()->isModified())
-                        cursor.insertText(toEditorText(view.toStored(text->json())));
+                        cursor.insertText(toEditorText(view.toStored(text->utf8())));
                 });
 }
 

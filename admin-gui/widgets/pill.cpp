@@ -18,6 +18,8 @@ Pill::Pill(QWidget *parent)
 
 void Pill::setContent(Tone tone, const QString &text, const QByteArray &iconName)
 {
+    if (tone == m_tone && text == this->text() && iconName == m_icon)
+        return;
     m_tone = tone;
     setText(text);
     m_icon = iconName;

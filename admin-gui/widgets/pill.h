@@ -16,6 +16,7 @@ public:
     explicit Pill(QWidget *parent = nullptr);
 
     void setContent(Tone tone, const QString &text, const QByteArray &icon = {});
+    [[nodiscard]] Tone tone() const { return m_tone; }
     [[nodiscard]] QSize sizeHint() const override;
     [[nodiscard]] QSize minimumSizeHint() const override { return sizeHint(); }
 

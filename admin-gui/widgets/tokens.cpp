@@ -32,6 +32,8 @@ constexpr struct
     {&Tokens::warningTint, 0xfff1d6, 0x3a2e16}, {&Tokens::badTint, 0xfde7e5, 0x402321},
     {&Tokens::jsonName, 0x1f4bb8, 0x8fb4ff},    {&Tokens::jsonText, 0x146c3a, 0x86d39f},
     {&Tokens::jsonNumber, 0x9a4a00, 0xf0b27a},  {&Tokens::jsonWord, 0x7a35b0, 0xc9a1f2},
+    {&Tokens::line, 0xb4bbc6, 0x515966},        {&Tokens::goodFill, 0x45a86c, 0x3f9d66},
+    {&Tokens::warningFill, 0xdd9a10, 0xe0a830}, {&Tokens::badFill, 0xd3281e, 0xef5a50},
 };
 
 Tokens newTokens(bool isDark)

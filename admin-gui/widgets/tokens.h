@@ -16,6 +16,7 @@ struct Tokens
     QColor raised;  ///< Background of table headers and buttons.
     QColor hover;
     QColor border;
+    QColor line; ///< Lines and outlines in pictures. They are stronger than `border`.
     QColor text;
     QColor muted; ///< Secondary text. Its contrast on `surface` is at least 4.5:1.
     QColor accent;
@@ -27,6 +28,9 @@ struct Tokens
     QColor goodTint; ///< Background for text in `good`. The other tints work likewise.
     QColor warningTint;
     QColor badTint;
+    QColor goodFill; ///< For areas and thick lines in pictures. So are the other fills.
+    QColor warningFill;
+    QColor badFill;
     QColor jsonName;
     QColor jsonText;
     QColor jsonNumber;

@@ -18,12 +18,14 @@
 #include <QCoreApplication>
 #include <QDateTime>
 #include <QDir>
+#include <QFile>
 #include <QHostAddress>
 #include <QLoggingCategory>
 #include <QThread>
 
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <future>
 #include <utility>
 
@@ -55,6 +57,19 @@ StartFailure storageFailure(const base::Error &error)
 int defaultHttpThreads()
 {
     return std::clamp(QThread::idealThreadCount() / 2, 1, 8);
+}
+
+/// Ends the process like a crash, because the program that has started it is gone.
+void exitAtEndOfInput()
+{
+    static QThread *const reader = QThread::create([] {
+        QFile input;
+        if (input.open(0, QIODevice::ReadOnly | QIODevice::Unbuffered))
+            while (input.getChar(nullptr)) {
+            }
+        std::_Exit(0);
+    });
+    reader->start();
 }
 
 } // namespace
@@ -207,7 +222,8 @@ std::optional<StartFailure> DaemonApp::startNode()
         config.linkKeys += secret.derive("link psk v1", cluster::kLinkKeyBytes);
     config.apiState = [this] {
         return core::ApiState{m_certificate ? m_certificate->expiryWarning() : QByteArray(),
-                              base::monotonicMs() < m_apiFullUntilMs};
+                              base::monotonicMs() < m_apiFullUntilMs, m_requestsPerSecond,
+                              m_meanLatencyUs};
     };
     config.backlogPool.bytesMax = std::min(config.backlogPool.bytesMax, m_bufferBytesMax);
     config.node.api = m_listen;
@@ -394,8 +410,21 @@ void DaemonApp::checkListenAddress()
     }
 }
 
+void DaemonApp::measureLoad()
+{
+    const base::HistogramCounts before = std::exchange(m_requestsUs, m_rest->keyRequestsUs());
+    const qint64 nowMs = base::monotonicMs();
+    const qint64 passedMs = std::max<qint64>(nowMs - std::exchange(m_measuredMs, nowMs), 1);
+    const qint64 requests = m_requestsUs.count - before.count;
+    // Rounded up, so that a single request shows.
+    m_requestsPerSecond = static_cast<quint32>((requests * 1000 + passedMs - 1) / passedMs);
+    m_meanLatencyUs =
+        static_cast<quint32>((m_requestsUs.sum - before.sum) / std::max<qint64>(requests, 1));
+}
+
 void DaemonApp::reportStatus()
 {
+    measureLoad();
     checkListenAddress();
     const auto view = m_node->clusterView();
     const auto alive =
@@ -450,6 +479,8 @@ int runDaemon(const Options &options)
 {
     startLogging(options.logRules, options.logFormat);
     prepareProcess();
+    if (options.exitsWithStdin)
+        exitAtEndOfInput();
     DaemonApp daemon(options);
     if (const auto failure = daemon.start())
         return reportFailure(*failure);

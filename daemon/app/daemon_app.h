@@ -54,6 +54,7 @@ private:
     void logFileProblems() const;
     void logStart() const;
     void checkListenAddress();
+    void measureLoad();
     void reportStatus();
     void stop();
 
@@ -61,7 +62,11 @@ private:
     security::ClusterSecrets m_secrets;
     std::shared_ptr<http::CertificateFiles> m_certificate; ///< See --tls-cert.
     std::atomic<qint64> m_apiFullUntilMs = 0;              ///< See core::ApiState::wasFull.
-    base::Endpoint m_listen;                               ///< The host is an IP address.
+    std::atomic<quint32> m_requestsPerSecond = 0;
+    std::atomic<quint32> m_meanLatencyUs = 0;
+    base::HistogramCounts m_requestsUs; ///< At the last measureLoad().
+    qint64 m_measuredMs = 0;            ///< Time of that call, by the monotonic clock.
+    base::Endpoint m_listen;            ///< The host is an IP address.
     console::StopSignals m_signals;
     store::Table m_table;
     storage::OpenReport m_report;

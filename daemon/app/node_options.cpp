@@ -225,6 +225,7 @@ std::vector<Option> nodeOptions(Options &options, QByteArray &configFile)
         {"allowed-host", Option::List, into(options.allowedHosts, parseAllowedHost)},
         {"allowed-origin", Option::List, into(options.allowedOrigins, parseAllowedOrigin)},
         {"insecure-allow-remote", Option::Switch, into(options.allowsRemote, parseSwitch)},
+        {"exit-with-stdin", Option::Switch, into(options.exitsWithStdin, parseSwitch)},
     };
 }
 

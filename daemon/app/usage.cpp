@@ -70,6 +70,8 @@ OPTIONS OF A NODE
   --allowed-origin ORIGIN   let web pages of this origin use the API (CORS); repeatable
   --insecure-allow-remote   without a secret, allow a LISTEN address that other machines can reach.
                             They can read and change everything then
+  --exit-with-stdin         exit when standard input is closed, so that the node ends with the
+                            program that started it
   --log-level RULES         debug, info (default), warning or error; per part: info,cluster=debug
   --log-format FORMAT       text (default) or json
   --slow-request-ms MS      log requests that take longer than this (default: 1000; 0: none)

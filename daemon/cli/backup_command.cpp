@@ -34,7 +34,7 @@ constexpr int kProbePauseMs = 2000;
 constexpr int kFailedProbesMax = 3; ///< In a row.
 /// How long a backup waits for a compaction, or begins again because partitions move.
 constexpr int kRetryMs = 600'000;
-constexpr std::size_t kPartitions = 256;
+using base::api::kPartitions;
 constexpr qsizetype kSealBytes = 48;
 constexpr const char *kCurrentTarget = "/readyz?reads&current";
 

@@ -9,7 +9,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 build=build/macos
 developer=${DYNAKV_APPLE_DEVELOPER:-}
-libraries=(qtbase qthttpserver qtsvg openssl@3 abseil rapidjson xxhash)
+libraries=(qtbase qthttpserver qtsvg openssl@3 abseil libyaml rapidjson xxhash)
 brew install cmake ninja librsvg libicns "${libraries[@]}"
 cmake --preset package -B "$build" -DDYNAKV_WARNINGS_AS_ERRORS=OFF -DDYNAKV_PRECOMPILE=OFF \
     "-DCMAKE_PREFIX_PATH=$(brew --prefix)"

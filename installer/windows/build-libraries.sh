@@ -18,7 +18,7 @@ archive=$(realpath -m "$1")
 work=${archive%.tar.xz}-build
 prefix=$work/prefix
 jobs=${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}
-mkdir -p "$work"/{src,lists/partial,build} "$prefix"/{include,lib,bin}
+mkdir -p "$work"/build "$prefix"/{include,lib,bin}
 
 log=$work/log
 exec 3>&2
@@ -28,27 +28,10 @@ step() {
     "$1" >>"$log" 2>&1
 }
 
-# Uses the mirrors of this system, with lists of its own.
-fetch_sources() (
-    apt-get update
-    # shellcheck disable=SC2016 # apt replaces these names.
-    apt-get indextargets --format 'deb-src $(REPO_URI) $(RELEASE) main' \
-        'Origin: Debian' 'Identifier: Packages' 'Component: main' | sort -u >"$work/sources.list"
-    local -a own=(-o Dir::Etc::sourcelist="$work/sources.list" -o Dir::Etc::sourceparts=/dev/null
-        -o Dir::State::lists="$work/lists" -o Dir::Cache::srcpkgcache= -o Dir::Cache::pkgcache=
-        -o APT::Sandbox::User=root)
-    apt-get "${own[@]}" update
-    cd "$work/src"
-    local name
-    for name in qt6-base abseil openssl; do
-        compgen -G "$name-*/" || apt-get "${own[@]}" source "$name" || {
-            echo "warning: the mirror lacks the newest sources of $name; security updates may be missing" >&3
-            apt-get "${own[@]}" source "$name/bookworm"
-        }
-    done
-    # The names and versions, for the bill of materials.
-    sed -sn '1s/ (\(.*\)).*/ \1/p' ./*/debian/changelog >"$prefix/libraries.txt"
-)
+fetch_sources() {
+    "$(dirname "${BASH_SOURCE[0]}")/fetch-sources.sh" "$work/src" qt6-base abseil openssl \
+        >"$prefix/libraries.txt" 2>&3
+}
 
 cat >"$prefix/mingw.cmake" <<'TOOLCHAIN'
 # Use it with -DCMAKE_TOOLCHAIN_FILE=.

@@ -47,13 +47,16 @@ if [[ -f "$libraries" ]]; then
     fi
 fi
 libraries=$(realpath "$libraries")
+small=$checkout/build/windows-small-libraries
+installer/windows/build-small-libraries.sh "$small" "$libraries/mingw.cmake"
 
 # The resource compiler, the linker and strip write fixed times, so that two builds give the same files.
 export QT_RCC_SOURCE_DATE_OVERRIDE=1
 cmake -G Ninja -S "$checkout" -B "$build" -DCMAKE_BUILD_TYPE=Release -DDYNAKV_MINIMAL_QT=ON \
     -DDYNAKV_JOIN_SOURCES=ON -DDYNAKV_PRECOMPILE=ON -DDYNAKV_BUILD_TESTS=$tests \
     -DCMAKE_EXE_LINKER_FLAGS=-Wl,--no-insert-timestamp \
-    -DCMAKE_TOOLCHAIN_FILE="$libraries/mingw.cmake" -DOPENSSL_ROOT_DIR="$libraries"
+    -DCMAKE_TOOLCHAIN_FILE="$libraries/mingw.cmake" -DOPENSSL_ROOT_DIR="$libraries" \
+    -DYAML_INCLUDE_DIR="$small/include" -DYAML_LIBRARY="$small/lib/libyaml.a"
 cmake --build "$build" --target "${targets[@]}"
 
 # Copies FILE to the folder PART of the stage, and the libraries that it needs unless `common` has them.

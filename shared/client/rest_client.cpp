@@ -29,9 +29,11 @@ constexpr qsizetype kValuesAnswerMax = std::max(kListAnswerMax, kValueAnswerMax)
 /// Further requests for a status, if a load balancer has chosen a member that misses writes.
 constexpr int kOtherMembersMax = 4;
 
-Request statusRequest(const base::Endpoint &node = {})
+Request statusRequest(bool wantsGroups, const base::Endpoint &node = {})
 {
-    return {.target = "/v1/cluster", .node = node, .answerBytesMax = kListAnswerMax};
+    return {.target = wantsGroups ? "/v1/cluster?placement" : "/v1/cluster",
+            .node = node,
+            .answerBytesMax = kListAnswerMax};
 }
 
 /// Returns the answer that \a read makes of \a exchange, or its failure.
@@ -248,9 +250,10 @@ bool RestClient::leaveNode(const base::Endpoint &node)
 
 void RestClient::askStatus(QObject *context, std::function<void(const Exchange &)> done)
 {
-    ask(statusRequest(), context, [this, context, done = std::move(done)](const Exchange &answer) {
-        seekCurrentMember(answer, kOtherMembersMax, context, done);
-    });
+    ask(statusRequest(m_wantsGroups), context,
+        [this, context, done = std::move(done)](const Exchange &answer) {
+            seekCurrentMember(answer, kOtherMembersMax, context, done);
+        });
 }
 
 /// Reports the status in \a answer, or that of a better member at the same address.
@@ -268,7 +271,7 @@ void RestClient::seekCurrentMember(const Exchange &answer, int triesLeft, QObjec
         return done(answer);
     }
     m_pool->noteFailure(QHostAddress(QString::fromUtf8(answer.machine)));
-    ask(statusRequest(answer.node), context, [=, this](const Exchange &next) {
+    ask(statusRequest(m_wantsGroups, answer.node), context, [=, this](const Exchange &next) {
         const bool isAnswered = next.status == 200;
         seekCurrentMember(isAnswered ? next : answer, isAnswered ? triesLeft - 1 : 0, context,
                           done);

@@ -74,6 +74,8 @@ public:
     void setCluster(const QByteArray &id) { m_cluster = id; }
     /// Refuses requests that could change something, before they are sent.
     void setReadOnly(bool isOn) { m_isReadOnly = isOn; }
+    /// Lets each status contain the members of each partition.
+    void requestGroups() { m_wantsGroups = true; }
 
     /// Sends any request. \a done gets the answer as it is; answer_reader.h can read it.
     /// A request with a sink ends when \a context is deleted.
@@ -138,6 +140,7 @@ private:
     QByteArray m_currentMember = {}; ///< Its id. Empty if any member will do.
     bool m_failover = true;
     bool m_isReadOnly = false;
+    bool m_wantsGroups = false;
     int m_silenceTimeoutMs = 3000;
     int m_openProbes = 0;
     std::vector<base::Endpoint> m_answeredProbe = {}; ///< The nodes that answered the last probe.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/app/theme.h"
 #include "admin-gui/session/connections.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/views/connect_page.h"
 #include "tests/gui/window_driver.h"
 #include "tests/support/cluster_fixture.h"
@@ -28,7 +28,7 @@ public:
     explicit Screenshots(QString prefix)
         : m_prefix(std::move(prefix))
     {
-        m_driver.window().resize(m_driver.window().size().boundedTo({1200, 760}));
+        m_driver.window().resize(m_driver.window().size().boundedTo({1280, 800}));
         if (!m_cluster.start())
             qFatal("the nodes did not start");
         put("cart:1", R"({"items":3,"total":59.5})");
@@ -38,6 +38,12 @@ public:
             R"({"name":"Ada","born":1815,"tags":["math","engines"],"active":true,)"
             R"("address":{"city":"London","street":"12 St James's Square"}})");
         put("user:2:name", R"("Grace")");
+        put("flags:dark-mode", "true");
+        put("flags:new-checkout", "false");
+        put("visits", "1042");
+        put("app.yaml",
+            R"("# The shop.\nname: shop\nworkers: 4\ndatabase:\n  host: \"db.example.org\"\n)"
+            R"(  tls: true\n  pool: [2, 16]\nbanner: |\n  Free shipping: today only\n")");
         put("session?ttl=7200", "true");
         for (int i = 0; i < 3012; i += 502) {
             QByteArray lines;
@@ -61,13 +67,17 @@ public:
              .colour = QStringLiteral("red")});
         m_driver.find<admin::ConnectPage>("connectPage").refreshList();
         save("connect");
-        if (!m_driver.connectTo(m_cluster.node(0).address()) || !m_driver.open("user:1:profile"))
+        if (!m_driver.connectTo(m_cluster.node(0).address()))
             return false;
-        m_driver.filter({});
         m_driver.press("foldersButton");
-        if (!m_driver.clickInFolders("user:1:profile"))
-            return false;
+        for (const char *name : {"user:", "user:1:", "user:1:profile"})
+            if (!m_driver.clickInFolders(name))
+                return false;
         save("value");
+        if (!m_driver.clickInFolders("flags:") || !m_driver.clickInFolders("app.yaml"))
+            return false;
+        save("yaml");
+        m_driver.clickInFolders("user:1:profile");
         saveCommand("rename");
         saveCommand("tokens");
         saveCommand("colour");
@@ -94,42 +104,11 @@ public:
         m_driver.find<QLineEdit>("keyFilter").setText(QStringLiteral("user"));
         QTest::qWait(1000);
         save("filter");
-        saveLiveViews();
-        m_cluster.node(2).killHard();
-        if (!QTest::qWaitFor(
-                [this] { return m_driver.memberState(m_cluster.node(2).address()) == "down"; },
-                30'000))
-            return false;
-        save("cluster-node-down");
-        return saveSixNodes();
-    }
-
-private:
-    bool saveSixNodes()
-    {
-        const auto shows = [this](const char *text) {
-            const auto &details = m_driver.find<QLabel>("safetyDetails");
-            return QTest::qWaitFor([&] { return details.text().contains(QLatin1String(text)); },
-                                   60'000);
-        };
-        while (m_cluster.size() < 6)
-            m_cluster.add();
-        for (int i = 2; i < 6; ++i) {
-            m_cluster.node(i).setOptions({QStringLiteral("--zone=rack%1").arg(i / 2)});
-            if (!m_cluster.node(i).start({m_cluster.node(0).address().toString()}))
-                return false;
-        }
-        if (!shows("has 128 of 256"))
-            return false;
-        QTest::qWait(5000); // Until the old copies are dropped.
-        save("six-nodes");
-        m_cluster.node(5).killHard();
-        if (!shows("is down"))
-            return false;
-        save("six-nodes-one-down");
+        saveChanges();
         return true;
     }
 
+private:
     void put(const QByteArray &key, const QByteArray &json)
     {
         if (!m_cluster.rest(0).putValue(key, json))
@@ -161,7 +140,7 @@ private:
         m_driver.clickInFolders("orders:");
     }
 
-    void saveLiveViews()
+    void saveChanges()
     {
         m_driver.press("page2");
         QTest::qWait(1000);
@@ -170,13 +149,6 @@ private:
         QTest::qWait(1000);
         QTest::keyClick(&m_driver.find<QTreeWidget>("changeList"), Qt::Key_Home);
         save("changes");
-        m_driver.press("page1");
-        for (int i = 0; i < 60; ++i) { // Some load for the charts.
-            for (int read = 0; read < i % 17; ++read)
-                m_cluster.rest(0).value("config");
-            QTest::qWait(200);
-        }
-        save("cluster");
     }
 
     void save(const char *name)

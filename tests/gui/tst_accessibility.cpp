@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "tests/gui/window_driver.h"
 #include "tests/shared/client/fake_cluster.h"
 
@@ -94,7 +94,9 @@ void AccessibilityTest::everyControlHasNameAndTabStop()
     QSet<QWidget *> reached;
     for (qsizetype i = 0; i < 3 * controlsOf(window).size(); ++i) {
         reached.insert(QApplication::focusWidget());
-        QTest::keyClick(QApplication::focusWidget(), Qt::Key_Tab);
+        const bool isInEditor = qobject_cast<ValueEditor *>(QApplication::focusWidget());
+        QTest::keyClick(QApplication::focusWidget(), Qt::Key_Tab,
+                        isInEditor ? Qt::ControlModifier : Qt::NoModifier);
     }
     QByteArrayList nameless;
     QByteArrayList unreached;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/key_model.h"
 #include "admin-gui/models/member_model.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/text_label.h"
 #include "shared/client/credentials.h"
 #include "tests/gui/window_test.h"
@@ -76,7 +76,7 @@ void AdminDaemonsTest::keysAreCreatedEditedAndDeleted()
     m_driver->shortcut(Qt::Key_N);
     QTRY_VERIFY(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("newKeyName"), QStringLiteral("user:1"));
-    auto &value = m_driver->find<JsonEditor>("newKeyValue");
+    auto &value = m_driver->find<ValueEditor>("newKeyValue");
     value.selectAll();
     QTest::keyClicks(&value, QStringLiteral("{\"b\":12345678901234567890,\"a\":1.0}"));
     m_driver->press("newKeyCreate");
@@ -133,7 +133,7 @@ void AdminDaemonsTest::saveAsksBeforeOverwritingOtherClient()
     m_driver->shortcut(Qt::Key_S);
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("This key was deleted"));
     QVERIFY(m_driver->answer(2));
-    QCOMPARE(m_driver->editor().json(), QByteArray("\"once more\""));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("\"once more\""));
 }
 
 void AdminDaemonsTest::editKeepsExpiry()
@@ -266,10 +266,6 @@ void AdminDaemonsTest::clusterPageCountsNodesWithAllKeys()
     m_cluster->node(2).killHard();
     QTRY_COMPARE_WITH_TIMEOUT(headline(), QStringLiteral("Both keys are on 2 of 3 nodes."),
                               kWaitMs);
-    QVERIFY(m_driver->find<QLabel>("safetyDetails")
-                .text()
-                .contains(QString::fromUtf8(m_cluster->node(2).address().toString()) +
-                          QStringLiteral(" is down")));
 }
 
 void AdminDaemonsTest::clusterPageShowsLayout()
@@ -284,9 +280,7 @@ void AdminDaemonsTest::clusterPageShowsLayout()
     const auto shows = [this](const char *label, const char *text) {
         return m_driver->find<QLabel>(label).text().contains(QLatin1String(text));
     };
-    QTRY_VERIFY_WITH_TIMEOUT(shows("safetyHeadline", "All keys are on 3 of 4 nodes.") &&
-                                 shows("safetyDetails", "of 256 partitions. Zones: east (1 node)."),
-                             3 * kWaitMs);
+    QTRY_VERIFY_WITH_TIMEOUT(shows("safetyHeadline", "All keys are on 3 of 4 nodes."), 3 * kWaitMs);
     QVERIFY(!table.isColumnHidden(MemberModel::PartitionsColumn));
     QVERIFY(!table.isColumnHidden(MemberModel::ZoneColumn));
 }
@@ -320,7 +314,7 @@ void AdminDaemonsTest::unsavedTextSurvivesNodeFailures()
     const auto now = m_driver->window().session().nodeInUse();
     QVERIFY(now != m_cluster->node(0).address());
     QVERIFY(m_driver->banner().contains(QString::fromUtf8(now.toString())));
-    QCOMPARE(m_driver->editor().json(), QByteArray("{\"unsaved\": true}"));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("{\"unsaved\": true}"));
     QVERIFY(m_driver->window().isWindowModified());
     m_driver->shortcut(Qt::Key_S);
     QVERIFY(m_cluster->waitForValue("a", "{\"unsaved\": true}"));
@@ -331,7 +325,7 @@ void AdminDaemonsTest::unsavedTextSurvivesNodeFailures()
     m_cluster->node(2).killHard();
     QTRY_VERIFY_WITH_TIMEOUT(
         m_driver->banner().contains(QLatin1String("No node of the cluster answers")), kWaitMs);
-    QCOMPARE(m_driver->editor().json(), QByteArray("\"kept\""));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("\"kept\""));
     for (int i = 0; i < 3; ++i)
         QVERIFY(m_cluster->node(i).restart());
     QVERIFY(m_cluster->waitForAll());
@@ -433,7 +427,7 @@ void AdminDaemonsTest::renewedAccessFileIsUsed()
         cluster.rest(0).begin("POST", "/v1/admin/revoke?token=" + id + "&until=" + until).finish();
     QVERIFY2(revoked.status == 200, revoked.body.constData());
     QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(QLatin1String("access file")), kWaitMs);
-    QCOMPARE(m_driver->editor().json(), QByteArray("2"));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("2"));
     writeAccess(file, cluster.node(0), {.writePrefixes = {""}});
     QTRY_VERIFY_WITH_TIMEOUT(m_driver->isConnected(), kWaitMs);
     m_driver->shortcut(Qt::Key_S);
@@ -463,7 +457,7 @@ void AdminDaemonsTest::readOnlyConnectionShowsCompressedValue()
     m_driver->press("connectionSave");
     QTRY_VERIFY(!QApplication::activeModalWidget());
     QVERIFY(m_driver->open("a"));
-    QTRY_VERIFY(m_driver->editor().json().contains("Anna"));
+    QTRY_VERIFY(m_driver->editor().utf8().contains("Anna"));
     m_driver->shortcut(Qt::Key_F3, Qt::NoModifier);
     QTest::keyClicks(&m_driver->find<QLineEdit>("findField"), QStringLiteral("anna"));
     QTRY_COMPARE(m_driver->find<QLabel>("findCount").text(), QStringLiteral("1 of 1"));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/app/theme.h"
 #include "admin-gui/models/member_model.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/pill.h"
 #include "admin-gui/widgets/text_label.h"
 #include "admin-gui/widgets/tokens.h"
@@ -101,7 +101,7 @@ void AdminFaultsTest::openKeyIsFollowedOutsideOfList()
     open("a");
     m_driver->filter(QStringLiteral("other"));
     write("a", "[1,\n3]");
-    COMPARE_SOON(m_driver->editor().json(), "[1,\n3]");
+    COMPARE_SOON(m_driver->editor().utf8(), "[1,\n3]");
     QVERIFY(m_driver->notice().contains(u"was changed"));
     QCOMPARE(m_driver->editor().extraSelections().last().cursor.blockNumber(), 1);
 }
@@ -115,7 +115,7 @@ void AdminFaultsTest::deletedKeyIsClosedUntilItReturns()
     VERIFY_SOON(!m_driver->editor().isVisible());
     m_cluster->node(0).killHard();
     QVERIFY(rest().putValue("a", "4"));
-    COMPARE_SOON(m_driver->editor().json(), "4");
+    COMPARE_SOON(m_driver->editor().utf8(), "4");
 }
 
 void AdminFaultsTest::mergeKeepsChangesOfColleague()
@@ -170,6 +170,7 @@ void AdminFaultsTest::fullNodeNeedsAttention()
         QVERIFY(i < 100);
     QVERIFY(m_driver->connectTo(tight.node(0).address()));
     m_driver->press("page1");
+    m_driver->press("tableView");
     auto &table = m_driver->find<QTableView>("memberTable");
     const auto stateHasColour = [&table](const QColor &colour) {
         const QImage cell =
@@ -299,7 +300,7 @@ void AdminFaultsTest::expiringKeyHidesNoColumn()
     m_driver->window().resize(1280, 800);
     VERIFY_SOON(!m_driver->keys().isColumnHidden(KeyRows::ExpiresColumn));
     VERIFY_SOON(!m_driver->keys().isColumnHidden(KeyRows::UpdatedColumn));
-    VERIFY_SOON(!m_driver->keys().isColumnHidden(KeyRows::SizeColumn));
+    VERIFY_SOON(!m_driver->keys().isColumnHidden(KeyRows::ValueColumn));
 }
 
 void AdminFaultsTest::endReachesLastKey()
@@ -310,7 +311,7 @@ void AdminFaultsTest::endReachesLastKey()
     QVERIFY(m_driver->connectTo(cluster.endpoint(0)));
     QVERIFY(m_driver->clickKey("1000"));
     QTest::keyClick(&m_driver->keys(), Qt::Key_End);
-    COMPARE_SOON(m_driver->editor().json(), "2999");
+    COMPARE_SOON(m_driver->editor().utf8(), "2999");
 }
 
 void AdminFaultsTest::noKeyOpensAfterDeletion()
@@ -339,13 +340,14 @@ void AdminFaultsTest::badgeOpensClusterPage()
 {
     connectWindow();
     QTest::mouseClick(&m_driver->find<QWidget>("healthPill"), Qt::LeftButton);
-    QVERIFY(m_driver->find<QWidget>("memberTable").isVisible());
+    QVERIFY(m_driver->find<QWidget>("nodePicture").isVisible());
 }
 
 void AdminFaultsTest::clusterPageFitsLaptopAtDoubleScale()
 {
     connectWindow();
     m_driver->press("page1");
+    m_driver->press("tableView");
     m_driver->window().resize(900, 480);
     auto &table = m_driver->find<QTableView>("memberTable");
     COMPARE_SOON(table.model()->rowCount(), 3);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/text_label.h"
 #include "shared/base/file_system.h"
 #include "tests/gui/window_test.h"
@@ -67,9 +67,9 @@ void AdminJobsTest::searchFindsKeysOnLaterPages()
     write("mail", "3");
     connectWindow();
     m_driver->filter(QStringLiteral("ada*MAIL"));
-    COMPARE_SOON(m_driver->editor().json(), "2");
+    COMPARE_SOON(m_driver->editor().utf8(), "2");
     m_driver->filter(QStringLiteral("mail"));
-    COMPARE_SOON(m_driver->editor().json(), "3");
+    COMPARE_SOON(m_driver->editor().utf8(), "3");
     m_driver->press("searchAll");
     COMPARE_SOON(label("keyFooter"), "2 keys");
     m_driver->filter(QStringLiteral("og/"));
@@ -237,7 +237,7 @@ void AdminJobsTest::textIsEditedAsText()
     QVERIFY(m_driver->open("mixed"));
     QVERIFY(m_driver->notice().contains(u"read only"));
     QVERIFY(m_driver->open("string"));
-    QCOMPARE(m_driver->editor().json(), "a\n\"b\"");
+    QCOMPARE(m_driver->editor().utf8(), "a\n\"b\"");
     QTest::keyClick(&m_driver->editor(), 'x');
     write("string", R"("a\n\"b\"\nc")");
     m_driver->shortcut(Qt::Key_S);
@@ -259,8 +259,8 @@ void AdminJobsTest::certificateInObjectIsEditedAsText()
     const auto insert = [this](const QByteArray &before, Qt::Key key) {
         waitForJob();
         m_driver->shortcut(Qt::Key_E);
-        auto &text = m_driver->find<JsonEditor>("stringEditor");
-        QCOMPARE(text.json(), before);
+        auto &text = m_driver->find<ValueEditor>("stringEditor");
+        QCOMPARE(text.utf8(), before);
         QTest::keyClick(&text, key);
         confirm("string");
     };
@@ -304,7 +304,7 @@ void AdminJobsTest::changesAreListedWithDifference()
     write("p/a", "[1,3]");
     auto &list = m_driver->find<QTreeWidget>("changeList");
     COMPARE_SOON(list.topLevelItemCount(), 1);
-    QCOMPARE(m_driver->find<JsonEditor>("changeDifference").json(),
+    QCOMPARE(m_driver->find<ValueEditor>("changeDifference").utf8(),
              "  [\n    1,\n-   2\n+   3\n  ]");
     command("Pause");
     write("p/b", "1");

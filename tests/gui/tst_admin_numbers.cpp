@@ -3,7 +3,7 @@
 #include "tests/gui/timed_application.h"
 #include "tests/gui/window_driver.h"
 #include "tests/shared/client/fake_cluster.h"
-#include "tests/support/daemon_process.h"
+#include "tests/support/cluster_fixture.h"
 
 #include <QScrollBar>
 #include <QTableView>
@@ -32,6 +32,7 @@ class AdminNumbersTest final : public QObject
 private Q_SLOTS:
     void printsCpuTimeOfFirstWindow();
     void printsLongestEventOfLongList();
+    void printsCpuShareOfIdleWindow();
     void printsLongestEventOfLargeValue_data();
     void printsLongestEventOfLargeValue();
 };
@@ -53,6 +54,25 @@ void AdminNumbersTest::printsLongestEventOfLongList()
     static_cast<TimedApplication *>(qApp)->takeLongest();
     QVERIFY(driver.scrollUntil(KeyModel::kPageRows * 20));
     printLongestEvent("10,000 of ten million keys");
+}
+
+/// The goal is less than 1 % of a core.
+void AdminNumbersTest::printsCpuShareOfIdleWindow()
+{
+    Cluster cluster(3);
+    QVERIFY(cluster.start());
+    WindowDriver driver;
+    QVERIFY(driver.connectTo(cluster.node(0).address()));
+    driver.press("page1");
+    const auto runForSeconds = [](int seconds) { // QTest::qWait() would poll.
+        QEventLoop loop;
+        QTimer::singleShot(seconds * 1000, &loop, &QEventLoop::quit);
+        loop.exec();
+    };
+    runForSeconds(1);
+    const double before = TimedApplication::workedMs();
+    runForSeconds(4);
+    qInfo("idle Cluster page: %.2f %% of a core", (TimedApplication::workedMs() - before) / 40);
 }
 
 void AdminNumbersTest::printsLongestEventOfLargeValue_data()

@@ -3,7 +3,6 @@
 #include "shared/base/file_system.h"
 #include "shared/client/credentials.h"
 #include "tests/gui/window_test.h"
-#include "tests/integration/fake_node_runs.h"
 
 #include <QApplication>
 #include <QFile>
@@ -27,7 +26,6 @@ private Q_SLOTS:
     void stoppedExportLeavesNoFile();
     void importTakesTtlAndLastOfTwoValues();
     void nodePanelOperatesSelectedNode();
-    void chartsReturnToLoadBalancer();
     void secondWindowHasItsOwnConnection();
     void tokenIsCreatedCheckedAndRevoked();
 };
@@ -111,6 +109,7 @@ void AdminOperationsTest::nodePanelOperatesSelectedNode()
 {
     connectWindow();
     m_driver->press("healthPill");
+    m_driver->press("tableView");
     auto &table = m_driver->find<QTableView>("memberTable");
     QVERIFY(table.isVisible());
     const auto select = [&](int node) {
@@ -124,8 +123,6 @@ void AdminOperationsTest::nodePanelOperatesSelectedNode()
         m_driver->press(name);
     };
     select(1);
-    for (const char *chart : {"nodeRate", "nodeLatency"})
-        VERIFY_SOON(rest().putValue("a", "1") && label(chart).split(' ')[0].toDouble() > 0);
     VERIFY_SOON(label("nodeFullness").count('%') == 2);
     for (const char *operation : {"backup", "compact", "repair"}) {
         VERIFY_SOON(m_driver->find<QWidget>(operation).isEnabled());
@@ -146,23 +143,6 @@ void AdminOperationsTest::nodePanelOperatesSelectedNode()
     COMPARE_SOON(m_driver->memberState(m_cluster->node(1).address()), "left");
     command("Disconnect");
     QCOMPARE(label("nodeResult"), "");
-}
-
-/// The balancer does not lead to the member for a while, and its own address is not reachable.
-void AdminOperationsTest::chartsReturnToLoadBalancer()
-{
-    const FakeNode balancer([refusals = 20](const FakeRequest &request) mutable {
-        if (request.target.startsWith("/metrics"))
-            return nodeAnswer(--refusals < 0 ? 200 : 409, R"({"status":409,"code":"other_node"})");
-        return nodeWith(
-            {.nodeId = "a",
-             .state = "ready",
-             .members = {{.id = "a", .address = "127.0.0.1:1", .state = "alive", .isSelf = true}}})(
-            request);
-    });
-    QVERIFY(m_driver->connectTo(balancer.endpoint()));
-    m_driver->press("healthPill");
-    COMPARE_SOON(label("nodeRate"), "0 operations per second");
 }
 
 void AdminOperationsTest::secondWindowHasItsOwnConnection()

@@ -97,9 +97,9 @@ void DisplayTextTest::numbersAreShort_data()
     };
     row(displaySize(0), "0 B");
     row(displaySize(1023), "1023 B");
-    row(displaySize(1024), "1.0 KB");
-    row(displaySize(1024 * 1024 - 1), "1.0 MB");
-    row(displaySize(std::numeric_limits<qint64>::max()), "8192.0 PB");
+    row(displaySize(1024), "1.0 KiB");
+    row(displaySize(1024 * 1024 - 1), "1.0 MiB");
+    row(displaySize(std::numeric_limits<qint64>::max()), "8192.0 PiB");
     row(displayEstimate(0), "~0");
     row(displayEstimate(99), "~99");
     row(displayEstimate(994), "~990");

@@ -2,7 +2,7 @@
 #include "admin-gui/app/theme.h"
 #include "admin-gui/models/key_model.h"
 #include "admin-gui/session/connections.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/icon.h"
 #include "tests/gui/window_test.h"
@@ -284,7 +284,7 @@ void MainWindowTest::deleteShortcutIsOffOnClusterPage()
     connectToCluster();
     QVERIFY(m_driver->open("user:1"));
     m_driver->shortcut(Qt::Key_2);
-    QTRY_VERIFY(m_driver->find<QTableView>("memberTable").isVisible());
+    QTRY_VERIFY(m_driver->find<QWidget>("nodePicture").isVisible());
     m_driver->shortcut(Qt::Key_Delete, Qt::ControlModifier | Qt::ShiftModifier);
     QVERIFY(!QApplication::activeModalWidget());
     m_driver->shortcut(Qt::Key_1);
@@ -355,6 +355,7 @@ void MainWindowTest::memberTableUpdatesAndKeepsSelection()
 {
     connectToCluster();
     m_driver->shortcut(Qt::Key_2);
+    m_driver->press("tableView");
     auto &table = m_driver->find<QTableView>("memberTable");
     QTRY_VERIFY(table.isVisible());
     QTRY_COMPARE(table.model()->rowCount(), 3);
@@ -397,7 +398,7 @@ void MainWindowTest::failedNodeIsReplacedByAnother()
     const QString now = QString::fromUtf8(m_driver->window().session().nodeInUse().toString());
     QVERIFY(m_driver->banner().contains(QStringLiteral("Using ") + now));
     QTRY_VERIFY(m_driver->find<QLabel>("statusNode").text().contains(now));
-    QCOMPARE(m_driver->editor().json(), QByteArray("\"unsaved\""));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("\"unsaved\""));
     QVERIFY(m_driver->window().isWindowModified());
     m_driver->shortcut(Qt::Key_S);
     QTRY_COMPARE(m_cluster->find("a")->bytes, QByteArray("\"unsaved\""));
@@ -427,7 +428,7 @@ void MainWindowTest::contentStaysWhenAllNodesFail()
     QCOMPARE(m_driver->find<Banner>("banner").tone(), Tone::Bad);
     m_driver->shortcut(Qt::Key_S);
     QTRY_VERIFY(m_driver->notice().contains(QLatin1String("Your text is kept")));
-    QCOMPARE(m_driver->editor().json(), QByteArray("\"unsaved\""));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("\"unsaved\""));
     QCOMPARE(m_driver->keys().model()->rowCount(), 1);
     m_cluster->revive(1);
     QTRY_VERIFY(m_driver->banner().contains(QLatin1String("Connected again")) ||

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/key_model.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/text_label.h"
 #include "tests/gui/window_test.h"
@@ -88,7 +88,7 @@ void UnsavedTextTest::openingOtherKeyAsksAboutUnsavedText()
     QVERIFY(m_driver->clickKey("b"));
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Save the changes?"));
     QVERIFY(m_driver->answer(2)); // Cancel.
-    QCOMPARE(m_driver->editor().json(), QByteArray("22"));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("22"));
     QCOMPARE(m_driver->keys().currentIndex().data(KeyModel::KeyRole).toByteArray(),
              QByteArray("a"));
     QVERIFY(m_driver->keys().selectionModel()->isRowSelected(0));
@@ -128,7 +128,7 @@ void UnsavedTextTest::saveAsksBeforeOverwritingOtherClient()
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Somebody else changed this key"));
     QVERIFY(m_driver->answer(2)); // Keep editing.
     QCOMPARE(m_cluster->find("a")->bytes, QByteArray("\"theirs\""));
-    QCOMPARE(m_driver->editor().json(), QByteArray("\"mine\""));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("\"mine\""));
     m_driver->shortcut(Qt::Key_S);
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->answer(0)); // Replace with mine.
@@ -138,7 +138,7 @@ void UnsavedTextTest::saveAsksBeforeOverwritingOtherClient()
     m_driver->shortcut(Qt::Key_S);
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("This key was deleted"));
     QVERIFY(m_driver->answer(2));
-    QCOMPARE(m_driver->editor().json(), QByteArray("\"again\""));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("\"again\""));
 }
 
 void UnsavedTextTest::expiredKeyIsSavedWithOriginalTimeToLive()
@@ -184,7 +184,7 @@ void UnsavedTextTest::secondSaveRunsAfterFirst()
     m_cluster->node(0).setHolding(false);
     QTRY_COMPARE(m_cluster->find("a")->bytes, QByteArray("33"));
     QTRY_VERIFY(!m_driver->window().isWindowModified());
-    QCOMPARE(m_driver->editor().json(), QByteArray("33"));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("33"));
 }
 
 void UnsavedTextTest::closingWindowSavesTextTypedDuringSave()
@@ -213,7 +213,7 @@ void UnsavedTextTest::refreshShowsValueOfOtherClient()
     m_cluster->putJson("a", "3");
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
     QTRY_VERIFY(m_driver->notice().contains(QLatin1String("was changed after")));
-    QCOMPARE(m_driver->editor().json(), QByteArray("\"mine\""));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("\"mine\""));
 }
 
 void UnsavedTextTest::textUndoneDuringSaveIsUnsaved()
@@ -224,7 +224,7 @@ void UnsavedTextTest::textUndoneDuringSaveIsUnsaved()
     m_driver->shortcut(Qt::Key_S);
     while (m_driver->editor().document()->isUndoAvailable())
         m_driver->editor().undo();
-    QCOMPARE(m_driver->editor().json(), QByteArray("1"));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("1"));
     QVERIFY(!m_driver->window().isWindowModified());
     m_cluster->node(0).setHolding(false);
     QTRY_VERIFY(m_driver->window().isWindowModified());
@@ -279,7 +279,7 @@ void UnsavedTextTest::valueIsNotReloadedDuringQuestion()
     QVERIFY(m_driver->answer(0));
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Somebody else changed this key"));
     otherClientSaves("\"theirs again\"");
-    QCOMPARE(m_driver->editor().json(), QByteArray("1"));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("1"));
     QVERIFY(m_driver->answer(0)); // Replace with mine.
     QVERIFY(m_driver->waitForValue("[\"file\"]"));
     QCOMPARE(m_cluster->find("a")->bytes, QByteArray("[\"file\"]"));
@@ -297,7 +297,7 @@ void UnsavedTextTest::failedReplacementCanBeRepeated()
     QVERIFY(!m_driver->questionTitle().isEmpty());
     QVERIFY(m_driver->answer(0));
     QTRY_VERIFY(m_driver->notice().contains(QLatin1String("Your text is kept")));
-    QCOMPARE(m_driver->editor().json(), QByteArray("\"typed\""));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("\"typed\""));
     m_cluster->revive(0);
     QTRY_VERIFY(m_driver->isConnected());
     m_driver->find<Banner>("valueNotice").findChild<QPushButton *>()->click();
@@ -317,7 +317,7 @@ void UnsavedTextTest::storedValueIsSavedToFile()
     QFile file(path);
     QVERIFY(file.open(QIODevice::ReadOnly));
     QCOMPARE(file.readAll(), QByteArray("{\"b\":1.0}"));
-    QCOMPARE(m_driver->editor().json(), QByteArray("\"typed\""));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("\"typed\""));
 }
 
 int main(int argc, char **argv)

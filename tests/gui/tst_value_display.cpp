@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/values/json_text.h"
 #include "admin-gui/values/value_image.h"
 #include "admin-gui/values/value_kind_button.h"
@@ -74,7 +74,7 @@ private:
 void ValueDisplayTest::findStepsThroughMatchesInEditor()
 {
     openValue({"{\"b\u00FC\": 1,\n\"Name\": \"x\",\n\"name\": 2}"});
-    JsonEditor &editor = m_driver->editor();
+    ValueEditor &editor = m_driver->editor();
     editor.setFocus();
     pressKey(Qt::Key_F, Qt::ControlModifier);
     auto &field = m_driver->find<QLineEdit>("findField");
@@ -123,7 +123,7 @@ void ValueDisplayTest::findStepsThroughMatchesInLargeValue()
 void ValueDisplayTest::editUpdatesMatchesAndKeepsCursor()
 {
     openValue({"[1, 1, 1]"});
-    JsonEditor &editor = m_driver->editor();
+    ValueEditor &editor = m_driver->editor();
     editor.setFocus();
     pressKey(Qt::Key_F, Qt::ControlModifier);
     QTest::keyClicks(&m_driver->find<QLineEdit>("findField"), QStringLiteral("1"));
@@ -133,7 +133,7 @@ void ValueDisplayTest::editUpdatesMatchesAndKeepsCursor()
     pressKey(Qt::Key_Backspace);
     QTest::keyClicks(&editor, QStringLiteral(", 1]"));
     QTRY_COMPARE(foundCount(), QStringLiteral("4 found"));
-    QCOMPARE(editor.textCursor().position(), editor.json().size());
+    QCOMPARE(editor.textCursor().position(), editor.utf8().size());
     pressKey(Qt::Key_F3, Qt::ShiftModifier);
     QTRY_COMPARE(foundCount(), QStringLiteral("4 of 4"));
 }
@@ -175,9 +175,9 @@ void ValueDisplayTest::compressedJsonIsUnpackedAndReadOnly()
                                                 "5272cccb4b54aa0500ec05d74415000000");
     openValue({gzip, true, "application/octet-stream"});
     QCOMPARE(format(), QStringLiteral("gzip \u2192 JSON"));
-    QVERIFY(m_driver->editor().json().contains("Anna"));
+    QVERIFY(m_driver->editor().utf8().contains("Anna"));
     m_driver->type(QStringLiteral("x"));
-    QVERIFY(m_driver->editor().json().contains("Anna"));
+    QVERIFY(m_driver->editor().utf8().contains("Anna"));
     QVERIFY(!m_driver->window().isWindowModified());
     chooseFormat(QStringLiteral("Hex, as &stored"));
     QTRY_COMPARE(format(), QStringLiteral("Hex"));
@@ -203,7 +203,7 @@ void ValueDisplayTest::formatCanBeChosen()
     QVERIFY(m_driver->open("other"));
     QTRY_COMPARE(format(), QStringLiteral("Hex"));
     chooseFormat(QStringLiteral("MessagePack"));
-    QTRY_COMPARE(m_driver->editor().json(), QByteArray("[\n  1,\n  2\n]"));
+    QTRY_COMPARE(m_driver->editor().utf8(), QByteArray("[\n  1,\n  2\n]"));
     chooseFormat(QStringLiteral("CBOR"));
     QTRY_COMPARE(m_driver->notice(), QStringLiteral("This value is not CBOR."));
 }
@@ -260,11 +260,11 @@ void ValueDisplayTest::rejectedImageIsShownAsTextOrHex_data()
     QTest::newRow("SVG that refers to a file")
         << QByteArray("<svg xmlns='http://www.w3.org/2000/svg' width='9' height='9'>"
                       "<image width='9' height='9' href='/etc/passwd'/></svg>")
-        << "Text" << refers;
+        << "XML" << refers;
     QTest::newRow("SVG that hides the reference in UTF-7")
         << QByteArray("<?xml version='1.0' encoding='UTF-7'?><svg width='9' height='9'>"
                       "+ADw-image width='9' height='9' href='/etc/passwd'/></svg>")
-        << "Text" << refers;
+        << "XML" << refers;
 }
 
 void ValueDisplayTest::rejectedImageIsShownAsTextOrHex()
@@ -294,7 +294,7 @@ void ValueDisplayTest::editKeepsStoredLayout()
         return QByteArray(pattern).replace("%1", name);
     };
     openValue({withName(QByteArray(100, 'x'))});
-    JsonEditor &editor = m_driver->editor();
+    ValueEditor &editor = m_driver->editor();
     QVERIFY(editor.blockCount() > 2);
     QVERIFY(!m_driver->window().isWindowModified());
     editor.setFocus();
@@ -335,7 +335,7 @@ QList<int> ValueDisplayTest::visibleLines()
 void ValueDisplayTest::foldingHidesLinesAndKeepsText()
 {
     openValue({kNestedJson});
-    JsonEditor &editor = m_driver->editor();
+    ValueEditor &editor = m_driver->editor();
     editor.setFocus();
     auto &gutter = *editor.findChild<QWidget *>(QStringLiteral("jsonGutter"));
     const auto clickLine = [&](int line) {
@@ -360,7 +360,7 @@ void ValueDisplayTest::foldingHidesLinesAndKeepsText()
     QCOMPARE(visibleLines(), QList<int>({1, 2, 3, 4, 6, 7, 8, 9, 10, 11}));
     pressKey(Qt::Key_Minus, Qt::ControlModifier | Qt::AltModifier);
     QCOMPARE(visibleLines(), QList<int>({1, 2, 3, 9, 10, 11}));
-    QCOMPARE(editor.json(), kNestedJson);
+    QCOMPARE(editor.utf8(), kNestedJson);
     QVERIFY(!m_driver->window().isWindowModified());
     QVERIFY(!editor.document()->isUndoAvailable());
     pressKey(Qt::Key_Plus, Qt::ControlModifier | Qt::AltModifier);
@@ -370,7 +370,7 @@ void ValueDisplayTest::foldingHidesLinesAndKeepsText()
 void ValueDisplayTest::findingAndTypingOpenFold()
 {
     openValue({kNestedJson});
-    JsonEditor &editor = m_driver->editor();
+    ValueEditor &editor = m_driver->editor();
     editor.setFocus();
     pressKey(Qt::Key_Minus, Qt::ControlModifier | Qt::AltModifier);
     QCOMPARE(visibleLines().size(), 6);
@@ -387,7 +387,7 @@ void ValueDisplayTest::findingAndTypingOpenFold()
 void ValueDisplayTest::invalidJsonFoldsSafely()
 {
     openValue({kNestedJson});
-    JsonEditor &editor = m_driver->editor();
+    ValueEditor &editor = m_driver->editor();
     for (const char *text : {"[\n[\n1", "]\n]\n{", "\"\n[\n\"", "}\n{\n}\n]", "\\\n[\\", ""}) {
         editor.setPlainText(QString::fromLatin1(text));
         editor.setFocus();

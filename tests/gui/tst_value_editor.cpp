@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/key_model.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/text_label.h"
 #include "tests/gui/window_test.h"
@@ -54,7 +54,7 @@ void ValueEditorTest::editedValueIsSavedByteForByte()
     m_cluster->putJson("k", "{\"b\": 12345678901234567890,\n\"a\": 1.0}");
     connectToCluster();
     QVERIFY(m_driver->open("k"));
-    QCOMPARE(m_driver->editor().json(), QByteArray("{\"b\": 12345678901234567890,\n\"a\": 1.0}"));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("{\"b\": 12345678901234567890,\n\"a\": 1.0}"));
     QVERIFY(!m_driver->find<QPushButton>("saveButton").isEnabled());
     m_driver->type(QStringLiteral("{\"z\":1e300,\"y\":[0.10,\"grün\"]}"));
     QTRY_VERIFY(m_driver->find<QPushButton>("saveButton").isEnabled());
@@ -89,7 +89,7 @@ void ValueEditorTest::invalidJsonIsLocatedAndNotSaved()
     session.pollNow();
     QVERIFY(QSignalSpy(&session, &Session::clusterUpdated).wait(30'000));
     QCOMPARE(m_cluster->find("k")->bytes, QByteArray("1"));
-    QCOMPARE(m_driver->editor().json(), text.toUtf8());
+    QCOMPARE(m_driver->editor().utf8(), text.toUtf8());
     QCOMPARE(m_driver->editor().textCursor().positionInBlock(), column - 1);
 }
 
@@ -99,11 +99,11 @@ void ValueEditorTest::formatAndMinifyChangeOnlyWhitespace()
     connectToCluster();
     QVERIFY(m_driver->open("k"));
     m_driver->press("formatButton");
-    QCOMPARE(m_driver->editor().json(), QByteArray("{\n  \"b\": 1.0,\n  \"a\": []\n}"));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("{\n  \"b\": 1.0,\n  \"a\": []\n}"));
     m_driver->press("minifyButton");
-    QCOMPARE(m_driver->editor().json(), QByteArray("{\"b\":1.0,\"a\":[]}"));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("{\"b\":1.0,\"a\":[]}"));
     m_driver->editor().undo();
-    QCOMPARE(m_driver->editor().json(), QByteArray("{\n  \"b\": 1.0,\n  \"a\": []\n}"));
+    QCOMPARE(m_driver->editor().utf8(), QByteArray("{\n  \"b\": 1.0,\n  \"a\": []\n}"));
 }
 
 void ValueEditorTest::megabyteOnOneLineIsPastedQuickly()
@@ -127,7 +127,7 @@ void ValueEditorTest::newKeyIsCreatedAndOpened()
     m_driver->shortcut(Qt::Key_N);
     QTRY_VERIFY(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("newKeyName"), QStringLiteral("user:1"));
-    auto &value = m_driver->find<JsonEditor>("newKeyValue");
+    auto &value = m_driver->find<ValueEditor>("newKeyValue");
     value.selectAll();
     QTest::keyClicks(&value, QStringLiteral("{\"a\":"));
     m_driver->press("newKeyCreate");
@@ -174,14 +174,14 @@ void ValueEditorTest::newKeyDoesNotOverwriteExistingKey()
     m_driver->shortcut(Qt::Key_N);
     QTRY_VERIFY(QApplication::activeModalWidget());
     QTest::keyClicks(&m_driver->find<QLineEdit>("newKeyName"), QStringLiteral("user:1"));
-    auto &value = m_driver->find<JsonEditor>("newKeyValue");
+    auto &value = m_driver->find<ValueEditor>("newKeyValue");
     value.selectAll();
     QTest::keyClicks(&value, QStringLiteral("\"new\""));
     m_driver->press("newKeyCreate");
     QTRY_VERIFY(
         m_driver->find<QLabel>("newKeyMessage").text().contains(QLatin1String("exists already")));
     QCOMPARE(m_cluster->find("user:1")->bytes, QByteArray("\"old\""));
-    QCOMPARE(value.json(), QByteArray("\"new\""));
+    QCOMPARE(value.utf8(), QByteArray("\"new\""));
     m_driver->press("newKeyCancel");
     QCOMPARE(m_driver->questionTitle(), QStringLiteral("Discard the new key?"));
     QVERIFY(m_driver->answer(0));

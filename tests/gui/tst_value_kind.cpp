@@ -252,7 +252,7 @@ void ValueKindTest::decompressionBombIsNotUnpacked()
         const auto unpacked = unpack(compressed(QByteArray(kUnpackedBytesMax + 1, '\0'), format));
         QVERIFY(unpacked);
         QVERIFY(!unpacked->bytes);
-        QVERIFY2(unpacked->fault.contains(QLatin1String("64.0 MB")), qPrintable(unpacked->fault));
+        QVERIFY2(unpacked->fault.contains(QLatin1String("64.0 MiB")), qPrintable(unpacked->fault));
     }
 }
 

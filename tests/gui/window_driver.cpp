@@ -6,7 +6,7 @@
 #include "admin-gui/models/folder_model.h"
 #include "admin-gui/models/key_model.h"
 #include "admin-gui/models/member_model.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/values/json_text.h"
 #include "admin-gui/values/value_viewer.h"
 #include "admin-gui/widgets/banner.h"
@@ -69,9 +69,9 @@ void WindowDriver::filter(const QString &prefix)
     QTest::keyClick(&field, Qt::Key_Return);
 }
 
-JsonEditor &WindowDriver::editor()
+ValueEditor &WindowDriver::editor()
 {
-    return find<JsonEditor>("valueEditor");
+    return find<ValueEditor>("valueEditor");
 }
 
 bool WindowDriver::waitForKeys(int count)
@@ -142,7 +142,7 @@ bool WindowDriver::open(const QByteArray &key)
 bool WindowDriver::waitForValue(const QByteArray &json)
 {
     return QTest::qWaitFor(
-        [&] { return editor().json() == json || editor().json() == prettyJson(json); },
+        [&] { return editor().utf8() == json || editor().utf8() == prettyJson(json); },
         kPatienceMs);
 }
 
@@ -236,6 +236,14 @@ QString WindowDriver::notice()
 QString WindowDriver::check()
 {
     return find<TextLabel>("valueCheck").fullText();
+}
+
+NodeCard *WindowDriver::card(const base::Endpoint &node)
+{
+    for (NodeCard *card : m_window->findChildren<NodeCard *>())
+        if (card->face().address == node.toString())
+            return card;
+    return nullptr;
 }
 
 QByteArray WindowDriver::memberState(const base::Endpoint &node)

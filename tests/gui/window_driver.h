@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "admin-gui/cluster/node_card.h"
 #include "admin-gui/views/main_window.h"
 #include "shared/base/endpoint.h"
 
@@ -14,8 +15,8 @@
 #define COMPARE_SOON(actual, expected) QTRY_COMPARE_WITH_TIMEOUT(actual, expected, 30'000)
 
 namespace dynakv::admin {
-class JsonEditor;
-}
+class ValueEditor;
+} // namespace dynakv::admin
 
 namespace dynakv::test {
 
@@ -45,7 +46,7 @@ public:
     QTableView &keys() { return find<QTableView>("keyTable"); }
     /// Waits for the row of a key or folder in the tree, and clicks it.
     bool clickInFolders(const QByteArray &name);
-    admin::JsonEditor &editor();
+    admin::ValueEditor &editor();
     /// Filters by \a key, clicks it, and waits for its value.
     bool open(const QByteArray &key);
     bool waitForValue(const QByteArray &json);
@@ -73,6 +74,8 @@ public:
     QString notice();
     /// Returns the status text of the value, such as `Valid JSON`.
     QString check();
+    /// Returns the card of a node in the picture on the cluster page, or null.
+    admin::NodeCard *card(const base::Endpoint &node);
     /// Returns the state of a member from the table on the cluster page.
     QByteArray memberState(const base::Endpoint &node);
 

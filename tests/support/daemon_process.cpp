@@ -80,6 +80,11 @@ int firstPort()
 
 } // namespace
 
+QString daemonPath()
+{
+    return QStringLiteral(DYNAKV_DAEMON_PATH);
+}
+
 void dieWithParent(QProcess &process)
 {
 #ifdef Q_OS_LINUX
@@ -150,7 +155,7 @@ ExitResult run(const QString &program, const QStringList &arguments, const QStri
 ExitResult runDaemon(const QStringList &arguments, const QString &directory,
                      const QMap<QString, QString> &environment, int timeoutMs)
 {
-    return run(QStringLiteral(DYNAKV_DAEMON_PATH), arguments, directory, environment, timeoutMs);
+    return run(daemonPath(), arguments, directory, environment, timeoutMs);
 }
 
 ExitResult runClient(const QStringList &arguments, const QString &directory,
@@ -200,7 +205,7 @@ bool DaemonProcess::launch(const QList<QByteArray> &join)
     QStringList arguments{QString::fromLatin1(listen.toString())};
     for (const QByteArray &each : join)
         arguments.push_back(QString::fromLatin1(each));
-    m_process.start(QStringLiteral(DYNAKV_DAEMON_PATH), arguments + m_options + m_secretOptions);
+    m_process.start(daemonPath(), arguments + m_options + m_secretOptions);
     return m_process.waitForStarted();
 }
 

@@ -22,6 +22,9 @@ inline constexpr char kTestToken[] = "dkt1_7WD4nWYnUFmfzIJZ8tLYbFXt7C9KBRbjwJENJ
 /// not use these ports for outgoing connections, so a stopped node gets its port back.
 base::Endpoint freeAddress();
 
+/// Returns the path of the `dynakvd` of this build.
+QString daemonPath();
+
 /// Makes the system kill \a process when this process ends. Call it before the start.
 void dieWithParent(QProcess &process);
 

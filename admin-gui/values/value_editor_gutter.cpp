@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/models/display_text.h"
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 #include "admin-gui/values/json_folds.h"
 #include "admin-gui/widgets/tokens.h"
 
@@ -33,7 +33,7 @@ void paintFoldMark(QPainter &painter, const QRectF &box, bool isFolded)
 
 } // namespace
 
-bool JsonEditor::eventFilter(QObject *watched, QEvent *event)
+bool ValueEditor::eventFilter(QObject *watched, QEvent *event)
 {
     if (watched != m_gutter)
         return QPlainTextEdit::eventFilter(watched, event);
@@ -46,21 +46,21 @@ bool JsonEditor::eventFilter(QObject *watched, QEvent *event)
     return true;
 }
 
-int JsonEditor::gutterWidth() const
+int ValueEditor::gutterWidth() const
 {
     const auto digits = std::max<qsizetype>(QByteArray::number(blockCount()).size(), 2);
     return static_cast<int>(digits) * fontMetrics().horizontalAdvance(QLatin1Char('9')) +
            space::kMedium + kFoldMarkWidth;
 }
 
-void JsonEditor::placeGutter()
+void ValueEditor::placeGutter()
 {
     setViewportMargins(gutterWidth(), 0, 0, 0);
     const QRect area = viewport()->geometry();
     m_gutter->setGeometry(area.left() - gutterWidth(), area.top(), gutterWidth(), area.height());
 }
 
-void JsonEditor::paintGutter(QPaintEvent *event)
+void ValueEditor::paintGutter(QPaintEvent *event)
 {
     QPainter painter(m_gutter);
     painter.setFont(font());
@@ -86,7 +86,7 @@ void JsonEditor::paintGutter(QPaintEvent *event)
     }
 }
 
-void JsonEditor::pressGutter(QMouseEvent *event)
+void ValueEditor::pressGutter(QMouseEvent *event)
 {
     if (event->button() != Qt::LeftButton)
         return;
@@ -98,7 +98,7 @@ void JsonEditor::pressGutter(QMouseEvent *event)
         toggleFold(block);
 }
 
-void JsonEditor::addFoldActions()
+void ValueEditor::addFoldActions()
 {
     const auto add = [this](const QString &text, const QKeySequence &shortcut, auto run) {
         addAction(text, shortcut, this, run)->setShortcutContext(Qt::WidgetShortcut);
@@ -115,7 +115,7 @@ void JsonEditor::addFoldActions()
         [this] { folds::unfoldAll(*document()); });
 }
 
-void JsonEditor::contextMenuEvent(QContextMenuEvent *event)
+void ValueEditor::contextMenuEvent(QContextMenuEvent *event)
 {
     QMenu *menu = createStandardContextMenu(event->pos());
     menu->setAttribute(Qt::WA_DeleteOnClose);
@@ -124,7 +124,7 @@ void JsonEditor::contextMenuEvent(QContextMenuEvent *event)
     menu->popup(event->globalPos());
 }
 
-void JsonEditor::toggleFold(const QTextBlock &line)
+void ValueEditor::toggleFold(const QTextBlock &line)
 {
     if (line.next().isVisible())
         fold(line);
@@ -132,7 +132,7 @@ void JsonEditor::toggleFold(const QTextBlock &line)
         folds::unfold(*document(), line);
 }
 
-void JsonEditor::fold(const QTextBlock &line)
+void ValueEditor::fold(const QTextBlock &line)
 {
     if (!line.isValid())
         return;
@@ -141,7 +141,7 @@ void JsonEditor::fold(const QTextBlock &line)
 }
 
 /// Moves the cursor out of hidden lines, because the editor unfolds the line with the cursor.
-void JsonEditor::moveCursorOutOfFold()
+void ValueEditor::moveCursorOutOfFold()
 {
     QTextBlock block = textCursor().block();
     if (!block.isVisible()) {
@@ -155,7 +155,7 @@ void JsonEditor::moveCursorOutOfFold()
 }
 
 /// Paints the number of hidden lines after \a line, which is painted at \a place.
-void JsonEditor::paintFold(QPainter &painter, const QTextBlock &line, QPointF place) const
+void ValueEditor::paintFold(QPainter &painter, const QTextBlock &line, QPointF place) const
 {
     const QTextLine text = line.layout()->lineAt(line.layout()->lineCount() - 1);
     const int count = folds::foldedBehind(line);

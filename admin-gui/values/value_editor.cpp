@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/json_editor.h"
+#include "admin-gui/values/value_editor.h"
 
 #include "admin-gui/values/json_folds.h"
-#include "admin-gui/values/json_highlighter.h"
+#include "admin-gui/values/syntax_colours.h"
 #include "admin-gui/values/json_text.h"
 #include "admin-gui/values/line_diff.h"
 #include "admin-gui/values/value_view.h"
@@ -27,7 +27,7 @@ constexpr qsizetype kColouredLineMax = 8192;
 constexpr qsizetype kMarkedLinesMax = 500;
 constexpr qsizetype kSearchedBytesAtOnce = qsizetype{64} << 10;
 
-class JsonHighlighter final : public QSyntaxHighlighter
+class Highlighter final : public QSyntaxHighlighter
 {
 public:
     using QSyntaxHighlighter::QSyntaxHighlighter;
@@ -35,29 +35,34 @@ public:
 protected:
     void highlightBlock(const QString &text) override
     {
-        if (!static_cast<JsonEditor *>(parent())->isPlain() && text.size() <= kColouredLineMax)
-            for (const QTextLayout::FormatRange &range : jsonFormats(text))
-                setFormat(range.start, range.length, range.format);
+        const int state = std::max(previousBlockState(), 0);
+        const LineColours colours =
+            text.size() <= kColouredLineMax
+                ? coloursOf(static_cast<ValueEditor *>(parent())->syntax(), text, state)
+                : LineColours{.state = state};
+        for (const QTextLayout::FormatRange &range : colours.formats)
+            setFormat(range.start, range.length, range.format);
+        setCurrentBlockState(colours.state);
     }
 };
 
 } // namespace
 
-JsonEditor::JsonEditor(QWidget *parent)
+ValueEditor::ValueEditor(QWidget *parent)
     : QPlainTextEdit(parent)
-    , m_highlighter(new JsonHighlighter(document()))
+    , m_highlighter(new Highlighter(document()))
     , m_gutter(named(new QWidget(this), "jsonGutter"))
 {
     m_highlighter->setParent(this);
     m_gutter->installEventFilter(this);
     setFrameShape(QFrame::NoFrame);
-    setTabChangesFocus(true);
     QFont fixed = QFontDatabase::systemFont(QFontDatabase::FixedFont);
     fixed.setStyleHint(QFont::Monospace);
     setFont(fixed);
+    setTabStopDistance(4 * fontMetrics().horizontalAdvance(u' '));
     document()->setDocumentMargin(space::kSmall);
     setWrapping(false);
-    connect(this, &QPlainTextEdit::blockCountChanged, this, &JsonEditor::placeGutter);
+    connect(this, &QPlainTextEdit::blockCountChanged, this, &ValueEditor::placeGutter);
     connect(this, &QPlainTextEdit::updateRequest, this, [this](const QRect &rect, int scrolled) {
         if (scrolled != 0)
             m_gutter->scroll(0, scrolled);
@@ -71,7 +76,7 @@ JsonEditor::JsonEditor(QWidget *parent)
     });
     connect(document(), &QTextDocument::contentsChange, this,
             [this](int position, int /*removed*/, int added) {
-                m_changedLines.clear();
+                m_tintedLines.clear();
                 // The edit may have changed the brackets of the fold.
                 folds::unfold(*document(), document()->findBlock(position + added));
             });
@@ -79,12 +84,12 @@ JsonEditor::JsonEditor(QWidget *parent)
     placeGutter();
 }
 
-QByteArray JsonEditor::json() const
+QByteArray ValueEditor::utf8() const
 {
     return fromEditorText(document()->toRawText());
 }
 
-void JsonEditor::replaceText(const QString &text)
+void ValueEditor::replaceText(const QString &text)
 {
     QTextCursor cursor(document());
     cursor.beginEditBlock();
@@ -94,27 +99,40 @@ void JsonEditor::replaceText(const QString &text)
     moveCursor(QTextCursor::Start);
 }
 
-std::optional<text::JsonFault> JsonEditor::fault() const
+std::optional<text::JsonFault> ValueEditor::fault() const
 {
-    return isPlain() ? std::nullopt : text::findJsonFault(json());
+    return findFault(m_syntax, utf8());
 }
 
-void JsonEditor::markChangesSince(const QByteArray &before)
+void ValueEditor::setSyntax(Syntax syntax)
 {
-    for (const Difference &each : differencesOf(before.split('\n'), json().split('\n')))
-        for (int i = 0; i < each.rightCount && m_changedLines.size() < kMarkedLinesMax; ++i)
-            m_changedLines.append(static_cast<int>(each.right) + i);
+    if (std::exchange(m_syntax, syntax) != syntax)
+        m_highlighter->rehighlight();
+}
+
+void ValueEditor::markChangesSince(const QByteArray &before)
+{
+    QMap<int, Tone> lines;
+    for (const Difference &each : differencesOf(before.split('\n'), utf8().split('\n')))
+        for (int i = 0; i < each.rightCount && lines.size() < kMarkedLinesMax; ++i)
+            lines[static_cast<int>(each.right) + i] = Tone::Warning;
+    tintLines(lines);
+}
+
+void ValueEditor::tintLines(const QMap<int, Tone> &lines)
+{
+    m_tintedLines = lines;
     updateSelections();
 }
 
-void JsonEditor::setWrapping(bool isOn)
+void ValueEditor::setWrapping(bool isOn)
 {
     // For a line of a megabyte, wrapping at words takes minutes. Wrapping anywhere is fast.
     setWordWrapMode(isOn ? QTextOption::WrapAnywhere : QTextOption::NoWrap);
     setLineWrapMode(isOn ? WidgetWidth : NoWrap);
 }
 
-void JsonEditor::markFaultyLine(int line)
+void ValueEditor::markFaultyLine(int line)
 {
     if (line == m_faultyLine)
         return;
@@ -123,7 +141,7 @@ void JsonEditor::markFaultyLine(int line)
     m_gutter->update();
 }
 
-void JsonEditor::goTo(int line, int column)
+void ValueEditor::goTo(int line, int column)
 {
     const QTextBlock block = document()->findBlockByNumber(line - 1);
     if (!block.isValid())
@@ -136,7 +154,7 @@ void JsonEditor::goTo(int line, int column)
     setFocus();
 }
 
-ValueSearch JsonEditor::newSearch(const QString &pattern) const
+ValueSearch ValueEditor::newSearch(const QString &pattern) const
 {
     // Convert the text in parts, because Qt needs a tenth of a second for 4 MB.
     const auto nextLines = [this, number = 0]() mutable {
@@ -149,18 +167,18 @@ ValueSearch JsonEditor::newSearch(const QString &pattern) const
     return {nextLines, pattern, ValueSearch::Unit::Utf16};
 }
 
-quint32 JsonEditor::selectionStart() const
+quint32 ValueEditor::selectionStart() const
 {
     return static_cast<quint32>(textCursor().selectionStart());
 }
 
-void JsonEditor::markMatches(const Matches *matches)
+void ValueEditor::markMatches(const Matches *matches)
 {
     m_matches = matches;
     viewport()->update();
 }
 
-void JsonEditor::selectMatch(ValueSearch::Match match)
+void ValueEditor::selectMatch(ValueSearch::Match match)
 {
     QTextCursor cursor(document());
     cursor.setPosition(static_cast<int>(match.start));
@@ -170,7 +188,7 @@ void JsonEditor::selectMatch(ValueSearch::Match match)
         centerCursor();
 }
 
-void JsonEditor::paintEvent(QPaintEvent *event)
+void ValueEditor::paintEvent(QPaintEvent *event)
 {
     QPlainTextEdit::paintEvent(event);
     QPainter painter(viewport());
@@ -187,7 +205,7 @@ void JsonEditor::paintEvent(QPaintEvent *event)
 }
 
 /// Tints the matches in a block, which is painted at \a place.
-void JsonEditor::paintMatches(QPainter &painter, const QTextBlock &block, QPointF place) const
+void ValueEditor::paintMatches(QPainter &painter, const QTextBlock &block, QPointF place) const
 {
     const auto start = static_cast<quint32>(block.position());
     const auto end = start + static_cast<quint32>(block.length());
@@ -212,18 +230,18 @@ void JsonEditor::paintMatches(QPainter &painter, const QTextBlock &block, QPoint
 
 /// Inserts plain text. Splits JSON with a very long line into one line per member, because Qt needs
 /// minutes for a megabyte in one line.
-void JsonEditor::insertFromMimeData(const QMimeData *source)
+void ValueEditor::insertFromMimeData(const QMimeData *source)
 {
     if (!source->hasText())
         return;
     const QByteArray text = source->text().toUtf8();
     const bool isLong = longestLine(text) > kLineBytesMax && text.size() <= kEditBytesMax;
-    const bool canLayOut = isLong && !m_isPlain && !text::findJsonFault(text);
+    const bool canLayOut = isLong && isJson() && !text::findJsonFault(text);
     textCursor().insertText(toEditorText(canLayOut ? prettyJson(text) : text));
     ensureCursorVisible();
 }
 
-void JsonEditor::updateSelections()
+void ValueEditor::updateSelections()
 {
     QList<QTextEdit::ExtraSelection> selections;
     const auto add = [&](const QTextCursor &cursor, const QColor &colour) {
@@ -236,21 +254,21 @@ void JsonEditor::updateSelections()
     };
     if (!isReadOnly())
         add(textCursor(), tokens().raised);
-    for (const int line : m_changedLines)
-        add(QTextCursor(document()->findBlockByNumber(line)), tokens().warningTint);
+    for (const auto [line, tone] : m_tintedLines.asKeyValueRange())
+        add(QTextCursor(document()->findBlockByNumber(line)), tokens().tintOf(tone));
     const QTextBlock faulty = document()->findBlockByNumber(m_faultyLine - 1);
     if (m_faultyLine > 0 && faulty.isValid())
         add(QTextCursor(faulty), tokens().badTint);
     setExtraSelections(selections);
 }
 
-void JsonEditor::resizeEvent(QResizeEvent *event)
+void ValueEditor::resizeEvent(QResizeEvent *event)
 {
     QPlainTextEdit::resizeEvent(event);
     placeGutter();
 }
 
-void JsonEditor::changeEvent(QEvent *event)
+void ValueEditor::changeEvent(QEvent *event)
 {
     QPlainTextEdit::changeEvent(event);
     if (event->type() != QEvent::PaletteChange || !m_gutter)

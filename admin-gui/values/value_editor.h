@@ -1,33 +1,39 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "admin-gui/values/syntax.h"
 #include "admin-gui/values/value_find_bar.h"
-#include "shared/text/strict_json.h"
+#include "admin-gui/widgets/tokens.h"
 
+#include <QMap>
 #include <QPlainTextEdit>
 
 class QSyntaxHighlighter;
 
 namespace dynakv::admin {
 
-/// A text editor for JSON with line numbers and folding. The Tab key moves the focus.
-class JsonEditor final : public QPlainTextEdit, public ValueFindTarget
+/// A text editor with colours, line numbers, and folding for JSON. Tab indents, and Enter keeps the
+/// indent. Ctrl+Tab moves the focus.
+class ValueEditor final : public QPlainTextEdit, public ValueFindTarget
 {
     Q_OBJECT
 public:
-    explicit JsonEditor(QWidget *parent = nullptr);
+    explicit ValueEditor(QWidget *parent = nullptr);
 
     /// Returns the text as UTF-8, exactly as typed.
-    [[nodiscard]] QByteArray json() const;
+    [[nodiscard]] QByteArray utf8() const;
     /// Replaces the whole text. The user can undo this in one step.
     void replaceText(const QString &text);
     void setWrapping(bool isOn);
-    /// Switches between plain text and JSON, which has colours and is checked.
-    void setPlain(bool isPlain) { m_isPlain = isPlain; }
-    [[nodiscard]] bool isPlain() const { return m_isPlain; }
+    void setSyntax(Syntax syntax);
+    [[nodiscard]] Syntax syntax() const { return m_syntax; }
+    [[nodiscard]] bool isJson() const { return m_syntax == Syntax::Json; }
+    /// Returns the first syntax error. Not all languages are checked.
     [[nodiscard]] std::optional<text::JsonFault> fault() const;
     /// Tints the lines that differ from \a before, until the text changes.
     void markChangesSince(const QByteArray &before);
+    /// Tints lines, until the text changes. The first line is 0.
+    void tintLines(const QMap<int, Tone> &lines);
     /// Marks the line with an error. The first line is 1, and 0 marks none.
     void markFaultyLine(int line);
     void goTo(int line, int column);
@@ -39,6 +45,7 @@ public:
 
 protected:
     bool eventFilter(QObject *watched, QEvent *event) override;
+    void keyPressEvent(QKeyEvent *event) override;
     void paintEvent(QPaintEvent *event) override;
     void resizeEvent(QResizeEvent *event) override;
     void changeEvent(QEvent *event) override;
@@ -46,6 +53,10 @@ protected:
     void insertFromMimeData(const QMimeData *source) override;
 
 private:
+    [[nodiscard]] QString indentStep() const;
+    /// Adds one step to the indent of the selected lines, or removes one.
+    void shiftLines(bool isDeeper);
+    void breakLine();
     void addFoldActions();
     /// Folds or unfolds the object or array that begins in \a line.
     void toggleFold(const QTextBlock &line);
@@ -62,8 +73,8 @@ private:
     QSyntaxHighlighter *m_highlighter;
     QWidget *m_gutter;
     int m_faultyLine = 0;
-    bool m_isPlain = false;
-    QList<int> m_changedLines;
+    Syntax m_syntax = Syntax::Json;
+    QMap<int, Tone> m_tintedLines;
     const Matches *m_matches = nullptr;
 };
 

@@ -1,0 +1,14 @@
+# The Cluster page: the picture of the nodes, the map of the partitions, and the panels beside them.
+dynakv_library(dynakv_admin_cluster
+    SOURCES
+        chart.h chart.cpp
+        cluster_banner.h cluster_banner.cpp
+        cluster_page.h cluster_page.cpp
+        data_panel.h data_panel.cpp
+        member_table.h member_table.cpp
+        node_card.h node_card.cpp
+        node_layout.h node_layout.cpp
+        node_panel.h node_panel.cpp
+        node_picture.h node_picture.cpp
+        partition_map.h partition_map.cpp
+    LINK dynakv_admin_dialogs dynakv_admin_widgets dynakv_admin_session dynakv_admin_models Qt6::Widgets)

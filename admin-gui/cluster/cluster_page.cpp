@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/cluster/cluster_page.h"
+
+#include "admin-gui/cluster/cluster_banner.h"
+#include "admin-gui/cluster/data_panel.h"
+#include "admin-gui/cluster/member_table.h"
+#include "admin-gui/cluster/node_panel.h"
+#include "admin-gui/cluster/node_picture.h"
+#include "admin-gui/dialogs/question_dialog.h"
+#include "admin-gui/models/display_text.h"
+#include "admin-gui/session/sample_cluster.h"
+#include "admin-gui/session/session.h"
+#include "admin-gui/widgets/icon.h"
+#include "admin-gui/widgets/parts.h"
+
+#include <QClipboard>
+#include <QGuiApplication>
+#include <QHeaderView>
+#include <QLabel>
+#include <QLineEdit>
+#include <QPushButton>
+#include <QStackedWidget>
+#include <QTime>
+#include <QTreeWidget>
+
+#include <algorithm>
+
+namespace dynakv::admin {
+
+using base::api::MemberStatus;
+
+constexpr int kSideWidth = 360;
+constexpr int kEventsMax = 200;
+
+/// Returns the command that starts a new node and lets it join.
+static QString joinCommandOf(const Session &session)
+{
+    const base::api::ClusterStatus &status = session.status();
+    const auto own = base::parseEndpoint(status.self().address);
+    const base::Endpoint member = own ? *own : session.nodeInUse();
+    base::Endpoint listen{member.isLoopback() ? member.host : "0.0.0.0", member.port};
+    for (const MemberStatus &each : status.members)
+        if (const auto other = base::parseEndpoint(each.address); other && member.isLoopback())
+            listen.port = std::max(listen.port, static_cast<quint16>(other->port + 1));
+    const char *const option = session.isProtected() ? " --cluster-secret-file cluster.secret"
+                               : member.isLoopback() ? ""
+                                                     : " --insecure-allow-remote";
+    return QString::fromUtf8("dynakvd " + listen.toString() + ' ' + member.toString() + option);
+}
+
+ClusterPage::ClusterPage(Session &session, SampleCluster &sample, QWidget *parent)
+    : QScrollArea(parent)
+    , m_session(session)
+    , m_sample(sample)
+    , m_banner(new ClusterBanner(newTools(), this))
+    , m_views(new QStackedWidget(this))
+    , m_picture(new NodePicture(this))
+    , m_table(new MemberTable(session, this))
+    , m_data(new DataPanel(session, this))
+    , m_node(new NodePanel(session, this))
+{
+    setObjectName(QStringLiteral("clusterPage"));
+    m_clock.start();
+    m_views->addWidget(m_picture);
+    m_views->addWidget(m_table);
+    auto *frame = setRole(new QFrame(this), "card");
+    fillBox(new QVBoxLayout(frame), QMargins() + space::kSmall, 0, {m_views});
+    QWidget *timeline = newTimeline();
+    for (QWidget *side : {static_cast<QWidget *>(m_data), timeline})
+        side->setFixedWidth(kSideWidth);
+    auto *content = new QWidget(this);
+    fillBox(new QVBoxLayout(content), QMargins() + space::kMedium, space::kSmall,
+            {m_banner,
+             {fillBox(new QHBoxLayout, {}, space::kSmall, {{frame, 1}, m_data}), 1},
+             fillBox(new QHBoxLayout, {}, space::kSmall, {{m_node, 1}, timeline})});
+    setWidget(content);
+    setWidgetResizable(true);
+    setFrameShape(QFrame::NoFrame);
+    setFocusPolicy(Qt::NoFocus); // It gets the focus only from MainWindow::focusPage().
+    connectParts();
+}
+
+QLayout *ClusterPage::newTools()
+{
+    m_tableView = named(new QPushButton(icon("list"), tr("&Table"), this), "tableView");
+    m_tableView->setCheckable(true);
+    m_tableView->setToolTip(tr("Show all figures as a table instead of the picture"));
+    m_add = named(new QPushButton(icon("add"), tr("&Add a node"), this), "addNode");
+    return fillBox(new QHBoxLayout, {}, space::kSmall, {m_tableView, m_add});
+}
+
+QWidget *ClusterPage::newTimeline()
+{
+    auto *frame = setRole(new QFrame(this), "card");
+    m_timeline = newList("timeline", {tr("Since this window connected"), {}}, frame);
+    m_timeline->setHeaderHidden(true);
+    m_timeline->setColumnWidth(1, 84);
+    m_timeline->setSizePolicy(QSizePolicy::Preferred, QSizePolicy::Ignored);
+    m_timeline->setMinimumHeight(80);
+    fillBox(new QVBoxLayout(frame), QMargins() + space::kMedium, space::kTiny,
+            {newHelpLabel(m_timeline->accessibleName(), frame, "field"), {m_timeline, 1}});
+    return frame;
+}
+
+void ClusterPage::connectParts()
+{
+    connect(m_tableView, &QPushButton::toggled, this, [this](bool isOn) {
+        m_views->setCurrentIndex(isOn ? 1 : 0);
+        m_data->setVisible(!isOn); // The table needs the whole width.
+    });
+    connect(m_add, &QPushButton::clicked, this, &ClusterPage::addNode);
+    connect(m_picture, &NodePicture::selected, this, &ClusterPage::select);
+    connect(m_table, &MemberTable::selected, this, &ClusterPage::select);
+    connect(m_picture, &NodePicture::forgetRequested, this, [this](const QByteArray &id) {
+        select(id);
+        m_node->askToForget();
+    });
+    connect(m_picture, &NodePicture::powerRequested, this, [this](const QByteArray &address) {
+        m_sample.isRunning(address) ? m_sample.stopNode(address) : m_sample.startNode(address);
+    });
+    connect(m_data, &DataPanel::copiesChanged, this, [this] {
+        if (!m_data->copies().isEmpty()) // A selected node would look like one that has the key.
+            m_selected.clear();
+        refresh();
+    });
+    connect(&m_sample, &SampleCluster::changed, this, &ClusterPage::refresh);
+    connect(&m_session, &Session::clusterUpdated, this, &ClusterPage::noteStatus);
+    connect(&m_session, &Session::overdue, this, &ClusterPage::refresh);
+    connect(&m_session, &Session::stillUnreachable, this, &ClusterPage::refresh);
+    connect(&m_session, &Session::stateChanged, this, [this](Session::State state) {
+        if (state != Session::State::Idle)
+            return;
+        m_history = {};
+        m_selected.clear();
+        m_timeline->clear();
+        m_data->locate({});
+    });
+}
+
+QList<QPushButton *> ClusterPage::commands() const
+{
+    return m_node->findChildren<QPushButton *>() << m_add;
+}
+
+void ClusterPage::noteStatus()
+{
+    using Kind = ClusterHistory::Event::Kind;
+    const auto addRow = [this](const QIcon &mark, const QString &text) {
+        auto *row = new QTreeWidgetItem({text, QTime::currentTime().toString()});
+        row->setIcon(0, mark);
+        m_timeline->insertTopLevelItem(0, row);
+        delete m_timeline->topLevelItem(kEventsMax);
+    };
+    if (m_timeline->topLevelItemCount() == 0)
+        addRow(icon("connect", Tone::Muted), tr("Connected"));
+    for (const auto &[kind, text] : m_history.add(m_session.status(), m_clock.elapsed())) {
+        const StateMark mark = stateMark(kind == Kind::Down     ? "down"
+                                         : kind == Kind::Left   ? "left"
+                                         : kind == Kind::Moving ? "joining"
+                                                                : "alive");
+        addRow(icon(mark.icon, mark.tone), text);
+    }
+    refresh();
+}
+
+void ClusterPage::select(const QByteArray &id)
+{
+    m_selected = id;
+    m_data->locate({}); // This refreshes the page.
+}
+
+void ClusterPage::locate(const QByteArray &key)
+{
+    m_tableView->setChecked(false);
+    m_data->locate(key);
+}
+
+NodeFace ClusterPage::faceOf(const MemberStatus &member, const QByteArrayList &receivers) const
+{
+    using Process = NodeFace::Process;
+    NodeFace face{member.id, member.address, displayKey(member.zone)};
+    if (m_sample.hasNode(member.address))
+        face.process = m_sample.isRunning(member.address) ? Process::Running : Process::Stopped;
+    const bool isDown = member.state == "down";
+    const bool isUp = member.state == "alive";
+    StateMark mark = stateMark(member.state);
+    face.state = displayState(member.isGivingAway && isUp ? "leaving" : member.state);
+    if (!m_session.isCurrent() || (face.process == Process::Stopped && isUp)) {
+        mark = {"suspect", Tone::Muted};
+        face.state = face.process == Process::Stopped ? tr("Stopped") : tr("Unknown");
+    } else if (isDown) {
+        face.mayForget = m_session.rights().isUnlimited;
+    } else {
+        // Each survivor reports these two, but the fault is at the nodes that are down.
+        const auto isOwn = [](const base::api::MemberProblem &problem) {
+            return problem.code != "no_majority" && problem.code != "copies_missing";
+        };
+        if (isUp && std::ranges::any_of(member.problems, isOwn)) {
+            mark = {toneIcon(Tone::Warning), Tone::Warning};
+            face.state = tr("Needs attention");
+        } else if (isUp && receivers.contains(member.id)) {
+            mark = stateMark("joining");
+            face.state = tr("Receiving data");
+        }
+        face.memoryPermille = member.memoryUsedPermille;
+        face.requestsPerSecond = member.requestsPerSecond;
+    }
+    face.icon = mark.icon;
+    face.tone = mark.tone;
+    const DataPanel::Copy copy = m_data->copies().value(member.id);
+    face.copy = copy.text;
+    face.detail = copy.detail.isEmpty() ? problemText(member.problems) : copy.detail;
+    face.isDimmed = copy.text.isEmpty() && !m_data->copies().isEmpty();
+    return face;
+}
+
+void ClusterPage::refresh()
+{
+    const base::api::ClusterStatus &status = m_session.status();
+    const QByteArrayList receivers = receiversOf(status);
+    QList<NodeFace> faces;
+    for (const MemberStatus &member : status.members) {
+        if (member.state != "left")
+            faces += faceOf(member, receivers);
+        if (m_selected.isEmpty() ? member.isSelf : member.id == m_selected)
+            m_node->showMember(member, m_history.samplesOf(member.id), m_clock.elapsed());
+    }
+    m_picture->setNodes(faces, m_session.isCurrent()
+                                   ? linksOf(status, faces.size() <= kLargeCardsMax)
+                                   : std::vector<NodeLink>());
+    m_picture->select(m_selected);
+    m_table->refresh();
+    m_table->select(m_selected);
+    m_banner->refresh(m_session);
+    m_data->refresh(m_selected);
+}
+
+void ClusterPage::addNode()
+{
+    const base::api::ClusterStatus &status = m_session.status();
+    if (m_sample.hasNode(status.self().address) && countAll(status.members) < kLargeCardsMax)
+        return m_sample.addNode();
+    QLineEdit *command = newField("joinCommand", tr("Command"), nullptr);
+    command->setText(joinCommandOf(m_session));
+    command->setCursorPosition(0);
+    command->setMinimumWidth(command->fontMetrics().horizontalAdvance(command->text()) +
+                             space::kHuge);
+    command->setReadOnly(true);
+    const QString text =
+        !command->text().contains(u"0.0.0.0")
+            ? tr("Run this command. The node joins, and copies its share of the data.")
+            : tr("Run this command on the new machine. The node joins, and copies its share of the "
+                 "data.");
+    ask(this,
+        {Tone::Accent,
+         tr("Add a node"),
+         m_session.isProtected()
+             ? text + u' ' + tr("It needs the file with the secret of the cluster.")
+             : text,
+         {{tr("Copy"), Question::Kind::Main}, {tr("Close")}},
+         command},
+        [line = command->text()](int choice) {
+            if (choice == 0)
+                QGuiApplication::clipboard()->setText(line);
+        });
+}
+
+} // namespace dynakv::admin

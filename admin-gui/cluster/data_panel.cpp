@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/cluster/data_panel.h"
+
+#include "admin-gui/cluster/partition_map.h"
+#include "admin-gui/models/display_text.h"
+#include "admin-gui/session/session.h"
+#include "admin-gui/widgets/icon.h"
+#include "admin-gui/widgets/parts.h"
+#include "shared/base/api/data_safety.h"
+
+#include <QJsonArray>
+#include <QJsonDocument>
+#include <QLabel>
+#include <QLineEdit>
+
+#include <algorithm>
+
+namespace dynakv::admin {
+
+/// Describes one entry of `/v1/key-replicas`. \a newest is the greatest version of all entries.
+static DataPanel::Copy copyOf(const QJsonValue &replica, const QString &newest)
+{
+    if (!replica[u"answered"].toBool())
+        return {DataPanel::tr("No answer"),
+                displaySentence(replica[u"detail"].toString().toUtf8())};
+    if (!replica[u"held"].toBool())
+        return {DataPanel::tr("No copy")};
+    const QString version = replica[u"version"].toString();
+    const QString kind = replica[u"kind"].toString();
+    const QString word = version != newest      ? DataPanel::tr("Older")
+                         : kind == u"tombstone" ? DataPanel::tr("Deleted")
+                         : kind == u"expired"   ? DataPanel::tr("Expired")
+                                                : DataPanel::tr("Version");
+    // The end of the clock tells recent versions apart.
+    return {DataPanel::tr("%1 …%2").arg(word, version.section(u'-', 0, 0).right(8)),
+            DataPanel::tr("Version %1").arg(version)};
+}
+
+/// Returns the reasons and facts that the banner of the page does not give.
+static QStringList factsOf(const base::api::ClusterStatus &status,
+                           const base::api::DataSafety &safety)
+{
+    QStringList facts;
+    for (const QByteArray &reason : safety.reasons)
+        if (!reason.contains(" is down."))
+            facts += displayKey(reason);
+    facts += displayKey(roomText(status));
+    QStringList unaware;
+    for (const auto &member : status.members)
+        if (member.holdsPurgeBack)
+            unaware += displayKey(member.address);
+    if (!unaware.isEmpty())
+        facts += DataPanel::tr(
+                     "Deleted keys still take up space, because %1 may not know of the deletions.")
+                     .arg(unaware.join(u", "));
+    facts.removeAll(QString());
+    return facts;
+}
+
+DataPanel::DataPanel(Session &session, QWidget *parent)
+    : QFrame(parent)
+    , m_session(session)
+    , m_map(new PartitionMap(this))
+    , m_safety(named(newHelpLabel({}, this), "safetyHeadline"))
+    , m_details(named(newHelpLabel({}, this), "safetyDetails", "muted"))
+    , m_field(newField("locateKey", tr("Where is this key? Type it, and press Enter"), this))
+{
+    m_field->setClearButtonEnabled(true);
+    m_field->addAction(icon("locate", Tone::Muted), QLineEdit::LeadingPosition);
+    fillBox(new QVBoxLayout(setRole(this, "card")), QMargins() + space::kMedium, space::kSmall,
+            {newHelpLabel(tr("Where the data lies"), this, "field"), m_map, m_safety, m_details,
+             spring(1), m_field});
+    connect(m_field, &QLineEdit::returnPressed, this,
+            [this] { locate(keyFromDisplay(m_field->text()).value_or(m_field->text().toUtf8())); });
+    connect(m_field, &QLineEdit::textEdited, this, [this](const QString &text) {
+        if (text.isEmpty())
+            locate({});
+    });
+    connect(&m_session, &Session::clusterUpdated, this, [this] {
+        if (isVisible())
+            askForCopies();
+    });
+}
+
+void DataPanel::refresh(const QByteArray &selectedId)
+{
+    const base::api::ClusterStatus &status = m_session.status();
+    PartitionMap::Content content{partitionStatesOf(status)};
+    content.isOutdated = !m_session.isCurrent();
+    const base::api::DataSafety safety = base::api::dataSafetyOf(status);
+    QString text = displayKey(safety.headline);
+    if (!m_key.isEmpty()) {
+        if (m_partition)
+            content.lit = PartitionSet().set(std::size_t(*m_partition));
+        text = m_keyText;
+    } else if (!selectedId.isEmpty()) {
+        content.lit = partitionsOf(status, selectedId);
+        text = tr("%1 has %2 of 256 partitions.")
+                   .arg(addressOf(status, selectedId))
+                   .arg(content.lit.count());
+    }
+    m_map->setContent(content);
+    m_safety->setText(content.isOutdated ? QString() : text);
+    const QStringList facts = content.isOutdated ? QStringList() : factsOf(status, safety);
+    m_details->setText(facts.mid(0, 2).join(u' '));
+    m_details->setToolTip(toolTipOf(facts.join(u'\n')));
+}
+
+void DataPanel::locate(const QByteArray &key)
+{
+    m_key = key;
+    m_field->setText(displayKey(key));
+    m_copies.clear();
+    m_partition.reset();
+    m_keyText = tr("Looking for “%1”…").arg(displayKey(key));
+    m_isAsking = false;
+    askForCopies();
+    Q_EMIT copiesChanged();
+}
+
+void DataPanel::askForCopies()
+{
+    if (m_key.isEmpty() || !m_session.client() || std::exchange(m_isAsking, true))
+        return;
+    client::Request request{.target = client::keyTarget(m_key, "/v1/key-replicas")};
+    client::addParameter(request.target, "timeout", "1000");
+    m_session.client()->ask(request, this, [this, key = m_key](const client::Exchange &answer) {
+        if (key != m_key)
+            return;
+        m_isAsking = false;
+        showCopies(answer);
+        Q_EMIT copiesChanged();
+    });
+}
+
+void DataPanel::showCopies(const client::Exchange &answer)
+{
+    m_copies.clear();
+    if (answer.status != 200) {
+        m_keyText = displaySentence(answer.failure.message);
+        return;
+    }
+    const QJsonDocument fields = QJsonDocument::fromJson(answer.body);
+    const QJsonArray replicas = fields[u"replicas"].toArray();
+    m_partition = std::clamp(fields[u"partition"].toInt(), 0, kPartitions - 1);
+    QString newest;
+    for (const QJsonValue replica : replicas)
+        newest = std::max(newest, replica[u"version"].toString());
+    int current = 0;
+    for (const QJsonValue replica : replicas) {
+        m_copies[replica[u"id"].toString().toUtf8()] = copyOf(replica, newest);
+        current += replica[u"version"].toString() == newest ? 1 : 0;
+    }
+    m_keyText = newest.isEmpty()
+                    ? tr("No node that answers has “%1”. It would be in partition %2.")
+                          .arg(displayKey(m_key), QString::number(*m_partition))
+                    : tr("“%1” is in partition %2. %3 of its %4 nodes have the newest version.")
+                          .arg(displayKey(m_key), QString::number(*m_partition),
+                               QString::number(current), QString::number(replicas.size()));
+}
+
+} // namespace dynakv::admin

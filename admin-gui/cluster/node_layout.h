@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include <QList>
+#include <QPainterPath>
+#include <QRect>
+
+/// The geometry of the picture of the nodes, in device-independent pixels.
+namespace dynakv::admin {
+
+/// Up to this many nodes get large cards, and all connections are drawn.
+inline constexpr int kLargeCardsMax = 9;
+
+struct NodeLayout
+{
+    QList<QRect> cards = {}; ///< Zone by zone.
+    QList<QRect> zones = {};
+    int heightMin = 0; ///< If the area is lower than this, the cards end below it.
+};
+
+/// Places the cards of zones that have \a counts nodes. A few nodes of one zone form a ring.
+/// Otherwise each zone is a box with a grid.
+NodeLayout layOutNodes(const QList<int> &counts, QSize area);
+
+/// Returns the line between two \a cards. It bends around the others, if that is possible.
+QPainterPath routeBetween(const QList<QRect> &cards, qsizetype from, qsizetype to, QSize area);
+
+} // namespace dynakv::admin

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/cluster/node_panel.h"
+
+#include "admin-gui/cluster/chart.h"
+#include "admin-gui/dialogs/question_dialog.h"
+#include "admin-gui/models/display_text.h"
+#include "admin-gui/session/session.h"
+#include "admin-gui/widgets/parts.h"
+#include "shared/client/node_job.h"
+
+#include <QLabel>
+#include <QLocale>
+#include <QPushButton>
+
+#include <algorithm>
+#include <utility>
+
+namespace dynakv::admin {
+
+NodePanel::NodePanel(Session &session, QWidget *parent)
+    : QFrame(parent)
+    , m_session(session)
+    , m_title(named(newHelpLabel({}, this), "nodeTitle", "title"))
+    , m_fullness(named(newHelpLabel({}, this), "nodeFullness", "muted"))
+    , m_rate(named(new Chart(ClusterHistory::kSpanMs, this), "nodeRate"))
+    , m_latency(named(new Chart(ClusterHistory::kSpanMs, this), "nodeLatency"))
+    , m_result(named(newHelpLabel({}, this), "nodeResult"))
+{
+    struct Operation
+    {
+        const char *name;
+        QString title, help;
+        bool isFinal = false;
+    };
+    const Operation operations[] = {
+        {"backup", tr("Back up"), tr("Copies the data of this node into its folder backups.")},
+        {"compact", tr("Compact"), tr("Rewrites its data file without deleted data.")},
+        {"repair", tr("Repair"), tr("Starts to compare its keys with all other nodes.")},
+        {"leave", tr("Leave"), tr("The node hands over its data and leaves for ever."), true},
+        {"forget", tr("Forget"), tr("Removes a dead node for ever, with writes that only it has."),
+         true}};
+    auto *buttons = new QHBoxLayout;
+    for (const Operation &each : operations) {
+        auto *button = named(new QPushButton(each.title, this), each.name);
+        button->setToolTip(each.help);
+        buttons->addWidget(setRole(button, "small"));
+        connect(button, &QPushButton::clicked, this, [this, each] {
+            if (!each.isFinal)
+                return run(each.title, each.name, m_member);
+            const QString title =
+                tr("Remove %1 from the cluster?").arg(displayKey(m_member.address));
+            confirm(parentWidget(),
+                    {Tone::Bad, title, each.help, {{each.title, Question::Kind::Destructive}}},
+                    [this, each, member = m_member] { run(each.title, each.name, member); });
+        });
+    }
+    buttons->setSpacing(space::kTiny);
+    fillBox(new QVBoxLayout(setRole(this, "card")), QMargins() + space::kMedium, space::kTiny,
+            {fillBox(new QHBoxLayout, {}, space::kMedium, {{m_title, 1}, buttons}),
+             fillBox(new QHBoxLayout, {}, space::kMedium, {{m_fullness, 1}, m_result}),
+             gap(space::kTiny),
+             fillBox(new QHBoxLayout, {}, space::kHuge, {{m_rate, 1}, {m_latency, 1}})});
+    connect(&session, &Session::stateChanged, this, [this](Session::State state) {
+        if (state == Session::State::Idle)
+            m_result->clear();
+    });
+}
+
+base::Endpoint NodePanel::routeTo(const base::api::MemberStatus &member, bool hasRefused) const
+{
+    const base::Endpoint inUse = m_session.nodeInUse();
+    const client::RestClient *const client = m_session.client();
+    const bool mayLeadThere =
+        member.isSelf || (client && !client->isOwnAddress(inUse, m_session.status().self()));
+    const auto own = base::parseEndpoint(member.address);
+    return own && (hasRefused || !mayLeadThere) ? *own : inUse;
+}
+
+void NodePanel::showMember(const base::api::MemberStatus &member,
+                           const QList<ClusterHistory::Sample> &samples, qint64 nowMs)
+{
+    m_member = member;
+    m_title->setText(tr("Node %1").arg(displayKey(member.address)));
+    const bool isDown = member.state == "down";
+    m_fullness->setText(isDown ? tr("Down since %1").arg(displayTime(member.sinceMs))
+                               : tr("Memory used: %1  ·  Disk used: %2")
+                                     .arg(displayShare(member.memoryUsedPermille),
+                                          displayShare(member.diskUsedPermille)));
+    for (QPushButton *button : findChildren<QPushButton *>()) {
+        const bool isForDown = button->objectName() == u"forget";
+        button->setEnabled(m_session.rights().isUnlimited &&
+                           member.state == (isForDown ? "down" : "alive"));
+        button->setVisible(isForDown == isDown);
+    }
+    QList<QPointF> rates;
+    QList<QPointF> latencies;
+    for (const ClusterHistory::Sample &sample : samples) {
+        const auto ageMs = static_cast<double>(nowMs - sample.atMs);
+        rates.append({ageMs, static_cast<double>(sample.requestsPerSecond)});
+        if (sample.requestsPerSecond > 0) // Otherwise there is no latency.
+            latencies.append({ageMs, static_cast<double>(sample.meanLatencyUs) / 1000});
+    }
+    const auto show = [](Chart *chart, const QString &title, const QList<QPointF> &points,
+                         int decimals) {
+        const bool hasNow = !points.isEmpty() && points.last().x() <= Chart::kGapMs;
+        chart->setPoints(title.arg(hasNow ? QLocale().toString(points.last().y(), 'f', decimals)
+                                          : QStringLiteral("–")),
+                         points);
+    };
+    show(m_rate, tr("Requests a second: %1"), rates, 0);
+    show(m_latency, tr("Mean latency in ms: %1"), latencies, 2);
+}
+
+void NodePanel::askToForget()
+{
+    findChild<QPushButton *>(QStringLiteral("forget"))->click();
+}
+
+void NodePanel::run(const QString &title, const QByteArray &operation,
+                    const base::api::MemberStatus &member, bool hasRefused)
+{
+    const base::api::MemberStatus asked =
+        operation == "forget" ? m_session.status().self() : member;
+    client::RestClient *node = m_session.clientFor(routeTo(asked, hasRefused)).release();
+    node->setParent(this);
+    node->setSilenceTimeoutMs(130'000); // A node that leaves can need two minutes to answer.
+    const QString what = tr("%1 (%2): ").arg(title, displayKey(member.address));
+    setRole(m_result, "muted")->setText(what + tr("running…"));
+    client::Request request{client::Method::Post, "/v1/admin/" + operation};
+    if (operation == "forget")
+        client::addParameter(request.target, "member", member.id);
+    request.member = asked.id;
+    runToEnd(*node, request, this, [=, this](const client::Exchange &end) {
+        const QString state = operation == "repair" ? tr("started") : tr("done");
+        const QString why = displaySentence(end.failure.message);
+        node->deleteLater();
+        if (m_result->text().isEmpty()) // The window has left that cluster.
+            return;
+        if (end.failure.problem.code == "still_moving")
+            return run(title, operation, member, hasRefused);
+        if (end.failure.problem.code == "other_node" && !hasRefused)
+            return run(title, operation, member, true);
+        setRole(m_result, why.isEmpty() ? "muted" : "bad")
+            ->setText(what + (why.isEmpty() ? state : why));
+    });
+}
+
+} // namespace dynakv::admin

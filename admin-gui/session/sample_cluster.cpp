@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/session/sample_cluster.h"
+
+#include "admin-gui/models/display_text.h"
+#include "admin-gui/models/member_model.h"
+
+#include <QCoreApplication>
+#include <QFile>
+#include <QStandardPaths>
+#include <QTcpServer>
+
+namespace dynakv::admin {
+namespace {
+
+constexpr int kFirstNodes = 3;
+/// Not the usual port: a program that expects a real node there must not write to a sample.
+constexpr quint16 kFirstPort = 16660;
+constexpr quint16 kLastPort = 17660;
+
+constexpr char kSamples[] = R"({"op":"put","key":"config/app.yaml","value":)"
+                            R"("# Edit me, and press Ctrl+S.\nname: shop\nworkers: 4\n)"
+                            R"(database:\n  host: db.example.org\n  tls: true\n"}
+{"op":"put","key":"config/limits","value":{"uploads_per_day":100,"max_file_mib":25}}
+{"op":"put","key":"counters/visits","value":1042}
+{"op":"put","key":"flags/dark-mode","value":true}
+{"op":"put","key":"flags/new-checkout","value":false}
+{"op":"put","key":"greeting","value":"Hello from DynaKV"}
+{"op":"put","key":"sessions/7f3a","ttl":3600,"value":{"user":"ada","cart":["book","tea"]}}
+{"op":"put","key":"users/ada","value":{"name":"Ada Lovelace","born":1815,"roles":["admin"]}}
+{"op":"put","key":"users/grace","value":{"name":"Grace Hopper","born":1906,"roles":[]}}
+)";
+
+bool isFree(quint16 port)
+{
+    return QTcpServer().listen(QHostAddress::LocalHost, port);
+}
+
+/// Returns the environment without the options for a real node.
+QProcessEnvironment plainEnvironment()
+{
+    QProcessEnvironment environment = QProcessEnvironment::systemEnvironment();
+    for (const QString &name : environment.keys())
+        if (name.startsWith(u"DYNAKV_"))
+            environment.remove(name);
+    return environment;
+}
+
+} // namespace
+
+SampleCluster::SampleCluster(QObject *parent)
+    : QObject(parent)
+{
+    m_waitTimer.setSingleShot(true);
+    m_waitTimer.setInterval(100);
+    connect(&m_waitTimer, &QTimer::timeout, this, &SampleCluster::waitForNodes);
+}
+
+SampleCluster::~SampleCluster()
+{
+    clear();
+}
+
+QString SampleCluster::findDaemon()
+{
+    const QString name = QStringLiteral("dynakvd");
+    const QString own = QCoreApplication::applicationDirPath();
+    // The portable archive, the installers, and a build directory.
+    const QString beside = QStandardPaths::findExecutable(
+        name, {own + QLatin1String("/../bin"), own, own + QLatin1String("/../daemon")});
+    return beside.isEmpty() ? QStandardPaths::findExecutable(name) : beside;
+}
+
+QString SampleCluster::installCommand()
+{
+#if defined(Q_OS_WIN)
+    return QStringLiteral(".\\dynakv-" DYNAKV_VERSION "-x64.exe");
+#elif defined(Q_OS_MACOS)
+    return QStringLiteral("sudo installer -pkg dynakv-*.pkg -target /");
+#else
+    return QFile::exists(QStringLiteral("/etc/debian_version"))
+               ? QStringLiteral("sudo apt install ./dynakv-*.deb")
+               : QStringLiteral("sudo dnf install ./dynakv-*.rpm");
+#endif
+}
+
+void SampleCluster::start()
+{
+    if (m_nodes.empty()) {
+        m_directory = std::make_unique<QTemporaryDir>();
+        if (!m_directory->isValid())
+            return Q_EMIT failed(
+                tr("There is no temporary directory: %1").arg(m_directory->errorString()));
+        m_nextPort = kFirstPort;
+        QStringList founders;
+        for (int i = 0; i < kFirstNodes; ++i)
+            founders += QString::fromUtf8(createNode());
+        for (const auto &[address, process] : m_nodes)
+            process->setArguments(process->arguments() + founders);
+    }
+    std::vector<base::Endpoint> nodes;
+    for (const auto &[address, process] : m_nodes)
+        nodes.push_back(*base::parseEndpoint(address));
+    m_client = std::make_unique<client::RestClient>(nodes);
+    m_waitTimer.start();
+    for (const base::Endpoint &node : nodes)
+        startNode(node.toString());
+}
+
+void SampleCluster::cancelStart()
+{
+    m_waitTimer.stop();
+    if (m_client) // It may be calling this function.
+        m_client.release()->deleteLater();
+    if (!m_hasSamples)
+        clear();
+}
+
+QByteArray SampleCluster::createNode()
+{
+    while (m_nextPort < kLastPort &&
+           !(isFree(m_nextPort) && isFree(base::defaultClusterPort(m_nextPort))))
+        ++m_nextPort;
+    const QString data = m_directory->filePath(QString::number(m_nextPort));
+    const QByteArray address = base::Endpoint{"127.0.0.1", m_nextPort++}.toString();
+    QProcess &process = *(m_nodes[address] = std::make_unique<QProcess>());
+    process.setProgram(findDaemon());
+    process.setArguments({QStringLiteral("--exit-with-stdin"), QStringLiteral("--max-memory=256M"),
+                          QLatin1String("--data-dir=") + data, QString::fromUtf8(address)});
+    process.setProcessEnvironment(plainEnvironment());
+    process.setStandardOutputFile(QProcess::nullDevice());
+    process.setStandardErrorFile(data + QLatin1String(".log"));
+    connect(&process, &QProcess::stateChanged, this, &SampleCluster::changed);
+    // Queued, because a failure can delete the process.
+    connect(
+        &process, &QProcess::stateChanged, this,
+        [this, address](QProcess::ProcessState state) {
+            if (state == QProcess::NotRunning)
+                handleExit(address);
+        },
+        Qt::QueuedConnection);
+    return address;
+}
+
+void SampleCluster::handleExit(const QByteArray &address)
+{
+    if (!hasNode(address) || isRunning(address))
+        return;
+    const QProcess &process = *m_nodes.at(address);
+    const bool hasError = process.error() == QProcess::FailedToStart ||
+                          (process.exitStatus() == QProcess::NormalExit && process.exitCode() != 0);
+    if (!hasError && m_hasSamples)
+        return;
+    QFile log(m_directory->filePath(QString::fromUtf8(address.split(':').last() + ".log")));
+    const QByteArray lastLine =
+        log.open(QIODevice::ReadOnly) ? log.readAll().trimmed().split('\n').last() : QByteArray();
+    const QString why = lastLine.isEmpty() ? process.errorString() : QString::fromUtf8(lastLine);
+    if (!m_hasSamples)
+        cancelStart();
+    Q_EMIT failed(tr("The node %1 did not start: %2").arg(displayKey(address), why));
+}
+
+void SampleCluster::waitForNodes()
+{
+    m_client->cluster(m_client.get(), [this, asked = m_client.get()](const auto &answer) {
+        if (asked != m_client.get())
+            return;
+        const qint64 needed = m_hasSamples ? 1 : kFirstNodes;
+        if (answer.ok() && answer.value->state == "ready" &&
+            countUp(answer.value->members) >= needed)
+            writeSamples();
+        else
+            m_waitTimer.start();
+    });
+}
+
+void SampleCluster::writeSamples()
+{
+    const auto finish = [this, node = m_client->nodeInUse()] {
+        m_hasSamples = true;
+        cancelStart();
+        Q_EMIT ready(node);
+    };
+    if (m_hasSamples)
+        return finish();
+    m_client->batch(
+        kSamples, m_client.get(), [=, this, asked = m_client.get()](const auto &answer) {
+            const auto isStored = [](const client::LineAnswer &line) { return line.status == 200; };
+            if (asked == m_client.get())
+                answer.ok() && std::ranges::all_of(*answer.value, isStored) ? finish()
+                                                                            : m_waitTimer.start();
+        });
+}
+
+bool SampleCluster::isRunning(const QByteArray &address) const
+{
+    return hasNode(address) && m_nodes.at(address)->state() != QProcess::NotRunning;
+}
+
+void SampleCluster::stopNode(const QByteArray &address)
+{
+    if (isRunning(address))
+        m_nodes.at(address)->kill();
+}
+
+void SampleCluster::startNode(const QByteArray &address)
+{
+    if (hasNode(address) && !isRunning(address))
+        m_nodes.at(address)->start();
+}
+
+void SampleCluster::addNode()
+{
+    QStringList running;
+    for (const auto &[address, process] : m_nodes)
+        if (isRunning(address))
+            running += QString::fromUtf8(address);
+    if (running.isEmpty())
+        return Q_EMIT failed(tr("A new node needs a running one to join. Start one first."));
+    QProcess &process = *m_nodes.at(createNode());
+    process.setArguments(process.arguments() + running);
+    process.start();
+}
+
+void SampleCluster::clear()
+{
+    for (const auto &[address, process] : m_nodes) {
+        process->disconnect(this);
+        process->kill();
+        process->waitForFinished();
+    }
+    m_nodes.clear();
+    m_directory.reset();
+}
+
+} // namespace dynakv::admin

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/values/syntax.h"
+
+#include "admin-gui/models/display_text.h"
+
+#include <QRegularExpression>
+#include <QScopeGuard>
+#include <QSet>
+
+#include <yaml.h>
+
+namespace dynakv::admin {
+namespace {
+
+/// The time that libyaml needs grows with the square of the depth.
+constexpr int kYamlLevelsMax = 100;
+
+/// Extensions of keys and ends of media types.
+constexpr std::pair<const char *, Syntax> kSyntaxNames[] = {
+    {"yaml", Syntax::Yaml},      {"yml", Syntax::Yaml}, {"toml", Syntax::Toml},
+    {"ini", Syntax::Ini},        {"env", Syntax::Ini},  {"cfg", Syntax::Ini},
+    {"properties", Syntax::Ini}, {"xml", Syntax::Xml},  {"svg", Syntax::Xml},
+    {"html", Syntax::Xml}};
+
+text::JsonFault faultAt(const yaml_mark_t &mark, const QByteArray &what)
+{
+    return {what, static_cast<int>(mark.line) + 1, static_cast<int>(mark.column) + 1};
+}
+
+/// Describes the error of \a parser. An error at the end of the text is reported where the
+/// unfinished part begins.
+text::JsonFault faultOf(const yaml_parser_t &parser, const QByteArray &text)
+{
+    QByteArray what = parser.problem ? parser.problem : "the text cannot be read";
+    if (parser.error == YAML_READER_ERROR) { // This error has an offset instead of a line.
+        const QByteArray before = text.left(static_cast<qsizetype>(parser.problem_offset));
+        return {what, static_cast<int>(before.count('\n')) + 1, 1};
+    }
+    if (!parser.context)
+        return faultAt(parser.problem_mark, what);
+    const bool isAtEnd = parser.stream_end_produced || parser.unread <= 1;
+    return faultAt(isAtEnd ? parser.context_mark : parser.problem_mark,
+                   what + ' ' + parser.context);
+}
+
+const char *anchorOf(const yaml_event_t &event)
+{
+    const yaml_char_t *anchor =
+        event.type == YAML_SCALAR_EVENT           ? event.data.scalar.anchor
+        : event.type == YAML_SEQUENCE_START_EVENT ? event.data.sequence_start.anchor
+        : event.type == YAML_MAPPING_START_EVENT  ? event.data.mapping_start.anchor
+        : event.type == YAML_ALIAS_EVENT          ? event.data.alias.anchor
+                                                  : nullptr;
+    return reinterpret_cast<const char *>(anchor);
+}
+
+std::optional<text::JsonFault> findYamlFault(const QByteArray &text)
+{
+    yaml_parser_t parser;
+    if (!yaml_parser_initialize(&parser))
+        return text::JsonFault{"there is not enough memory to check the text"};
+    const auto deleteParser = qScopeGuard([&parser] { yaml_parser_delete(&parser); });
+    yaml_parser_set_input_string(&parser, reinterpret_cast<const unsigned char *>(text.constData()),
+                                 static_cast<std::size_t>(text.size()));
+    QSet<QByteArray> anchors;
+    for (int depth = 0;;) {
+        yaml_event_t event;
+        if (!yaml_parser_parse(&parser, &event))
+            return faultOf(parser, text);
+        const auto deleteEvent = qScopeGuard([&event] { yaml_event_delete(&event); });
+        if (event.type == YAML_STREAM_END_EVENT)
+            return std::nullopt;
+        if (event.type == YAML_SEQUENCE_END_EVENT || event.type == YAML_MAPPING_END_EVENT)
+            --depth;
+        if ((event.type == YAML_SEQUENCE_START_EVENT || event.type == YAML_MAPPING_START_EVENT) &&
+            ++depth > kYamlLevelsMax)
+            return faultAt(event.start_mark, "there are too many levels");
+        const QByteArray anchor = anchorOf(event);
+        if (event.type == YAML_ALIAS_EVENT && !anchors.contains(anchor))
+            return faultAt(event.start_mark, "there is no anchor &" + anchor);
+        anchors.insert(anchor);
+    }
+}
+
+Syntax syntaxOfContent(const QByteArray &text)
+{
+    // The groups: XML, YAML, TOML, INI. Comments and empty lines before them are skipped.
+    static const QRegularExpression kFirstLine(QStringLiteral(
+        R"(\A(?:\s*[#;].*\n)*+\s*(?:(<[?!a-zA-Z])|(---|(?:- )?[\w."/-]+:)\s)"
+        R"(|((?:\[[\w."-]+\]\s+)?[\w.-]+ = ["\[]|\[\[\w)|(\[[\w. "-]+\]\r?\n|[\w.-]+ ?=)))"));
+    const Syntax found[] = {Syntax::Plain, Syntax::Xml, Syntax::Yaml, Syntax::Toml, Syntax::Ini};
+    const int group = kFirstLine.match(QString::fromUtf8(text.left(4096))).lastCapturedIndex();
+    const Syntax syntax = found[std::max(group, 0)];
+    // Much prose begins like YAML, and must not be shown as an error.
+    return findFault(syntax, text) ? Syntax::Plain : syntax;
+}
+
+} // namespace
+
+QString displaySyntax(Syntax syntax)
+{
+    // In the order of Syntax.
+    const char *const names[] = {QT_TR_NOOP("Text"), "JSON", "YAML", "TOML", "INI", "XML"};
+    return tr(names[static_cast<std::size_t>(syntax)]);
+}
+
+Syntax syntaxOf(const QByteArray &key, const QByteArray &mediaType, const QByteArray &text)
+{
+    const QByteArray type = mediaType.split(';').first().trimmed().toLower();
+    for (const auto &[name, syntax] : kSyntaxNames)
+        if (type.endsWith(name))
+            return syntax;
+    for (const auto &[name, syntax] : kSyntaxNames)
+        if (key.toLower().endsWith(QByteArray(".") + name))
+            return syntax;
+    return syntaxOfContent(text);
+}
+
+bool isChecked(Syntax syntax)
+{
+    return syntax == Syntax::Json || syntax == Syntax::Yaml;
+}
+
+std::optional<text::JsonFault> findFault(Syntax syntax, const QByteArray &text)
+{
+    return syntax == Syntax::Json   ? text::findJsonFault(text)
+           : syntax == Syntax::Yaml ? findYamlFault(text)
+                                    : std::nullopt;
+}
+
+} // namespace dynakv::admin
