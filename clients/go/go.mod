@@ -1,3 +1,3 @@
-module dynakv
+module example.org/dynakv/clients/go
 
 go 1.19

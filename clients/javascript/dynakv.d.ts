@@ -1,7 +1,28 @@
-// SPDX-License-Identifier: GPL-3.0-or-later
+// SPDX-License-Identifier: MIT
 
-export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
+/** A number that a `number` would round is read as a bigint or a Decimal, and is written back unchanged. */
+export type Json = null | boolean | number | bigint | Decimal | string | Json[] | { [name: string]: Json };
 export type Replicas = number | "quorum" | "all";
+
+/** A fraction with too many digits for a `number`. Arithmetic uses its rounded value. */
+export class Decimal extends Number {
+  constructor(text: string);
+  readonly text: string;
+}
+
+/** A value that is not JSON. */
+export class Raw {
+  constructor(data: Uint8Array, contentType?: string);
+  data: Uint8Array;
+  contentType: string;
+}
+
+export interface Lock {
+  /** The fencing token: each later holder has a greater one. */
+  token: string;
+  /** Aborts before another client can take the lock. Stop the work then. */
+  signal: AbortSignal;
+}
 
 export interface Entry<T = Json> {
   value: T;
@@ -14,7 +35,12 @@ export interface WriteOptions {
   ifVersion?: string;
 }
 
-/** A copy of all keys with a prefix, which stays current. */
+export interface PutOptions extends WriteOptions {
+  ttl?: number;
+  ifAbsent?: boolean;
+}
+
+/** A copy of all keys with a prefix, which stays current. It returns copies of its values. */
 export interface Cache<T = Json> {
   /** Why the values may be old. The cache recovers by itself. */
   readonly error: Error | undefined;
@@ -28,26 +54,28 @@ export class DynaKVError extends Error {
   code: string;
   status: number;
 }
-/** A condition did not hold. Nothing was changed. */
+/** A condition did not hold, or a lock stayed taken. Nothing was changed. */
 export class Conflict extends DynaKVError {}
 /** The result of `add` would be outside its bounds. Nothing was changed. */
 export class OutOfBounds extends DynaKVError {}
 /** The write may have taken effect, or may still do so. */
 export class OutcomeUnknown extends DynaKVError {}
+/** A lock was not held until the end of its work. */
+export class LockLost extends DynaKVError {}
 
 /** Uses one node until it fails, then the next one. Values are not checked against the type T. */
 export class Client {
-  /** With the id of a `cluster`, nodes of other clusters are passed over. */
-  constructor(nodes?: string[], options?: { token?: string; retrySeconds?: number; cluster?: string });
+  /** `timeout` limits each call, in seconds. With the id of a `cluster`, the client refuses nodes of other clusters. */
+  constructor(nodes?: string[], options?: { token?: string; timeout?: number; cluster?: string });
   /** Takes token, certificate and nodes from a file of `dynakv token`. Only in Node.js. */
   static fromAccessFile(
     path: string,
-    options?: { nodes?: string[]; retrySeconds?: number; cluster?: string },
+    options?: { nodes?: string[]; timeout?: number; cluster?: string },
   ): Promise<Client>;
 
   get<T = Json>(key: string, options?: { r?: Replicas }): Promise<Entry<T> | undefined>;
   /** Stores a value and returns its version. `ttl` is in seconds. */
-  put(key: string, value: Json | object, options?: WriteOptions & { ttl?: number; ifAbsent?: boolean }): Promise<string>;
+  put(key: string, value: Json | object, options?: PutOptions): Promise<string>;
   /** Deletes a key and returns whether it existed. */
   delete(key: string, options?: WriteOptions): Promise<boolean>;
   /** Lets a key expire `ttl` seconds from now. Returns whether it exists. */
@@ -66,7 +94,20 @@ export class Client {
   merge<T = Json>(key: string, patch: Json | object, options?: { ttl?: number; ifVersion?: string }): Promise<Entry<T>>;
   /** Stores and returns the result of `change`. Starts again if another client wrote in between. */
   update<T = Json>(key: string, change: (old: T | undefined) => T | Promise<T>, options?: { ttl?: number }): Promise<T>;
-  list<T = Json>(prefix?: string): Promise<Map<string, Entry<T>>>;
+  /**
+   * Each page has its own timeout. Fails with `cut_off` if keys may be missing, unless you accept that.
+   * Fails with `not_utf8` if a key is not text.
+   */
+  list<T = Json>(prefix?: string, options?: { acceptCutOff?: boolean }): Promise<Map<string, Entry<T>>>;
+  /**
+   * Runs `work` while it holds a lock. Others get the lock `ttl` seconds (15) after this process has died.
+   * Fails with Conflict if the lock is still taken after `wait` seconds, and with LockLost if it was lost.
+   */
+  lock<T>(
+    key: string,
+    work: (lock: Lock) => T | Promise<T>,
+    options?: { ttl?: number; wait?: number; holder?: string },
+  ): Promise<T>;
   /** Returns a loaded cache. It calls `onChange` for each key, then for each change. */
   watch<T = Json>(prefix?: string, onChange?: (key: string, entry: Entry<T> | undefined) => void): Promise<Cache<T>>;
 }

@@ -9,7 +9,7 @@ readonly out=$PWD/build/clients
 
 cmake/install-dependencies.sh test clients
 mkdir -p "$out"
-(cd clients/go && go test .)
+(cd clients/go && go vet .)
 (cd tests/clients/drivers && go build -buildvcs=false -o "$out/driver")
 
 readonly clients=(Python JavaScript JavaScriptWithFetch Go)

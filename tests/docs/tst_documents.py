@@ -52,7 +52,7 @@ PAGES = {
     },
     "clients/python/README.md": {"": "open_node"},
     "clients/javascript/README.md": {"": 'open_node; npm install --offline --prefix . "$root/clients/javascript"'},
-    "clients/go/README.md": {"": 'open_node; go mod init shop; mkdir dynakv; cp "$root/clients/go/dynakv.go" dynakv'},
+    "clients/go/README.md": {"": 'open_node; go mod init shop; cp -r "$root/clients/go" dynakv'},
 }
 # How the test changes commands that run until Ctrl-C, or whose lock could expire on a slow machine.
 CHANGES = {

@@ -53,9 +53,14 @@ class NodeTest(unittest.TestCase):
         return process
 
     def dynakv(self, *arguments, node=ADDRESSES[0]):
-        """Repeats a command until it succeeds."""
-        command = ["dynakv", *arguments, "--node", node, "--access-file", "cluster.secret"]
-        wait_for(lambda: (result := subprocess.run(command, capture_output=True)).returncode and result, 0)
+        """Repeats a command until it succeeds, and returns its output."""
+        def failure():
+            runs.append(subprocess.run(command, capture_output=True))
+            return runs[-1] if runs[-1].returncode else None
+
+        command, runs = ["dynakv", *arguments, "--node", node, "--access-file", "cluster.secret"], []
+        wait_for(failure, None)
+        return runs[-1].stdout
 
     def start_node(self, address, *options):
         return self.start("dynakvd", address, *options, "--data-dir", address,

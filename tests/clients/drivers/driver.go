@@ -5,7 +5,6 @@ package main
 
 import (
 	"context"
-	"dynakv"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,23 +12,38 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	dynakv "example.org/dynakv/clients/go"
 )
+
+// atOnce runs a task in several goroutines, and returns one of their errors.
+func atOnce(count any, task func() error) (failure error) {
+	ends := make(chan error, int(count.(float64)))
+	for i := 0; i < cap(ends); i++ {
+		go func() { ends <- task() }()
+	}
+	for i := 0; i < cap(ends); i++ {
+		if err := <-ends; err != nil {
+			failure = err
+		}
+	}
+	return failure
+}
 
 func main() {
 	client := dynakv.New(os.Args[1:]...)
 	if strings.HasSuffix(os.Args[1], ".access") {
 		client, _ = dynakv.FromAccessFile(os.Args[1])
 	}
-	client.RetryTime = 2 * time.Minute
-	if os.Getenv("NO_RETRY") != "" {
-		client.RetryTime = 0
+	client.Timeout = 2 * time.Minute
+	if timeout, err := time.ParseDuration(os.Getenv("TIMEOUT") + "s"); err == nil {
+		client.Timeout = timeout
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	var cache *dynakv.Cache
 	var changes [][]any
 	var mutex sync.Mutex
-	failures := make(chan error, 500)
 	for input := json.NewDecoder(os.Stdin); input.More(); {
 		var call struct {
 			Op, Key string
@@ -49,21 +63,6 @@ func main() {
 			if _, failure := client.Get(ctx, call.Key, call.Options); failure != nil {
 				result = failure.Error()
 			}
-		case "startMany":
-			for i := 0; i < cap(failures); i++ {
-				go func() {
-					_, failure := client.Get(ctx, call.Key, call.Options)
-					failures <- failure
-				}()
-			}
-		case "countServed":
-			served := 0
-			for i := 0; i < cap(failures); i++ {
-				if <-failures == nil {
-					served++
-				}
-			}
-			result = served
 		case "put":
 			result, err = client.Put(ctx, call.Key, call.Value, call.Options)
 		case "putWithDeadline":
@@ -72,11 +71,9 @@ func main() {
 			end()
 			var reason *dynakv.Error
 			result = errors.Is(failure, context.DeadlineExceeded) && errors.As(failure, &reason)
-		case "getUntilCancelled":
-			hurried, end := context.WithCancel(ctx)
-			time.AfterFunc(time.Second, end)
-			_, failure := client.Get(hurried, call.Key, call.Options)
-			result = failure == nil
+		case "refuseLossy":
+			_, failure := client.Put(ctx, "k", "\xff", call.Options)
+			result = failure != nil && strings.Contains(failure.Error(), "UTF-8")
 		case "delete":
 			result, err = client.Delete(ctx, call.Key, call.Options)
 		case "touch":
@@ -91,9 +88,56 @@ func main() {
 			}
 		case "increment":
 			result, err = dynakv.Update(ctx, client, call.Key, func(old int) int { return old + 1 }, call.Options)
+		case "addMember":
+			add := func(old map[string]any) map[string]any { old["new"] = 1; return old }
+			_, err = dynakv.Update(ctx, client, call.Key, add, call.Options)
+		case "updatePart":
+			type part struct{ Logins int }
+			_, err = dynakv.Update(ctx, client, call.Key, func(old part) part { return old }, call.Options)
+		case "countChanges":
+			calls := 0 // The updates take turns.
+			err = atOnce(call.Value, func() error {
+				_, failure := dynakv.Update(ctx, client, call.Key, func(old int) int { calls++; return old + 1 }, call.Options)
+				return failure
+			})
+			result = calls
 		case "count":
-			entries, failure := client.List(ctx, call.Key)
+			entries, failure := client.List(ctx, call.Key, call.Options)
 			result, err = len(entries), failure
+		case "copy":
+			entries, failure := client.List(ctx, call.Key, call.Options)
+			err = failure
+			for key, entry := range entries {
+				var value any = entry.Value
+				if entry.ContentType != "" {
+					value = dynakv.Raw{Data: entry.Value, ContentType: entry.ContentType}
+				}
+				if _, failure := client.Put(ctx, call.Value.(string)+key, value, call.Options); failure != nil {
+					err = failure
+				}
+			}
+		case "countUnderLock":
+			var tokens []string
+			step := func(ctx context.Context, token string) error {
+				tokens = append(tokens, token)
+				var count int
+				old, _ := client.Get(ctx, call.Key+"-count", dynakv.Options{R: "quorum"})
+				json.Unmarshal(old.Value, &count)
+				_, failure := client.Put(ctx, call.Key+"-count", count+1, dynakv.Options{W: "quorum"})
+				return failure
+			}
+			err = atOnce(call.Value, func() error {
+				return client.WithLock(ctx, call.Key, dynakv.LockOptions{TTLSeconds: 120}, step)
+			})
+			result = tokens
+		case "holdUntilLost":
+			options := dynakv.LockOptions{TTLSeconds: call.TTL, NoWait: true, Holder: "driver"}
+			err = client.WithLock(ctx, call.Key, options, func(held context.Context, _ string) error {
+				<-held.Done()
+				return nil
+			})
+		case "changeCopy":
+			cache.Get(call.Key).Value[1], cache.Snapshot()[call.Key].Value[1] = '0', '0'
 		case "watch":
 			cache, err = client.Watch(ctx, call.Key, func(key string, entry dynakv.Entry) {
 				mutex.Lock()
@@ -101,7 +145,11 @@ func main() {
 				changes = append(changes, []any{key, entry.Value})
 			})
 		case "snapshot":
-			result = cache.Snapshot()
+			values := map[string]json.RawMessage{}
+			for key, entry := range cache.Snapshot() {
+				values[key] = entry.Value
+			}
+			result = values
 		case "changes":
 			mutex.Lock()
 			result = changes
@@ -111,6 +159,7 @@ func main() {
 		case "close":
 			cancel()
 		}
+		var refusal *dynakv.Error
 		switch {
 		case errors.Is(err, dynakv.ErrNotFound):
 			result = nil
@@ -120,8 +169,12 @@ func main() {
 			result = "bounds"
 		case errors.Is(err, dynakv.ErrOutcomeUnknown):
 			result = "unknown"
+		case errors.Is(err, dynakv.ErrLockLost):
+			result = "lock_lost"
+		case errors.As(err, &refusal):
+			result = refusal.Code
 		case err != nil:
-			result = err.(*dynakv.Error).Code
+			result = err.Error()
 		}
 		json.NewEncoder(os.Stdout).Encode(result)
 	}

@@ -1,75 +1,64 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Lets tst_clients.py call the JavaScript client.
-import dns from "node:dns";
-import net from "node:net";
 import { createInterface } from "node:readline";
 import { Client, Conflict, OutcomeUnknown, OutOfBounds } from "../../../clients/javascript/dynakv.js";
 
-// The client then never checks a node before a write.
-if (process.env.STOPPED_CLOCK) Object.defineProperty(performance, "now", { value: () => 0 });
 if (process.env.USE_FETCH) globalThis.Deno = {};
 if (process.env.LOSE_SIGNAL) {
   const { fetch } = globalThis;
   globalThis.fetch = (url, request) => fetch(url, { ...request, signal: undefined });
 }
 const nodes = process.argv.slice(2);
-const patient = { retrySeconds: process.env.NO_RETRY ? 0 : 120 };
+const patient = { timeout: Number(process.env.TIMEOUT ?? 120) };
 const client = nodes[0].endsWith(".access") ? await Client.fromAccessFile(nodes[0], patient) : new Client(nodes, patient);
 const changes = [];
 function onChange(key, entry) {
   if (key === "throw") throw "the test wants this error";
   changes.push([key, entry?.value]);
 }
-let cache, many;
+const atOnce = (length, task) => Promise.all(Array.from({ length }, task));
+let cache;
 for await (const line of createInterface({ input: process.stdin })) {
   const { op, key, value, ...options } = JSON.parse(line);
   const operations = {
     get: () => client.get(key, { r: "quorum" }).then((entry) => entry && [entry.value, entry.version]),
     errorText: () => client.get(key).catch(String),
     put: () => client.put(key, value, options),
-    startMany: async () => void (many = Promise.allSettled(Array.from({ length: 500 }, () => client.get(key)))),
-    countServed: async () => (await many).filter(({ status }) => status === "fulfilled").length,
-    loseNames: async () => {
-      dns.lookup = (name, _, done) => setImmediate(done, Object.assign(new Error(name), { code: "ENOTFOUND" }));
+    refuseLossy: async () => {
+      const calls = [[key, [NaN]], [key, new Map()], [key, [undefined]], [key, undefined], [{}, 1], ["\ud800", 1]];
+      const ends = await Promise.allSettled(calls.map((each) => client.put(...each)));
+      return ends.every(({ reason }) => reason instanceof TypeError);
     },
-    countLookups: async () => {
-      const { lookup } = dns;
-      let count = 0;
-      dns.lookup = (...query) => (count++, lookup(...query));
-      await Promise.all(Array.from({ length: 4 }, () => client.get(key)));
-      return count;
-    },
-    countSlowLookups: async () => {
-      const { lookup } = dns;
-      let [count, hours] = [0, 0];
-      performance.now = () => hours * 3_600_000;
-      dns.lookup = (...query) => (count++, hours++, lookup(...query));
-      const counts = [];
-      for (const pause of [0, 0, 2]) {
-        hours += pause;
-        await client.get(key);
-        counts.push(count);
-      }
-      return counts;
-    },
-    addDeadAddress: async () => {
-      const found = ["127.0.0.99", "127.0.0.1"].map((address) => ({ address, family: 4 }));
-      dns.lookup = (_, { all }, done) => setImmediate(done, null, all ? found : found[1].address, 4);
-    },
-    // Node.js then tries only the first address. Over a long distance, only the last one has enough time.
-    tryOneAddress: async () => net.setDefaultAutoSelectFamily(false),
-    addUnreachableAddress: async () => {
-      const found = [{ address: "2001:db8::1", family: 6 }, { address: "127.0.0.1", family: 4 }];
-      dns.lookup = (name, _, done) => setImmediate(done, null, found);
-    },
-    putNaN: () => client.put(key, [NaN]),
-    putMap: () => client.put(key, new Map([[1, 2]])),
     delete: () => client.delete(key, options),
     touch: () => client.touch(key, options.ttl),
     add: () => client.add(key, BigInt(options.amount), options).then(String),
     merge: () => client.merge(key, value, options).then((entry) => [entry.value, entry.version]),
     increment: () => client.update(key, (old = 0) => old + 1),
-    count: async () => (await client.list(key)).size,
+    addMember: async () => void (await client.update(key, (old) => ({ ...old, new: 1 }))),
+    countChanges: async () => {
+      let calls = 0;
+      await atOnce(value, () => client.update(key, (old = 0) => (calls++, old + 1)));
+      return calls;
+    },
+    count: async () => (await client.list(key, options)).size,
+    copy: async () => {
+      for (const [name, entry] of await client.list(key)) await client.put(value + name, entry.value);
+    },
+    countUnderLock: async () => {
+      const tokens = [];
+      const step = async ({ token }) => {
+        tokens.push(token);
+        const old = await client.get(`${key}-count`, { r: "quorum" });
+        await client.put(`${key}-count`, old.value + 1, { w: "quorum" });
+      };
+      await atOnce(value, () => client.lock(key, step, { ttl: 120 }));
+      return tokens;
+    },
+    holdUntilLost: () => {
+      const work = ({ signal }) => new Promise((resolve) => signal.addEventListener("abort", resolve));
+      return client.lock(key, work, { ttl: options.ttl, wait: 0, holder: "driver" });
+    },
+    changeCopy: async () => void [cache.get(key).push(0), cache.snapshot().get(key).push(0)],
     watch: async () => void (cache = await client.watch(key, onChange)),
     snapshot: async () => Object.fromEntries(cache.snapshot()),
     changes: async () => changes,

@@ -1,26 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lets tst_clients.py call the Python client."""
 
+import datetime
 import json
 import os
 import pathlib
 import pickle
-import signal
 import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[3] / "clients/python"))
 import dynakv
-
-
-def get_until_cancelled(key):
-    signal.signal(signal.SIGALRM, signal.default_int_handler)
-    try:
-        signal.alarm(1)
-        client.get(key)
-        signal.alarm(0)
-        return True
-    except KeyboardInterrupt:
-        return False
 
 
 def error_text(key):
@@ -30,29 +21,78 @@ def error_text(key):
         return str(error)
 
 
-retry_seconds = 0 if "NO_RETRY" in os.environ else 120
+def count_changes(key, count):
+    """Runs updates at the same time. Returns how often they have called their function."""
+    calls = []
+    with ThreadPoolExecutor(16) as pool:
+        list(pool.map(lambda _: client.update(key, lambda old: calls.append(1) or (old or 0) + 1), range(count)))
+    return len(calls)
+
+
+def count_under_lock(key, count):
+    """Several threads add to a counter in two steps. Returns the fencing tokens in the order of the holders."""
+    def step(_):
+        with client.lock(key, ttl=120) as lock:
+            tokens.append(lock.token)
+            client.put(key + "-count", client.get(key + "-count", r="quorum").value + 1, w="quorum")
+
+    tokens = []
+    with ThreadPoolExecutor(count) as pool:
+        list(pool.map(step, range(count)))
+    return tokens
+
+
+def hold_until_lost(key, ttl):
+    with client.lock(key, ttl=ttl, wait=0, holder="driver") as lock:
+        while lock.is_held:
+            time.sleep(0.01)
+
+
+def change_copy(key):
+    caches[0].get(key).append(0)
+    caches[0].snapshot()[key].append(0)
+
+
+def refuse_lossy():
+    refused = 0
+    for value in float("nan"), {1: "a"}, {"a"}:
+        try:
+            client.put("k", value)
+        except (TypeError, ValueError):
+            refused += 1
+    return refused == 3
+
+
+timeout = float(os.environ.get("TIMEOUT", 120))
 if sys.argv[1].endswith(".access"):
-    client = dynakv.Client.from_access_file(sys.argv[1], retry_seconds=retry_seconds)
+    client = dynakv.Client.from_access_file(sys.argv[1], timeout=timeout)
 else:
-    client = dynakv.Client(sys.argv[1:], retry_seconds=retry_seconds)
+    client = dynakv.Client(sys.argv[1:], timeout=timeout)
 caches, changes = [], []
 for line in sys.stdin:
     call = json.loads(line)
-    key, ttl, version = call["key"], call.get("ttl"), call.get("ifVersion")
+    key, value, ttl, version = call["key"], call.get("value"), call.get("ttl"), call.get("ifVersion")
     operations = {
         "errorText": lambda: error_text(key),
         "get": lambda: client.get(key, r="quorum"),
-        "getUntilCancelled": lambda: get_until_cancelled(key),
-        "put": lambda: client.put(key, call["value"], ttl=ttl, w=call.get("w"), if_version=version,
+        "put": lambda: client.put(key, value, ttl=ttl, w=call.get("w"), if_version=version,
                                   if_absent=call.get("ifAbsent")),
+        "putForMinutes": lambda: client.put(key, 1, ttl=datetime.timedelta(minutes=value)),
         "delete": lambda: client.delete(key, w=call.get("w"), if_version=version),
         "touch": lambda: client.touch(key, ttl),
         "add": lambda: str(client.add(key, int(call["amount"]), min=call.get("min"), max=call.get("max"), ttl=ttl)),
-        "merge": lambda: client.merge(key, call["value"], if_version=version),
+        "merge": lambda: client.merge(key, value, if_version=version),
         "increment": lambda: client.update(key, lambda old: (old or 0) + 1),
-        "count": lambda: len(client.list(key)),
-        "watch": lambda: caches.append(client.watch(key, lambda key, entry: changes.append([key, entry and entry.value]))),
+        "addMember": lambda: client.update(key, lambda old: {**old, "new": 1}) and None,
+        "countChanges": lambda: count_changes(key, value),
+        "count": lambda: len(client.list(key, accept_cut_off=call.get("acceptCutOff"))),
+        "copy": lambda: [client.put(value + name, entry.value) for name, entry in client.list(key).items()] and None,
+        "refuseLossy": refuse_lossy,
+        "countUnderLock": lambda: count_under_lock(key, value),
+        "holdUntilLost": lambda: hold_until_lost(key, ttl),
+        "watch": lambda: caches.append(client.watch(key, lambda key, new: changes.append([key, new and new.value]))),
         "snapshot": lambda: caches[0].snapshot(),
+        "changeCopy": lambda: change_copy(key),
         "changes": changes.copy,
         "failed": lambda: caches[0].error is not None,
         "fork": lambda: os.fork() and os.wait()[1],  # The child takes the calls until "exit".

@@ -2,6 +2,6 @@ module driver
 
 go 1.19
 
-require dynakv v0.0.0
+require example.org/dynakv/clients/go v0.0.0
 
-replace dynakv => ../../../clients/go
+replace example.org/dynakv/clients/go => ../../../clients/go
