@@ -381,10 +381,7 @@ int DaemonApp::serve()
                      &QCoreApplication::quit);
     QObject::connect(&m_statusTimer, &QTimer::timeout, &m_statusTimer, [this] { reportStatus(); });
     m_statusTimer.start(kStatusMs);
-    QObject::connect(&m_memoryTimer, &QTimer::timeout, &m_memoryTimer, [this] {
-        m_table.changes().compressBefore(store::steadyNs() - qint64{kMemoryMs} * 1'000'000);
-        returnFreeMemory();
-    });
+    QObject::connect(&m_memoryTimer, &QTimer::timeout, &m_memoryTimer, [] { returnFreeMemory(); });
     m_memoryTimer.start(kMemoryMs);
     notifyServiceManager("READY=1");
     reportStatus();

@@ -51,6 +51,13 @@ Result<QByteArray> readStandardInput(qint64 bytesMax, bool &hasEnded)
     return piece.left(length);
 }
 
+Result<transfer::ImportFormat> parseImportFormat(const QByteArray &text)
+{
+    if (text == "object" || text == "consul")
+        return text == "object" ? transfer::ImportFormat::Object : transfer::ImportFormat::Consul;
+    return {ErrorCode::Invalid, "the format is object or consul; other files need no --format"};
+}
+
 /// Runs `dynakv import`: checks the whole file, then writes its records as new versions. Saves its
 /// progress in a file next to it, for --resume. Standard input is checked while it is written.
 class Importer final : public TransferCommand
@@ -109,7 +116,8 @@ void Importer::start()
 
 bool Importer::check()
 {
-    auto source = transfer::ImportSource::open(base::realFileSystem(), options().file);
+    auto source =
+        transfer::ImportSource::open(base::realFileSystem(), options().file, options().format);
     if (!source) {
         end(source.error());
         return false;
@@ -174,13 +182,15 @@ Result<ImportProgress> Importer::startingPoint(const QByteArray &clusterId)
 Result<void> Importer::openAfter(qint64 records)
 {
     if (isStream()) {
-        m_source =
-            std::make_unique<transfer::ImportSource>([hasEnded = false](qint64 bytesMax) mutable {
+        m_source = std::make_unique<transfer::ImportSource>(
+            [hasEnded = false](qint64 bytesMax) mutable {
                 return readStandardInput(bytesMax, hasEnded);
-            });
+            },
+            options().format);
         return {};
     }
-    auto source = transfer::ImportSource::open(base::realFileSystem(), options().file);
+    auto source =
+        transfer::ImportSource::open(base::realFileSystem(), options().file, options().format);
     if (!source)
         return source.error();
     m_source = std::move(*source);
@@ -360,6 +370,9 @@ Command importCommand()
                            "keep the values of existing keys"),
                     toggle("overwrite", options->isOverwrite,
                            "replace the values of existing keys"),
+                    option("format", "FORMAT", into(transfer.format, parseImportFormat),
+                           "`object` for a JSON object of keys and values, `consul` for an export "
+                           "of Consul without flags"),
                     toggle("resume", transfer.resumes, "continue the import of FILE that stopped"),
                     toggle("force", transfer.isForced,
                            "import the records before the first error or the missing end"),

@@ -3,7 +3,7 @@
 
 #include "daemon/cli/transfer_command.h"
 #include "shared/base/limits.h"
-#include "shared/client/request.h"
+#include "shared/client/answer_reader.h"
 
 #include <QRandomGenerator>
 
@@ -34,14 +34,6 @@ constexpr int kUnsupportedType = 415;
 qint64 ttlSeconds(const transfer::ExportRecord &record, qint64 wallMs)
 {
     return record.expiresAtMs ? (*record.expiresAtMs - wallMs + 999) / 1000 : record.ttlSeconds;
-}
-
-/// Returns whether \a durability, such as `sync; replicas=1/3`, names at most half.
-bool isMinority(QByteArrayView durability)
-{
-    const QByteArrayView counts = durability.sliced(durability.indexOf('=') + 1);
-    const qsizetype slash = counts.indexOf('/');
-    return slash > 0 && 2 * counts.first(slash).toUShort() <= counts.sliced(slash + 1).toUShort();
 }
 
 QByteArray refusalText(const transfer::ExportRecord &record, const client::LineAnswer &answer)
@@ -229,7 +221,7 @@ void ImportWriter::onWritten(qint64 number, const QByteArray &durability)
     constexpr int kRepeatsMax = 3;
     m_pause.succeeded();
     // A conditional write has needed a majority anyway.
-    const bool isWeak = m_mode == ImportMode::Overwrite && isMinority(durability);
+    const bool isWeak = m_mode == ImportMode::Overwrite && client::isMinority(durability);
     if (isWeak && !m_acceptsMinority && ++slot(number).minorityAnswers <= kRepeatsMax) {
         // The last pause gives distant nodes time to answer their probe.
         const int seconds = slot(number).minorityAnswers == kRepeatsMax ? 1 : 0;

@@ -82,7 +82,12 @@ base::Result<client::Value> valueOf(const PutOptions &options)
     const auto bytes = readWhole(isFile ? options.file : QStringLiteral("-"));
     if (!bytes)
         return bytes.error();
-    return valueFrom(*bytes, options.type);
+    auto value = valueFrom(*bytes, options.type);
+    if (!isFile || !options.type.isEmpty() || !value || plainBytes(*value) == *bytes)
+        return value;
+    printNote("storing the file as text, to keep all its bytes; --type json stores it as JSON, "
+              "without the white space around it");
+    return valueFrom(*bytes, "text");
 }
 
 base::Result<int> parseTimeoutMs(const QByteArray &text)
@@ -117,6 +122,10 @@ ExitCode runPut(Session &session, const PutOptions &options)
                   "; --type text/plain stores it unchanged");
     if (!isDone(exchange))
         return fail(exchange);
+    // With --write-replicas, the user has chosen the number.
+    if (options.write.replicas.isEmpty() && client::isMinority(exchange.durability))
+        printNote("warning: no majority of the copies has the write yet (" + exchange.durability +
+                  "), so the loss of a node can lose it; see `dynakv status`");
     if (options.isJson)
         return print(exchange.body + '\n');
     const auto receipt = client::readReceipt(exchange);
@@ -258,7 +267,7 @@ Command putCommand()
                          .canBeEmpty = true,
                          .help = "the value, or - to read it from standard input"},
                         option("file", "FILE", into(options->file, asPath),
-                               "store the content of FILE"),
+                               "store the content of FILE; `get` returns the same bytes"),
                         option("type", "TYPE", into(options->type, asBytes),
                                "what the value is: text, json, or a media type such as image/png"),
                         option("ttl", "TIME", into(options->ttlSeconds, parseDuration),

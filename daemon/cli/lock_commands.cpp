@@ -21,6 +21,9 @@ namespace {
 /// Shares of the TTL without a renewal after which the command gets SIGTERM and SIGKILL.
 constexpr qint64 kTerminatePercent = 70;
 constexpr qint64 kKillPercent = 90;
+/// Time for the remaining processes of a command that has ended, such as a filter of its log.
+constexpr int kRemainingMs = 2000;
+constexpr int kRemainingPollMs = 10;
 
 /// Runs a command while it holds a lock. It prints nothing while the command runs, because a
 /// blocked standard error would keep it from ending the command.
@@ -35,6 +38,7 @@ private:
     void start();
     void checkLease();
     void onStopRequested();
+    void awaitRemaining(QDeadlineTimer deadline);
     void onFinished();
 
     const QByteArray m_key;
@@ -99,7 +103,8 @@ void LockedCommand::start()
                                                started.error().message);
         return m_lease.release();
     }
-    connect(&m_command, &QProcess::finished, this, &LockedCommand::onFinished);
+    connect(&m_command, &QProcess::finished, this,
+            [this] { awaitRemaining(QDeadlineTimer(kRemainingMs)); });
     m_check.start();
 }
 
@@ -121,6 +126,13 @@ void LockedCommand::onStopRequested()
         m_group.terminate();
     else
         m_lease.release();
+}
+
+void LockedCommand::awaitRemaining(QDeadlineTimer deadline)
+{
+    if (m_group.isEmpty() || deadline.hasExpired())
+        return onFinished();
+    QTimer::singleShot(kRemainingPollMs, this, [this, deadline] { awaitRemaining(deadline); });
 }
 
 void LockedCommand::onFinished()

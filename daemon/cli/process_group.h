@@ -18,18 +18,22 @@ public:
     Q_DISABLE_COPY_MOVE(ProcessGroup)
 
     /// Starts \a command in the group. Call it once.
+    ///
+    /// Until kill(), this process passes signals on: TERM, INT and QUIT to the group, and HUP, USR1
+    /// and USR2 to the command. Windows has no such signals.
     base::Result<void> start(QProcess &command);
     /// Sends SIGTERM to all processes. Does nothing on Windows, which has no such signal.
     void terminate();
     void kill();
+    [[nodiscard]] bool isEmpty() const;
     /// Continues all processes if Ctrl-Z has stopped the command. Call it often. Does nothing on
     /// Windows.
     void undoSuspend() const;
     /// The first process of a container inherits the orphans of \a command. Removes those that have
     /// ended, so that they do not stay as zombies. Does nothing on Windows.
     void reapOrphans(const QProcess &command) const;
-    /// Ends this process and the script around it with SIGINT if Ctrl-C has ended \a command. Does
-    /// nothing on Windows.
+    /// Ends this process with SIGINT if Ctrl-C has ended \a command, so that a script around it
+    /// ends too. Does nothing on Windows.
     void passOnInterrupt(const QProcess &command) const;
 
 private:

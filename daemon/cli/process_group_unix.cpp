@@ -9,9 +9,11 @@
 #include <QStandardPaths>
 
 #include <array>
+#include <cerrno>
 #include <charconv>
 #include <csignal>
 #include <ctime>
+#include <map>
 #include <utility>
 
 #include <fcntl.h>
@@ -20,6 +22,29 @@
 
 namespace dynakv::cli {
 namespace {
+
+constexpr std::array kPassedSignals{SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2};
+
+// A signal handler can safely use only simple variables such as these.
+volatile std::sig_atomic_t g_command = 0;
+volatile std::sig_atomic_t g_earlySignal = 0; ///< It came while the command was being started.
+volatile std::sig_atomic_t g_wasInterrupted = 0;
+
+extern "C" void passSignalOn(int number)
+{
+    const int savedErrno = errno;
+    if (number == SIGINT)
+        g_wasInterrupted = 1;
+    if (g_command == 0) {
+        g_earlySignal = number;
+    } else if (number == SIGTERM || number == SIGINT || number == SIGQUIT) {
+        ::killpg(g_command, number);
+        ::killpg(g_command, SIGCONT); // A stopped process would not handle the signal.
+    } else {
+        ::kill(g_command, number); // Its other processes would die of a request to reload.
+    }
+    errno = savedErrno;
+}
 
 /// Lets /bin/sh run \a command if it is a script without `#!`, as shells and `env` do.
 void useShellForPlainScript(QProcess &command)
@@ -46,6 +71,7 @@ struct ProcessGroup::Impl
     pid_t id = 0; ///< 0 unless the command has been started and the group still exists.
     bool hasTerminal = false;
     bool hadTerminal = false;
+    std::map<int, struct sigaction> previousActions;
 };
 
 ProcessGroup::ProcessGroup()
@@ -99,10 +125,22 @@ base::Result<void> ProcessGroup::start(QProcess &command)
         console::restoreCoreDumps();
     });
     useShellForPlainScript(command);
+    struct sigaction action = {};
+    action.sa_handler = passSignalOn;
+    action.sa_flags = SA_RESTART;
+    for (const int number : kPassedSignals) {
+        struct sigaction &previous = m_impl->previousActions[number];
+        ::sigaction(number, nullptr, &previous);
+        if (previous.sa_handler != SIG_IGN) // For example under `nohup`.
+            ::sigaction(number, &action, nullptr);
+    }
     command.start();
     m_impl->id = static_cast<pid_t>(command.processId());
     if (!command.waitForStarted())
         return {base::ErrorCode::Io, command.errorString().toUtf8()};
+    g_command = m_impl->id;
+    if (g_earlySignal != 0)
+        passSignalOn(g_earlySignal);
     return {};
 }
 
@@ -114,8 +152,16 @@ void ProcessGroup::terminate()
     ::killpg(m_impl->id, SIGCONT); // A stopped process would not handle the signal.
 }
 
+bool ProcessGroup::isEmpty() const
+{
+    return m_impl->id == 0 || ::killpg(m_impl->id, 0) != 0;
+}
+
 void ProcessGroup::kill()
 {
+    for (const auto &[number, action] : std::exchange(m_impl->previousActions, {}))
+        ::sigaction(number, &action, nullptr);
+    g_command = 0;
     if (m_impl->id != 0)
         ::killpg(std::exchange(m_impl->id, 0), SIGKILL);
     m_impl->guard.kill();
@@ -144,12 +190,13 @@ void ProcessGroup::reapOrphans(const QProcess &command) const
 
 void ProcessGroup::passOnInterrupt(const QProcess &command) const
 {
-    // The terminal has signalled only the group of the command, and not the script around it.
-    if (!m_impl->hadTerminal || command.exitStatus() != QProcess::CrashExit ||
-        command.exitCode() != SIGINT)
+    const bool hasDiedOfIt =
+        command.exitStatus() == QProcess::CrashExit && command.exitCode() == SIGINT;
+    if (!hasDiedOfIt || (!m_impl->hadTerminal && g_wasInterrupted == 0))
         return;
     std::signal(SIGINT, SIG_DFL);
-    ::kill(0, SIGINT);
+    // The terminal has signalled only the group of the command, and not the script around it.
+    ::kill(m_impl->hadTerminal ? 0 : ::getpid(), SIGINT);
 }
 
 int exitCodeOf(const QProcess &command)

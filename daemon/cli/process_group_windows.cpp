@@ -53,6 +53,14 @@ void ProcessGroup::kill()
     ::TerminateJobObject(m_impl->job, 1);
 }
 
+bool ProcessGroup::isEmpty() const
+{
+    JOBOBJECT_BASIC_ACCOUNTING_INFORMATION counts = {};
+    ::QueryInformationJobObject(m_impl->job, JobObjectBasicAccountingInformation, &counts,
+                                sizeof(counts), nullptr);
+    return counts.ActiveProcesses == 0;
+}
+
 void ProcessGroup::undoSuspend() const {}
 
 void ProcessGroup::reapOrphans(const QProcess &) const {}

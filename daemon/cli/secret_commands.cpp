@@ -257,6 +257,9 @@ ExitCode runRevoke(Session &session, const QByteArray &name)
     print("revoked " + safe(name) + " on " + countText(count, "node") + '\n');
     if (!QFileInfo::exists(path))
         printNote("nodes keep no list of tokens, so they cannot tell whether this id is right");
+    if (!answer[u"on_disk"].toBool(true))
+        printNote("warning: these nodes run with --durability memory, so they accept the token "
+                  "again after they have all restarted; change the secret to end it for ever");
     if (!missing.isEmpty())
         printNote("not reached: " + missing.join(u' ').toUtf8() +
                   "; these nodes accept the token until they reach a node that refuses it");

@@ -8,6 +8,7 @@
 #include "shared/client/rest_client.h"
 #include "shared/console/exit_code.h"
 #include "shared/console/stop_signals.h"
+#include "shared/transfer/import_source.h"
 
 #include <QElapsedTimer>
 #include <QObject>
@@ -23,6 +24,7 @@ struct TransferOptions
     QString file = {};      ///< Export: empty for standard output. Import: `-` for standard input.
     QByteArray prefix = {}; ///< Export: only keys that begin with it.
     ImportMode mode = ImportMode::OnlyMissing;
+    transfer::ImportFormat format = transfer::ImportFormat::Records;
     bool resumes = false;
     bool isForced = false; ///< Import: accepts a file whose end is missing.
     bool showsProgress = false;

@@ -89,6 +89,7 @@ private:
     std::size_t m_otherClusters = 0;           ///< Tries in a row that reached another cluster.
     QByteArray m_streamingId;                  ///< The node at the other end of the stream.
     QByteArray m_lastId;
+    qint64 m_startMs = 0; ///< By the clock of the first node.
     bool m_isStreaming = false;
     bool m_hasWarned = false;
     std::unique_ptr<QObject> m_context; ///< Deleting it ends the stream and its checks.
@@ -120,6 +121,7 @@ void ChangePrinter::learnMembers(const base::api::ClusterStatus &status,
 
 ExitCode ChangePrinter::run(const base::Endpoint &first, const base::api::ClusterStatus &status)
 {
+    m_startMs = status.timeMs;
     learnMembers(status, first);
     follow(static_cast<std::size_t>(std::ranges::find(m_nodes, first) - m_nodes.begin()));
     return static_cast<ExitCode>(m_loop.exec());
@@ -131,6 +133,7 @@ void ChangePrinter::follow(std::size_t index)
     m_index = index;
     m_isStreaming = false;
     auto wanted = client::watchRequest(m_options.prefix, m_options.hasValues, m_lastId);
+    addParameter(wanted.target, "since", QByteArray::number(m_startMs));
     wanted.onStream = [this](const QByteArray &nodeId) { m_streamingId = nodeId; };
     wanted.sink = [this, reader = client::EventReader()](const QByteArray &piece) mutable {
         return printEvents(reader.read(piece));
@@ -248,7 +251,7 @@ Command watchCommand()
             .summary = "print changes of keys as they happen",
             .details =
                 "Runs until Ctrl-C. If its node fails, is cut off or falls behind, it continues at "
-                "another one,\nwhich may repeat the changes of the last minutes.",
+                "another one,\nwhich may repeat changes that were printed already.",
             .options = {prefixOption(options->prefix),
                         toggle("values", options->hasValues,
                                "print the new values too, up to 64 KiB each"),

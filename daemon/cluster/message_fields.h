@@ -354,6 +354,7 @@ void describe(Of<core::RevokedTokens> auto &m, auto &&visit)
 void describe(Of<core::RevokedTokensKept> auto &m, auto &&visit)
 {
     visit(1, m.id);
+    visit(2, m.hasDisk);
 }
 
 void describe(Of<core::Layout> auto &m, auto &&visit)

@@ -339,6 +339,7 @@ struct RevokedTokens
 struct RevokedTokensKept
 {
     quint64 id = 0;
+    bool hasDisk = true; ///< The sender still knows the tokens after a restart.
     bool operator==(const RevokedTokensKept &) const = default;
 };
 

@@ -276,6 +276,7 @@ struct OperatorOutcome
     /// that refuse the token. Copies: members that will have each key.
     int members = 0;
     std::vector<QByteArray> notReached = {}; ///< Revoke: the API addresses of the others.
+    bool isOnDisk = true; ///< Revoke: one of the members that refuse the token has a data file.
     /// Forget: when this node last heard the member, Unix ms. Nothing if not since its own start.
     std::optional<qint64> contactMs = {};
     /// Forget: when the last complete comparison with the member began. Other members hold all the

@@ -238,7 +238,7 @@ bool Connection::countFor(quint64 token)
     m_isSurplus = count > std::max(all / 2, 1);
     if (m_isSurplus)
         m_door.config().whenFull();
-    if (!m_isSurplus || (count <= all * 3 / 4 && m_door.admitSurplus()))
+    if (!m_isSurplus || count <= all * 3 / 4)
         return true;
     m_door.changeToken(std::exchange(m_token, 0), 0);
     return false;
@@ -263,8 +263,6 @@ void Connection::deliver(HttpRequest &request)
     m_deadlineMs = m_door.beginDelivery(*this) / 1000 + m_door.config().answerTimeoutMs;
     m_untaken = &request;
     m_isRead = request.method == Method::Get;
-    if (m_isRead)
-        m_repeatable = request;
     if (request.rights && !std::exchange(m_isKnown, true))
         m_door.countKnown(1);
     m_client.setOthersFirst(!m_isKnown);
@@ -295,7 +293,7 @@ std::optional<HttpRequest> Connection::takeRequest()
     return std::move(*std::exchange(m_untaken, nullptr));
 }
 
-std::optional<int> Connection::answer(HttpReply reply)
+int Connection::answer(HttpReply reply)
 {
     // The request has timed out, or the client has left.
     if (m_phase != Phase::Answering)
@@ -303,10 +301,6 @@ std::optional<int> Connection::answer(HttpReply reply)
     // Better no value than half of one: some clients take that for a whole one.
     if (reply.body.size() > kLargeBytes && !m_reader.exchange().isHead &&
         !m_door.hasRoomFor(reply.body.size(), m_client.bytesToWrite())) {
-        if (mayWaitForRoom()) {
-            repeatIfRoom(reply.body.size());
-            return std::nullopt;
-        }
         m_door.metrics().addRefusal(kTooMuchUnsent.code);
         reply = replyFor(kTooMuchUnsent);
     }
@@ -333,40 +327,10 @@ void Connection::goOnAfterAnswer()
         QMetaObject::invokeMethod(this, &Connection::pump, Qt::QueuedConnection);
 }
 
-/// Starts the wait for room if it has not begun. Returns false if the time is up, or the request is
-/// no read.
-bool Connection::mayWaitForRoom()
-{
-    constexpr int kRepeatsMax = 5; // Others can take the room while a read waits for members.
-    if (m_roomDeadlineMs == 0)
-        m_roomDeadlineMs = m_door.nowMs() + m_door.config().roomWaitMs;
-    return m_repeatable && m_repeats < kRepeatsMax && m_door.nowMs() < m_roomDeadlineMs;
-}
-
-/// Delivers the current read again as soon as there is room for \a bytes, or the time is up.
-void Connection::repeatIfRoom(qsizetype bytes)
-{
-    constexpr int kPollMs = 20;
-    QTimer::singleShot(kPollMs, this, [this, bytes] {
-        if (m_phase != Phase::Answering)
-            return; // The client has left.
-        if (!m_door.hasRoomFor(bytes, m_client.bytesToWrite()) && mayWaitForRoom())
-            return repeatIfRoom(bytes);
-        const base::RequestScope scope(m_reader.exchange().requestId);
-        HttpRequest request = *m_repeatable;
-        ++m_repeats;
-        deliver(request);
-        goOnAfterAnswer();
-    });
-}
-
 void Connection::sendReply(const HttpReply &reply)
 {
     const Exchange &exchange = m_reader.exchange();
     m_hasSentLarge = reply.body.size() > kLargeBytes;
-    m_repeatable.reset();
-    m_roomDeadlineMs = 0;
-    m_repeats = 0;
     const bool isStream = m_stream && !exchange.isHead;
     const bool closes = !staysOpen() || isStream;
     if (isStream && m_stream->hasEnd())

@@ -70,9 +70,8 @@ public:
     /// Returns the request that Qt is routing. Nothing if it has been taken already.
     [[nodiscard]] std::optional<HttpRequest> takeRequest();
     /// Answers the request that was taken. Call it once for each request, now or later.
-    /// Returns the status that the client gets: 503 if a large answer has no room. Returns nothing
-    /// if the request is a read that waits for room. It is then delivered again.
-    std::optional<int> answer(HttpReply reply);
+    /// Returns the status that the client gets: 503 if a large answer has no room.
+    int answer(HttpReply reply);
 
     // For an answer with a body in parts.
     /// Lets \a stream send the body of the current answer. Call it before answer(), which then
@@ -113,8 +112,6 @@ private:
     [[nodiscard]] bool staysOpen() const;
     void deliver(HttpRequest &request);
     void goOnAfterAnswer();
-    [[nodiscard]] bool mayWaitForRoom();
-    void repeatIfRoom(qsizetype bytes);
     void sendReply(const HttpReply &reply);
     [[nodiscard]] HttpReply replyFor(const Refusal &refusal) const;
     void refuse(const Refusal &refusal);
@@ -148,12 +145,9 @@ private:
     bool m_isSurplus = false;     ///< Half of all connections had that token already.
     qint64 m_tokenEndsMs = 0;     ///< When that token expires. A stream ends then.
     qint64 m_timedBody = 0;       ///< Body bytes that m_deadlineMs already takes into account.
-    qsizetype m_accountedBody = 0;                ///< Body bytes that the door has counted.
-    HttpRequest *m_untaken = nullptr;             ///< The request, until the handler takes it.
-    std::optional<HttpReply> m_reply = {};        ///< The answer, until it can be sent.
-    std::optional<HttpRequest> m_repeatable = {}; ///< The current request, if it is a read.
-    int m_repeats = 0;
-    qint64 m_roomDeadlineMs = 0; ///< Until when its answer may wait for room. 0: it has not waited.
+    qsizetype m_accountedBody = 0;         ///< Body bytes that the door has counted.
+    HttpRequest *m_untaken = nullptr;      ///< The request, until the handler takes it.
+    std::optional<HttpReply> m_reply = {}; ///< The answer, until it can be sent.
     std::unique_ptr<BodyStream> m_stream = {};
     bool m_hasStreamLength = false;
     qsizetype m_accountedUnsent = 0; ///< Unsent bytes that the door has counted.

@@ -107,14 +107,6 @@ QTcpSocket *FrontDoor::nextPendingConnection()
     return std::exchange(m_adopted, nullptr);
 }
 
-bool FrontDoor::admitSurplus()
-{
-    const qint64 second = nowMs() / 1000;
-    if (std::exchange(m_surplusSecond, second) != second)
-        m_surplusCount = 0;
-    return ++m_surplusCount <= m_config.surplusPerSecondMax;
-}
-
 void FrontDoor::forget(Connection *connection)
 {
     if (m_connections.erase(connection) == 0)

@@ -123,9 +123,6 @@ public:
     [[nodiscard]] bool holdsTooMuch(qsizetype change, qsizetype held);
     /// See DoorCommons::changeToken().
     int changeToken(quint64 from, quint64 to) { return m_commons.changeToken(from, to); }
-    /// Counts a request of a token that has half of all connections. Returns false if there were
-    /// too many in this second: each costs a handshake, so busy clients should use another node.
-    [[nodiscard]] bool admitSurplus();
     void forget(Connection *connection);
 Q_SIGNALS:
     /// The last connection closed after drain().
@@ -168,8 +165,6 @@ private:
     Connection *m_delivering = nullptr;
     bool m_isDraining = false;
     bool m_hasManyStrangers = false; ///< At the last sweep.
-    qint64 m_surplusSecond = 0;
-    int m_surplusCount = 0;
     qint64 m_dateSeconds = -1;
     QByteArray m_date = {};
     std::size_t m_requestIdSeed = 0;

@@ -51,12 +51,10 @@ struct FrontDoorConfig
     qsizetype backlogBytesMax = qsizetype{4} << 20;
     /// Unsent answers of all connections. Above it, those with more than their share are cut.
     qsizetype unsentBytesMax = qsizetype{256} << 20;
-    int roomWaitMs = 2000; ///< A read whose answer does not fit into unsentBytesMax waits so long.
     /// When the node stops, a connection that was used lately may bring one more request in this
     /// time. The client cannot tell whether a write that meets a closed connection has arrived.
     int lastRequestMs = 300;
     int connectionsMax = 1024;
-    int surplusPerSecondMax = 10; ///< See FrontDoor::admitSurplus().
     /// A client without a valid token keeps its connection for at least this time, or a quarter of
     /// it while strangers fill all connections. The time in which a new client waits for this node
     /// does not count.

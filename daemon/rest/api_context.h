@@ -91,6 +91,7 @@ struct PendingWatch
     bool hasValues = false;
     std::optional<QByteArray> after = {}; ///< The last event id that the client has seen.
     int heartbeatMs = 0;                  ///< Interval of additional comments; 0 for none.
+    qint64 sinceMs = 0; ///< With the id of another node, no change before this Unix time repeats.
 };
 
 /// A backup that is sent as the body after \a head.
@@ -108,6 +109,7 @@ using AnyAnswer =
 struct Answer : AnyAnswer
 {
     using AnyAnswer::AnyAnswer;
+    bool hasForbiddenLines = false; ///< The token does not allow some lines of a batch.
 };
 
 } // namespace dynakv::rest

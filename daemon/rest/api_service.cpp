@@ -74,6 +74,8 @@ void ApiService::serve(const Route *route)
     if (route && isAudited(*route, made))
         trace.audit = http::AuditLog::lineFor(route->loggedPath(request->path), *request,
                                               client->peerAddress());
+    if (made.hasForbiddenLines)
+        m_door.audit().refused(client->peerAddress(), request->rights->id, 403, m_door.nowMs());
     carryOut(std::move(made), client, trace);
 }
 
@@ -150,11 +152,10 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
 void ApiService::answer(http::Connection *client, const RequestTrace &trace, HttpReply reply)
 {
     const int status = reply.status;
-    const std::optional<int> sent = client ? client->answer(std::move(reply)) : status;
+    const int sent = client ? client->answer(std::move(reply)) : status;
     if (!trace.audit.isEmpty() && status != 403) // The connection logs refusals.
         http::AuditLog::operated(trace.audit, status);
-    if (sent)
-        m_log.answered(trace, *sent, m_door.nowUs());
+    m_log.answered(trace, sent, m_door.nowUs());
 }
 
 } // namespace dynakv::rest

@@ -88,14 +88,20 @@ BatchLine checked(BatchLine line, const security::Rights &rights)
     return line;
 }
 
-void addLines(Batch &batch, QByteArrayView body, qsizetype valueBytesMax,
+/// Returns whether a line is forbidden.
+bool addLines(Batch &batch, QByteArrayView body, qsizetype valueBytesMax,
               const security::Rights &rights)
 {
+    bool isForbidden = false;
     while (!body.isEmpty()) {
         const qsizetype end = body.indexOf('\n');
-        batch.add(checked(parseBatchLine(end < 0 ? body : body.first(end), valueBytesMax), rights));
+        auto line =
+            checked(parseBatchLine(end < 0 ? body : body.first(end), valueBytesMax), rights);
+        isForbidden |= line.fault && line.fault->status == 403;
+        batch.add(std::move(line));
         body = end < 0 ? QByteArrayView() : body.sliced(end + 1);
     }
+    return isForbidden;
 }
 
 HttpReply linesReply(const QByteArray &lines)
@@ -310,24 +316,12 @@ void Batch::appendRead(QByteArray &json, const Row &row,
     appendValue(json, seen);
 }
 
-Answer postBatch(const HttpRequest &request, const Query &query, const ApiContext &context)
+static Answer runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConcern &concern,
+                       const core::WriteRequest &options, const ApiContext &context)
 {
-    const auto concern = readConcernOf(query, context);
-    if (!concern)
-        return problemReply(400, "bad_parameter", concern.error().message);
-    if (auto refused = refusedLines(request))
-        return *std::move(refused);
-    core::WriteRequest options;
-    if (auto refused = readWriteOptions(query, context, options))
-        return *std::move(refused);
     const auto view = context.coordinator.clusterView();
-    if (auto refused = view->hasStandIn ? std::nullopt : refusedUntilCaughtUp(context))
-        return *std::move(refused);
-
-    const auto batch = std::make_shared<Batch>();
-    addLines(*batch, request.body, context.settings.valueBytesMax, *request.rights);
     const auto asksOthers = [&](const QByteArray &key) {
-        return !canRead(*view, key) || *concern != core::ReadConcern{};
+        return !canRead(*view, key) || concern != core::ReadConcern{};
     };
     core::ReadGroup reads = batch->reads();
     const auto isTooOldHere = [&](const auto &least) {
@@ -345,7 +339,7 @@ Answer postBatch(const HttpRequest &request, const Query &query, const ApiContex
             batch->readAll([&next](const QByteArray &) { return *next++; }, context.wallMs());
             return writesOf(batch, options, context);
         };
-        reads.concern = *concern;
+        reads.concern = concern;
         reads.timeoutMs = options.timeoutMs;
         reads.memory = batch->memory();
         return Pending<core::ReadGroup>{std::move(reads), then};
@@ -358,6 +352,28 @@ Answer postBatch(const HttpRequest &request, const Query &query, const ApiContex
     };
     batch->readAll(readHere, context.wallMs());
     return writesOf(batch, options, context);
+}
+
+Answer postBatch(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    const auto concern = readConcernOf(query, context);
+    if (!concern)
+        return problemReply(400, "bad_parameter", concern.error().message);
+    if (auto refused = refusedLines(request))
+        return *std::move(refused);
+    core::WriteRequest options;
+    if (auto refused = readWriteOptions(query, context, options))
+        return *std::move(refused);
+    const auto view = context.coordinator.clusterView();
+    if (auto refused = view->hasStandIn ? std::nullopt : refusedUntilCaughtUp(context))
+        return *std::move(refused);
+
+    const auto batch = std::make_shared<Batch>();
+    const bool hasForbiddenLines =
+        addLines(*batch, request.body, context.settings.valueBytesMax, *request.rights);
+    Answer answer = runBatch(batch, *concern, options, context);
+    answer.hasForbiddenLines = hasForbiddenLines;
+    return answer;
 }
 
 } // namespace dynakv::rest

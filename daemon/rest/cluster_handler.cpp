@@ -286,6 +286,7 @@ Answer postRevoke(const HttpRequest &, const Query &query, const ApiContext &con
         return QJsonObject{{QStringLiteral("revoked"), QString::fromLatin1(core::toHex16(id))},
                            {QStringLiteral("members"), outcome.members},
                            {QStringLiteral("not_reached"), listOf(outcome.notReached)},
+                           {QStringLiteral("on_disk"), outcome.isOnDisk},
                            {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
     });
 }

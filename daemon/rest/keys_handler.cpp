@@ -299,6 +299,9 @@ Answer getWatch(const HttpRequest &request, const Query &query, const ApiContext
     const auto heartbeatSeconds = query.number("heartbeat", 0, 1, 15);
     if (!heartbeatSeconds)
         return problemReply(400, "bad_parameter", heartbeatSeconds.error().message);
+    const auto sinceMs = query.number("since", 0, 0, std::numeric_limits<qint64>::max());
+    if (!sinceMs)
+        return problemReply(400, "bad_parameter", sinceMs.error().message);
     const QByteArray prefix = query.value("prefix").value_or(QByteArray());
     if (prefix.size() > base::limits::kKeyBytesMax) {
         return problemReply(400, "bad_parameter",
@@ -324,7 +327,8 @@ Answer getWatch(const HttpRequest &request, const Query &query, const ApiContext
         if (!view->placement.groups.isEmpty())
             after = idBeforeListing(context.table, *view).toText();
     }
-    return PendingWatch{prefix, *hasValues, after, static_cast<int>(*heartbeatSeconds) * 1000};
+    return PendingWatch{prefix, *hasValues, after, static_cast<int>(*heartbeatSeconds) * 1000,
+                        std::min(*sinceMs, context.wallMs())};
 }
 
 Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiContext &context)

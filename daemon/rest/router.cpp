@@ -55,7 +55,7 @@ constexpr std::array kRoutes{
           "/v1/watch",
           getWatch,
           Need::ReadPrefix,
-          {"prefix", "values", "after", "heartbeat", "node"}},
+          {"prefix", "values", "after", "since", "heartbeat", "node"}},
     Route{Method::Get, "/v1/stats", getStats, Need::Monitoring},
     Route{Method::Get, "/v1/key-replicas/{key}", getKeyReplicas, Need::ReadKey, {"timeout"}},
     Route{Method::Get, "/v1/key-replicas", getKeyReplicas, Need::ReadKey, {"k64", "timeout"}},
@@ -138,6 +138,8 @@ std::optional<HttpReply> refusedForOtherCluster(const HttpRequest &request,
     const quint64 own = context.coordinator.clusterView()->clusterId;
     if (request.cluster == core::toHex16(own))
         return std::nullopt;
+    if (!request.rights) // Only a client with a token may learn the id.
+        return problemReply(421, "other_cluster", "The request is for another cluster.");
     const QByteArray why = own == 0 ? QByteArray("This node has not joined a cluster yet")
                                     : "This node belongs to cluster " + core::toHex16(own) +
                                           ", and the request is for another one";

@@ -95,7 +95,7 @@ void WatchHub::watch(const PendingWatch &request, http::Connection &connection)
         std::make_unique<Watcher>(*this, connection, Filter{request.prefix, request.hasValues});
     updateHeld();
     Watcher &watcher = *made;
-    begin(watcher, request.after);
+    begin(watcher, request);
     watcher.nextBeatMs = m_clock.elapsed() + m_beatMs;
     watcher.heartbeatMs = request.heartbeatMs;
     watcher.nextCommentMs = m_clock.elapsed() + request.heartbeatMs;
@@ -110,8 +110,9 @@ void WatchHub::watch(const PendingWatch &request, http::Connection &connection)
     connection.setBodyStream(std::move(made)); // Destroyed with the answer to a HEAD request.
 }
 
-void WatchHub::begin(Watcher &watcher, const std::optional<QByteArray> &after)
+void WatchHub::begin(Watcher &watcher, const PendingWatch &request)
 {
+    const std::optional<QByteArray> &after = request.after;
     const quint64 boot = m_context.table.boot();
     const auto id = after ? EventId::fromText(*after) : std::nullopt;
     const quint64 last = m_changes.lastSeq();
@@ -127,11 +128,12 @@ void WatchHub::begin(Watcher &watcher, const std::optional<QByteArray> &after)
         return reset(watcher.greeting, watcher, "unknown_id");
     watcher.cursor.seq = id ? id->seq : last;
     if (isOfOtherNode) {
-        const auto place = m_changes.placeBeforeAllAbove(id->clock);
+        const quint64 seenClock = std::max(id->clock, core::clockAt(request.sinceMs));
+        const auto place = m_changes.placeBeforeAllAbove(seenClock);
         if (!place)
             return reset(watcher.greeting, watcher, "too_old");
         watcher.cursor.seq = *place;
-        watcher.filter.seenClock = id->clock;
+        watcher.filter.seenClock = seenClock;
         watcher.filter.seenSeq = last;
     }
     if (!m_changes.holdsAllAfter(watcher.cursor.seq) || (m_hasLayout && !isFollowed))

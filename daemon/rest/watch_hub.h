@@ -92,7 +92,7 @@ private:
     void beat();
     void wakeWhenMore();
     void serve(Watcher &watcher);
-    void begin(Watcher &watcher, const std::optional<QByteArray> &after);
+    void begin(Watcher &watcher, const PendingWatch &request);
     void appendChanges(QByteArray &text, Watcher &watcher);
     void updateHeld();
     [[nodiscard]] EventId idAt(quint64 seq) const;

@@ -60,14 +60,6 @@ qint64 steadyNs()
     return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
 }
 
-QByteArray ChangeRing::Segment::entries() const
-{
-    QByteArray plain = isCompressed ? qUncompress(bytes) : bytes;
-    if (plain.isEmpty())
-        qBadAlloc();
-    return plain;
-}
-
 ChangeRing::ChangeRing(std::size_t bytesMax)
     : m_segmentBytes(std::clamp(bytesMax / 16, kSegmentBytesMin, kSegmentBytesMax))
     , m_segmentsMax(std::max<std::size_t>(2, bytesMax / m_segmentBytes))
@@ -142,8 +134,7 @@ quint64 ChangeRing::placeAt(qint64 timeNs) const
     const Segment &segment = **std::prev(next);
     const quint64 end = next == m_segments.end() ? last : std::min(last, (*next)->firstSeq - 1);
     quint64 seq = segment.firstSeq - 1;
-    const QByteArray entries = segment.entries();
-    for (const char *at = entries.data(); seq < end; ++seq) {
+    for (const char *at = segment.bytes.data(); seq < end; ++seq) {
         const Entry entry = entryAt(at);
         if (segment.firstMs + entry.afterMs >= timeMs)
             break;
@@ -168,11 +159,7 @@ ChangeRing::Found ChangeRing::find(quint64 seq) const
                          [](quint64 wanted, const auto &each) { return wanted < each->firstSeq; });
     if (next == m_segments.begin())
         return {};
-    // After a failover, many readers want the same old changes. Only the first one decompresses.
-    auto &segment = *std::prev(next);
-    if (segment->isCompressed)
-        segment = std::make_shared<Segment>(
-            Segment{segment->firstSeq, segment->firstMs, segment->clockBefore, segment->entries()});
+    const auto &segment = *std::prev(next);
     const bool isTail = next == m_segments.end();
     return {segment, isTail ? std::numeric_limits<quint64>::max() : (*next)->firstSeq};
 }
@@ -228,30 +215,6 @@ void ChangeRing::wakeAll() const
     }
     for (const auto &wake : waiting)
         wake();
-}
-
-void ChangeRing::compressBefore(qint64 timeNs) const
-{
-    constexpr std::size_t kSegmentsPerCall = 256;
-    constexpr int kFastestLevel = 1;
-    std::vector<std::shared_ptr<const Segment>> old;
-    {
-        const std::scoped_lock lock(m_mutex);
-        for (std::size_t i = 0; i + 1 < m_segments.size() && old.size() < kSegmentsPerCall; ++i) {
-            if (!m_segments[i]->isCompressed && m_segments[i + 1]->firstMs <= timeNs / kNsPerMs)
-                old.push_back(m_segments[i]);
-        }
-    }
-    for (const auto &segment : old) {
-        auto compressed = std::make_shared<Segment>(*segment);
-        compressed->bytes = qCompress(segment->bytes, kFastestLevel);
-        if (compressed->bytes.isEmpty())
-            return; // Out of memory.
-        compressed->bytes.squeeze();
-        compressed->isCompressed = true;
-        const std::scoped_lock lock(m_mutex);
-        std::ranges::replace(m_segments, segment, compressed);
-    }
 }
 
 qint64 ChangeRing::memoryBytes() const

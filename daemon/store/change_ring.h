@@ -96,9 +96,6 @@ public:
     /// append(). \a wake must be fast and must not call the ring or its table.
     void whenMore(quint64 seq, std::function<void()> wake) const;
 
-    /// Compresses up to 16 MiB of the changes from before \a timeNs, see steadyNs(). It does not
-    /// block other calls. Changes that are read again stay decompressed until the next call.
-    void compressBefore(qint64 timeNs) const;
     [[nodiscard]] qint64 memoryBytes() const;
 
 private:
@@ -108,9 +105,6 @@ private:
         qint64 firstMs = 0;      ///< When it was begun, see steadyNs().
         quint64 clockBefore = 0; ///< Greatest clock of the changes in all earlier segments.
         QByteArray bytes = {};
-        bool isCompressed = false;
-
-        [[nodiscard]] QByteArray entries() const;
     };
     /// A segment that stays valid while it is in use, and the number of the first change after it.
     struct Found
@@ -137,7 +131,7 @@ private:
     mutable std::atomic<bool> m_hasWaiting = false;
 
     mutable std::mutex m_mutex;
-    mutable std::deque<std::shared_ptr<const Segment>> m_segments = {};
+    std::deque<std::shared_ptr<const Segment>> m_segments = {};
     quint64 m_missingClock = 0; ///< Greatest clock of the changes that the ring no longer holds.
     mutable std::vector<std::function<void()>> m_waiting = {};
 };

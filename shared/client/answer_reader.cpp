@@ -153,4 +153,11 @@ base::Result<std::vector<LineAnswer>> readLines(const Exchange &exchange)
     return answers;
 }
 
+bool isMinority(QByteArrayView durability)
+{
+    const QByteArrayView counts = durability.sliced(durability.indexOf('=') + 1);
+    const qsizetype slash = counts.indexOf('/');
+    return slash > 0 && 2 * counts.first(slash).toUShort() <= counts.sliced(slash + 1).toUShort();
+}
+
 } // namespace dynakv::client

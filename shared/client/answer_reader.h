@@ -18,4 +18,7 @@ base::Result<ValuePage> readValuePage(const Exchange &exchange);
 base::Result<Receipt> readReceipt(const Exchange &exchange);
 base::Result<std::vector<LineAnswer>> readLines(const Exchange &exchange);
 
+/// Returns whether \a durability, such as `sync; replicas=1/3`, names at most half of the copies.
+bool isMinority(QByteArrayView durability);
+
 } // namespace dynakv::client

@@ -282,7 +282,7 @@ Result<ExportLine> parseExportLine(QByteArrayView line)
     return parsed;
 }
 
-Result<OtherRecord> parseOtherRecord(QByteArrayView object)
+Result<OtherRecord> parseOtherRecord(QByteArrayView object, bool isConsul)
 {
     const auto members = text::parseJsonObject(object);
     if (!members)
@@ -294,9 +294,12 @@ Result<OtherRecord> parseOtherRecord(QByteArrayView object)
     if (reader.has("mod_revision")) {
         parsed.record = readUntyped(reader, reader.bytes("key"));
         parsed.hasLease = reader.has("lease");
-    } else if (isConsulFlags) {
+    } else if (isConsul || isConsulFlags) {
         parsed.record = readUntyped(reader, reader.text("key"));
     } else {
+        if (!reader.has("key") && !reader.has("key_b64"))
+            return invalid("it has no 'key'; use --format object for an object of keys and values, "
+                           "or --format consul for an export of Consul without 'flags'");
         parsed.record = readPlain(reader);
     }
     if (!reader.ok())

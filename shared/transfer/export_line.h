@@ -67,6 +67,7 @@ base::Result<ExportLine> parseExportLine(QByteArrayView line);
 /// Parses an object with the members of a record, of which only the key and the value are needed,
 /// or an entry that `consul kv export` or `etcdctl get -w json` has printed. The key of such an
 /// entry can have any length, because those stores have other limits.
-base::Result<OtherRecord> parseOtherRecord(QByteArrayView object);
+/// With \a isConsul, each object is an entry of Consul, also without `flags`.
+base::Result<OtherRecord> parseOtherRecord(QByteArrayView object, bool isConsul = false);
 
 } // namespace dynakv::transfer

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/transfer/import_source.h"
 
+#include "shared/text/strict_json.h"
+
 #include <QFileInfo>
+#include <QStringDecoder>
 
 namespace dynakv::transfer {
 
@@ -16,10 +19,58 @@ QByteArray place(qint64 line)
     return "line " + QByteArray::number(line) + ": ";
 }
 
+/// Converts a source to UTF-8 if it begins with the byte order mark of UTF-16, as the files of
+/// Windows PowerShell do.
+class Utf8Source
+{
+public:
+    explicit Utf8Source(JsonObjects::Source source)
+        : m_source(std::move(source))
+    {
+    }
+
+    Result<QByteArray> operator()(qint64 bytesMax)
+    {
+        auto piece = m_source(bytesMax);
+        if (!piece || piece->isEmpty())
+            return piece;
+        // UTF-8 has neither of these bytes.
+        if (std::exchange(m_isFirst, false) &&
+            (piece->front() == '\xFF' || piece->front() == '\xFE'))
+            m_utf16 = std::make_shared<QStringDecoder>(QStringDecoder::Utf16);
+        if (!m_utf16)
+            return piece;
+        m_odd += *piece;
+        const qsizetype even = m_odd.size() / 2 * 2;
+        m_text += m_utf16->decode(m_odd.first(even));
+        m_odd.remove(0, even);
+        const bool isHalf = !m_text.isEmpty() && m_text.back().isHighSurrogate();
+        const QStringView whole = QStringView(m_text).chopped(isHalf ? 1 : 0);
+        if (!whole.isValidUtf16())
+            return {ErrorCode::Invalid, "the file is not valid UTF-16"};
+        const QByteArray bytes = whole.toUtf8();
+        m_text.remove(0, whole.size());
+        return bytes.isEmpty() ? (*this)(bytesMax) : bytes; // No bytes would mean the end.
+    }
+
+private:
+    JsonObjects::Source m_source;
+    std::shared_ptr<QStringDecoder> m_utf16;
+    QByteArray m_odd; ///< Half of a code unit.
+    QString m_text;   ///< Half of a surrogate pair.
+    bool m_isFirst = true;
+};
+
 } // namespace
 
+ImportSource::ImportSource(JsonObjects::Source source, ImportFormat format)
+    : m_format(format)
+    , m_objects(Utf8Source(std::move(source)), kExportLineBytesMax, format == ImportFormat::Records)
+{
+}
+
 Result<std::unique_ptr<ImportSource>> ImportSource::open(base::FileSystem &files,
-                                                         const QString &path)
+                                                         const QString &path, ImportFormat format)
 {
     auto opened = files.open(QFileInfo(path).absoluteFilePath(), base::FileSystem::OpenMode::Read);
     if (!opened)
@@ -30,12 +81,13 @@ Result<std::unique_ptr<ImportSource>> ImportSource::open(base::FileSystem &files
             auto piece = file->readAt(place, bytesMax);
             place += piece ? piece->size() : 0;
             return piece;
-        });
+        },
+        format);
 }
 
 Result<std::optional<ExportRecord>> ImportSource::next()
 {
-    while (true) {
+    while (m_members.empty()) {
         const auto object = m_objects.next();
         if (!object && object.error().code == ErrorCode::Invalid)
             return {ErrorCode::Invalid, place(line()) + object.error().message};
@@ -56,11 +108,26 @@ Result<std::optional<ExportRecord>> ImportSource::next()
         ++m_records;
         return record;
     }
+    std::optional record = std::move(m_members.front());
+    m_members.pop_front();
+    m_hash.addData(text::toJsonString(record->key) + record->value);
+    ++m_records;
+    return record;
 }
 
-/// Returns nothing if \a object is not a record.
+/// Returns nothing if \a object is not one record.
 Result<std::optional<ExportRecord>> ImportSource::parse(QByteArrayView object)
 {
+    if (m_format == ImportFormat::Object) {
+        const auto members = text::parseJsonObject(object);
+        if (!members)
+            return {ErrorCode::Invalid, place(line()) + members.error().message};
+        for (const text::JsonMember &member : *members) {
+            const QByteArray key(member.name.constData(), member.name.size()); // A deep copy.
+            m_members.push_back({key, member.text.toByteArray()});
+        }
+        return std::optional<ExportRecord>();
+    }
     if (m_export.hasHeader() || (m_records == 0 && object.startsWith("{\"dynakv_export\":"))) {
         auto taken = m_export.take(object);
         if (!taken)
@@ -70,7 +137,7 @@ Result<std::optional<ExportRecord>> ImportSource::parse(QByteArrayView object)
     }
     if (object.startsWith("{\"header\":")) // The answer of etcd if it found no key.
         return std::optional<ExportRecord>();
-    auto other = parseOtherRecord(object);
+    auto other = parseOtherRecord(object, m_format == ImportFormat::Consul);
     if (!other)
         return {other.error().code, place(line()) + other.error().message};
     m_leases += other->hasLease;

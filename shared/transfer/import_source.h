@@ -5,29 +5,35 @@
 #include "shared/transfer/export_sequence.h"
 #include "shared/transfer/json_objects.h"
 
+#include <deque>
 #include <memory>
 #include <optional>
 
 namespace dynakv::transfer {
+
+/// The kinds of files that cannot be told from lines such as `{"key": "a", "value": "YQ=="}`.
+enum class ImportFormat : quint8 {
+    Records, ///< An export, such lines, or the complete output of Consul or etcd.
+    Object,  ///< JSON objects whose members are the keys and values.
+    Consul,  ///< Entries of Consul, which may lack `flags`.
+};
 
 /// Reads the records of an export, or of a file that another program made, and checks each of them.
 /// docs/formats/export.md describes both. Reading can block.
 class ImportSource
 {
 public:
-    static base::Result<std::unique_ptr<ImportSource>> open(base::FileSystem &files,
-                                                            const QString &path);
-    explicit ImportSource(JsonObjects::Source source)
-        : m_objects(std::move(source), kExportLineBytesMax)
-    {
-    }
+    static base::Result<std::unique_ptr<ImportSource>>
+    open(base::FileSystem &files, const QString &path, ImportFormat format = ImportFormat::Records);
+    /// The bytes are UTF-8, or UTF-16 with a byte order mark.
+    explicit ImportSource(JsonObjects::Source source, ImportFormat format = ImportFormat::Records);
 
     /// Returns the next record, or nothing at the end. Invalid if the file is cut or a record is
     /// malformed, Corrupt if the trailer of an export does not match. The error begins with the
     /// line number.
     base::Result<std::optional<ExportRecord>> next();
     /// Returns whether next() has to read more bytes.
-    [[nodiscard]] bool mayBlock() { return m_objects.mayBlock(); }
+    [[nodiscard]] bool mayBlock() { return m_members.empty() && m_objects.mayBlock(); }
 
     [[nodiscard]] qint64 line() const { return m_objects.line(); } ///< Of the last record.
     [[nodiscard]] qint64 records() const { return m_records; }     ///< Returned so far.
@@ -39,8 +45,10 @@ public:
 private:
     base::Result<std::optional<ExportRecord>> parse(QByteArrayView object);
 
+    ImportFormat m_format;
     JsonObjects m_objects;
-    ExportSequence m_export = {}; ///< Only used if the file is an export.
+    std::deque<ExportRecord> m_members = {}; ///< The rest of the last object, for Object.
+    ExportSequence m_export = {};            ///< Only used if the file is an export.
     QCryptographicHash m_hash{QCryptographicHash::Sha256};
     qint64 m_records = 0;
     qint64 m_leases = 0;

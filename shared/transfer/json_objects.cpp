@@ -22,7 +22,8 @@ base::Result<std::optional<QByteArrayView>> JsonObjects::next()
         else if (m_isOver)
             refuse(m_isEmpty ? "the file is empty" : "it is incomplete, because the file is cut");
         else if (m_begin >= 0 && m_at - m_begin > m_objectBytesMax)
-            refuse("it is too long for one key and its value");
+            refuse(m_readsEtcd ? "it is too long for one key and its value"
+                               : "the object is too long; split it into several objects");
         else if (const auto done = read(); !done)
             return done.error();
     }
@@ -105,7 +106,8 @@ void JsonObjects::open(char bracket)
             m_objectDepth = 1;
         else
             refuse("there is an array in place of an object");
-    } else if (bracket == '[' && m_depth == 1 && m_objectDepth == 0 && isAfterName("\"kvs\"")) {
+    } else if (m_readsEtcd && bracket == '[' && m_depth == 1 && m_objectDepth == 0 &&
+               isAfterName("\"kvs\"")) {
         m_begin = -1;
         m_objectDepth = 2;
     }

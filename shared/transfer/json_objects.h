@@ -21,9 +21,11 @@ public:
     /// Returns up to \a bytesMax of the next bytes, or none at the end. Can block.
     using Source = std::function<base::Result<QByteArray>(qint64 bytesMax)>;
 
-    JsonObjects(Source source, qsizetype objectBytesMax)
+    /// Without \a readsEtcd, `kvs` is a name like any other.
+    JsonObjects(Source source, qsizetype objectBytesMax, bool readsEtcd = true)
         : m_source(std::move(source))
         , m_objectBytesMax(objectBytesMax)
+        , m_readsEtcd(readsEtcd)
     {
     }
 
@@ -46,6 +48,7 @@ private:
 
     Source m_source;
     qsizetype m_objectBytesMax;
+    bool m_readsEtcd;
     QByteArray m_buffer = {};
     QByteArray m_afterKeys = {}; ///< The text after the last `kvs`, without spaces.
     qsizetype m_at = 0;          ///< The first byte of m_buffer that was not scanned.

@@ -30,6 +30,9 @@ private Q_SLOTS:
     void tokenIsLimited();
     void accessFileNamesTheNodes();
     void revokedTokenIsRefused();
+    void revocationWithoutDiskHasWarning();
+    void forbiddenLineOfBatchIsAudited();
+    void strangerLearnsNoClusterId();
     void cutOffNodeDoubtsThatTokenHasExpired();
     void secretChangesWithoutPause();
     void invalidSecretFilePreventsStart();
@@ -43,6 +46,15 @@ private:
         file.close();
         file.setPermissions(QFileDevice::ReadOwner | QFileDevice::WriteOwner);
         return file.fileName();
+    }
+
+    /// Runs `dynakv` with the secret.
+    ExitResult runAt(const test::DaemonProcess &node, const QByteArray &line)
+    {
+        save("secret", test::kTestSecret);
+        const QByteArray all = line + " --access-file secret --node " + node.address().toString();
+        return test::runClient(QProcess::splitCommand(QString::fromLatin1(all)),
+                               m_directory.path());
     }
 
     QTemporaryDir m_directory;
@@ -401,6 +413,7 @@ void TestClusterSecret::revokedTokenIsRefused()
 
     const ExitResult revoked = run({QStringLiteral("revoke"), QStringLiteral("lost.access")});
     QVERIFY2(revoked.code == 0 && revoked.out.contains("on 2 nodes"), revoked.err.constData());
+    QVERIFY(!revoked.err.contains("warning"));
     QCOMPARE(lost.get("/v1/keys").status, 401);
     QCOMPARE(kept.get("/v1/keys").status, 200);
     QVERIFY(test::waitUntil([&] { return lostWatch.isOver(); }, 10'000));
@@ -428,6 +441,50 @@ void TestClusterSecret::revokedTokenIsRefused()
     QVERIFY(test::waitUntil([&] { return old.get("/").status == 401; }, 30'000));
     QCOMPARE(run({QStringLiteral("revoke"), QStringLiteral("old.access")}).code, 0);
     QCOMPARE(run({QStringLiteral("revoke")}).out.count('\n'), 3);
+}
+
+void TestClusterSecret::revocationWithoutDiskHasWarning()
+{
+    Cluster cluster(2);
+    cluster.node(0).setOptions({QStringLiteral("--durability=memory")});
+    cluster.node(0).protect();
+    cluster.node(1).protect();
+    QVERIFY(cluster.start());
+    const ExitResult stored = runAt(cluster.node(0), "revoke 0000000000000001");
+    QVERIFY2(stored.code == 0 && !stored.err.contains("warning"), stored.err.constData());
+    cluster.node(1).killHard();
+    const ExitResult unstored = runAt(cluster.node(0), "revoke 0000000000000002");
+    QVERIFY2(unstored.err.contains("--durability memory"), unstored.err.constData());
+}
+
+void TestClusterSecret::forbiddenLineOfBatchIsAudited()
+{
+    Cluster cluster(1);
+    cluster.node(0).protect();
+    QVERIFY(cluster.start());
+    const QByteArray id =
+        runAt(cluster.node(0), "token batch.access --read a/").out.split(' ').value(2);
+    QFile file(m_directory.filePath(QStringLiteral("batch.access")));
+    QVERIFY(file.open(QIODevice::ReadOnly));
+    const RestProbe limited(cluster.node(0).address(), file.readLine().trimmed().split(' ').last());
+    QCOMPARE(limited.batch(R"({"op":"get","key":"b"})").status, 200);
+    QVERIFY(test::waitUntil(
+        [&] { return cluster.node(0).log().contains(id + " was refused: 403"); }, 60'000));
+}
+
+void TestClusterSecret::strangerLearnsNoClusterId()
+{
+    Cluster cluster(1);
+    cluster.node(0).protect();
+    QVERIFY(cluster.start());
+    const QByteArray id =
+        cluster.rest(0).get("/v1/cluster").object()[u"cluster_id"].toString().toLatin1();
+    const auto ask = [](const RestProbe &probe) {
+        return probe.begin("GET", "/livez", {}, "DynaKV-Cluster: 0000000000000001\r\n").finish();
+    };
+    const test::HttpAnswer refusal = ask(RestProbe(cluster.node(0).address(), "no-token"));
+    QCOMPARE(refusal.status, 421);
+    QVERIFY2(!refusal.body.contains(id), refusal.body.constData());
 }
 
 /// Follows the steps in docs/security.md. Nodes and clients get a new file one after the other, so

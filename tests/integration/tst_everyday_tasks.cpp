@@ -237,6 +237,11 @@ void TestEverydayTasks::valuesGetTheirType()
     QCOMPARE(rest.value("type/a"), QByteArray("false"));
     QCOMPARE(rest.value("type/b"), QByteArray(R"("1.10")"));
     QCOMPARE(rest.value("type/c"), QByteArray(R"("12")"));
+    for (const char *content : {"{\"a\": 1}\n", " 5", "[1]", "\"a\"\r\n", "\xff\n"}) {
+        QVERIFY(base::writeFile(base::realFileSystem(), path("in.json"), content).ok());
+        QCOMPARE(run("put type/file --file in.json").code, 0);
+        QCOMPARE(done("get type/file"), QByteArray(content));
+    }
     // What `get` prints can be stored again.
     for (const char *key : {"type/a", "type/b"}) {
         const QByteArray before = rest.value(key);
@@ -475,6 +480,8 @@ void TestEverydayTasks::copyFromMinorityHasWarning()
     const ExitResult health =
         run(("health --wait 1s " + m_cluster.node(0).address().toString()).constData());
     QVERIFY2(health.code == 1 && health.out.contains("reaches only 1 of"), health.out.constData());
+    const ExitResult put = run("put alone 1");
+    QVERIFY2(put.code == 0 && put.err.contains("no majority of the copies"), put.err.constData());
     for (const char *command : {"backup last.db", "export --output last.ndjson"}) {
         const ExitResult result = run(command);
         QVERIFY2(result.code == 0 && result.err.contains("may lack recent writes"),

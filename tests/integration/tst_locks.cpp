@@ -36,6 +36,13 @@ QByteArray nextLine(QProcess &process)
     return process.readLine().trimmed();
 }
 
+bool sendSignal(const QProcess &process, const char *name)
+{
+    const QString line =
+        QStringLiteral("kill -s %1 %2").arg(QLatin1String(name)).arg(process.processId());
+    return QProcess::execute(QStringLiteral("sh"), {QStringLiteral("-c"), line}) == 0;
+}
+
 bool beginsToWait(QProcess &process)
 {
     QByteArray notes;
@@ -67,6 +74,8 @@ private Q_SLOTS:
     void takenLockMakesOthersWait();
     void holdersNeverOverlap();
     void signalEndsCommandAndReleasesLock();
+    void signalsReachCommand();
+    void remainingProcessesMayFinish();
     void interruptIsPassedOnAfterRelease();
     void suspendedCommandGoesOn();
     void commandEndsWithKilledClient();
@@ -242,10 +251,40 @@ void TestLocks::signalEndsCommandAndReleasesLock()
     QCOMPARE(codeOf(*start("leader signal", address(1))), 1);
 }
 
+void TestLocks::signalsReachCommand()
+{
+    const auto holder =
+        start("lock signals --ttl 1h", address(0),
+              "for s in HUP USR1 USR2 QUIT INT TERM; do trap \"echo $s\" $s; done; echo started; "
+              "while [ ! -e enough ]; do sleep 0.1; done 2>/dev/null; exit 5");
+    QCOMPARE(nextLine(*holder), QByteArray("started"));
+    for (const char *name : {"HUP", "USR1", "USR2", "QUIT", "INT", "TERM"}) {
+        QVERIFY(sendSignal(*holder, name));
+        QCOMPARE(nextLine(*holder), QByteArray(name));
+    }
+    QVERIFY(QFile(m_cluster.directory() + QStringLiteral("/enough")).open(QIODevice::WriteOnly));
+    QCOMPARE(codeOf(*holder), 5);
+}
+
+/// The filter writes only after the command has ended. The sleeper is killed.
+void TestLocks::remainingProcessesMayFinish()
+{
+    const auto alive = watchStubborn();
+    const auto holder = start("lock remaining --ttl 1h", address(0),
+                              "exec 3>alive; sleep 600 & "
+                              "(while kill -0 $$; do :; done 2>/dev/null; echo log) & exit 4");
+    QCOMPARE(nextLine(*holder), QByteArray("log"));
+    QCOMPARE(codeOf(*holder), 4);
+    QCOMPARE(codeOf(*alive), 0);
+}
+
 /// A shell ends its script after Ctrl-C only if the program has died of SIGINT.
 void TestLocks::interruptIsPassedOnAfterRelease()
 {
-    const auto holder = start("lock interrupt --ttl 1h", address(0), "kill -s INT $PPID; cat");
+    const auto holder = start("lock interrupt --ttl 1h -- cat", address(0));
+    holder->write("started\n");
+    QCOMPARE(nextLine(*holder), QByteArray("started"));
+    QVERIFY(sendSignal(*holder, "INT"));
     QVERIFY(holder->waitForFinished(kPatienceMs));
     QCOMPARE(holder->exitStatus(), QProcess::CrashExit);
     QCOMPARE(holder->exitCode(), 2); // SIGINT.

@@ -293,6 +293,12 @@ void TestTransfer::filesOfOtherProgramsAreImported()
     QVERIFY2(consul.code == 0, consul.err.constData());
     QCOMPARE(to.value("flags/beta"), QByteArray("false"));
 
+    writeFile(path("o"), R"({"flags/beta": true})");
+    QCOMPARE(
+        run({"import", "o", "--node", address(*m_to), "--overwrite", "--format", "object"}).code,
+        0);
+    QCOMPARE(to.value("flags/beta"), QByteArray("true"));
+
     writeFile(path("g"), R"({"header":{"revision":4},"kvs":[)"
                          R"({"key":"YQ==","mod_revision":3,"version":2,"value":"aGVsbG8="},)"
                          R"({"key":"/w==","mod_revision":4,"version":1,"value":"AP8=","lease":5}],)"

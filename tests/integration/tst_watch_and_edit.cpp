@@ -120,6 +120,7 @@ void TestWatchAndEdit::watchGoesOnAtAnotherMember()
 {
     test::Cluster cluster(2);
     QVERIFY(cluster.start());
+    QVERIFY(cluster.rest(0).putValue("earlier?w=all", "1"));
     const auto watch =
         test::startClient({QStringLiteral("watch"), QStringLiteral("--node"),
                            QString::fromLatin1(cluster.node(0).address().toString())},
@@ -133,6 +134,7 @@ void TestWatchAndEdit::watchGoesOnAtAnotherMember()
     QVERIFY(test::waitUntil([&] { return shows("before"); }, 60'000));
     cluster.node(0).killHard();
     QVERIFY(test::waitUntil([&] { return shows("after"); }, 60'000));
+    QVERIFY2(!printed.contains("earlier"), printed.constData());
 }
 
 /// After a change of address, the old stream stays open and silent.

@@ -66,7 +66,7 @@ bool Revocations::receive(LinkId link, const RevokedTokens &told, const Turn &tu
         if (add(token, turn.now.wallMs))
             news.tokens.push_back(token);
     }
-    turn.send(link, RevokedTokensKept{told.id});
+    turn.send(link, RevokedTokensKept{told.id, m_node.config.durability != Durability::Memory});
     if (news.tokens.empty())
         return false;
     sendToAll(news, link, turn);
@@ -76,8 +76,10 @@ bool Revocations::receive(LinkId link, const RevokedTokens &told, const Turn &tu
 void Revocations::receive(NodeId peer, const RevokedTokensKept &answer)
 {
     for (Open &open : m_open) {
-        if (open.message == answer.id)
-            open.toldTo.insert(peer);
+        if (open.message != answer.id)
+            continue;
+        open.toldTo.insert(peer);
+        open.isOnDiskOfPeer |= answer.hasDisk;
     }
 }
 
@@ -100,6 +102,7 @@ bool Revocations::answer(const Open &open, const Turn &turn)
     const bool isStored = m_node.saver.storedRevision() >= open.revision;
     bool isWaiting = !isStored;
     OperatorOutcome outcome;
+    outcome.isOnDisk = open.isOnDiskOfPeer || m_node.config.durability != Durability::Memory;
     for (const auto &[id, member] : m_node.members.all()) {
         if (member.state == MemberState::Left)
             continue;

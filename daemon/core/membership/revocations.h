@@ -39,6 +39,7 @@ private:
         quint64 revision = 0; ///< Of the node's state with this entry.
         qint64 deadlineMs = 0;
         std::set<NodeId> toldTo = {}; ///< Members that have confirmed the entry.
+        bool isOnDiskOfPeer = false;
     };
 
     bool add(const RevokedToken &token, qint64 wallMs);

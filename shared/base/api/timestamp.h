@@ -11,7 +11,8 @@ namespace dynakv::base::api {
 /// `2026-01-31T23:59:59.999Z`. Clamps the time to the years 1970 to 9999.
 QByteArray toTimestamp(qint64 unixMs);
 
-/// Parses any RFC 3339 timestamp with up to nine fraction digits. Returns Unix milliseconds.
+/// Parses an RFC 3339 timestamp with up to nine fraction digits, but no leap second. Returns Unix
+/// milliseconds.
 Result<qint64> timestampFromText(QByteArrayView text);
 
 /// Returns a duration in one unit: `5 s`, `12 min`, `3 h` or `9 d`.

@@ -356,7 +356,7 @@ core::Message RandomMessages::message(std::size_t index)
     case 22:
         return core::RevokedTokens{number(), revokedTokens()};
     case 23:
-        return core::RevokedTokensKept{number()};
+        return core::RevokedTokensKept{number(), number() % 2 == 0};
     case 24:
         return layout();
     case 25:

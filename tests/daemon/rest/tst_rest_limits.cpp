@@ -93,7 +93,6 @@ private Q_SLOTS:
     void answersWhenNodeThreadDoesNot();
     void limitsBodiesInFlight();
     void limitsUnsentAnswers();
-    void largeReadWaitsForRoom();
     void endlessHeadTakesNoMemory();
     void endlessBodyTakesNoMemory();
     void keepsConnectionLimit_data();
@@ -320,10 +319,7 @@ void TestRestLimits::limitsUnsentAnswers()
 {
     constexpr qsizetype bytesMax = 20 << 20;
     constexpr qsizetype valueBytes = 12 << 20; // More than the socket buffers of both ends.
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.unsentBytesMax = bytesMax;
-        door.roomWaitMs = 100;
-    }));
+    ServerFixture fixture(withDoor([](auto &door) { door.unsentBytesMax = bytesMax; }));
     fixture.put("large", QByteArray(valueBytes, 'x'), "application/octet-stream");
     const auto unsent = [&fixture] { return metricOf(fixture, "dynakv_http_unsent_bytes"); };
     std::vector<std::unique_ptr<RawClient>> idle;
@@ -349,29 +345,6 @@ void TestRestLimits::limitsUnsentAnswers()
     const auto answer = reader.receive(true, 20'000);
     QVERIFY(answer);
     QCOMPARE(answer->body.size(), valueBytes);
-}
-
-void TestRestLimits::largeReadWaitsForRoom()
-{
-    constexpr qsizetype valueBytes = 12 << 20; // More than the socket buffers of both ends.
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.unsentBytesMax = valueBytes + 1000;
-        door.roomWaitMs = 3'600'000;
-    }));
-    fixture.put("large", QByteArray(valueBytes, 'x'), "application/octet-stream");
-    const auto unsent = [&fixture] { return metricOf(fixture, "dynakv_http_unsent_bytes"); };
-    auto slow = std::make_unique<RawClient>(fixture.server.port());
-    slow->setReadBufferSize(1);
-    slow->send(getRequest("/key/large?raw"));
-    QTRY_VERIFY_WITH_TIMEOUT(unsent() > 0, 20'000);
-    RawClient reader(fixture.server.port());
-    QCOMPARE(reader.ask(getRequest("/livez")).status, 200);
-    reader.send(getRequest("/key/large?raw") + getRequest("/key/missing"));
-    QVERIFY(unsent() < valueBytes); // The node has handled the read by now.
-    slow.reset();
-    const auto large = reader.receive(true, 20'000);
-    QVERIFY(large && large->status == 200 && large->body.size() == valueBytes);
-    QCOMPARE(reader.answer().status, 404);
 }
 
 void TestRestLimits::endlessHeadTakesNoMemory()

@@ -90,7 +90,6 @@ private Q_SLOTS:
     void clientKeepsItsConnectionAmongStrangers();
     void newClientsStayWhileThereIsRoom();
     void idleConnectionsOfTokenLockNobodyOut();
-    void busyClientsOfFullTokenAreRefused();
     void tokenGetsHalfOfAllConnections();
 };
 
@@ -313,18 +312,6 @@ void TestTokens::idleConnectionsOfTokenLockNobodyOut()
     QTRY_COMPARE_WITH_TIMEOUT(surplus.socket().state(), QAbstractSocket::UnconnectedState, 30'000);
     for (const auto &client : idle)
         QCOMPARE(client->ask(requestWith("x")).status, 404);
-}
-
-void TestTokens::busyClientsOfFullTokenAreRefused()
-{
-    ServerFixture fixture(withDoor([](auto &door) {
-        door.connectionsMax = 3;
-        door.surplusPerSecondMax = 0;
-        acceptOneToken(door);
-    }));
-    RawClient idle(fixture.server.port());
-    QCOMPARE(idle.ask(requestWith("x")).status, 404);
-    QCOMPARE(fixture.ask(requestWith("x")).status, 503);
 }
 
 void TestTokens::tokenGetsHalfOfAllConnections()

@@ -63,29 +63,6 @@ class TestChangeRing : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
-    void compressedChangesStayTheSame()
-    {
-        ChangeRing ring(kSmall);
-        ChangeRing plain(kSmall);
-        ChangeCursor cursor;
-        ChangeCursor plainCursor;
-        for (quint64 first = 1; first < 5000; first += 1000) { // The rings drop changes too.
-            append(ring, first, first + 999);
-            append(plain, first, first + 999);
-            const qint64 bytes = ring.memoryBytes();
-            ring.compressBefore(0);
-            QCOMPARE(ring.memoryBytes(), bytes);
-            ring.compressBefore(steadyNs());
-            QCOMPARE_LT(ring.memoryBytes(), plain.memoryBytes() / 2);
-            QVERIFY(readAll(ring, cursor) == readAll(plain, plainCursor));
-            QCOMPARE(cursor.seq, first + 999);
-            // The next reader finds these changes decompressed.
-            QCOMPARE_GT(ring.memoryBytes(), plain.memoryBytes() / 2);
-        }
-        for (quint64 clock = 0; clock <= 5000; ++clock)
-            QCOMPARE(ring.placeBeforeAllAbove(clock), plain.placeBeforeAllAbove(clock));
-    }
-
     void placeOfTimeIsBeforeLaterChanges()
     {
         ChangeRing ring(kSmall);
@@ -229,7 +206,6 @@ private Q_SLOTS:
         const auto follow = [&ring, &isConsistent] {
             ChangeCursor cursor;
             while (cursor.seq < count) {
-                ring.compressBefore(steadyNs());
                 quint64 expected = cursor.seq;
                 const auto read = ring.read(cursor, 64, [&](quint64 seq, const KeyChange &change) {
                     if (seq != ++expected || change.version.clock != seq ||

@@ -55,12 +55,11 @@ void TimestampTest::otherRfc3339FormsAreRead_data()
     QTest::addColumn<qint64>("ms");
     QTest::newRow("no fraction") << QByteArray("1970-01-01T00:00:01Z") << qint64{1000};
     QTest::newRow("one digit") << QByteArray("1970-01-01T00:00:00.5Z") << qint64{500};
-    QTest::newRow("nine digits are cut")
-        << QByteArray("1970-01-01T00:00:00.123999999Z") << qint64{123};
+    QTest::newRow("nine digits are rounded")
+        << QByteArray("1970-01-01T00:00:00.123999999Z") << qint64{124};
     QTest::newRow("lower case") << QByteArray("1970-01-01t00:00:00z") << qint64{0};
     QTest::newRow("east of UTC") << QByteArray("1970-01-01T02:30:00+02:30") << qint64{0};
     QTest::newRow("west of UTC") << QByteArray("1969-12-31T19:00:00.001-05:00") << qint64{1};
-    QTest::newRow("leap second") << QByteArray("2016-12-31T23:59:60Z") << qint64{1483228800000};
 }
 
 void TimestampTest::otherRfc3339FormsAreRead()

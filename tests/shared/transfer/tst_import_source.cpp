@@ -1,28 +1,33 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/transfer/import_source.h"
 
+#include <QStringEncoder>
 #include <QTest>
 
 using namespace dynakv;
 using transfer::ExportRecord;
+using transfer::ImportFormat;
 using transfer::ImportSource;
 
 namespace {
 
 /// Returns a source that gives \a text byte by byte, so that everything is split.
-ImportSource sourceOf(const QByteArray &text)
+ImportSource sourceOf(const QByteArray &text, ImportFormat format = ImportFormat::Records)
 {
-    return ImportSource([text, place = qsizetype{0}](qint64) mutable {
-        const QByteArray piece = text.sliced(place, std::min<qsizetype>(1, text.size() - place));
-        place += piece.size();
-        return base::Result<QByteArray>(piece);
-    });
+    return ImportSource(
+        [text, place = qsizetype{0}](qint64) mutable {
+            const QByteArray piece =
+                text.sliced(place, std::min<qsizetype>(1, text.size() - place));
+            place += piece.size();
+            return base::Result<QByteArray>(piece);
+        },
+        format);
 }
 
 /// Returns the records of \a text as `key=value (type)`, or the error.
-QByteArray readAll(const QByteArray &text)
+QByteArray readAll(const QByteArray &text, ImportFormat format = ImportFormat::Records)
 {
-    ImportSource source = sourceOf(text);
+    ImportSource source = sourceOf(text, format);
     QByteArrayList records;
     while (true) {
         (void)source.mayBlock(); // Must not skip a record.
@@ -49,6 +54,8 @@ private Q_SLOTS:
     void errorsNameTheLine_data();
     void errorsNameTheLine();
     void cutFileIsNeverComplete();
+    void formatsAreNamedNotGuessed();
+    void utf16IsRead();
     void leasesAreCounted();
     void longLineNeedsLittleMemory();
 };
@@ -168,6 +175,28 @@ void TestImportSource::cutFileIsNeverComplete()
         for (qsizetype length = 0; length < whole.size(); ++length)
             QVERIFY2(readAll(whole.first(length)).startsWith("line 1: "),
                      whole.first(length).constData());
+    }
+}
+
+void TestImportSource::formatsAreNamedNotGuessed()
+{
+    const QByteArray object = R"({"a": 1.0, "kvs": [{"b": 2}]} {} {"c\n": "x"})";
+    QCOMPARE(readAll(object, ImportFormat::Object), QByteArray("a=1.0 kvs=[{\"b\": 2}] c\n=\"x\""));
+    QVERIFY(readAll(R"({"a": 1})").contains("--format object"));
+    const QByteArray consul = R"([{"key": "a", "value": "dHJ1ZQ=="}])";
+    QCOMPARE(readAll(consul, ImportFormat::Consul), QByteArray("a=true"));
+    QCOMPARE(readAll(consul), QByteArray(R"(a="dHJ1ZQ==")"));
+}
+
+void TestImportSource::utf16IsRead()
+{
+    const QString line = QStringLiteral("{\"key\": \"\u00e9\U0001F600\", \"value\": 1}\r\n");
+    for (const auto order : {QStringEncoder::Utf16LE, QStringEncoder::Utf16BE}) {
+        const auto bytesOf = [order](const QString &text) -> QByteArray {
+            return QStringEncoder(order, QStringEncoder::Flag::WriteBom).encode(text);
+        };
+        QCOMPARE(readAll(bytesOf(line)), QByteArray("\xC3\xA9\xF0\x9F\x98\x80=1"));
+        QVERIFY(readAll(bytesOf(QString(line).remove(10, 1))).contains("not valid UTF-16"));
     }
 }
 
