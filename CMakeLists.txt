@@ -38,6 +38,7 @@ set(CMAKE_AUTOGEN_ORIGIN_DEPENDS OFF) # A library compiles without waiting for t
 
 add_subdirectory(shared)
 add_subdirectory(daemon)
+add_subdirectory(clients/cli)
 if(DYNAKV_BUILD_ADMIN)
     add_subdirectory(admin-gui)
 endif()

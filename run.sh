@@ -246,8 +246,8 @@ show_seed_commands() {
     echo "  (not executed, so the desktop application has a key to show)"
     echo
     echo "The same with the command line of DynaKV:"
-    echo "\$ export PATH=$build/daemon:$build/daemon/cli:\$PATH"
-    PATH=$build/daemon/cli:$PATH
+    echo "\$ export PATH=$build/daemon:$build/clients/cli:\$PATH"
+    PATH=$build/clients/cli:$PATH
     show_command dynakv put greeting hello
     show_command dynakv get greeting
     echo "\$ dynakv --help"
@@ -296,7 +296,7 @@ trap 'stop_all $?' EXIT
 start_nodes
 wait_until_ready
 echo
-"$build/daemon/cli/dynakv" status --node "$(address_of 1)"
+"$build/clients/cli/dynakv" status --node "$(address_of 1)"
 echo
 show_seed_commands
 echo

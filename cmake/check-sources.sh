@@ -99,11 +99,11 @@ rule "connect() uses member pointers, because the compiler checks them" \
     "$(search '\b(SIGNAL|SLOT)\(' "${sources[@]}")"
 rule "a node uses the disk only through base::FileSystem, which the crash tests control" \
     "$(search_outside '\b(QSaveFile|QLockFile|QFile|QTemporaryFile)\b' \
-        '^(daemon/(app|cli)/|shared/(base/qt_file_system|console|security|transfer))' \
+        '^(daemon/app/|shared/(base/qt_file_system|console|security|transfer))' \
         'daemon/*.h' 'daemon/*.cpp' 'shared/*.h' 'shared/*.cpp' | grep -v '^shared/base/platform')"
-rule "core, store and storage have no QObject, socket, timer or thread class" \
+rule "core, table and storage have no QObject, socket, timer or thread class" \
     "$(search '#include <(QObject|QTimer|QThread|QTcpSocket|QTcpServer|QNetwork.*|QCoreApplication)>' \
-        'daemon/core/*' 'daemon/store/*' |
+        'daemon/core/*' 'daemon/table/*' |
         cat - <(search_outside '#include <(QObject|QTimer|QTcpSocket|QTcpServer|QNetwork.*)>' \
             '^daemon/storage/storage_worker\.' 'daemon/storage/*'))"
 rule "core reads no clock and no random source: callers pass them as arguments" \
@@ -116,7 +116,7 @@ rule "the desktop application and the shared libraries do not include the daemon
 rule "the daemon and the shared libraries do not include the desktop application" \
     "$(search '#include "admin-gui/' 'daemon/*.h' 'daemon/*.cpp' 'shared/*.h' 'shared/*.cpp')"
 rule "project headers are included from the root" \
-    "$(search_outside '#include "' '#include "((shared|daemon|admin-gui|tests)/|[a-z0-9_]+\.moc")' \
+    "$(search_outside '#include "' '#include "((shared|daemon|clients/cli|admin-gui|tests)/|[a-z0-9_]+\.moc")' \
         "${sources[@]}")"
 rule "no QtConcurrent and no QFuture: the thread sanitizer cannot see through them" \
     "$(search '#include <Q(tConcurrent|Future|Promise)' "${sources[@]}")"
@@ -124,10 +124,10 @@ rule "the HTTP server does not include the rest of the daemon" \
     "$(search_outside '#include "daemon/' '"daemon/http/' 'daemon/http/*')"
 rule "only one file of the daemon uses QtHttpServer" \
     "$(search_outside '#include <QHttpServer' '^daemon/http/qt_router.cpp' 'daemon/*')"
-rule "the command line does not include the rest of the daemon" \
-    "$(search_outside '#include "daemon/' '"daemon/cli/' 'daemon/cli/*')"
+rule "the command line does not include the daemon" \
+    "$(search '#include "daemon/' 'clients/cli/*')"
 rule "no nested event loop in a node" \
-    "$(search_outside '(#include <QEventLoop>|processEvents\(|waitFor(ReadyRead|BytesWritten|Connected)\()' '^daemon/cli/' \
+    "$(search '(#include <QEventLoop>|processEvents\(|waitFor(ReadyRead|BytesWritten|Connected)\()' \
         'daemon/*.h' 'daemon/*.cpp')"
 rule "no meaningless names: Manager, Helper, Util" \
     "$(search_outside '\b(class|struct|namespace) +[A-Za-z_]*(Manager|Helper|Util)s?\b' \

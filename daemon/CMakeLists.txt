@@ -1,12 +1,11 @@
 add_subdirectory(core)
 add_subdirectory(updates)
-add_subdirectory(store)
+add_subdirectory(table)
 add_subdirectory(storage)
 add_subdirectory(cluster)
 add_subdirectory(http)
 add_subdirectory(rest)
 add_subdirectory(app)
-add_subdirectory(cli)
 
 qt_add_executable(dynakvd main.cpp)
 target_link_libraries(dynakvd PRIVATE dynakv_options dynakv_app)

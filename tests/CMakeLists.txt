@@ -17,7 +17,7 @@ endif()
 # that no processor waits for one of them at the end of the build.
 foreach(folder IN ITEMS
         support integration gui sim
-        daemon/rest daemon/core daemon/cluster daemon/storage daemon/store daemon/http daemon/app daemon/cli
+        daemon/rest daemon/core daemon/cluster daemon/storage daemon/table daemon/http daemon/app clients/cli
         daemon/updates shared/client shared/transfer shared/console shared/base shared/security shared/text
         contract bench)
     if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/app/daemon_app.h"
 
-#include "daemon/core/membership/single_node.h"
 #include "daemon/app/addresses.h"
 #include "daemon/app/file_commands.h"
 #include "daemon/app/logging.h"
@@ -9,10 +8,11 @@
 #include "daemon/app/service.h"
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/persisted_state_codec.h"
-#include "daemon/store/change_ring.h"
+#include "daemon/core/membership/single_node.h"
+#include "daemon/table/change_ring.h"
 #include "daemon/updates/functions.h"
-#include "shared/base/monotonic_clock.h"
 #include "shared/base/api/amount_text.h"
+#include "shared/base/monotonic_clock.h"
 #include "shared/base/task_thread.h"
 
 #include <QCoreApplication>
@@ -346,7 +346,7 @@ std::optional<StartFailure> DaemonApp::startApi()
 void DaemonApp::logStart() const
 {
     const bool isMemory = m_options.durability == core::Durability::Memory;
-    const store::TableStats stats = m_table.stats();
+    const table::TableStats stats = m_table.stats();
     const QByteArray file =
         isMemory ? "no data file"
                  : QDir(m_options.dataDir).absoluteFilePath(QStringLiteral("storage.db")).toUtf8() +

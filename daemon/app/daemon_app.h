@@ -6,7 +6,7 @@
 #include "daemon/cluster/node_service.h"
 #include "daemon/rest/rest_server.h"
 #include "daemon/storage/storage_worker.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 #include "shared/console/stop_signals.h"
 #include "shared/security/cluster_secret.h"
 
@@ -68,7 +68,7 @@ private:
     qint64 m_measuredMs = 0;            ///< Time of that call, by the monotonic clock.
     base::Endpoint m_listen;            ///< The host is an IP address.
     console::StopSignals m_signals;
-    store::Table m_table;
+    table::Table m_table;
     storage::OpenReport m_report;
     core::PersistedState m_state;
     qint64 m_memoryBytesMax = 0; ///< 0: no limit.

@@ -4,7 +4,7 @@
 #include "daemon/app/usage.h"
 #include "daemon/cluster/persisted_state_codec.h"
 #include "daemon/core/placement/placement.h"
-#include "daemon/storage/rescue.h"
+#include "daemon/storage/recovery/rescue.h"
 #include "daemon/storage/storage_worker.h"
 #include "shared/base/api/amount_text.h"
 #include "shared/console/exit_code.h"

@@ -3,7 +3,7 @@
 
 #include "daemon/app/usage.h"
 #include "daemon/cluster/persisted_state_codec.h"
-#include "daemon/storage/merged_files.h"
+#include "daemon/storage/recovery/merged_files.h"
 #include "shared/base/api/amount_text.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/console/exit_code.h"

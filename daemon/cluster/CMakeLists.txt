@@ -22,7 +22,7 @@ dynakv_library(dynakv_cluster
         socket_options.h socket_options.cpp
         transport.h transport.cpp
         write_window.h write_window.cpp
-    LINK dynakv_core dynakv_net dynakv_store dynakv_storage Qt6::Core Qt6::Network OpenSSL::SSL)
+    LINK dynakv_core dynakv_net dynakv_table dynakv_storage Qt6::Core Qt6::Network OpenSSL::SSL)
 if(WIN32)
     target_link_libraries(dynakv_cluster PRIVATE ws2_32)
 endif()

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/change_follower.h"
 
-#include "daemon/store/table.h"
-#include "daemon/store/watch_demand.h"
+#include "daemon/table/table.h"
+#include "daemon/table/watch_demand.h"
 
 #include <algorithm>
 #include <utility>
@@ -17,7 +17,7 @@ void ChangeFollower::setView(const core::ClusterView &view)
     if (!hasCaughtUp(view.readiness))
         m_caughtUpNs.reset();
     else if (!m_caughtUpNs)
-        m_caughtUpNs = store::steadyNs();
+        m_caughtUpNs = table::steadyNs();
     m_members.clear();
     for (const core::MemberView &member : view.members) {
         if (!view.placement.groups.isEmpty() && !member.isSelf &&
@@ -31,7 +31,7 @@ void ChangeFollower::setView(const core::ClusterView &view)
 void ChangeFollower::setGroups(const core::Groups &groups)
 {
     cover();
-    const qint64 sinceNs = m_groups.isEmpty() ? 0 : store::steadyNs();
+    const qint64 sinceNs = m_groups.isEmpty() ? 0 : table::steadyNs();
     m_groups = groups;
     core::PartitionSet unreported;
     for (std::size_t i = 0; i < m_holders.size(); ++i) {
@@ -50,7 +50,7 @@ void ChangeFollower::setGroups(const core::Groups &groups)
 void ChangeFollower::tick()
 {
     constexpr qint64 kRepeatNs = 5'000'000'000; // A full send queue drops messages.
-    const qint64 nowNs = store::steadyNs();
+    const qint64 nowNs = table::steadyNs();
     if (m_groups.isEmpty() && m_caughtUpNs)
         m_table.watchDemand().setComplete(nowNs);
     const auto period = m_table.watchDemand().period(nowNs);
@@ -67,7 +67,7 @@ void ChangeFollower::tick()
     if (const core::PartitionSet lost = cover(); lost.any()) {
         addGap();
         for (std::size_t i = 0; i < lost.size(); ++i)
-            m_coveredNs[i] = lost[i] ? store::steadyNs() : m_coveredNs[i];
+            m_coveredNs[i] = lost[i] ? table::steadyNs() : m_coveredNs[i];
     }
     for (auto &[member, stream] : m_streams) {
         if (!m_members.contains(member) || stream.link != m_linkTo(member))
@@ -103,7 +103,7 @@ void ChangeFollower::ask(core::NodeId member, Stream &stream, bool mayWait)
             m_groups.at(static_cast<qsizetype>(i)).roleOf(m_self) != core::Role::Reader;
     }
     stream.request.mayWait = mayWait;
-    stream.askedNs = stream.sentNs = store::steadyNs();
+    stream.askedNs = stream.sentNs = table::steadyNs();
     m_send(link, stream.request);
 }
 
@@ -123,7 +123,7 @@ void ChangeFollower::interrupt(Stream &stream)
 
 void ChangeFollower::addGap()
 {
-    m_table.addChanges({{.kind = store::ChangeKind::Gap, .isForeign = true}});
+    m_table.addChanges({{.kind = table::ChangeKind::Gap, .isForeign = true}});
 }
 
 void ChangeFollower::receive(core::NodeId member, const core::ChangesReply &reply)
@@ -135,14 +135,14 @@ void ChangeFollower::receive(core::NodeId member, const core::ChangesReply &repl
     core::ChangesRequest &request = stream.request;
     if (request.run == 0 && request.sinceNs == 0) {
         // The result is a little too early: by the way of the reply, and for clocks that drift.
-        const qint64 agoNs = store::steadyNs() - stream.untilNs;
+        const qint64 agoNs = table::steadyNs() - stream.untilNs;
         request.sinceNs =
             std::max<qint64>(1, std::max<qint64>(reply.nowNs, 0) - agoNs - agoNs / 1000);
         return ask(member, stream, false);
     }
-    std::vector<store::KeyChange> changes;
+    std::vector<table::KeyChange> changes;
     for (const core::ChangedKey &each : reply.changes) {
-        const store::KeyChange change{static_cast<store::ChangeKind>(each.kind),
+        const table::KeyChange change{static_cast<table::ChangeKind>(each.kind),
                                       each.version,
                                       each.valueBytes,
                                       each.key,
@@ -159,7 +159,7 @@ void ChangeFollower::receive(core::NodeId member, const core::ChangesReply &repl
     if (reply.isLost) {
         interrupt(stream);
         cover();
-        stream.fromNs = stream.untilNs = store::steadyNs();
+        stream.fromNs = stream.untilNs = table::steadyNs();
         return askAll();
     }
     if (!reply.hasMore) {
@@ -172,7 +172,7 @@ void ChangeFollower::receive(core::NodeId member, const core::ChangesReply &repl
 /// Returns false for a change that another member has reported, or has replaced by a later one.
 /// A late report counts again if a client has listed in between: the late member may have answered
 /// the list without the change, and the watch of the client begins after the first report.
-bool ChangeFollower::isNew(const store::KeyChange &change, quint64 stream)
+bool ChangeFollower::isNew(const table::KeyChange &change, quint64 stream)
 {
     // A voter reports its own changes, and those are not in m_added.
     const qsizetype partition = core::slotOf(change.key).partition;
@@ -183,14 +183,14 @@ bool ChangeFollower::isNew(const store::KeyChange &change, quint64 stream)
     constexpr std::size_t kAddedMax = 65'536;
     if (m_added.size() == kAddedMax) {
         m_addedBefore = std::exchange(m_added, {});
-        m_forgottenNs = std::exchange(m_addedFromNs, store::steadyNs());
+        m_forgottenNs = std::exchange(m_addedFromNs, table::steadyNs());
     }
     const quint64 hash = core::hashBytes(change.key, m_seed);
     const auto [at, isFirst] = m_added.try_emplace(hash);
     Added &last = at->second;
     if (isFirst && m_addedBefore.contains(hash))
         last = m_addedBefore.at(hash);
-    const bool isExpiry = change.kind == store::ChangeKind::Expire;
+    const bool isExpiry = change.kind == table::ChangeKind::Expire;
     // A version comes again when it expires, when that is taken back, and when it is taken over.
     const bool isSame = change.version == last.version;
     const bool takesBack = isSame && last.isExpiry && change.clock() == last.clock;
@@ -201,13 +201,13 @@ bool ChangeFollower::isNew(const store::KeyChange &change, quint64 stream)
                                last.atNs < m_table.watchDemand().listedNs();
     if (stream != last.stream && change.version <= last.version && !isLater && !mayBeUnlisted)
         return false;
-    last = {change.version, change.clock(), stream, isExpiry, store::steadyNs()};
+    last = {change.version, change.clock(), stream, isExpiry, table::steadyNs()};
     return true;
 }
 
 core::PartitionSet ChangeFollower::cover()
 {
-    const qint64 nowNs = store::steadyNs();
+    const qint64 nowNs = table::steadyNs();
     core::PartitionSet lost;
     for (std::size_t i = 0; i < m_holders.size(); ++i) {
         bool isReached = false;

@@ -10,7 +10,7 @@
 #include <map>
 #include <unordered_map>
 
-namespace dynakv::store {
+namespace dynakv::table {
 class Table;
 }
 
@@ -21,14 +21,14 @@ namespace dynakv::cluster {
 /// give a partition away, without a hand-over. If no member has all changes of a partition any
 /// more, it adds a ChangeKind::Gap. See docs/decisions/0010-watching.md.
 ///
-/// Times are those of store::steadyNs(). Thread: the node thread.
+/// Times are those of table::steadyNs(). Thread: the node thread.
 class ChangeFollower
 {
 public:
     /// Returns the link to a member, or 0.
     using LinkTo = std::function<core::LinkId(core::NodeId)>;
 
-    ChangeFollower(store::Table &table, LinkTo linkTo, SendMessage send)
+    ChangeFollower(table::Table &table, LinkTo linkTo, SendMessage send)
         : m_table(table)
         , m_linkTo(std::move(linkTo))
         , m_send(std::move(send))
@@ -69,11 +69,11 @@ private:
     void askAll();
     void interrupt(Stream &stream);
     void addGap();
-    bool isNew(const store::KeyChange &change, quint64 stream);
+    bool isNew(const table::KeyChange &change, quint64 stream);
     /// Moves m_coveredNs forward. Returns the partitions for which that is not possible any more.
     core::PartitionSet cover();
 
-    store::Table &m_table;
+    table::Table &m_table;
     LinkTo m_linkTo;
     SendMessage m_send;
 
@@ -86,7 +86,7 @@ private:
     std::array<std::map<core::NodeId, qint64>, core::kPartitionCount> m_holders = {};
 
     bool m_isActive = false;
-    qint64 m_sinceNs = 0; ///< See store::WatchDemand::Period.
+    qint64 m_sinceNs = 0; ///< See table::WatchDemand::Period.
     quint64 m_ids = 0;
     std::map<core::NodeId, Stream> m_streams = {};
     /// For each partition: up to when the ring has its changes without a gap.

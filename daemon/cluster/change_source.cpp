@@ -10,14 +10,14 @@ void ChangeSource::setReadiness(core::Readiness readiness)
     if (!hasCaughtUp(readiness)) {
         m_caughtUpNs.reset();
     } else if (!m_caughtUpNs) {
-        m_caughtUpNs = store::steadyNs();
+        m_caughtUpNs = table::steadyNs();
         m_run = QRandomGenerator::system()->generate64() | 1;
     }
 }
 
 void ChangeSource::receive(core::LinkId link, const core::ChangesRequest &request)
 {
-    Waiting &waiting = m_waiting[link] = {request, store::steadyNs()};
+    Waiting &waiting = m_waiting[link] = {request, table::steadyNs()};
     if (!request.mayWait && answer(link, waiting))
         m_waiting.erase(link);
 }
@@ -33,7 +33,7 @@ bool ChangeSource::answer(core::LinkId link, Waiting &waiting)
 {
     constexpr qint64 kIdleNs = 1'000'000'000;
     constexpr qint64 kForgetNs = 10'000'000'000; // A follower asks again before that.
-    const qint64 nowNs = store::steadyNs();
+    const qint64 nowNs = table::steadyNs();
     if (!m_caughtUpNs)
         return nowNs - waiting.sinceNs > kForgetNs;
     core::ChangesRequest &request = waiting.request;
@@ -56,7 +56,7 @@ void ChangeSource::read(core::ChangesRequest &request, core::ChangesReply &reply
         request.seq = m_changes.placeAt(request.sinceNs);
     }
     qsizetype bytes = 0;
-    const auto add = [&](quint64, const store::KeyChange &change) {
+    const auto add = [&](quint64, const table::KeyChange &change) {
         if (change.isForeign || !request.partitions[core::slotOf(change.key).partition])
             return true;
         reply.changes.push_back({change.key.toByteArray(), change.version,
@@ -65,11 +65,11 @@ void ChangeSource::read(core::ChangesRequest &request, core::ChangesReply &reply
         bytes += change.key.size();
         return std::ssize(reply.changes) < core::kChangesMax && bytes < core::kPushBytesTarget;
     };
-    store::ChangeCursor cursor{request.seq};
+    table::ChangeCursor cursor{request.seq};
     const auto read =
-        request.run == m_run ? m_changes.read(cursor, kVisitsMax, add) : store::ChangeRead::Lost;
-    reply.isLost = read == store::ChangeRead::Lost;
-    reply.hasMore = read == store::ChangeRead::More;
+        request.run == m_run ? m_changes.read(cursor, kVisitsMax, add) : table::ChangeRead::Lost;
+    reply.isLost = read == table::ChangeRead::Lost;
+    reply.hasMore = read == table::ChangeRead::More;
     reply.seq = request.seq = reply.isLost ? m_changes.lastSeq() : cursor.seq;
 }
 

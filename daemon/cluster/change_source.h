@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/event.h"
-#include "daemon/store/change_ring.h"
+#include "daemon/table/change_ring.h"
 
 #include <functional>
 #include <map>
@@ -28,7 +28,7 @@ public:
     /// Interval of answerWaiting(). Under load, it decides how many changes a reply has.
     static constexpr int kAnswerMs = 10;
 
-    ChangeSource(const store::ChangeRing &changes, SendMessage send)
+    ChangeSource(const table::ChangeRing &changes, SendMessage send)
         : m_changes(changes)
         , m_send(std::move(send))
     {
@@ -49,7 +49,7 @@ private:
     bool answer(core::LinkId link, Waiting &waiting);
     void read(core::ChangesRequest &request, core::ChangesReply &reply) const;
 
-    const store::ChangeRing &m_changes;
+    const table::ChangeRing &m_changes;
     SendMessage m_send;
     std::optional<qint64> m_caughtUpNs = {};
     quint64 m_run = 0; ///< See core::ChangesReply.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/listing_worker.h"
 
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 
 namespace dynakv::cluster {
 namespace {
@@ -17,7 +17,7 @@ void truncate(core::Listing &listing, std::size_t index, core::Order order)
     listing.hasMore = true;
 }
 
-void addValues(core::ListedPage &page, const core::ListRequest &request, const store::Table &table)
+void addValues(core::ListedPage &page, const core::ListRequest &request, const table::Table &table)
 {
     const core::ListQuery &query = request.query;
     core::Listing &listing = page.listing;
@@ -35,7 +35,7 @@ void addValues(core::ListedPage &page, const core::ListRequest &request, const s
 
 } // namespace
 
-core::ListReply listFor(const core::ListRequest &request, const store::Table &table)
+core::ListReply listFor(const core::ListRequest &request, const table::Table &table)
 {
     core::ListReply reply{request.id, true};
     // Read the sequence number before the clock and the table. So every change that the listing may

@@ -6,7 +6,7 @@
 
 #include <functional>
 
-namespace dynakv::store {
+namespace dynakv::table {
 class Table;
 }
 
@@ -25,7 +25,7 @@ public:
     static constexpr std::size_t kWaitingMax = 512;
 
     /// \a table must outlive the worker.
-    explicit ListingWorker(const store::Table &table)
+    explicit ListingWorker(const table::Table &table)
         : m_table(table)
     {
     }
@@ -36,12 +36,12 @@ public:
     bool list(core::ListRequest request, Completion done);
 
 private:
-    const store::Table &m_table;
+    const table::Table &m_table;
     base::TaskThread m_thread;
 };
 
 /// Returns the page that \a request asks for. A page with values is limited to
 /// ListRequest::pageBytesMax, but always has room for one row.
-core::ListReply listFor(const core::ListRequest &request, const store::Table &table);
+core::ListReply listFor(const core::ListRequest &request, const table::Table &table);
 
 } // namespace dynakv::cluster

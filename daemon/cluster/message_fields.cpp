@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/message_fields.h"
 
-#include "daemon/storage/record_codec.h"
-#include "daemon/store/change_ring.h"
+#include "daemon/storage/format/record_codec.h"
+#include "daemon/table/change_ring.h"
 #include "shared/base/limits.h"
 
 #include <QtEndian>
@@ -433,7 +433,7 @@ Fault take(Input &in, std::vector<core::ChangedKey> &rows)
             takeRows(in, rows, core::kChangesMax, "too many changes", "a change is cut short"))
         return fault;
     const auto isKnown = [](const core::ChangedKey &row) {
-        return row.kind <= static_cast<quint8>(store::ChangeKind::Expire);
+        return row.kind <= static_cast<quint8>(table::ChangeKind::Expire);
     };
     return std::ranges::all_of(rows, isKnown) ? nullptr : "a change has an unknown kind";
 }

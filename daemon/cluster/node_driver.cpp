@@ -5,7 +5,7 @@
 #include "daemon/cluster/persisted_state_codec.h"
 #include "daemon/core/replication/acceptor.h"
 #include "daemon/storage/storage_worker.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 
 #include <QLoggingCategory>
 
@@ -45,7 +45,7 @@ std::size_t sizeOf(const Request &request)
 
 } // namespace
 
-NodeDriver::NodeDriver(NodeServiceConfig config, store::Table &table,
+NodeDriver::NodeDriver(NodeServiceConfig config, table::Table &table,
                        storage::StorageWorker &storage, base::Mailbox &inbox, WriteWindow &window,
                        Publish publish)
     : m_table(table)

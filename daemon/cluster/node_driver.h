@@ -36,7 +36,7 @@ public:
     using Publish = std::function<void(core::ClusterView)>;
 
     /// The identity and the generation in \a config must be saved already.
-    NodeDriver(NodeServiceConfig config, store::Table &table, storage::StorageWorker &storage,
+    NodeDriver(NodeServiceConfig config, table::Table &table, storage::StorageWorker &storage,
                base::Mailbox &inbox, WriteWindow &window, Publish publish);
 
     /// Listens on the cluster address, starts core and applies its first effects.
@@ -88,7 +88,7 @@ private:
     void continueStop();
 
     base::LoopWakes m_wakes; ///< Must be the first member, to collect the wakes of all others.
-    store::Table &m_table;
+    table::Table &m_table;
     storage::StorageWorker &m_storage;
     base::Mailbox &m_inbox;
     WriteWindow &m_window; ///< Gets the ticks.

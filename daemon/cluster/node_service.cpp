@@ -6,7 +6,7 @@
 #include "daemon/cluster/node_driver.h"
 #include "daemon/cluster/persisted_state_codec.h"
 #include "daemon/storage/storage_worker.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 
 #include <QRandomGenerator>
 
@@ -59,7 +59,7 @@ quint64 randomId()
     return id;
 }
 
-NodeService::NodeService(NodeServiceConfig config, store::Table &table,
+NodeService::NodeService(NodeServiceConfig config, table::Table &table,
                          storage::StorageWorker &storage)
     : m_config(std::move(config))
     , m_table(table)

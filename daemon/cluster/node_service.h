@@ -14,7 +14,7 @@
 #include <memory>
 #include <mutex>
 
-namespace dynakv::store {
+namespace dynakv::table {
 class Table;
 }
 namespace dynakv::storage {
@@ -51,7 +51,7 @@ class NodeService final : public core::Coordinator
 {
 public:
     /// \a table and \a storage must outlive the service.
-    NodeService(NodeServiceConfig config, store::Table &table, storage::StorageWorker &storage);
+    NodeService(NodeServiceConfig config, table::Table &table, storage::StorageWorker &storage);
     ~NodeService() override;
 
     /// Starts the thread and listens. Fails with Busy or Denied if the port cannot be used.
@@ -85,7 +85,7 @@ private:
     void submitNextPart(const std::shared_ptr<GroupInParts> &parts, qint64 beganMs);
 
     NodeServiceConfig m_config;
-    store::Table &m_table;
+    table::Table &m_table;
     storage::StorageWorker &m_storage;
     QThread m_thread;
     base::Mailbox m_inbox;

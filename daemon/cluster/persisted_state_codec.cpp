@@ -64,7 +64,7 @@ base::Result<core::PersistedState> decodeState(QByteArrayView bytes)
     return state;
 }
 
-void followStoredState(const storage::Metas &metas, store::Table &table)
+void followStoredState(const storage::Metas &metas, table::Table &table)
 {
     constexpr int kSliceRecords = 10'000;
     const auto stored = metas.find(kStateMetaName.toByteArray());

@@ -3,7 +3,7 @@
 
 #include "daemon/core/membership/member.h"
 #include "daemon/storage/commit.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 #include "shared/base/result.h"
 
 #include <QByteArray>
@@ -21,6 +21,6 @@ base::Result<core::PersistedState> decodeState(QByteArrayView bytes);
 
 /// A storage::FollowMetas. Sets the key of the hash tree early, so that the tree is built only
 /// once. Repeats the stored purges, and closes the holes in memory. Ignores a damaged state.
-void followStoredState(const storage::Metas &metas, store::Table &table);
+void followStoredState(const storage::Metas &metas, table::Table &table);
 
 } // namespace dynakv::cluster

@@ -356,7 +356,7 @@ struct ChangesRequest
     bool mayWait = false; ///< The receiver may wait for a change before it answers.
     bool operator==(const ChangesRequest &) const = default;
 };
-/// See store::KeyChange.
+/// See table::KeyChange.
 struct ChangedKey
 {
     QByteArray key = {};

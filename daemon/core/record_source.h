@@ -53,7 +53,7 @@ struct SliceBounds
     qsizetype bytes = 0; ///< Keys and values. The last record may exceed it.
 };
 
-/// The table as core sees it. Implemented by store::Table and by tests. It contains tombstones and
+/// The table as core sees it. Implemented by table::Table and by tests. It contains tombstones and
 /// expired records too; Record::isLive() tells them apart.
 class RecordSource
 {

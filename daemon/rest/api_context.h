@@ -2,8 +2,8 @@
 #pragma once
 
 #include "daemon/core/coordinator.h"
-#include "daemon/rest/http_metrics.h"
 #include "daemon/rest/http_names.h"
+#include "daemon/rest/metrics/http_metrics.h"
 #include "daemon/rest/process_hooks.h"
 #include "shared/base/limits.h"
 
@@ -15,7 +15,7 @@
 #include <variant>
 #include <vector>
 
-namespace dynakv::store {
+namespace dynakv::table {
 class Table;
 }
 
@@ -45,7 +45,7 @@ struct ApiSettings
 /// use them.
 struct ApiContext
 {
-    const store::Table &table;
+    const table::Table &table;
     core::Coordinator &coordinator;
     storage::FileKeeper &file;
     PrefixDeletions &deletions;

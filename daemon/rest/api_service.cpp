@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/api_service.h"
 
-#include "daemon/rest/backup_stream.h"
 #include "daemon/rest/http_names.h"
+#include "daemon/rest/operations/backup_stream.h"
 #include "daemon/rest/router.h"
 #include "daemon/storage/file_keeper.h"
 #include "shared/base/request_scope.h"

@@ -3,8 +3,8 @@
 
 #include "daemon/http/server.h"
 #include "daemon/rest/api_context.h"
-#include "daemon/rest/request_log.h"
-#include "daemon/rest/watch_hub.h"
+#include "daemon/rest/metrics/request_log.h"
+#include "daemon/rest/watch/watch_hub.h"
 #include "shared/base/task_thread.h"
 
 #include <QByteArrayList>

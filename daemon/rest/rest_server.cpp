@@ -3,7 +3,7 @@
 
 #include "daemon/rest/api_service.h"
 #include "daemon/rest/request_options.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 #include "shared/base/monotonic_clock.h"
 
 #include <QDateTime>
@@ -90,7 +90,7 @@ ApiSettings settingsOf(const RestServerConfig &config)
 
 } // namespace
 
-RestServer::RestServer(const RestServerConfig &config, const store::Table &table,
+RestServer::RestServer(const RestServerConfig &config, const table::Table &table,
                        core::Coordinator &coordinator, storage::FileKeeper &file)
     : m_listen(config.listen)
     , m_deletions(table, coordinator, clockOf(coordinator))

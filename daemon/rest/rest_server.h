@@ -4,7 +4,7 @@
 #include "daemon/core/coordinator.h"
 #include "daemon/http/server.h"
 #include "daemon/rest/api_context.h"
-#include "daemon/rest/prefix_deletions.h"
+#include "daemon/rest/keys/prefix_deletions.h"
 #include "shared/base/endpoint.h"
 #include "shared/base/result.h"
 #include "shared/security/cluster_secret.h"
@@ -40,7 +40,7 @@ class RestServer
 {
 public:
     /// The references must outlive the server.
-    RestServer(const RestServerConfig &config, const store::Table &table,
+    RestServer(const RestServerConfig &config, const table::Table &table,
                core::Coordinator &coordinator, storage::FileKeeper &file);
     ~RestServer();
     Q_DISABLE_COPY_MOVE(RestServer)

@@ -1,26 +1,26 @@
 # storage.db: the record codec for file, wire and backup, the file, and the thread that writes it.
 dynakv_library(dynakv_storage
     SOURCES
-        base_index.h base_index.cpp
-        base_loader.h base_loader.cpp
-        byte_io.h
         commit.h
-        crc32c.h crc32c.cpp
         data_paths.h
         disk_reserve.h disk_reserve.cpp
         file_keeper.h
-        file_walk.h file_walk.cpp
-        frame_codec.h frame_codec.cpp
-        frame_reader.h frame_reader.cpp
-        memory_backup.h memory_backup.cpp
-        merged_files.h merged_files.cpp
-        record_codec.h record_codec.cpp
-        recovery.h recovery.cpp
-        rescue.h rescue.cpp
-        rewrite_pacer.h rewrite_pacer.cpp
-        snapshot_writer.h snapshot_writer.cpp
         storage_engine.h storage_engine.cpp
-        storage_jobs.h storage_jobs.cpp
         storage_worker.h storage_worker.cpp
-        superblock.h superblock.cpp
-    LINK dynakv_store dynakv_core dynakv_base Qt6::Core Threads::Threads)
+        compaction/memory_backup.h compaction/memory_backup.cpp
+        compaction/rewrite_pacer.h compaction/rewrite_pacer.cpp
+        compaction/snapshot_writer.h compaction/snapshot_writer.cpp
+        compaction/storage_jobs.h compaction/storage_jobs.cpp
+        format/base_index.h format/base_index.cpp
+        format/byte_io.h
+        format/crc32c.h format/crc32c.cpp
+        format/frame_codec.h format/frame_codec.cpp
+        format/frame_reader.h format/frame_reader.cpp
+        format/record_codec.h format/record_codec.cpp
+        format/superblock.h format/superblock.cpp
+        recovery/base_loader.h recovery/base_loader.cpp
+        recovery/file_walk.h recovery/file_walk.cpp
+        recovery/merged_files.h recovery/merged_files.cpp
+        recovery/recovery.h recovery/recovery.cpp
+        recovery/rescue.h recovery/rescue.cpp
+    LINK dynakv_table dynakv_core dynakv_base Qt6::Core Threads::Threads)

@@ -140,7 +140,7 @@ qint64 DiskReserve::roomBytes() const
 
 qint64 DiskReserve::liveBytes() const
 {
-    const store::TableStats stats = m_table.stats();
+    const table::TableStats stats = m_table.stats();
     return stats.bytes + stats.records * kRecordOverheadBytes;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 #include "shared/base/file_system.h"
 
 #include <atomic>
@@ -17,7 +17,7 @@ namespace dynakv::storage {
 class DiskReserve
 {
 public:
-    DiskReserve(base::FileSystem &files, const store::Table &table)
+    DiskReserve(base::FileSystem &files, const table::Table &table)
         : m_files(files)
         , m_table(table)
     {
@@ -72,7 +72,7 @@ private:
     [[nodiscard]] base::Result<void> check(int copies) const;
 
     base::FileSystem &m_files;
-    const store::Table &m_table;
+    const table::Table &m_table;
     QString m_directory;
     base::DiskSpace m_space = {}; ///< As last measured; `total` is 0 if it is not known.
     std::atomic<qint64> m_copiedBytes = -1;

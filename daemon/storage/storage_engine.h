@@ -2,10 +2,10 @@
 #pragma once
 
 #include "daemon/storage/commit.h"
+#include "daemon/storage/compaction/memory_backup.h"
+#include "daemon/storage/compaction/snapshot_writer.h"
 #include "daemon/storage/file_keeper.h"
-#include "daemon/storage/memory_backup.h"
-#include "daemon/storage/recovery.h"
-#include "daemon/storage/snapshot_writer.h"
+#include "daemon/storage/recovery/recovery.h"
 
 #include <atomic>
 #include <memory>
@@ -40,7 +40,7 @@ public:
     };
     using Done = std::function<void(std::size_t request, CommitResult result)>;
 
-    StorageEngine(base::FileSystem &files, store::Table &table, Options options)
+    StorageEngine(base::FileSystem &files, table::Table &table, Options options)
         : m_files(files)
         , m_table(table)
         , m_options(std::move(options))
@@ -129,7 +129,7 @@ private:
     void close();
 
     base::FileSystem &m_files;
-    store::Table &m_table;
+    table::Table &m_table;
     Options m_options;
     DataPaths m_paths{QString()};
     std::unique_ptr<base::FileLock> m_lock;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/storage/storage_worker.h"
 
-#include "daemon/storage/frame_codec.h"
+#include "daemon/storage/compaction/storage_jobs.h"
+#include "daemon/storage/format/frame_codec.h"
 #include "daemon/storage/storage_engine.h"
-#include "daemon/storage/storage_jobs.h"
 #include "shared/base/mailbox.h"
 #include "shared/base/start_thread.h"
 
@@ -33,7 +33,7 @@ constexpr auto kStatusInterval = std::chrono::milliseconds(100);
 /// The storage thread is woken when the turn of the posting thread ends, and earlier if this many
 /// jobs wait.
 constexpr std::size_t kJobsPerWake = 64;
-constexpr int kLoadThreadsMax = store::Table::kLoadGroups;
+constexpr int kLoadThreadsMax = table::Table::kLoadGroups;
 
 } // namespace
 
@@ -56,7 +56,7 @@ public:
     std::condition_variable changed;
 };
 
-StorageWorker::StorageWorker(base::FileSystem &files, store::Table &table,
+StorageWorker::StorageWorker(base::FileSystem &files, table::Table &table,
                              core::Durability durability, FollowMetas followMetas)
     : m_engine(std::make_unique<StorageEngine>(
           files, table,

@@ -4,8 +4,8 @@
 #include "daemon/storage/commit.h"
 #include "daemon/storage/disk_reserve.h"
 #include "daemon/storage/file_keeper.h"
-#include "daemon/storage/recovery.h"
-#include "daemon/store/table.h"
+#include "daemon/storage/recovery/recovery.h"
+#include "daemon/table/table.h"
 #include "shared/base/file_system.h"
 #include "shared/base/result.h"
 
@@ -38,7 +38,7 @@ public:
     using Completion = std::function<void(CommitResult)>;
 
     /// \a table must outlive the worker. After open() only the worker may change it.
-    StorageWorker(base::FileSystem &files, store::Table &table, core::Durability durability,
+    StorageWorker(base::FileSystem &files, table::Table &table, core::Durability durability,
                   FollowMetas followMetas = {});
     /// Completes all pending commits, then closes the file.
     ~StorageWorker();

@@ -13,7 +13,7 @@ version=$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$build/CMakeCache.txt")
 contents=/Library/DynaKV/DynaKV.app/Contents
 mkdir -p "$root$contents"/{MacOS,Resources} "$root"/{Library/LaunchDaemons,usr/local/bin}
 
-cp "$build"/{daemon/dynakvd,daemon/cli/dynakv,admin-gui/dynakv-admin} "$root$contents/MacOS/"
+cp "$build"/{daemon/dynakvd,clients/cli/dynakv,admin-gui/dynakv-admin} "$root$contents/MacOS/"
 cp LICENSE "$root$contents/Resources/"
 sed "s/@VERSION@/$version/" installer/macos/Info.plist.in >"$root$contents/Info.plist"
 for size in 16 32 128 256 512; do

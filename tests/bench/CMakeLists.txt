@@ -8,9 +8,9 @@ if(UNIX)
     target_link_libraries(bench_file PRIVATE dynakv_options dynakv_storage)
     set_target_properties(bench_file PROPERTIES EXCLUDE_FROM_ALL ON)
 
-    qt_add_executable(bench_store bench_store.cpp)
-    target_link_libraries(bench_store PRIVATE dynakv_options dynakv_store)
-    set_target_properties(bench_store PROPERTIES EXCLUDE_FROM_ALL ON)
+    qt_add_executable(bench_table bench_table.cpp)
+    target_link_libraries(bench_table PRIVATE dynakv_options dynakv_table)
+    set_target_properties(bench_table PROPERTIES EXCLUDE_FROM_ALL ON)
 
     qt_add_executable(bench_metrics bench_metrics.cpp)
     target_link_libraries(bench_metrics PRIVATE dynakv_options dynakv_rest)
@@ -39,7 +39,7 @@ if(UNIX)
     set_target_properties(bench_convergence PROPERTIES EXCLUDE_FROM_ALL ON)
 
     qt_add_executable(bench_purge bench_purge.cpp)
-    target_link_libraries(bench_purge PRIVATE dynakv_options dynakv_sim dynakv_store)
+    target_link_libraries(bench_purge PRIVATE dynakv_options dynakv_sim dynakv_table)
     set_target_properties(bench_purge PROPERTIES EXCLUDE_FROM_ALL ON)
 
     qt_add_executable(bench_answer bench_answer.cpp)

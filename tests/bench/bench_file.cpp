@@ -116,7 +116,7 @@ storage::StorageEngine::Options withThreads(int threads)
     storage::StorageEngine::Options options;
     options.durability = core::Durability::Os;
     options.recovery.threads = threads;
-    options.recovery.followMetas = [](const storage::Metas &, store::Table &table) {
+    options.recovery.followMetas = [](const storage::Metas &, table::Table &table) {
         table.setTreeKey(0x1234);
     };
     return options;
@@ -126,7 +126,7 @@ void fill(const QString &directory, quint64 keys)
 {
     constexpr quint64 kBatch = 4096;
     const double before = statusBytes("VmRSS");
-    store::Table table;
+    table::Table table;
     storage::StorageEngine engine(base::realFileSystem(), table, withThreads(1));
     if (const auto report = engine.open(directory, storage::newFileIdentity()); !report)
         fail(report.error());
@@ -147,7 +147,7 @@ void fill(const QString &directory, quint64 keys)
 void open(const QString &directory, int threads)
 {
     const double before = statusBytes("VmRSS");
-    store::Table table;
+    table::Table table;
     storage::StorageEngine engine(base::realFileSystem(), table, withThreads(threads));
     const auto start = Clock::now();
     const double cpu = cpuSeconds();
@@ -239,7 +239,7 @@ storage::StorageJob finished(const storage::StorageWorker &worker, quint64 id)
 
 void compact(const QString &directory, bool beside)
 {
-    store::Table table;
+    table::Table table;
     bench::TimedFiles files(base::realFileSystem(), QStringLiteral("/storage.db"));
     storage::StorageWorker worker(files, table, core::Durability::Sync);
     if (const auto report = worker.open(directory); !report)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/coordinator.h"
-#include "daemon/rest/request_log.h"
+#include "daemon/rest/metrics/request_log.h"
 #include "shared/base/request_scope.h"
 #include "shared/security/access_token.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 #include "tests/sim/sim_cluster.h"
 
 #include <QElapsedTimer>
@@ -81,7 +81,7 @@ void measureSlices(const char *what, const std::function<bool()> &slice)
 void measureTable()
 {
     constexpr int keys = 1'000'000;
-    store::Table table;
+    table::Table table;
     const qint64 emptyBytes = table.memoryBytes();
     core::Record record;
     record.kind = core::RecordKind::Tombstone;
@@ -98,7 +98,7 @@ void measureTable()
 void measureHoles()
 {
     constexpr int keys = 5'000'000;
-    store::Table table;
+    table::Table table;
     core::Record record{.version = {1, 1}, .value = QByteArray(100, 'v')};
     QElapsedTimer filling;
     filling.start();

@@ -3,7 +3,7 @@
 #include "daemon/core/repair/hinted_handoff.h"
 #include "daemon/core/repair/sync_responder.h"
 #include "daemon/core/repair/sync_session.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 #include "tests/sim/sim_cluster.h"
 
 #include <QElapsedTimer>
@@ -74,8 +74,8 @@ struct Turns
 
 struct Comparison
 {
-    store::Table &mine;
-    store::Table &theirs;
+    table::Table &mine;
+    table::Table &theirs;
     core::NodeContext node{{}, mine, core::StateSaver({})};
     std::set<core::Ticket> tickets = {};
     core::SyncSession session{node, 1, {}, tickets};
@@ -228,9 +228,9 @@ void measureReturn(bool hasHints)
                 static_cast<double>(cluster.bytesSent()) / 1024);
 }
 
-std::unique_ptr<store::Table> filled(int keys)
+std::unique_ptr<table::Table> filled(int keys)
 {
-    auto table = std::make_unique<store::Table>();
+    auto table = std::make_unique<table::Table>();
     table->setTreeKey(kCluster);
     for (int i = 0; i < keys; ++i)
         table->apply(recordAt(i, 1));
@@ -238,7 +238,7 @@ std::unique_ptr<store::Table> filled(int keys)
 }
 
 /// Measures how long one step would take if the table was not read in slices.
-void measureWithoutSlices(const store::Table &table)
+void measureWithoutSlices(const table::Table &table)
 {
     core::LeafSet one;
     one.set(77);
@@ -258,7 +258,7 @@ void measureWithoutSlices(const store::Table &table)
 void measureHints()
 {
     constexpr int kKeys = 100'000;
-    store::Table table;
+    table::Table table;
     std::vector<QByteArray> keys;
     for (int i = 0; i < kKeys; ++i) {
         table.apply(recordAt(i, 1));
@@ -332,11 +332,11 @@ int main(int argc, char **argv)
     const auto full = filled(keys);
     measureWithoutSlices(*full);
     {
-        store::Table empty;
+        table::Table empty;
         empty.setTreeKey(kCluster);
         Comparison{*full, empty}.run("the peer is empty");
     }
-    store::Table empty;
+    table::Table empty;
     empty.setTreeKey(kCluster);
     Comparison{empty, *full}.run("this node is empty");
     return 0;

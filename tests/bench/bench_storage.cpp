@@ -107,7 +107,7 @@ double commits(const QString &directory, int inFlight, double count)
 {
     const QString data = directory + QStringLiteral("/data");
     QDir(data).removeRecursively();
-    store::Table table;
+    table::Table table;
     storage::StorageWorker worker(base::realFileSystem(), table, core::Durability::Sync);
     if (const auto report = worker.open(data); !report) {
         std::fprintf(stderr, "%s\n", report.error().message.constData());

@@ -206,7 +206,7 @@ handover() {
         during=$(latency 2s)
         ready 1 110
         echo "$before $during $(latency 2s)" >>"$work/rounds"
-        "${bench%/tests/*}/daemon/cli/dynakv" leave --yes "127.0.0.1:$((base + 1))" >/dev/null
+        "${bench%/tests/*}/clients/cli/dynakv" leave --yes "127.0.0.1:$((base + 1))" >/dev/null
         kill "${node_pids[1]}"
         wait "${node_pids[1]}" || true
         rm -rf "$(directory 1)"

@@ -26,7 +26,7 @@ done
 cmake --build "$build" -j2 --target dynakvd dynakv bench_answer bench_crowd >/dev/null
 bench=$PWD/$build/tests/bench
 dynakvd=$PWD/$build/daemon/dynakvd
-dynakv=$PWD/$build/daemon/cli/dynakv
+dynakv=$PWD/$build/clients/cli/dynakv
 lua=$PWD/tests/bench/http.lua
 base=${DYNAKV_BENCH_PORT:-17600}
 seconds=${DYNAKV_BENCH_SECONDS:-2}

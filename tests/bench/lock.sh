@@ -17,7 +17,7 @@ handovers=${3:-200}
 base=${DYNAKV_BENCH_PORT:-17900}
 nodes=("127.0.0.1:$base" "127.0.0.1:$((base + 1))" "127.0.0.1:$((base + 2))")
 light=$PWD/tests/bench/lock_clients.py
-dynakv=$build/daemon/cli/dynakv
+dynakv=$build/clients/cli/dynakv
 work=$(mktemp -d "${TMPDIR:-/var/tmp}/dynakv-bench.XXXXXX")
 pids=()
 trap 'kill "${pids[@]}" 2>/dev/null || true; wait; rm -rf "$work"' EXIT

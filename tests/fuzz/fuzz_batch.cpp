@@ -2,9 +2,9 @@
 
 // Fuzzes `POST /v1/batch`. Accepted lines must respect all limits, and a GET must be able to return
 // their values. Each line must get exactly one line of the answer, in the same order.
-#include "daemon/rest/batch.h"
-#include "daemon/rest/batch_line.h"
-#include "daemon/rest/key_reply.h"
+#include "daemon/rest/keys/batch.h"
+#include "daemon/rest/keys/batch_line.h"
+#include "daemon/rest/keys/key_reply.h"
 #include "shared/base/limits.h"
 #include "shared/text/strict_json.h"
 #include "tests/fuzz/require.h"

@@ -2,8 +2,8 @@
 
 // Fuzzes the client. No answer may crash it. The daemon must read the right key and value from each
 // batch line of the client.
-#include "daemon/rest/batch_line.h"
-#include "daemon/rest/key_reply.h"
+#include "daemon/rest/keys/batch_line.h"
+#include "daemon/rest/keys/key_reply.h"
 #include "shared/base/limits.h"
 #include "shared/client/answer_reader.h"
 #include "shared/client/request.h"

@@ -2,8 +2,8 @@
 
 // Fuzzes `Last-Event-ID` and the events of `GET /v1/watch`. Each valid id must have only one text
 // form. Keys, values and types must not be able to end an event early.
-#include "daemon/rest/key_reply.h"
-#include "daemon/rest/watch_event.h"
+#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/watch/watch_event.h"
 #include "shared/text/field_text.h"
 #include "shared/text/strict_json.h"
 #include "tests/fuzz/require.h"
@@ -35,7 +35,7 @@ QByteArray dataOf(const QByteArray &event, const QByteArray &id)
 void checkEvent(const QByteArray &key, const core::Record &record)
 {
     const EventId id{0x0123456789abcdef, 7};
-    const store::KeyChange change{store::ChangeKind::Put, {1, 2}, 3, key};
+    const table::KeyChange change{table::ChangeKind::Put, {1, 2}, 3, key};
     QByteArray event;
     rest::appendChange(event, id, change, &record);
     const QByteArray object = dataOf(event, id.toText());

@@ -3,7 +3,7 @@
 // Fuzzes the files of `dynakv import`: the export file and the progress file next to it. An
 // accepted line must stay the same when it is written and read again, and the value of each record
 // must be a valid body of a PUT, also if the file comes from another program.
-#include "daemon/cli/import_progress.h"
+#include "clients/cli/transfer/import_progress.h"
 #include "shared/text/strict_json.h"
 #include "shared/transfer/import_source.h"
 

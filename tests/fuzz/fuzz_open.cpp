@@ -4,7 +4,7 @@
 // part after valid superblocks, a base section with an index, or the entries of a frame with valid
 // checksums. Opening must never crash. An accepted file must have the same content when it is
 // opened again.
-#include "daemon/storage/frame_codec.h"
+#include "daemon/storage/format/frame_codec.h"
 #include "daemon/storage/storage_engine.h"
 #include "tests/fuzz/require.h"
 #include "tests/support/sim_disk.h"
@@ -79,7 +79,7 @@ extern "C" int LLVMFuzzerTestOneInput(const quint8 *data, std::size_t size)
     test::SimDisk disk(image);
     qint64 records = 0;
     {
-        store::Table table;
+        table::Table table;
         StorageEngine engine(disk, table, {core::Durability::Sync, {}, 4096});
         const auto report = engine.open(directory, identity());
         if (!report)
@@ -87,7 +87,7 @@ extern "C" int LLVMFuzzerTestOneInput(const quint8 *data, std::size_t size)
         require(!report->isNew);
         records = report->records;
     }
-    store::Table table;
+    table::Table table;
     StorageEngine engine(disk, table, {core::Durability::Sync, {}, 4096});
     const auto again = engine.open(directory, identity());
     require(again.ok() && again->tornBytes == 0 && again->records == records);

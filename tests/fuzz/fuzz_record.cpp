@@ -2,9 +2,9 @@
 
 // Fuzzes records from peers and files. The test adds a valid checksum, because the fuzzer would
 // never find one. An accepted record must encode to the same bytes.
-#include "daemon/storage/byte_io.h"
-#include "daemon/storage/crc32c.h"
-#include "daemon/storage/record_codec.h"
+#include "daemon/storage/format/byte_io.h"
+#include "daemon/storage/format/crc32c.h"
+#include "daemon/storage/format/record_codec.h"
 #include "tests/fuzz/require.h"
 
 using namespace dynakv;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/storage/storage_engine.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 #include "tests/sim/node_store.h"
 #include "tests/support/sim_disk.h"
 
@@ -37,7 +37,7 @@ public:
 private:
     struct Process
     {
-        store::Table table = {};
+        table::Table table = {};
         std::unique_ptr<storage::StorageEngine> engine = {};
     };
     bool commit(storage::CommitRequest request);

@@ -23,7 +23,7 @@ public:
     /// Stores \a record and returns true, unless a record with the same or a greater stamp is
     /// stored already.
     bool apply(const core::Record &record);
-    /// Does the same as store::Table::purge(), but in one step.
+    /// Does the same as table::Table::purge(), but in one step.
     void purge(const core::PurgeBound &bound);
     /// Values that have expired at \a wallMs leave liveCount().
     void setTime(qint64 wallMs) { m_wallMs = wallMs; }

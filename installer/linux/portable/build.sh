@@ -15,7 +15,7 @@ root=$build/portable/$name
 rm -rf "$build/portable"
 mkdir -p "$root"/{bin,lib,libexec,licences}
 
-programs=("$build"/{daemon/dynakvd,daemon/cli/dynakv,admin-gui/dynakv-admin})
+programs=("$build"/{daemon/dynakvd,clients/cli/dynakv,admin-gui/dynakv-admin})
 qt=$(qmake6 -query QT_INSTALL_PLUGINS)
 # No plugin for OpenGL: it would load the system's graphics driver, which needs the system's C library.
 plugins=("$qt"/{tls/libqopensslbackend,platforms/libqxcb,iconengines/libqsvgicon}.so

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/change_follower.h"
 #include "daemon/cluster/message_codec.h"
-#include "daemon/store/table.h"
-#include "daemon/store/watch_demand.h"
+#include "daemon/table/table.h"
+#include "daemon/table/watch_demand.h"
 
 #include <QTest>
 
@@ -40,7 +40,7 @@ public:
         view.placement.groups.fill(group, core::kPartitionCount);
         m_follower.setView(view);
     }
-    void watch() { QVERIFY(table.watchDemand().begin(store::steadyNs(), store::steadyNs())); }
+    void watch() { QVERIFY(table.watchDemand().begin(table::steadyNs(), table::steadyNs())); }
     void restart(core::NodeId id)
     {
         m_members[id] = std::make_unique<Member>(*this, id);
@@ -53,7 +53,7 @@ public:
             tableOf(id).apply(
                 core::Record{key, core::RecordKind::Value, {clock, 1}, expiresAtMs, {}, {}, "1"});
     }
-    store::Table &tableOf(core::NodeId id)
+    table::Table &tableOf(core::NodeId id)
     {
         return id == kFollower ? table : m_members.at(id)->table;
     }
@@ -69,7 +69,7 @@ public:
                 m_network.front()();
         }
         QByteArrayList changes;
-        table.changes().read(m_cursor, 100'000, [&](quint64, const store::KeyChange &change) {
+        table.changes().read(m_cursor, 100'000, [&](quint64, const table::KeyChange &change) {
             const QByteArrayList names{"put:", "delete:", "expire:", "gap:"};
             changes += names.at(static_cast<int>(change.kind)) + change.key.toByteArray();
             return true;
@@ -77,7 +77,7 @@ public:
         return changes.join(' ');
     }
 
-    store::Table table;
+    table::Table table;
     std::map<core::NodeId, core::LinkId> links; ///< 0: it is not reached.
     int requests = 0;
     std::function<void(core::NodeId, const core::ChangesReply &)> afterReply = {};
@@ -99,7 +99,7 @@ private:
             table.startChanges(id, 0);
             source.setReadiness(core::Readiness::Ready);
         }
-        store::Table table;
+        table::Table table;
         cluster::ChangeSource source;
     };
 
@@ -116,7 +116,7 @@ private:
     std::map<core::NodeId, std::unique_ptr<Member>> m_members;
     core::LinkId m_restarts = 0;
     std::deque<std::function<void()>> m_network;
-    store::ChangeCursor m_cursor;
+    table::ChangeCursor m_cursor;
     cluster::ChangeFollower m_follower{table, [this](core::NodeId id) { return links[id]; },
                                        std::bind_front(&Following::send, this)};
 };
@@ -169,9 +169,9 @@ private Q_SLOTS:
         m_node->put({1}, "replaced", 1);
         m_node->put({1}, "replaced", 2);
         QCOMPARE(m_node->run(), "put:late put:replaced put:replaced");
-        const qint64 listedNs = store::steadyNs() + 1;
+        const qint64 listedNs = table::steadyNs() + 1;
         m_node->table.watchDemand().listed(listedNs);
-        QTRY_VERIFY(store::steadyNs() > listedNs);
+        QTRY_VERIFY(table::steadyNs() > listedNs);
         m_node->put({2, 3}, "late", 1);
         m_node->put({2, 3}, "replaced", 1);
         m_node->put({1, 2, 3}, "new", 1);
@@ -296,7 +296,7 @@ private Q_SLOTS:
 
     void peerCannotSendUnknownKindOfChange()
     {
-        const auto isAccepted = [](store::ChangeKind kind) {
+        const auto isAccepted = [](table::ChangeKind kind) {
             const core::ChangesReply reply{.run = 1,
                                            .changes = {{"a", {}, static_cast<quint8>(kind)}}};
             const QByteArray body = cluster::encodeMessage(reply).sliced(cluster::kFrameHeadBytes);
@@ -304,16 +304,16 @@ private Q_SLOTS:
                        {static_cast<quint8>(cluster::MessageType::ChangesReply), 0, body})
                 .ok();
         };
-        QVERIFY(isAccepted(store::ChangeKind::Expire));
-        QVERIFY(!isAccepted(store::ChangeKind::Gap));
+        QVERIFY(isAccepted(table::ChangeKind::Expire));
+        QVERIFY(!isAccepted(table::ChangeKind::Gap));
     }
 
     void demandKnowsWhichChangesItCanGet()
     {
         constexpr qint64 kHour = 3600'000'000'000;
-        store::WatchDemand demand;
+        table::WatchDemand demand;
         constexpr qint64 kStep = 10'000'000'000;
-        const qint64 start = (store::steadyNs() / kHour + 2) * kHour;
+        const qint64 start = (table::steadyNs() / kHour + 2) * kHour;
         QVERIFY(!demand.period(start).isActive);
         QVERIFY(demand.begin(start, start + 5));
         QVERIFY(demand.begin(start - 1, start + 6)); // Another client has listed earlier.

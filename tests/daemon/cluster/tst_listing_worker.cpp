@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/listing_worker.h"
 #include "daemon/cluster/message_codec.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 #include "shared/base/limits.h"
 
 #include <QTest>
@@ -11,7 +11,7 @@ using namespace dynakv::cluster;
 
 namespace {
 
-void put(store::Table &table, const QByteArray &key, qsizetype valueBytes = 1)
+void put(table::Table &table, const QByteArray &key, qsizetype valueBytes = 1)
 {
     table.apply(
         core::Record{key, core::RecordKind::Value, {5, 1}, 0, {}, {}, QByteArray(valueBytes, '1')});
@@ -44,7 +44,7 @@ void TestListingWorker::pageWithValuesStopsAtSizeLimit_data()
 void TestListingWorker::pageWithValuesStopsAtSizeLimit()
 {
     QFETCH(const core::Order, order);
-    store::Table table;
+    table::Table table;
     for (const char *key : {"a", "c", "e", "g", "i", "k"})
         put(table, key, base::limits::kValuePageBytesMax / 4);
     for (const char *key : {"b/1", "f/1", "h/1", "j/1"})
@@ -86,7 +86,7 @@ void TestListingWorker::pageWithValuesStopsAtSizeLimit()
 
 void TestListingWorker::largestPageFitsInFrame()
 {
-    store::Table table;
+    table::Table table;
     const QByteArray longest(base::limits::kKeyBytesMax - 4, 'k');
     put(table, longest + "0000", base::limits::kValueBytesMax);
     for (int i = 1; i < base::limits::kPageKeysMax; ++i)
@@ -111,7 +111,7 @@ void TestListingWorker::largestPageFitsInFrame()
 
 void TestListingWorker::requestsRunInOrderUntilQueueIsFull()
 {
-    store::Table table;
+    table::Table table;
     put(table, "k");
     ListingWorker worker(table);
     std::mutex mutex;

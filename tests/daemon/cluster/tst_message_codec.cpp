@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/cbor_fields.h"
 #include "daemon/cluster/message_codec.h"
-#include "daemon/storage/record_codec.h"
+#include "daemon/storage/format/record_codec.h"
 #include "tests/daemon/cluster/random_messages.h"
 
 #include <QCborArray>

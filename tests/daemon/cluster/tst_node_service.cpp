@@ -4,7 +4,7 @@
 #include "daemon/cluster/persisted_state_codec.h"
 #include "daemon/core/replication/hybrid_clock.h"
 #include "daemon/storage/storage_worker.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 #include "tests/daemon/cluster/raw_peer.h"
 
 #include <QDir>
@@ -147,7 +147,7 @@ public:
     }
 
     base::Endpoint api{"127.0.0.1", nextApiPort()};
-    store::Table table;
+    table::Table table;
     storage::StorageWorker storage;
     Answers answers; ///< Declared before the service, which answers waiting writes when it stops.
     std::unique_ptr<NodeService> service;

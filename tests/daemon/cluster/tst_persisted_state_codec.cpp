@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/persisted_state_codec.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 #include "tests/daemon/cluster/random_messages.h"
 
 #include <QTest>
@@ -142,7 +142,7 @@ void TestPersistedStateCodec::damagedStateDoesNotCrash()
 
 void TestPersistedStateCodec::startPurgesAndClosesHoles()
 {
-    store::Table table;
+    table::Table table;
     for (int i = 0; i < 20'000; ++i) {
         table.apply(core::Record{.key = QByteArray::number(i),
                                  .version = {1, 1},

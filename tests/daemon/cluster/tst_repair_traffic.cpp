@@ -2,7 +2,7 @@
 #include "daemon/cluster/message_codec.h"
 #include "daemon/core/repair/sync_responder.h"
 #include "daemon/core/repair/sync_session.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 
 #include <QTest>
 
@@ -25,7 +25,7 @@ Record recordAt(int number, quint64 clock, const QByteArray &value = "v")
     return record;
 }
 
-Message answerOf(const Message &message, store::Table &theirs)
+Message answerOf(const Message &message, table::Table &theirs)
 {
     if (const auto *roots = std::get_if<RootsRequest>(&message))
         return RootsReply{roots->id, theirs.treeRoots(), true};
@@ -57,7 +57,7 @@ void deliver(const Message &message, SyncSession &session, Effects &out)
 
 /// Synchronises two tables. Returns the bytes sent in both directions, or -1 if the tables still
 /// differ.
-qint64 trafficOfSync(store::Table &mine, store::Table &theirs)
+qint64 trafficOfSync(table::Table &mine, table::Table &theirs)
 {
     NodeContext node{{}, mine, StateSaver({})};
     std::set<Ticket> tickets;
@@ -97,8 +97,8 @@ class TestRepairTraffic : public QObject
 private Q_SLOTS:
     void repairingOneKeyInAMillionTakesTenKibibytes()
     {
-        store::Table mine;
-        store::Table theirs;
+        table::Table mine;
+        table::Table theirs;
         mine.setTreeKey(0xc1);
         theirs.setTreeKey(0xc1);
         for (int i = 0; i < kKeys; ++i) {

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "daemon/rest/api_context.h"
-#include "daemon/rest/prefix_deletions.h"
-#include "daemon/store/table.h"
+#include "daemon/rest/keys/prefix_deletions.h"
+#include "daemon/table/table.h"
 #include "tests/daemon/rest/fake_coordinator.h"
 #include "tests/daemon/rest/fake_file_keeper.h"
 
@@ -21,7 +21,7 @@ struct ApiFixture
     /// Calls the handler of \a request, and ends its wait for missing writes.
     rest::Answer route(const http::HttpRequest &request);
 
-    store::Table table = {};
+    table::Table table = {};
     FakeCoordinator coordinator{table};
     FakeFileKeeper file = {};
     std::unique_ptr<rest::PrefixDeletions> deletions; ///< A test may destroy it early.

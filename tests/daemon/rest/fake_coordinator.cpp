@@ -13,7 +13,7 @@ constexpr core::NodeId kSelf = 0x5e1f;
 
 }
 
-FakeCoordinator::FakeCoordinator(store::Table &table)
+FakeCoordinator::FakeCoordinator(table::Table &table)
     : m_table(&table)
 {
     m_view.clusterId = 7;
@@ -161,7 +161,7 @@ void FakeCoordinator::setStandIn()
     m_view.hasStandIn = true;
 }
 
-void FakeCoordinator::moveKeysTo(store::Table &others, int copiesUp)
+void FakeCoordinator::moveKeysTo(table::Table &others, int copiesUp)
 {
     const std::lock_guard lock(m_mutex);
     m_table = &others;

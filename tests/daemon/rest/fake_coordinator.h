@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/coordinator.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 
 #include <condition_variable>
 #include <deque>
@@ -19,7 +19,7 @@ namespace dynakv::test {
 class FakeCoordinator final : public core::Coordinator
 {
 public:
-    explicit FakeCoordinator(store::Table &table);
+    explicit FakeCoordinator(table::Table &table);
     ~FakeCoordinator() override;
 
     [[nodiscard]] std::shared_ptr<const core::ClusterView> clusterView() const override;
@@ -34,7 +34,7 @@ public:
     void setViewTime(core::Time made);
     /// Gives the cluster a layout in which this node has no partition. From now on, requests use
     /// the table of the \a others.
-    void moveKeysTo(store::Table &others, int copiesUp = 3);
+    void moveKeysTo(table::Table &others, int copiesUp = 3);
     void setHeldUpTo(quint64 clock);
     void setReplicas(std::vector<core::ReplicaView> replicas);
     /// Makes all following writes return \a outcome without changing the table.
@@ -76,7 +76,7 @@ private:
     void run();
     core::WriteOutcome apply(const core::WriteRequest &request);
 
-    store::Table *m_table;
+    table::Table *m_table;
     mutable std::mutex m_mutex;
     std::condition_variable m_wake;
     std::deque<Writes> m_writes = {};

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/rest/rest_server.h"
-#include "daemon/store/table.h"
+#include "daemon/table/table.h"
 #include "tests/daemon/rest/fake_coordinator.h"
 #include "tests/daemon/rest/fake_file_keeper.h"
 #include "tests/daemon/rest/raw_client.h"
@@ -63,7 +63,7 @@ struct ServerFixture
         return RawClient(server.port()).ask(request);
     }
 
-    store::Table table = {};
+    table::Table table = {};
     quint64 clock = quint64{1'600'000'000'000} << 16;
     FakeCoordinator coordinator{table};
     FakeFileKeeper file = {};

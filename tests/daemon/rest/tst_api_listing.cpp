@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/rest/key_search.h"
-#include "daemon/rest/list_page.h"
-#include "daemon/rest/watch_event.h"
+#include "daemon/rest/keys/key_search.h"
+#include "daemon/rest/keys/list_page.h"
+#include "daemon/rest/watch/watch_event.h"
 #include "shared/base/limits.h"
 #include "tests/daemon/rest/api_test.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/rest/key_reply.h"
+#include "daemon/rest/keys/key_reply.h"
 #include "tests/daemon/rest/api_test.h"
 
 #include <QJsonObject>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/rest/batch_line.h"
+#include "daemon/rest/keys/batch_line.h"
 #include "daemon/rest/router.h"
 #include "shared/base/limits.h"
 #include "tests/daemon/rest/api_fixture.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/rest/watch_event.h"
-#include "daemon/store/watch_demand.h"
+#include "daemon/rest/watch/watch_event.h"
+#include "daemon/table/watch_demand.h"
 #include "tests/daemon/rest/server_fixture.h"
 #include "tests/support/event_stream.h"
 
@@ -38,13 +38,13 @@ private:
         return ask("GET /v1/jobs/d1").body.contains("\"state\":\"" + state);
     }
 
-    std::unique_ptr<store::Table> m_others;
+    std::unique_ptr<table::Table> m_others;
     std::unique_ptr<test::ServerFixture> m_node;
 
 private Q_SLOTS:
     void init()
     {
-        m_others = std::make_unique<store::Table>();
+        m_others = std::make_unique<table::Table>();
         m_node = std::make_unique<test::ServerFixture>();
         m_node->put("a-outdated", "0");
         m_node->coordinator.moveKeysTo(*m_others);
@@ -137,7 +137,7 @@ private Q_SLOTS:
         test::EventStream stream({"127.0.0.1", m_node->server.port()},
                                  "/v1/watch?prefix=a&values=true");
         QCOMPARE(stream.next().value().name, "bookmark");
-        QVERIFY(m_node->table.watchDemand().period(store::steadyNs()).isActive);
+        QVERIFY(m_node->table.watchDemand().period(table::steadyNs()).isActive);
         fill("a", 200);
         for (int i = 0; i < 200; ++i) {
             const QByteArray key = 'a' + QByteArray::number(i);
@@ -145,7 +145,7 @@ private Q_SLOTS:
                                       {.version = {1, 7}, .key = "b", .isForeign = true},
                                       {.version = {0, 7}, .key = key, .isForeign = true}});
         }
-        m_node->table.addChanges({{.kind = store::ChangeKind::Gap, .isForeign = true}});
+        m_node->table.addChanges({{.kind = table::ChangeKind::Gap, .isForeign = true}});
         for (int i = 0; i < 400; ++i) {
             const test::StreamEvent event = stream.next().value();
             QCOMPARE(event.key(), 'a' + QByteArray::number(i / 2));
@@ -174,10 +174,10 @@ private Q_SLOTS:
             return first.name == "bookmark" ? rest::EventId::fromText(first.id) : std::nullopt;
         };
         // The listing may come from a member that lacks this change.
-        const qint64 beforeNs = store::steadyNs();
+        const qint64 beforeNs = table::steadyNs();
         m_node->table.addChanges({{.version = {1, 7}, .key = "a", .isForeign = true}});
         const rest::EventId early = startOf("/v1/watch?after=list").value();
-        QVERIFY(early.sinceNs <= store::steadyNs() - 2'000'000'000);
+        QVERIFY(early.sinceNs <= table::steadyNs() - 2'000'000'000);
         QCOMPARE(m_node->table.watchDemand().listedNs(), early.sinceNs);
         const quint64 last = m_node->table.changes().lastSeq();
         QVERIFY(early.seq < last || early.sinceNs > beforeNs); // The latter on a slow machine.

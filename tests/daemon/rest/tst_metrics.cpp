@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/rest/metrics_text.h"
+#include "daemon/rest/metrics/metrics_text.h"
 #include "tests/daemon/rest/raw_client.h"
 #include "tests/daemon/rest/server_fixture.h"
 #include "tests/support/metrics_checker.h"

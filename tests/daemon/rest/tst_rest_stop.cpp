@@ -35,7 +35,7 @@ private Q_SLOTS:
 
 void TestRestStop::survivesOutcomeAfterStop()
 {
-    store::Table table;
+    table::Table table;
     test::FakeCoordinator coordinator(table);
     test::FakeFileKeeper file;
     coordinator.hold();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/rest/watch_event.h"
+#include "daemon/rest/watch/watch_event.h"
 #include "tests/daemon/rest/raw_client.h"
 #include "tests/daemon/rest/server_fixture.h"
 #include "tests/support/event_stream.h"
@@ -462,7 +462,7 @@ void TestWatch::slowReaderGetsMissedChanges()
     EventStream quick = node.watchFromNow("?prefix=last");
     // Twice the size of the change ring, and more than the buffers on the way.
     const QByteArray tail(1000, 'k');
-    const quint64 count = 2 * store::ChangeRing::kBytesMax / 1024;
+    const quint64 count = 2 * table::ChangeRing::kBytesMax / 1024;
     for (quint64 i = 1; i <= count; ++i)
         node.put(QByteArray::number(i) + tail, "1");
     node.put("last", "1");

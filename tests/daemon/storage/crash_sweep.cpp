@@ -107,7 +107,7 @@ struct Process
         engine.abandonRewrite();
     }
 
-    store::Table table;
+    table::Table table;
     StorageEngine engine;
     std::unique_ptr<storage::SnapshotWriter> writer;
 };

@@ -49,7 +49,7 @@ private:
     }
 
     std::unique_ptr<test::SimDisk> m_disk;
-    std::unique_ptr<store::Table> m_table;
+    std::unique_ptr<table::Table> m_table;
     std::unique_ptr<DiskReserve> m_reserve;
     quint64 m_clock = 0;
 };
@@ -57,7 +57,7 @@ private:
 void TestDiskReserve::init()
 {
     m_disk = std::make_unique<test::SimDisk>();
-    m_table = std::make_unique<store::Table>();
+    m_table = std::make_unique<table::Table>();
     m_reserve = std::make_unique<DiskReserve>(*m_disk, *m_table);
     m_disk->setSpace({kDiskBytes, kDiskBytes});
     m_reserve->start(QStringLiteral("/data"));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/key_hash.h"
-#include "daemon/storage/merged_files.h"
-#include "daemon/storage/rescue.h"
+#include "daemon/storage/recovery/merged_files.h"
+#include "daemon/storage/recovery/rescue.h"
 #include "daemon/storage/storage_engine.h"
 #include "tests/support/sim_disk.h"
 
@@ -53,12 +53,12 @@ struct Node
     [[nodiscard]] QByteArray values() const
     {
         QByteArrayList all;
-        for (const store::ListedKey &row : table.list({}).keys)
+        for (const table::ListedKey &row : table.list({}).keys)
             all += table.find(row.key)->value;
         std::sort(all.begin(), all.end());
         return all.join(' ');
     }
-    store::Table table;
+    table::Table table;
     StorageEngine engine;
     bool isOpen;
 };
@@ -260,7 +260,7 @@ private Q_SLOTS:
     void mergedFilesGiveTheNewestRecordsInOrder()
     {
         std::mt19937_64 random(1);
-        store::Table expected;
+        table::Table expected;
         DiskImage image;
         const core::PartitionSet chosen = ~core::PartitionSet().set(kDropped + 1);
         std::vector<CommitRequest> keys;
@@ -279,7 +279,7 @@ private Q_SLOTS:
                 const auto writer = node.engine.beginRewrite();
                 QVERIFY(writeBase(**writer) && node.engine.finishRewrite(**writer));
             }
-            for (const store::ListedKey &row : node.table.list({.partitions = chosen}).keys)
+            for (const table::ListedKey &row : node.table.list({.partitions = chosen}).keys)
                 expected.apply(node.table.find(row.key).value());
             image.files[QStringLiteral("/%1").arg(file)] =
                 disk.liveImage().files.at(QStringLiteral("/data/storage.db"));
@@ -294,7 +294,7 @@ private Q_SLOTS:
             return base::Result<void>();
         }));
         std::vector<core::Record> wanted;
-        for (const store::ListedKey &row : expected.list({}).keys)
+        for (const table::ListedKey &row : expected.list({}).keys)
             wanted.push_back(expected.find(row.key).value());
         QVERIFY(!wanted.empty() && records == wanted);
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/storage/base_index.h"
-#include "daemon/storage/frame_codec.h"
-#include "daemon/storage/superblock.h"
+#include "daemon/storage/format/base_index.h"
+#include "daemon/storage/format/frame_codec.h"
+#include "daemon/storage/format/superblock.h"
 
 #include <QTest>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/storage/file_walk.h"
+#include "daemon/storage/recovery/file_walk.h"
 #include "daemon/storage/storage_engine.h"
 #include "tests/support/sim_disk.h"
 
@@ -55,16 +55,16 @@ QByteArray lineOf(const core::RecordView &record)
 }
 
 /// Returns the content of a database as text: a line for each meta and record, sorted.
-QByteArray dump(const store::Table &table, const Metas &metas)
+QByteArray dump(const table::Table &table, const Metas &metas)
 {
     std::map<QByteArray, QByteArray> lines;
     for (int partition = 0; partition < core::kPartitionCount; ++partition) {
-        store::Bound bound;
+        table::Bound bound;
         while (table.visitSlice(static_cast<quint8>(partition), bound,
                                 [&lines](const core::RecordView &record) {
                                     lines[record.key.toByteArray()] = lineOf(record);
                                     return true;
-                                }) == store::Walk::SliceFull) {
+                                }) == table::Walk::SliceFull) {
         }
     }
     QByteArray text;
@@ -136,7 +136,7 @@ void writeGoldenFiles(const QString &to)
     QByteArray expected;
     const StorageEngine::Options options = {core::Durability::Sync, {}, 4096};
     {
-        store::Table table;
+        table::Table table;
         StorageEngine engine(disk, table, options);
         QVERIFY(engine.open(directory(), {"0123456789abcdef", 1'700'000'000'000}));
         for (const CommitRequest &request : commits())
@@ -146,7 +146,7 @@ void writeGoldenFiles(const QString &to)
         save("log_torn", bytes().first(engine.logEnd()) + "DYKF torn", expected);
     }
     save("log_sealed", bytes(), expected);
-    store::Table table;
+    table::Table table;
     StorageEngine engine(disk, table, options);
     QVERIFY(engine.open(directory(), {}));
     const auto writer = engine.beginRewrite();
@@ -194,7 +194,7 @@ private Q_SLOTS:
         QVERIFY(!bytes.isEmpty() && !expected.isEmpty());
         for (const int threads : {1, 4}) {
             test::SimDisk disk(imageWith(bytes));
-            store::Table table;
+            table::Table table;
             StorageEngine engine(disk, table, {core::Durability::Sync, {threads, {}}, 4096});
             const auto report = engine.open(directory(), {});
             QVERIFY2(report, report ? "" : report.error().message.constData());
@@ -207,7 +207,7 @@ private Q_SLOTS:
     {
         QFETCH(QString, path);
         test::SimDisk disk(imageWith(readAll(path)));
-        store::Table table;
+        table::Table table;
         Metas metas;
         const EntrySink sink = {[&](const core::RecordView &each) { table.apply(each); },
                                 [&](QByteArrayView name, QByteArrayView value) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/storage/file_walk.h"
+#include "daemon/storage/recovery/file_walk.h"
 #include "tests/daemon/storage/worker_bench.h"
 
 #include <QTest>
@@ -34,7 +34,7 @@ private:
 
     std::unique_ptr<test::WorkerBench> m_bench;
     QByteArray m_file;
-    std::unique_ptr<store::Table> m_restored;
+    std::unique_ptr<table::Table> m_restored;
     storage::Metas m_metas;
 };
 
@@ -73,7 +73,7 @@ storage::FileReport TestMemoryBackup::walk()
     test::DiskImage image = m_bench->disk.liveImage();
     image.files[path] = m_file;
     test::SimDisk disk(image);
-    m_restored = std::make_unique<store::Table>();
+    m_restored = std::make_unique<table::Table>();
     storage::EntrySink sink = storage::sinkInto(*m_restored);
     sink.meta = storage::storeIn(m_metas);
     const auto report = storage::walkFile(disk, path, storage::OnDamage::Stop, sink);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/storage/crc32c.h"
-#include "daemon/storage/record_codec.h"
+#include "daemon/storage/format/crc32c.h"
+#include "daemon/storage/format/record_codec.h"
 #include "shared/base/limits.h"
 
 #include <QtEndian>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/storage/rescue.h"
+#include "daemon/storage/recovery/rescue.h"
 #include "daemon/storage/storage_engine.h"
 #include "tests/support/sim_disk.h"
 
@@ -47,7 +47,7 @@ DiskImage makeFile(bool withBase, const QByteArray &value = "value")
 {
     SimDisk disk;
     {
-        store::Table table;
+        table::Table table;
         StorageEngine engine(disk, table, {core::Durability::Sync, {}, 4096});
         if (!engine.open(directory(), identity()))
             return {};
@@ -96,7 +96,7 @@ struct Started
     {
     }
     SimDisk again;
-    store::Table table;
+    table::Table table;
     StorageEngine engine;
     base::Result<OpenReport> report;
 };
@@ -286,7 +286,7 @@ private Q_SLOTS:
         const auto restored = restoreInto(disk, filePath(), QStringLiteral("/other"), fresh);
         QVERIFY(restored);
         QCOMPARE(restored->records, 100);
-        store::Table table;
+        table::Table table;
         StorageEngine engine(disk, table, {core::Durability::Sync, {}, 4096});
         const auto report = engine.open(QStringLiteral("/other"), {});
         QVERIFY(report);

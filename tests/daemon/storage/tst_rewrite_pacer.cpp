@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/storage/rewrite_pacer.h"
+#include "daemon/storage/compaction/rewrite_pacer.h"
 
 #include <QTest>
 

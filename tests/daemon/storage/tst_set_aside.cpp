@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/storage/file_walk.h"
-#include "daemon/storage/rescue.h"
+#include "daemon/storage/recovery/file_walk.h"
+#include "daemon/storage/recovery/rescue.h"
 #include "daemon/storage/storage_engine.h"
 #include "tests/support/sim_disk.h"
 
@@ -28,7 +28,7 @@ DiskImage makeDirectory()
 {
     SimDisk disk;
     {
-        store::Table table;
+        table::Table table;
         StorageEngine engine(disk, table, {core::Durability::Sync, {}, 4096});
         if (!engine.open(kDirectory, identity()))
             return {};
@@ -60,7 +60,7 @@ base::Result<QString> setAside(SimDisk &disk)
 bool startsEmpty(const DiskImage &image)
 {
     SimDisk disk(image);
-    store::Table table;
+    table::Table table;
     StorageEngine engine(disk, table, {core::Durability::Sync, {}, 4096});
     const auto report = engine.open(kDirectory, {QByteArray("fedcba9876543210"), 2});
     return report && report->isNew && table.recordCount() == 0 && engine.metas().empty();

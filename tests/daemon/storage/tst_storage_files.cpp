@@ -41,7 +41,7 @@ struct Node
     {
     }
 
-    store::Table table;
+    table::Table table;
     StorageWorker worker;
 };
 
@@ -71,7 +71,7 @@ struct Engine
         return isDone && engine.finishRewrite(**writer);
     }
 
-    store::Table table;
+    table::Table table;
     StorageEngine engine{base::realFileSystem(), table, {core::Durability::Sync, {}, 4096}};
     quint64 number = 0;
     bool isOpen = false;

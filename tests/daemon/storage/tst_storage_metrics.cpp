@@ -39,7 +39,7 @@ struct Bench
     [[nodiscard]] const StorageMetrics &metrics() const { return worker.keeper().metrics(); }
 
     SimDisk disk;
-    store::Table table;
+    table::Table table;
     StorageWorker worker;
     bool isOpen = false;
 };

@@ -32,7 +32,7 @@ bool isSafe(const SimDisk &disk, const QByteArray &key)
     const auto images = disk.crashImages(1, 10);
     return std::all_of(images.begin(), images.end(), [&key](const DiskImage &image) {
         SimDisk after(image);
-        store::Table table;
+        table::Table table;
         StorageEngine engine(after, table, {});
         return engine.open(QStringLiteral("/data"), {QByteArray(16, 'x'), 1}).ok() &&
                table.find(key).has_value();
@@ -82,7 +82,7 @@ private Q_SLOTS:
     void hangingDiskIsNoticedWithoutCommits()
     {
         HangingDisk disk;
-        store::Table table;
+        table::Table table;
         StorageWorker worker(disk, table, core::Durability::Sync);
         QVERIFY(worker.open(QStringLiteral("/data")));
         const auto isBroken = [&worker] { return !worker.keeper().status().broken.isEmpty(); };
@@ -103,7 +103,7 @@ private Q_SLOTS:
         };
         const auto flag = std::make_shared<Flag>();
         HangingDisk disk;
-        store::Table table;
+        table::Table table;
         StorageWorker worker(disk, table, core::Durability::Sync);
         QVERIFY(worker.open(QStringLiteral("/data")));
         worker.commit({{makeRecord("k", 1)}, {}}, [&](const CommitResult &) {
@@ -221,7 +221,7 @@ private Q_SLOTS:
         QVERIFY(bench.worker->keeper().status().broken.isEmpty());
         bench.worker.reset();
         SimDisk again(bench.disk.liveImage());
-        store::Table table;
+        table::Table table;
         StorageEngine engine(again, table, {});
         const auto report = engine.open(QStringLiteral("/data"), {});
         QVERIFY(report);
@@ -278,7 +278,7 @@ private Q_SLOTS:
         const auto at = bytes.indexOf("k", kDataOffset + kFrameHeaderBytes);
         bytes[at] = 'x';
         SimDisk damaged(image);
-        store::Table table;
+        table::Table table;
         StorageEngine engine(damaged, table, {});
         const auto report = engine.open(QStringLiteral("/data"), {});
         QVERIFY(!report);
@@ -328,7 +328,7 @@ private Q_SLOTS:
         bench.worker.reset();
         QVERIFY(fileBytes() < 100'000);
         SimDisk again(bench.disk.liveImage());
-        store::Table table;
+        table::Table table;
         StorageEngine engine(again, table, {});
         QVERIFY(engine.open(QStringLiteral("/data"), {}));
         QCOMPARE(table.recordCount(), 11);
@@ -340,7 +340,7 @@ private Q_SLOTS:
     {
         Bench bench;
         {
-            store::Table table;
+            table::Table table;
             StorageEngine firstStart(bench.disk, table, {});
             QVERIFY(firstStart.open(QStringLiteral("/data"), {QByteArray(kFileIdBytes, 'i'), 1}));
         }
@@ -370,7 +370,7 @@ private Q_SLOTS:
         DiskImage mistaken = image;
         mistaken.files[QStringLiteral("/data/storage.db")] = backup;
         SimDisk disk(mistaken);
-        store::Table table;
+        table::Table table;
         StorageEngine engine(disk, table, {});
         const auto report = engine.open(QStringLiteral("/data"), {});
         QVERIFY(!report);
@@ -497,7 +497,7 @@ private Q_SLOTS:
         const QString unfinished = QStringLiteral("/data/backups/c.db.partial");
         image.files[unfinished] = "half";
         SimDisk disk(image);
-        store::Table table;
+        table::Table table;
         StorageWorker next(disk, table, core::Durability::Sync);
         QVERIFY(next.open(QStringLiteral("/data")));
         QVERIFY(!disk.liveImage().files.contains(temporary));
@@ -537,7 +537,7 @@ private Q_SLOTS:
         file += "torn";
         SimDisk full(image);
         full.failCalls(1, 1'000'000, SimDisk::Fault::ShortWrite); // No write succeeds.
-        store::Table table;
+        table::Table table;
         StorageEngine engine(full, table, {});
         const auto report = engine.open(QStringLiteral("/data"), {});
         QVERIFY2(report, report ? "" : report.error().message.constData());

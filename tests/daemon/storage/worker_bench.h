@@ -83,7 +83,7 @@ struct WorkerBench
     }
 
     WatchedDisk disk;
-    store::Table table;
+    table::Table table;
     std::unique_ptr<storage::StorageWorker> worker;
 };
 

@@ -1,0 +1,53 @@
+if(WIN32)
+    set(platform_sources locks/process_group_windows.cpp)
+else()
+    set(platform_sources locks/process_group_unix.cpp)
+endif()
+# The macros of windows.h must not reach other sources.
+set_source_files_properties(locks/process_group_windows.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+# `dynakv`, the command line of a cluster. It knows REST only, so it links nothing of the daemon.
+dynakv_library(dynakv_cli
+    SOURCES
+        command.h
+        completion.cpp
+        help.h help.cpp
+        output.h output.cpp
+        program.h program.cpp
+        session.h session.cpp
+        target.h target.cpp
+        without_glib.h
+        cluster/cluster_commands.cpp
+        cluster/cluster_report.h cluster/cluster_report.cpp
+        cluster/node_commands.cpp
+        cluster/secret_commands.cpp
+        cluster/use_command.cpp
+        keys/delete_command.cpp
+        keys/key_commands.cpp
+        keys/key_options.h keys/key_options.cpp
+        keys/list_command.cpp
+        keys/update_commands.cpp
+        keys/value_text.h keys/value_text.cpp
+        keys/watch_command.cpp
+        locks/lease.h locks/lease.cpp
+        locks/lock_commands.cpp
+        locks/process_group.h ${platform_sources}
+        transfer/backup_command.cpp
+        transfer/export_command.cpp
+        transfer/import_command.cpp
+        transfer/import_progress.h transfer/import_progress.cpp
+        transfer/import_writer.h transfer/import_writer.cpp
+        transfer/transfer_command.h transfer/transfer_command.cpp
+        transfer/transfer_pace.h transfer/transfer_pace.cpp
+    LINK dynakv_client dynakv_console dynakv_transfer dynakv_security dynakv_text dynakv_base dynakv_commit
+        Qt6::Core Qt6::Network)
+
+qt_add_executable(dynakv main.cpp)
+target_link_libraries(dynakv PRIVATE dynakv_options dynakv_cli)
+qt_add_resources(dynakv completion
+    PREFIX /completion
+    BASE "${CMAKE_SOURCE_DIR}/resources/completion"
+    FILES
+        "${CMAKE_SOURCE_DIR}/resources/completion/dynakv.bash"
+        "${CMAKE_SOURCE_DIR}/resources/completion/dynakv.fish"
+        "${CMAKE_SOURCE_DIR}/resources/completion/dynakv.zsh")

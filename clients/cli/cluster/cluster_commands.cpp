@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "clients/cli/command.h"
+
+#include "clients/cli/cluster/cluster_report.h"
+#include "clients/cli/keys/key_options.h"
+#include "clients/cli/output.h"
+#include "shared/base/api/key_text.h"
+#include "shared/base/limits.h"
+#include "shared/client/answer_reader.h"
+#include "shared/console/address.h"
+
+#include <QElapsedTimer>
+#include <QJsonArray>
+#include <QThread>
+
+#include <memory>
+
+namespace dynakv::cli {
+namespace {
+
+using Report = QByteArray (*)(const base::api::ClusterStatus &);
+
+/// Prints the cluster as JSON or as \a report describes it. \a isHealthy says whether all is well.
+ExitCode showCluster(Session &session, bool isJson, Report report, bool &isHealthy)
+{
+    const Exchange exchange = session.askCluster();
+    if (!isDone(exchange))
+        return fail(exchange);
+    const auto status = client::readCluster(exchange);
+    if (!status)
+        return failToRead(exchange, status.error());
+    print(isJson ? exchange.body + '\n' : report(*status));
+    isHealthy = problemsOf(*status).empty();
+    return ExitCode::Done;
+}
+
+ExitCode runReplicas(Session &session, const QByteArray &key, bool isJson)
+{
+    // The node waits three seconds for a silent member.
+    const Exchange exchange =
+        session.ask({.target = client::keyTarget(key, "/v1/key-replicas"), .extraWaitMs = 2000});
+    if (!isDone(exchange))
+        return fail(exchange);
+    if (isJson)
+        return print(exchange.body + '\n');
+    const QJsonObject answer = objectIn(exchange);
+    std::vector<Row> rows{{"NODE", "HOLDS", "SIZE", "AGE", "VERSION"}};
+    for (const auto &each : answer[QLatin1String("replicas")].toArray()) {
+        const auto text = [&each](const char *name) {
+            return safe(each[QLatin1String(name)].toString().toUtf8());
+        };
+        Row row{text("address"), "nothing", "-", "-", "-"};
+        if (!each[QLatin1String("answered")].toBool())
+            row[1] = "no answer: " + text("detail");
+        else if (each[QLatin1String("held")].toBool(true))
+            row = {text("address"), text("kind"), sizeText(each[QLatin1String("size")].toInteger()),
+                   durationText(each[QLatin1String("age_ms")].toInteger()), text("version")};
+        rows.push_back(std::move(row));
+    }
+    return print(table(rows) + (answer[QLatin1String("equal")].toBool()
+                                    ? "All nodes that answered hold the same.\n"
+                                    : "The nodes differ; they repair this by themselves.\n"));
+}
+
+base::Result<int> parseCopies(const QByteArray &text)
+{
+    const int copies = text == "all" ? base::limits::kMembersMax : text.toInt();
+    if (copies < 2 || copies > base::limits::kMembersMax)
+        return {base::ErrorCode::Invalid, "'" + text + "' is not a number from 2 to 1024, or all"};
+    return copies;
+}
+
+/// Sets the number of copies, or shows it if \a copies is 0.
+ExitCode runCopies(Session &session, int copies)
+{
+    const auto keeps = [](qint64 count) -> QByteArray {
+        return "The cluster keeps each key on " +
+               (count == base::limits::kMembersMax ? "all nodes" : countText(count, "node"));
+    };
+    const Exchange exchange =
+        copies == 0 ? session.askCluster()
+                    : session.ask(request(Method::Post,
+                                          "/v1/admin/copies?count=" + QByteArray::number(copies)));
+    if (!isDone(exchange))
+        return fail(exchange);
+    if (copies != 0)
+        return print(
+            keeps(copies) + " from now on. `dynakv status` shows the progress.\n" +
+            (copies == 2
+                 ? "While a node is down, conditional writes and w=quorum fail for its keys.\n"
+                 : ""));
+    const auto status = client::readCluster(exchange);
+    if (!status)
+        return failToRead(exchange, status.error());
+    return print(keeps(status->placement.copies) + ".\n");
+}
+
+/// What `dynakv health` was asked for.
+struct HealthOptions
+{
+    base::Endpoint node = {};
+    qint64 waitSeconds = 0;
+    bool isForReads = false;
+};
+
+/// Asks one node whether it is ready, until it is or the time is up.
+ExitCode runHealth(Session &session, const HealthOptions &options)
+{
+    constexpr unsigned long pauseMs = 200;
+    const base::Endpoint target = session.chooseNode(options.node);
+    QElapsedTimer elapsed;
+    elapsed.start();
+    // The next node of a rolling restart may have writes that this one is still getting.
+    QByteArray path = options.isForReads        ? "/readyz?reads"
+                      : options.waitSeconds > 0 ? "/readyz?current"
+                                                : "/readyz";
+    while (true) {
+        const Exchange exchange = session.askOnly(target, request(Method::Get, path));
+        if (isDone(exchange))
+            return print(target.toString() + " is ready\n");
+        // Another answer, such as "a token is missing", will not change. A node that has not joined
+        // yet says that it is of another cluster.
+        const bool mayChange = exchange.status == 0 || exchange.status == client::kUnavailable ||
+                               exchange.status == client::kOtherCluster;
+        if (mayChange && elapsed.elapsed() < options.waitSeconds * 1000) {
+            QThread::msleep(pauseMs);
+            continue;
+        }
+        // On a busy cluster with slow disks, every node lacks some writes all the time.
+        if (exchange.failure.problem.code == "catching_up" && path.endsWith("current")) {
+            path = "/readyz";
+            continue;
+        }
+        if (exchange.status != client::kUnavailable)
+            return fail(exchange);
+        print(target.toString() + " is not ready: " + safe(exchange.failure.message) + '\n');
+        return ExitCode::NotReady;
+    }
+}
+
+} // namespace
+
+Command statusCommand()
+{
+    const auto isJson = std::make_shared<bool>(false);
+    return {.name = "status",
+            .topic = Topic::Cluster,
+            .summary = "show whether the cluster is healthy, and what needs attention",
+            .details = "The exit code is 1 if something needs attention. A dead node is noticed "
+                       "after some seconds.",
+            .options = {toggle("json", *isJson, "print the answer of the node")},
+            .examples = {{"status", "an overview"}, {"members", "the details of each node"}},
+            .synonyms = {"info", "overview", "check", "stats", "cluster"},
+            .run = [isJson](Session &session) {
+                bool isHealthy = true;
+                const ExitCode code = showCluster(session, *isJson, overview, isHealthy);
+                return code == ExitCode::Done && !isHealthy ? ExitCode::NotReady : code;
+            }};
+}
+
+Command membersCommand()
+{
+    const auto isJson = std::make_shared<bool>(false);
+    return {.name = "members",
+            .topic = Topic::Cluster,
+            .summary = "list the nodes with their state, memory, disk and version",
+            .details = "The node that answered is marked with *. Nodes that left for ever are "
+                       "shown too.",
+            .options = {toggle("json", *isJson, "print the answer of the node")},
+            .examples = {{"members", "a table of all nodes"}},
+            .synonyms = {"nodes", "peers", "ring"},
+            .run = [isJson](Session &session) {
+                bool isHealthy = true;
+                return showCluster(session, *isJson, memberTable, isHealthy);
+            }};
+}
+
+Command replicasCommand()
+{
+    struct Options
+    {
+        QByteArray key = {};
+        bool isJson = false;
+    };
+    const auto options = std::make_shared<Options>();
+    return {.name = "replicas",
+            .topic = Topic::Cluster,
+            .summary = "show the copies of a key on its nodes",
+            .options = {keyOption(options->key),
+                        toggle("json", options->isJson, "print the answer of the node")},
+            .examples = {{"replicas user/1", "compare the copies of a key"}},
+            .synonyms = {"where", "compare"},
+            .run = [options](Session &session) {
+                return runReplicas(session, options->key, options->isJson);
+            }};
+}
+
+Command copiesCommand()
+{
+    const auto copies = std::make_shared<int>(0);
+    return {.name = "copies",
+            .topic = Topic::Operation,
+            .summary = "show or change how many nodes keep each key",
+            .details =
+                "The default is 3. In a cluster with fewer nodes, every node has every key. With\n"
+                "2 copies, conditional writes and w=quorum need both of them.",
+            .options = {{.name = "number",
+                         .form = Option::Word,
+                         .store = into(*copies, parseCopies),
+                         .help = "2 to 1024, or `all`"}},
+            .examples = {{"copies", "show the number"},
+                         {"copies 5", "keep a majority of each key while two nodes are down"}},
+            .synonyms = {"replication", "redundancy"},
+            .run = [copies](Session &session) { return runCopies(session, *copies); }};
+}
+
+Command healthCommand()
+{
+    const auto options = std::make_shared<HealthOptions>();
+    return {
+        .name = "health",
+        .topic = Topic::Cluster,
+        .summary = "check whether one node is ready, or wait for it",
+        .details =
+            "For scripts. The exit code is 0 if the node is ready, 1 if it is not, and 7 if it "
+            "does\nnot answer. With --wait, it has to reach most copies of each key. If it "
+            "only lacks "
+            "some\nwrites at the end, it counts as ready. The last attempt can end some seconds "
+            "after TIME.",
+        .options = {{.name = "address",
+                     .form = Option::Word,
+                     .store = into(options->node, console::parseTarget),
+                     .help = "the node (default: the first node that `dynakv use` shows)"},
+                    option("wait", "TIME", into(options->waitSeconds, parseDuration),
+                           "wait until it is ready and has all writes, at most so long"),
+                    toggle("reads", options->isForReads,
+                           "it may refuse writes, for example because its disk is full")},
+        .examples = {{"health 127.0.0.1:6661", "check one node"},
+                     {"health --wait 30s", "wait until a node has started"}},
+        .synonyms = {"ping", "ready", "wait"},
+        .run = [options](Session &session) { return runHealth(session, *options); }};
+}
+
+} // namespace dynakv::cli

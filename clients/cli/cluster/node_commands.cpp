@@ -1,0 +1,389 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "clients/cli/command.h"
+
+#include "clients/cli/keys/key_options.h"
+#include "clients/cli/output.h"
+#include "clients/cli/session.h"
+#include "shared/client/answer_reader.h"
+#include "shared/console/address.h"
+
+#include <QHostAddress>
+#include <QHostInfo>
+
+#include <algorithm>
+#include <memory>
+#include <set>
+
+/// Operations that one particular node carries out.
+namespace dynakv::cli {
+namespace {
+
+using base::Endpoint;
+
+/// A node moves its partitions for up to 50 s before it answers. Its last hand-over can then take a
+/// minute more.
+constexpr int kLeavePatienceMs = 130'000;
+constexpr int kOperationPatienceMs = 10'000;
+
+struct LeaveOptions
+{
+    Endpoint node = {};
+    QByteArray id = {};
+    bool isConfirmed = false;
+};
+
+Option nodeOption(Endpoint &node, bool isRequired)
+{
+    return {.name = "address",
+            .form = Option::Word,
+            .store = into(node, console::parseTarget),
+            .isRequired = isRequired,
+            .help =
+                isRequired
+                    ? "HOST:PORT of the node"
+                    : "HOST:PORT of the node (default: the first node that `dynakv use` shows)"};
+}
+
+/// Returns the id of the member with the address or id \a name, or nothing. An address can belong
+/// to a lost node and its replacement. Then the one in \a state counts, or else one that has not
+/// left.
+std::optional<QByteArray> idOf(const base::api::ClusterStatus &status, const QByteArray &name,
+                               const char *state)
+{
+    std::optional<QByteArray> id;
+    int bestRank = -1;
+    for (const auto &member : status.members) {
+        const int rank = member.state == state ? 2 : member.state != "left" ? 1 : 0;
+        if ((member.id == name || member.address == name) && rank > bestRank) {
+            id = member.id;
+            bestRank = rank;
+        }
+    }
+    return id;
+}
+
+/// Returns the addresses of the members that \a name leads to. It is a host, with or without a
+/// port. Members that have left count only if there is no other.
+std::set<QByteArray> membersAt(const base::api::ClusterStatus &status, const QByteArray &name)
+{
+    const auto target = console::parseTarget(name);
+    if (!target)
+        return {};
+    std::set<QByteArray> addresses{target->toString()};
+    if (const QString host = QString::fromUtf8(target->host); QHostAddress(host).isNull()) {
+        for (const QHostAddress &each : QHostInfo::fromName(host).addresses())
+            addresses.insert(Endpoint{each.toString().toUtf8(), target->port}.toString());
+    }
+    std::set<QByteArray> present;
+    std::set<QByteArray> left;
+    for (const auto &member : status.members) {
+        if (addresses.contains(member.address))
+            (member.state == "left" ? left : present).insert(member.address);
+    }
+    return present.empty() ? left : present;
+}
+
+ExitCode failAsAmbiguous(const QByteArray &name)
+{
+    return fail(ExitCode::Usage,
+                name + " leads to several members; name one as `dynakv members` lists it");
+}
+
+/// Asks \a node for an operation, and names its id: somebody on the network path could send the
+/// request to another node. All members know which id belongs to an address.
+Exchange askToOperate(Session &session, const Endpoint &node, QByteArray target)
+{
+    const Exchange cluster = session.askOnly(node, request(Method::Get, "/v1/cluster"));
+    if (!isDone(cluster))
+        return cluster;
+    QByteArray id;
+    // A node can also be reached at an address that the members do not know, such as localhost.
+    if (const auto status = client::readCluster(cluster)) {
+        const std::set<QByteArray> found = membersAt(*status, node.toString());
+        id = found.size() == 1 ? *idOf(*status, *found.begin(), "alive") : status->nodeId;
+        if (found.size() != 1 && status->members.size() > 1)
+            printNote(node.toString() + " has led to the member " + status->self().address);
+    }
+    return session.askOnly(node, request(Method::Post, std::move(target), id),
+                           kOperationPatienceMs);
+}
+
+/// Asks a node for an operation without parameters and prints what \a describe makes of its answer.
+template <typename Describe>
+ExitCode operate(Session &session, const Endpoint &node, const QByteArray &target,
+                 Describe describe)
+{
+    const Exchange exchange = askToOperate(session, node, target);
+    if (!isDone(exchange))
+        return fail(exchange);
+    return print(node.toString() + ' ' + safe(describe(objectIn(exchange))) + '\n');
+}
+
+QByteArray textIn(const QJsonObject &object, const char *name)
+{
+    return object[QLatin1String(name)].toString().toUtf8();
+}
+
+/// Has the member \a id leave, and waits for that. \a route leads to it, and \a node names it.
+ExitCode awaitLeave(Session &session, const Endpoint &route, const QByteArray &id,
+                    const QByteArray &node)
+{
+    for (bool isRepeated = false;; isRepeated = true) {
+        const Exchange exchange =
+            session.askOnly(route, request(Method::Post, "/v1/admin/leave", id), kLeavePatienceMs);
+        const QByteArray &code = exchange.failure.problem.code;
+        // A repeated request finds a node that has finished in between.
+        if (isDone(exchange) || ((isRepeated || exchange.wasRepeated) && code == "left")) {
+            printNote(
+                "remove its address from join lists; repeat `dynakv use` and renew access files "
+                "where they name it");
+            return print(node + (isDone(exchange)
+                                     ? " left: " + safe(textIn(objectIn(exchange), "detail")) + '\n'
+                                     : QByteArray(" left. Stop it now\n")));
+        }
+        if (code != "still_moving")
+            return fail(exchange);
+        printNote("the partitions of " + node +
+                  " are still moving; `dynakv status` shows the "
+                  "progress. The node also leaves if you end this command, unless you restart it");
+    }
+}
+
+ExitCode runLeave(Session &session, const LeaveOptions &options)
+{
+    const Exchange cluster = session.askOnly(options.node, request(Method::Get, "/v1/cluster"));
+    if (!isDone(cluster))
+        return fail(cluster);
+    const auto status = client::readCluster(cluster);
+    if (!status)
+        return failToRead(cluster, status.error());
+    const QByteArray named = options.node.toString();
+    QByteArray id = options.id;
+    if (id.isEmpty()) {
+        const std::set<QByteArray> found = membersAt(*status, named);
+        if (found.size() > 1)
+            return failAsAmbiguous(named);
+        // The address can belong to a load balancer, and then any member has answered.
+        if (found.empty())
+            return fail(ExitCode::Usage,
+                        named +
+                            " is not the address of a member. Name one as `dynakv members` "
+                            "lists it, or add --id; the node that answered has the id " +
+                            status->nodeId);
+        id = *idOf(*status, *found.begin(), "alive");
+    }
+    const auto member = std::ranges::find(status->members, id, &base::api::MemberStatus::id);
+    if (member == status->members.end())
+        return fail(ExitCode::NotFound,
+                    "the cluster has no member " + id + "; `dynakv members` lists them");
+    const QByteArray node = safe(member->address);
+    if (member->state == "left")
+        return fail(ExitCode::Refused,
+                    node + " is no longer a member: it has left, or was forgotten");
+    if (!options.isConfirmed &&
+        !isConfirmed("Remove " + node +
+                         " from the cluster for ever? The other nodes keep its data. To stop it "
+                         "only for a while, stop dynakvd instead.",
+                     "--yes"))
+        return ExitCode::Usage;
+    if (status->placement.step > 0)
+        printNote("asking " + node +
+                  " to move its partitions to the other members; this can take minutes, and Ctrl-C "
+                  "does not stop it");
+    return awaitLeave(session, options.node, id, node);
+}
+
+QByteArrayList downMembersOf(const base::api::ClusterStatus &status)
+{
+    QByteArrayList addresses;
+    for (const base::api::MemberStatus &member : status.members) {
+        if (member.state == "down")
+            addresses += safe(member.address);
+    }
+    return addresses;
+}
+
+ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForced)
+{
+    const bool isAll = name == "down";
+    const Exchange cluster = session.askCluster();
+    if (!isDone(cluster))
+        return fail(cluster);
+    const auto status = client::readCluster(cluster);
+    if (!status)
+        return failToRead(cluster, status.error());
+    if (!isAll && !idOf(*status, name, "down")) {
+        const std::set<QByteArray> found = membersAt(*status, name);
+        if (found.empty())
+            return fail(ExitCode::NotFound,
+                        "the cluster has no member " + name + "; `dynakv members` lists them");
+        if (found.size() > 1)
+            return failAsAmbiguous(name);
+        name = *found.begin();
+    }
+    const QByteArray id = isAll ? name : *idOf(*status, name, "down");
+    const QByteArrayList down = downMembersOf(*status);
+    if (isAll && down.isEmpty())
+        return fail(ExitCode::Conflict, "no member is down");
+    if (isAsked &&
+        !isConfirmed(
+            "Remove " + (isAll ? "all nodes that are down (" + down.join(", ") + ")" : name) +
+                " from the cluster for ever? A removed node can never come back with its old data.",
+            "--yes"))
+        return ExitCode::Usage;
+    client::Request wanted =
+        request(Method::Post, "/v1/admin/forget?member=" + id + (isForced ? "&force" : ""));
+    if (isAll) { // On the other side of a cut, the healthy members are those that are down.
+        wanted.node = cluster.node;
+        wanted.member = status->nodeId;
+        // The question may have been open for a long time.
+        const Exchange again =
+            session.askOnly(wanted.node, request(Method::Get, "/v1/cluster", wanted.member));
+        if (!isDone(again))
+            return fail(again);
+        if (const auto now = client::readCluster(again); !now || downMembersOf(*now) != down)
+            return fail(ExitCode::Conflict,
+                        "the list of nodes that are down has changed; nothing was removed");
+    }
+    wanted.prefersCurrentMember = !isAll;
+    const Exchange exchange = session.ask(wanted);
+    if (!isDone(exchange))
+        return fail(exchange);
+    return print("forgot " + safe(name) + ": " + safe(textIn(objectIn(exchange), "detail")) + '\n');
+}
+
+} // namespace
+
+Command repairCommand()
+{
+    const auto node = std::make_shared<Endpoint>();
+    return {.name = "repair",
+            .topic = Topic::Operation,
+            .summary = "compare a node with all others now, and repair differences",
+            .details = "Nodes do this by themselves all the time. This only starts it at once.",
+            .options = {nodeOption(*node, false)},
+            .examples = {{"repair", "compare now"}},
+            .synonyms = {"sync", "heal", "fix"},
+            .run = [node](Session &session) {
+                return operate(
+                    session, session.chooseNode(*node), "/v1/admin/repair",
+                    [](const QJsonObject &answer) {
+                        const qint64 count = answer[QLatin1String("comparing_with")].toInteger();
+                        return "compares its data with " + countText(count, "other node");
+                    });
+            }};
+}
+
+Command compactCommand()
+{
+    const auto node = std::make_shared<Endpoint>();
+    return {.name = "compact",
+            .topic = Topic::Operation,
+            .summary = "free disk space on a node now",
+            .details = "Nodes do this by themselves. This only starts it at once.",
+            .options = {nodeOption(*node, false)},
+            .examples = {{"compact 127.0.0.1:6661", "rewrite the data file of one node"}},
+            .synonyms = {"vacuum", "defrag", "gc"},
+            .run = [node](Session &session) {
+                Exchange exchange =
+                    askToOperate(session, session.chooseNode(*node), "/v1/admin/compact");
+                if (!isDone(exchange))
+                    return fail(exchange);
+                const ExitCode code = followJob(session, exchange, "copied");
+                if (code == ExitCode::Done) {
+                    print("The data file has " +
+                          sizeText(objectIn(exchange)[QLatin1String("bytes")].toInteger()) +
+                          " now.\n");
+                }
+                return code;
+            }};
+}
+
+Command logLevelCommand()
+{
+    struct Options
+    {
+        QByteArray rules = {};
+        Endpoint node = {};
+    };
+    const auto options = std::make_shared<Options>();
+    return {.name = "log-level",
+            .topic = Topic::Operation,
+            .summary = "show or change what a node logs, until its next start",
+            .options = {{.name = "rules",
+                         .form = Option::Word,
+                         .store = into(options->rules, console::asBytes),
+                         .help = "debug, info, warning or error; per part: info,cluster=debug"},
+                        nodeOption(options->node, false)},
+            .examples = {{"log-level", "show the present rules"},
+                         {"log-level info,http.access=debug", "log every request"},
+                         {"log-level info 127.0.0.1:6661", "back to normal, on another node"}},
+            .synonyms = {"log", "verbosity", "debug"},
+            .run = [options](Session &session) {
+                // Rules have no port, so this is `log-level HOST:PORT` or `log-level PORT`.
+                const bool hasPort = options->rules.contains(':') || options->rules.toInt() > 0;
+                if (const auto node = console::parseTarget(options->rules);
+                    node && hasPort && options->node.isEmpty())
+                    *options = {.node = *node};
+                QByteArray target = "/v1/admin/log-level";
+                addParameter(target, "level", options->rules);
+                return operate(session, session.chooseNode(options->node), target,
+                               [](const QJsonObject &answer) {
+                                   const QByteArray now = textIn(answer, "level");
+                                   const QByteArray before = textIn(answer, "before");
+                                   return "logs " + now +
+                                          (now == before ? "" : " (before: " + before + ")");
+                               });
+            }};
+}
+
+Command leaveCommand()
+{
+    const auto options = std::make_shared<LeaveOptions>();
+    return {
+        .name = "leave",
+        .topic = Topic::Operation,
+        .summary = "take a running node out of the cluster for ever",
+        .details = "Waits until the other nodes have all of its data, which can take long. Stop "
+                   "it afterwards;\n"
+                   "`dynakvd set-aside` frees its data directory for a new node.",
+        .options = {nodeOption(options->node, true),
+                    option("id", "ID", into(options->id, console::asBytes),
+                           "the member, if the address is not its own, such as a forwarded port"),
+                    yesOption(options->isConfirmed)},
+        .examples = {{"leave 127.0.0.1:6662", "remove a node that runs"}},
+        .synonyms = {"decommission", "drain", "remove-node"},
+        .run = [options](Session &session) { return runLeave(session, *options); }};
+}
+
+Command forgetCommand()
+{
+    struct Options
+    {
+        QByteArray member = {};
+        bool isConfirmed = false;
+        bool isForced = false;
+    };
+    const auto options = std::make_shared<Options>();
+    return {
+        .name = "forget",
+        .topic = Topic::Operation,
+        .summary = "remove a dead node that will not come back",
+        .details = "Use `leave` for a node that still runs.",
+        .options = {{.name = "member",
+                     .form = Option::Word,
+                     .store = into(options->member, console::asBytes),
+                     .isRequired = true,
+                     .help = "HOST:PORT or id of the node, or `down` for all nodes that are down"},
+                    toggle(
+                        "force", options->isForced,
+                        "do it without a majority; make sure that the others are not just cut off"),
+                    yesOption(options->isConfirmed)},
+        .examples = {{"forget 127.0.0.1:6662", "remove a node whose machine is lost"}},
+        .synonyms = {"evict", "kick", "remove-dead"},
+        .run = [options](Session &session) {
+            return runForget(session, options->member, !options->isConfirmed, options->isForced);
+        }};
+}
+
+} // namespace dynakv::cli

@@ -1,0 +1,351 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "clients/cli/command.h"
+
+#include "clients/cli/keys/key_options.h"
+#include "clients/cli/output.h"
+#include "shared/base/api/timestamp.h"
+#include "shared/base/file_system.h"
+#include "shared/client/answer_reader.h"
+#include "shared/security/access_token.h"
+
+#include <QDateTime>
+#include <QFileInfo>
+#include <QHostAddress>
+#include <QJsonArray>
+#include <QRandomGenerator>
+
+#include <algorithm>
+#include <memory>
+
+/// The files that protect a cluster and let programs use it.
+namespace dynakv::cli {
+namespace {
+
+Option newFileOption(QString &file)
+{
+    return {.name = "file",
+            .form = Option::Word,
+            .store = into(file, console::parseNewFile),
+            .isRequired = true,
+            .help = "the file to write; only you can read it"};
+}
+
+/// Writes \a content to a file that only its owner can read, and says \a next.
+ExitCode save(const QString &path, const QByteArray &content, const QByteArray &next)
+{
+    // A cluster needs its old secret, and the token in an old file would stay valid.
+    if (QFileInfo::exists(path))
+        return fail(ExitCode::Conflict,
+                    path.toUtf8() + " exists already and may be in use; choose another name");
+    if (const auto saved = base::writeFile(base::realFileSystem(), path, content); !saved)
+        return fail(saved.error());
+    return print(next + '\n');
+}
+
+ExitCode runSecret(const QString &path)
+{
+    return save(
+        path, security::ClusterSecret::generate().toText() + '\n',
+        "Copy " + path.toUtf8() +
+            " to all nodes and start them with --cluster-secret-file. Keep it private: it gives "
+            "full control of the cluster.");
+}
+
+/// Returns the secrets of the cluster that the session uses, or says that there are none.
+const security::ClusterSecrets &secretsOf(const Session &session)
+{
+    if (session.access().secrets.empty())
+        printNote("this needs the secret of the cluster; name its file with --access-file");
+    return session.access().secrets;
+}
+
+struct TokenOptions
+{
+    QString file = {};
+    security::Rights rights = {};
+    qint64 seconds = 90 * 86'400;
+};
+
+/// Returns a function for a switch that allows all keys.
+Option::Store intoAllKeys(std::vector<QByteArray> &prefixes)
+{
+    return [&prefixes](const QByteArray &) -> base::Result<void> {
+        prefixes.emplace_back("");
+        return {};
+    };
+}
+
+/// What a file for others needs to know of the cluster.
+struct ClusterFacts
+{
+    std::vector<base::Endpoint> nodes = {}; ///< Host names first: they outlast the addresses.
+    qint64 nowMs = 0;                       ///< The clock that decides when a token expires.
+};
+
+/// Returns whether \a node is an IP address or `localhost`.
+bool isAddress(const base::Endpoint &node)
+{
+    return node.isLoopback() || !QHostAddress(QString::fromUtf8(node.host)).isNull();
+}
+
+/// Returns whether the session has an IP address that leads to a member, but is not \a listed in
+/// \a status: an address in another network, or a forwarded port.
+bool hasOtherRoute(const Session &session, const base::api::ClusterStatus &status,
+                   const std::vector<base::Endpoint> &listed)
+{
+    const auto leadToMember = [&](const std::vector<base::Endpoint> &nodes) {
+        return std::ranges::any_of(session.idsAt(nodes), [&](const QByteArray &id) {
+            return std::ranges::count(status.members, id, &base::api::MemberStatus::id) > 0;
+        });
+    };
+    std::vector<base::Endpoint> others = session.nodes();
+    std::erase_if(others, [&](const auto &each) {
+        return !isAddress(each) || std::ranges::count(listed, each) > 0;
+    });
+    // On the machine of a node, the loopback works, but so do the listed addresses.
+    return leadToMember(others) &&
+           !(std::ranges::all_of(others, &base::Endpoint::isLoopback) && leadToMember(listed));
+}
+
+/// Takes addresses from both lists in turn. A client that reaches only those of one list must find
+/// one before its time is up.
+std::vector<base::Endpoint> interleave(const std::vector<base::Endpoint> &first,
+                                       const std::vector<base::Endpoint> &second)
+{
+    std::vector<base::Endpoint> all;
+    for (std::size_t i = 0; i < std::max(first.size(), second.size()); ++i) {
+        for (const auto *list : {&first, &second}) {
+            if (i < list->size() && std::ranges::count(all, list->at(i)) == 0)
+                all.push_back(list->at(i));
+        }
+    }
+    return all;
+}
+
+/// If no node answers, returns the known nodes and the time of this machine.
+ClusterFacts factsOf(Session &session)
+{
+    ClusterFacts facts{session.nodes(), QDateTime::currentMSecsSinceEpoch()};
+    const Exchange exchange = session.askCluster();
+    const auto status = client::readCluster(exchange);
+    if (!status || !isDone(exchange)) {
+        printNote("no node could be asked, so the expiry follows the clock of this machine: " +
+                  (isDone(exchange) ? status.error().message : exchange.failure.message));
+        return facts;
+    }
+    if (isClockInDoubt(*status))
+        printNote("the expiry follows the clock of this machine: " + exchange.node.toString() +
+                  " has another time, but is not ready or is cut off");
+    else
+        facts.nowMs = status->timeMs;
+    const std::vector<base::Endpoint> listed = client::addressesOf(*status, exchange.node);
+    if (hasOtherRoute(session, *status, listed)) {
+        printNote("the file will name your addresses and those that the members list. If its user "
+                  "does not reach some, remove them from its line DynaKV-Nodes");
+        return {interleave(facts.nodes, listed), facts.nowMs};
+    }
+    std::erase_if(facts.nodes, isAddress); // They may be old, or mean only this machine.
+    addMembers(facts.nodes, *status, exchange.node);
+    return {facts.nodes.empty() ? session.nodes() : facts.nodes, facts.nowMs};
+}
+
+ExitCode runToken(Session &session, TokenOptions options)
+{
+    constexpr qsizetype tokenBytesMax = 4096; // Nodes accept header fields of 8 KiB.
+    const auto &secrets = secretsOf(session);
+    if (secrets.empty())
+        return ExitCode::Usage;
+    security::Rights &rights = options.rights;
+    rights.isUnlimited =
+        !rights.canMonitor && rights.readPrefixes.empty() && rights.writePrefixes.empty();
+    rights.id = QRandomGenerator::system()->generate64() | 1;
+    const auto [nodes, nowMs] = factsOf(session);
+    rights.untilSeconds = nowMs / 1000 + options.seconds;
+    const QByteArray token = security::issueToken(secrets.front(), rights);
+    if (token.size() > tokenBytesMax)
+        return fail(ExitCode::Usage, "these are too many or too long prefixes for one token");
+    const QByteArray file = options.file.toUtf8();
+    if (std::ranges::all_of(nodes, &base::Endpoint::isLoopback))
+        printNote("the file will name only loopback addresses, such as " +
+                  nodes.front().toString() + "; on other machines, use it with --node ADDRESS");
+    return save(options.file, client::accessText(secrets, token, nodes),
+                "The token " + security::tokenIdText(rights.id) + " is valid until " +
+                    base::api::toTimestamp(rights.untilSeconds * 1000) +
+                    ". Use it with:\n  dynakv --access-file " + file + " status\n  curl --cacert " +
+                    file + " -H @" + file + " https://NODE/key/KEY");
+}
+
+ExitCode listRevoked(Session &session)
+{
+    const Exchange exchange = session.ask(request(Method::Get, "/v1/revoked-tokens"));
+    if (!isDone(exchange))
+        return fail(exchange);
+    for (const auto &each : objectIn(exchange)[QLatin1String("tokens")].toArray()) {
+        print(safe(each[QLatin1String("id")].toString().toUtf8()) + "  would be valid until " +
+              safe(each[QLatin1String("expires_at")].toString().toUtf8()) + '\n');
+    }
+    return ExitCode::Done;
+}
+
+QStringList notReachedIn(const Exchange &revocation)
+{
+    return objectIn(revocation).value(u"not_reached").toVariant().toStringList();
+}
+
+/// Sends the revocation \a target to the members with the addresses in \a missing, because this
+/// machine may reach both sides of a cut. Returns the members that still accept the token.
+QStringList revokeAt(Session &session, const QByteArray &target, QStringList missing)
+{
+    if (missing.isEmpty())
+        return missing;
+    const Exchange found = session.askCluster();
+    auto status = client::readCluster(found);
+    if (!status)
+        return missing;
+    std::erase_if(status->members, [&missing](const base::api::MemberStatus &member) {
+        return !missing.contains(QString::fromUtf8(member.address));
+    });
+    for (const Route &route : routesToMembers(session, *status, found.node)) {
+        if (!route.hasAnswered || missing.isEmpty())
+            continue;
+        const Exchange answer =
+            session.askOnly(route.address, request(Method::Post, target, route.member));
+        if (!isDone(answer) || !objectIn(answer).value(u"detail").toString().isEmpty())
+            continue;
+        const QStringList others = notReachedIn(answer);
+        missing.removeIf([&others](const QString &each) { return !others.contains(each); });
+    }
+    return missing;
+}
+
+/// \a name is the file of a token, or its id.
+ExitCode runRevoke(Session &session, const QByteArray &name)
+{
+    if (name.isEmpty())
+        return listRevoked(session);
+    QByteArray query = "?token=" + name;
+    const QString path = QString::fromUtf8(name);
+    if (QFileInfo::exists(path)) {
+        const auto file = client::readAccessFile(path);
+        const auto rights = file ? security::readToken(file->credentials->token) : nullptr;
+        if (!rights || rights->id == 0)
+            return fail(ExitCode::Usage,
+                        file ? name + " has no token that can be revoked" : file.error().message);
+        const security::ClusterSecrets &secrets = session.access().secrets;
+        if (!secrets.empty() &&
+            !security::TokenVerifier(secrets).rightsOf(file->credentials->token, 0))
+            return fail(ExitCode::Usage,
+                        "the token in " + name + " was not made with the secret of this cluster");
+        // Revoke an expired token too, because the clock of this machine may be wrong.
+        query = "?token=" + security::tokenIdText(rights->id) +
+                "&until=" + QByteArray::number(rights->untilSeconds);
+    } else if (name.size() != 16 || QByteArray::fromHex(name).toHex() != name) {
+        return fail(ExitCode::Usage, name + " is neither a file nor the id of a token");
+    }
+    const QByteArray target = "/v1/admin/revoke" + query;
+    const Exchange exchange = session.ask(request(Method::Post, target));
+    if (!isDone(exchange))
+        return fail(exchange);
+    const QJsonObject answer = objectIn(exchange);
+    const QStringList notReached = notReachedIn(exchange);
+    if (!notReached.isEmpty())
+        printNote("revoked on " + countText(answer[u"members"].toInteger(), "node") +
+                  " so far; trying to reach " + notReached.join(u' ').toUtf8() +
+                  " from this machine");
+    const QStringList missing = revokeAt(session, target, notReached);
+    const qint64 count = answer[u"members"].toInteger() + notReached.size() - missing.size();
+    print("revoked " + safe(name) + " on " + countText(count, "node") + '\n');
+    if (!QFileInfo::exists(path))
+        printNote("nodes keep no list of tokens, so they cannot tell whether this id is right");
+    if (!answer[u"on_disk"].toBool(true))
+        printNote("warning: these nodes run with --durability memory, so they accept the token "
+                  "again after they have all restarted; change the secret to end it for ever");
+    if (!missing.isEmpty())
+        printNote("not reached: " + missing.join(u' ').toUtf8() +
+                  "; these nodes accept the token until they reach a node that refuses it");
+    const QByteArray detail = answer[QLatin1String("detail")].toString().toUtf8();
+    if (detail.isEmpty())
+        return ExitCode::Done;
+    printNote(safe(detail));
+    return ExitCode::OutcomeUnknown;
+}
+
+} // namespace
+
+Command secretCommand()
+{
+    const auto file = std::make_shared<QString>();
+    return {.name = "secret",
+            .topic = Topic::Security,
+            .summary = "make the secret that protects a new cluster",
+            .details =
+                "All nodes of a cluster need the same file. With it they speak HTTPS and accept "
+                "only\nclients that have the secret or a token.",
+            .options = {newFileOption(*file)},
+            .examples = {{"secret cluster.secret", "make a secret, then copy it to all nodes"}},
+            .synonyms = {"password", "auth", "key"},
+            .run = [file](Session &) { return runSecret(*file); }};
+}
+
+Command tokenCommand()
+{
+    const auto options = std::make_shared<TokenOptions>();
+    security::Rights &rights = options->rights;
+    return {
+        .name = "token",
+        .topic = Topic::Security,
+        .summary = "make a file that lets a program or a colleague use a protected cluster",
+        .details =
+            "Without an option for reading, writing or monitoring, the token allows everything. "
+            "Keep the\nfile as safe as a password. `dynakv revoke` ends a token early.",
+        .options = {newFileOption(options->file),
+                    {.name = "read",
+                     .form = Option::List,
+                     .store = into(rights.readPrefixes, console::asBytes),
+                     .value = "PREFIX",
+                     .help = "allow reading keys that begin with PREFIX"},
+                    {.name = "write",
+                     .form = Option::List,
+                     .store = into(rights.writePrefixes, console::asBytes),
+                     .value = "PREFIX",
+                     .help = "allow reading and changing keys that begin with PREFIX"},
+                    {.name = "read-all",
+                     .form = Option::Switch,
+                     .store = intoAllKeys(rights.readPrefixes),
+                     .help = "allow reading all keys"},
+                    {.name = "write-all",
+                     .form = Option::Switch,
+                     .store = intoAllKeys(rights.writePrefixes),
+                     .help = "allow reading and changing all keys"},
+                    toggle("monitor", rights.canMonitor,
+                           "allow reading metrics, statistics and the list of jobs"),
+                    option("expires", "TIME", into(options->seconds, parseDuration),
+                           "how long the token is valid (default: 90d)")},
+        .examples = {{"token ci.access --read config/ --write config/ci/",
+                      "for a program that needs some keys only"},
+                     {"token prometheus.access --monitor --expires 365d", "for monitoring"},
+                     {"token admin.access --expires 8h", "for everything, today"}},
+        .synonyms = {"header", "credentials", "user", "account", "certificate", "ca"},
+        .run = [options](Session &session) { return runToken(session, *options); }};
+}
+
+Command revokeCommand()
+{
+    const auto name = std::make_shared<QByteArray>();
+    return {.name = "revoke",
+            .topic = Topic::Security,
+            .summary = "end a token before it expires",
+            .details = "All connected nodes refuse the token at once. Without TOKEN, the command "
+                       "lists revoked tokens.",
+            .options = {{.name = "token",
+                         .form = Option::Word,
+                         .store = into(*name, console::asBytes),
+                         .help = "the file of the token, or the id that `dynakv token` printed"}},
+            .examples = {{"revoke ci.access", "the token in this file"},
+                         {"revoke 5f0c2a9be4d17733", "a token whose file is lost"},
+                         {"revoke", "list revoked tokens"}},
+            .synonyms = {"logout", "ban", "block", "invalidate"},
+            .run = [name](Session &session) { return runRevoke(session, *name); }};
+}
+
+} // namespace dynakv::cli

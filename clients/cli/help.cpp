@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "clients/cli/help.h"
+
+#include "clients/cli/target.h"
+
+#include <algorithm>
+#include <array>
+
+namespace dynakv::cli {
+namespace {
+
+constexpr std::array<std::pair<Topic, const char *>, 5> kTopics{{
+    {Topic::Data, "KEYS AND VALUES"},
+    {Topic::Cluster, "CLUSTER"},
+    {Topic::Operation, "OPERATIONS"},
+    {Topic::Security, "SECURITY"},
+    {Topic::Program, "THIS PROGRAM"},
+}};
+
+constexpr const char *kNodes =
+    "The nodes come from the first of these that is set: --node, DYNAKV_NODE, `dynakv use` and\n"
+    "DYNAKV_LISTEN. The default is 127.0.0.1:6660. If a node does not answer, the next one is "
+    "asked.";
+
+constexpr std::array<std::pair<const char *, const char *>, 10> kCodes{{
+    {"0", "done"},
+    {"1", "no such key or node; status and health: something needs attention; import: some "
+          "records were refused"},
+    {"2", "wrong arguments"},
+    {"3", "conflict: a condition such as --if-version or --new is not met; nothing was changed"},
+    {"4", "refused by the node"},
+    {"5", "a write may have been stored or not; read the key to find out"},
+    {"7", "no node can be reached"},
+    {"65", "a file is damaged or belongs to another cluster"},
+    {"73, 74", "a file cannot be opened, read or written"},
+    {"75", "export or import stopped before the end, and --resume continues; lock: it was lost"},
+}};
+
+bool isWord(const Option &option)
+{
+    return option.form == Option::Word || option.form == Option::Words;
+}
+
+/// Returns an option as the help shows it: `--output FILE`, `KEY` or `[PREFIX]`.
+QByteArray shown(const Option &option)
+{
+    if (!isWord(option))
+        return "--" + option.name + (option.value.isEmpty() ? "" : ' ' + option.value);
+    const QByteArray name = option.name.toUpper() + (option.form == Option::Words ? "..." : "");
+    return option.isRequired ? name : '[' + name + ']';
+}
+
+/// Breaks \a text into lines that begin in column \a indent.
+QByteArray wrapped(const QByteArray &text, qsizetype indent)
+{
+    constexpr qsizetype width = 96;
+    QByteArray result;
+    qsizetype column = indent;
+    for (const QByteArray &word : text.split(' ')) {
+        if (column > indent && column + 1 + word.size() > width) {
+            result += '\n' + QByteArray(indent, ' ');
+            column = indent;
+        } else if (column > indent) {
+            result += ' ';
+            ++column;
+        }
+        result += word;
+        column += word.size();
+    }
+    return result;
+}
+
+/// Returns lines of a name and its meaning, in two columns.
+QByteArray columns(const std::vector<std::pair<QByteArray, QByteArray>> &rows)
+{
+    qsizetype width = 0;
+    for (const auto &[name, meaning] : rows)
+        width = std::max(width, name.size());
+    QByteArray text;
+    for (const auto &[name, meaning] : rows)
+        text += "  " + name.leftJustified(width + 2) + wrapped(meaning, width + 4) + '\n';
+    return text;
+}
+
+QByteArray usageOf(const Command &command)
+{
+    QByteArray usage = "dynakv " + command.name;
+    if (!command.usage.isEmpty())
+        return usage + ' ' + command.usage;
+    for (const Option &option : command.options) {
+        if (isWord(option))
+            usage += ' ' + shown(option);
+    }
+    return usage + " [OPTIONS]";
+}
+
+QByteArray escapedForMan(QByteArray text)
+{
+    text.replace('\\', "\\e").replace('-', "\\-").replace('\'', "\\(aq");
+    return text.startsWith('.') ? "\\&" + text : text;
+}
+
+QByteArray manualOf(const Option &option)
+{
+    if (option.help.isEmpty())
+        return {};
+    return ".TP\n.B " + escapedForMan(shown(option)) + '\n' + escapedForMan(option.help) + '\n';
+}
+
+} // namespace
+
+QByteArray overviewHelp(const std::vector<Command> &commands)
+{
+    QByteArray text = "dynakv - use a DynaKV cluster\n\nEXAMPLES\n";
+    text += columns({{"dynakv put greeting hello", "store a value"},
+                     {"dynakv get greeting", "print it"},
+                     {"dynakv status", "see how the cluster is"}});
+    for (const auto &[topic, title] : kTopics) {
+        text += '\n' + QByteArray(title) + '\n';
+        std::vector<std::pair<QByteArray, QByteArray>> rows;
+        for (const Command &command : commands) {
+            if (command.topic == topic)
+                rows.emplace_back(command.name.leftJustified(10), command.summary);
+        }
+        text += columns(rows);
+    }
+    text += "\n`dynakv help COMMAND` shows the options of a command, with examples.\n\n";
+    text += kNodes;
+    text += "\n\nEXIT CODES\n";
+    return text + columns({kCodes.begin(), kCodes.end()});
+}
+
+QByteArray helpOf(const Command &command)
+{
+    QByteArray text = "dynakv " + command.name + " - " + command.summary + "\n\nUSAGE\n  " +
+                      usageOf(command) + "\n\nEXAMPLES\n";
+    std::vector<std::pair<QByteArray, QByteArray>> rows;
+    for (const Example &example : command.examples)
+        rows.emplace_back("dynakv " + example.arguments, example.meaning);
+    text += columns(rows) + "\nOPTIONS\n";
+    rows.clear();
+    for (const Option &option : command.options) {
+        if (!option.help.isEmpty())
+            rows.emplace_back(shown(option), option.help);
+    }
+    text += columns(rows);
+    return command.details.isEmpty() ? text : text + '\n' + command.details + '\n';
+}
+
+QByteArray manualPage(const std::vector<Command> &commands)
+{
+    QByteArray text = ".TH DYNAKV 1 \"\" \"DynaKV\" \"User commands\"\n"
+                      ".SH NAME\ndynakv \\- use a DynaKV cluster\n"
+                      ".SH SYNOPSIS\n.B dynakv\n.I COMMAND\n[ARGUMENTS] [OPTIONS]\n"
+                      ".SH DESCRIPTION\n" +
+                      escapedForMan(kNodes) + "\n.SH OPTIONS OF ALL COMMANDS\n";
+    Target unused;
+    for (const Option &option : targetOptions(unused))
+        text += manualOf(option);
+    for (const auto &[topic, title] : kTopics) {
+        text += ".SH " + QByteArray(title) + '\n';
+        for (const Command &command : commands) {
+            if (command.topic != topic)
+                continue;
+            text += ".SS " + escapedForMan(usageOf(command)) + '\n' +
+                    escapedForMan(command.summary.left(1).toUpper() + command.summary.mid(1)) +
+                    ".\n" + escapedForMan(command.details) +
+                    (command.details.isEmpty() ? "" : "\n");
+            for (const Option &option : command.options) {
+                text += manualOf(option);
+            }
+            for (const Example &example : command.examples)
+                text += ".TP\n.I \"" +
+                        escapedForMan("dynakv " + example.arguments).replace("\"", "\\(dq") +
+                        "\"\n" + escapedForMan(example.meaning) + '\n';
+        }
+    }
+    text += ".SH EXIT STATUS\n";
+    for (const auto &[code, meaning] : kCodes)
+        text += ".TP\n.B " + QByteArray(code) + '\n' + escapedForMan(meaning) + '\n';
+    return text + ".SH SEE ALSO\n.BR dynakvd (8)\n";
+}
+
+} // namespace dynakv::cli

@@ -1,0 +1,315 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "clients/cli/locks/lease.h"
+
+#include "clients/cli/keys/value_text.h"
+#include "clients/cli/output.h"
+#include "shared/client/answer_reader.h"
+#include "shared/client/event_reader.h"
+
+#include <QRandomGenerator>
+#include <QUuid>
+
+#include <algorithm>
+#include <utility>
+
+namespace dynakv::cli {
+namespace {
+
+constexpr qint64 kRenewPercent = 20;
+/// A new lease that is older than this is renewed before it is used.
+constexpr qint64 kFreshPercent = 40;
+/// Interval of reads while waiting, because the watched node may be cut off.
+constexpr int kLockPollMs = 3000;
+constexpr int kLockSpreadMsMax = 500;
+constexpr int kConnectMsMin = 300;
+constexpr int kLockRetryMs = 250;
+constexpr int kLockMembersMs = 60'000;
+constexpr int kFirstProbeMs = 300; ///< Commands that end sooner skip the probe.
+/// Time for the cluster to answer a client that does not wait for the lock.
+constexpr qint64 kNoWaitPatienceMs = 15'000;
+constexpr int kReleaseAttemptsMax = 8;
+/// A request in a slow cluster gets up to this many times the usual time.
+constexpr qint64 kSlowFactor = 4;
+
+bool isMismatch(const Exchange &exchange)
+{
+    return (exchange.status == 404 || exchange.status == 412) && !exchange.requestId.isEmpty();
+}
+
+/// Returns whether the lock \a key may be free after \a event.
+bool seemsFreeAfter(const client::Event &event, const QByteArray &key, bool before)
+{
+    if (event.name == "reset")
+        return true;
+    const auto data = text::parseJsonObject(event.data);
+    return data && bytesMember(*data, "key") == key ? event.name != "put" : before;
+}
+
+} // namespace
+
+Lease::Lease(const Access &access, LeaseOptions options)
+    : m_options(std::move(options))
+    , m_value(R"({"holder":)" + text::toJsonString(m_options.holder) + R"(,"id":")" +
+              QUuid::createUuid().toByteArray(QUuid::Id128) + R"("})")
+    , m_startMs(m_options.clockMs())
+    , m_client(makeClient(access))
+{
+    m_next.setSingleShot(true);
+    connect(&m_next, &QTimer::timeout, this, &Lease::sendNext);
+    connect(&m_members, &QTimer::timeout, this, &Lease::updateMembers);
+}
+
+void Lease::acquire()
+{
+    m_members.start(kLockMembersMs);
+    m_client->cluster(this, [this](const client::Answer<base::api::ClusterStatus> &answer) {
+        if (answer.ok() && answer.value->state == "left") {
+            Q_EMIT failed(failAsLeft(answer.node));
+            return;
+        }
+        m_hasReachedNode = answer.ok();
+        setTimeoutMs(0);
+        sendNext();
+    });
+}
+
+void Lease::release()
+{
+    m_state = State::Releasing;
+    m_failures = 0;
+    // A request that is under way may still take the lock, so its answer comes first.
+    if (m_next.isActive())
+        m_next.start(0);
+}
+
+qint64 Lease::usedPercent() const
+{
+    return (m_options.clockMs() - m_confirmedMs) / (m_options.ttlSeconds * 10);
+}
+
+QByteArray Lease::renewalProblem() const
+{
+    return m_failures > 0 ? m_problem : "no node answered, or this process was paused";
+}
+
+/// Sets the time that a node has for a request. A short time lets a renewal try several nodes, but
+/// a cluster with slow disks needs more.
+void Lease::setTimeoutMs(qint64 wantedMs)
+{
+    const qint64 leastMs = std::clamp<qint64>(m_options.ttlSeconds * 100, 1000, 3000);
+    m_timeoutMs = static_cast<int>(std::clamp(wantedMs, leastMs, kSlowFactor * leastMs));
+    m_client->setSilenceTimeoutMs(m_timeoutMs);
+}
+
+/// A holder must know in advance which members it reaches: dead addresses would use up the TTL.
+void Lease::updateMembers()
+{
+    m_members.start(kLockMembersMs);
+    m_client->cluster(this, [this](const auto &) {
+        if (m_state == State::Holding)
+            m_client->probeMembers();
+        else
+            m_client->lookUpNames();
+    });
+}
+
+void Lease::sendNext()
+{
+    // The last node may be cut off from the others. Choose only now, after the probes.
+    if (std::exchange(m_hasFailed, false))
+        m_client->useOtherNode();
+    client::Request wanted = request(Method::Get, client::keyTarget(m_options.key));
+    if (!m_version.isEmpty()) {
+        wanted.ifMatch = '"' + m_version + '"';
+        wanted.connectMsMax = m_connectMsMax;
+        wanted.wasRefused = m_wasRefused;
+        if (m_state == State::Releasing) {
+            wanted.method = Method::Delete;
+            return send(wanted, &Lease::onDeleted);
+        }
+        wanted.method = Method::Patch;
+        addParameter(wanted.target, "ttl", QByteArray::number(m_options.ttlSeconds));
+        send(wanted, &Lease::onRenewed);
+    } else if (m_state == State::Releasing) {
+        Q_EMIT released();
+    } else if (std::exchange(m_seemsFree, false)) {
+        wanted = client::putRequest(m_options.key,
+                                    {.bytes = m_value, .ttlSeconds = m_options.ttlSeconds});
+        wanted.ifNoneMatch = "*";
+        send(wanted, &Lease::onCreated);
+    } else {
+        send(wanted, &Lease::onRead);
+    }
+}
+
+void Lease::send(client::Request wanted, Handler handler)
+{
+    addParameter(wanted.target, wanted.isWrite() ? "w" : "r", "quorum");
+    addParameter(wanted.target, "timeout", QByteArray::number(m_timeoutMs));
+    m_sentMs = m_options.clockMs();
+    m_client->ask(std::move(wanted), this, [this, handler](const Exchange &exchange) {
+        m_hasReachedNode = m_hasReachedNode || !exchange.requestId.isEmpty();
+        m_wasRefused = exchange.status == client::kUnavailable;
+        m_mayBeStored |= handler == &Lease::onCreated && exchange.failure.outcomeUnknown;
+        if (!isDone(exchange) && !isMismatch(exchange))
+            return onFailure(exchange);
+        if (exchange.status != 404) // Otherwise the write that follows decides.
+            m_failures = 0;
+        (this->*handler)(exchange);
+    });
+}
+
+void Lease::onCreated(const Exchange &exchange)
+{
+    if (!isDone(exchange)) {
+        m_spreadMs = std::min(m_spreadMs * 2, kLockSpreadMsMax);
+        return m_mayBeStored ? m_next.start(0) : waitForRelease(); // A read shows who has it.
+    }
+    const auto receipt = client::readReceipt(exchange);
+    if (!receipt) {
+        Q_EMIT failed(failToRead(exchange, receipt.error()));
+        return;
+    }
+    m_version = receipt->version;
+    confirm();
+}
+
+void Lease::onRead(const Exchange &exchange)
+{
+    if (!isDone(exchange))
+        m_seemsFree = true;
+    else if (const auto value = client::readValue(exchange); value && value->bytes == m_value)
+        m_version = value->version; // Its age is unknown, so a renewal must confirm it.
+    else
+        return waitForRelease();
+    m_next.start(0);
+}
+
+void Lease::onRenewed(const Exchange &exchange)
+{
+    if (isDone(exchange))
+        return confirm();
+    m_version.clear();
+    if (m_state == State::Holding)
+        Q_EMIT lost();
+    else
+        m_next.start(0);
+}
+
+void Lease::onDeleted(const Exchange &)
+{
+    Q_EMIT released();
+}
+
+void Lease::onFailure(const Exchange &exchange)
+{
+    ++m_failures;
+    m_problem = exchange.failure.message;
+    if (m_state == State::Releasing && m_failures >= kReleaseAttemptsMax) {
+        printNote("cannot release the lock, so it stays until it expires: " + m_problem);
+        Q_EMIT released();
+        return;
+    }
+    if (m_state == State::Waiting) {
+        const bool mayPass = m_hasReachedNode
+                                 ? exchange.status == 0 || exchange.status >= 500
+                                 : exchange.status == client::kUnavailable &&
+                                       m_options.clockMs() - m_startMs < kUnavailableMs;
+        const qint64 limitMs =
+            m_options.waitSeconds == 0 ? kNoWaitPatienceMs : m_options.waitSeconds * 1000;
+        if (!mayPass || (limitMs > 0 && m_options.clockMs() - m_startMs >= limitMs)) {
+            if (m_mayBeStored || !m_version.isEmpty())
+                printNote("an attempt may have taken the lock; it then stays until it expires");
+            Q_EMIT failed(fail(exchange));
+            return;
+        }
+        if (m_failures == 1 && !console::isBlocked(stderr))
+            printNote("trying again: " + m_problem);
+    }
+    if (!m_version.isEmpty())
+        m_client->probeMembers(); // A member that was unreachable may be back.
+    m_connectMsMax = std::min(m_connectMsMax * 3 / 2, m_timeoutMs); // The others may be far away.
+    // An attempt that runs out of time still occupies slow disks. So the next one must be enough.
+    const bool wasTooShort = m_options.clockMs() - m_sentMs >= m_timeoutMs;
+    if (exchange.status != 0 && m_state != State::Releasing)
+        setTimeoutMs((wasTooShort ? kSlowFactor : 2) * m_timeoutMs);
+    m_hasFailed = true;
+    m_next.start(kLockRetryMs);
+}
+
+/// Records that the last request has started the TTL again.
+void Lease::confirm()
+{
+    m_confirmedMs = m_sentMs;
+    const qint64 tookMs = m_options.clockMs() - m_sentMs;
+    setTimeoutMs(2 * tookMs);
+    // A connection with TLS takes up to four round trips.
+    m_connectMsMax = static_cast<int>(std::min<qint64>(kConnectMsMin + 4 * tookMs, m_timeoutMs));
+    if (m_state == State::Releasing || usedPercent() >= kFreshPercent)
+        return m_next.start(0);
+    const qint64 leftPercent = std::max<qint64>(kRenewPercent - usedPercent(), 0);
+    m_next.start(static_cast<int>(leftPercent * m_options.ttlSeconds * 10));
+    if (std::exchange(m_state, State::Holding) == State::Holding)
+        return;
+    m_members.start(kFirstProbeMs);
+    Q_EMIT acquired();
+}
+
+void Lease::waitForRelease()
+{
+    if (m_state == State::Releasing)
+        return m_next.start(0);
+    if (m_options.waitSeconds >= 0 &&
+        m_options.clockMs() - m_startMs >= m_options.waitSeconds * 1000) {
+        Q_EMIT failed(fail(ExitCode::Conflict,
+                           "the lock " + m_options.key + " is taken; the command did not run"));
+        return;
+    }
+    if (m_watchNumber == 0 && !console::isBlocked(stderr)) // A note must not delay the command.
+        printNote("waiting for the lock " + m_options.key);
+    if (m_watchedNode != m_client->nodeInUse())
+        watch();
+    scheduleAttempt();
+}
+
+void Lease::scheduleAttempt()
+{
+    qint64 pauseMs = m_seemsFree ? QRandomGenerator::global()->bounded(m_spreadMs) : kLockPollMs;
+    if (m_options.waitSeconds >= 0) {
+        pauseMs = std::clamp<qint64>(m_startMs + m_options.waitSeconds * 1000 - m_options.clockMs(),
+                                     0, pauseMs);
+    }
+    m_next.start(static_cast<int>(pauseMs));
+}
+
+/// Follows the changes of the key. They only decide when to try, never who has the lock.
+void Lease::watch()
+{
+    m_watchedNode = m_client->nodeInUse();
+    m_client->lookUpNames();
+    const quint64 number = ++m_watchNumber;
+    client::Request wanted = request(Method::Get, "/v1/watch");
+    addParameter(wanted.target, "prefix", m_options.key);
+    wanted.sink = [this, number, reader = client::EventReader(),
+                   isFirst = true](const QByteArray &piece) mutable {
+        const auto events = reader.read(piece);
+        if (!events || number != m_watchNumber || m_state != State::Waiting)
+            return false;
+        const bool seemedFree = m_seemsFree;
+        if (std::exchange(isFirst, false))
+            m_seemsFree = true; // The lock may have been released before the watch began.
+        for (const client::Event &event : *events)
+            m_seemsFree = seemsFreeAfter(event, m_options.key, m_seemsFree);
+        if (seemedFree && !m_seemsFree)
+            m_spreadMs -= m_spreadMs / 20;
+        if (m_seemsFree != seemedFree && m_next.isActive() && m_version.isEmpty())
+            scheduleAttempt();
+        return true;
+    };
+    m_client->ask(std::move(wanted), this, [this, number](const Exchange &) {
+        if (number == m_watchNumber)
+            m_watchedNode = {};
+    });
+}
+
+} // namespace dynakv::cli

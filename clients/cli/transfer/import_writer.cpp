@@ -1,0 +1,303 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "clients/cli/transfer/import_writer.h"
+
+#include "clients/cli/transfer/transfer_command.h"
+#include "shared/base/limits.h"
+#include "shared/client/answer_reader.h"
+
+#include <QRandomGenerator>
+
+#include <utility>
+
+namespace dynakv::cli {
+namespace {
+
+/// Enough requests to keep the node busy: one is being synced, one waits, and two are in transit.
+constexpr int kInFlightMax = 4;
+constexpr qint64 kBytesInFlightMax = qint64{32} << 20;
+/// The number of records that a node writes at once.
+constexpr std::size_t kBatchLines = 1000;
+constexpr qsizetype kBatchBytesMax = qsizetype{1} << 20;
+/// Batches grow until one takes this long. Larger ones would time out behind a slow tunnel.
+constexpr qsizetype kBatchMs = 2000;
+/// Limits how many finished records can wait for an unfinished one before them.
+constexpr std::size_t kSlotsMax = 16'384;
+
+constexpr int kOk = 200;
+constexpr int kBadRequest = 400;
+constexpr int kForbidden = 403;
+constexpr int kPreconditionFailed = 412;
+constexpr int kTooLarge = 413;
+constexpr int kUnsupportedType = 415;
+
+/// Returns the time to live in whole seconds, rounded up, because requests have no smaller unit.
+qint64 ttlSeconds(const transfer::ExportRecord &record, qint64 wallMs)
+{
+    return record.expiresAtMs ? (*record.expiresAtMs - wallMs + 999) / 1000 : record.ttlSeconds;
+}
+
+QByteArray refusalText(const transfer::ExportRecord &record, const client::LineAnswer &answer)
+{
+    // Escapes can make a text much larger than it was in etcd or Consul.
+    if (answer.status != kTooLarge || !record.value.startsWith('"') ||
+        !record.contentType.isEmpty())
+        return answer.detail;
+    return answer.detail + " (as JSON, this text has " + QByteArray::number(record.value.size()) +
+           " bytes; `dynakv put --type text/plain` stores it unchanged)";
+}
+
+} // namespace
+
+ImportWriter::ImportWriter(const Access &access, ImportMode mode, const ImportProgress &begin,
+                           std::function<qint64()> wallMs)
+    : m_mode(mode)
+    , m_wallMs(std::move(wallMs))
+    , m_client(makeClient(access))
+    , m_prober(makeClient(access))
+    , m_done(begin.records)
+    , m_counts(begin.counts)
+{
+    m_client->setSilenceTimeoutMs(kTransferSilenceMs);
+    m_elapsed.start();
+    m_pauseTimer.setSingleShot(true);
+    connect(&m_pauseTimer, &QTimer::timeout, this, &ImportWriter::sendAgain);
+    m_collectTimer.setSingleShot(true);
+    connect(&m_collectTimer, &QTimer::timeout, this, &ImportWriter::sendCollected);
+}
+
+bool ImportWriter::hasRoom() const
+{
+    // While batches are small, the line may be slow. Large values must then not share it.
+    const qint64 bytesMax =
+        m_batchBytes < kBatchBytesMax ? kInFlightMax * m_batchBytes : kBytesInFlightMax;
+    return m_stopReason.isEmpty() && !m_pauseTimer.isActive() && m_inFlight < kInFlightMax &&
+           m_bytesInFlight < bytesMax && m_slots.size() < kSlotsMax && m_waiting == 0;
+}
+
+ImportWriter::Slot &ImportWriter::slot(qint64 number)
+{
+    return m_slots[static_cast<std::size_t>(number - m_done - 1)];
+}
+
+void ImportWriter::add(transfer::ExportRecord record, qint64 line)
+{
+    m_bytesInFlight += record.value.size();
+    m_slots.push_back({std::move(record), line});
+    begin(m_done + static_cast<qint64>(m_slots.size()));
+}
+
+void ImportWriter::begin(qint64 number)
+{
+    const QByteArray &key = slot(number).record.key;
+    m_waiting = m_openKeys.contains(key) ? number : 0;
+    if (m_waiting != 0)
+        return;
+    m_openKeys.insert(key);
+    collect(number);
+}
+
+void ImportWriter::collect(qint64 number)
+{
+    const transfer::ExportRecord &record = slot(number).record;
+    const qint64 wallMs = m_wallMs();
+    if (record.expiresAtMs && *record.expiresAtMs <= wallMs)
+        return close(number, &ImportCounts::expired);
+    if (record.key.isEmpty() || record.key.size() > base::limits::kKeyBytesMax)
+        return onAnswer(number, {kBadRequest, {}, "a key has 1 to 1024 bytes", false}, 0);
+    const client::Value value{record.value,
+                              !record.contentType.isEmpty(),
+                              record.contentType,
+                              {},
+                              ttlSeconds(record, wallMs)};
+    const auto text = value.bytes.size() < kBatchBytesMax
+                          ? client::batchLine(record.key, value, m_mode == ImportMode::OnlyMissing)
+                          : std::nullopt;
+    if (!text)
+        return sendAlone(number, value);
+    if (m_collected.size() + text->size() > m_batchBytes)
+        sendCollected();
+    m_collected += *text;
+    m_collectedNumbers.push_back(number);
+    if (m_collectedNumbers.size() >= kBatchLines)
+        sendCollected();
+    else
+        m_collectTimer.start(0);
+}
+
+void ImportWriter::sendAlone(qint64 number, const client::Value &value)
+{
+    ++m_inFlight;
+    const auto done = [this, number,
+                       bytes = value.bytes.size()](const client::Answer<client::Receipt> &answer) {
+        --m_inFlight;
+        if (answer.ok())
+            growBatches(bytes, answer.latencyMs);
+        const client::Failure &failure = answer.failure;
+        onAnswer(number,
+                 {answer.ok() ? kOk : failure.problem.status,
+                  {},
+                  failure.message,
+                  failure.outcomeUnknown,
+                  answer.ok() ? answer.value->durability : QByteArray()},
+                 failure.retryAfterSeconds);
+        Q_EMIT progressed();
+    };
+    const QByteArray &key = slot(number).record.key;
+    if (m_mode == ImportMode::Overwrite)
+        m_client->put(key, value, this, done);
+    else
+        m_client->create(key, value, this, done);
+}
+
+void ImportWriter::sendCollected()
+{
+    m_collectTimer.stop();
+    if (m_collected.isEmpty())
+        return;
+    ++m_inFlight;
+    const qsizetype bytes = m_collected.size();
+    m_client->batch(std::exchange(m_collected, {}), this,
+                    [this, bytes, numbers = std::exchange(m_collectedNumbers, {})](
+                        const client::Answer<std::vector<client::LineAnswer>> &answer) {
+                        --m_inFlight;
+                        if (answer.ok())
+                            growBatches(bytes, answer.latencyMs);
+                        onBatchAnswer(numbers, answer);
+                        Q_EMIT progressed();
+                    });
+}
+
+/// Notes that a request of \a bytes has taken \a tookMs.
+void ImportWriter::growBatches(qsizetype bytes, int tookMs)
+{
+    const qsizetype possible = std::min(2 * bytes, bytes * kBatchMs / std::max(tookMs, 1));
+    m_batchBytes = std::clamp(possible, m_batchBytes, kBatchBytesMax);
+}
+
+void ImportWriter::onBatchAnswer(const std::vector<qint64> &numbers,
+                                 const client::Answer<std::vector<client::LineAnswer>> &answer)
+{
+    const client::Failure &failure = answer.failure;
+    if (!answer.ok() && !answer.hasStatus(client::kUnavailable))
+        return stop(failure.message);
+    for (std::size_t i = 0; i < numbers.size(); ++i) {
+        onAnswer(numbers[i],
+                 answer.ok() ? (*answer.value)[i]
+                             : client::LineAnswer{client::kUnavailable,
+                                                  {},
+                                                  failure.message,
+                                                  failure.outcomeUnknown},
+                 failure.retryAfterSeconds);
+    }
+}
+
+void ImportWriter::onAnswer(qint64 number, const client::LineAnswer &answer, int retryAfterSeconds)
+{
+    slot(number).mayBeWritten |= answer.outcomeUnknown;
+    switch (answer.status) {
+    case kOk:
+        return onWritten(number, answer.durability);
+    case client::kUnavailable:
+        return tryAgain(number, answer.detail, retryAfterSeconds);
+    case kPreconditionFailed:
+        m_pause.succeeded();
+        return close(number,
+                     slot(number).mayBeWritten ? &ImportCounts::unclear : &ImportCounts::existing);
+    case kBadRequest:
+    case kForbidden: // The token allows only some keys.
+    case kTooLarge:
+    case kUnsupportedType:
+        Q_EMIT recordRefused(slot(number).line, slot(number).record.key,
+                             refusalText(slot(number).record, answer));
+        return close(number, &ImportCounts::failed);
+    default:
+        // The error is not about this record, so the next ones would fail too.
+        stop(answer.detail);
+    }
+}
+
+void ImportWriter::onWritten(qint64 number, const QByteArray &durability)
+{
+    constexpr int kRepeatsMax = 3;
+    m_pause.succeeded();
+    // A conditional write has needed a majority anyway.
+    const bool isWeak = m_mode == ImportMode::Overwrite && client::isMinority(durability);
+    if (isWeak && !m_acceptsMinority && ++slot(number).minorityAnswers <= kRepeatsMax) {
+        // The last pause gives distant nodes time to answer their probe.
+        const int seconds = slot(number).minorityAnswers == kRepeatsMax ? 1 : 0;
+        return tryAgain(number, "too few replicas have confirmed some records", seconds);
+    }
+    m_acceptsMinority |= isWeak;
+    m_onMinority += isWeak ? 1 : 0;
+    close(number, &ImportCounts::written);
+}
+
+void ImportWriter::tryAgain(qint64 number, const QByteArray &why, int retryAfterSeconds)
+{
+    if (!m_stopReason.isEmpty())
+        return;
+    m_again.push_back(number);
+    if (m_pauseTimer.isActive())
+        return;
+    const auto pauseMs = m_pause.refused(retryAfterSeconds, m_elapsed.elapsed());
+    if (!pauseMs)
+        return stop(why);
+    m_pauseTimer.start(*pauseMs);
+    probeOtherNodes();
+    Q_EMIT paused(why);
+}
+
+/// Looks for a node for the next try. A dead one would cost kTransferSilenceMs.
+void ImportWriter::probeOtherNodes()
+{
+    constexpr std::size_t kProbesMax = 16;
+    auto nodes = m_client->nodes().candidates(client::NodeList::Time::clock::now());
+    std::erase(nodes, m_client->nodeInUse());
+    nodes.resize(std::min(nodes.size(), kProbesMax));
+    for (const base::Endpoint &node : nodes) {
+        m_prober->ask({.target = "/livez", .node = node}, this,
+                      [this, node](const client::Exchange &answer) {
+                          if (answer.status == kOk)
+                              m_otherNodes.push_back(node);
+                      });
+    }
+}
+
+void ImportWriter::sendAgain()
+{
+    if (const auto nodes = std::exchange(m_otherNodes, {}); !nodes.empty())
+        m_client->use(nodes[QRandomGenerator::global()->generate() % nodes.size()]);
+    m_client->closeIdleConnections();
+    for (const qint64 number : std::exchange(m_again, {}))
+        collect(number);
+    Q_EMIT progressed();
+}
+
+void ImportWriter::close(qint64 number, Result result)
+{
+    Slot &closed = slot(number);
+    m_bytesInFlight -= closed.record.value.size();
+    m_openKeys.remove(closed.record.key);
+    closed = {{}, closed.line, result};
+    for (; !m_slots.empty() && m_slots.front().result; m_slots.pop_front()) {
+        ++(m_counts.*m_slots.front().result);
+        ++m_done;
+    }
+    if (m_waiting != 0)
+        begin(m_waiting);
+}
+
+void ImportWriter::stop(const QByteArray &why)
+{
+    if (!m_stopReason.isEmpty())
+        return;
+    m_stopReason = why;
+    m_waiting = 0;
+    m_pauseTimer.stop();
+    m_again.clear();
+    m_collectTimer.stop();
+    m_collected.clear();
+    m_collectedNumbers.clear();
+}
+
+} // namespace dynakv::cli

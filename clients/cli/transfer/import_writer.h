@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "clients/cli/session.h"
+#include "clients/cli/transfer/import_progress.h"
+#include "clients/cli/transfer/transfer_pace.h"
+#include "shared/client/rest_client.h"
+#include "shared/transfer/export_line.h"
+
+#include <QElapsedTimer>
+#include <QObject>
+#include <QSet>
+#include <QTimer>
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <vector>
+
+namespace dynakv::cli {
+
+/// Writes records to a cluster in batches, through REST. Limits the number of open requests and
+/// their bytes. A record that does not fit into a batch gets its own request. If no node is
+/// available, the writer waits and tries again (see RetryPause). It also tries again if no majority
+/// of the replicas confirms a record, because the node may be cut off.
+///
+/// Records can be written in another order than they were added, but those of one key never are.
+/// Needs a running event loop.
+class ImportWriter final : public QObject
+{
+    Q_OBJECT
+public:
+    /// Starts after \a begin.records. \a wallMs returns the Unix time, to skip expired records.
+    ImportWriter(const Access &access, ImportMode mode, const ImportProgress &begin,
+                 std::function<qint64()> wallMs);
+
+    [[nodiscard]] bool hasRoom() const;
+    /// Adds the next record, which is in \a line of the file.
+    void add(transfer::ExportRecord record, qint64 line);
+    /// Stops sending. Open requests still finish, see isIdle(). Only the first reason counts.
+    void stop(const QByteArray &why);
+
+    [[nodiscard]] bool isIdle() const
+    {
+        return m_inFlight == 0 && m_again.empty() && m_collected.isEmpty();
+    }
+    [[nodiscard]] const QByteArray &stopReason() const { return m_stopReason; }
+    /// The first records of the file, which are all done.
+    [[nodiscard]] qint64 done() const { return m_done; }
+    /// Of the first done() records.
+    [[nodiscard]] const ImportCounts &counts() const { return m_counts; }
+    /// The written records whose batch no majority of the replicas has confirmed.
+    [[nodiscard]] qint64 onMinority() const { return m_onMinority; }
+
+Q_SIGNALS:
+    /// Emitted after each answer: hasRoom() and isIdle() may have changed.
+    void progressed();
+    void recordRefused(qint64 line, const QByteArray &key, const QByteArray &why);
+    /// The cluster cannot take records now. They are sent again after a pause.
+    void paused(const QByteArray &why);
+
+private:
+    using Result = qint64 ImportCounts::*;
+    struct Slot
+    {
+        transfer::ExportRecord record = {};
+        qint64 line = 0;
+        Result result = nullptr; ///< Null until the record is done.
+        bool mayBeWritten = false;
+        int minorityAnswers = 0;
+    };
+
+    // Records are identified by their number in the file, which begins at 1.
+    Slot &slot(qint64 number);
+    void begin(qint64 number);
+    void collect(qint64 number);
+    void sendAlone(qint64 number, const client::Value &value);
+    void sendCollected();
+    void growBatches(qsizetype bytes, int tookMs);
+    void onBatchAnswer(const std::vector<qint64> &numbers,
+                       const client::Answer<std::vector<client::LineAnswer>> &answer);
+    void onAnswer(qint64 number, const client::LineAnswer &answer, int retryAfterSeconds);
+    void onWritten(qint64 number, const QByteArray &durability);
+    void tryAgain(qint64 number, const QByteArray &why, int retryAfterSeconds);
+    void probeOtherNodes();
+    void sendAgain();
+    void close(qint64 number, Result result);
+
+    const ImportMode m_mode;
+    std::function<qint64()> m_wallMs;
+    const std::unique_ptr<client::RestClient> m_client;
+    const std::unique_ptr<client::RestClient> m_prober;
+    std::vector<base::Endpoint> m_otherNodes = {}; ///< Those that have answered a probe.
+    std::deque<Slot> m_slots;                      ///< The records after the first m_done.
+    qint64 m_done = 0;
+    ImportCounts m_counts = {};
+    qint64 m_onMinority = 0;
+    bool m_acceptsMinority = false; ///< Other nodes did no better.
+    QSet<QByteArray> m_openKeys;    ///< Of the records that were begun and are not done.
+    qint64 m_waiting = 0;           ///< The last record, if its key is open. It must win. 0 if not.
+    qsizetype m_batchBytes = qsizetype{16} << 10; ///< Limit for the next batch.
+    QByteArray m_collected = {};                  ///< The next batch.
+    std::vector<qint64> m_collectedNumbers = {};
+    QTimer m_collectTimer; ///< Sends the batch when the event loop is idle.
+    int m_inFlight = 0;
+    qint64 m_bytesInFlight = 0;  ///< Of all values in `m_slots`.
+    std::vector<qint64> m_again; ///< Records to send again after the pause.
+    RetryPause m_pause;
+    QTimer m_pauseTimer;
+    QElapsedTimer m_elapsed;
+    QByteArray m_stopReason = {};
+};
+
+} // namespace dynakv::cli

@@ -1,0 +1,379 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/keys/batch.h"
+
+#include "daemon/rest/handler_checks.h"
+#include "daemon/rest/handlers.h"
+#include "daemon/rest/http_names.h"
+#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/request_options.h"
+#include "daemon/table/table.h"
+#include "shared/base/limits.h"
+#include "shared/text/strict_json.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+namespace dynakv::rest {
+namespace {
+
+using Status = core::WriteOutcome::Status;
+
+/// About what a line needs in memory until it is answered, without its value.
+constexpr qsizetype kLineMemoryBytes = 1024;
+
+/// Above this size, an answer repeats no more keys and explains no more errors. Otherwise 10,000
+/// lines could make it many times as large as the request.
+constexpr qsizetype kRepeatBytesMax = base::limits::kBatchBytesMax / 4 * 5;
+
+/// Returns `{"key":...,"status":...`; the caller adds the rest.
+void appendHead(QByteArray &json, const QByteArray &key, int status)
+{
+    json.append('{');
+    if (!key.isEmpty() && json.size() < kRepeatBytesMax) {
+        appendKey(json, key);
+        json.append(',');
+    }
+    json.append("\"status\":").append(QByteArray::number(status));
+}
+
+void appendVersion(QByteArray &json, const core::Version &version)
+{
+    json.append(",\"version\":\"").append(version.toString()).append('"');
+}
+
+void appendFault(QByteArray &json, const QByteArray &key, const Failure &fault)
+{
+    appendHead(json, key, fault.status);
+    const QByteArray detail = json.size() < kRepeatBytesMax ? fault.detail : QByteArray();
+    json.append(",\"error\":{\"code\":\"").append(fault.code);
+    json.append("\",\"detail\":").append(text::toJsonString(detail)).append('}');
+}
+
+Failure tooMuch()
+{
+    return {413, "too_large", "The answer would be larger than 16 MiB; ask for this key again."};
+}
+
+constexpr const char *kLinesType = "application/x-ndjson";
+
+std::optional<HttpReply> refusedLines(const HttpRequest &request)
+{
+    if (!request.hasBody)
+        return lengthRequiredReply();
+    const QByteArray fault = encodingFault(request);
+    if (bareType(request.contentType) != kLinesType || !fault.isEmpty()) {
+        HttpReply reply =
+            problemReply(415, "unsupported_type",
+                         !fault.isEmpty() ? fault : "Send lines of JSON as application/x-ndjson.");
+        reply.headers.emplace_back("Accept", kLinesType);
+        return reply;
+    }
+    const qsizetype ends = request.body.count('\n');
+    const qsizetype lines = request.body.isEmpty() || request.body.endsWith('\n') ? ends : ends + 1;
+    if (lines <= base::limits::kBatchLinesMax)
+        return std::nullopt;
+    return problemReply(413, "too_many_lines",
+                        "A batch has at most " + QByteArray::number(base::limits::kBatchLinesMax) +
+                            " lines; nothing was changed.");
+}
+
+/// Returns \a line, with a fault if the client may not do it.
+BatchLine checked(BatchLine line, const security::Rights &rights)
+{
+    const bool isRead = line.op == BatchLine::Op::Get;
+    if (!line.fault && !(isRead ? rights.mayRead(line.key) : rights.mayWrite(line.key)))
+        line.fault = Failure{403, "forbidden", allowedKeysText(rights, !isRead)};
+    return line;
+}
+
+/// Returns whether a line is forbidden.
+bool addLines(Batch &batch, QByteArrayView body, qsizetype valueBytesMax,
+              const security::Rights &rights)
+{
+    bool isForbidden = false;
+    while (!body.isEmpty()) {
+        const qsizetype end = body.indexOf('\n');
+        auto line =
+            checked(parseBatchLine(end < 0 ? body : body.first(end), valueBytesMax), rights);
+        isForbidden |= line.fault && line.fault->status == 403;
+        batch.add(std::move(line));
+        body = end < 0 ? QByteArrayView() : body.sliced(end + 1);
+    }
+    return isForbidden;
+}
+
+HttpReply linesReply(const QByteArray &lines)
+{
+    return {200, kLinesType, lines, {{"Cache-Control", "no-store"}}};
+}
+
+/// Returns the step after the gets: the writes of \a batch, or its answer if it has no writes.
+Answer writesOf(const std::shared_ptr<Batch> &batch, const core::WriteRequest &options,
+                const ApiContext &context)
+{
+    if (!batch->hasWrites())
+        return linesReply(batch->answer({}, core::Readiness::Ready));
+    return Pending<core::WriteGroup>{
+        {batch->takeWrites(options, context.settings.valueBytesMax)},
+        [batch, &coordinator = context.coordinator](const auto &outcomes) {
+            HttpReply reply =
+                linesReply(batch->answer(outcomes, coordinator.clusterView()->readiness));
+            if (const auto held = weakest(outcomes))
+                addDurability(reply, *held);
+            return reply;
+        }};
+}
+
+} // namespace
+
+void Batch::add(BatchLine line)
+{
+    Row row{std::move(line)};
+    if (row.isGet()) {
+        linkWrites();
+        if (const auto last = m_lastWrite.find(row.line.key); last != m_lastWrite.end())
+            row.previous = last->second;
+    } else if (!row.line.fault) {
+        row.write = m_writeCount++;
+    }
+    m_rows.push_back(std::move(row));
+}
+
+bool Batch::reserveIn(const std::shared_ptr<core::MemoryPool> &pool)
+{
+    m_memory = std::make_shared<core::RequestMemory>(pool);
+    return m_memory->take(std::ssize(m_rows) * kLineMemoryBytes);
+}
+
+core::ReadGroup Batch::reads() const
+{
+    core::ReadGroup group;
+    for (const Row &row : m_rows) {
+        if (!row.isGet())
+            continue;
+        if (row.line.atLeast)
+            group.atLeast[group.keys.size()] = *row.line.atLeast;
+        group.keys.push_back(row.line.key);
+    }
+    return group;
+}
+
+void Batch::readAll(const std::function<core::ReadOutcome(const QByteArray &)> &read, qint64 wallMs)
+{
+    qsizetype bytes = 0;
+    for (Row &row : m_rows) {
+        if (!row.isGet())
+            continue;
+        const bool isFull = bytes > base::limits::kBatchBytesMax;
+        core::ReadOutcome outcome = isFull ? core::ReadOutcome() : read(row.line.key);
+        bytes += outcome.record ? outcome.record->value.size() : 0;
+        if (bytes > base::limits::kBatchBytesMax)
+            row.line.fault = tooMuch();
+        else if (outcome.status == core::ReadOutcome::Status::NotReady)
+            row.line.fault = Failure{503, "overload", outcome.detail};
+        else if (outcome.status == core::ReadOutcome::Status::TooOld)
+            row.line.fault =
+                Failure{503, "version_not_reached",
+                        "No replica that could be asked holds this version or a later one."};
+        else if (outcome.status != core::ReadOutcome::Status::Done)
+            row.line.fault = Failure{503, "too_few_replicas", outcome.detail};
+        else if (outcome.record && outcome.record->isLive(outcome.isSettled ? 0 : wallMs))
+            row.found = std::move(outcome.record);
+    }
+}
+
+void Batch::linkWrites()
+{
+    for (; m_linked < m_rows.size(); ++m_linked) {
+        Row &row = m_rows[m_linked];
+        if (row.write == kNone)
+            continue;
+        const auto [last, isFirst] = m_lastWrite.try_emplace(row.line.key, m_linked);
+        if (!isFirst)
+            row.previous = std::exchange(last->second, m_linked);
+    }
+}
+
+std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &options,
+                                                  qsizetype valueBytesMax)
+{
+    std::set<QByteArrayView> updated;
+    qsizetype merges = 0;
+    for (const Row &row : m_rows) {
+        if (row.write != kNone && row.line.isUpdate()) {
+            updated.insert(row.line.key);
+            merges += row.line.op == BatchLine::Op::Merge ? 1 : 0;
+        }
+    }
+    std::vector<core::WriteRequest> writes;
+    writes.reserve(m_writeCount);
+    for (const Row &row : m_rows) {
+        if (row.write == kNone)
+            continue;
+        core::WriteRequest &write = writes.emplace_back(options);
+        write.key = row.line.key;
+        write.kind = row.line.op == BatchLine::Op::Delete ? core::RecordKind::Tombstone
+                                                          : core::RecordKind::Value;
+        write.value = row.line.value;
+        write.contentType = row.line.contentType;
+        write.ttlMs = row.line.ttlMs;
+        write.condition = row.line.condition;
+        if (row.line.op == BatchLine::Op::Add)
+            updates::makeAddition(write, row.line.addition);
+        else if (row.line.op == BatchLine::Op::Merge) // Their results share the size of an answer.
+            updates::makeMerge(write, valueBytesMax, base::limits::kBatchBytesMax / merges);
+        // All lines of a key are handled in one place, which keeps their order.
+        write.isForHome = !updated.empty() && updated.contains(row.line.key);
+    }
+    return writes;
+}
+
+QByteArray Batch::answer(const std::vector<core::WriteOutcome> &outcomes,
+                         core::Readiness readiness) const
+{
+    constexpr qsizetype kUsualLineBytes = 128;
+    QByteArray json;
+    json.reserve(static_cast<qsizetype>(m_rows.size()) * kUsualLineBytes);
+    bool isFull = false; // Skip the gets of a full answer. Encoding their values takes seconds.
+    for (const Row &row : m_rows) {
+        const qsizetype before = json.size();
+        if (!isFull || !row.isGet())
+            appendRow(json, row, outcomes, readiness);
+        if (row.isGet() && (isFull || json.size() > base::limits::kBatchBytesMax)) {
+            isFull = true;
+            json.truncate(before);
+            appendFault(json, row.line.key, tooMuch());
+        }
+        json.append("}\n");
+    }
+    return json;
+}
+
+void Batch::appendRow(QByteArray &json, const Row &row,
+                      const std::vector<core::WriteOutcome> &outcomes,
+                      core::Readiness readiness) const
+{
+    if (row.line.fault) {
+        appendFault(json, row.line.key, *row.line.fault);
+    } else if (row.line.op == BatchLine::Op::Get) {
+        appendRead(json, row, outcomes, readiness);
+    } else if (const auto &outcome = outcomes[row.write]; outcome.status == Status::Done) {
+        appendHead(json, row.line.key, 200);
+        appendVersion(json, etagOf(outcome));
+        if (!outcome.reply.isEmpty())
+            json.append(",\"value\":").append(text::toJsonLine(outcome.reply));
+    } else {
+        appendFault(json, row.line.key, failureOf(outcome, readiness));
+        if (isUnknown(outcome))
+            json.append(",\"outcome\":\"unknown\"");
+        // The client learns the current version.
+        if (outcome.status == Status::ConditionFailed && outcome.existed)
+            appendVersion(json, etagOf(outcome));
+    }
+}
+
+void Batch::appendRead(QByteArray &json, const Row &row,
+                       const std::vector<core::WriteOutcome> &outcomes,
+                       core::Readiness readiness) const
+{
+    const Failure absent{404, "not_found", "There is no value under this key."};
+    core::Record seen = row.found.value_or(core::Record{});
+    seen.version = tagOf(seen);
+    bool isThere = row.found.has_value();
+    for (std::size_t at = row.previous; at != kNone; at = m_rows[at].previous) {
+        const Row &write = m_rows[at];
+        const core::WriteOutcome &outcome = outcomes[write.write];
+        switch (outcome.status) {
+        case Status::NotReady:
+        case Status::ClockOff:
+        case Status::NoSpace:
+        case Status::ConditionFailed:
+        case Status::Rejected:
+            continue; // It changed nothing, so the previous write counts.
+        case Status::TooFewReplicas:
+        case Status::Failed:
+            return appendFault(json, row.line.key, failureOf(outcome, readiness));
+        case Status::Done:
+            break;
+        }
+        isThere = write.line.op != BatchLine::Op::Delete;
+        seen.version = outcome.version;
+        seen.contentType = write.line.contentType;
+        seen.value = write.line.op == BatchLine::Op::Put ? write.line.value : outcome.reply;
+        if (write.line.op == BatchLine::Op::Merge && seen.value.isEmpty())
+            return appendFault(json, row.line.key, tooMuch());
+        break;
+    }
+    if (!isThere)
+        return appendFault(json, row.line.key, absent);
+    appendHead(json, row.line.key, 200);
+    appendVersion(json, seen.version);
+    json.append(',');
+    if (seen.contentType.isEmpty())
+        seen.value = text::toJsonLine(std::move(seen.value));
+    appendValue(json, seen);
+}
+
+static Answer runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConcern &concern,
+                       const core::WriteRequest &options, const ApiContext &context)
+{
+    const auto view = context.coordinator.clusterView();
+    const auto asksOthers = [&](const QByteArray &key) {
+        return !canRead(*view, key) || concern != core::ReadConcern{};
+    };
+    core::ReadGroup reads = batch->reads();
+    const auto isTooOldHere = [&](const auto &least) {
+        const auto record = context.table.find(reads.keys[least.first]);
+        return !record || record->version < least.second;
+    };
+    const bool readsElsewhere = std::ranges::any_of(reads.keys, asksOthers) ||
+                                std::ranges::any_of(reads.atLeast, isTooOldHere);
+    if ((readsElsewhere || batch->hasWrites()) && !batch->reserveIn(context.memory))
+        return unavailableReply("overload",
+                                "Too many large requests are under way; nothing was changed.");
+    if (readsElsewhere) {
+        const auto then = [batch, options, &context](const core::ReadGroup::Outcome &outcomes) {
+            auto next = outcomes.begin();
+            batch->readAll([&next](const QByteArray &) { return *next++; }, context.wallMs());
+            return writesOf(batch, options, context);
+        };
+        reads.concern = concern;
+        reads.timeoutMs = options.timeoutMs;
+        reads.memory = batch->memory();
+        return Pending<core::ReadGroup>{std::move(reads), then};
+    }
+    const auto readHere = [&](const QByteArray &key) {
+        auto record = context.table.find(key);
+        if (record && batch->memory() && !batch->memory()->take(record->value.size()))
+            return core::refusalOf(core::ReadRequest(), core::RequestMemory::kRefusal);
+        return core::ReadOutcome{.record = std::move(record)};
+    };
+    batch->readAll(readHere, context.wallMs());
+    return writesOf(batch, options, context);
+}
+
+Answer postBatch(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    const auto concern = readConcernOf(query, context);
+    if (!concern)
+        return problemReply(400, "bad_parameter", concern.error().message);
+    if (auto refused = refusedLines(request))
+        return *std::move(refused);
+    core::WriteRequest options;
+    if (auto refused = readWriteOptions(query, context, options))
+        return *std::move(refused);
+    const auto view = context.coordinator.clusterView();
+    if (auto refused = view->hasStandIn ? std::nullopt : refusedUntilCaughtUp(context))
+        return *std::move(refused);
+
+    const auto batch = std::make_shared<Batch>();
+    const bool hasForbiddenLines =
+        addLines(*batch, request.body, context.settings.valueBytesMax, *request.rights);
+    Answer answer = runBatch(batch, *concern, options, context);
+    answer.hasForbiddenLines = hasForbiddenLines;
+    return answer;
+}
+
+} // namespace dynakv::rest

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/coordinator.h"
+#include "daemon/core/record.h"
+#include "daemon/rest/keys/batch_line.h"
+
+#include <QByteArray>
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace dynakv::rest {
+
+/// The lines of one batch, from the request to the answer. First the gets are read. Then all writes
+/// go to the coordinator as one group. If an earlier line writes the key of a get, the get shows
+/// the result of that write instead.
+class Batch
+{
+public:
+    void add(BatchLine line);
+    /// Returns the keys of the gets, in the order of their lines, and their least versions.
+    [[nodiscard]] core::ReadGroup reads() const;
+    /// Calls \a read for the same keys, in the same order, until the answer is full. \a wallMs
+    /// decides what has expired.
+    void readAll(const std::function<core::ReadOutcome(const QByteArray &key)> &read,
+                 qint64 wallMs);
+    /// Returns the writes in the order of their lines, with \a options. Call it once.
+    std::vector<core::WriteRequest> takeWrites(const core::WriteRequest &options,
+                                               qsizetype valueBytesMax);
+    /// Counts the lines in \a pool, for a batch that has to wait. Returns false if they do not fit.
+    [[nodiscard]] bool reserveIn(const std::shared_ptr<core::MemoryPool> &pool);
+    /// Counts the values of the gets too. Null before reserveIn().
+    [[nodiscard]] const std::shared_ptr<core::RequestMemory> &memory() const { return m_memory; }
+    [[nodiscard]] bool hasWrites() const { return m_writeCount != 0; }
+    /// Returns one line of JSON for each line of the batch. \a outcomes are those of the writes.
+    [[nodiscard]] QByteArray answer(const std::vector<core::WriteOutcome> &outcomes,
+                                    core::Readiness readiness) const;
+
+private:
+    static constexpr std::size_t kNone = ~std::size_t{0};
+
+    struct Row
+    {
+        BatchLine line = {};
+        std::size_t write = kNone;              ///< Index among the writes.
+        std::size_t previous = kNone;           ///< Row of the previous write to this key.
+        std::optional<core::Record> found = {}; ///< The record that a get found.
+
+        [[nodiscard]] bool isGet() const { return !line.fault && line.op == BatchLine::Op::Get; }
+    };
+
+    void linkWrites();
+    void appendRow(QByteArray &json, const Row &row,
+                   const std::vector<core::WriteOutcome> &outcomes,
+                   core::Readiness readiness) const;
+    void appendRead(QByteArray &json, const Row &row,
+                    const std::vector<core::WriteOutcome> &outcomes,
+                    core::Readiness readiness) const;
+
+    std::shared_ptr<core::RequestMemory> m_memory;
+    std::vector<Row> m_rows;
+    std::size_t m_writeCount = 0;
+    /// The last row that writes each key. It is only filled for batches with a get.
+    std::map<QByteArray, std::size_t> m_lastWrite;
+    std::size_t m_linked = 0;
+};
+
+} // namespace dynakv::rest

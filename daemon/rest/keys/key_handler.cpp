@@ -1,0 +1,315 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/handlers.h"
+
+#include "daemon/core/key_hash.h"
+#include "daemon/rest/handler_checks.h"
+#include "daemon/rest/http_names.h"
+#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/request_options.h"
+#include "daemon/table/table.h"
+#include "shared/base/api/key_text.h"
+#include "shared/base/limits.h"
+
+#include <QJsonArray>
+#include <QJsonObject>
+
+namespace dynakv::rest {
+namespace {
+
+constexpr QByteArrayView kKeyPath = "/key/";
+constexpr QByteArrayView kReplicasPath = "/v1/key-replicas/";
+
+/// The checked options of a GET of one key.
+struct KeyRead
+{
+    core::ReadRequest request = {};
+    KeyViewOptions view = {};
+};
+
+/// Reads `r`, `timeout`, `raw`, `meta` and `DynaKV-At-Least`. The caller sets the key.
+base::Result<KeyRead> readOptionsFrom(const HttpRequest &request, const Query &query,
+                                      const ApiContext &context)
+{
+    const auto raw = query.flag("raw");
+    if (!raw)
+        return raw.error();
+    const auto meta = query.flag("meta");
+    if (!meta)
+        return meta.error();
+    const auto timeoutMs = timeoutMsOf(query);
+    if (!timeoutMs)
+        return timeoutMs.error();
+    const auto concern = readConcernOf(query, context);
+    if (!concern)
+        return concern.error();
+    KeyRead read{{{}, *concern, {}, *timeoutMs}, {*raw, *meta}};
+    if (!request.atLeast.isEmpty()) {
+        read.request.atLeast = core::parseVersion(request.atLeast);
+        if (!read.request.atLeast)
+            return {base::ErrorCode::Invalid,
+                    "DynaKV-At-Least must be a version as the answer to a write tells it."};
+    }
+    return read;
+}
+
+/// Returns the answer for the outcome of a read. \a cluster is this node's current view.
+HttpReply readReply(const HttpRequest &request, KeyViewOptions view,
+                    const core::ReadOutcome &outcome, const core::ClusterView &cluster,
+                    qint64 wallMs)
+{
+    const bool isReady = cluster.readiness == core::Readiness::Ready;
+    switch (outcome.status) {
+    case core::ReadOutcome::Status::Done: {
+        const bool isLive =
+            outcome.record && outcome.record->isLive(outcome.isSettled ? 0 : wallMs);
+        return keyReply(request, isLive ? &*outcome.record : nullptr, view, wallMs);
+    }
+    case core::ReadOutcome::Status::TooFewReplicas:
+        // If no replica could be asked, the readiness of this node explains more.
+        if (outcome.acked == 0 && !isReady)
+            break;
+        return unavailableReply("too_few_replicas",
+                                "This read needs more members: " + outcome.detail + '.',
+                                {{QLatin1String("acked"), outcome.acked},
+                                 {QLatin1String("required"), outcome.required}});
+    case core::ReadOutcome::Status::TooOld:
+        return unavailableReply("version_not_reached",
+                                "No replica that could be asked holds the version of "
+                                "DynaKV-At-Least or a later one.");
+    case core::ReadOutcome::Status::NotReady:
+        if (isReady)
+            return unavailableReply("overload", outcome.detail);
+        break;
+    }
+    return notReadyReply(cluster);
+}
+
+/// Reads what all writes have in common, or returns the answer that refuses the request.
+std::optional<HttpReply> readWrite(const HttpRequest &request, const Query &query,
+                                   const ApiContext &context, core::WriteRequest &write)
+{
+    if (!request.atLeast.isEmpty())
+        return problemReply(400, "bad_parameter", "DynaKV-At-Least is for reading only.");
+    auto condition = conditionOf(request);
+    if (!condition)
+        return problemReply(400, "bad_condition", condition.error().message);
+    auto key = keyOf(request, query);
+    if (!key)
+        return problemReply(400, "bad_key", key.error().message);
+    write.key = *std::move(key);
+    write.condition = *std::move(condition);
+    return readWriteOptions(query, context, write);
+}
+
+Answer pending(const HttpRequest &request, core::WriteRequest write, const ApiContext &context,
+               decltype(putReply) *toReply)
+{
+    auto reply = [key = write.key, &coordinator = context.coordinator, toReply,
+                  isWeak = hasWeakMatch(request)](const core::WriteOutcome &outcome) {
+        if (isWeak && outcome.existed &&
+            outcome.status == core::WriteOutcome::Status::ConditionFailed)
+            return conditionFailedReply(etagOf(outcome), kWeakMatch);
+        return toReply(key, outcome, coordinator.clusterView()->readiness);
+    };
+    return Pending<core::WriteRequest>{std::move(write), std::move(reply)};
+}
+
+void addCopy(QJsonObject &object, const core::ReplicaCopy &copy, qint64 wallMs)
+{
+    object.insert(QStringLiteral("held"), copy.isHeld);
+    if (!copy.isHeld)
+        return;
+    const core::Version &version = copy.stamp.version;
+    const bool hasExpired = copy.expiresAtMs > 0 && copy.expiresAtMs <= wallMs;
+    object.insert(QStringLiteral("version"), QString::fromLatin1(version.toString()));
+    object.insert(QStringLiteral("hash"),
+                  QString::fromLatin1(core::toHex16(copy.stamp.contentHash)));
+    object.insert(QStringLiteral("kind"), copy.kind == core::RecordKind::Tombstone
+                                              ? QStringLiteral("tombstone")
+                                          : hasExpired ? QStringLiteral("expired")
+                                                       : QStringLiteral("value"));
+    object.insert(QStringLiteral("updated_at"), timeOf(copy.updatedAtMs));
+    object.insert(QStringLiteral("age_ms"), wallMs - copy.updatedAtMs);
+    object.insert(QStringLiteral("size"), copy.valueBytes);
+    if (copy.expiresAtMs > 0)
+        object.insert(QStringLiteral("expires_at"), timeOf(copy.expiresAtMs));
+}
+
+QJsonObject toJson(const core::ReplicaView &replica, qint64 wallMs)
+{
+    QJsonObject object{{QStringLiteral("id"), QString::fromLatin1(core::toHex16(replica.id))},
+                       {QStringLiteral("address"), QString::fromUtf8(replica.address)},
+                       {QStringLiteral("state"), QString::fromLatin1(toText(replica.state))},
+                       {QStringLiteral("self"), replica.isSelf},
+                       {QStringLiteral("answered"), replica.copy.has_value()}};
+    if (replica.copy)
+        addCopy(object, *replica.copy, wallMs);
+    else
+        object.insert(QStringLiteral("detail"), QString::fromUtf8(replica.detail));
+    return object;
+}
+
+/// Whether all members that answered hold the same version, or all hold none.
+bool areEqual(const std::vector<core::ReplicaView> &replicas)
+{
+    const core::ReplicaCopy *first = nullptr;
+    for (const core::ReplicaView &replica : replicas) {
+        if (!replica.copy)
+            continue;
+        if (first && (first->isHeld != replica.copy->isHeld ||
+                      (first->isHeld && first->stamp != replica.copy->stamp)))
+            return false;
+        first = &*replica.copy;
+    }
+    return true;
+}
+
+HttpReply replicasReply(const QByteArray &key, const std::vector<core::ReplicaView> &replicas,
+                        qint64 wallMs)
+{
+    QJsonArray list;
+    for (const core::ReplicaView &replica : replicas)
+        list.append(toJson(replica, wallMs));
+    QJsonObject object{{QStringLiteral("replicas"), list},
+                       {QStringLiteral("partition"), core::slotOf(key).partition},
+                       {QStringLiteral("equal"), areEqual(replicas)}};
+    base::api::putKey(object, key);
+    return jsonReply(object);
+}
+
+} // namespace
+
+base::Result<QByteArray> keyOf(const HttpRequest &request, const Query &query)
+{
+    const auto encoded = query.value("k64");
+    const qsizetype pathBytes = request.path.startsWith(kKeyPath)        ? kKeyPath.size()
+                                : request.path.startsWith(kReplicasPath) ? kReplicasPath.size()
+                                                                         : 0;
+    QByteArray key;
+    if (pathBytes > 0) {
+        if (encoded)
+            return {base::ErrorCode::Invalid, "The key is given twice, in the path and as 'k64'."};
+        auto decoded = base::api::percentDecoded(QByteArrayView(request.path).sliced(pathBytes));
+        if (!decoded)
+            return {base::ErrorCode::Invalid, "In the key " + decoded.error().message + "."};
+        key = *std::move(decoded);
+    } else {
+        if (!encoded)
+            return {base::ErrorCode::Invalid,
+                    "Name the key: /key/KEY, or /key?k64= with base64url."};
+        auto decoded = QByteArray::fromBase64Encoding(
+            *encoded, QByteArray::Base64UrlEncoding | QByteArray::AbortOnBase64DecodingErrors);
+        if (!decoded)
+            return {base::ErrorCode::Invalid, "The parameter 'k64' is not base64url."};
+        key = std::move(*decoded);
+    }
+    if (key.isEmpty() || key.size() > base::limits::kKeyBytesMax)
+        return {base::ErrorCode::Invalid, "A key has 1 to 1024 bytes."};
+    return key;
+}
+
+Answer getKey(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    auto key = keyOf(request, query);
+    if (!key)
+        return problemReply(400, "bad_key", key.error().message);
+    auto read = readOptionsFrom(request, query, context);
+    if (!read)
+        return problemReply(400, "bad_parameter", read.error().message);
+    const auto cluster = context.coordinator.clusterView();
+    if (canRead(*cluster, *key) && read->request.concern == core::ReadConcern{}) {
+        auto record = context.table.find(*key);
+        const auto &atLeast = read->request.atLeast;
+        if (!atLeast || (record && record->version >= *atLeast))
+            return readReply(request, read->view, {.record = std::move(record)}, *cluster,
+                             context.wallMs());
+    }
+    read->request.key = *std::move(key);
+    const auto memory = std::make_shared<core::RequestMemory>(context.memory);
+    read->request.memory = memory; // The reply keeps it too, as long as the value exists.
+    return Pending<core::ReadRequest>{
+        std::move(read->request),
+        [request, memory, view = read->view, wallMs = context.wallMs,
+         &coordinator = context.coordinator](const core::ReadOutcome &outcome) {
+            return readReply(request, view, outcome, *coordinator.clusterView(), wallMs());
+        }};
+}
+
+Answer putKey(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    core::WriteRequest write;
+    if (auto refused = readWrite(request, query, context, write))
+        return *std::move(refused);
+    if (auto refused = readPutBody(request, query, context.settings.valueBytesMax, write))
+        return *std::move(refused);
+    return pending(request, std::move(write), context, putReply);
+}
+
+Answer patchKey(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    core::WriteRequest write;
+    if (auto refused = readWrite(request, query, context, write))
+        return *std::move(refused);
+    if (!request.body.isEmpty() || bareType(request.contentType) == kMergePatchType) {
+        if (auto refused = readMergeBody(request, query, context.settings.valueBytesMax, write))
+            return *std::move(refused);
+    } else {
+        const auto ttlMs = ttlMsFrom(query.value("ttl").value_or(QByteArray()));
+        if (!ttlMs)
+            return problemReply(400, "bad_ttl", ttlMs.error().message);
+        write.ttlMs = *ttlMs;
+        updates::makeRenewal(write);
+    }
+    return pending(request, std::move(write), context, putReply);
+}
+
+Answer postKey(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    core::WriteRequest write;
+    if (auto refused = readWrite(request, query, context, write))
+        return *std::move(refused);
+    if (!query.has("add"))
+        return problemReply(400, "bad_parameter",
+                            "POST adds to a counter, as in ?add=1. Use PUT to write a value.");
+    if (auto refused = refusedBody(request))
+        return *std::move(refused);
+    const auto textOf = [&query](const char *name) {
+        const auto text = query.value(name);
+        return text && text->isEmpty() ? QByteArray("") : text.value_or(QByteArray());
+    };
+    const auto addition = additionFrom("add", textOf("add"), textOf("min"), textOf("max"));
+    if (!addition)
+        return problemReply(400, "bad_parameter", addition.error().message);
+    if (auto refused = readTtlParameter(query, write))
+        return *std::move(refused);
+    updates::makeAddition(write, *addition);
+    return pending(request, std::move(write), context, putReply);
+}
+
+Answer deleteKey(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    core::WriteRequest write;
+    if (auto refused = readWrite(request, query, context, write))
+        return *std::move(refused);
+    write.kind = core::RecordKind::Tombstone;
+    return pending(request, std::move(write), context, deleteReply);
+}
+
+Answer getKeyReplicas(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    const auto timeoutMs = timeoutMsOf(query);
+    if (!timeoutMs)
+        return problemReply(400, "bad_parameter", timeoutMs.error().message);
+    const auto key = keyOf(request, query);
+    if (!key)
+        return problemReply(400, "bad_key", key.error().message);
+    return Pending<core::ReplicaQuestion>{
+        {*key, *timeoutMs},
+        [key = *key, wallMs = context.wallMs](const std::vector<core::ReplicaView> &replicas) {
+            if (replicas.empty())
+                return unavailableReply("not_ready", "This node cannot ask the others now.");
+            return replicasReply(key, replicas, wallMs());
+        }};
+}
+
+} // namespace dynakv::rest

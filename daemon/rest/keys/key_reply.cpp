@@ -1,0 +1,313 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/keys/key_reply.h"
+
+#include "daemon/rest/handler_checks.h"
+#include "daemon/rest/http_names.h"
+#include "daemon/rest/request_options.h"
+#include "shared/base/api/key_text.h"
+#include "shared/text/field_text.h"
+#include "shared/text/strict_json.h"
+
+#include <QJsonDocument>
+#include <QJsonObject>
+
+#include <algorithm>
+#include <ctime>
+
+namespace dynakv::rest {
+namespace {
+
+using Status = core::WriteOutcome::Status;
+
+QByteArray safeType(const core::Record &record)
+{
+    if (record.contentType.isEmpty())
+        return "application/json";
+    return text::isMediaType(record.contentType) ? record.contentType
+                                                 : QByteArray(http::kBytesType);
+}
+
+/// Returns the value as raw bytes. The headers prevent a stored web page from running scripts in
+/// the origin of this API.
+HttpReply bytesReply(const core::Record &record)
+{
+    return {200,
+            safeType(record),
+            record.value,
+            {{"X-Content-Type-Options", "nosniff"},
+             {"Content-Security-Policy", "sandbox; default-src 'none'"},
+             {"Content-Disposition", "attachment"}}};
+}
+
+QJsonObject metaOf(const core::Record &record)
+{
+    QJsonObject meta;
+    base::api::putKey(meta, record.key);
+    meta.insert(QStringLiteral("version"), QString::fromLatin1(tagOf(record).toString()));
+    meta.insert(QStringLiteral("updated_at"), timeOf(core::updatedAtMsOf(record)));
+    meta.insert(QStringLiteral("size"), static_cast<qint64>(record.value.size()));
+    if (record.expiresAtMs != 0)
+        meta.insert(QStringLiteral("expires_at"), timeOf(record.expiresAtMs));
+    return meta;
+}
+
+HttpReply jsonViewReply(const core::Record &record, bool withMeta)
+{
+    QByteArray body;
+    body.reserve(record.value.size() + 64);
+    body.append('{');
+    appendValue(body, record);
+    if (withMeta) {
+        const QByteArray meta = QJsonDocument(metaOf(record)).toJson(QJsonDocument::Compact);
+        body.append(',').append(QByteArrayView(meta).sliced(1));
+    } else {
+        body.append('}');
+    }
+    return {200, QByteArrayLiteral("application/json"), body, {}};
+}
+
+std::optional<HttpReply> conditionReply(const HttpRequest &request, const core::Record *record)
+{
+    const auto condition = conditionOf(request);
+    if (!condition)
+        return problemReply(400, "bad_condition", condition.error().message);
+    const auto live = record ? std::optional(tagOf(*record)) : std::nullopt;
+    if (condition->ifMatch && !condition->ifMatch->contains(live)) {
+        if (live && hasWeakMatch(request))
+            return conditionFailedReply(live, kWeakMatch);
+        return conditionFailedReply(live, live ? "The value has another version."
+                                               : "There is no value under this key.");
+    }
+    if (condition->ifNoneMatch && condition->ifNoneMatch->contains(live))
+        return HttpReply{304, {}, {}, {}};
+    return std::nullopt;
+}
+
+/// Returns \a start and then `"key":...,"version":"..."}`. Written by hand, because a QJsonObject
+/// took a tenth of the time of a PUT.
+QByteArray bodyOf(const char *start, const QByteArray &key, const QByteArray &version)
+{
+    QByteArray body;
+    body.reserve(128 + key.size());
+    body.append(start);
+    appendKey(body, key);
+    return body.append(",\"version\":\"").append(version).append("\"}");
+}
+
+HttpReply doneReply(QByteArray body, const core::WriteOutcome &outcome)
+{
+    HttpReply reply{200, QByteArrayLiteral("application/json"), std::move(body), {}};
+    reply.headers.reserve(2);
+    addDurability(reply, outcome);
+    return reply;
+}
+
+} // namespace
+
+HttpReply conditionFailedReply(const std::optional<core::Version> &version,
+                               const QByteArray &detail)
+{
+    const QByteArray text = version ? version->toString() : QByteArray();
+    const QJsonValue member = version ? QString::fromLatin1(text) : QJsonValue();
+    HttpReply reply =
+        problemReply(412, "precondition_failed", detail, {{QLatin1String("version"), member}});
+    if (version)
+        reply.headers.emplace_back("ETag", '"' + text + '"');
+    return reply;
+}
+
+HttpReply keyReply(const HttpRequest &request, const core::Record *record, KeyViewOptions options,
+                   qint64 wallMs)
+{
+    auto reply = conditionReply(request, record);
+    if (reply && reply->status != 304)
+        return *std::move(reply);
+    if (!record)
+        return problemReply(404, "not_found", "There is no value under this key.");
+    // With Accept, bytes have the URL and the ETag of the JSON form. A cache would mix the two up,
+    // so it must not store the bytes, and gets no 304 for them.
+    const bool isByAccept = !options.isRaw && prefersBytes(request.accept);
+    if (isByAccept)
+        reply = bytesReply(*record);
+    else if (!reply)
+        reply = options.isRaw ? bytesReply(*record) : jsonViewReply(*record, options.withMeta);
+    reply->headers.reserve(reply->headers.size() + 4);
+    reply->headers.emplace_back(QByteArrayLiteral("ETag"), '"' + tagOf(*record).toString() + '"');
+    // It must not be after Date, which comes from the same clock (RFC 9110, 8.8.2.1).
+    const qint64 modified =
+        std::min<qint64>(core::updatedAtMsOf(*record) / 1000, std::time(nullptr));
+    reply->headers.emplace_back(QByteArrayLiteral("Last-Modified"), http::toHttpDate(modified));
+    reply->headers.emplace_back(QByteArrayLiteral("Cache-Control"),
+                                isByAccept ? QByteArrayLiteral("no-store")
+                                           : QByteArrayLiteral("no-cache"));
+    reply->headers.emplace_back(QByteArrayLiteral("Vary"), QByteArrayLiteral("Accept"));
+    if (record->expiresAtMs != 0) {
+        const qint64 leftMs = std::max<qint64>(record->expiresAtMs - wallMs, 1);
+        reply->headers.emplace_back("DynaKV-TTL", QByteArray::number((leftMs - 1) / 1000 + 1));
+    }
+    return *std::move(reply);
+}
+
+void appendValue(QByteArray &json, const core::Record &record)
+{
+    json.append("\"value\":");
+    if (record.contentType.isEmpty()) {
+        json.append(record.value);
+        return;
+    }
+    json.append('"').append(record.value.toBase64()).append("\",\"encoding\":\"base64\"");
+    json.append(",\"content_type\":").append(text::toJsonString(safeType(record)));
+}
+
+void appendKey(QByteArray &json, const QByteArray &key)
+{
+    if (base::api::isPlainText(key))
+        json.append("\"key\":").append(text::toJsonString(key));
+    else
+        json.append("\"key_b64\":\"").append(key.toBase64()).append('"');
+}
+
+bool prefersBytes(QByteArrayView accept)
+{
+    double bytesQuality = 0;
+    double jsonQuality = 0;
+    while (!accept.isEmpty()) {
+        const qsizetype comma = accept.indexOf(',');
+        const QByteArrayView part =
+            text::trimmedWhiteSpace(comma < 0 ? accept : accept.first(comma));
+        accept = comma < 0 ? QByteArrayView() : accept.sliced(comma + 1);
+        const qsizetype semicolon = part.indexOf(';');
+        const QByteArrayView type =
+            text::trimmedWhiteSpace(semicolon < 0 ? part : part.first(semicolon));
+        const qsizetype q = part.indexOf("q=");
+        bool isNumber = true;
+        const double quality = q < 0 ? 1.0 : part.sliced(q + 2).toDouble(&isNumber);
+        if (!isNumber)
+            continue;
+        if (text::equalsIgnoringCase(type, http::kBytesType))
+            bytesQuality = quality;
+        else if (text::equalsIgnoringCase(type, "application/json") || type == "*/*" ||
+                 text::equalsIgnoringCase(type, "application/*"))
+            jsonQuality = qMax(jsonQuality, quality);
+    }
+    return bytesQuality > 0 && bytesQuality >= jsonQuality;
+}
+
+Failure failureOf(const core::WriteOutcome &outcome, core::Readiness readiness)
+{
+    const auto failure = [&outcome](const QByteArray &code, const char *detail) {
+        return Failure{503, code, outcome.detail.isEmpty() ? detail : outcome.detail};
+    };
+    switch (outcome.status) {
+    case Status::TooFewReplicas:
+        return failure("too_few_replicas",
+                       "Too few replicas have it in time. It may still spread: read the key, or "
+                       "repeat the request.");
+    case Status::NotReady:
+        return failure(readiness == core::Readiness::Ready ? QByteArray("not_ready")
+                                                           : readinessCode(readiness),
+                       "This node takes no writes now; nothing was changed.");
+    case Status::ClockOff:
+        return failure("clock", "The clock of this node is off; nothing was changed.");
+    case Status::NoSpace:
+        return failure("full", "The disk or the memory is full; nothing was changed.");
+    case Status::ConditionFailed:
+        return {412, "precondition_failed",
+                outcome.existed
+                    ? "The current value does not match the condition; nothing was changed."
+                    : "There is no value under this key; nothing was changed."};
+    case Status::Rejected:
+        return {outcome.reply == "not_found"   ? 404
+                : outcome.reply == "too_large" ? 413
+                                               : 409,
+                outcome.reply, outcome.detail};
+    case Status::Failed:
+    case Status::Done:
+        break;
+    }
+    return failure(
+        "storage_failed",
+        "The file of this node failed. The write may still take effect: read the key, or "
+        "repeat the request.");
+}
+
+core::Version etagOf(const core::WriteOutcome &outcome)
+{
+    return outcome.tag.value_or(outcome.version);
+}
+
+bool isUnknown(const core::WriteOutcome &outcome)
+{
+    return outcome.status == Status::TooFewReplicas || outcome.status == Status::Failed;
+}
+
+HttpReply failureReply(const core::WriteOutcome &outcome, core::Readiness readiness)
+{
+    const Failure failure = failureOf(outcome, readiness);
+    if (outcome.status == Status::ConditionFailed)
+        return conditionFailedReply(outcome.existed ? std::optional(etagOf(outcome)) : std::nullopt,
+                                    failure.detail);
+    if (outcome.status == Status::Rejected)
+        return problemReply(failure.status, failure.code, failure.detail);
+    if (!isUnknown(outcome))
+        return unavailableReply(failure.code, failure.detail);
+    QJsonObject unknown{{QLatin1String("outcome"), QLatin1String("unknown")}};
+    if (outcome.status == Status::Failed)
+        return unavailableReply(failure.code, failure.detail, unknown);
+    unknown.insert(QLatin1String("acked"), outcome.acked);
+    unknown.insert(QLatin1String("required"), outcome.required);
+    HttpReply reply = unavailableReply(failure.code, failure.detail, unknown);
+    addDurability(reply, outcome);
+    return reply;
+}
+
+std::optional<core::WriteOutcome> weakest(const std::vector<core::WriteOutcome> &outcomes)
+{
+    std::optional<core::WriteOutcome> weakest;
+    for (const core::WriteOutcome &each : outcomes) {
+        if (each.status != core::WriteOutcome::Status::Done)
+            continue;
+        if (!weakest)
+            weakest = each;
+        weakest->durability = std::min(weakest->durability, each.durability);
+        weakest->acked = std::min(weakest->acked, each.acked);
+    }
+    return weakest;
+}
+
+void addDurability(HttpReply &reply, const core::WriteOutcome &outcome)
+{
+    QByteArray text;
+    text.reserve(48);
+    text.append(core::toText(outcome.durability)).append("; replicas=");
+    text.append(QByteArray::number(outcome.acked)).append('/');
+    text.append(QByteArray::number(outcome.replicas));
+    reply.headers.emplace_back(QByteArrayLiteral("DynaKV-Durability"), std::move(text));
+}
+
+HttpReply putReply(const QByteArray &key, const core::WriteOutcome &outcome,
+                   core::Readiness readiness)
+{
+    if (outcome.status != Status::Done)
+        return failureReply(outcome, readiness);
+    const QByteArray version = etagOf(outcome).toString();
+    QByteArray body = bodyOf("{", key, version);
+    if (!outcome.reply.isEmpty()) {
+        body.chop(1);
+        body.append(",\"value\":").append(outcome.reply).append('}');
+    }
+    HttpReply reply = doneReply(std::move(body), outcome);
+    reply.headers.emplace_back(QByteArrayLiteral("ETag"), '"' + version + '"');
+    return reply;
+}
+
+HttpReply deleteReply(const QByteArray &key, const core::WriteOutcome &outcome,
+                      core::Readiness readiness)
+{
+    if (outcome.status != Status::Done)
+        return failureReply(outcome, readiness);
+    const char *const start = outcome.existed ? "{\"existed\":true," : "{\"existed\":false,";
+    return doneReply(bodyOf(start, key, outcome.version.toString()), outcome);
+}
+
+} // namespace dynakv::rest

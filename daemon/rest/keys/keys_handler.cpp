@@ -1,0 +1,390 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/handlers.h"
+
+#include "daemon/rest/handler_checks.h"
+#include "daemon/rest/http_names.h"
+#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/key_search.h"
+#include "daemon/rest/keys/list_page.h"
+#include "daemon/rest/keys/prefix_deletions.h"
+#include "daemon/rest/operations/job_view.h"
+#include "daemon/rest/request_options.h"
+#include "daemon/rest/watch/watch_event.h"
+#include "daemon/table/table.h"
+#include "shared/base/api/key_text.h"
+#include "shared/base/limits.h"
+
+#include <algorithm>
+
+namespace dynakv::rest {
+namespace {
+
+/// Returns everything that must be the same on each page, without ambiguity between the parts.
+QByteArray identityOf(const table::ListQuery &list)
+{
+    return QByteArray::number(list.prefix.size()) + ':' + list.prefix +
+           QByteArray::number(list.delimiter.size()) + ':' + list.delimiter +
+           (list.order == table::Order::Ascending ? '+' : '-') + list.from;
+}
+
+struct ListRequest
+{
+    table::ListQuery list = {};
+    bool hasValues = false;
+    QByteArray search = {};
+    bool isCutOff = false; ///< This node may lack recent writes.
+};
+
+/// Reads the parameters of a listing, except `after`.
+base::Result<ListRequest> readListRequest(const Query &query)
+{
+    const auto limit =
+        query.number("limit", base::limits::kPageKeysDefault, 1, base::limits::kPageKeysMax);
+    if (!limit)
+        return limit.error();
+    const auto hasValues = query.flag("values");
+    if (!hasValues)
+        return hasValues.error();
+    const auto isReversed = query.flag("reverse");
+    if (!isReversed)
+        return isReversed.error();
+    ListRequest asked;
+    asked.hasValues = *hasValues;
+    asked.list.limit = static_cast<int>(*limit);
+    asked.list.order = *isReversed ? table::Order::Descending : table::Order::Ascending;
+    for (const auto &[name, text] :
+         {std::pair{"prefix", &asked.list.prefix}, std::pair{"from", &asked.list.from},
+          std::pair{"delimiter", &asked.list.delimiter}, std::pair{"search", &asked.search}}) {
+        *text = query.value(name).value_or(QByteArray());
+        if (text->size() > base::limits::kKeyBytesMax)
+            return {base::ErrorCode::Invalid,
+                    QByteArray("The parameter '") + name +
+                        "' is too long: no key has more than 1024 bytes."};
+    }
+    if (!asked.search.isEmpty() && !asked.list.delimiter.isEmpty())
+        return {base::ErrorCode::Invalid, "'search' and 'delimiter' cannot be used together."};
+    return asked;
+}
+
+QByteArray linkToNext(const ListRequest &asked, const QByteArray &next)
+{
+    QByteArray link = "</v1/keys?";
+    const auto add = [&link](const char *name, const QByteArray &value) {
+        if (!value.isEmpty())
+            link += name + ('=' + base::api::toTargetSegment(value)) + '&';
+    };
+    add("prefix", asked.list.prefix);
+    add("delimiter", asked.list.delimiter);
+    add("from", asked.list.from);
+    add("search", asked.search);
+    if (asked.list.order == table::Order::Descending)
+        link += "reverse=true&";
+    if (asked.hasValues)
+        link += "values=true&";
+    return link + "limit=" + QByteArray::number(asked.list.limit) + "&after=" + next +
+           ">; rel=\"next\"";
+}
+
+HttpReply pageReply(const ListRequest &asked, const table::Listing &listing,
+                    const ReadLive &readLive, const EventId &eventId, qint64 searched = 0)
+{
+    const ListPage page = makeListPage(listing, asked.list.order, readLive);
+    QByteArray body = "{\"keys\":[" + page.keys + "],\"prefixes\":[" + page.prefixes + ']';
+    QByteArray next;
+    if (page.hasMore && !page.lastRow.isEmpty()) {
+        next = PageCursor{page.lastRow}.toText(identityOf(asked.list));
+        body += ",\"next\":\"" + next + '"';
+    }
+    if (!asked.search.isEmpty())
+        body += ",\"searched\":" + QByteArray::number(searched);
+    body += ",\"total_estimate\":" + QByteArray::number(listing.totalEstimate) + '}';
+    HttpReply reply = jsonReply(body);
+    reply.headers.emplace_back("DynaKV-Event-Id", eventId.toText());
+    if (asked.isCutOff)
+        reply.headers.emplace_back("DynaKV-Cut-Off", "true");
+    if (!next.isEmpty())
+        reply.headers.emplace_back("Link", linkToNext(asked, next));
+    return reply;
+}
+
+/// Returns a function that finds keys in \a values. Keys must be asked for in order.
+ReadLive readFrom(const std::vector<core::Record> &values)
+{
+    return [next = values.begin(),
+            end = values.end()](const QByteArray &key) mutable -> std::optional<core::Record> {
+        if (next == end || next->key != key)
+            return std::nullopt;
+        return *next++;
+    };
+}
+
+/// Returns the page that other members listed.
+HttpReply listedReply(const ListRequest &asked, core::ListedPage page, const EventId &eventId)
+{
+    KeySearch search(asked.search, asked.list.limit);
+    if (!asked.search.isEmpty()) {
+        search.add(page.listing);
+        page.listing = search.found();
+        std::erase_if(page.values, [&](const auto &each) { return !search.matches(each.key); });
+    }
+    return pageReply(asked, page.listing, asked.hasValues ? readFrom(page.values) : ReadLive(),
+                     eventId, search.searched());
+}
+
+HttpReply notListedReply(const core::ListingOutcome &outcome, const core::ClusterView &cluster)
+{
+    if (cluster.readiness == core::Readiness::Ready)
+        return unavailableReply(cluster.placement.copiesUp == 0 ? "too_few_replicas" : "overload",
+                                outcome.detail);
+    return unavailableReply(readinessCode(cluster.readiness),
+                            readinessDetail(cluster) + "; " + outcome.detail);
+}
+
+base::Result<QByteArray> prefixFrom(const Query &query)
+{
+    const QByteArray prefix = query.value("prefix").value_or(QByteArray());
+    const auto isAll = query.flag("all");
+    if (!isAll)
+        return isAll.error();
+    if (prefix.size() > base::limits::kKeyBytesMax)
+        return {base::ErrorCode::Invalid, "No key is longer than 1024 bytes."};
+    if (prefix.isEmpty() && !*isAll)
+        return {base::ErrorCode::Invalid, "Without a prefix this deletes every key: nothing was "
+                                          "changed. Name one, or say so with ?all=true."};
+    if (!prefix.isEmpty() && *isAll)
+        return {base::ErrorCode::Invalid, "'all' goes without a prefix only: nothing was changed."};
+    return prefix;
+}
+
+HttpReply countReply(const table::Listing &listing, bool mayHaveGaps)
+{
+    const auto listed = static_cast<qint64>(listing.keys.size());
+    QByteArray body = "{\"count\":";
+    if (listing.hasMore || mayHaveGaps)
+        body += QByteArray::number(listing.hasMore ? std::max(listed + 1, listing.totalEstimate)
+                                                   : listed) +
+                ",\"estimated\":true}";
+    else
+        body += QByteArray::number(listed) + '}';
+    return jsonReply(body);
+}
+
+HttpReply deletedReply(qint64 deleted, bool wasBehind)
+{
+    if (wasBehind)
+        return http::unknownOutcomeReply("catching_up", kKeysMayRemain);
+    return jsonReply("{\"deleted\":" + QByteArray::number(deleted) + '}');
+}
+
+/// Answers for the first keys, which the request itself has deleted. Leaves the rest to a job.
+HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
+                         PrefixDeletions::Order rest, bool hasMore, const ApiContext &context)
+{
+    const auto failed = std::ranges::find_if(
+        outcomes, [](const auto &each) { return each.status != core::WriteOutcome::Status::Done; });
+    const auto held = weakest(outcomes);
+    if (failed != outcomes.end()) {
+        // Keys of different members can have different outcomes.
+        const core::Readiness readiness = context.coordinator.clusterView()->readiness;
+        if (isUnknown(*failed) || !(held || std::ranges::any_of(outcomes, isUnknown)))
+            return failureReply(*failed, readiness);
+        const Failure failure = failureOf(*failed, readiness);
+        return http::unknownOutcomeReply(
+            failure.code, "Only some keys were deleted. For the others: " + failure.detail);
+    }
+    rest.deleted = std::ssize(outcomes); // A node that is behind may not know that they existed.
+    if (!hasMore) {
+        HttpReply reply = deletedReply(rest.deleted, rest.wasBehind);
+        addDurability(reply, *held);
+        return reply;
+    }
+    // With a layout, several members have made the versions. Each knows the clocks of its own keys.
+    const bool hasLayout = !context.coordinator.clusterView()->placement.groups.isEmpty();
+    const auto newest = hasLayout
+                            ? std::ranges::max_element(outcomes, {}, &core::WriteOutcome::version)
+                            : outcomes.begin();
+    rest.options.asOfClock = newest->version.clock;
+    if (const auto job = context.deletions.begin(rest))
+        return acceptedReply(toJson(*job), context);
+    return http::unknownOutcomeReply(
+        "overload", "The node runs too many deletion jobs, or cannot start a thread: " +
+                        QByteArray::number(rest.deleted) +
+                        " keys were deleted, the others were not. Repeat the request.");
+}
+
+/// Returns why the disk of this node would not store its part of a deletion, or null.
+const core::Problem *diskFaultFor(const core::WriteRequest &options, const core::ClusterView &view)
+{
+    const core::Problem *const slow = view.ownProblem(core::ProblemKind::DiskSlow);
+    const bool isTooSlow = slow && slow->stopsWrites && !view.placement.groups.isEmpty() &&
+                           options.timeoutMs <= base::limits::kRequestTimeoutMsDefault;
+    return isTooSlow ? slow : view.ownProblem(core::ProblemKind::FileBroken);
+}
+
+/// Deletes the keys of \a listing, which is the first page of the prefix.
+Answer firstStep(const table::Listing &listing, PrefixDeletions::Order order,
+                 const ApiContext &context)
+{
+    if (listing.keys.empty())
+        return deletedReply(0, order.wasBehind);
+    Pending<core::WriteGroup> group;
+    group.request.writes.reserve(listing.keys.size());
+    for (const table::ListedKey &listed : listing.keys)
+        group.request.writes.emplace_back(order.options).key = listed.key;
+    order.after = listing.keys.back().key;
+    order.expected = listing.totalEstimate;
+    group.toReply = [&context, order, hasMore = listing.hasMore](const auto &outcomes) {
+        return firstStepReply(outcomes, order, hasMore, context);
+    };
+    return group;
+}
+
+} // namespace
+
+Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &context)
+{
+    auto asked = readListRequest(query);
+    if (!asked)
+        return problemReply(400, "bad_parameter", asked.error().message);
+    table::ListQuery list = asked->list;
+    if (!asked->search.isEmpty())
+        list.limit = base::limits::kPageKeysMax;
+    // Taken before the clock and the listing, so that every later change has a later event id.
+    const auto view = context.coordinator.clusterView();
+    const bool hasLayout = !view->placement.groups.isEmpty();
+    const EventId eventId = idBeforeListing(context.table, *view);
+    asked->isCutOff = isCutOff(*view);
+    list.wallMs = context.wallMs();
+    if (const auto after = query.value("after")) {
+        const auto cursor = PageCursor::fromText(*after, identityOf(list));
+        if (!cursor || !cursor->lastKey.startsWith(list.prefix)) {
+            return problemReply(400, "bad_cursor",
+                                "'after' takes only the 'next' of a page of the same listing; use "
+                                "'from' to start at a key.");
+        }
+        list.after = cursor->lastKey;
+    }
+    if (mustAskOthers(*view) || !view->placement.readable.all()) {
+        return Pending<core::ListingRequest>{
+            {list, asked->hasValues, base::limits::kRequestTimeoutMsDefault},
+            [asked = *asked, hasLayout, eventId, &context](const core::ListingOutcome &outcome) {
+                if (!outcome.page)
+                    return notListedReply(outcome, *context.coordinator.clusterView());
+                // Without a layout, the id is that of the one member that has listed. A watch on
+                // this node starts with a `reset` then.
+                const EventId theirs = {outcome.page->boot, outcome.page->seq};
+                return listedReply(asked, *outcome.page, hasLayout ? eventId : theirs);
+            }};
+    }
+    ReadLive readLive;
+    if (asked->hasValues) {
+        readLive = [&context, wallMs = context.wallMs()](const QByteArray &key) {
+            auto record = context.table.find(key);
+            return record && record->isLive(wallMs) ? std::move(record) : std::nullopt;
+        };
+    }
+    if (asked->search.isEmpty())
+        return pageReply(*asked, context.table.list(list), readLive, eventId);
+    KeySearch search(asked->search, asked->list.limit);
+    while (search.add(context.table.list(list)))
+        list.after = search.found().lastRow;
+    return pageReply(*asked, search.found(), readLive, eventId, search.searched());
+}
+
+Answer getWatch(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    const auto hasValues = query.flag("values");
+    if (!hasValues)
+        return problemReply(400, "bad_parameter", hasValues.error().message);
+    const auto heartbeatSeconds = query.number("heartbeat", 0, 1, 15);
+    if (!heartbeatSeconds)
+        return problemReply(400, "bad_parameter", heartbeatSeconds.error().message);
+    const auto sinceMs = query.number("since", 0, 0, std::numeric_limits<qint64>::max());
+    if (!sinceMs)
+        return problemReply(400, "bad_parameter", sinceMs.error().message);
+    const QByteArray prefix = query.value("prefix").value_or(QByteArray());
+    if (prefix.size() > base::limits::kKeyBytesMax) {
+        return problemReply(400, "bad_parameter",
+                            "The parameter 'prefix' is too long: no key has more than 1024 bytes.");
+    }
+    // While a node catches up, the changes it fetches are old.
+    if (auto refused = refusedUntilCaughtUp(context))
+        return *std::move(refused);
+    const auto view = context.coordinator.clusterView();
+    if (missesChanges(*view))
+        return unavailableReply("catching_up", "This node cannot store changes; ask another node.");
+    if (context.allMetrics.of(&HttpMetrics::watchers) >= context.settings.watchesMax) {
+        return unavailableReply("overload", "This node serves " +
+                                                QByteArray::number(context.settings.watchesMax) +
+                                                " watches already. Ask another node, or raise "
+                                                "--max-connections and the limit on open files.");
+    }
+    // After a reconnect Last-Event-ID is newer than the `after` of the address.
+    std::optional<QByteArray> after =
+        request.lastEventId ? request.lastEventId : query.value("after");
+    if (after && *after == "list") { // The client lists next.
+        after.reset();
+        if (!view->placement.groups.isEmpty())
+            after = idBeforeListing(context.table, *view).toText();
+    }
+    return PendingWatch{prefix, *hasValues, after, static_cast<int>(*heartbeatSeconds) * 1000,
+                        std::min(*sinceMs, context.wallMs())};
+}
+
+Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    if (auto refused = refusedBody(request))
+        return *std::move(refused);
+    if (request.ifMatch || request.ifNoneMatch || !request.atLeast.isEmpty())
+        return problemReply(400, "bad_condition", "A prefix has no version to compare with.");
+    const auto prefix = prefixFrom(query);
+    if (!prefix)
+        return problemReply(400, "bad_parameter", prefix.error().message);
+    const auto isDryRun = query.flag("dry_run");
+    if (!isDryRun)
+        return problemReply(400, "bad_parameter", isDryRun.error().message);
+    core::WriteRequest options;
+    options.kind = core::RecordKind::Tombstone;
+    if (auto refused = readWriteOptions(query, context, options))
+        return *std::move(refused);
+    if (auto refused = refusedUntilCaughtUp(context))
+        return *std::move(refused);
+
+    const auto view = context.coordinator.clusterView();
+    // Refuse before other members delete their keys, so that the client can try another node.
+    if (const auto *fault = diskFaultFor(options, *view); fault && !*isDryRun)
+        return unavailableReply("not_ready", fault->text + "; nothing was changed");
+    const PrefixDeletions::Order order{.prefix = *prefix,
+                                       .options = options,
+                                       .token = request.rights->id,
+                                       .wasBehind = isCutOff(*view)};
+    const auto then = [&context, order, isDryRun = *isDryRun](const table::Listing &listing,
+                                                              bool mayHaveGaps) -> Answer {
+        PrefixDeletions::Order found = order;
+        found.wasBehind |= mayHaveGaps;
+        if (isDryRun)
+            return countReply(listing, found.wasBehind);
+        return firstStep(listing, found, context);
+    };
+    const table::ListQuery list{
+        .prefix = *prefix, .limit = base::limits::kPageKeysMax, .wallMs = context.wallMs()};
+    // Only this node's table is sure to have its own latest writes, so it comes first.
+    const auto listKeys = [&context, then, list,
+                           timeoutMs = options.timeoutMs](bool hasAll) -> Answer {
+        // A partition may have moved away during the wait.
+        if (hasAll && context.coordinator.clusterView()->placement.readable.all())
+            return then(context.table.list(list), false);
+        return Pending<core::ListingRequest>{
+            {list, false, timeoutMs, true}, [&context, then](const core::ListingOutcome &outcome) {
+                return outcome.page ? then(outcome.page->listing, outcome.mayHaveGaps)
+                                    : notListedReply(outcome, *context.coordinator.clusterView());
+            }};
+    };
+    if (!view->placement.readable.all() || !mayBeBehind(context))
+        return listKeys(view->placement.readable.all());
+    core::WaitForWrites wait;
+    wait.timeoutMs = std::min(wait.timeoutMs, options.timeoutMs);
+    return Pending<core::WaitForWrites>{wait, listKeys};
+}
+
+} // namespace dynakv::rest

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/coordinator.h"
+#include "shared/base/job.h"
+#include "shared/base/task_thread.h"
+
+#include <condition_variable>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <vector>
+
+namespace dynakv::table {
+class Table;
+}
+
+namespace dynakv::rest {
+
+struct PrefixDeletion : base::Job
+{
+    QByteArray prefix = {};
+    /// The node has failed to delete keys, and another one may succeed. False if the job was
+    /// stopped, also with its node.
+    bool hasGivenUp = false;
+};
+
+/// A node that is behind still deletes the keys that it has: its disk may be full.
+inline constexpr char kKeysMayRemain[] =
+    "some keys may remain, because a node is behind or too few members are reached; repeat "
+    "the request at another node, or when the members are back";
+
+/// Deletes all keys of a prefix, a thousand at a time, one prefix after the other. Each tombstone
+/// has the clock of the request. So a value that was written after the request wins, even if the
+/// deletion reaches its key later.
+///
+/// Thread: any. The work is done on its own thread, which waits for the coordinator.
+class PrefixDeletions
+{
+public:
+    struct Order
+    {
+        QByteArray prefix = {};
+        QByteArray after = {};           ///< The last key that has been deleted.
+        core::WriteRequest options = {}; ///< Each deletion, without its key. `asOfClock` is set.
+        qint64 deleted = 0;              ///< Deleted by the request itself.
+        qint64 expected = 0;             ///< All keys to delete.
+        quint64 token = 0;               ///< Token of the client; 0: none that can be revoked.
+        bool wasBehind = false;          ///< This node lacked writes when the request came.
+    };
+
+    /// \a table and \a coordinator must outlive the object.
+    PrefixDeletions(const table::Table &table, core::Coordinator &coordinator,
+                    std::function<qint64()> wallMs);
+    ~PrefixDeletions();
+
+    /// Returns nothing if too many jobs wait already, or after stop().
+    std::optional<PrefixDeletion> begin(Order order);
+    [[nodiscard]] std::optional<PrefixDeletion> find(quint64 id) const;
+    /// Returns the latest jobs, newest first.
+    [[nodiscard]] std::vector<PrefixDeletion> all() const;
+    /// Has the job \a id fail before its next thousand keys. Does nothing if it has ended.
+    void cancel(quint64 id);
+    /// Stops the running job without waiting for the coordinator. Idempotent.
+    void stop();
+
+private:
+    /// Shared with completions, which may run after this object is destroyed.
+    struct Shared
+    {
+        std::mutex mutex;
+        std::condition_variable changed;
+        base::JobList<PrefixDeletion> jobs;
+        std::set<quint64> cancelled; ///< Only jobs that have not ended.
+        bool isStopping = false;
+    };
+
+    QByteArray carryOut(const Order &order, PrefixDeletion &job);
+    core::ListingOutcome list(const core::ListQuery &query, int timeoutMs);
+    template <typename Request>
+    std::optional<typename Request::Outcome> submitAndWait(Request request);
+    [[nodiscard]] bool isCancelled(quint64 id) const;
+    void publish(const PrefixDeletion &job);
+
+    const table::Table &m_table;
+    core::Coordinator &m_coordinator;
+    std::function<qint64()> m_wallMs;
+    const std::shared_ptr<Shared> m_shared;
+    std::optional<base::TaskThread> m_thread{std::in_place}; ///< Ends with stop().
+};
+
+} // namespace dynakv::rest

@@ -1,0 +1,306 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/handlers.h"
+
+#include "daemon/rest/handler_checks.h"
+#include "daemon/rest/http_names.h"
+#include "daemon/table/table.h"
+#include "shared/base/api/cluster_status.h"
+#include "shared/base/limits.h"
+
+#include <QJsonArray>
+#include <QJsonDocument>
+#include <QJsonObject>
+
+#include <algorithm>
+#include <set>
+
+namespace dynakv::rest {
+namespace {
+
+using core::OperatorOutcome;
+using core::OperatorRequest;
+
+QByteArrayList idsOf(const std::vector<core::NodeId> &members)
+{
+    QByteArrayList ids;
+    for (const core::NodeId id : members)
+        ids.append(core::toHex16(id));
+    return ids;
+}
+
+base::api::MemberStatus toStatus(const core::MemberView &member)
+{
+    std::vector<base::api::MemberProblem> problems;
+    for (const core::Problem &problem : member.problems)
+        problems.push_back({core::toText(problem.kind), problem.text});
+    return {core::toHex16(member.id),
+            member.address,
+            member.clusterAddress,
+            core::toText(member.state),
+            member.sinceMs,
+            member.isSelf,
+            member.programVersion,
+            member.keys,
+            member.bytes,
+            member.rttMs,
+            member.memoryUsedPermille,
+            member.diskUsedPermille,
+            member.mayLack,
+            member.clockOffsetMs,
+            member.pushLagMs,
+            member.isSelf ? std::nullopt : std::optional(member.hintsPending),
+            member.areHintsDropped,
+            member.partitionsEqual,
+            member.comparedMs == 0 ? std::nullopt : std::optional(member.comparedMs),
+            member.holdsPurgeBack,
+            std::move(problems),
+            member.places,
+            member.zone,
+            member.isGivingAway,
+            member.holdsMovesBack,
+            member.requestsPerSecond,
+            member.meanLatencyUs,
+            idsOf(member.unreached),
+            idsOf(member.slow)};
+}
+
+base::api::PlacementStatus toStatus(const core::PlacementView &view)
+{
+    base::api::PlacementStatus status{view.copies, static_cast<qint64>(view.step), view.moving,
+                                      view.full, view.copiesUp};
+    if (const auto &room = view.room)
+        status.room = {room->usedBytes, room->maxBytes, room->survivesLoss};
+    return status;
+}
+
+/// Estimates the keys and bytes of all partitions from those of the members that told theirs. The
+/// result is too high during a move, because members have partitions that do not count for them.
+void estimateTotals(base::api::ClusterStatus &status)
+{
+    double keys = 0;
+    double bytes = 0;
+    double partitions = 0;
+    for (const base::api::MemberStatus &member : status.members) {
+        const bool counts = status.placement.hasLayout() ? member.partitions > 0 : member.isSelf;
+        if (!counts || !member.keys || !member.bytes)
+            continue;
+        keys += static_cast<double>(*member.keys);
+        bytes += static_cast<double>(*member.bytes);
+        partitions += static_cast<double>(member.partitions);
+    }
+    const double scale = partitions > 0 ? core::kPartitionCount / partitions : 1;
+    // The numbers come from other nodes, so they need a limit.
+    const auto scaled = [scale](double sum) {
+        return qRound64(std::clamp(sum * scale, 0.0, 1e18));
+    };
+    status.placement.keys = scaled(keys);
+    status.placement.bytes = scaled(bytes);
+}
+
+QList<base::api::GroupStatus> groupsOf(const core::Groups &groups)
+{
+    const auto idOf = [](core::NodeId id) { return id == 0 ? QByteArray() : core::toHex16(id); };
+    QList<base::api::GroupStatus> list;
+    for (const core::Group &group : groups)
+        list.append({idsOf(group.voters), idOf(group.incoming), idOf(group.outgoing)});
+    return list;
+}
+
+base::api::ClusterStatus toStatus(const core::ClusterView &view)
+{
+    base::api::ClusterStatus status;
+    if (view.clusterId != 0)
+        status.clusterId = core::toHex16(view.clusterId);
+    status.nodeId = core::toHex16(view.self);
+    status.state = readinessCode(view.readiness);
+    if (view.readiness != core::Readiness::Ready)
+        status.detail = readinessDetail(view);
+    status.takesWrites = view.takesWrites();
+    if (view.purgedUpToMs != 0)
+        status.purgedUpToMs = view.purgedUpToMs;
+    for (const core::MemberView &member : view.members)
+        status.members.push_back(toStatus(member));
+    status.placement = toStatus(view.placement);
+    return status;
+}
+
+template <typename List>
+QJsonArray listOf(const List &texts)
+{
+    QJsonArray list;
+    for (const QByteArray &text : texts)
+        list.append(QString::fromUtf8(text));
+    return list;
+}
+
+/// Returns the request \a wanted for the node thread. \a describe converts the outcome to JSON if
+/// the request succeeded.
+template <typename Describe>
+Pending<OperatorRequest> operate(OperatorRequest wanted, Describe describe)
+{
+    const auto toReply = [describe](const OperatorOutcome &outcome) {
+        switch (outcome.status) {
+        case OperatorOutcome::Status::UnknownMember:
+            return problemReply(404, "no_such_member", outcome.detail);
+        case OperatorOutcome::Status::Conflict:
+            return problemReply(409, "conflict", outcome.detail);
+        case OperatorOutcome::Status::NotInTime:
+            return unavailableReply("not_handed_over", outcome.detail);
+        case OperatorOutcome::Status::Done:
+            break;
+        }
+        return jsonReply(describe(outcome));
+    };
+    return Pending<OperatorRequest>{wanted, toReply};
+}
+
+} // namespace
+
+Answer getMembership(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    const auto view = context.coordinator.clusterView();
+    std::set<QByteArray> addresses;
+    for (const core::MemberView &member : view->members) {
+        if (member.state == core::MemberState::Alive || member.state == core::MemberState::Suspect)
+            addresses.insert(member.address);
+    }
+    return jsonReply(QJsonDocument(listOf(addresses)).toJson(QJsonDocument::Compact));
+}
+
+Answer getCluster(const HttpRequest &, const Query &query, const ApiContext &context)
+{
+    const auto wantsGroups = query.flag("placement");
+    if (!wantsGroups)
+        return problemReply(400, "bad_parameter", wantsGroups.error().message);
+    const auto view = context.coordinator.clusterView();
+    base::api::ClusterStatus status = toStatus(*view);
+    status.timeMs = context.wallMs();
+    // The view is up to a second old. A client that has just written a key expects it here.
+    const auto self = std::ranges::find(status.members, true, &base::api::MemberStatus::isSelf);
+    if (self != status.members.end()) {
+        self->keys = context.table.liveCount();
+        self->bytes = context.table.byteCount();
+    }
+    estimateTotals(status);
+    if (*wantsGroups)
+        status.groups = groupsOf(view->placement.groups);
+    return jsonReply(toJson(status));
+}
+
+Answer postCopies(const HttpRequest &, const Query &query, const ApiContext &)
+{
+    const auto count = query.number("count", 0, core::kCopiesMin, base::limits::kMembersMax);
+    if (!count || *count == 0)
+        return problemReply(400, "bad_parameter",
+                            "Name the number of copies: ?count= and 2 to 1024.");
+    const int copies = static_cast<int>(*count);
+    return operate({.kind = OperatorRequest::Kind::Copies, .copies = copies},
+                   [copies](const OperatorOutcome &outcome) {
+                       return QJsonObject{{QStringLiteral("copies"), copies},
+                                          {QStringLiteral("members"), outcome.members}};
+                   });
+}
+
+Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)
+{
+    const QByteArray member = query.value("member").value_or(QByteArray());
+    const auto isForced = query.flag("force");
+    if (!isForced)
+        return problemReply(400, "bad_parameter", isForced.error().message);
+    OperatorRequest forget{.kind = OperatorRequest::Kind::Forget, .isForced = *isForced};
+    if (member == "down") {
+        return operate(forget, [](const OperatorOutcome &outcome) {
+            return QJsonObject{{QStringLiteral("members"), outcome.members},
+                               {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
+        });
+    }
+    const auto id = core::parseHex16(member);
+    if (!id || *id == 0) {
+        return problemReply(400, "bad_parameter",
+                            "Name the member: ?member= and its id, 16 hex digits, as /v1/cluster "
+                            "lists it, or ?member=down for all that are down.");
+    }
+    forget.member = *id;
+    return operate(forget, [id = *id](const OperatorOutcome &outcome) {
+        QJsonObject object{{QStringLiteral("forgotten"), QString::fromLatin1(core::toHex16(id))},
+                           {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
+        if (outcome.contactMs)
+            object.insert(QStringLiteral("last_contact"), timeOf(*outcome.contactMs));
+        if (outcome.comparedMs) {
+            object.insert(QStringLiteral("compared_at"), timeOf(*outcome.comparedMs));
+            object.insert(QStringLiteral("partitions_equal"), outcome.partitionsEqual);
+        }
+        return object;
+    });
+}
+
+Answer postLeave(const HttpRequest &, const Query &query, const ApiContext &context)
+{
+    // The router compares it.
+    if (!query.has("node")) {
+        return problemReply(400, "bad_parameter",
+                            "Name the node that leaves: ?node= and its id, as /v1/cluster lists "
+                            "it.");
+    }
+    const core::NodeId self = context.coordinator.clusterView()->self;
+    auto leave = operate({OperatorRequest::Kind::Leave, 0}, [self](const OperatorOutcome &outcome) {
+        return QJsonObject{{QStringLiteral("left"), QString::fromLatin1(core::toHex16(self))},
+                           {QStringLiteral("handed_to"), outcome.members},
+                           {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
+    });
+    const auto toReply = [others = leave.toReply,
+                          &node = context.coordinator](const OperatorOutcome &outcome) {
+        const auto view = node.clusterView();
+        const auto goesOn = [](const core::MemberView &each) {
+            return each.isSelf && each.isGivingAway;
+        };
+        // A node that gives up is not ready until it has stopped giving its partitions away.
+        const bool isMoving = outcome.status == OperatorOutcome::Status::NotInTime &&
+                              view->readiness == core::Readiness::Ready &&
+                              std::ranges::any_of(view->members, goesOn);
+        return isMoving ? unavailableReply("still_moving", outcome.detail) : others(outcome);
+    };
+    leave.toReply = toReply;
+    return leave;
+}
+
+Answer postRepair(const HttpRequest &, const Query &, const ApiContext &)
+{
+    return operate({OperatorRequest::Kind::Repair, 0}, [](const OperatorOutcome &outcome) {
+        return QJsonObject{{QStringLiteral("comparing_with"), outcome.members}};
+    });
+}
+
+Answer postRevoke(const HttpRequest &, const Query &query, const ApiContext &context)
+{
+    const auto id = core::parseHex16(query.value("token").value_or(QByteArray()));
+    if (!id || *id == 0)
+        return problemReply(400, "bad_parameter",
+                            "Name the token: ?token= and its id, 16 hex digits.");
+    const qint64 latest = context.wallMs() / 1000 + base::limits::kTtlMsMax / 1000;
+    const auto until = query.number("until", latest, 0, latest);
+    if (!until)
+        return problemReply(400, "bad_parameter", until.error().message);
+    const OperatorRequest revoke{OperatorRequest::Kind::Revoke, 0, {*id, *until}};
+    return operate(revoke, [id = *id](const OperatorOutcome &outcome) {
+        return QJsonObject{{QStringLiteral("revoked"), QString::fromLatin1(core::toHex16(id))},
+                           {QStringLiteral("members"), outcome.members},
+                           {QStringLiteral("not_reached"), listOf(outcome.notReached)},
+                           {QStringLiteral("on_disk"), outcome.isOnDisk},
+                           {QStringLiteral("detail"), QString::fromUtf8(outcome.detail)}};
+    });
+}
+
+Answer getRevokedTokens(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    QJsonArray tokens;
+    const auto view = context.coordinator.clusterView();
+    for (const core::RevokedToken &each : view->revokedTokens) {
+        tokens.append(
+            QJsonObject{{QStringLiteral("id"), QString::fromLatin1(core::toHex16(each.id))},
+                        {QStringLiteral("expires_at"), timeOf(each.untilSeconds * 1000)}});
+    }
+    return jsonReply(QJsonObject{{QStringLiteral("tokens"), tokens}});
+}
+
+} // namespace dynakv::rest

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/storage/recovery/merged_files.h"
+
+#include "daemon/storage/recovery/base_loader.h"
+
+#include <algorithm>
+#include <queue>
+
+namespace dynakv::storage {
+namespace {
+
+base::Error fileChangedError()
+{
+    return {base::ErrorCode::Corrupt, "a file has changed while it was read"};
+}
+
+} // namespace
+
+base::Result<void> MergedFiles::add(const QString &path, const Choose &choose)
+{
+    Metas metas;
+    DropCounts drops = {};
+    bool hasPurge = false;
+    const auto report = walkFile(m_files, path, OnDamage::Stop,
+                                 {.meta = storeIn(metas),
+                                  .drop = [&drops](quint8 partition) { ++drops[partition]; },
+                                  .purge = [&hasPurge](const auto &) { hasPurge = true; }});
+    if (!report)
+        return report.error();
+    if (!report->isIntact())
+        return {base::ErrorCode::Corrupt,
+                path.toUtf8() + " is damaged; write its intact part to a new file with "
+                                "`dynakvd recover`, then export that"};
+    const auto chosen = choose(*report, metas);
+    if (!chosen)
+        return chosen.error();
+    if (hasPurge)
+        return load(path, *chosen);
+    auto opened = m_files.open(path, base::FileSystem::OpenMode::Read);
+    if (!opened)
+        return opened.error();
+    const std::shared_ptr<base::File> file = *std::move(opened);
+    FileWindow window(*file, report->logEnd);
+    const Superblock &superblock = report->superblock;
+    if (superblock.indexOffset == 0) {
+        FrameChain start = chainAtStart(superblock.identity, superblock.generation);
+        start.nextSeq = superblock.logSeq;
+        return readLog(window, start, *chosen, drops);
+    }
+    BaseLoader loader(m_files, path, window, superblock);
+    const auto logStart = loader.readIndex();
+    if (!logStart)
+        return logStart.error();
+    for (std::size_t i = 0; i < chosen->size(); ++i) {
+        if (chosen->test(i) && drops[i] == 0)
+            m_runs.push_back(
+                {static_cast<quint8>(i), file, loader.chainOf(i), loader.index().endOf(i)});
+    }
+    return readLog(window, *logStart, *chosen, drops);
+}
+
+/// A purge removes a key only if its newest record is purgeable. That needs all records of the
+/// file.
+base::Result<void> MergedFiles::load(const QString &path, const core::PartitionSet &chosen)
+{
+    table::Table table;
+    const auto report = walkFile(m_files, path, OnDamage::Stop, sinkInto(table));
+    if (!report || !report->isIntact())
+        return report ? fileChangedError() : report.error();
+    const auto take = [this](const core::RecordView &record) {
+        m_logs.apply(record);
+        return true;
+    };
+    for (std::size_t i = 0; i < chosen.size(); ++i) {
+        const auto partition = static_cast<quint8>(i);
+        table::Bound bound;
+        while (chosen[i] && table.visitSlice(partition, bound, take) != table::Walk::Ended) {
+        }
+        table.drop(partition);
+    }
+    return {};
+}
+
+/// All logs share one table. So a drop cannot empty it, and the records before a drop are skipped.
+base::Result<void> MergedFiles::readLog(FileWindow &window, const FrameChain &start,
+                                        const core::PartitionSet &chosen, DropCounts dropsAhead)
+{
+    EntrySink sink;
+    sink.drop = [&dropsAhead](quint8 partition) { --dropsAhead[partition]; };
+    sink.record = [&, this](const core::RecordView &record) {
+        const quint8 partition = core::slotOf(record.key).partition;
+        if (chosen[partition] && dropsAhead[partition] == 0)
+            m_logs.apply(record);
+    };
+    for (FrameReader reader(window, start); reader.chain().offset < window.fileBytes();) {
+        const auto frame = reader.next();
+        if (!frame || !*frame)
+            return frame ? fileChangedError() : frame.error();
+        if (const auto taken = readEntries((*frame)->header, (*frame)->payload, sink); !taken)
+            return taken;
+    }
+    return {};
+}
+
+base::Result<void> MergedFiles::refill(Run &run, const QByteArray &after) const
+{
+    if (!run.file) {
+        table::Bound bound = {after, true};
+        m_logs.visitSlice(run.partition, bound, [&run](const core::RecordView &record) {
+            run.entries.push_back({{record.key.toByteArray(), core::stampOf(record)}});
+            return true;
+        });
+    } else if (run.chain.offset < run.end) {
+        // The window ends with the frame. Otherwise it would read far ahead.
+        qint64 offset = run.chain.offset + kFrameHeaderBytes;
+        FileWindow window(*run.file, offset);
+        const auto header = headerAt(window, run.chain.fileSeed, run.chain.offset);
+        window.extend(offset + (header && *header ? (*header)->payloadBytes : 0));
+        FrameReader reader(window, run.chain);
+        const auto frame = reader.next();
+        if (!frame || !*frame)
+            return frame ? fileChangedError() : frame.error();
+        run.chain = reader.chain();
+        const EntrySink sink = {[&](const core::RecordView &record) {
+            run.entries.push_back(
+                {{record.key.toByteArray(), core::stampOf(record)}, offset, encodedSize(record)});
+            offset += run.entries.back().bytes;
+        }};
+        if (const auto taken = readEntries((*frame)->header, (*frame)->payload, sink); !taken)
+            return taken;
+    }
+    std::ranges::reverse(run.entries);
+    return {};
+}
+
+base::Result<core::Record> MergedFiles::recordOf(const Run &run, const Entry &entry) const
+{
+    if (!run.file)
+        return m_logs.find(entry.key).value_or(core::Record());
+    const auto bytes = run.file->readAt(entry.offset, entry.bytes);
+    if (!bytes)
+        return bytes.error();
+    QByteArrayView rest = *bytes;
+    return decodeRecord(rest);
+}
+
+base::Result<void> MergedFiles::read(const Visitor &visit)
+{
+    // The top is the run with the smallest key. Of equal keys, it has the greatest stamp.
+    const auto isLater = [](const Run *left, const Run *right) {
+        const Entry &one = left->entries.back();
+        const Entry &other = right->entries.back();
+        return one.key != other.key ? one.key > other.key : one.stamp < other.stamp;
+    };
+    std::priority_queue<Run *, std::vector<Run *>, decltype(isLater)> queue(isLater);
+    QByteArray lastKey;
+    const auto enqueue = [&, this](Run &run) {
+        auto filled = run.entries.empty() ? refill(run, lastKey) : base::Result<void>();
+        if (!run.entries.empty())
+            queue.push(&run);
+        return filled;
+    };
+    for (int partition = 0; partition < core::kPartitionCount; ++partition)
+        m_runs.push_back({static_cast<quint8>(partition)});
+    for (Run &run : m_runs) {
+        if (const auto queued = enqueue(run); !queued)
+            return queued;
+    }
+    while (!queue.empty()) {
+        Run &run = *queue.top();
+        queue.pop();
+        if (const Entry &entry = run.entries.back(); entry.key != lastKey) {
+            lastKey = entry.key;
+            const auto record = recordOf(run, entry);
+            if (const auto visited = record ? visit(*record) : record.error(); !visited)
+                return visited;
+        }
+        run.entries.pop_back();
+        if (const auto queued = enqueue(run); !queued)
+            return queued;
+    }
+    return {};
+}
+
+} // namespace dynakv::storage

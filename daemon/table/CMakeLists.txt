@@ -1,0 +1,18 @@
+find_package(absl REQUIRED)
+
+# The in-memory table: what every node holds of the key space.
+dynakv_library(dynakv_table
+    SOURCES
+        change_ring.h change_ring.cpp
+        expiry_index.h expiry_index.cpp
+        listing.h
+        listing_merge.h listing_merge.cpp
+        packed_record.h packed_record.cpp
+        partition.h partition.cpp
+        record_pool.h record_pool.cpp
+        shared_mutex.h
+        table.h table.cpp
+        table_impl.h
+        table_loader.h table_loader.cpp
+        watch_demand.h watch_demand.cpp
+    LINK dynakv_core dynakv_base Qt6::Core absl::btree)

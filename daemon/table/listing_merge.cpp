@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/table/listing_merge.h"
+
+#include <utility>
+
+namespace dynakv::table {
+
+ListingCursor::ListingCursor(const Partition &partition, const ListQuery &query, const Bound &start,
+                             std::size_t batch)
+    : m_partition(&partition)
+    , m_query(&query)
+    , m_bound(start)
+    , m_batch(batch)
+{
+    m_rows.reserve(batch);
+    fetch();
+}
+
+void ListingCursor::drop()
+{
+    if (++m_next == m_rows.size())
+        fetch();
+}
+
+void ListingCursor::fetch()
+{
+    m_rows.clear();
+    m_bytes.clear();
+    m_next = 0;
+    // A slice with only dead keys gives no row. The lock is released between slices.
+    while (m_rows.empty() && !m_isAtEnd)
+        fetchSlice();
+}
+
+void ListingCursor::fetchSlice()
+{
+    Partition::Scan scan(*m_partition, m_bound, m_query->order);
+    const PackedRecord *last = nullptr;
+    for (int visited = 0; visited < kSliceItems && m_rows.size() < m_batch; ++visited) {
+        const PackedRecord *record = scan.record();
+        if (!record || !record->key().startsWith(m_query->prefix)) {
+            m_isAtEnd = true;
+            return;
+        }
+        const bool isLive = record->isLive(m_query->wallMs);
+        const qsizetype groupBytes = isLive ? m_query->groupBytesOf(record->key()) : 0;
+        if (groupBytes == 0) {
+            if (isLive)
+                addKey(*record);
+            last = record;
+            scan.advance();
+            continue;
+        }
+        addGroup(record->key().first(groupBytes));
+        if (m_isAtEnd)
+            return;
+        last = nullptr;
+        if (m_rows.size() < m_batch)
+            scan.seek(m_bound);
+    }
+    if (last)
+        m_bound = {last->key().toByteArray(), true};
+}
+
+void ListingCursor::addKey(const PackedRecord &record)
+{
+    const QByteArrayView key = record.key();
+    m_rows.push_back({m_bytes.size(), key.size(), false, record.tag(), record.valueBytes(),
+                      record.expiresAtMs(), record.aheadS()});
+    m_bytes.insert(m_bytes.end(), key.begin(), key.end());
+}
+
+void ListingCursor::addGroup(QByteArrayView prefix)
+{
+    m_rows.push_back({m_bytes.size(), prefix.size(), true});
+    m_bytes.insert(m_bytes.end(), prefix.begin(), prefix.end());
+    if (m_query->order == Order::Ascending) {
+        m_bound = {endOfPrefix(prefix.toByteArray()), false};
+        m_isAtEnd = m_bound.key.isEmpty();
+    } else {
+        m_bound = {prefix.toByteArray(), true};
+    }
+}
+
+ListingMerge::ListingMerge(std::span<const Partition> partitions, const ListQuery &query,
+                           const Bound &start)
+    : m_prefixBytes(query.prefix.size())
+    , m_order(query.order)
+{
+    // Keys are spread by hash: a partition rarely gives much more than its share of the rows.
+    const auto limit = static_cast<std::size_t>(query.limit);
+    const std::size_t batch = 2 + limit * 5 / 4 / qMax<std::size_t>(1, query.partitions.count());
+    m_cursors.reserve(partitions.size());
+    for (std::size_t i = 0; i < partitions.size(); ++i) {
+        if (!query.partitions[i])
+            continue;
+        ListingCursor cursor(partitions[i], query, start, batch);
+        if (cursor.hasRow())
+            m_cursors.push_back(std::move(cursor));
+    }
+    m_heap.reserve(m_cursors.size());
+    for (ListingCursor &cursor : m_cursors)
+        m_heap.push_back(entryOf(cursor));
+    for (std::size_t index = m_heap.size() / 2; index-- > 0;)
+        sink(index);
+}
+
+void ListingMerge::drop()
+{
+    if (!front().row().isGroup)
+        return dropFront();
+    m_group = front().bytes().toByteArray();
+    m_holders.clear();
+    while (hasRow() && front().bytes() == m_group) {
+        m_holders.push_back(&front().partition());
+        dropFront();
+    }
+}
+
+ListingMerge::Entry ListingMerge::entryOf(ListingCursor &cursor) const
+{
+    const quint64 head = keyHead(cursor.bytes().sliced(m_prefixBytes));
+    return {m_order == Order::Ascending ? head : ~head, &cursor};
+}
+
+bool ListingMerge::isBefore(const Entry &left, const Entry &right) const
+{
+    if (left.head != right.head)
+        return left.head < right.head;
+    return m_order == Order::Ascending ? left.cursor->bytes() < right.cursor->bytes()
+                                       : right.cursor->bytes() < left.cursor->bytes();
+}
+
+void ListingMerge::dropFront()
+{
+    ListingCursor &cursor = *m_heap.front().cursor;
+    cursor.drop();
+    if (cursor.hasRow()) {
+        m_heap.front() = entryOf(cursor);
+    } else {
+        m_heap.front() = m_heap.back();
+        m_heap.pop_back();
+    }
+    sink(0);
+}
+
+void ListingMerge::sink(std::size_t index)
+{
+    for (;;) {
+        std::size_t first = 2 * index + 1;
+        if (first >= m_heap.size())
+            return;
+        if (first + 1 < m_heap.size() && isBefore(m_heap[first + 1], m_heap[first]))
+            ++first;
+        if (!isBefore(m_heap[first], m_heap[index]))
+            return;
+        std::swap(m_heap[first], m_heap[index]);
+        index = first;
+    }
+}
+
+} // namespace dynakv::table

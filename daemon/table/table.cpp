@@ -1,0 +1,465 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/table/table.h"
+
+#include "daemon/core/key_hash.h"
+#include "daemon/table/listing_merge.h"
+#include "daemon/table/table_impl.h"
+#include "shared/base/limits.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+namespace dynakv::table {
+namespace {
+
+/// Larger groups are estimated, not counted completely.
+constexpr qint64 kGroupKeysCounted = 1000;
+
+/// An estimate counts partitions until it has found this many keys.
+constexpr qint64 kEstimateKeysEnough = 1024;
+/// It also stops after this many records, if most of them are deleted or expired.
+constexpr qint64 kEstimateRecordsEnough = 16'384;
+/// An estimate counts at most this many keys in one partition.
+constexpr qint64 kEstimateKeysMax = 65'536;
+
+/// Counts the keys of \a group; \a holders are the partitions that contain some. For a large group
+/// only some of them are counted and the total is estimated: keys are distributed by hash, so
+/// partitions are similar.
+ListedPrefix countGroup(const QByteArray &group, const std::vector<const Partition *> &holders,
+                        const ListQuery &query)
+{
+    QByteArray first = group;
+    QByteArray end = endOfPrefix(group);
+    if (query.order == Order::Ascending) {
+        first = std::max(first, query.from);
+    } else if (!query.from.isEmpty()) {
+        const QByteArray afterFrom = query.from + '\0';
+        end = end.isEmpty() ? afterFrom : std::min(end, afterFrom);
+    }
+    qint64 counted = 0;
+    std::size_t sampled = 0;
+    while (sampled < holders.size() && counted <= kGroupKeysCounted)
+        counted += holders[sampled++]->count(first, end, kEstimateKeysMax, query.wallMs);
+    // The key that was found first may have been deleted or have expired since.
+    counted = qMax<qint64>(1, counted);
+    return {group, counted * static_cast<qint64>(holders.size()) / static_cast<qint64>(sampled),
+            sampled < holders.size()};
+}
+
+/// Constructs all partitions in place, because a partition cannot be moved.
+template <std::size_t... index>
+std::array<Partition, sizeof...(index)> makePartitions(std::span<RecordPool> pools,
+                                                       std::index_sequence<index...>)
+{
+    return {{Partition(pools[index * pools.size() / sizeof...(index)])...}};
+}
+
+} // namespace
+
+Table::Impl::Impl()
+    : partitions(makePartitions(pools, std::make_index_sequence<core::kPartitionCount>()))
+{
+}
+
+qint64 Table::Impl::memoryBytes()
+{
+    qint64 sum = static_cast<qint64>(sizeof(Impl)) + expiries.memoryBytes() + deadBytes;
+    for (const RecordPool &pool : pools)
+        sum += pool.usedBytes();
+    return sum;
+}
+
+void Table::Impl::addToStats(const core::RecordView &record, const Change &change)
+{
+    records += 1;
+    bytes += record.key.size() + record.value.size();
+    deadBytes += DeadIndex::chargeFor(record);
+    if (record.expiresAtMs != 0) {
+        expiries.add(Expiry::of(record.expiresAtMs, change.record));
+    } else if (record.kind == core::RecordKind::Tombstone) {
+        tombstones += 1;
+        dead.add(change.record);
+    }
+    if (change.replaced)
+        removeFromStats(*change.replaced);
+}
+
+/// Updates the statistics after \a record was replaced or removed.
+void Table::Impl::removeFromStats(const PackedRecord &record)
+{
+    const bool isTombstone = record.kind() == core::RecordKind::Tombstone;
+    records -= 1;
+    defragmenting.removedBytes += qint64{sizeof record} + record.key().size() + record.valueBytes();
+    bytes -= record.key().size() + record.valueBytes();
+    deadBytes -= DeadIndex::chargeFor(record.view());
+    if (record.expiresAtMs() != 0)
+        expiries.remove(Expiry::of(record.expiresAtMs(), &record));
+    else if (isTombstone)
+        tombstones -= 1;
+    if (isTombstone || record.expiresAtMs() != 0)
+        dead.remove(&record);
+}
+
+qint64 Table::Impl::estimate(const ListQuery &query)
+{
+    const qint64 live = qMax<qint64>(0, records - tombstones - expiries.expiredAt(query.wallMs));
+    if (query.prefix.isEmpty() && query.partitions.all())
+        return live;
+    if (query.prefix.isEmpty()) {
+        qint64 chosen = 0;
+        for (std::size_t i = 0; i < partitions.size(); ++i)
+            chosen += query.partitions[i] ? partitions[i].size() : 0;
+        return qRound64(static_cast<double>(chosen) * static_cast<double>(live) /
+                        static_cast<double>(qMax<qint64>(1, records)));
+    }
+    // Keys are distributed by hash, so a few partitions are a fair sample.
+    const QByteArray end = endOfPrefix(query.prefix);
+    qint64 counted = 0;
+    qint64 visited = 0;
+    qint64 sampled = 0;
+    for (std::size_t i = 0;
+         i < partitions.size() && counted < kEstimateKeysEnough && visited < kEstimateRecordsEnough;
+         ++i) {
+        if (!query.partitions[i])
+            continue;
+        ++sampled;
+        const qint64 all = partitions[i].count(query.prefix, end, kEstimateKeysMax);
+        visited += all;
+        counted += all == 0 || live == records
+                       ? all
+                       : partitions[i].count(query.prefix, end, kEstimateKeysMax, query.wallMs);
+    }
+    return counted * static_cast<qint64>(query.partitions.count()) / qMax<qint64>(1, sampled);
+}
+
+Table::Table()
+    : m_impl(std::make_unique<Impl>())
+{
+}
+
+Table::~Table() = default;
+
+Applied Table::apply(const core::RecordView &record)
+{
+    const std::scoped_lock lock(m_impl->writer);
+    const core::KeySlot slot = core::slotOf(record.key);
+    const Change change = m_impl->partitions[slot.partition].apply(record, core::stampOf(record),
+                                                                   slot.leaf, m_impl->treeKey);
+    if (change.applied != Applied::Newer)
+        return change.applied;
+    m_impl->addToStats(record, change);
+    if (record.version.clock > m_impl->newestClock)
+        m_impl->newestClock = record.version.clock;
+    if (m_impl->boot != 0 && !m_impl->isUnreported[slot.partition]) {
+        const bool isDelete = record.kind == core::RecordKind::Tombstone;
+        const auto laterS = static_cast<quint32>(
+            tagOf(record) == record.version ? 0
+                                            : record.version.clockMs() / 1000 + 1 - record.aheadS);
+        m_impl->changes.append({isDelete ? ChangeKind::Delete : ChangeKind::Put, tagOf(record),
+                                static_cast<quint32>(record.value.size()), record.key, laterS,
+                                record.aheadS});
+    }
+    return Applied::Newer;
+}
+
+std::optional<core::Record> Table::find(QByteArrayView key) const
+{
+    return m_impl->partitions[core::slotOf(key).partition].find(key);
+}
+
+std::optional<core::Stamp> Table::stampOf(QByteArrayView key) const
+{
+    return m_impl->partitions[core::slotOf(key).partition].stampOf(key);
+}
+
+core::KeyState Table::stateOf(QByteArrayView key, qint64 wallMs) const
+{
+    return m_impl->partitions[core::slotOf(key).partition].stateOf(key, wallMs);
+}
+
+core::TreeRoots Table::treeRoots() const
+{
+    core::TreeRoots roots = {};
+    std::ranges::transform(m_impl->partitions, roots.begin(), &Partition::root);
+    return roots;
+}
+
+core::TreeLeaves Table::treeLeaves(quint8 partition) const
+{
+    return m_impl->partitions[partition].leaves();
+}
+
+namespace {
+
+/// Visits up to \a visits records after \a after. Calls \a take for those whose leaf is in \a
+/// leaves, until it returns false. Returns the last key visited, or an empty one at the end.
+template <typename Take>
+QByteArray walkLeaves(const Partition &partition, const core::LeafSet &leaves, QByteArrayView after,
+                      int visits, Take take)
+{
+    Bound bound = {after.toByteArray(), true};
+    Walk walk = Walk::SliceFull;
+    for (int left = visits; walk == Walk::SliceFull;) {
+        walk = partition.visitSlice(bound, [&](const PackedRecord &record) {
+            const bool goesOn = !leaves.test(core::slotOf(record.key()).leaf) || take(record);
+            return --left > 0 && goesOn;
+        });
+    }
+    return walk == Walk::Ended ? QByteArray() : bound.key;
+}
+
+} // namespace
+
+core::StampSlice Table::stamps(quint8 partition, const core::LeafSet &leaves, QByteArrayView after,
+                               int visits) const
+{
+    core::StampSlice slice;
+    slice.reached = walkLeaves(
+        m_impl->partitions[partition], leaves, after, visits, [&slice](const PackedRecord &record) {
+            slice.stamps.push_back({record.key().toByteArray(), record.stamp()});
+            return true;
+        });
+    return slice;
+}
+
+core::RecordSlice Table::records(quint8 partition, const core::LeafSet &leaves,
+                                 QByteArrayView after, const core::SliceBounds &bounds) const
+{
+    core::RecordSlice slice;
+    qsizetype bytes = 0;
+    slice.reached =
+        walkLeaves(m_impl->partitions[partition], leaves, after, bounds.visits,
+                   [&](const PackedRecord &record) {
+                       const core::RecordView view = record.view();
+                       bytes += view.key.size() + view.value.size();
+                       slice.records.push_back(view.toRecord());
+                       return slice.records.size() < bounds.records && bytes < bounds.bytes;
+                   });
+    return slice;
+}
+
+qint64 Table::recordCount() const
+{
+    return m_impl->records;
+}
+
+qint64 Table::liveCount() const
+{
+    return qMax<qint64>(0, m_impl->records - m_impl->tombstones - m_impl->expiries.expired());
+}
+
+qint64 Table::byteCount() const
+{
+    return m_impl->bytes;
+}
+
+Walk Table::visitSlice(quint8 partition, Bound &bound,
+                       const std::function<bool(const core::RecordView &)> &visit) const
+{
+    return m_impl->partitions[partition].visitSlice(
+        bound, [&visit](const PackedRecord &record) { return visit(record.view()); });
+}
+
+qint64 Table::memoryBytes() const
+{
+    return m_impl->memoryBytes();
+}
+
+Listing Table::list(const ListQuery &asked) const
+{
+    ListQuery query = asked;
+    query.limit = qBound(1, asked.limit, base::limits::kPageKeysMax);
+    Listing listing;
+    bool isAllCounted = query.from.isEmpty() && !query.after;
+    qint64 counted = 0;
+    if (const auto start = query.start()) {
+        ListingMerge rows(m_impl->partitions, query, *start);
+        for (int count = 0; rows.hasRow() && count < query.limit; ++count) {
+            const ListingCursor &at = rows.front();
+            listing.lastRow = at.bytes().toByteArray();
+            const bool isGroup = at.row().isGroup;
+            if (!isGroup) {
+                listing.keys.push_back({listing.lastRow, at.row().version, at.row().valueBytes,
+                                        at.row().expiresAtMs, at.row().aheadS});
+                ++counted;
+            }
+            rows.drop();
+            if (!isGroup)
+                continue;
+            listing.prefixes.push_back(countGroup(listing.lastRow, rows.holders(), query));
+            if (listing.prefixes.back().isEstimated)
+                isAllCounted = false;
+            else
+                counted += listing.prefixes.back().count;
+        }
+        listing.hasMore = rows.hasRow();
+    }
+    listing.totalEstimate =
+        isAllCounted && !listing.hasMore ? counted : qMax(counted, m_impl->estimate(query));
+    return listing;
+}
+
+TableStats Table::stats() const
+{
+    return {m_impl->records, m_impl->tombstones, m_impl->bytes, m_impl->memoryBytes(),
+            m_impl->purged};
+}
+
+quint64 Table::newestClock() const
+{
+    return m_impl->newestClock;
+}
+
+void Table::startChanges(quint64 boot, qint64 wallMs, std::size_t bytesMax)
+{
+    const std::scoped_lock lock(m_impl->writer);
+    m_impl->expiries.skipExpired(ExpiryIndex::Watches, wallMs);
+    // Values may have expired while the node was off.
+    m_impl->expiries.expiredAt(wallMs);
+    m_impl->changes.startAfter(std::max(m_impl->newestClock.load(), core::clockAt(wallMs)));
+    m_impl->changes.limitTo(bytesMax);
+    m_impl->boot = boot;
+}
+
+const ChangeRing &Table::changes() const
+{
+    return m_impl->changes;
+}
+
+quint64 Table::boot() const
+{
+    return m_impl->boot;
+}
+
+void Table::setUnreported(const core::PartitionSet &partitions)
+{
+    for (std::size_t i = 0; i < partitions.size(); ++i)
+        m_impl->isUnreported[i] = partitions[i];
+}
+
+void Table::addChanges(const std::vector<KeyChange> &changes)
+{
+    if (changes.empty())
+        return;
+    const std::scoped_lock lock(m_impl->writer);
+    for (const KeyChange &change : changes)
+        m_impl->changes.append(change);
+}
+
+WatchDemand &Table::watchDemand() const
+{
+    return m_impl->watchDemand;
+}
+
+/// The caller holds the writer's lock, which keeps the records in place.
+void Table::Impl::tell(ChangeKind kind, const std::vector<Expiry> &due)
+{
+    for (const Expiry &each : due) {
+        const PackedRecord &record = each.held();
+        if (record.kind() == core::RecordKind::Tombstone ||
+            isUnreported[core::slotOf(record.key()).partition])
+            continue;
+        const auto expiresS = static_cast<quint32>((each.atMs + 999) / 1000);
+        changes.append({kind, record.tag(), static_cast<quint32>(record.valueBytes()), record.key(),
+                        expiresS, record.aheadS()});
+    }
+}
+
+void Table::tellExpired(qint64 wallMs, int max)
+{
+    ExpiryIndex &expiries = m_impl->expiries;
+    expiries.expiredAt(wallMs); // For liveCount().
+    const std::unique_lock lock(m_impl->writer, std::try_to_lock);
+    if (!lock || m_impl->boot == 0)
+        return;
+    m_impl->tell(ChangeKind::Put, expiries.takeUnexpired(ExpiryIndex::Watches, wallMs, max));
+    m_impl->tell(ChangeKind::Expire, expiries.takeExpired(ExpiryIndex::Watches, wallMs, max));
+}
+
+bool Table::purge(const core::PurgeBound &bound, int max)
+{
+    const std::scoped_lock lock(m_impl->writer);
+    const auto early = m_impl->expiries.takeUnexpired(ExpiryIndex::Purge, bound.expiredMs, max);
+    for (const Expiry &each : early)
+        m_impl->dead.remove(&each.held());
+    if (static_cast<int>(early.size()) == max)
+        return true;
+    const auto expired = m_impl->expiries.takeExpired(ExpiryIndex::Purge, bound.expiredMs, max);
+    for (const Expiry &each : expired)
+        m_impl->dead.add(&each.held());
+    int handled = 0;
+    for (; handled < max; ++handled) {
+        const PackedRecord *const due = m_impl->dead.firstUpTo(bound.clock);
+        if (!due)
+            break;
+        // tellExpired() may be behind. No value must vanish without an event.
+        if (const auto expiry = Expiry::of(due->expiresAtMs(), due);
+            m_impl->boot != 0 && expiry.atMs != 0 &&
+            !m_impl->expiries.wasTaken(ExpiryIndex::Watches, expiry))
+            m_impl->tell(ChangeKind::Expire, {expiry});
+        const core::KeySlot slot = core::slotOf(due->key());
+        const auto removed =
+            m_impl->partitions[slot.partition].remove(*due, slot.leaf, m_impl->treeKey);
+        m_impl->removeFromStats(*removed);
+        ++m_impl->purged;
+    }
+    return handled == max || static_cast<int>(expired.size()) == max;
+}
+
+void Table::purgeAll(const core::PurgeBound &bound)
+{
+    constexpr int kSliceRecords = 10'000;
+    while (recordCount() > 0 && purge(bound, kSliceRecords)) {
+    }
+}
+
+bool Table::defragment(int visits)
+{
+    const std::scoped_lock lock(m_impl->writer);
+    auto &[removedBytes, partition, after] = m_impl->defragmenting;
+    if (partition == core::kPartitionCount) {
+        qint64 wastedBytes = 0;
+        for (const RecordPool &pool : m_impl->pools)
+            wastedBytes += pool.wastedBytes();
+        // A round visits all records. The second condition limits that work for each write.
+        const qint64 usedBytes = m_impl->memoryBytes();
+        if (wastedBytes < usedBytes / 32 || removedBytes < usedBytes / 128)
+            return false;
+        removedBytes = 0;
+        partition = 0;
+        std::ranges::for_each(m_impl->pools, &RecordPool::beginEvacuation);
+    }
+    const auto moves = [this](const PackedRecord &from, const PackedRecord &to) {
+        const qint64 atMs = from.expiresAtMs();
+        if (atMs != 0 && !m_impl->expiries.move(Expiry::of(atMs, &from), Expiry::of(atMs, &to)))
+            return false;
+        if (m_impl->dead.remove(&from))
+            m_impl->dead.add(&to);
+        return true;
+    };
+    if (!m_impl->partitions[partition].evacuate(after, visits, moves) ||
+        ++partition < core::kPartitionCount)
+        return true;
+    std::ranges::for_each(m_impl->pools, &RecordPool::endEvacuation);
+    return false;
+}
+
+void Table::drop(quint8 partition)
+{
+    const std::scoped_lock lock(m_impl->writer);
+    m_impl->partitions[partition].clear(
+        [this](const PackedRecord &record) { m_impl->removeFromStats(record); });
+}
+
+void Table::setTreeKey(quint64 clusterId)
+{
+    const std::scoped_lock lock(m_impl->writer);
+    if (m_impl->treeKey == clusterId)
+        return;
+    m_impl->treeKey = clusterId;
+    for (Partition &partition : m_impl->partitions)
+        partition.rebuildTree(clusterId);
+}
+
+} // namespace dynakv::table

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/key_hash.h"
+#include "daemon/table/change_ring.h"
+#include "daemon/table/expiry_index.h"
+#include "daemon/table/partition.h"
+#include "daemon/table/table.h"
+#include "daemon/table/watch_demand.h"
+
+#include <absl/container/btree_set.h>
+
+#include <array>
+#include <atomic>
+#include <functional>
+#include <mutex>
+
+namespace dynakv::table {
+
+/// Tombstones, and values that expired long enough ago, ordered by their clocks. A record can be
+/// purged when all members hold everything up to its clock. Remove a record before it is freed.
+///
+/// Thread: the table's writer.
+class DeadIndex
+{
+public:
+    void add(const PackedRecord *record) { m_records.insert(record); }
+    /// Returns whether the index had \a record.
+    bool remove(const PackedRecord *record) { return m_records.erase(record) > 0; }
+    /// Returns a record with a clock up to \a clock, or null if there is none.
+    [[nodiscard]] const PackedRecord *firstUpTo(quint64 clock) const
+    {
+        if (m_records.empty() || (*m_records.begin())->version().clock > clock)
+            return nullptr;
+        return *m_records.begin();
+    }
+
+    /// Returns the memory that counts for the entry of \a record. A tiny value pays for it in
+    /// advance, so that a delete never needs more memory than it frees.
+    static qint64 chargeFor(const core::RecordView &record)
+    {
+        // Nodes of the set are two thirds full on average. Records are rounded to 4 bytes.
+        constexpr qint64 kEntryBytes = sizeof(void *) * 3 / 2;
+        const qint64 freedBytes = (record.value.size() + record.contentType.size()) / 4 * 4;
+        return record.expiresAtMs != 0 ? 0 : qMax<qint64>(0, kEntryBytes - freedBytes);
+    }
+
+private:
+    struct IsOlder
+    {
+        bool operator()(const PackedRecord *left, const PackedRecord *right) const
+        {
+            const quint64 leftClock = left->version().clock;
+            const quint64 rightClock = right->version().clock;
+            return leftClock != rightClock ? leftClock < rightClock : std::less()(left, right);
+        }
+    };
+
+    absl::btree_set<const PackedRecord *, IsOlder> m_records;
+};
+
+/// The data of a table. Table and TableLoader share it.
+struct Table::Impl
+{
+    void addToStats(const core::RecordView &record, const Change &change);
+    void removeFromStats(const PackedRecord &record);
+    qint64 estimate(const ListQuery &query);
+    void tell(ChangeKind kind, const std::vector<Expiry> &due);
+
+    Impl();
+    [[nodiscard]] qint64 memoryBytes();
+
+    /// One pool for each load group. The partitions use them, so they must be destroyed last.
+    std::array<RecordPool, kLoadGroups> pools;
+    std::array<Partition, core::kPartitionCount> partitions;
+    ExpiryIndex expiries;
+    DeadIndex dead;
+    std::atomic<qint64> deadBytes = 0; ///< The sum of DeadIndex::chargeFor().
+    ChangeRing changes;
+    WatchDemand watchDemand;
+    std::array<std::atomic<bool>, core::kPartitionCount> isUnreported = {};
+    std::atomic<quint64> boot = 0; ///< 0 until startChanges().
+    std::atomic<qint64> records = 0;
+    std::atomic<qint64> tombstones = 0;
+    std::atomic<qint64> bytes = 0;
+    std::atomic<qint64> purged = 0;
+    std::atomic<quint64> newestClock = 0;
+    /// Held while writing. It also protects the tree key.
+    std::mutex writer;
+    quint64 treeKey = 0;
+    /// The state of defragment(). Only the writer uses it.
+    struct
+    {
+        qint64 removedBytes = 0;                       ///< Of records, since the last round began.
+        std::size_t partition = core::kPartitionCount; ///< The greatest number: no round runs.
+        QByteArray after = {};
+    } defragmenting;
+};
+
+} // namespace dynakv::table

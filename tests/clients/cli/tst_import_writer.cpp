@@ -1,0 +1,474 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "clients/cli/transfer/import_writer.h"
+#include "tests/shared/client/fake_cluster.h"
+
+#include <QJsonDocument>
+#include <QSignalSpy>
+#include <QTest>
+
+#include <array>
+#include <set>
+
+using namespace dynakv;
+using cli::ImportCounts;
+using cli::ImportMode;
+using cli::ImportWriter;
+using test::FakeNode;
+using test::FakeRequest;
+using transfer::ExportRecord;
+
+namespace {
+
+constexpr qint64 kNowMs = 1'767'225'600'000;
+
+ExportRecord record(int number, const QByteArray &value = "1")
+{
+    return {"k" + QByteArray::number(number).rightJustified(6, '0'), value, {}, "v", 1, {}};
+}
+
+QByteArray refusal(int status)
+{
+    return FakeNode::response(
+        status, "{\"status\":" + QByteArray::number(status) + ",\"detail\":\"because\"}", {},
+        "application/problem+json");
+}
+
+/// Returns the keys in a batch.
+QByteArrayList keysOf(const FakeRequest &request)
+{
+    QByteArrayList keys;
+    for (const QByteArray &line : request.body.trimmed().split('\n'))
+        keys += QJsonDocument::fromJson(line)[QLatin1String("key")].toString().toUtf8();
+    return keys;
+}
+
+/// Returns the answer to a batch, with a status for each key.
+template <typename StatusOf>
+QByteArray lineByLine(const FakeRequest &request, StatusOf statusOf)
+{
+    QByteArray answers;
+    for (const QByteArray &key : keysOf(request)) {
+        answers += "{\"status\":" + QByteArray::number(statusOf(key)) +
+                   R"(,"error":{"code":"c","detail":"because"}})"
+                   "\n";
+    }
+    return FakeNode::response(200, answers, {}, "application/x-ndjson");
+}
+
+QByteArray takenWhole(const FakeRequest &request)
+{
+    return lineByLine(request, [](const QByteArray &) { return 200; });
+}
+
+bool idles(const ImportWriter &writer)
+{
+    return QTest::qWaitFor([&writer] { return writer.isIdle(); }, 20'000);
+}
+
+} // namespace
+
+/// Tests requests, limits and results of an import with fake nodes.
+class TestImportWriter : public QObject
+{
+    Q_OBJECT
+private Q_SLOTS:
+    void init();
+    void everyRecordIsWritten();
+    void onlyMissingKeepsExistingKeys();
+    void keyDoesNotCountAsExistingAfterUnknownOutcome();
+    void rawValuesAreWritten();
+    void largeRecordGetsItsOwnRequest();
+    void remainingTimeToLiveIsSent();
+    void ttlOfPlainLineIsSent();
+    void openRequestsAreLimited();
+    void bytesInFlightAreLimited();
+    void unavailableNodeIsTriedAgain();
+    void unavailableLinesAreSentAgain();
+    void unavailableLinesGoToOtherNode();
+    void recordsOnMinorityGoToOtherNode();
+    void nodeThatFailsProbeGetsNoRecords();
+    void invalidAnswerStopsTheImport();
+    void refusedRecordDoesNotStopTheImport();
+    void largeTextIsRefusedWithItsSize();
+    void errorForAllRecordsStopsTheImport();
+    void doneWaitsForEarlierRecords();
+    void lastOfEqualKeysWins();
+
+private:
+    std::unique_ptr<ImportWriter> makeWriter(const base::Endpoint &node,
+                                             ImportMode mode = ImportMode::Overwrite);
+
+    qint64 m_nowMs = kNowMs;
+};
+
+void TestImportWriter::init()
+{
+    m_nowMs = kNowMs;
+}
+
+std::unique_ptr<ImportWriter> TestImportWriter::makeWriter(const base::Endpoint &node,
+                                                           ImportMode mode)
+{
+    return std::make_unique<ImportWriter>(cli::Access{{node}, nullptr, {}, {}}, mode,
+                                          cli::ImportProgress{}, [this] { return m_nowMs; });
+}
+
+void TestImportWriter::everyRecordIsWritten()
+{
+    test::FakeCluster cluster(1);
+    const auto writer = makeWriter(cluster.endpoint(0));
+    constexpr int count = 500;
+    int next = 0;
+    const auto fill = [&] {
+        for (; next < count && writer->hasRoom(); ++next)
+            writer->add(record(next, R"({"b":1.0,"a":12345678901234567890})"), 0);
+    };
+    connect(writer.get(), &ImportWriter::progressed, this, fill);
+    fill();
+    QVERIFY(QTest::qWaitFor([&] { return next == count && writer->isIdle(); }, 20'000));
+    QCOMPARE(writer->done(), count);
+    QCOMPARE(writer->counts(), (ImportCounts{count, 0, 0, 0}));
+    for (int i = 0; i < count; ++i) {
+        const client::Value *const stored = cluster.find(record(i).key);
+        QVERIFY(stored);
+        QCOMPARE(stored->bytes, QByteArray(R"({"b":1.0,"a":12345678901234567890})"));
+    }
+}
+
+void TestImportWriter::onlyMissingKeepsExistingKeys()
+{
+    test::FakeCluster cluster(1);
+    cluster.putJson(record(1).key, "\"old\"");
+    const auto writer = makeWriter(cluster.endpoint(0), ImportMode::OnlyMissing);
+    for (int i = 0; i < 3; ++i)
+        writer->add(record(i), 0);
+    QVERIFY(idles(*writer));
+    QCOMPARE(writer->counts(), (ImportCounts{2, 1, 0, 0}));
+    QCOMPARE(cluster.find(record(1).key)->bytes, QByteArray("\"old\""));
+    QCOMPARE(cluster.find(record(2).key)->bytes, QByteArray("1"));
+}
+
+void TestImportWriter::keyDoesNotCountAsExistingAfterUnknownOutcome()
+{
+    const QByteArray unknown = R"({"status":503,"outcome":"unknown"})";
+    const auto exists = [](const FakeRequest &request) {
+        return lineByLine(request, [](const QByteArray &) { return 412; });
+    };
+    // The outcome of the line is unknown, or that of the batch, or the connection is closed.
+    for (const int status : {200, 503, 0}) {
+        FakeNode first([&](const FakeRequest &) { return FakeNode::response(status, unknown); });
+        first.setClosing(status == 0);
+        const FakeNode second(exists);
+        ImportWriter writer({{first.endpoint(), second.endpoint()}}, ImportMode::OnlyMissing, {},
+                            [] { return kNowMs; });
+        writer.add(record(1), 0);
+        QVERIFY(idles(writer));
+        QCOMPARE(writer.counts(), ImportCounts{.unclear = 1});
+    }
+}
+
+void TestImportWriter::rawValuesAreWritten()
+{
+    test::FakeCluster cluster(1);
+    const auto writer = makeWriter(cluster.endpoint(0));
+    ExportRecord bytes = record(0, QByteArray("\0\xff\r\n", 4));
+    bytes.contentType = "image/png";
+    writer->add(bytes, 0);
+    QVERIFY(idles(*writer));
+    const client::Value *const stored = cluster.find(bytes.key);
+    QVERIFY(stored && stored->isRaw);
+    QCOMPARE(stored->bytes, bytes.value);
+    QCOMPARE(stored->contentType, bytes.contentType);
+}
+
+void TestImportWriter::remainingTimeToLiveIsSent()
+{
+    test::FakeCluster cluster(1);
+    const auto writer = makeWriter(cluster.endpoint(0));
+    const std::vector<qint64> expiries{kNowMs - 1, kNowMs, kNowMs + 1, kNowMs + 1000,
+                                       kNowMs + 1001};
+    for (std::size_t i = 0; i < expiries.size(); ++i) {
+        ExportRecord each = record(static_cast<int>(i));
+        each.expiresAtMs = expiries[i];
+        writer->add(each, 0);
+    }
+    QVERIFY(idles(*writer));
+    QCOMPARE(writer->counts(), (ImportCounts{3, 0, 2, 0}));
+    QCOMPARE(cluster.node(0).seen().size(), std::size_t(1));
+    const QByteArrayList lines = cluster.node(0).seen()[0].body.chopped(1).split('\n');
+    QCOMPARE(lines.size(), 3);
+    QVERIFY(lines[0].contains("\"k000002\"") && lines[0].contains("\"ttl\":1,"));
+    QVERIFY(lines[1].contains("\"k000003\"") && lines[1].contains("\"ttl\":1,"));
+    QVERIFY(lines[2].contains("\"k000004\"") && lines[2].contains("\"ttl\":2,"));
+}
+
+void TestImportWriter::ttlOfPlainLineIsSent()
+{
+    const auto line = transfer::parseOtherRecord(R"({"key":"k","value":1,"ttl":5})");
+    QVERIFY(line);
+    FakeNode node(takenWhole);
+    const auto writer = makeWriter(node.endpoint());
+    writer->add(line->record, 0);
+    QVERIFY(idles(*writer));
+    QVERIFY(node.seen().at(0).body.contains("\"ttl\":5,"));
+}
+
+void TestImportWriter::openRequestsAreLimited()
+{
+    FakeNode node(takenWhole);
+    for (const auto &[valueBytes, least, most] : {std::array{1, 4000, 4000}, {10'000, 400, 420}}) {
+        const auto writer = makeWriter(node.endpoint());
+        const QByteArray value(valueBytes, ' ');
+        // Adds records until four batches are open. Returns how many.
+        auto round = [&, next = 0]() mutable {
+            const int first = next;
+            while (writer->hasRoom() && next - first < 10'000)
+                writer->add(record(next++, '"' + value + '"'), 0);
+            return next - first;
+        };
+        int count = round();
+        QVERIFY(count < least / 2); // The line may be slow, so the first batches are small.
+        for (int i = 0; i < 100 && count < least; ++i) {
+            QVERIFY(idles(*writer));
+            count = round();
+        }
+        QVERIFY(count >= least && count <= most && idles(*writer));
+        QVERIFY(round() <= most);
+    }
+}
+
+void TestImportWriter::bytesInFlightAreLimited()
+{
+    FakeNode node(
+        [](const FakeRequest &) { return FakeNode::response(200, R"({"version":"v"})"); });
+    const auto writer = makeWriter(node.endpoint());
+    const QByteArray large = '"' + QByteArray(11'500'000, 'x') + '"';
+    int next = 0;
+    for (const int expected : {1, 3}) { // At first, the speed of the line is not known.
+        int count = 0;
+        for (; writer->hasRoom() && count < 10; ++count)
+            writer->add(record(next++, large), 0);
+        QCOMPARE(count, expected);
+        QVERIFY(idles(*writer));
+    }
+}
+
+void TestImportWriter::largeRecordGetsItsOwnRequest()
+{
+    test::FakeCluster cluster(1);
+    const auto writer = makeWriter(cluster.endpoint(0), ImportMode::OnlyMissing);
+    const QByteArray broken = "{\n \"a\": 1\n}";
+    const QByteArray large = '"' + QByteArray(2'000'000, 'x') + '"';
+    cluster.putJson(record(3).key, "\"old\"");
+    writer->add(record(0), 0);
+    writer->add(record(1, broken), 0);
+    writer->add(record(2, large), 0);
+    writer->add(record(3, broken), 0);
+    writer->add(record(4), 0);
+    QVERIFY(idles(*writer));
+    QCOMPARE(writer->counts(), (ImportCounts{4, 1, 0, 0}));
+    QCOMPARE(cluster.find(record(1).key)->bytes, broken);
+    QCOMPARE(cluster.find(record(2).key)->bytes, large);
+    QCOMPARE(cluster.find(record(3).key)->bytes, QByteArray("\"old\""));
+    QCOMPARE(cluster.node(0).seen().size(), std::size_t(4));
+}
+
+void TestImportWriter::unavailableNodeIsTriedAgain()
+{
+    int refusals = 0;
+    FakeNode node([&](const FakeRequest &request) {
+        return ++refusals <= 3 ? refusal(503) : takenWhole(request);
+    });
+    const auto writer = makeWriter(node.endpoint());
+    bool hasToldWhy = false;
+    connect(writer.get(), &ImportWriter::paused, this,
+            [&](const QByteArray &why) { hasToldWhy = !why.isEmpty(); });
+    for (int i = 0; i < 1500; ++i)
+        writer->add(record(i), 0);
+    QVERIFY(idles(*writer));
+    QVERIFY(hasToldWhy);
+    QVERIFY2(writer->stopReason().isEmpty(), writer->stopReason().constData());
+    QCOMPARE(writer->counts(), (ImportCounts{1500, 0, 0, 0}));
+}
+
+void TestImportWriter::unavailableLinesAreSentAgain()
+{
+    std::set<QByteArray> refused;
+    FakeNode node([&](const FakeRequest &request) {
+        return lineByLine(request, [&](const QByteArray &key) {
+            return key.endsWith("7") && refused.insert(key).second ? 503 : 200;
+        });
+    });
+    const auto writer = makeWriter(node.endpoint());
+    for (int i = 0; i < 100; ++i)
+        writer->add(record(i), 0);
+    QVERIFY(idles(*writer));
+    QCOMPARE(writer->counts(), (ImportCounts{100, 0, 0, 0}));
+    QCOMPARE(node.seen().size(), std::size_t(2));
+    QCOMPARE(keysOf(node.seen()[1]).size(), 10); // Only the refused ones.
+}
+
+void TestImportWriter::unavailableLinesGoToOtherNode()
+{
+    const FakeNode full([](const FakeRequest &request) {
+        return lineByLine(request, [](const QByteArray &) { return 503; });
+    });
+    const FakeNode healthy(takenWhole);
+    ImportWriter writer({{full.endpoint(), healthy.endpoint()}}, ImportMode::Overwrite, {},
+                        [] { return kNowMs; });
+    writer.add(record(1), 0);
+    QVERIFY(idles(writer));
+    QCOMPARE(writer.counts(), (ImportCounts{1, 0, 0, 0}));
+}
+
+void TestImportWriter::recordsOnMinorityGoToOtherNode()
+{
+    const auto confirmedBy = [](const QByteArray &replicas) {
+        return [replicas](const FakeRequest &) {
+            return FakeNode::response(200, "{\"status\":200}\n",
+                                      "DynaKV-Durability: sync; replicas=" + replicas + "\r\n",
+                                      "application/x-ndjson");
+        };
+    };
+    FakeNode cutOff(confirmedBy("1/3"));
+    for (const bool hasMajority : {true, false}) {
+        FakeNode other(confirmedBy(hasMajority ? "2/3" : "1/3"));
+        ImportWriter writer({{cutOff.endpoint(), other.endpoint()}, nullptr, {}, {}},
+                            ImportMode::Overwrite, {}, [] { return kNowMs; });
+        writer.add(record(0), 0);
+        QVERIFY(idles(writer));
+        QCOMPARE(writer.counts().written, 1);
+        QCOMPARE(writer.onMinority(), hasMajority ? 0 : 1);
+    }
+}
+
+void TestImportWriter::nodeThatFailsProbeGetsNoRecords()
+{
+    int refusalsLeft = 2;
+    const FakeNode busy([&refusalsLeft](const FakeRequest &request) {
+        return lineByLine(request,
+                          [&](const QByteArray &) { return refusalsLeft-- > 0 ? 503 : 200; });
+    });
+    int batches = 0;
+    const FakeNode broken([&batches](const FakeRequest &request) {
+        batches += request.body.isEmpty() ? 0 : 1;
+        return refusal(503);
+    });
+    ImportWriter writer({{busy.endpoint(), broken.endpoint()}}, ImportMode::Overwrite, {},
+                        [] { return kNowMs; });
+    writer.add(record(0), 0);
+    QVERIFY(idles(writer));
+    QCOMPARE(writer.counts().written, 1);
+    QCOMPARE(batches, 0);
+}
+
+void TestImportWriter::invalidAnswerStopsTheImport()
+{
+    for (const QByteArray &body : {QByteArray("{\"status\":200}\n"), QByteArray("{}\n{}\n"),
+                                   QByteArray("<html>\n\n"), QByteArray()}) {
+        FakeNode node([&](const FakeRequest &) {
+            return FakeNode::response(200, body, {}, "application/x-ndjson");
+        });
+        const auto writer = makeWriter(node.endpoint());
+        writer->add(record(0), 0);
+        writer->add(record(1), 0);
+        QVERIFY(idles(*writer));
+        QVERIFY(!writer->stopReason().isEmpty());
+        QCOMPARE(writer->done(), 0);
+    }
+}
+
+void TestImportWriter::refusedRecordDoesNotStopTheImport()
+{
+    FakeNode node([](const FakeRequest &request) {
+        return lineByLine(request, [](const QByteArray &key) {
+            return key.endsWith("13") ? 403 : key.endsWith("3") ? 413 : 200;
+        });
+    });
+    const auto writer = makeWriter(node.endpoint());
+    QList<qint64> lines;
+    connect(writer.get(), &ImportWriter::recordRefused, this,
+            [&](qint64 line, const QByteArray &key, const QByteArray &why) {
+                lines += line;
+                QVERIFY(key.endsWith("3"));
+                QCOMPARE(why, QByteArray("because"));
+            });
+    for (int i = 0; i < 20; ++i)
+        writer->add(record(i), i + 2);
+    QVERIFY(idles(*writer));
+    QCOMPARE(writer->counts(), (ImportCounts{18, 0, 0, 2}));
+    QCOMPARE(lines, (QList<qint64>{5, 15}));
+}
+
+void TestImportWriter::largeTextIsRefusedWithItsSize()
+{
+    FakeNode node([](const FakeRequest &request) {
+        return lineByLine(request, [](const QByteArray &) { return 413; });
+    });
+    const auto writer = makeWriter(node.endpoint());
+    QByteArray reason;
+    connect(writer.get(), &ImportWriter::recordRefused, this,
+            [&](qint64, const QByteArray &, const QByteArray &why) { reason = why; });
+    writer->add(record(0, "\"\\n\\n\""), 1);
+    QVERIFY(idles(*writer));
+    QVERIFY2(reason.startsWith("because (as JSON, this text has 6 bytes"), reason.constData());
+}
+
+void TestImportWriter::errorForAllRecordsStopsTheImport()
+{
+    FakeNode node([](const FakeRequest &) { return refusal(421); });
+    const auto writer = makeWriter(node.endpoint());
+    writer->add(record(0), 0);
+    QVERIFY(idles(*writer));
+    QCOMPARE(writer->stopReason(), QByteArray("because"));
+    QVERIFY(!writer->hasRoom());
+    QCOMPARE(writer->done(), 0);
+}
+
+void TestImportWriter::doneWaitsForEarlierRecords()
+{
+    int before = -1; // Records before the batch that gets no answer.
+    FakeNode node([&before](const FakeRequest &request) {
+        if (!keysOf(request).contains("k002500"))
+            return takenWhole(request);
+        before = keysOf(request).first().mid(1).toInt();
+        return QByteArray();
+    });
+    const auto writer = makeWriter(node.endpoint());
+    for (int i = 0; i < 4000; ++i)
+        writer->add(record(i), 0);
+    QVERIFY(QTest::qWaitFor([&] { return writer->done() == before; }, 20'000));
+    QVERIFY(!writer->isIdle());
+    QCOMPARE(writer->counts(), (ImportCounts{before, 0, 0, 0}));
+}
+
+void TestImportWriter::lastOfEqualKeysWins()
+{
+    // The first batch fails at first, so a second one could overtake it.
+    int requests = 0;
+    QByteArrayList written;
+    FakeNode node([&](const FakeRequest &request) {
+        if (++requests == 1)
+            return refusal(503);
+        for (const QByteArray &line : request.body.chopped(1).split('\n'))
+            written += line.sliced(line.indexOf("\"value\":"));
+        return takenWhole(request);
+    });
+    const auto writer = makeWriter(node.endpoint());
+    const int count = 5;
+    int next = 0;
+    const auto fill = [&] {
+        for (; next < count && writer->hasRoom(); ++next)
+            writer->add(record(1, QByteArray::number(next)), next);
+    };
+    connect(writer.get(), &ImportWriter::progressed, this, fill);
+    fill();
+    QVERIFY(next < count); // It takes no more until the first one is done.
+    QVERIFY(QTest::qWaitFor([&] { return next == count && writer->isIdle(); }, 20'000));
+    QCOMPARE(writer->counts(), (ImportCounts{count, 0, 0, 0}));
+    QCOMPARE(written, (QByteArrayList{"\"value\":0}", "\"value\":1}", "\"value\":2}",
+                                      "\"value\":3}", "\"value\":4}"}));
+}
+
+QTEST_GUILESS_MAIN(TestImportWriter)
+#include "tst_import_writer.moc"

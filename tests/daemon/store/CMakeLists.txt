@@ -1,6 +1,0 @@
-set(with_threads tst_change_ring tst_table_loader tst_table_threads)
-dynakv_tests(store_tests
-    TESTS tst_listing_groups tst_record_pool tst_table tst_table_purge ${with_threads}
-    LINK dynakv_store dynakv_map_records)
-set_tests_properties(${with_threads} PROPERTIES LABELS "unit;threads")
-dynakv_slow_tests(SANITIZED tst_listing_groups tst_record_pool tst_table tst_table_purge)
