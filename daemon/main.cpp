@@ -26,8 +26,6 @@ int run(const Options &options)
         return runVerify(options.file);
     case Action::Recover:
         return runRecover(options.file);
-    case Action::Restore:
-        return runRestore(options.file);
     case Action::SetAside:
         return runSetAside(options.file);
     case Action::Export:

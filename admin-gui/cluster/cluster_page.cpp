@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/cluster/cluster_page.h"
 
+#include "admin-gui/cluster/backup_dialog.h"
 #include "admin-gui/cluster/cluster_banner.h"
 #include "admin-gui/cluster/data_panel.h"
 #include "admin-gui/cluster/member_table.h"
@@ -86,7 +87,9 @@ QLayout *ClusterPage::newTools()
     m_tableView->setCheckable(true);
     m_tableView->setToolTip(tr("Show all figures as a table instead of the picture"));
     m_add = named(new QPushButton(icon("add"), tr("&Add a node"), this), "addNode");
-    return fillBox(new QHBoxLayout, {}, space::kSmall, {m_tableView, m_add});
+    m_backup = named(new QPushButton(icon("download"), tr("&Back up…"), this), "backup");
+    m_backup->setToolTip(tr("Save the whole cluster to one file on this computer"));
+    return fillBox(new QHBoxLayout, {}, space::kSmall, {m_tableView, m_backup, m_add});
 }
 
 QWidget *ClusterPage::newTimeline()
@@ -107,6 +110,11 @@ void ClusterPage::connectParts()
     connect(m_tableView, &QPushButton::toggled, this, [this](bool isOn) {
         m_views->setCurrentIndex(isOn ? 1 : 0);
         m_data->setVisible(!isOn); // The table needs the whole width.
+    });
+    connect(m_backup, &QPushButton::clicked, this, [this] {
+        const QString name = QDate::currentDate().toString(Qt::ISODate) + QLatin1String(".backup");
+        askForFile(this, tr("Back up the cluster"), name,
+                   [this](const QString &path) { new BackupDialog(m_session, path, this); });
     });
     connect(m_add, &QPushButton::clicked, this, &ClusterPage::addNode);
     connect(m_picture, &NodePicture::selected, this, &ClusterPage::select);
@@ -139,7 +147,7 @@ void ClusterPage::connectParts()
 
 QList<QPushButton *> ClusterPage::commands() const
 {
-    return m_node->findChildren<QPushButton *>() << m_add;
+    return m_node->findChildren<QPushButton *>() << m_backup << m_add;
 }
 
 void ClusterPage::noteStatus()
@@ -231,6 +239,7 @@ void ClusterPage::refresh()
     m_picture->select(m_selected);
     m_table->refresh();
     m_table->select(m_selected);
+    m_backup->setEnabled(m_session.mayBackUp());
     m_banner->refresh(m_session);
     m_data->refresh(m_selected);
 }

@@ -52,6 +52,7 @@ private:
     QElapsedTimer m_clock;
     QByteArray m_selected; ///< The id of a member. Empty: none.
     QPushButton *m_tableView = nullptr;
+    QPushButton *m_backup = nullptr;
     QPushButton *m_add = nullptr;
     ClusterBanner *m_banner;
     QStackedWidget *m_views;

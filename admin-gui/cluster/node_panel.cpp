@@ -33,7 +33,6 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
         bool isFinal = false;
     };
     const Operation operations[] = {
-        {"backup", tr("Back up"), tr("Copies the data of this node into its folder backups.")},
         {"compact", tr("Compact"), tr("Rewrites its data file without deleted data.")},
         {"repair", tr("Repair"), tr("Starts to compare its keys with all other nodes.")},
         {"leave", tr("Leave"), tr("The node hands over its data and leaves for ever."), true},
@@ -64,16 +63,6 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
         if (state == Session::State::Idle)
             m_result->clear();
     });
-}
-
-base::Endpoint NodePanel::routeTo(const base::api::MemberStatus &member, bool hasRefused) const
-{
-    const base::Endpoint inUse = m_session.nodeInUse();
-    const client::RestClient *const client = m_session.client();
-    const bool mayLeadThere =
-        member.isSelf || (client && !client->isOwnAddress(inUse, m_session.status().self()));
-    const auto own = base::parseEndpoint(member.address);
-    return own && (hasRefused || !mayLeadThere) ? *own : inUse;
 }
 
 void NodePanel::showMember(const base::api::MemberStatus &member,
@@ -117,19 +106,23 @@ void NodePanel::askToForget()
 }
 
 void NodePanel::run(const QString &title, const QByteArray &operation,
-                    const base::api::MemberStatus &member, bool hasRefused)
+                    const base::api::MemberStatus &member)
 {
     const base::api::MemberStatus asked =
         operation == "forget" ? m_session.status().self() : member;
-    client::RestClient *node = m_session.clientFor(routeTo(asked, hasRefused)).release();
+    client::RestClient *node = m_session.clientFor(m_session.nodeInUse()).release();
     node->setParent(this);
-    node->setSilenceTimeoutMs(130'000); // A node that leaves can need two minutes to answer.
     const QString what = tr("%1 (%2): ").arg(title, displayKey(member.address));
     setRole(m_result, "muted")->setText(what + tr("running…"));
     client::Request request{client::Method::Post, "/v1/admin/" + operation};
     if (operation == "forget")
         client::addParameter(request.target, "member", member.id);
     request.member = asked.id;
+    // This machine may reach the member only through a load balancer or a forwarded port.
+    request.nodes = {m_session.nodeInUse()};
+    if (const auto own = base::parseEndpoint(asked.address))
+        request.nodes.push_back(*own);
+    request.extraWaitMs = 130'000; // A node that leaves can need two minutes to answer.
     runToEnd(*node, request, this, [=, this](const client::Exchange &end) {
         const QString state = operation == "repair" ? tr("started") : tr("done");
         const QString why = displaySentence(end.failure.message);
@@ -137,9 +130,7 @@ void NodePanel::run(const QString &title, const QByteArray &operation,
         if (m_result->text().isEmpty()) // The window has left that cluster.
             return;
         if (end.failure.problem.code == "still_moving")
-            return run(title, operation, member, hasRefused);
-        if (end.failure.problem.code == "other_node" && !hasRefused)
-            return run(title, operation, member, true);
+            return run(title, operation, member);
         setRole(m_result, why.isEmpty() ? "muted" : "bad")
             ->setText(what + (why.isEmpty() ? state : why));
     });

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "admin-gui/models/cluster_history.h"
-#include "shared/base/endpoint.h"
 
 #include <QFrame>
 
@@ -26,12 +25,8 @@ public:
     void askToForget();
 
 private:
-    /// Returns where to ask for \a member. A load balancer may be the only way there, so the
-    /// address in use comes first, until it \a hasRefused.
-    [[nodiscard]] base::Endpoint routeTo(const base::api::MemberStatus &member,
-                                         bool hasRefused) const;
     void run(const QString &title, const QByteArray &operation,
-             const base::api::MemberStatus &member, bool hasRefused = false);
+             const base::api::MemberStatus &member);
 
     Session &m_session;
     base::api::MemberStatus m_member;

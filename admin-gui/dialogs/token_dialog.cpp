@@ -132,9 +132,8 @@ void TokenDialog::createToken(const security::ClusterSecrets &secrets)
                                                       days->value() * qint64(86'400)};
         askForFile(
             this, tr("Access file"), QStringLiteral("new.access"), [=, this](const QString &path) {
-                const QByteArray text =
-                    client::accessText(secrets, issueToken(secrets[0], rights),
-                                       m_session.client()->nodes().candidates({}));
+                const QByteArray text = client::accessText(secrets, issueToken(secrets[0], rights),
+                                                           m_session.client()->nodes().all());
                 if (const auto saved = base::writeFile(base::realFileSystem(), path, text); !saved)
                     return showText(this, tr("Not saved"), displaySentence(saved.error().message));
                 remember(rights);

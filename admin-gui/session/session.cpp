@@ -52,6 +52,7 @@ void Session::connectTo(const base::Endpoint &node,
     disconnectFromCluster();
     m_client = std::make_unique<client::RestClient>(std::vector<base::Endpoint>{node});
     m_client->requestGroups();
+    m_client->setOneRound(true);
     m_previews = new ValuePreviews(*m_client);
     connect(m_previews, &ValuePreviews::loaded, this, &Session::previewLoaded);
     m_isReadOnly = false;
@@ -80,8 +81,8 @@ bool Session::useFallback()
         return false;
     m_client->setCluster(m_fallbackCluster);
     m_failedNode = nodeInUse();
-    for (const base::Endpoint &member : std::exchange(m_fallback, {}))
-        m_client->use(member);
+    m_client->setMembers(m_fallback);
+    m_client->use(std::exchange(m_fallback, {}).front());
     poll();
     return true;
 }
@@ -180,8 +181,6 @@ void Session::handleAnswer(const client::Answer<ClusterStatus> &answer)
         Q_EMIT stillUnreachable(why, answer.failure.problem.status);
         return;
     }
-    if (answer.value->members.size() != m_status.members.size())
-        m_client->lookUpNames();
     m_status = *answer.value;
     m_latencyMs = answer.latencyMs;
     m_clockOffsetMs = m_status.timeMs == 0 ? 0 : m_status.timeMs - KeySource::nowMs();
@@ -199,11 +198,12 @@ void Session::lookForBetterNode()
 {
     const base::Endpoint from = nodeInUse();
     const QByteArray why = whyOutdated(m_status);
-    const auto nodes = m_client->nodes().candidates(client::NodeList::Time::clock::now());
-    if (why.isEmpty() || from == m_chosenNode || nodes.size() < 2 || m_probe)
+    auto nodes = m_client->nodes().all();
+    std::erase(nodes, from);
+    if (why.isEmpty() || from == m_chosenNode || nodes.empty() || m_probe)
         return;
-    m_probe = clientFor(nodes[1 + m_probeCount++ % (nodes.size() - 1)]);
-    m_probe->setFailover(false);
+    m_probe = clientFor(nodes[m_probeCount++ % nodes.size()]);
+    m_probe->setOneRound(true);
     m_probe->cluster(this, [=, this](const client::Answer<ClusterStatus> &other) {
         m_probe.release()->deleteLater();
         if (other.ok() && other.value->state == "ready" && whyOutdated(*other.value).isEmpty() &&

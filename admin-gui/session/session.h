@@ -38,7 +38,7 @@ public:
     void disconnectFromCluster();
     /// Forbids all changes, even if the token allows them.
     void setReadOnly(bool isOn);
-    /// Returns a client with the same rights that asks only \a node.
+    /// Returns a client with the same rights that begins at \a node.
     [[nodiscard]] std::unique_ptr<client::RestClient> clientFor(const base::Endpoint &node) const;
     /// Requests the status now instead of at the next interval.
     void pollNow();
@@ -68,6 +68,8 @@ public:
     [[nodiscard]] int latencyMs() const { return m_latencyMs; }
     /// Returns what the user may do. A cluster without a secret allows everything.
     [[nodiscard]] const security::Rights &rights() const { return *m_rights; }
+    /// Returns whether the token allows a backup. A connection that is read only does.
+    [[nodiscard]] bool mayBackUp() const { return m_tokenRights->isUnlimited; }
     /// Returns whether the user may change at least some keys.
     [[nodiscard]] bool mayWrite() const
     {

@@ -274,10 +274,8 @@ void KeyActions::changeExpiry(const Ranges &ranges)
             target += (target.contains('?') ? "&ttl=" : "?ttl=") + QByteArray::number(seconds);
             if (seconds > 0) // PATCH keeps the version, but cannot remove an expiry.
                 return runToEnd(*m_session.client(),
-                                {.method = client::Method::Patch,
-                                 .target = target,
-                                 .prefersCurrentMember = true},
-                                this, endStep(next));
+                                {.method = client::Method::Patch, .target = target}, this,
+                                endStep(next));
             item.value.ttlSeconds = 0;
             m_session.client()->replace(item.entry.key, item.entry.version, item.value, this,
                                         endStep(next));
@@ -329,12 +327,9 @@ void KeyActions::remove(const Ranges &ranges)
             return removeKey(item.entry, false, next);
         const QByteArray prefix = item.entry.key.toPercentEncoding();
         const QByteArray query = prefix.isEmpty() ? "all=true" : QByteArray("prefix=" + prefix);
-        // Do not repeat the request: it could start two jobs, and the window shows only one.
         const client::Request request{
             .method = client::Method::Delete,
             .target = "/v1/keys?" + query,
-            .prefersCurrentMember = true,
-            .mayRepeat = false,
             .isAbandoned = [job = m_job] { return !job || !job->isVisible(); }};
         runToEnd(*m_session.client(), request, this, endStep(next));
     };

@@ -32,7 +32,6 @@ dynakv_library(dynakv_cli
         locks/lease.h locks/lease.cpp
         locks/lock_commands.cpp
         locks/process_group.h ${platform_sources}
-        transfer/backup_command.cpp
         transfer/export_command.cpp
         transfer/import_command.cpp
         transfer/import_progress.h transfer/import_progress.cpp

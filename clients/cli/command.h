@@ -58,7 +58,8 @@ Command membersCommand();  // cluster_commands.cpp
 Command replicasCommand(); // cluster_commands.cpp
 Command healthCommand();   // cluster_commands.cpp
 
-Command backupCommand();   // backup_command.cpp
+Command backupCommand();   // export_command.cpp
+Command restoreCommand();  // import_command.cpp
 Command repairCommand();   // node_commands.cpp
 Command compactCommand();  // node_commands.cpp
 Command logLevelCommand(); // node_commands.cpp

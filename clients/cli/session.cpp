@@ -13,60 +13,23 @@
 #include <QThread>
 
 #include <algorithm>
-#include <optional>
 
 namespace dynakv::cli {
 namespace {
 
 constexpr qsizetype kAnswerBytesMax = qsizetype{32} << 20;
 
-/// Returns whether a node has refused for a reason that will not end within seconds.
-bool isLasting(const Exchange &exchange)
+/// Calls \a send with a context and a callback, and returns what that callback gets.
+Exchange awaitAnswer(const auto &send)
 {
-    const QByteArray &code = exchange.failure.problem.code;
-    return code == "full" || code == "left" || code == "too_few_replicas";
-}
-
-/// Returns whether \a request may be sent again, and the cluster may serve it a moment later.
-bool isTemporary(const Exchange &exchange, const client::Request &request)
-{
-    const bool isFromProxy = exchange.requestId.isEmpty();
-    return exchange.status == client::kUnavailable && !isLasting(exchange) &&
-           (!exchange.failure.outcomeUnknown || (isFromProxy && request.mayRepeat));
-}
-
-Exchange askAndWait(client::RestClient &client, client::Request request)
-{
-    request.answerBytesMax = kAnswerBytesMax;
     QEventLoop loop;
-    std::optional<Exchange> answer;
-    const auto done = [&](const Exchange &exchange) {
+    Exchange answer;
+    send(&loop, [&](const Exchange &exchange) {
         answer = exchange;
         loop.quit();
-    };
-    if (request.target == "/v1/cluster" && request.member.isEmpty())
-        client.askStatus(&loop, done);
-    else
-        client.ask(std::move(request), &loop, done);
-    if (!answer)
-        loop.exec();
-    return answer.value_or(Exchange{});
-}
-
-/// Like askAndWait(), but repeats a small request at the address of a lasting refusal. A load
-/// balancer may then choose a node that is not full or cut off.
-Exchange askPastRefusals(client::RestClient &client, client::Request request)
-{
-    constexpr int kRepeatsMax = 4;
-    Exchange exchange = askAndWait(client, request);
-    request.node = exchange.node;
-    const int repeats = request.body.size() <= client::kSmallAnswerMax ? kRepeatsMax : 0;
-    for (int i = 0; i < repeats && isLasting(exchange) && !exchange.failure.outcomeUnknown; ++i) {
-        if (request.isAbandoned && request.isAbandoned())
-            break;
-        exchange = askAndWait(client, request);
-    }
-    return exchange;
+    });
+    loop.exec();
+    return answer;
 }
 
 constexpr unsigned long kJobPauseMs = 100;
@@ -81,18 +44,6 @@ std::unique_ptr<client::RestClient> makeClient(const Access &access)
     return client;
 }
 
-std::unique_ptr<client::RestClient> makeClient(Access access, const base::Endpoint &node,
-                                               int patienceMs)
-{
-    access.nodes = {node};
-    auto client = makeClient(access);
-    if (node == access.machine.first)
-        client->keepToMachine(access.machine.second);
-    client->setFailover(false);
-    client->setSilenceTimeoutMs(patienceMs);
-    return client;
-}
-
 Session::Session(Access access)
     : m_access(std::move(access))
     , m_client(makeClient(m_access))
@@ -103,38 +54,25 @@ Session::Session(Access access)
             if (console::isTerminal(stderr))
                 printNote(from.toString() + ": " + why + "; using " + to.toString());
         });
+    QObject::connect(m_client.get(), &client::RestClient::waiting, m_client.get(),
+                     [](const QByteArray &why) {
+                         if (console::isTerminal(stderr))
+                             printNote(why + "; trying again");
+                     });
 }
 
 void Session::beQuick()
 {
-    constexpr int silenceMs = 700;
-    m_client->setSilenceTimeoutMs(silenceMs);
-    m_retryMs = 0;
+    constexpr int deadlineMs = 2100;
+    m_client->setDeadlineMs(deadlineMs);
+    m_client->setOneRound(true);
 }
 
-Exchange Session::ask(const client::Request &request)
+Exchange Session::ask(client::Request request)
 {
-    QElapsedTimer elapsed;
-    elapsed.start();
-    for (bool mayHaveArrived = false;;) {
-        Exchange exchange = noteMachine(askPastRefusals(*m_client, request));
-        const bool mayRetry = isTemporary(exchange, request);
-        if (mayHaveArrived && !isDone(exchange) && !exchange.failure.outcomeUnknown)
-            exchange.failure.noteEarlierAttempt("a proxy may have passed the request on");
-        if (mayHaveArrived) {
-            exchange.wasRepeated = true;
-            exchange.failure.outcomeUnknown = !isDone(exchange);
-        }
-        mayHaveArrived = exchange.failure.outcomeUnknown;
-        const int pauseMs = std::max(1, exchange.failure.retryAfterSeconds) * 1000;
-        if (!mayRetry || elapsed.elapsed() + pauseMs > m_retryMs)
-            return exchange;
-        if (console::isTerminal(stderr))
-            printNote(exchange.failure.message + "; trying again");
-        QThread::msleep(static_cast<unsigned long>(pauseMs));
-        if (isStopped())
-            return exchange;
-    }
+    request.answerBytesMax = kAnswerBytesMax;
+    return awaitAnswer(
+        [&](QObject *context, auto done) { m_client->ask(std::move(request), context, done); });
 }
 
 bool Session::isStopped() const
@@ -143,82 +81,25 @@ bool Session::isStopped() const
     return m_isStopped;
 }
 
-Exchange Session::askCluster()
+Exchange Session::askCluster(bool prefersCurrent)
 {
-    Exchange exchange = ask(request(Method::Get, "/v1/cluster"));
-    for (const base::Endpoint &node : m_access.nodes) {
-        const auto status = client::readCluster(exchange);
-        if (!status || status->state != "left")
-            break;
-        m_client->use(node);
-        exchange = ask(request(Method::Get, "/v1/cluster"));
-    }
-    return exchange;
+    return awaitAnswer(
+        [&](QObject *context, auto done) { m_client->askStatus(context, done, prefersCurrent); });
 }
 
-void Session::keepToCluster(const Exchange &status)
+Exchange Session::askOnly(const base::Endpoint &node, client::Request request, int extraWaitMs)
 {
-    if (const auto cluster = client::readCluster(status)) {
-        m_access.cluster = cluster->clusterId;
-        m_client->setCluster(m_access.cluster);
-        addMembers(m_access.nodes, *cluster, status.node);
-    }
-}
-
-Exchange Session::askOnly(const base::Endpoint &node, client::Request request, int patienceMs)
-{
-    return noteMachine(askAndWait(*makeClient(m_access, node, patienceMs), std::move(request)));
-}
-
-Exchange Session::noteMachine(Exchange exchange)
-{
-    if (isDone(exchange) && !exchange.machine.isEmpty())
-        m_access.machine = {exchange.node, exchange.machine};
-    return exchange;
-}
-
-std::vector<QByteArray> Session::idsAt(const std::vector<base::Endpoint> &nodes) const
-{
-    constexpr int kIdPatienceMs = 3000;
-    std::vector<QByteArray> ids(nodes.size());
-    std::size_t answered = 0;
-    QEventLoop loop;
-    std::vector<std::unique_ptr<client::RestClient>> clients(nodes.size());
-    for (std::size_t i = 0; i < nodes.size(); ++i) {
-        clients[i] = makeClient(m_access, nodes[i], kIdPatienceMs);
-        clients[i]->ask(request(Method::Get, "/v1/cluster"), &loop, [&, i](const Exchange &answer) {
-            ids[i] = objectIn(answer).value(u"node_id").toString().toUtf8();
-            if (++answered == nodes.size())
-                loop.quit();
-        });
-    }
-    if (answered < nodes.size())
-        loop.exec();
-    return ids;
-}
-
-bool Session::useOtherMember(const std::vector<base::Endpoint> &tried)
-{
-    std::vector<base::Endpoint> others = m_access.nodes;
-    std::erase_if(others, [&](const auto &each) { return std::ranges::count(tried, each) > 0; });
-    if (others.empty())
-        return false;
-    const std::vector<QByteArray> triedIds = idsAt(tried);
-    const std::vector<QByteArray> ids = idsAt(others);
-    for (std::size_t i = 0; i < others.size(); ++i) {
-        if (!ids[i].isEmpty() && std::ranges::count(triedIds, ids[i]) == 0) {
-            m_client->use(others[i]);
-            return true;
-        }
-    }
-    return false;
+    request.nodes = {node};
+    request.extraWaitMs = extraWaitMs;
+    request.isOneRound = request.member.isEmpty();
+    return ask(std::move(request));
 }
 
 base::Endpoint Session::chooseNode(const base::Endpoint &named)
 {
     if (named.isEmpty())
         return m_access.nodes.front();
-    m_access.cluster.clear();
+    m_client->setCluster({});
     return named;
 }
 
@@ -299,35 +180,6 @@ void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStat
     }
 }
 
-std::vector<Route> routesToMembers(Session &session, const base::api::ClusterStatus &status,
-                                   const base::Endpoint &asked)
-{
-    std::vector<Route> routes;
-    std::vector<base::Endpoint> addresses;
-    for (const base::api::MemberStatus &member : status.members) {
-        if (member.state == "left" || member.id.isEmpty())
-            continue;
-        const auto address = base::parseEndpoint(member.address);
-        addresses.push_back(address ? *address : asked);
-        routes.push_back({member.id, addresses.back(), member.state == "down"});
-    }
-    for (const base::Endpoint &named : session.nodes()) {
-        if (std::ranges::count(addresses, named) == 0)
-            addresses.push_back(named);
-    }
-    const bool mayBeBalancer = addresses.size() > routes.size();
-    const std::vector<QByteArray> ids = session.idsAt(addresses);
-    for (Route &route : routes) {
-        const auto id = std::ranges::find(ids, route.member);
-        const auto wanted = request(Method::Get, "/v1/cluster", route.member);
-        route.hasAnswered =
-            id != ids.end() || (mayBeBalancer && isDone(session.askOnly(asked, wanted)));
-        if (route.hasAnswered)
-            route.address = id != ids.end() ? *(addresses.begin() + (id - ids.begin())) : asked;
-    }
-    return routes;
-}
-
 ExitCode failAsLeft(const base::Endpoint &node)
 {
     return fail(ExitCode::Refused,
@@ -346,13 +198,6 @@ bool isClockInDoubt(const base::api::ClusterStatus &status)
     return status.timeMs != 0 &&
            qAbs(status.timeMs - QDateTime::currentMSecsSinceEpoch()) > kOffsetMsMax &&
            (status.state != "ready" || status.self().has("no_majority"));
-}
-
-void warnIfClockIsWrong(const base::api::ClusterStatus &status)
-{
-    if (status.self().has("clock_wrong"))
-        printNote("warning: the node's clock may be wrong, so values with an expiry may be "
-                  "missing; see `dynakv status`");
 }
 
 ExitCode followJob(Session &session, Exchange &job, const QByteArray &verb)

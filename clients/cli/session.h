@@ -29,19 +29,10 @@ struct Access
     bool areNodesNamed = false; ///< The same for the nodes, which the file can name too.
     bool isInArguments = false; ///< The command line has --node or --access-file.
     QByteArray cluster = {}; ///< Its id, if it is known: nodes of other clusters are passed over.
-    /// The last name with several machines that has answered, and the address of that answer.
-    std::pair<base::Endpoint, QByteArray> machine = {};
 };
 
 /// Returns a client for the cluster of \a access. All clients of this program come from here.
 std::unique_ptr<client::RestClient> makeClient(const Access &access);
-/// Returns a client that asks only \a node, which may be silent for \a patienceMs. If a name
-/// has several machines, it asks the one that has answered last: only that one has the job.
-std::unique_ptr<client::RestClient> makeClient(Access access, const base::Endpoint &node,
-                                               int patienceMs);
-
-/// How long a command tries again after a 503. The members notice a dead node within this time.
-inline constexpr qint64 kUnavailableMs = 15'000;
 
 /// Lets a command ask the cluster and wait for the answer.
 class Session
@@ -51,21 +42,14 @@ public:
     /// Makes ask() give up early. For completion, which has to feel immediate.
     void beQuick();
 
-    /// Sends \a request to the first node that answers. If the cluster is not able to serve it now,
-    /// tries again for some seconds: that is how long it takes to notice a dead node.
-    Exchange ask(const client::Request &request);
-    /// Asks for the status of the cluster. Prefers a node that has not left it.
-    Exchange askCluster();
-    /// Makes later requests pass over nodes of other clusters than the one that gave \a status.
-    /// useOtherMember() can then choose any member of that cluster.
-    void keepToCluster(const Exchange &status);
-    /// Sends \a request to \a node only, which may be silent for \a patienceMs.
-    Exchange askOnly(const base::Endpoint &node, client::Request request, int patienceMs = 3000);
-    /// Asks all \a nodes for their ids at the same time. The id of a node that fails is empty.
-    [[nodiscard]] std::vector<QByteArray> idsAt(const std::vector<base::Endpoint> &nodes) const;
-    /// Makes ask() begin at a member that none of the addresses in \a tried leads to. Returns false
-    /// if no such member answers.
-    bool useOtherMember(const std::vector<base::Endpoint> &tried);
+    /// Sends \a request by the retry rule, see client::Call.
+    Exchange ask(client::Request request);
+    /// Asks for the status of the cluster, see client::RestClient::askStatus().
+    Exchange askCluster(bool prefersCurrent = false);
+    /// Sends \a request to \a node only, which may be silent for \a extraWaitMs more than usual. It
+    /// is sent once, unless it names a member: a load balancer may choose that one later.
+    Exchange askOnly(const base::Endpoint &node, client::Request request, int extraWaitMs = 0);
+    [[nodiscard]] client::RestClient &client() const { return *m_client; }
     /// Returns the node for a command that asks only one: \a named, or else the first. As with
     /// `--node`, a named node need not belong to the saved cluster.
     base::Endpoint chooseNode(const base::Endpoint &named);
@@ -75,18 +59,15 @@ public:
     [[nodiscard]] const Access &access() const { return m_access; }
     /// Returns \a asked, or the only prefix that the token allows to read if the user named none.
     [[nodiscard]] QByteArray prefixToRead(const QByteArray &asked) const;
-    /// The user wants the command to end: ask() no longer tries again.
+    /// Notes that the user wants the command to end.
     void stop() { m_isStopped = true; }
     /// Handles pending events first, because a signal arrives as one.
     [[nodiscard]] bool isStopped() const;
 
 private:
-    Exchange noteMachine(Exchange exchange);
-
     bool m_isStopped = false;
     Access m_access;
     const std::unique_ptr<client::RestClient> m_client;
-    qint64 m_retryMs = kUnavailableMs;
 };
 
 bool isDone(const Exchange &exchange);
@@ -100,29 +81,12 @@ ExitCode failToRead(const Exchange &exchange, const base::Error &error);
 void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStatus &status,
                 const base::Endpoint &asked);
 
-/// The id of a member, and the address at which this machine asks for it.
-struct Route
-{
-    QByteArray member = {};
-    base::Endpoint address = {};
-    bool isDown = false;      ///< The cluster does not reach the member.
-    bool hasAnswered = false; ///< This machine has reached the member.
-};
-
-/// Returns a route for each member. If this machine does not reach a member at the address in
-/// \a status, one that the user has named may lead there: a forwarded port, another network, or a
-/// load balancer.
-std::vector<Route> routesToMembers(Session &session, const base::api::ClusterStatus &status,
-                                   const base::Endpoint &asked);
-
 /// Says that \a node has left its cluster, and returns the exit code.
 ExitCode failAsLeft(const base::Endpoint &node);
 /// Warns that data may be old, because its node is cut off.
 void warnOfCutOffNode();
 /// Returns whether the node's clock differs from this machine's, and no majority confirms it.
 bool isClockInDoubt(const base::api::ClusterStatus &status);
-/// Warns that the node may take values for expired.
-void warnIfClockIsWrong(const base::api::ClusterStatus &status);
 
 /// Returns the JSON object in the body, empty if there is none.
 QJsonObject objectIn(const Exchange &exchange);

@@ -446,7 +446,7 @@ void DaemonApp::stop()
     watchdog.post([stopped = allStopped.get_future().share(), kPatience] {
         if (stopped.wait_for(kPatience) == std::future_status::timeout)
             qCWarning(lcApp, "the node has not stopped yet. It probably still waits for the disk; "
-                             "check the data directory and its `backups` folder");
+                             "check the data directory");
     });
     // Stop the API first, while the node can still answer its open requests. Then stop the node,
     // while the storage can still write its last records.

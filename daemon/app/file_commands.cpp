@@ -7,9 +7,10 @@
 #include "daemon/storage/recovery/rescue.h"
 #include "daemon/storage/storage_worker.h"
 #include "shared/base/api/amount_text.h"
+#include "shared/base/api/timestamp.h"
 #include "shared/console/exit_code.h"
+#include "shared/transfer/import_source.h"
 
-#include <QCryptographicHash>
 #include <QDateTime>
 #include <QDir>
 #include <QFile>
@@ -71,8 +72,6 @@ const char *verdictOf(const storage::FileReport &report)
 {
     if (!report.isIntact())
         return "damaged";
-    if (report.isCutBackup())
-        return "incomplete";
     return report.tornBytes > 0 ? "torn" : "intact";
 }
 
@@ -100,23 +99,6 @@ QByteArray line(const char *name, const QByteArray &value)
     return QByteArray(name).leftJustified(11) + value + '\n';
 }
 
-/// Checks the file against FILE.sha256, as written by `sha256sum`, if that exists.
-base::Result<void> checkHashBeside(const QString &path)
-{
-    QFile beside(path + QStringLiteral(".sha256"));
-    if (!beside.open(QIODevice::ReadOnly))
-        return {};
-    QFile file(path);
-    QCryptographicHash hash(QCryptographicHash::Sha256);
-    if (!file.open(QIODevice::ReadOnly) || !hash.addData(&file))
-        return {base::ErrorCode::Io, "cannot read " + path.toUtf8()};
-    if (!beside.read(64).startsWith(hash.result().toHex())) {
-        return {base::ErrorCode::Corrupt,
-                path.toUtf8() + " does not match the hash in " + beside.fileName().toUtf8()};
-    }
-    return {};
-}
-
 /// The node that wrote the file. 0 if its identity cannot be read.
 struct Owner
 {
@@ -142,17 +124,6 @@ QByteArray shareText(const Owner &owner)
            " of 256 partitions";
 }
 
-base::Result<void> checkIsWhole(const storage::Metas &metas)
-{
-    const Owner owner = ownerIn(metas);
-    if (owner.partitions == core::kPartitionCount)
-        return {};
-    return {base::ErrorCode::Unsupported,
-            "the file has " + shareText(owner) +
-                ". Run `dynakvd export DIRECTORY --output FILE` on the files of all members, "
-                "then `dynakv import FILE` on a new cluster"};
-}
-
 QByteArray toText(const Owner &owner)
 {
     if (owner.node == 0)
@@ -167,8 +138,7 @@ QByteArray toText(const storage::FileReport &report)
     const storage::Superblock &superblock = report.superblock;
     QByteArray text = line("verdict", verdictOf(report));
     text += line("file", superblock.identity.fileId.toHex() + ", generation " +
-                             QByteArray::number(superblock.generation) +
-                             (superblock.isBackup ? ", a backup" : ""));
+                             QByteArray::number(superblock.generation));
     text += line("created", QDateTime::fromMSecsSinceEpoch(superblock.identity.createdMs)
                                 .toUTC()
                                 .toString(Qt::ISODate)
@@ -180,9 +150,7 @@ QByteArray toText(const storage::FileReport &report)
                             (report.isSealed ? ", sealed by a clean stop" : ""));
     text += line("bytes", QByteArray::number(report.fileBytes) + ", the log ends at " +
                               QByteArray::number(report.logEnd));
-    if (report.isCutBackup()) {
-        text += "damage     the end of the backup is missing; download it again\n";
-    } else if (report.tornBytes > 0) {
+    if (report.tornBytes > 0) {
         text += line("torn end", countText(report.tornBytes, "byte") +
                                      " of an unfinished write; the next start removes them");
     }
@@ -219,7 +187,6 @@ QByteArray toJson(const storage::FileReport &report, const Owner &owner)
         {QStringLiteral("verdict"), QString::fromLatin1(verdictOf(report))},
         {QStringLiteral("file_id"), QString::fromLatin1(superblock.identity.fileId.toHex())},
         {QStringLiteral("generation"), static_cast<qint64>(superblock.generation)},
-        {QStringLiteral("is_backup"), superblock.isBackup},
         {QStringLiteral("created_ms"), superblock.identity.createdMs},
         {QStringLiteral("node_id"), idOrNull(owner.node)},
         {QStringLiteral("cluster_id"), idOrNull(owner.clusterId)},
@@ -264,6 +231,30 @@ QByteArray nextSteps(const QString &path)
                            "the directory for a new node, start it with the address of a member.\n";
 }
 
+int verifyBackup(const FileOptions &options)
+{
+    const auto source = transfer::ImportSource::open(base::realFileSystem(), options.file);
+    const auto plan = source ? transfer::planImport(**source) : source.error();
+    const auto damage = plan ? plan->damage : plan.error();
+    QJsonObject facts{{QStringLiteral("verdict"), QLatin1String(damage ? "damaged" : "intact")}};
+    QByteArray text = line("verdict", damage ? "damaged" : "intact");
+    const auto add = [&](const char *name, const QByteArray &value) {
+        facts.insert(QLatin1String(name), QString::fromUtf8(value));
+        text += line(name, value);
+    };
+    if (damage) {
+        add("damage", damage->message);
+    } else {
+        add("cluster", plan->header.clusterId);
+        add("started", base::api::toTimestamp(plan->header.startedMs));
+        add("content", countText(plan->records, "key"));
+        if (const QByteArray lack = toText(plan->coverage); !lack.isEmpty())
+            add("warning", lack);
+    }
+    print(stdout, options.isJson ? QJsonDocument(facts).toJson() : text);
+    return static_cast<int>(damage ? ExitCode::BadData : ExitCode::Done);
+}
+
 } // namespace
 
 int runVerify(const FileOptions &options)
@@ -273,6 +264,8 @@ int runVerify(const FileOptions &options)
                      options.file.toUtf8() +
                          " is a directory; run `dynakvd verify` on each of its .db files"});
     }
+    if (transfer::isExportFile(options.file))
+        return verifyBackup(options);
     storage::Metas metas;
     const storage::EntrySink sink{[](const core::RecordView &) {},
                                   [&metas](QByteArrayView name, QByteArrayView value) {
@@ -286,7 +279,7 @@ int runVerify(const FileOptions &options)
     const Owner owner = ownerIn(metas);
     print(stdout,
           options.isJson ? toJson(*report, owner) : toText(*report) + line("node", toText(owner)));
-    if (!report->isIntact() || report->isCutBackup())
+    if (!report->isIntact())
         return static_cast<int>(ExitCode::BadData);
     return static_cast<int>(report->tornBytes > 0 ? ExitCode::TornEnd : ExitCode::Done);
 }
@@ -299,35 +292,8 @@ int runRecover(const FileOptions &options)
     if (!report)
         return failToCopy(options.file, report.error());
     return finish(toText(*report) + "written    " + options.newFile.toUtf8() +
-                  (report->superblock.isBackup
-                       ? "; this backup lacks what was damaged. Restore or export it.\n"
-                       : "; use it to replace the old file, which was not changed. The node "
-                         "compares its data with the other members before it serves clients.\n"));
-}
-
-int runRestore(const FileOptions &options)
-{
-    const QString backup = absolute(options.file);
-    if (QFileInfo(backup).isDir()) {
-        return fail(
-            {base::ErrorCode::Invalid,
-             "a directory has the backups of several nodes. Run `dynakvd export` on it, and "
-             "`dynakv import` in the new cluster"});
-    }
-    if (const auto checked = checkHashBeside(backup); !checked)
-        return fail(checked.error());
-    const QString directory = absolute(options.dataDir);
-    const auto check = [&backup](const storage::Metas &metas) {
-        warnIfRecovered(backup, metas);
-        return checkIsWhole(metas);
-    };
-    const auto restored = storage::restoreInto(base::realFileSystem(), backup, directory,
-                                               storage::newFileIdentity(), check);
-    if (!restored)
-        return failToCopy(backup, restored.error());
-    return finish("restored " + countText(restored->records, "record") + " to " +
-                  directory.toUtf8() +
-                  "; start a node there without JOIN to found a new cluster\n");
+                  "; use it to replace the old file, which was not changed, or export it. The "
+                  "node compares its data with the other members before it serves clients.\n");
 }
 
 void warnIfRecovered(const QString &path, const storage::Metas &metas)

@@ -19,14 +19,12 @@ namespace dynakv::app {
 int runVerify(const FileOptions &options);
 /// Runs `dynakvd recover --prefix|--salvage FILE NEW`. Returns 0 if NEW was written.
 int runRecover(const FileOptions &options);
-/// Runs `dynakvd restore BACKUP --data-dir DIR`. Returns 0, 65 (damaged) or 73 (directory in use).
-int runRestore(const FileOptions &options);
 /// Runs `dynakvd set-aside`: renames the data file of a forgotten node. A new node can then use the
 /// directory, and the old data can still be exported. Refuses files of other nodes.
 int runSetAside(const FileOptions &options);
 
 /// Runs `dynakvd export FILE...`: exports the newest value of each key in files that no node uses,
-/// for example those of a backup. Refuses a damaged file, and files that lack a partition.
+/// those of stopped members. Refuses a damaged file, and files that lack a partition.
 int runExport(const FileOptions &options);
 
 /// Fails unless the files with \a states have all partitions. Returns warnings if writes may be

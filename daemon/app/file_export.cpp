@@ -53,7 +53,7 @@ base::Result<core::PartitionSet> addState(States &states, const storage::Metas &
         stored == metas.end() ? core::PersistedState() : cluster::decodeState(stored->second);
     if (!state)
         return state.error();
-    // Two files of one member are from different backups. Other old files only cause a warning.
+    // Two files of one member are from different times. Other old files only cause a warning.
     for (const core::PersistedState &other : states) {
         if (other.clusterId != state->clusterId || other.node == state->node || other.isForgotten ||
             state->isForgotten)
@@ -125,14 +125,9 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
     storage::MergedFiles merged(base::realFileSystem());
     States states;
     std::vector<qint64> timesMs;
-    base::Result<void> whole;
     for (const QString &path : *paths) {
-        const auto choose = [&](const storage::FileReport &report, const storage::Metas &metas) {
-            if (report.isCutBackup())
-                whole = {base::ErrorCode::Corrupt, "the end of " + path.toUtf8() + " is missing"};
-            timesMs.push_back(report.superblock.isBackup
-                                  ? report.superblock.identity.createdMs
-                                  : QFileInfo(path).lastModified().toMSecsSinceEpoch());
+        const auto choose = [&](const storage::FileReport &, const storage::Metas &metas) {
+            timesMs.push_back(QFileInfo(path).lastModified().toMSecsSinceEpoch());
             warnIfRecovered(path, metas);
             return addState(states, metas, path);
         };
@@ -140,12 +135,11 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
             return added.error();
     }
     const auto warnings = checkCoverage(states, timesMs);
-    if (whole && !warnings)
-        whole = warnings.error();
+    const base::Result<void> whole = warnings ? base::Result<void>() : warnings.error();
     if (!whole && !options.allowsPartial && !states.front().isForgotten)
         return {whole.error().code,
                 whole.error().message +
-                    "; name all files of one backup, or add --partial to export what there is"};
+                    "; name the files of more members, or add --partial to export what there is"};
     if (!whole)
         print(stderr, "dynakvd: warning: " + whole.error().message + '\n');
     for (const QByteArray &warning : warnings ? *warnings : QByteArrayList())

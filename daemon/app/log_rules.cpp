@@ -2,6 +2,7 @@
 #include "daemon/app/log_rules.h"
 
 #include <QList>
+#include <QLoggingCategory>
 
 #include <algorithm>
 #include <array>
@@ -13,10 +14,10 @@ namespace {
 constexpr qsizetype kRulesBytesMax = 1024;
 constexpr char kOwnPrefix[] = "dynakv.";
 /// The categories of DynaKV without kOwnPrefix, and the groups of them.
-constexpr std::array<const char *, 15> kOwnCategories = {
-    "app",         "cluster",    "cluster.node",   "cluster.transport", "http",
-    "http.access", "http.audit", "http.backup",    "http.certificate",  "http.connection",
-    "http.door",   "storage",    "storage.engine", "storage.jobs",      "storage.worker",
+constexpr std::array<const char *, 14> kOwnCategories = {
+    "app",         "cluster",        "cluster.node",     "cluster.transport", "http",
+    "http.access", "http.audit",     "http.certificate", "http.connection",   "http.door",
+    "storage",     "storage.engine", "storage.jobs",     "storage.worker",
 };
 
 std::optional<LogLevel> levelFrom(QByteArrayView text)
@@ -36,16 +37,10 @@ bool isCategoryText(QByteArrayView text)
            });
 }
 
-bool isWithin(QByteArrayView category, QByteArrayView branch)
-{
-    return category.startsWith(branch) &&
-           (category.size() == branch.size() || category[branch.size()] == '.');
-}
-
 QByteArray fullName(const QByteArray &category)
 {
-    const bool isFull =
-        isWithin(category, "dynakv") || isWithin(category, "qt") || category == "default";
+    const bool isFull = (category + '.').startsWith(kOwnPrefix) ||
+                        (category + '.').startsWith("qt.") || category == "default";
     return isFull ? category : kOwnPrefix + category;
 }
 
@@ -60,6 +55,18 @@ bool exists(const QByteArray &category)
     return category == "dynakv" || !category.startsWith(kOwnPrefix) ||
            std::find(kOwnCategories.begin(), kOwnCategories.end(), shortName(category)) !=
                kOwnCategories.end();
+}
+
+/// Returns the rules of Qt that log \a category and those below it from the level \a from on.
+QByteArray filterFor(const QByteArray &category, LogLevel from)
+{
+    QByteArray filter;
+    int level = 0;
+    for (const char *type : {".debug=", ".info=", ".warning="}) {
+        const QByteArray rest = type + QByteArray(level++ >= int(from) ? "true\n" : "false\n");
+        filter += category + rest + category + ".*" + rest;
+    }
+    return filter;
 }
 
 base::Error unknownCategory(const QByteArray &category)
@@ -97,7 +104,9 @@ base::Result<LogRules> LogRules::parse(QByteArrayView text)
 {
     if (text.size() > kRulesBytesMax)
         return {base::ErrorCode::Invalid, "the log rules are longer than 1024 bytes"};
+    LogLevel ownFrom = LogLevel::Info;
     LogRules rules;
+    rules.m_text.clear();
     for (const QByteArray &part : text.toByteArray().split(',')) {
         const QByteArray rule = part.trimmed().toLower();
         const qsizetype equals = rule.indexOf('=');
@@ -105,7 +114,7 @@ base::Result<LogRules> LogRules::parse(QByteArrayView text)
         if (!level)
             return invalidRule(rule);
         if (equals < 0) {
-            rules.m_ownFrom = *level;
+            ownFrom = *level;
             continue;
         }
         const QByteArray name = rule.first(equals).trimmed();
@@ -114,37 +123,18 @@ base::Result<LogRules> LogRules::parse(QByteArrayView text)
         const QByteArray category = fullName(name);
         if (!exists(category))
             return unknownCategory(category);
-        rules.m_rules.push_back({category, *level});
+        rules.m_text += ',' + shortName(category) + '=' + app::toText(*level);
+        rules.m_filter += filterFor(category, *level);
     }
+    rules.m_text.prepend(app::toText(ownFrom));
+    rules.m_filter.prepend(filterFor("dynakv", ownFrom));
     return rules;
 }
 
-void LogRules::keepAudit(const LogRules &before)
+void LogRules::apply() const
 {
-    constexpr const char *audit = "dynakv.http.audit";
-    if (before.isEnabled(audit, LogLevel::Info) && !isEnabled(audit, LogLevel::Info))
-        m_rules.push_back({audit, LogLevel::Info});
-}
-
-QByteArray LogRules::toText() const
-{
-    QByteArray text = app::toText(m_ownFrom);
-    for (const Rule &rule : m_rules)
-        text += ',' + shortName(rule.category) + '=' + app::toText(rule.from);
-    return text;
-}
-
-bool LogRules::isEnabled(QByteArrayView category, LogLevel level) const
-{
-    // Qt's HTTP server logs all request headers at this level, including secrets.
-    if (level == LogLevel::Debug && isWithin(category, "qt.httpserver"))
-        return false;
-    LogLevel from = isWithin(category, "dynakv") ? m_ownFrom : LogLevel::Warning;
-    for (const Rule &rule : m_rules) {
-        if (isWithin(category, rule.category))
-            from = rule.from;
-    }
-    return level >= from;
+    QLoggingCategory::setFilterRules(
+        QString::fromLatin1("*.debug=false\n*.info=false\ndynakv.*.info=true\n" + m_filter));
 }
 
 } // namespace dynakv::app

@@ -6,8 +6,6 @@
 #include <QByteArray>
 #include <QtGlobal>
 
-#include <vector>
-
 namespace dynakv::app {
 
 enum class LogLevel : quint8 { Debug = 0, Info = 1, Warning = 2, Error = 3 };
@@ -25,22 +23,14 @@ public:
     LogRules() = default;
     static base::Result<LogRules> parse(QByteArrayView text);
 
-    /// Turns the audit log on if it was on in \a before.
-    void keepAudit(const LogRules &before);
-    [[nodiscard]] QByteArray toText() const;
-    [[nodiscard]] bool isEnabled(QByteArrayView category, LogLevel level) const;
+    [[nodiscard]] const QByteArray &toText() const { return m_text; }
+    /// Makes Qt follow these rules from now on.
+    void apply() const;
     bool operator==(const LogRules &) const = default;
 
 private:
-    struct Rule
-    {
-        QByteArray category = {}; ///< The full name.
-        LogLevel from = LogLevel::Info;
-        bool operator==(const Rule &) const = default;
-    };
-
-    LogLevel m_ownFrom = LogLevel::Info;
-    std::vector<Rule> m_rules = {};
+    QByteArray m_text = "info";
+    QByteArray m_filter = {}; ///< For QLoggingCategory::setFilterRules().
 };
 
 } // namespace dynakv::app

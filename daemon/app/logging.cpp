@@ -27,18 +27,12 @@ struct Log
 {
     LogWriter writer{describeLoss};
     std::mutex mutex;
-    std::mutex rulesMutex; ///< Separate, because Qt calls the filter while it holds its own lock.
+    std::mutex rulesMutex; ///< Separate, because Qt may log while it takes new rules.
     LogRules rules;
     LogFormat format = LogFormat::Text;
     bool isJournal = false;
     QElapsedTimer clock;
     RepeatLimiter repeats;
-
-    bool isEnabled(QByteArrayView category, LogLevel level)
-    {
-        const std::lock_guard lock(rulesMutex);
-        return rules.isEnabled(category, level);
-    }
 };
 
 Log &theLog()
@@ -82,7 +76,8 @@ void handleMessage(QtMsgType type, const QMessageLogContext &context, const QStr
     const LogLevel level = logLevelOf(type);
     const QByteArray category = context.category ? context.category : "default";
     // Check again, because Qt does not call the filter for plain qDebug() and similar calls.
-    if (type != QtFatalMsg && !log.isEnabled(category, level))
+    // Qt's HTTP server logs all request headers at this level, including secrets.
+    if (level == LogLevel::Debug && category.startsWith("qt.httpserver"))
         return;
     const std::lock_guard lock(log.mutex);
     const qint64 monoMs = log.clock.elapsed();
@@ -92,12 +87,6 @@ void handleMessage(QtMsgType type, const QMessageLogContext &context, const QStr
                base::RequestScope::current()});
     if (type == QtFatalMsg)
         log.writer.flush(); // Qt ends the process now.
-}
-
-void enableByRules(QLoggingCategory *category)
-{
-    for (const QtMsgType type : {QtDebugMsg, QtInfoMsg, QtWarningMsg, QtCriticalMsg})
-        category->setEnabled(type, theLog().isEnabled(category->categoryName(), logLevelOf(type)));
 }
 
 } // namespace
@@ -112,7 +101,7 @@ void startLogging(const LogRules &rules, LogFormat format)
         log.isJournal = isStderrJournal();
         log.clock.start();
     }
-    QLoggingCategory::installFilter(enableByRules);
+    rules.apply();
     qInstallMessageHandler(handleMessage);
 }
 
@@ -131,11 +120,16 @@ base::Result<rest::LogRulesChange> changeLogRules(const QByteArray &text)
         return rules.error();
     {
         const std::lock_guard lock(log.rulesMutex);
-        rules->keepAudit(log.rules); // A client must not be able to switch it off.
+        // A client must not be able to switch the audit log off.
+        const QLoggingCategory audit("dynakv.http.audit");
+        const bool wasAudited = audit.isInfoEnabled();
+        rules->apply();
+        if (wasAudited && !audit.isInfoEnabled()) {
+            rules = *LogRules::parse(rules->toText() + ",http.audit=info");
+            rules->apply();
+        }
         log.rules = *rules;
     }
-    // Makes Qt call the filter again for all categories.
-    QLoggingCategory::installFilter(enableByRules);
     change.now = rules->toText();
     // Logged at any level, because it explains why other lines start or stop here.
     const std::lock_guard lock(log.mutex);

@@ -14,7 +14,7 @@
 
 namespace dynakv::app {
 
-/// Writes all Qt messages to standard error from now on, one line each. Ignores QT_LOGGING_RULES.
+/// Writes all Qt messages to standard error from now on, one line each.
 /// Repeated messages are limited (see RepeatLimiter). Call it once, before other threads start.
 void startLogging(const LogRules &rules, LogFormat format);
 /// Changes the log rules until the process ends. \a text has the format of `--log-level`; if it is

@@ -23,7 +23,6 @@ enum class Action : quint8 {
     NoListen, ///< LISTEN is missing: shows the help as an error.
     Verify,
     Recover,
-    Restore,
     SetAside,
     Export,
 };

@@ -14,19 +14,14 @@ std::optional<StartFailure> refusedByOrigin(const DataOrigin &origin)
     if (has(kProtectedMetaName) && !origin.hasSecret) {
         why = "refused to start: this node belongs to a protected cluster, and without the secret "
               "everybody could read and change its data. Add --cluster-secret-file. To give up the "
-              "protection, restore a backup into a new directory";
-    } else if (has(storage::kRestoredMetaName) && origin.hasJoin &&
-               origin.state.members.size() <= 1) {
-        why = "refused to join: this data directory was restored from a backup, and keys that were "
-              "deleted since would come back. If the whole cluster is lost, start without JOIN. To "
-              "copy values into a running cluster, use `dynakv export` and `dynakv import`";
+              "protection, restore a backup into a new cluster";
     } else if (founds && origin.state.mayLack &&
                (has(storage::kLossMetaName) || origin.records > 0)) {
         // It would serve incomplete data next to its old cluster. A torn end in a file without
         // records does not count as a loss.
         why = "refused to found a new cluster: the data file was written by `dynakvd recover`, and "
               "the node's identity is lost. Start it with a member of its cluster as JOIN. If no "
-              "member is left, create a new node from the file with `dynakvd restore`";
+              "member is left, fill a new cluster with `dynakvd export` and `dynakv import`";
     } else if (founds && origin.hasSetAside) {
         // The old cluster still exists, and the new node probably belongs there.
         why = "refused to found a new cluster: this data directory holds the data of a forgotten "

@@ -23,7 +23,7 @@ struct DataOrigin
     bool hasSecret = false;   ///< The node was started with a cluster secret.
 };
 
-/// Returns why the node must not start, or nothing. Restored data must not join a cluster.
+/// Returns why the node must not start, or nothing.
 /// Recovered data, and a directory with the data of a forgotten node, must not found one by
 /// accident. Protected data must not be served without protection.
 std::optional<StartFailure> refusedByOrigin(const DataOrigin &origin);

@@ -26,13 +26,11 @@ USAGE
   dynakvd recover --prefix|--salvage FILE NEW
                                             copy the intact part of a damaged file to NEW: what
                                             is before the damage, or everything intact
-  dynakvd restore BACKUP --data-dir DIR     create a new node from a backup, if the whole cluster
-                                            is lost
   dynakvd set-aside --data-dir DIR          rename the data file of a node that was forgotten or
                                             left, so that a new node can use the directory
   dynakvd export FILE...|DIR [--prefix P] [--output NDJSON] [--partial]
-                                            write the keys and values of a backup or a file set
-                                            aside as JSON lines, for dynakv import; --partial
+                                            write the keys and values of the files of stopped
+                                            members as JSON lines, for dynakv import; --partial
                                             accepts files that lack a part of the cluster's keys
 
   LISTEN  HOST:PORT of the REST API of this node.

@@ -163,7 +163,7 @@ void put(Output &out, const Text<B> &field)
 template <typename N, typename Max>
 void put(Output &out, const AtMost<N, Max> &bounded)
 {
-    put(out, static_cast<quint32>(bounded.number));
+    put(out, static_cast<quint64>(bounded.number));
 }
 template <typename N>
 void put(Output &out, const Id<N> &id)
@@ -201,7 +201,7 @@ template <typename N, typename Max>
 Fault take(Input &in, AtMost<N, Max> bounded)
 {
     quint64 wide = 0;
-    const Fault fault = takeUnsigned(in, static_cast<quint32>(bounded.max), wide);
+    const Fault fault = takeUnsigned(in, static_cast<quint64>(bounded.max), wide);
     bounded.number = static_cast<N>(wide);
     return fault;
 }

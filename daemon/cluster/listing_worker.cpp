@@ -24,7 +24,7 @@ void addValues(core::ListedPage &page, const core::ListRequest &request, const t
     qsizetype bytes = 0;
     for (std::size_t i = 0; i < listing.keys.size(); ++i) {
         auto record = table.find(listing.keys[i].key);
-        if (!record || !record->isLive(query.wallMs))
+        if (!record || !(query.hasDead || record->isLive(query.wallMs)))
             continue;
         bytes += record->key.size() + record->value.size() + record->contentType.size();
         if (bytes > request.pageBytesMax && !page.values.empty())

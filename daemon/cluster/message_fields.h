@@ -246,6 +246,7 @@ void describe(Of<core::WriteRequest> auto &write, auto &&visit)
     visit(15, List{write.arguments, core::kArgumentsMax});
     visit(16, write.origin);
     visit(17, write.wantsRecord);
+    visit(18, AtMost{write.expiresAtMs, std::numeric_limits<qint64>::max()});
 }
 
 void describe(Of<core::ForwardedWrite> auto &m, auto &&visit)
@@ -319,6 +320,7 @@ void describe(Of<core::ListRequest> auto &m, auto &&visit)
     visit(9, m.query.partitions);
     visit(10, AtMost{m.demand, core::Demand::None});
     visit(11, AtMost{m.pageBytesMax, base::limits::kValuePageBytesMax});
+    visit(12, m.query.hasDead);
 }
 
 void describe(Of<core::ListReply> auto &m, auto &&visit)

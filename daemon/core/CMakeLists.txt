@@ -74,6 +74,7 @@ dynakv_library(dynakv_core
         replication/forwarder.h replication/forwarder.cpp
         replication/hybrid_clock.h replication/hybrid_clock.cpp
         replication/listing_reader.h replication/listing_reader.cpp
+        replication/majority_lister.h replication/majority_lister.cpp
         replication/own_memory.h replication/own_memory.cpp
         replication/promises.h replication/promises.cpp
         replication/quorum_reader.h replication/quorum_reader.cpp

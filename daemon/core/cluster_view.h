@@ -51,7 +51,7 @@ enum class ProblemKind : quint8 {
     WrongAddress,    ///< Its address leads to another member, or nowhere.
     TooFewDisks,     ///< It reaches a majority, but too few of their disks take values.
     DuplicateId,     ///< It has met two running processes with one node id.
-    ConnectionSlow,  ///< Its round trip to this node is too long for lists and backups.
+    ConnectionSlow,  ///< Its round trip to this node is too long for lists.
 };
 inline constexpr std::size_t kProblemKinds = 25;
 /// Returns the bit in Heartbeat::problems.

@@ -438,7 +438,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
         addProblem(row, ProblemKind::ConnectionSlow,
                    "has a round trip of " + QByteArray::number(link->slowRttMs) + " ms to " +
                        m_node.members.self().api.toString() +
-                       ", so lists, backups and other requests can fail; check the network");
+                       ", so lists and other requests can fail; check the network");
     // If this node's clock is wrong, those of all others seem to be.
     const qint64 offsetMs = row.clockOffsetMs.value_or(0);
     if (isClockOffset(offsetMs, link) && !m_node.clockVote.isOff() && ownClockErrorMs() == 0)

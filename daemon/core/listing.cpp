@@ -109,12 +109,13 @@ bool areInOrder(const Rows &rows, Order order, NameOf nameOf)
 }
 
 /// Returns whether \a values are values of some of \a keys, in their order.
-bool areValuesOf(const std::vector<ListedKey> &keys, const std::vector<Record> &values)
+bool areValuesOf(const std::vector<ListedKey> &keys, const std::vector<Record> &values,
+                 bool hasDead)
 {
     auto key = keys.begin();
     return std::ranges::all_of(values, [&](const Record &value) {
         key = std::find_if(key, keys.end(), [&](const auto &row) { return row.key == value.key; });
-        return key != keys.end() && (key++, value.kind == RecordKind::Value);
+        return key != keys.end() && (key++, hasDead || value.kind == RecordKind::Value);
     });
 }
 
@@ -134,7 +135,7 @@ bool isAnswerTo(const ListQuery &query, const ListedPage &page)
                                [&](const auto &row) { return isGroupFor(query, *start, row); }) &&
            areInOrder(listing.keys, query.order, [](const auto &row) { return row.key; }) &&
            areInOrder(listing.prefixes, query.order, [](const auto &row) { return row.prefix; }) &&
-           areValuesOf(listing.keys, page.values);
+           areValuesOf(listing.keys, page.values, query.hasDead);
 }
 
 ListedPage joinPages(const ListQuery &query, std::vector<ListedPage> pages)

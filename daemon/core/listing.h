@@ -35,6 +35,9 @@ struct ListQuery
     QByteArray delimiter = {};
     Order order = Order::Ascending;            ///< Of the rows. `from` and `after` depend on it.
     PartitionSet partitions = ~PartitionSet(); ///< Keys of other partitions are not listed.
+    /// Tombstones and expired records are listed too, for MajorityLister. Needs no delimiter and
+    /// the ascending order.
+    bool hasDead = false;
 
     /// Returns where the walk begins, or nothing if no key can be listed.
     [[nodiscard]] std::optional<Bound> start() const;

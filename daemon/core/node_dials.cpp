@@ -59,7 +59,7 @@ void Node::Impl::endCheck(NodeId member, const LinkOpened &opened)
 }
 
 /// Returns whether nothing shows yet that the address of \a member is right. A member with a wrong
-/// one works, because it dials the others. But backups and the clients' failover do not reach it.
+/// one works, because it dials the others. But the clients' failover does not reach it.
 bool Node::Impl::needsCheck(const MemberRecord &member, const Link &link) const
 {
     const auto known = m_node.history.find(member.id);

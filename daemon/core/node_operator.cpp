@@ -42,7 +42,7 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
     if (m_identity.hasFreshProof(m_now.monoMs)) {
         return {Status::Conflict,
                 "this node is a copy of a member that still runs, so `forget` would stop that "
-                "cluster. To make a separate cluster, use `dynakv backup` and `dynakvd restore`"};
+                "cluster. To make a separate cluster, use `dynakv backup` and `dynakv restore`"};
     }
     int joined = 0;
     int staying = 0;

@@ -12,7 +12,7 @@ namespace dynakv::core {
 
 enum class RecordKind : quint8 { Value = 0, Tombstone = 1 };
 
-/// What the cluster holds for one key. File, cluster protocol and backup have the same fields.
+/// What the cluster holds for one key. File and cluster protocol have the same fields.
 struct Record
 {
     QByteArray key = {}; ///< 1 to 1024 bytes, any.

@@ -82,7 +82,13 @@ struct WriteRequest
     /// if it is above originOf() the current record. Not for clients.
     std::optional<Version> origin = {};
     bool wantsRecord = false; ///< See WriteOutcome::records. Not for clients.
+    qint64 expiresAtMs = 0;   ///< For a put without `ttlMs`: Unix ms. 0: never.
 
+    /// Returns when the value expires if it is written at \a wallMs. 0: never.
+    [[nodiscard]] qint64 expiryAt(qint64 wallMs) const
+    {
+        return ttlMs ? wallMs + *ttlMs : expiresAtMs;
+    }
     [[nodiscard]] bool isUpdate() const { return !function.isEmpty() || !condition.isEmpty(); }
     bool operator==(const WriteRequest &) const = default;
 };
@@ -226,7 +232,9 @@ struct ReadGroup
 struct ListingRequest
 {
     using Outcome = struct ListingOutcome;
-    ListQuery query = {};   ///< Its wall time is set by the member that answers.
+    /// Its wall time is set by the member that answers. With `hasDead`, a majority is asked for
+    /// keys and values, see MajorityLister. The outcome still has only live keys.
+    ListQuery query = {};
     bool hasValues = false; ///< Whether values are wanted, up to limits::kValuePageBytesMax.
     int timeoutMs = 3000;
     bool acceptsGaps = false; ///< A page that may lack keys is better than none.
@@ -238,6 +246,8 @@ struct ListingOutcome
     std::optional<ListedPage> page = {}; ///< From a member that is caught up.
     QByteArray detail = {};              ///< Why there is no page.
     bool mayHaveGaps = false; ///< Members that are behind have listed, or none for some keys.
+    int withoutMajority = 0;  ///< MajorityLister: partitions that no majority has listed.
+    int unread = 0;           ///< Those of them that no member has listed.
     bool operator==(const ListingOutcome &) const = default;
 };
 

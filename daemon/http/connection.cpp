@@ -304,7 +304,7 @@ int Connection::answer(HttpReply reply)
         m_door.metrics().addRefusal(kTooMuchUnsent.code);
         reply = replyFor(kTooMuchUnsent);
     }
-    if (m_isSurplus && m_stream && !m_stream->hasEnd()) { // A watch would keep the connection.
+    if (m_isSurplus && m_stream) { // A watch would keep the connection.
         m_stream.reset();
         reply = replyFor(kTokenBusy);
     }
@@ -333,10 +333,7 @@ void Connection::sendReply(const HttpReply &reply)
     m_hasSentLarge = reply.body.size() > kLargeBytes;
     const bool isStream = m_stream && !exchange.isHead;
     const bool closes = !staysOpen() || isStream;
-    if (isStream && m_stream->hasEnd())
-        m_reply = reply; // beginBody() sends it.
-    else
-        queueReply(reply, exchange.requestId, closes);
+    queueReply(reply, exchange.requestId, closes);
     if (isStream)
         return beginStream();
     m_stream.reset();
@@ -380,9 +377,8 @@ void Connection::queueReply(const HttpReply &reply, QByteArrayView requestId, bo
     QByteArray &wire = m_client.unsent();
     const qsizetype before = wire.size();
     const auto &date = m_door.httpDate();
-    // A stream with a length is sent like all streams of HTTP/1.0: without chunks.
-    const bool isPlain = exchange.isHttp10 || m_hasStreamLength;
-    const AnswerFrame frame{date, requestId, exchange.isHead, closes, isPlain, m_stream != nullptr};
+    const AnswerFrame frame{date,   requestId,         exchange.isHead,
+                            closes, exchange.isHttp10, m_stream != nullptr};
     if (m_door.config().hosts.origins.empty())
         appendReply(wire, reply, frame);
     else
@@ -480,9 +476,6 @@ void Connection::leave()
     if (m_phase == Phase::Closed)
         return;
     m_phase = Phase::Closed;
-    // Without a length or chunks, the client would take a normal close for the end of the body.
-    if (m_stream && m_stream->hasEnd() && !m_hasStreamLength && !isChunked())
-        m_client.cut();
     m_client.close();
     accountUnsent();
     m_stream.reset();
@@ -561,7 +554,7 @@ void Connection::drain()
         if (m_phase == Phase::Reading && m_reader.isIdle())
             leaveOnceSent();
     };
-    if (m_phase == Phase::Streaming && !m_stream->hasEnd())
+    if (m_phase == Phase::Streaming)
         endStream();
     else if (idleMs(m_door.nowMs()) < kLatelyMs)
         QTimer::singleShot(m_door.config().lastRequestMs, this, closeIfIdle);

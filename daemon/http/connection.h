@@ -27,10 +27,6 @@ public:
 
     /// Called when the last part has been sent and there is room for the next one.
     virtual void onSent() = 0;
-    /// Whether the body must be sent whole. The stream then calls Connection::beginBody().
-    /// Otherwise the connection ends it after any part, when the node stops or the client's token
-    /// expires.
-    [[nodiscard]] virtual bool hasEnd() const { return false; }
 };
 
 /// The connection of one client. It owns the system socket, reads requests from it and writes the
@@ -77,12 +73,6 @@ public:
     /// Lets \a stream send the body of the current answer. Call it before answer(), which then
     /// sends only the head. For a HEAD request or a refusal, \a stream is destroyed unused.
     void setBodyStream(std::unique_ptr<BodyStream> stream);
-    /// Sends the head with further \a headers. The head waits for this if the stream has an end.
-    /// \a bytes is the length of the body, if it is known.
-    void beginBody(const HeaderList &headers, std::optional<qint64> bytes);
-    /// Answers with an error instead of beginBody(). Destroys the stream, so \a why must outlive
-    /// it.
-    void refuseBody(const QByteArray &why);
     /// Whether the last part has been sent. A stream that waits for this never has more than one
     /// part in memory.
     [[nodiscard]] bool hasRoom() const;
@@ -149,7 +139,6 @@ private:
     HttpRequest *m_untaken = nullptr;      ///< The request, until the handler takes it.
     std::optional<HttpReply> m_reply = {}; ///< The answer, until it can be sent.
     std::unique_ptr<BodyStream> m_stream = {};
-    bool m_hasStreamLength = false;
     qsizetype m_accountedUnsent = 0; ///< Unsent bytes that the door has counted.
 };
 

@@ -3,8 +3,6 @@
 
 #include "daemon/http/front_door.h"
 
-#include <algorithm>
-#include <limits>
 #include <utility>
 
 /// Answers whose body a BodyStream sends in parts.
@@ -20,7 +18,7 @@ void Connection::beginStream()
 {
     constexpr int kStreamSystemBytes = 128 * 1024;
     m_phase = Phase::Streaming;
-    m_deadlineMs = m_stream->hasEnd() ? std::numeric_limits<qint64>::max() : m_tokenEndsMs;
+    m_deadlineMs = m_tokenEndsMs;
     // The connection closes after the stream, so pipelined requests are not answered. The client
     // can tell from the closed connection.
     m_reader.clear();
@@ -30,29 +28,13 @@ void Connection::beginStream()
     flush();
     if (m_hasInputEnded)
         leave();
-    else if (m_door.isDraining() && !m_stream->hasEnd())
+    else if (m_door.isDraining())
         endStream();
-}
-
-void Connection::beginBody(const HeaderList &headers, std::optional<qint64> bytes)
-{
-    std::ranges::copy(headers, std::back_inserter(m_reply->headers));
-    m_hasStreamLength = bytes.has_value();
-    if (bytes)
-        m_reply->headers.emplace_back("Content-Length", QByteArray::number(*bytes));
-    queueReply(*std::exchange(m_reply, std::nullopt), m_reader.exchange().requestId, true);
-    flush();
-}
-
-void Connection::refuseBody(const QByteArray &why)
-{
-    m_stream.reset();
-    refuse({500, "internal", why.constData()});
 }
 
 bool Connection::isChunked() const
 {
-    return m_stream && !m_hasStreamLength && !m_reader.exchange().isHttp10;
+    return m_stream && !m_reader.exchange().isHttp10;
 }
 
 bool Connection::hasRoom() const

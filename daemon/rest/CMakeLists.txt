@@ -24,7 +24,6 @@ dynakv_library(dynakv_rest
         metrics/metrics_text.h metrics/metrics_text.cpp
         metrics/request_log.h metrics/request_log.cpp
         operations/admin_handler.cpp
-        operations/backup_stream.h operations/backup_stream.cpp
         operations/cluster_handler.cpp
         operations/job_view.h operations/job_view.cpp
         operations/node_handler.cpp

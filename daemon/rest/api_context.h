@@ -94,17 +94,7 @@ struct PendingWatch
     qint64 sinceMs = 0; ///< With the id of another node, no change before this Unix time repeats.
 };
 
-/// A backup that is sent as the body after \a head.
-struct PendingBackup
-{
-    QByteArray name = {}; ///< Empty: the backup is made from memory.
-    HttpReply head = {};
-    quint64 job = 0;          ///< The job that writes the backup. 0: it is complete.
-    bool isTemporary = false; ///< The backup is removed after it was sent.
-};
-
-using AnyAnswer =
-    core::ForEachRequest<Pending, HttpReply, PendingWatch, PendingBackup, Pending<FileWork>>;
+using AnyAnswer = core::ForEachRequest<Pending, HttpReply, PendingWatch, Pending<FileWork>>;
 /// The result of a handler: the answer itself, or what is needed to answer.
 struct Answer : AnyAnswer
 {

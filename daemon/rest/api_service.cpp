@@ -2,7 +2,6 @@
 #include "daemon/rest/api_service.h"
 
 #include "daemon/rest/http_names.h"
-#include "daemon/rest/operations/backup_stream.h"
 #include "daemon/rest/router.h"
 #include "daemon/storage/file_keeper.h"
 #include "shared/base/request_scope.h"
@@ -83,10 +82,6 @@ void ApiService::carryOut(Answer &&made, http::Connection *client, const Request
 {
     if (auto *reply = std::get_if<HttpReply>(&made))
         return answer(client, trace, std::move(*reply));
-    auto *const backup = std::get_if<PendingBackup>(&made);
-    if (client == nullptr && backup != nullptr && backup->isTemporary)
-        m_fileThread.post(
-            [&file = m_context.file, name = backup->name] { (void)file.removeBackup(name); });
     // Late writes could replace those that the client has sent to another node since.
     if (client == nullptr)
         return answer(client, trace, unavailableReply("overload", "The client has left."));
@@ -102,13 +97,6 @@ void ApiService::carryOut(Answer &&made, http::Connection *client, const Request
                        {"X-Accel-Buffering", "no"},
                        {"DynaKV-Node", core::toHex16(m_context.coordinator.clusterView()->self)}}});
         return;
-    }
-    if (backup != nullptr) {
-        client->setBodyStream(std::make_unique<BackupStream>(
-            *client, m_context.file, *backup,
-            [path = m_returnPath](base::Mailbox::Task task) { path->post(std::move(task)); },
-            m_fileThread));
-        return answer(client, trace, std::move(backup->head));
     }
     const auto submitPending = [&](auto &pending) {
         if constexpr (requires { pending.toReply; })
@@ -132,11 +120,7 @@ void ApiService::submit(Pending<Request> pending, http::Connection &client, Requ
             if (!trace.audit.isEmpty())
                 self->m_openOperations.removeOne(trace.audit);
             const base::RequestScope scope(trace.requestId);
-            // A client that has left must not start a backup.
-            if constexpr (std::same_as<Request, core::WaitForWrites>)
-                self->carryOut(toReply(outcome && !client.isNull()), client, trace);
-            else
-                self->carryOut(toReply(outcome), client, trace);
+            self->carryOut(toReply(outcome), client, trace);
         }
     };
     // Another thread calls this, and only carries `reply` back to this thread.

@@ -42,7 +42,7 @@ private:
     QByteArrayList m_openOperations; ///< Audit lines that wait for their result.
     std::shared_ptr<base::ReturnPath> m_returnPath;
     WatchHub m_watches;
-    base::TaskThread m_fileThread; ///< For FileWork, and reads backups for clients.
+    base::TaskThread m_fileThread; ///< For FileWork.
 };
 
 } // namespace dynakv::rest

@@ -39,16 +39,11 @@ Handler getRevokedTokens;
 Handler getLiveness;  ///< 200 whenever this thread can answer.
 Handler getReadiness; ///< 200 when this node answers from its own table, else 503 with the reason.
 Handler getVersion;
-Handler getIndex;      ///< Links to all paths.
-Handler getDocument;   ///< The compiled-in resources/api/openapi.json.
-Handler getStats;      ///< Figures about this node's table, data file and requests.
-Handler getMetrics;    ///< All metrics in the Prometheus text format.
-Handler postCompact;   ///< 202 with the job that rewrites the file.
-Handler postBackup;    ///< 202 with the job that writes `backups/NAME.db`.
-Handler postNewBackup; ///< Makes a backup, sends it and removes it.
-Handler getBackups;    ///< The backups that are kept on this node.
-Handler getKeptBackup;
-Handler deleteBackup;
+Handler getIndex;    ///< Links to all paths.
+Handler getDocument; ///< The compiled-in resources/api/openapi.json.
+Handler getStats;    ///< Figures about this node's table, data file and requests.
+Handler getMetrics;  ///< All metrics in the Prometheus text format.
+Handler postCompact; ///< 202 with the job that rewrites the file.
 Handler getJobs;
 Handler getJob;
 Handler deleteJob;

@@ -3,6 +3,7 @@
 
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/http_names.h"
+#include "shared/base/api/timestamp.h"
 #include "shared/base/limits.h"
 #include "shared/text/field_text.h"
 #include "shared/text/strict_json.h"
@@ -74,6 +75,12 @@ std::optional<HttpReply> readPutTtl(const Query &query, const std::optional<QByt
     if (parameter && member)
         return problemReply(400, "bad_ttl",
                             "The time to live is given twice, as a parameter and in the body.");
+    if (const auto time = query.value("expires_at")) {
+        const auto expiresAtMs = expiresAtMsFrom(*time, parameter || member);
+        if (!expiresAtMs)
+            return problemReply(400, "bad_ttl", expiresAtMs.error().message);
+        write.expiresAtMs = *expiresAtMs;
+    }
     if (!parameter || *parameter != "keep")
         return readTtl(parameter ? parameter : member, write);
     if (!write.condition.ifMatch)
@@ -213,6 +220,16 @@ base::Result<qint64> ttlMsFrom(QByteArrayView text)
                                               QByteArray::number(secondsMax) +
                                               ", which is ten years."};
     return *seconds * 1000;
+}
+
+base::Result<qint64> expiresAtMsFrom(QByteArrayView text, bool hasTtl)
+{
+    const auto time = base::api::timestampFromText(text);
+    if (!time || *time <= 0 || hasTtl)
+        return {
+            base::ErrorCode::Invalid,
+            "'expires_at' must be a time such as 2030-01-31T12:00:00Z, and goes without 'ttl'."};
+    return time;
 }
 
 QByteArray valueTooLargeText(qsizetype valueBytesMax)

@@ -47,6 +47,8 @@ base::Result<updates::Addition> additionFrom(const char *amountName, QByteArrayV
                                              QByteArrayView min, QByteArrayView max);
 /// Converts a time to live, from one second to ten years, to milliseconds.
 base::Result<qint64> ttlMsFrom(QByteArrayView seconds);
+/// Reads the `expires_at` of a put, as Unix ms. Invalid if the put \a hasTtl too.
+base::Result<qint64> expiresAtMsFrom(QByteArrayView text, bool hasTtl);
 QByteArray valueTooLargeText(qsizetype valueBytesMax);
 /// Returns a content type without its parameters, in lower case.
 QByteArray bareType(const QByteArray &contentType);

@@ -13,13 +13,14 @@ namespace dynakv::rest {
 namespace {
 
 constexpr ParameterNames kReadNames{"k64", "raw", "meta", "timeout", "r", "node"};
-constexpr ParameterNames kPutNames{"k64", "raw", "ttl", "w", "durability", "timeout", "node"};
+constexpr ParameterNames kPutNames{"k64", "raw",        "ttl",     "expires_at",
+                                   "w",   "durability", "timeout", "node"};
 constexpr ParameterNames kPatchNames{"k64", "w", "durability", "timeout", "ttl", "node"};
 constexpr ParameterNames kPostNames{"k64", "add",        "min",     "max", "ttl",
                                     "w",   "durability", "timeout", "node"};
 constexpr ParameterNames kDeleteNames{"k64", "w", "durability", "timeout", "node"};
-constexpr ParameterNames kListNames{"prefix",  "delimiter", "from",   "after", "limit",
-                                    "reverse", "values",    "search", "node"};
+constexpr ParameterNames kListNames{"prefix",  "delimiter", "from",   "after",    "limit",
+                                    "reverse", "values",    "search", "majority", "node"};
 constexpr ParameterNames kDeleteAllNames{"prefix",     "all",     "dry_run", "w",
                                          "durability", "timeout", "node"};
 
@@ -60,7 +61,6 @@ constexpr std::array kRoutes{
     Route{Method::Get, "/v1/key-replicas/{key}", getKeyReplicas, Need::ReadKey, {"timeout"}},
     Route{Method::Get, "/v1/key-replicas", getKeyReplicas, Need::ReadKey, {"k64", "timeout"}},
     Route{Method::Post, "/v1/admin/compact", postCompact, Need::Everything, {"node"}},
-    Route{Method::Post, "/v1/admin/backup", postBackup, Need::Everything, {"name", "node"}},
     Route{Method::Post, "/v1/admin/log-level", postLogLevel, Need::Everything, {"level", "node"}},
     Route{Method::Post, "/v1/admin/copies", postCopies, Need::Everything, {"count"}},
     Route{Method::Post,
@@ -73,11 +73,6 @@ constexpr std::array kRoutes{
         Method::Post, "/v1/admin/revoke", postRevoke, Need::Everything, {"token", "until", "node"}},
     Route{Method::Get, "/v1/revoked-tokens", getRevokedTokens},
     Route{Method::Post, "/v1/admin/leave", postLeave, Need::Everything, {"node"}},
-    // Not GET, which every web page can make a browser send.
-    Route{Method::Post, "/v1/backup", postNewBackup, Need::Everything, {"force", "node"}},
-    Route{Method::Get, "/v1/backups", getBackups},
-    Route{Method::Get, "/v1/backups/{name}", getKeptBackup},
-    Route{Method::Delete, "/v1/backups/{name}", deleteBackup, Need::Everything, {"node"}},
     Route{Method::Get, "/v1/jobs", getJobs, Need::Monitoring},
     Route{Method::Get, "/v1/jobs/{id}", getJob, Need::AnyToken, {"node"}},
     Route{Method::Delete, "/v1/jobs/{id}", deleteJob, Need::AnyToken, {"node"}},

@@ -1,4 +1,4 @@
-# storage.db: the record codec for file, wire and backup, the file, and the thread that writes it.
+# storage.db: the record codec for file and wire, the file, and the thread that writes it.
 dynakv_library(dynakv_storage
     SOURCES
         commit.h
@@ -7,7 +7,6 @@ dynakv_library(dynakv_storage
         file_keeper.h
         storage_engine.h storage_engine.cpp
         storage_worker.h storage_worker.cpp
-        compaction/memory_backup.h compaction/memory_backup.cpp
         compaction/rewrite_pacer.h compaction/rewrite_pacer.cpp
         compaction/snapshot_writer.h compaction/snapshot_writer.cpp
         compaction/storage_jobs.h compaction/storage_jobs.cpp

@@ -20,8 +20,6 @@ using Metas = std::map<QByteArray, QByteArray>;
 /// describes the loss for people. The next start stores in the node's state that data may be
 /// missing, and empties this value.
 inline constexpr QByteArrayView kLossMetaName("loss");
-/// Name of the meta of a file that was restored from a backup. Its value says which one.
-inline constexpr QByteArrayView kRestoredMetaName("restored");
 
 /// The result of opening the file, for operators.
 struct OpenReport

@@ -21,7 +21,6 @@ struct DataPaths
     /// A file being created or rewritten; never loaded.
     QString unfinished = file + QStringLiteral(".new");
     QString spare = file + QStringLiteral(".spare"); ///< Holds space for starts on a full disk.
-    QString backups = directory + QStringLiteral("/backups");
 
     /// Returns whether the file \a name in the directory belongs to storage.db, such as a copy that
     /// an operator made. The lock and the spare file belong to the directory, and unfinished files

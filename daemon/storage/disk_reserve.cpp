@@ -144,25 +144,18 @@ qint64 DiskReserve::liveBytes() const
     return stats.bytes + stats.records * kRecordOverheadBytes;
 }
 
-base::Result<void> DiskReserve::check(int copies) const
+base::Result<void> DiskReserve::checkCopy() const
 {
     const auto space = m_files.space(m_directory);
     if (!space || space->total <= 0)
         return {};
-    // Two copies are a backup and the reserve. The reserve includes twice the spare space, see
-    // measure(). A compaction needs less than a running one keeps free, so that a failed one can be
-    // tried again.
-    const qint64 spare = spareOn(*space);
-    const qint64 needed =
-        copies * liveBytes() + (copies == 1 ? spare / 2 : (2 * copies - 1) * spare);
+    // A compaction needs less than a running one keeps free, so that a failed one can be tried
+    // again.
+    const qint64 needed = liveBytes() + spareOn(*space) / 2;
     if (space->free >= needed)
         return {};
-    return {base::ErrorCode::NoSpace,
-            "the disk has room for " + base::api::sizeText(space->free) + ", this needs about " +
-                base::api::sizeText(needed) +
-                (copies > 1 ? ", because a backup that stays on the node must leave room for a "
-                              "compaction; download it instead with `dynakv backup FILE`"
-                            : "")};
+    return {base::ErrorCode::NoSpace, "the disk has room for " + base::api::sizeText(space->free) +
+                                          ", this needs about " + base::api::sizeText(needed)};
 }
 
 } // namespace dynakv::storage

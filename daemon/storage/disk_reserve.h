@@ -58,18 +58,13 @@ public:
     /// Returns the estimated size of a file that holds only the current records.
     [[nodiscard]] qint64 liveBytes() const;
     /// Fails with NoSpace if there is no room for such a file, which will replace the current one.
-    [[nodiscard]] base::Result<void> checkCopy() const { return check(1); }
-    /// Fails with NoSpace if such a file beside the current one would use the reserve.
-    [[nodiscard]] base::Result<void> checkBackup() const { return check(2); }
-    /// Like checkBackup(), but also leaves room for the writes during a slow download.
-    [[nodiscard]] base::Result<void> checkDownload() const { return check(3); }
+    [[nodiscard]] base::Result<void> checkCopy() const;
     [[nodiscard]] qint64 totalBytes() const { return m_space.total; }
 
 private:
     static constexpr qint64 kSmallBytes = 256;
 
     [[nodiscard]] bool mayLend(qint64 bytes) const;
-    [[nodiscard]] base::Result<void> check(int copies) const;
 
     base::FileSystem &m_files;
     const table::Table &m_table;

@@ -58,7 +58,6 @@ base::Result<OpenReport> StorageEngine::open(const QString &directory, const Fil
         return open.error();
     m_lock = *std::move(lock);
     m_open = *std::move(open);
-    m_sharedMetas.set(m_open.metas);
     // In the weaker modes the torn tail may contain writes that were already acknowledged.
     if (m_options.durability != core::Durability::Sync && m_open.report.tornBytes > 0)
         m_open.report.mayLack = true;
@@ -450,12 +449,8 @@ void StorageEngine::apply(const CommitRequest &request)
     m_metrics.records.add(static_cast<qint64>(request.records.size()));
     for (const auto &[name, value] : request.metas)
         m_open.metas.insert_or_assign(name, value);
-    if (!request.metas.empty())
-        m_sharedMetas.set(m_open.metas);
-    if (request.dropped) {
-        m_sharedMetas.noteDrop();
+    if (request.dropped)
         m_table.drop(*request.dropped);
-    }
     if (request.purged)
         m_table.purgeAll(*request.purged);
 }
@@ -475,18 +470,6 @@ base::Result<std::unique_ptr<SnapshotWriter>> StorageEngine::beginRewrite()
     return std::make_unique<SnapshotWriter>(
         m_files, source(),
         SnapshotWriter::Target{m_paths.unfinished, m_open.identity, m_open.generation + 1});
-}
-
-base::Result<std::unique_ptr<SnapshotWriter>> StorageEngine::beginBackup(const QString &path,
-                                                                         qint64 wallMs)
-{
-    if (m_open.identity.fileId.isEmpty())
-        return {base::ErrorCode::Unavailable, "there is no storage.db"};
-    if (m_broken)
-        return *m_broken;
-    return std::make_unique<SnapshotWriter>(
-        m_files, source(),
-        SnapshotWriter::Target{path, {m_open.identity.fileId, wallMs}, m_open.generation, true});
 }
 
 void StorageEngine::abandonRewrite()

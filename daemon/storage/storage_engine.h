@@ -2,7 +2,6 @@
 #pragma once
 
 #include "daemon/storage/commit.h"
-#include "daemon/storage/compaction/memory_backup.h"
 #include "daemon/storage/compaction/snapshot_writer.h"
 #include "daemon/storage/file_keeper.h"
 #include "daemon/storage/recovery/recovery.h"
@@ -53,8 +52,6 @@ public:
     /// Opens storage.db in \a directory, an absolute path. A new file gets \a identity.
     base::Result<OpenReport> open(const QString &directory, const FileIdentity &identity);
     [[nodiscard]] const Metas &metas() const { return m_open.metas; }
-    /// Any thread may read these.
-    [[nodiscard]] const SharedMetas &sharedMetas() const { return m_sharedMetas; }
 
     /// Writes all requests as one group commit, in one frame. Calls \a done once for each request:
     /// before the sync for those that need none, after it for the others, each group in order.
@@ -90,9 +87,6 @@ public:
     /// After an error either the old file is still in use, or the engine is broken.
     base::Result<void> finishRewrite(SnapshotWriter &writer);
     void abandonRewrite();
-    /// Returns a writer for a backup at \a path, which says that it was made at \a wallMs. A backup
-    /// cannot be opened as a node's own file.
-    base::Result<std::unique_ptr<SnapshotWriter>> beginBackup(const QString &path, qint64 wallMs);
     /// Returns the end of the committed log. A writer may copy the file up to here.
     [[nodiscard]] qint64 logEnd() const { return m_logEnd.load(std::memory_order_acquire); }
 
@@ -134,7 +128,6 @@ private:
     DataPaths m_paths{QString()};
     std::unique_ptr<base::FileLock> m_lock;
     OpenFile m_open;
-    SharedMetas m_sharedMetas;
     FrameBuilder m_frame;
     QByteArray m_lastHead;   ///< The first bytes of the last frame that was written to this file.
     qint64 m_lastOffset = 0; ///< Of that frame.

@@ -66,7 +66,7 @@ StorageWorker::StorageWorker(base::FileSystem &files, table::Table &table,
     , m_durability(durability)
     , m_reserve(files, table)
     , m_rewrites(std::make_unique<StorageJobs>(
-          files, *m_engine, table, m_reserve,
+          *m_engine, table, m_reserve,
           [this](const std::function<void()> &task) { runAndWait(task); }))
     , m_alarm(std::make_shared<Alarm>())
 {
@@ -96,7 +96,7 @@ base::Result<OpenReport> StorageWorker::open(const QString &directory)
     m_isOpen = true;
     if (m_durability != core::Durability::Memory) {
         m_reserve.start(absolute);
-        m_rewrites->start(absolute, report->isSuperblockDamaged);
+        m_rewrites->start(report->isSuperblockDamaged);
     }
     publishStatus();
     auto thread = base::startThread([this] { run(); });

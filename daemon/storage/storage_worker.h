@@ -26,7 +26,7 @@ class StorageJobs;
 
 /// Owns storage.db, its lock and the storage thread, the only thread that writes the file. Commits
 /// that arrive during a sync are written together as the next batch (group commit). In `sync` mode
-/// a commit is applied to the table and completed only after it was synced. Compaction, backup and
+/// a commit is applied to the table and completed only after it was synced. Compaction and
 /// the repair of a broken file run on another thread (StorageJobs).
 ///
 /// Thread: the owner's for open() and the destructor, any for commit(). Completions run on the

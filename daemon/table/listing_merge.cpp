@@ -42,7 +42,7 @@ void ListingCursor::fetchSlice()
             m_isAtEnd = true;
             return;
         }
-        const bool isLive = record->isLive(m_query->wallMs);
+        const bool isLive = m_query->hasDead || record->isLive(m_query->wallMs);
         const qsizetype groupBytes = isLive ? m_query->groupBytesOf(record->key()) : 0;
         if (groupBytes == 0) {
             if (isLive)

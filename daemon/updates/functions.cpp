@@ -37,16 +37,11 @@ Change malformed()
     return rejected("bad_parameter", "The update has the wrong number of arguments");
 }
 
-qint64 expiryOf(const WriteRequest &write, qint64 wallMs)
-{
-    return write.ttlMs ? wallMs + *write.ttlMs : 0;
-}
-
 Change renew(const WriteRequest &write, const Record *live, qint64 wallMs)
 {
     if (live == nullptr)
         return missing();
-    return {.kind = Change::Kind::Expiry, .expiresAtMs = expiryOf(write, wallMs)};
+    return {.kind = Change::Kind::Expiry, .expiresAtMs = write.expiryAt(wallMs)};
 }
 
 Change replace(const WriteRequest &write, const Record *live, qint64)
@@ -78,7 +73,7 @@ Change add(const WriteRequest &write, const Record *live, qint64 wallMs)
                                              ", and the result " + value + " would be " + bound);
     }
     return {
-        Change::Kind::Value, value, {}, live ? live->expiresAtMs : expiryOf(write, wallMs), value};
+        Change::Kind::Value, value, {}, live ? live->expiresAtMs : write.expiryAt(wallMs), value};
 }
 
 Change merge(const WriteRequest &write, const Record *live, qint64 wallMs)
@@ -97,7 +92,7 @@ Change merge(const WriteRequest &write, const Record *live, qint64 wallMs)
     return {Change::Kind::Value,
             *merged,
             {},
-            write.ttlMs ? expiryOf(write, wallMs) : live->expiresAtMs,
+            write.ttlMs ? write.expiryAt(wallMs) : live->expiresAtMs,
             merged->size() <= replyBytesMax ? *merged : QByteArray()};
 }
 

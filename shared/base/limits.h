@@ -25,6 +25,8 @@ inline constexpr int kMembersMax = 1024;
 inline constexpr int kZoneBytesMax = 64;
 inline constexpr int kRequestTimeoutMsDefault = 3000;
 inline constexpr int kRequestTimeoutMsMax = 60'000;
+/// How long a node waits for the members that list one page of a backup.
+inline constexpr int kMajorityPageMs = 15'000;
 inline constexpr int kConnectionsDefault = 1024;
 inline constexpr int kConnectionsMax = 100'000;
 inline constexpr int kHttpThreadsMax = 64;

@@ -8,6 +8,7 @@ dynakv_library(dynakv_client
         credentials.h credentials.cpp
         dial.h dial.cpp
         event_reader.h event_reader.cpp
+        exporter.h exporter.cpp
         node_job.h node_job.cpp
         node_list.h node_list.cpp
         request.h request.cpp
@@ -15,4 +16,4 @@ dynakv_library(dynakv_client
         rest_client.h rest_client.cpp
         round_trip.h round_trip.cpp
         watch.h watch.cpp
-    LINK dynakv_net dynakv_security dynakv_text dynakv_base Qt6::Core Qt6::Network)
+    LINK dynakv_transfer dynakv_net dynakv_security dynakv_text dynakv_base Qt6::Core Qt6::Network)

@@ -4,6 +4,7 @@
 #include "shared/base/api/key_page.h"
 #include "shared/base/api/problem.h"
 #include "shared/base/endpoint.h"
+#include "shared/transfer/export_line.h"
 
 #include <QByteArray>
 
@@ -27,19 +28,10 @@ struct Failure
     FailureKind kind = FailureKind::Unreachable;
     QByteArray message = {};         ///< The cause, for people (UTF-8).
     base::api::Problem problem = {}; ///< The error response; its status is 0 if there was none.
-    int retryAfterSeconds = 0;       ///< The `Retry-After` of the response; 0 if it had none.
     /// The write was sent and not confirmed. Read the key to find out whether it was stored.
     bool outcomeUnknown = false;
     /// The certificate of a node does not match the access file, or the node has no TLS.
     bool isUntrusted = false;
-
-    /// Makes the message say that an earlier attempt, described by \a what, may have been stored.
-    void noteEarlierAttempt(const QByteArray &what)
-    {
-        message.replace("nothing was changed", "that attempt changed nothing");
-        message.replace("Nothing was changed", "That attempt changed nothing");
-        message.prepend(what + ", and a later attempt failed: ");
-    }
 };
 
 /// The result of a request: a value, or a failure.
@@ -50,7 +42,6 @@ struct Answer
     Failure failure = {};
     base::Endpoint node = {}; ///< The node that this result comes from.
     int latencyMs = 0;        ///< Duration of the request to that node, without earlier attempts.
-    bool isCutOff = false;    ///< The node of a listing is cut off, so keys may be missing or old.
 
     [[nodiscard]] bool ok() const { return value.has_value(); }
     [[nodiscard]] bool hasStatus(int status) const
@@ -74,6 +65,7 @@ struct Value
     qint64 updatedAtMs = 0; ///< Time of the write, Unix ms; 0 if unknown.
     /// For a write with a version: the key keeps its expiry, and `ttlSeconds` is ignored.
     bool keepsExpiry = false;
+    qint64 expiresAtMs = 0; ///< For a write without a time to live: Unix ms; 0 for never.
     bool operator==(const Value &) const = default;
 };
 
@@ -103,6 +95,7 @@ struct ValuePage
     std::vector<ListedValue> keys = {};
     qint64 totalEstimate = 0;
     QByteArray next = {};
+    transfer::Coverage coverage = {}; ///< Of a page that was read from a majority.
     bool operator==(const ValuePage &) const = default;
 };
 
@@ -121,7 +114,7 @@ struct LineAnswer
     int status = 0; ///< The HTTP status that a separate request would have got.
     QByteArray version = {};
     QByteArray detail = {};      ///< Why it failed, for people.
-    bool outcomeUnknown = false; ///< This attempt or an earlier one may have stored the line.
+    bool outcomeUnknown = false; ///< The line may have been stored.
     QByteArray durability = {};  ///< The `DynaKV-Durability` header of the whole batch.
     bool operator==(const LineAnswer &) const = default;
 };

@@ -106,11 +106,14 @@ base::Result<ValuePage> readValuePage(const Exchange &exchange)
     if (!keys)
         return unexpectedAnswer("a page of keys");
     const QByteArray keysOnly = withoutValues(exchange.body, keys->parts);
-    auto page = base::api::keyPageFromJson(QJsonDocument::fromJson(keysOnly).object());
+    const QJsonDocument document = QJsonDocument::fromJson(keysOnly);
+    auto page = base::api::keyPageFromJson(document.object());
     if (!page)
         return page.error();
     ValuePage result;
     result.totalEstimate = page->totalEstimate;
+    result.coverage = {document[u"partitions_without_majority"].toInteger(),
+                       document[u"partitions_unread"].toInteger()};
     result.next = std::move(page->next);
     result.keys.reserve(page->keys.size());
     for (std::size_t i = 0; i < page->keys.size(); ++i) {
@@ -145,8 +148,7 @@ base::Result<std::vector<LineAnswer>> readLines(const Exchange &exchange)
             LineAnswer{object.value(QLatin1String("status")).toInt(),
                        object.value(QLatin1String("version")).toString().toUtf8(),
                        error[QLatin1String("detail")].toString().toUtf8(),
-                       exchange.wasRepeated || object.contains(QLatin1String("outcome")),
-                       exchange.durability});
+                       object.contains(QLatin1String("outcome")), exchange.durability});
         if (answer.status == 0)
             return unexpectedAnswer("a list of results, one per line");
     }

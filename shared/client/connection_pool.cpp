@@ -15,7 +15,6 @@ namespace {
 constexpr std::size_t kIdleMax = 8;
 /// An older connection is not used: this machine may be in another network by now.
 constexpr qint64 kIdleMsMax = 10'000;
-constexpr qsizetype kFailedAddressesMax = 16;
 
 } // namespace
 
@@ -24,12 +23,6 @@ ConnectionPool::ConnectionPool(std::shared_ptr<const Credentials> credentials,
     : m_credentials(std::move(credentials))
     , m_names(std::move(resolve))
 {
-    connect(&m_names, &net::NameLookup::found, this,
-            [this](const QByteArray &name, const QList<QHostAddress> &addresses) {
-                if (!addresses.isEmpty()) // The name server may be down while the node runs.
-                    m_addresses[name] = addresses;
-                Q_EMIT lookedUp(name);
-            });
 }
 
 QTcpSocket *ConnectionPool::take(const base::Endpoint &node)
@@ -62,31 +55,10 @@ void ConnectionPool::keep(const base::Endpoint &node, QTcpSocket *socket)
     }
 }
 
-void ConnectionPool::noteFailure(const QHostAddress &peer)
+void ConnectionPool::closeIdle()
 {
     for (const Idle &each : std::exchange(m_idle, {}))
         discard(each.socket);
-    m_failed.removeAll(peer);
-    m_failed.append(peer);
-    if (m_failed.size() > kFailedAddressesMax)
-        m_failed.removeFirst();
-}
-
-QList<QHostAddress> ConnectionPool::addressesOf(const QByteArray &name) const
-{
-    if (const QHostAddress literal(QString::fromUtf8(name)); !literal.isNull())
-        return {literal};
-    if (!m_onlyAddress.isNull())
-        return {m_onlyAddress};
-    const auto known = m_addresses.find(name);
-    QList<QHostAddress> addresses;
-    if (known != m_addresses.end())
-        addresses = known->second;
-    for (const QHostAddress &failed : m_failed) {
-        if (addresses.removeOne(failed))
-            addresses.append(failed);
-    }
-    return addresses;
 }
 
 void discard(QTcpSocket *socket)

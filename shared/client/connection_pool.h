@@ -5,13 +5,12 @@
 #include "shared/net/name_lookup.h"
 
 #include <deque>
-#include <map>
 
 class QTcpSocket;
 
 namespace dynakv::client {
 
-/// Keeps the idle connections of a client, and the last addresses of the names that it uses.
+/// Keeps the idle connections of a client.
 class ConnectionPool final : public QObject
 {
     Q_OBJECT
@@ -21,25 +20,14 @@ public:
                             net::NameLookup::Resolve resolve = net::NameLookup::askSystem);
 
     [[nodiscard]] const Credentials *credentials() const { return m_credentials.get(); }
+    net::NameLookup &names() { return m_names; }
 
     /// Returns an idle connection to \a node, or null. The caller becomes its parent.
     QTcpSocket *take(const base::Endpoint &node);
     /// Keeps \a socket, whose last answer is complete, for a later request to \a node.
     void keep(const base::Endpoint &node, QTcpSocket *socket);
     /// Closes all idle connections: after a change of addresses, each would cost a whole time-out.
-    /// Of the addresses of a name, \a peer comes last from now on. It may be null.
-    void noteFailure(const QHostAddress &peer);
-
-    /// Asks the system for the addresses of \a name, and then emits lookedUp().
-    void lookUp(const QByteArray &name) { m_names.start(name); }
-    /// Makes \a address the only address of all names from now on.
-    void keepTo(const QHostAddress &address) { m_onlyAddress = address; }
-    /// Returns the last addresses that were found for \a name, in the order to try them.
-    /// \a name can also be an IP address.
-    [[nodiscard]] QList<QHostAddress> addressesOf(const QByteArray &name) const;
-
-Q_SIGNALS:
-    void lookedUp(const QByteArray &name);
+    void closeIdle();
 
 private:
     struct Idle
@@ -51,9 +39,6 @@ private:
 
     const std::shared_ptr<const Credentials> m_credentials;
     net::NameLookup m_names;
-    std::map<QByteArray, QList<QHostAddress>> m_addresses = {};
-    QHostAddress m_onlyAddress = {};
-    QList<QHostAddress> m_failed = {}; ///< The latest failure comes last.
     std::deque<Idle> m_idle = {};
 };
 

@@ -52,57 +52,49 @@ Dial::Dial(ConnectionPool &pool, base::Endpoint node, QObject *parent)
 
 void Dial::start()
 {
-    m_isLookingUp = QHostAddress(QString::fromUtf8(m_node.host)).isNull();
-    if (!m_isLookingUp)
+    if (const QHostAddress literal(QString::fromUtf8(m_node.host)); !literal.isNull()) {
+        m_untried = {literal};
         return tryNext();
-    connect(&m_pool, &ConnectionPool::lookedUp, this, [this](const QByteArray &name) {
-        if (name != m_node.host)
-            return;
-        m_isLookingUp = false;
-        Q_EMIT progressed();
-        tryNext();
-    });
-    m_headStart.start(kHeadStartMs);
-    m_pool.lookUp(m_node.host);
+    }
+    connect(&m_pool.names(), &net::NameLookup::found, this,
+            [this](const QByteArray &name, const QList<QHostAddress> &addresses) {
+                if (name != m_node.host)
+                    return;
+                m_pool.names().disconnect(this);
+                m_untried = addresses.mid(0, kAddressesMax);
+                tryNext();
+            });
+    m_pool.names().start(m_node.host);
 }
 
 void Dial::stop()
 {
-    m_isLookingUp = false;
     m_headStart.stop();
-    m_pool.disconnect(this);
+    m_pool.names().disconnect(this);
     for (QTcpSocket *socket : std::exchange(m_sockets, {})) {
         socket->disconnect(this);
         discard(socket);
     }
 }
 
-bool Dial::waitsForMachine() const
-{
-    return !m_isLookingUp && !m_sockets.isEmpty() &&
-           std::ranges::count(m_sockets, QTcpSocket::ConnectedState, &QTcpSocket::state) == 0;
-}
-
 void Dial::tryNext()
 {
-    QList<QHostAddress> untried = m_pool.addressesOf(m_node.host);
-    untried.removeIf([this](const QHostAddress &each) { return m_tried.contains(each); });
-    if (untried.isEmpty() || m_tried.size() == kAddressesMax) {
-        if (m_sockets.isEmpty() && !m_isLookingUp) {
+    if (m_untried.isEmpty()) {
+        if (m_sockets.isEmpty()) {
             stop();
             Q_EMIT failed(m_fault);
         }
         return;
     }
-    m_tried.append(untried.first());
+    const QHostAddress address = m_untried.takeFirst();
     m_headStart.start(kHeadStartMs);
     QTcpSocket *const socket = makeSocket();
     // Each node has this name besides its own, which can differ behind a translated address.
     if (auto *const tls = qobject_cast<QSslSocket *>(socket))
-        tls->connectToHostEncrypted(untried.first().toString(), m_node.port,
+        tls->connectToHostEncrypted(address.toString(), m_node.port,
                                     QString::fromLatin1(security::kNodeName));
     else
-        socket->connectToHost(untried.first(), m_node.port);
+        socket->connectToHost(address, m_node.port);
 }
 
 QTcpSocket *Dial::makeSocket()

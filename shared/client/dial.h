@@ -20,9 +20,8 @@ SocketFault faultOf(const QTcpSocket &socket);
 
 /// Opens one connection to a node, with TLS if the pool has credentials.
 ///
-/// It looks the name up again each time. If the name server is slow or fails, the last addresses
-/// are used. Each address gets a head start of 250 ms, and the first that is ready wins (RFC 8305).
-/// The dial has no time limit: its owner stops it.
+/// Each address of its name gets a head start of 250 ms, and the first that is ready wins (RFC
+/// 8305). The dial has no time limit: its owner stops it.
 class Dial final : public QObject
 {
     Q_OBJECT
@@ -34,10 +33,6 @@ public:
     void start();
     /// Closes all sockets. No signal follows.
     void stop();
-    /// Returns whether no address is known yet.
-    [[nodiscard]] bool waitsForNameServer() const { return m_isLookingUp && m_tried.isEmpty(); }
-    /// Returns whether addresses are being tried, and no machine has accepted the connection.
-    [[nodiscard]] bool waitsForMachine() const;
 
 Q_SIGNALS:
     void progressed();
@@ -52,9 +47,8 @@ private:
     ConnectionPool &m_pool;
     const base::Endpoint m_node;
     QTimer m_headStart;
-    bool m_isLookingUp = false;
     bool m_isClockWrong = false; ///< A certificate is not valid at this time.
-    QList<QHostAddress> m_tried = {};
+    QList<QHostAddress> m_untried = {};
     QList<QTcpSocket *> m_sockets = {}; ///< They are still connecting.
     SocketFault m_fault = {QAbstractSocket::HostNotFoundError,
                            "the host name is not known, or the name server does not answer"};

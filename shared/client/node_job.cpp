@@ -59,9 +59,8 @@ void runToEnd(RestClient &client, const Request &request, QObject *context, cons
             return done(exchange);
         const QJsonDocument body = QJsonDocument::fromJson(exchange.body);
         const Request poll{.target = "/v1/jobs/" + bytesOf(body[u"job"][u"id"]).toPercentEncoding(),
-                           .node = exchange.node,
+                           .nodes = {exchange.node},
                            .member = bytesOf(body[u"node"]),
-                           .mayFailOver = false,
                            .isAbandoned = request.isAbandoned};
         follow(client, poll, context, done);
     });

@@ -4,6 +4,7 @@
 #include "shared/base/limits.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace dynakv::client {
 
@@ -14,7 +15,7 @@ std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
     const auto hasLeft = [](const auto &member) { return member.state == "left"; };
     const bool isAlone =
         std::ssize(status.members) - std::ranges::count_if(status.members, hasLeft) == 1;
-    std::vector<base::Endpoint> down;
+    std::vector<base::Endpoint> last;
     for (const auto &member : status.members) {
         const auto address = base::parseEndpoint(member.address);
         if (!address || address->isWildcard() || hasLeft(member))
@@ -23,9 +24,12 @@ std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
         // single node can also be behind a forwarded port of this machine.
         const bool isUnknown =
             member.isSelf && address->isLoopback() && (isAlone || !asked.isLoopback());
-        (member.state == "down" ? down : addresses).push_back(isUnknown ? asked : *address);
+        if (member.isSelf)
+            last.insert(last.begin(), isUnknown ? asked : *address);
+        else
+            (member.state == "down" ? last : addresses).push_back(*address);
     }
-    addresses.insert(addresses.end(), down.begin(), down.end());
+    addresses.insert(addresses.end(), last.begin(), last.end());
     return addresses;
 }
 
@@ -46,93 +50,54 @@ bool isCurrent(const base::api::ClusterStatus &status)
            !self.has("file_broken");
 }
 
-bool mayLackWrites(const base::api::MemberStatus &member)
+NodeList::NodeList(std::vector<base::Endpoint> given)
+    : m_given(std::move(given))
+    , m_inUse(m_given.front())
 {
-    return member.state == "down" || member.state == "suspect" || member.has("behind") ||
-           member.has("file_broken") || member.has("connection_broken");
-}
-
-NodeList::NodeList(std::vector<base::Endpoint> seeds)
-{
-    for (base::Endpoint &seed : seeds)
-        if (!find(seed))
-            m_nodes.push_back({std::move(seed), true, Time::min()});
-    if (!m_nodes.empty())
-        m_inUse = m_nodes.front().address;
-}
-
-NodeList::Node *NodeList::find(const base::Endpoint &node)
-{
-    const auto it = std::ranges::find(m_nodes, node, &Node::address);
-    return it == m_nodes.end() ? nullptr : &*it;
-}
-
-void NodeList::use(const base::Endpoint &node)
-{
-    if (!find(node))
-        m_nodes.push_back({node, true, Time::min()});
-    m_inUse = node;
 }
 
 void NodeList::setMembers(const std::vector<base::Endpoint> &members)
 {
-    std::erase_if(m_nodes, [&](const Node &known) {
-        return !known.isSeed && known.address != m_inUse &&
-               std::ranges::find(members, known.address) == members.end();
-    });
-    const std::size_t bound = base::limits::kMembersMax + std::size_t{16};
-    for (const base::Endpoint &member : members)
-        if (m_nodes.size() < bound && !find(member))
-            m_nodes.push_back({member, false, Time::min()});
-}
-
-void NodeList::markFailed(const base::Endpoint &node, Time now)
-{
-    if (Node *known = find(node))
-        known->failedAt = now;
-}
-
-void NodeList::markUnreachable(const base::Endpoint &node)
-{
-    if (Node *known = find(node))
-        known->isUnreachable = true;
-}
-
-void NodeList::markAnswered(const base::Endpoint &node)
-{
-    if (Node *known = find(node))
-        *known = {node, known->isSeed};
-}
-
-bool NodeList::hasFailedLately(const Node &node, Time now)
-{
-    constexpr std::chrono::seconds failureMemory(10);
-    return node.failedAt != Time::min() && now - node.failedAt < failureMemory;
-}
-
-bool NodeList::useOther(Time now)
-{
-    const auto other = std::ranges::find_if(m_nodes, [&](const Node &each) {
-        return each.address != m_inUse && !hasFailedLately(each, now);
-    });
-    if (other == m_nodes.end())
-        return false;
-    m_inUse = other->address;
-    return true;
-}
-
-std::vector<base::Endpoint> NodeList::candidates(Time now, bool withUnreachable) const
-{
-    std::vector<Node> others = m_nodes;
-    std::ranges::stable_sort(others, {}, [now](const Node &each) {
-        return std::pair(each.isUnreachable, hasFailedLately(each, now));
-    });
-    std::vector<base::Endpoint> ordered{m_inUse};
-    for (const Node &node : others) {
-        if (node.address != m_inUse && (withUnreachable || !node.isUnreachable))
-            ordered.push_back(node.address);
+    const auto lacks = [](const auto &list, const base::Endpoint &node) {
+        return std::ranges::find(list, node) == list.end();
+    };
+    std::erase_if(m_members, [&](const base::Endpoint &known) { return lacks(members, known); });
+    for (const base::Endpoint &member : members) {
+        if (m_members.size() < base::limits::kMembersMax && lacks(m_given, member) &&
+            lacks(m_members, member))
+            m_members.push_back(member);
     }
-    return ordered;
+}
+
+void NodeList::markFailed(const base::Endpoint &node)
+{
+    for (auto *const list : {&m_given, &m_members}) {
+        if (std::erase(*list, node) > 0)
+            list->push_back(node);
+    }
+}
+
+std::vector<base::Endpoint> NodeList::all() const
+{
+    std::vector<base::Endpoint> all = m_given;
+    all.insert(all.end(), m_members.begin(), m_members.end());
+    return all;
+}
+
+std::vector<base::Endpoint> NodeList::route() const
+{
+    std::vector<base::Endpoint> route = m_given;
+    std::erase(route, m_inUse);
+    route.insert(route.begin(), m_inUse);
+    bool isFirst = true;
+    for (const base::Endpoint &member : m_members) {
+        if (member == m_inUse)
+            continue;
+        if (!std::exchange(isFirst, false))
+            route.insert(route.end(), m_given.begin(), m_given.end());
+        route.push_back(member);
+    }
+    return route;
 }
 
 } // namespace dynakv::client

@@ -4,13 +4,12 @@
 #include "shared/base/api/cluster_status.h"
 #include "shared/base/endpoint.h"
 
-#include <chrono>
 #include <vector>
 
 namespace dynakv::client {
 
 /// Returns the addresses of the members in \a status, which is the answer of the node \a asked.
-/// Members that are down come last.
+/// That node comes after the others that are up. Members that are down come last.
 std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
                                         const base::Endpoint &asked);
 
@@ -18,46 +17,31 @@ std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
 bool isCutOff(const base::api::ClusterStatus &status);
 /// Returns whether the node of \a status serves, and gets the writes of the other members.
 bool isCurrent(const base::api::ClusterStatus &status);
-/// Returns whether \a member may miss writes, as another member sees it.
-bool mayLackWrites(const base::api::MemberStatus &member);
 
 /// The nodes that a client knows, up to a limit, and the order in which it asks them.
 class NodeList
 {
 public:
-    using Time = std::chrono::steady_clock::time_point;
-
-    explicit NodeList(std::vector<base::Endpoint> seeds);
+    /// \a given are the addresses of the user, at least one.
+    explicit NodeList(std::vector<base::Endpoint> given);
 
     [[nodiscard]] const base::Endpoint &inUse() const { return m_inUse; }
-    void use(const base::Endpoint &node);
-    /// Replaces the members, not the seeds: the cluster may not know how this client reaches it.
+    void use(const base::Endpoint &node) { m_inUse = node; }
+    /// Replaces the learned members. Those that stay keep their order.
     void setMembers(const std::vector<base::Endpoint> &members);
-    void markFailed(const base::Endpoint &node, Time now);
-    /// Records that this client cannot reach \a node, for example because only a proxy can.
-    /// The mark lasts until markAnswered().
-    void markUnreachable(const base::Endpoint &node);
-    void markAnswered(const base::Endpoint &node);
-    /// Goes on with a node that has not failed lately. Returns false if there is none.
-    bool useOther(Time now);
+    /// Moves \a node to the end of the given addresses, or of the members.
+    void markFailed(const base::Endpoint &node);
 
-    /// Returns the nodes in the order to ask them: the one in use, others, recently failed ones,
-    /// and with \a withUnreachable the unreachable ones.
-    [[nodiscard]] std::vector<base::Endpoint> candidates(Time now,
-                                                         bool withUnreachable = false) const;
+    /// Returns the given addresses, and then the members.
+    [[nodiscard]] std::vector<base::Endpoint> all() const;
+    /// Returns the order of the attempts: the node in use, the given addresses, and the members.
+    /// The given addresses come again between the members: behind a load balancer, no member may
+    /// be reachable.
+    [[nodiscard]] std::vector<base::Endpoint> route() const;
 
 private:
-    struct Node
-    {
-        base::Endpoint address = {};
-        bool isSeed = false;
-        Time failedAt = Time::min();
-        bool isUnreachable = false;
-    };
-    Node *find(const base::Endpoint &node);
-    static bool hasFailedLately(const Node &node, Time now);
-
-    std::vector<Node> m_nodes;
+    std::vector<base::Endpoint> m_given;
+    std::vector<base::Endpoint> m_members = {}; ///< Without the given addresses.
     base::Endpoint m_inUse;
 };
 

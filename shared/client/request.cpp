@@ -2,6 +2,7 @@
 #include "shared/client/request.h"
 
 #include "shared/base/api/key_text.h"
+#include "shared/base/api/timestamp.h"
 #include "shared/base/limits.h"
 #include "shared/text/strict_json.h"
 
@@ -35,6 +36,8 @@ Request putRequest(const QByteArray &key, const Value &value, int timeoutMs)
         addParameter(request.target, "ttl", "keep");
     else if (value.ttlSeconds > 0)
         addParameter(request.target, "ttl", QByteArray::number(value.ttlSeconds));
+    else if (value.expiresAtMs > 0)
+        addParameter(request.target, "expires_at", base::api::toTimestamp(value.expiresAtMs));
     if (value.isRaw) {
         request.target += request.target.contains('?') ? "&raw" : "?raw";
         request.contentType = value.contentType.isEmpty() ? QByteArray("application/octet-stream")
@@ -64,6 +67,9 @@ std::optional<QByteArray> batchLine(const QByteArray &key, const Value &value, b
     base::api::putKey(members, key);
     if (value.ttlSeconds > 0)
         members.insert(QLatin1String("ttl"), value.ttlSeconds);
+    else if (value.expiresAtMs > 0)
+        members.insert(QLatin1String("expires_at"),
+                       QLatin1String(base::api::toTimestamp(value.expiresAtMs)));
     if (isCreate)
         members.insert(QLatin1String("if_none_match"), QLatin1String("*"));
     if (value.isRaw && !value.contentType.isEmpty())

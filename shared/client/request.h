@@ -15,6 +15,8 @@ namespace dynakv::client {
 inline constexpr int kUnavailable = 503;
 inline constexpr int kOtherCluster = 421;
 
+struct Exchange;
+
 enum class Method : quint8 { Get, Put, Post, Patch, Delete };
 
 /// An HTTP request, independent of the node that it is sent to.
@@ -27,29 +29,23 @@ struct Request
     QByteArray ifMatch = {};     ///< The `If-Match` header; empty for none.
     QByteArray ifNoneMatch = {}; ///< The `If-None-Match` header; empty for none.
     QByteArray cluster = {};     ///< Nodes of another cluster refuse it. Empty: any may answer.
-    base::Endpoint node = {};    ///< The only node to ask. Empty: any.
-    /// The id of the member that must answer, sent as `node=`. Behind a load balancer, the request
-    /// is repeated until it reaches that member. Empty: any.
+    /// The addresses to ask. Empty: those that the client knows.
+    std::vector<base::Endpoint> nodes = {};
+    /// The id of the member that must answer, sent as `node=`. Other members refuse. Empty: any.
     QByteArray member = {};
-    /// A member that is cut off or behind would give a poor answer, such as a short listing.
-    /// RestClient then chooses `member`. Another member may answer if the chosen one does not.
-    bool prefersCurrentMember = false;
     qsizetype answerBytesMax = qsizetype{1} << 20;
-    int extraWaitMs = 0; ///< The node may be silent for so much longer than usual.
-    /// Once a node has failed, further nodes get only this time to take the request. So several
-    /// dead addresses cost little. 0: the usual time.
-    int connectMsMax = 0;
-    bool wasRefused = false; ///< A node has just refused it, so connectMsMax counts from the start.
-    bool mayFailOver = true; ///< Another node may be asked if the first one fails.
-    bool mayRepeat = true;   ///< A write is sent again even if it may have arrived already.
-    bool isDryRun = false;   ///< It changes nothing, whatever its method.
+    int extraWaitMs = 0;       ///< A node that has the request may be silent for so much longer.
+    bool isOneRound = false;   ///< The request ends when each node has failed once.
+    bool isRepeatable = false; ///< A write that does no harm twice: a renewal or a release.
+    bool isDryRun = false;     ///< It changes nothing, whatever its method.
+    /// Optional. If it returns true for a successful answer, the other nodes are asked for a better
+    /// one.
+    std::function<bool(const Exchange &)> isPoor = {};
     /// Optional. Is asked before each further attempt. If it returns true, the request ends.
     std::function<bool()> isAbandoned = {};
     /// Gets the body of a successful answer piece by piece, without a limit for its size. Returns
     /// false to end the request. As soon as it has got a piece, no other node is asked.
     std::function<bool(const QByteArray &piece)> sink = {};
-    /// Optional. Gets the `DynaKV-Node` header before the sink gets its first piece.
-    std::function<void(const QByteArray &nodeId)> onStream = {};
     int streamSilenceMs = 40'000; ///< Limit for a pause within an answer for the sink.
 
     [[nodiscard]] bool isWrite() const { return method != Method::Get && !isDryRun; }
@@ -64,18 +60,19 @@ struct Exchange
     qint64 ttlSeconds = 0;      ///< The `DynaKV-TTL` header; 0 if there is none.
     QByteArray requestId = {};  ///< The `X-Request-Id` header, which every node sends.
     QByteArray durability = {}; ///< The `DynaKV-Durability` header.
-    QByteArray backupFrom = {}; ///< The `DynaKV-Backup-From` header.
     bool isCutOff = false;      ///< The `DynaKV-Cut-Off` header of a listing.
     Failure failure = {};
     base::Endpoint node = {};
-    /// The IP address that has answered, if the name of `node` stands for several machines.
-    QByteArray machine = {};
-    QByteArray member = {}; ///< Request::member, unless the call has given up on that member.
     int latencyMs = 0;
-    bool wasRepeated = false; ///< An earlier attempt of this write got no answer.
     /// The nodes that failed, in the order they were asked, each with the reason.
     std::vector<std::pair<base::Endpoint, QByteArray>> failed = {};
 };
+
+/// For Request::isPoor: the node is cut off, so its listing may lack keys.
+inline bool isFromCutOffNode(const Exchange &exchange)
+{
+    return exchange.isCutOff;
+}
 
 inline constexpr qsizetype kSmallAnswerMax = qsizetype{64} << 10;
 

@@ -6,9 +6,7 @@
 #include "shared/client/call.h"
 #include "shared/text/strict_json.h"
 
-#include <QHostAddress>
 #include <QPointer>
-#include <QRandomGenerator>
 
 #include <algorithm>
 #include <utility>
@@ -26,21 +24,12 @@ constexpr qsizetype kValueAnswerMax = base::limits::kValueBytesMax / 3 * 4 + kSm
 constexpr qsizetype kLinesAnswerMax = 2 * base::limits::kBatchBytesMax;
 /// A page of values is limited to kListAnswerMax, but always has room for its first value.
 constexpr qsizetype kValuesAnswerMax = std::max(kListAnswerMax, kValueAnswerMax);
-/// Further requests for a status, if a load balancer has chosen a member that misses writes.
-constexpr int kOtherMembersMax = 4;
-
-Request statusRequest(bool wantsGroups, const base::Endpoint &node = {})
-{
-    return {.target = wantsGroups ? "/v1/cluster?placement" : "/v1/cluster",
-            .node = node,
-            .answerBytesMax = kListAnswerMax};
-}
 
 /// Returns the answer that \a read makes of \a exchange, or its failure.
 template <typename T, typename Read>
 Answer<T> answerOf(const Exchange &exchange, Read read)
 {
-    Answer<T> answer{{}, exchange.failure, exchange.node, exchange.latencyMs, exchange.isCutOff};
+    Answer<T> answer{{}, exchange.failure, exchange.node, exchange.latencyMs};
     if (exchange.status / 100 != 2)
         return answer;
     if (base::Result<T> value = read(exchange)) {
@@ -71,10 +60,10 @@ QByteArray listTarget(const ListQuery &query)
 
 } // namespace
 
-RestClient::RestClient(std::vector<base::Endpoint> seeds, QObject *parent)
+RestClient::RestClient(std::vector<base::Endpoint> given, QObject *parent)
     : QObject(parent)
     , m_pool(std::make_shared<ConnectionPool>(nullptr))
-    , m_nodes(std::move(seeds))
+    , m_nodes(std::move(given))
 {
 }
 
@@ -82,11 +71,6 @@ void RestClient::setCredentials(std::shared_ptr<const Credentials> credentials)
 {
     m_credentials = std::move(credentials);
     m_pool = std::make_shared<ConnectionPool>(m_credentials);
-}
-
-void RestClient::keepToMachine(const QByteArray &machine)
-{
-    m_pool->keepTo(QHostAddress(QString::fromUtf8(machine)));
 }
 
 void RestClient::use(const base::Endpoint &node)
@@ -104,59 +88,12 @@ void RestClient::moveTo(const base::Endpoint &node, const QByteArray &reason)
     Q_EMIT nodeChanged(from, node, reason);
 }
 
-void RestClient::useOtherNode()
+void RestClient::useNextNode()
 {
-    // A frozen process accepts connections, so only an answer shows that a node runs.
-    auto others = m_answeredProbe;
-    std::erase(others, m_nodes.inUse());
-    if (others.empty()) {
-        others = m_nodes.candidates(NodeList::Time::clock::now());
-        std::erase(others, m_nodes.inUse());
-    }
-    if (!others.empty())
-        use(others[QRandomGenerator::global()->bounded(static_cast<quint32>(others.size()))]);
-}
-
-void RestClient::closeIdleConnections()
-{
-    m_pool->noteFailure({});
-}
-
-void RestClient::lookUpNames()
-{
-    constexpr std::size_t kNamesMax = net::NameLookup::kRunningMax / 2;
-    const auto nodes = m_nodes.candidates(NodeList::Time::clock::now());
-    for (std::size_t i = 0; i < nodes.size() && i < kNamesMax; ++i) {
-        if (m_pool->addressesOf(nodes[i].host).isEmpty())
-            m_pool->lookUp(nodes[i].host);
-    }
-}
-
-void RestClient::probeMembers()
-{
-    constexpr std::size_t kProbesMax = 16;
-    constexpr int kHandshakeMs = 1000;
-    if (m_openProbes > 0)
-        return;
-    m_answeredProbe.clear();
-    lookUpNames();
-    // An idle connection may be dead when a request needs it, so the probes have their own pool.
-    const auto pool = std::make_shared<ConnectionPool>(m_credentials);
-    const auto nodes = m_nodes.candidates(NodeList::Time::clock::now(), true);
-    for (std::size_t i = 1; i < nodes.size() && i <= kProbesMax; ++i) {
-        if (QHostAddress(QString::fromUtf8(nodes[i].host)).isNull())
-            continue; // A name can get a new address at any time.
-        ++m_openProbes;
-        auto *const call = new Call(pool, {.target = "/livez"}, {nodes[i]},
-                                    m_silenceTimeoutMs + kHandshakeMs, this);
-        call->start([this, node = nodes[i]](const Exchange &exchange) {
-            --m_openProbes;
-            if (exchange.status == 0)
-                return m_nodes.markUnreachable(node);
-            m_nodes.markAnswered(node);
-            m_answeredProbe.push_back(node);
-        });
-    }
+    m_pool->closeIdle(); // Behind a load balancer, a new connection can lead to another node.
+    m_nodes.markFailed(m_nodes.inUse());
+    if (const auto route = m_nodes.route(); route.size() > 1)
+        use(route[1]);
 }
 
 void RestClient::ask(Request request, QObject *context, std::function<void(const Exchange &)> done)
@@ -167,42 +104,20 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
             context, [done = std::move(done), refused] { done(refused); }, Qt::QueuedConnection);
         return;
     }
-    if (!request.prefersCurrentMember || request.sink)
-        return startCall(std::move(request), context, std::move(done));
-    startCall(request, context, [=, this](const Exchange &first) {
-        if (!first.isCutOff)
-            return done(first);
-        askStatus(context, [=, this](const Exchange &found) {
-            const auto status = readCluster(found);
-            if (!status || !isCurrent(*status))
-                return done(first);
-            m_currentMember = status->nodeId;
-            startCall(request, context, done);
-        });
-    });
-}
-
-void RestClient::startCall(Request request, QObject *context,
-                           std::function<void(const Exchange &)> done)
-{
-    request.mayFailOver = request.mayFailOver && m_failover;
     request.cluster = m_cluster;
+    request.isOneRound |= m_isOneRound && request.member.isEmpty();
     const bool isStream = request.sink && context;
-    auto nodes = request.node.isEmpty() ? m_nodes.candidates(NodeList::Time::clock::now())
-                                        : std::vector{request.node};
-    const bool hasPreference = request.prefersCurrentMember && nodes.front() == m_balancer;
-    const QByteArray preferred = hasPreference ? m_currentMember : QByteArray();
-    if (hasPreference)
-        request.member = preferred;
-    auto *call = new Call(m_pool, std::move(request), std::move(nodes), m_silenceTimeoutMs, this);
+    const bool isForAny = request.nodes.empty();
+    auto route = isForAny ? m_nodes.route() : request.nodes;
+    auto *call = new Call(m_pool, std::move(request), std::move(route), m_deadlineMs, this);
+    connect(call, &Call::waiting, this, &RestClient::waiting);
     if (isStream)
         connect(context, &QObject::destroyed, call, &Call::endStream);
-    call->start([this, preferred, context = QPointer<QObject>(context),
+    call->start([this, isForAny, context = QPointer<QObject>(context),
                  done = std::move(done)](const Exchange &exchange) {
         const QPointer<RestClient> alive(this);
-        if (preferred == m_currentMember && exchange.member.isEmpty())
-            m_currentMember.clear();
-        updateNodeInUse(exchange);
+        if (isForAny)
+            updateNodeInUse(exchange);
         if (alive && context)
             done(exchange);
     });
@@ -218,105 +133,66 @@ void RestClient::send(Request request, QObject *context, Callback<T> done, Read 
 
 void RestClient::updateNodeInUse(const Exchange &exchange)
 {
-    const auto now = NodeList::Time::clock::now();
-    for (const auto &failed : exchange.failed)
-        m_nodes.markFailed(failed.first, now);
-    if (exchange.status == 0)
-        return;
-    // If no node was ready, the answer is the 503 of one of them.
-    if (std::ranges::any_of(exchange.failed,
-                            [&](const auto &each) { return each.first == exchange.node; }))
-        return;
-    const base::Endpoint from = m_nodes.inUse();
-    m_nodes.markAnswered(exchange.node);
-    // Ignore a call that did not ask the node in use: another call has switched nodes since.
-    if (exchange.node == from || exchange.failed.empty() || exchange.failed.front().first != from)
-        return;
-    moveTo(exchange.node, exchange.failed.front().second);
+    for (const auto &[node, why] : exchange.failed)
+        m_nodes.markFailed(node);
+    const auto failureOf = [&exchange](const base::Endpoint &node) {
+        return std::ranges::find_if(exchange.failed,
+                                    [&](const auto &each) { return each.first == node; });
+    };
+    // If the call has not asked the node in use, another call has switched nodes since.
+    const auto own = failureOf(m_nodes.inUse());
+    if (own != exchange.failed.end() && failureOf(exchange.node) == exchange.failed.end())
+        moveTo(exchange.node, own->second);
 }
 
-/// A node that has left its cluster still answers, but knows nothing of the others. Goes on with
-/// one of them. Returns false if none is known.
-bool RestClient::leaveNode(const base::Endpoint &node)
+void RestClient::askStatus(QObject *context, std::function<void(const Exchange &)> done,
+                           bool prefersCurrent)
 {
-    const auto now = NodeList::Time::clock::now();
-    const base::Endpoint from = m_nodes.inUse();
-    m_nodes.markFailed(node, now);
-    if (!m_failover || (from == node && !m_nodes.useOther(now)))
-        return false;
-    Q_EMIT nodeChanged(from, m_nodes.inUse(), "it has left its cluster");
-    return true;
-}
-
-void RestClient::askStatus(QObject *context, std::function<void(const Exchange &)> done)
-{
-    ask(statusRequest(m_wantsGroups), context,
-        [this, context, done = std::move(done)](const Exchange &answer) {
-            seekCurrentMember(answer, kOtherMembersMax, context, done);
-        });
-}
-
-/// Reports the status in \a answer, or that of a better member at the same address.
-void RestClient::seekCurrentMember(const Exchange &answer, int triesLeft, QObject *context,
-                                   const std::function<void(const Exchange &)> &done)
-{
-    const auto status = readCluster(answer);
-    if (!status || (answer.machine.isEmpty() && isOwnAddress(answer.node, status->self())))
-        return done(answer);
-    if (isCurrent(*status) || triesLeft == 0) {
-        const bool isBetter =
-            isCurrent(*status) && std::ranges::any_of(status->members, mayLackWrites);
-        m_balancer = answer.node;
-        m_currentMember = isBetter ? status->nodeId : QByteArray();
-        return done(answer);
-    }
-    m_pool->noteFailure(QHostAddress(QString::fromUtf8(answer.machine)));
-    ask(statusRequest(m_wantsGroups, answer.node), context, [=, this](const Exchange &next) {
-        const bool isAnswered = next.status == 200;
-        seekCurrentMember(isAnswered ? next : answer, isAnswered ? triesLeft - 1 : 0, context,
-                          done);
+    const auto isPoor = [prefersCurrent](const Exchange &exchange) {
+        const auto status = readCluster(exchange);
+        return status && (prefersCurrent ? !isCurrent(*status) : status->state == "left");
+    };
+    const Request request{.target = m_wantsGroups ? "/v1/cluster?placement" : "/v1/cluster",
+                          .answerBytesMax = kListAnswerMax,
+                          .isPoor = isPoor};
+    ask(request, context, [this, done = std::move(done)](const Exchange &exchange) {
+        // A node that has left knows nothing of the others.
+        if (const auto status = readCluster(exchange); status && status->state != "left") {
+            m_nodes.setMembers(addressesOf(*status, exchange.node));
+            if (m_cluster.isEmpty())
+                m_cluster = status->clusterId;
+        }
+        done(exchange);
     });
 }
 
-bool RestClient::isOwnAddress(const base::Endpoint &node,
-                              const base::api::MemberStatus &member) const
+void RestClient::cluster(QObject *context, Callback<ClusterStatus> done, bool prefersCurrent)
 {
-    const auto own = base::parseEndpoint(member.address);
-    if (!own || *own == node)
-        return true;
-    return own->port == node.port &&
-           m_pool->addressesOf(node.host).contains(QHostAddress(QString::fromUtf8(own->host)));
-}
-
-void RestClient::cluster(QObject *context, Callback<ClusterStatus> done)
-{
-    askStatus(context, [this, context, done = std::move(done)](const Exchange &exchange) {
-        const auto answer = answerOf<ClusterStatus>(exchange, readCluster);
-        if (answer.ok() && answer.value->state == "left" && leaveNode(answer.node))
-            return cluster(context, done);
-        if (!answer.ok())
-            return done(answer);
-        m_nodes.setMembers(addressesOf(*answer.value, answer.node));
-        if (m_cluster.isEmpty())
-            m_cluster = answer.value->clusterId;
-        Q_EMIT statusReceived(*answer.value);
-        done(answer);
-    });
+    const auto read = [done = std::move(done)](const Exchange &exchange) {
+        done(answerOf<ClusterStatus>(exchange, readCluster));
+    };
+    askStatus(context, read, prefersCurrent);
 }
 
 void RestClient::keys(const ListQuery &query, QObject *context, Callback<KeyPage> done)
 {
-    send<KeyPage>({.target = listTarget(query),
-                   .prefersCurrentMember = true,
-                   .answerBytesMax = kListAnswerMax},
-                  context, std::move(done), readPage);
+    send<KeyPage>({.target = listTarget(query), .answerBytesMax = kListAnswerMax}, context,
+                  std::move(done), readPage);
 }
 
 void RestClient::values(const ListQuery &query, QObject *context, Callback<ValuePage> done)
 {
-    send<ValuePage>({.target = listTarget(query) + "&values=true",
-                     .prefersCurrentMember = true,
-                     .answerBytesMax = kValuesAnswerMax},
+    send<ValuePage>(
+        {.target = listTarget(query) + "&values=true", .answerBytesMax = kValuesAnswerMax}, context,
+        std::move(done), readValuePage);
+}
+
+void RestClient::valuesOfMajority(const ListQuery &query, bool avoidsGaps, QObject *context,
+                                  Callback<ValuePage> done)
+{
+    send<ValuePage>({.target = listTarget(query) + "&values=true&majority=true",
+                     .answerBytesMax = kValuesAnswerMax,
+                     .isPoor = avoidsGaps ? isFromCutOffNode : nullptr},
                     context, std::move(done), readValuePage);
 }
 
@@ -325,19 +201,17 @@ void RestClient::get(const QByteArray &key, QObject *context, Callback<Value> do
 {
     QByteArray target = keyTarget(key);
     target += target.contains('?') ? "&meta=true" : "?meta=true";
-    send<Value>({.target = target,
-                 .ifNoneMatch = tagOf(unlessVersion),
-                 .prefersCurrentMember = true,
-                 .answerBytesMax = kValueAnswerMax},
-                context, std::move(done), readValue);
+    send<Value>(
+        {.target = target, .ifNoneMatch = tagOf(unlessVersion), .answerBytesMax = kValueAnswerMax},
+        context, std::move(done), readValue);
 }
 
 void RestClient::getSettled(const QByteArray &key, QObject *context, Callback<Value> done)
 {
     QByteArray target = keyTarget(key);
     target += target.contains('?') ? "&meta=true&r=quorum" : "?meta=true&r=quorum";
-    send<Value>({.target = target, .prefersCurrentMember = true, .answerBytesMax = kValueAnswerMax},
-                context, std::move(done), readValue);
+    send<Value>({.target = target, .answerBytesMax = kValueAnswerMax}, context, std::move(done),
+                readValue);
 }
 
 void RestClient::put(const QByteArray &key, const Value &value, QObject *context,
@@ -374,7 +248,6 @@ void RestClient::store(Request request, const Value &value, QObject *context,
             context, [done = std::move(done), refused] { done(refused); }, Qt::QueuedConnection);
         return;
     }
-    request.prefersCurrentMember = true;
     send<Receipt>(std::move(request), context, std::move(done), readReceipt);
 }
 
@@ -382,7 +255,7 @@ void RestClient::batch(const QByteArray &lines, QObject *context,
                        Callback<std::vector<LineAnswer>> done)
 {
     Request request{.method = Method::Post,
-                    .target = "/v1/batch",
+                    .target = "/v1/batch?timeout=" + QByteArray::number(m_deadlineMs / 4),
                     .body = lines,
                     .contentType = "application/x-ndjson",
                     .answerBytesMax = kLinesAnswerMax};
@@ -403,7 +276,6 @@ void RestClient::remove(const QByteArray &key, QObject *context, Callback<Receip
     send<Receipt>({.method = Method::Delete,
                    .target = keyTarget(key),
                    .ifMatch = tagOf(ifVersion),
-                   .prefersCurrentMember = true,
                    .answerBytesMax = kSmallAnswerMax},
                   context, std::move(done), readReceipt);
 }

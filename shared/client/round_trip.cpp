@@ -66,8 +66,7 @@ RoundTrip::RoundTrip(ConnectionPool &pool, const base::Endpoint &node, QObject *
 void RoundTrip::start(const Request &request)
 {
     m_unsent = headOf(request, m_node, m_pool.credentials()) + request.body;
-    // An idle connection may be dead. The outcome of a write would then be unknown for no reason.
-    if (QTcpSocket *const idle = request.mayRepeat ? m_pool.take(m_node) : nullptr)
+    if (QTcpSocket *const idle = m_pool.take(m_node))
         send(idle);
     else
         m_dial->start();
@@ -79,17 +78,10 @@ bool RoundTrip::isDraining()
     return left < std::exchange(m_undeliveredBytes, left);
 }
 
-bool RoundTrip::isDelivered() const
-{
-    return m_socket && isWritten(*m_socket) &&
-           net::undeliveredBytes(m_socket->socketDescriptor()) == 0;
-}
-
 void RoundTrip::send(QTcpSocket *socket)
 {
     m_socket = socket;
     m_wasSent = true;
-    m_peer = socket->peerAddress();
     socket->setParent(this);
     net::setResetOnClose(socket->socketDescriptor());
     connect(socket, &QTcpSocket::bytesWritten, this, &RoundTrip::progressed);

@@ -26,17 +26,11 @@ public:
     [[nodiscard]] bool hasEnded() const { return m_hasEnded; }
     /// Returns why the response is not complete. Empty if it is, and before the end.
     [[nodiscard]] const std::optional<SocketFault> &fault() const { return m_fault; }
-    [[nodiscard]] bool waitsForNameServer() const { return m_dial->waitsForNameServer(); }
-    [[nodiscard]] bool waitsForMachine() const { return m_dial->waitsForMachine(); }
     /// Returns whether the node may have got the request.
     [[nodiscard]] bool wasSent() const { return m_wasSent; }
-    /// Returns the address that the request was sent to.
-    [[nodiscard]] const QHostAddress &peer() const { return m_peer; }
     /// Returns whether the system has delivered a part of the request since the last call. On a
     /// slow line, its buffer takes many seconds to drain.
     bool isDraining();
-    /// Returns whether the peer, which may be a proxy, has the whole request.
-    [[nodiscard]] bool isDelivered() const;
 
     [[nodiscard]] const ResponseReader &response() const { return m_response; }
     /// The body so far. The owner may take it piece by piece.
@@ -57,7 +51,6 @@ private:
     const base::Endpoint m_node;
     Dial *const m_dial;
     QTcpSocket *m_socket = nullptr;
-    QHostAddress m_peer = {};
     QByteArray m_unsent = {};
     int m_undeliveredBytes = 0;
     ResponseReader m_response;

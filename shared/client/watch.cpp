@@ -3,37 +3,18 @@
 
 #include "shared/client/rest_client.h"
 
-#include <algorithm>
-
 namespace dynakv::client {
 
 /// Delay of the first request. A watch that is replaced at once costs no connection.
 constexpr int kWatchDelayMs = 100;
 constexpr int kWatchRetryMs = 1000;
 
-Request watchRequest(const QByteArray &prefix, bool hasValues, const QByteArray &lastId)
-{
-    // After a reboot or a change of address, nothing closes the old connection.
-    Request request{.target = "/v1/watch?heartbeat=2&prefix=" + prefix.toPercentEncoding(),
-                    .prefersCurrentMember = true,
-                    .streamSilenceMs = 6000};
-    if (hasValues)
-        request.target += "&values=true";
-    addParameter(request.target, "after", lastId);
-    return request;
-}
-
-bool isBetterThanWatched(const base::api::ClusterStatus &status, const QByteArray &member)
-{
-    const auto watched = std::ranges::find(status.members, member, &base::api::MemberStatus::id);
-    return isCurrent(status) && watched != status.members.end() && !watched->isSelf &&
-           (mayLackWrites(*watched) || watched->state == "left");
-}
-
-Watch::Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handler handler)
+Watch::Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handler handler,
+             qint64 sinceMs)
     : m_client(&client)
     , m_prefix(prefix)
     , m_hasValues(hasValues)
+    , m_sinceMs(sinceMs)
     , m_handler(std::move(handler))
 {
     m_timer.setSingleShot(true);
@@ -42,10 +23,6 @@ Watch::Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handl
     const auto restart = [this] { m_timer.start(kWatchDelayMs); };
     connect(&client, &RestClient::nodeChanged, this, restart);
     connect(&client, &RestClient::nodeChosen, this, restart);
-    connect(&client, &RestClient::statusReceived, this, [this](const auto &status) {
-        if (isBetterThanWatched(status, m_member))
-            request();
-    });
     m_timer.start(kWatchDelayMs);
 }
 
@@ -54,10 +31,14 @@ void Watch::request()
     if (!m_client)
         return;
     m_stream = std::make_unique<QObject>();
-    Request request = watchRequest(m_prefix, m_hasValues, m_lastId);
-    request.mayFailOver = false;
-    m_member.clear();
-    request.onStream = [this](const QByteArray &member) { m_member = member; };
+    // After a reboot or a change of address, nothing closes the old connection. So the stream
+    // fails if it is silent for three heartbeats.
+    Request request{.target = "/v1/watch?heartbeat=2&prefix=" + m_prefix.toPercentEncoding(),
+                    .streamSilenceMs = 6000};
+    addParameter(request.target, "values", m_hasValues ? "true" : "");
+    addParameter(request.target, "after", m_lastId);
+    if (m_sinceMs != 0)
+        addParameter(request.target, "since", QByteArray::number(m_sinceMs));
     request.sink = [this, reader = EventReader()](const QByteArray &piece) mutable {
         const auto events = reader.read(piece);
         if (!events)
@@ -73,6 +54,8 @@ void Watch::request()
         // refusals would only be repeated.
         if (exchange.status / 100 != 4 || exchange.status == 401 || exchange.status == 421)
             m_timer.start(kWatchRetryMs);
+        if (exchange.status / 100 == 4)
+            m_refusal = exchange;
         m_handler({"error", {}, exchange.failure.message});
     });
 }

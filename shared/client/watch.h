@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/base/api/cluster_status.h"
 #include "shared/client/event_reader.h"
 #include "shared/client/request.h"
 
@@ -16,13 +15,6 @@ namespace dynakv::client {
 
 class RestClient;
 
-/// Returns the request for the changes under \a prefix after the event \a lastId, which may be
-/// empty. It fails if the stream is silent for three heartbeats, which is six seconds.
-Request watchRequest(const QByteArray &prefix, bool hasValues, const QByteArray &lastId);
-/// Returns whether the node of \a status gets changes that the watched \a member may miss. Behind a
-/// load balancer, a stream and a status can come from different members.
-bool isBetterThanWatched(const base::api::ClusterStatus &status, const QByteArray &member);
-
 /// Follows the changes under a prefix until it is deleted. After a lost connection, it goes on
 /// from the last event at the node that the client uses then.
 class Watch final : public QObject
@@ -32,7 +24,12 @@ public:
     /// ended or was refused.
     using Handler = std::function<void(const Event &)>;
 
-    Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handler handler);
+    /// With \a sinceMs, another node repeats no change from before that Unix time.
+    Watch(RestClient &client, const QByteArray &prefix, bool hasValues, Handler handler,
+          qint64 sinceMs = 0);
+
+    /// Returns the last answer with a status of 4xx. Its status is 0 if there was none.
+    [[nodiscard]] const Exchange &refusal() const { return m_refusal; }
 
 private:
     void request();
@@ -40,8 +37,9 @@ private:
     QPointer<RestClient> m_client;
     QByteArray m_prefix;
     bool m_hasValues;
+    qint64 m_sinceMs;
     QByteArray m_lastId;
-    QByteArray m_member; ///< The id of the node that sends the stream.
+    Exchange m_refusal;
     Handler m_handler;
     QTimer m_timer;
     std::unique_ptr<QObject> m_stream; ///< Context of the running request.

@@ -13,6 +13,7 @@ enum class ExitCode : int {
     NotReady = 1,       ///< `health`: the node answers but is not ready.
     TornEnd = 1,        ///< `verify`: the end is torn; a start repairs it.
     SomeRefused = 1,    ///< `import`: the node rejected some records.
+    KeysMissing = 1,    ///< `backup`, `export`: no member has answered for some partitions.
     Usage = 2,          ///< Wrong options, environment or configuration file.
     Conflict = 3,       ///< `dynakv`: a condition is not met, so nothing was changed.
     Refused = 4,        ///< `dynakv`: the node answered with an error.

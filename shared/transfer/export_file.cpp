@@ -33,7 +33,7 @@ Result<void> ExportFile::lock()
 {
     auto lock = m_files.lock(lockPath());
     if (!lock && lock.error().code == ErrorCode::Busy)
-        return {ErrorCode::Busy, "another export is writing to " + m_path.toUtf8()};
+        return {ErrorCode::Busy, "another backup or export is writing to " + m_path.toUtf8()};
     if (!lock)
         return lock.error();
     m_lock = std::move(*lock);
@@ -136,9 +136,10 @@ Result<void> ExportFile::flush()
     return bytes.isEmpty() ? Result<void>() : writeOut(bytes);
 }
 
-Result<ExportTrailer> ExportFile::finish()
+Result<ExportTrailer> ExportFile::finish(const Coverage &coverage)
 {
-    const ExportTrailer trailer = m_sequence.trailer();
+    ExportTrailer trailer = m_sequence.trailer();
+    trailer.coverage = coverage;
     if (const auto added = addLine(trailer); !added)
         return added.error();
     if (const auto flushed = flush(); !flushed)
@@ -153,7 +154,8 @@ Result<ExportTrailer> ExportFile::finish()
 void ExportFile::discard()
 {
     m_file.reset(); // Windows cannot remove an open file.
-    (void)m_files.remove(partialPath()).ok();
+    if (m_lock)     // Otherwise the file belongs to another export.
+        (void)m_files.remove(partialPath()).ok();
 }
 
 } // namespace dynakv::transfer

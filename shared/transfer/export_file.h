@@ -32,7 +32,7 @@ public:
     base::Result<void> add(const ExportRecord &record) { return addLine(record); }
     base::Result<void> flush();
     /// Writes the trailer, syncs the file and gives it its final name.
-    base::Result<ExportTrailer> finish();
+    base::Result<ExportTrailer> finish(const Coverage &coverage = {});
     /// Ends the export and removes FILE.partial. The export cannot be resumed afterwards.
     void discard();
 

@@ -7,6 +7,8 @@
 #include "shared/base/api/key_text.h"
 #include "shared/base/api/timestamp.h"
 
+#include <QList>
+
 #include <algorithm>
 #include <initializer_list>
 #include <vector>
@@ -107,6 +109,20 @@ private:
     Error m_fault = {};
 };
 
+void readSettings(MemberReader &reader, ExportHeader &header)
+{
+    header.copies = reader.number("copies");
+    const auto tokens = text::parseJsonObject(reader.source("revoked_tokens"));
+    if (!tokens)
+        return reader.fail("its member 'revoked_tokens' is not an object");
+    for (const JsonMember &token : *tokens) {
+        const auto until = text::decimalFrom(token.text);
+        if (!until)
+            return reader.fail("a revoked token has no time in seconds");
+        header.revokedTokens[QByteArray(token.name.constData(), token.name.size())] = *until;
+    }
+}
+
 ExportLine readHeader(MemberReader &reader)
 {
     const qint64 form = reader.number("dynakv_export");
@@ -119,7 +135,10 @@ ExportLine readHeader(MemberReader &reader)
     header.nodeId = reader.text("node");
     header.prefix = reader.textOrBytes("prefix", "prefix_b64");
     header.startedMs = reader.timestamp("started");
-    reader.allowOnly({"dynakv_export", "cluster_id", "node", "prefix", "prefix_b64", "started"});
+    if (reader.has("copies") || reader.has("revoked_tokens"))
+        readSettings(reader, header);
+    reader.allowOnly({"dynakv_export", "cluster_id", "node", "prefix", "prefix_b64", "started",
+                      "copies", "revoked_tokens"});
     if (header.prefix.size() > limits::kKeyBytesMax)
         reader.fail("its prefix has more than 1024 bytes");
     return header;
@@ -130,7 +149,9 @@ ExportLine readTrailer(MemberReader &reader)
     ExportTrailer trailer;
     trailer.count = reader.number("count");
     trailer.sha256 = reader.text("sha256");
-    reader.allowOnly({"count", "sha256"});
+    if (reader.has("without_majority") || reader.has("unread"))
+        trailer.coverage = {reader.number("without_majority"), reader.number("unread")};
+    reader.allowOnly({"count", "sha256", "without_majority", "unread"});
     const bool isHex = std::ranges::all_of(
         trailer.sha256, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
     if (trailer.sha256.size() != kShaHexBytes || !isHex)
@@ -229,9 +250,17 @@ QByteArray timeMember(const char *name, qint64 unixMs)
 
 QByteArray textOf(const ExportHeader &header)
 {
-    return "{\"dynakv_export\":1,\"cluster_id\":" + text::toJsonString(header.clusterId) +
-           ",\"node\":" + text::toJsonString(header.nodeId) + ',' +
-           textOrBase64("prefix", header.prefix) + timeMember("started", header.startedMs) + "}\n";
+    QByteArray line =
+        "{\"dynakv_export\":1,\"cluster_id\":" + text::toJsonString(header.clusterId) +
+        ",\"node\":" + text::toJsonString(header.nodeId) + ',' +
+        textOrBase64("prefix", header.prefix) + timeMember("started", header.startedMs);
+    QByteArrayList tokens;
+    for (const auto &[id, untilSeconds] : header.revokedTokens)
+        tokens += text::toJsonString(id) + ':' + QByteArray::number(untilSeconds);
+    if (header.copies != 0)
+        line += ",\"copies\":" + QByteArray::number(header.copies) + ",\"revoked_tokens\":{" +
+                tokens.join(',') + '}';
+    return line + "}\n";
 }
 
 QByteArray textOf(const ExportRecord &record)
@@ -255,11 +284,28 @@ QByteArray textOf(const ExportRecord &record)
 
 QByteArray textOf(const ExportTrailer &trailer)
 {
-    return "{\"count\":" + QByteArray::number(trailer.count) + ",\"sha256\":\"" + trailer.sha256 +
-           "\"}\n";
+    QByteArray line =
+        "{\"count\":" + QByteArray::number(trailer.count) + ",\"sha256\":\"" + trailer.sha256 + '"';
+    if (const auto [withoutMajority, unread] = trailer.coverage; withoutMajority != 0)
+        line += ",\"without_majority\":" + QByteArray::number(withoutMajority) +
+                ",\"unread\":" + QByteArray::number(unread);
+    return line + "}\n";
 }
 
 } // namespace
+
+QByteArray toText(const Coverage &coverage)
+{
+    if (coverage.withoutMajority == 0)
+        return {};
+    QByteArray text =
+        "no majority answered for " + QByteArray::number(coverage.withoutMajority) +
+        " of 256 partitions, so the file may lack recent writes and may have deleted keys";
+    if (coverage.unread != 0)
+        text += "; no member answered for " + QByteArray::number(coverage.unread) +
+                " of them, so keys are missing";
+    return text;
+}
 
 QByteArray toLine(const ExportLine &line)
 {

@@ -6,6 +6,7 @@
 
 #include <QByteArray>
 
+#include <map>
 #include <optional>
 #include <variant>
 
@@ -23,6 +24,9 @@ struct ExportHeader
     QByteArray nodeId = {};
     QByteArray prefix = {};
     qint64 startedMs = 0; ///< Unix ms.
+    qint64 copies = 0;    ///< Of each key in the cluster. 0 unless this is a backup.
+    /// Only in a backup: the id of each revoked token, and when the token expires in Unix seconds.
+    std::map<QByteArray, qint64> revokedTokens = {};
     bool operator==(const ExportHeader &) const = default;
 };
 
@@ -39,11 +43,22 @@ struct ExportRecord
     bool operator==(const ExportRecord &) const = default;
 };
 
+/// The partitions that could not be read from a majority, each 0 to 256.
+struct Coverage
+{
+    qint64 withoutMajority = 0;
+    qint64 unread = 0; ///< Those of them that no member has given.
+    bool operator==(const Coverage &) const = default;
+};
+/// Says what a file with \a coverage may lack. Empty if it lacks nothing.
+QByteArray toText(const Coverage &coverage);
+
 /// The last line. If it is missing or does not match, the file is cut or damaged.
 struct ExportTrailer
 {
     qint64 count = 0;       ///< Records.
     QByteArray sha256 = {}; ///< Hexadecimal, of all previous lines with their line ends.
+    Coverage coverage = {};
     bool operator==(const ExportTrailer &) const = default;
 };
 

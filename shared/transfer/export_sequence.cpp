@@ -87,6 +87,7 @@ base::Result<ExportLine> ExportSequence::take(QByteArrayView line)
         m_lastKey = record->key;
         ++m_records;
     } else {
+        m_coverage = std::get<ExportTrailer>(*parsed).coverage;
         m_isComplete = true;
     }
     if (!m_isComplete) {

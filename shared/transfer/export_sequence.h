@@ -61,6 +61,8 @@ public:
     [[nodiscard]] bool hasHeader() const { return m_lines > 0; }
     [[nodiscard]] bool isComplete() const { return m_isComplete; } ///< The trailer was read.
     [[nodiscard]] const ExportHeader &header() const { return m_header; }
+    /// Returns what the trailer has said.
+    [[nodiscard]] const Coverage &coverage() const { return m_coverage; }
     /// Empty if there is none.
     [[nodiscard]] const QByteArray &lastKey() const { return m_lastKey; }
     /// Returns the trailer for the lines so far. Call it only once, at the end.
@@ -71,6 +73,7 @@ private:
 
     QCryptographicHash m_hash{QCryptographicHash::Sha256};
     ExportHeader m_header = {};
+    Coverage m_coverage = {};
     QByteArray m_lastKey = {};
     qint64 m_lines = 0;
     qint64 m_records = 0;

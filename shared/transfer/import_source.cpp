@@ -14,6 +14,8 @@ using base::Result;
 namespace {
 
 /// The beginning of an error message.
+constexpr QByteArrayView kExportStart("{\"dynakv_export\":");
+
 QByteArray place(qint64 line)
 {
     return "line " + QByteArray::number(line) + ": ";
@@ -128,7 +130,7 @@ Result<std::optional<ExportRecord>> ImportSource::parse(QByteArrayView object)
         }
         return std::optional<ExportRecord>();
     }
-    if (m_export.hasHeader() || (m_records == 0 && object.startsWith("{\"dynakv_export\":"))) {
+    if (m_export.hasHeader() || (m_records == 0 && object.startsWith(kExportStart))) {
         auto taken = m_export.take(object);
         if (!taken)
             return taken.error();
@@ -142,6 +144,13 @@ Result<std::optional<ExportRecord>> ImportSource::parse(QByteArrayView object)
         return {other.error().code, place(line()) + other.error().message};
     m_leases += other->hasLease;
     return std::optional(std::move(other->record));
+}
+
+bool isExportFile(const QString &path)
+{
+    QFile file(path);
+    return file.open(QIODevice::ReadOnly) &&
+           file.read(kExportStart.size()).startsWith(kExportStart);
 }
 
 Result<ImportPlan> planImport(ImportSource &source)
@@ -158,6 +167,8 @@ Result<ImportPlan> planImport(ImportSource &source)
     }
     plan.records = source.records();
     plan.sha256 = source.sha256();
+    plan.header = source.exportSoFar().header();
+    plan.coverage = source.exportSoFar().coverage();
     return plan;
 }
 

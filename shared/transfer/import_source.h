@@ -37,6 +37,8 @@ public:
 
     [[nodiscard]] qint64 line() const { return m_objects.line(); } ///< Of the last record.
     [[nodiscard]] qint64 records() const { return m_records; }     ///< Returned so far.
+    /// Has no lines unless the file is an export.
+    [[nodiscard]] const ExportSequence &exportSoFar() const { return m_export; }
     /// Records that expire in etcd, but not after the import.
     [[nodiscard]] qint64 leases() const { return m_leases; }
     /// Returns the SHA-256 of the records so far. Call it only once, at the end.
@@ -60,8 +62,13 @@ struct ImportPlan
     qint64 records = 0;                     ///< Intact records, up to the first error.
     QByteArray sha256 = {};                 ///< Of these records.
     std::optional<base::Error> damage = {}; ///< The first error, if there is one.
+    ExportHeader header = {};               ///< Only of an export.
+    Coverage coverage = {};                 ///< The same.
     bool operator==(const ImportPlan &) const = default;
 };
+
+/// Returns whether the file at \a path begins like an export or a backup.
+bool isExportFile(const QString &path);
 
 /// Reads \a source to its end.
 base::Result<ImportPlan> planImport(ImportSource &source);

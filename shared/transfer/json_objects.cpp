@@ -88,7 +88,7 @@ void JsonObjects::take(char c)
         refuse(c > ' ' && c < 0x7f
                    ? "there is text that is not part of a JSON object"
                    : "this is not JSON in UTF-8; unpack a compressed file first, and "
-                     "convert a backup with `dynakvd export`");
+                     "convert a data file with `dynakvd export`");
     } else {
         m_isInString = c == '"';
     }

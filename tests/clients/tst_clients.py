@@ -432,8 +432,8 @@ class ClientTests:
         self.call("watch", "app/")
         self.stop(*nodes)
         shutil.rmtree(ADDRESSES[0])
-        subprocess.check_output(["dynakvd", "restore", "old.backup", "--data-dir", ADDRESSES[0]])
         self.start_node(ADDRESSES[0])
+        self.dynakv("restore", "old.backup")
         wait_for(lambda: self.call("snapshot"), {"app/changed": 1})
 
 

@@ -349,7 +349,7 @@ void TestContract::valuesPass()
         expect(409, "POST", with(target, "add=-1&min=-1"));
         expect(200, "PATCH", with(target, "ttl=60"));
         expect(200, "PATCH", target, kMergePatch, R"({"a":{"b":null}})");
-        expect(413, "PATCH", target, kMergePatch, '"' + QByteArray(1 << 20, 'x') + '"');
+        expect(413, "PATCH", target, kMergePatch, R"({"a":")" + QByteArray(1 << 20, 'x') + R"("})");
         expect(415, "PATCH", target, kJson, "{}");
         expect(200, "DELETE", target);
         for (const char *wrong : {"ttl=0", "w=4", "w=most", "timeout=0", "durability=memory",
@@ -475,17 +475,14 @@ void TestContract::operationsPass()
             20'000);
     };
     QVERIFY(settle());
-    const HttpAnswer begun = expect(202, "POST", "/v1/admin/backup?name=once");
+    const HttpAnswer begun = expect(202, "POST", "/v1/admin/compact");
     expect(200, "GET", fieldOf(begun, "location"));
     QVERIFY(settle());
-    expect(409, "POST", "/v1/admin/backup?name=once");
-    expect(200, "GET", "/v1/backups/once");
-    expect(204, "DELETE", "/v1/backups/once");
-    expect(404, "GET", "/v1/backups/once");
-    expect(404, "DELETE", "/v1/backups/once");
-    expect(400, "POST", "/v1/admin/backup?name=..%2Fout");
-    expect(202, "POST", "/v1/admin/compact");
-    QVERIFY(settle());
+    expect(200, "GET", "/v1/keys?majority=true&values=true");
+    expect(400, "GET", "/v1/keys?majority=true&reverse=true");
+    expect(200, "PUT", "/key/until?expires_at=2100-01-01T00:00:00Z", kJson, R"({"value":1})");
+    expect(400, "PUT", "/key/until?expires_at=tomorrow", kJson, R"({"value":1})");
+    expect(400, "PUT", "/key/until?expires_at=2100-01-01T00:00:00Z&ttl=5", kJson, R"({"value":1})");
     expect(400, "POST", "/v1/admin/compact", kJson, "{}");
     expect(404, "GET", "/v1/jobs/999");
     expect(200, "POST", "/v1/admin/log-level?level=warning,http.access=debug");
@@ -573,8 +570,6 @@ void TestContract::memoryNodeRefusesFileOperations()
     expect(409, "DELETE", "/v1/keys?prefix=m&durability=sync");
     expect(409, "POST", "/v1/batch?durability=sync", kLines, "{\"op\":\"delete\",\"key\":\"m\"}\n");
     expect(409, "POST", "/v1/admin/compact");
-    expect(409, "POST", "/v1/admin/backup");
-    expect(409, "POST", "/v1/backup");
     expect(409, "POST", "/v1/admin/leave?node=00000000000000a1"); // It is another node.
     expect(200, "GET", "/v1/stats");
     expect(200, "GET", "/v1/cluster");
@@ -634,7 +629,7 @@ void TestContract::nodeLeavesCluster()
     expect(503, "POST", leave);
     expect(503, "POST", "/v1/admin/copies?count=3");
     expect(503, "POST", "/v1/admin/revoke?token=5f0c2a9be4d17733");
-    expect(503, "POST", "/v1/backup");
+    expect(503, "GET", "/v1/keys?majority=true");
     m_proxy = m_main.get();
 }
 

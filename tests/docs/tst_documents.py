@@ -38,15 +38,15 @@ PAGES = {
     "docs/recovery.md": {
         "journalctl": "machine; start 1 3; export DYNAKV_ACCESS_FILE=cluster.secret DYNAKV_NODE=10.0.0.3:6660;"
                       "await 10.0.0.2 'dynakv health || true'",
-        "df -h": "start 2; healthy; dynakv put kept yes; dynakv backup cluster.backup; dynakv backup monday/;"
+        "df -h": "start 2; healthy; dynakv put kept yes; dynakv backup cluster.backup;"
                  "fallocate -l 390m /var/lib/ballast; await 'not ready' 'dynakv health || true'",
         "--wait": "rm /var/lib/ballast",
         "forget down": "lose_third; rm -r /var/lib/dynakv",
         "set-aside": "lose_third; dynakv forget down --yes --node 10.0.0.1:6660; start 3;"
                      "await set-aside 'dynakv health || true'",
-        "monday.ndjson": "start 3; healthy",
-        "before-restore": "dynakvd restore saved.db --data-dir from-saved; stop 1 2; rm -r data1 data2; join=()",
-        "s_client": "join=(${members[@]}); start 1 2; healthy; prints yes 'dynakv get kept'; certificate 90; await ok"
+        "before-restore": "start 3; healthy; stop 1 2; rm -r data1 data2",
+        "dynakv restore": "start 1 2",
+        "s_client": "healthy; prints yes 'dynakv get kept'; certificate 90; await ok"
                     " 'curl --cacert fullchain.pem https://db1.example.org:6660/livez --connect-to ::c:'",
         "revoke": "dynakv token shop.access --read flags/",
     },

@@ -25,9 +25,9 @@ tar -xf "$(npm pack --silent "$root/clients/javascript")" -C node_modules/dynakv
 cp -r "$root/clients/python" .
 (cd python && /usr/bin/python3 -c 'from setuptools import build_meta; build_meta.build_wheel("dist")' >/dev/null)
 PYTHONPATH=$(echo python/dist/*.whl) python3 -c 'from dynakv import Client'
-cmp "$root/LICENSE" node_modules/dynakv/LICENSE
+cmp "$root/clients/javascript/LICENSE" node_modules/dynakv/LICENSE
 python3 -m zipfile -e python/dist/*.whl python/unpacked
-cmp "$root/LICENSE" "$(find python/unpacked -name LICENSE)"
+cmp "$root/clients/python/LICENSE" "$(find python/unpacked -name LICENSE)"
 
 echo "== generated clients"
 REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true redocly lint --config "$here/redocly.yaml" "$document"

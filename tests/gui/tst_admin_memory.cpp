@@ -172,7 +172,7 @@ void AdminMemoryTest::tenMillionKeysInFoldersNeedLittleMemory()
     const QModelIndex t3 = folders.index(4, 0);
     QTRY_VERIFY(folders.rowCount(t3) > 200);
     // The last of these requests waits for all others, which takes long on a busy machine.
-    driver.window().session().client()->setSilenceTimeoutMs(60'000);
+    driver.window().session().client()->setDeadlineMs(180'000);
     for (int row = 0; row < 100; ++row)
         tree.expand(folders.index(row, 0, t3));
     QTRY_VERIFY_WITH_TIMEOUT(folders.loadedRows() >= FolderModel::kRowsMax, 60'000);

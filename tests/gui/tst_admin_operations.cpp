@@ -3,6 +3,7 @@
 #include "shared/base/file_system.h"
 #include "shared/client/credentials.h"
 #include "tests/gui/window_test.h"
+#include "tests/support/file_bytes.h"
 
 #include <QApplication>
 #include <QFile>
@@ -25,6 +26,7 @@ private Q_SLOTS:
     void exportIsImportedUnlessDamaged();
     void stoppedExportLeavesNoFile();
     void importTakesTtlAndLastOfTwoValues();
+    void backupIsOneFileAndSaysWhatItLacks();
     void nodePanelOperatesSelectedNode();
     void secondWindowHasItsOwnConnection();
     void tokenIsCreatedCheckedAndRevoked();
@@ -105,6 +107,25 @@ void AdminOperationsTest::importTakesTtlAndLastOfTwoValues()
     QVERIFY(expires("b"));
 }
 
+void AdminOperationsTest::backupIsOneFileAndSaysWhatItLacks()
+{
+    write("a", "1");
+    connectWindow();
+    QVERIFY(m_driver->waitForKeys(1));
+    const QString path = m_cluster->directory() + QLatin1String("/backup");
+    command("Back up");
+    chooseFile(path);
+    VERIFY_SOON(m_driver->questionText().contains(u": 1. "));
+    QVERIFY(!m_driver->questionText().contains(u"majority"));
+    QVERIFY(readFile(path).contains(R"({"key":"a","value":1,)"));
+    m_driver->press("choice0");
+    m_cluster->node(1).killHard();
+    m_cluster->node(2).killHard();
+    command("Back up");
+    chooseFile(path + u'2');
+    VERIFY_SOON(m_driver->questionText().contains(u"may lack recent writes"));
+}
+
 void AdminOperationsTest::nodePanelOperatesSelectedNode()
 {
     connectWindow();
@@ -124,13 +145,12 @@ void AdminOperationsTest::nodePanelOperatesSelectedNode()
     };
     select(1);
     VERIFY_SOON(label("nodeFullness").count('%') == 2);
-    for (const char *operation : {"backup", "compact", "repair"}) {
+    for (const char *operation : {"compact", "repair"}) {
         VERIFY_SOON(m_driver->find<QWidget>(operation).isEnabled());
         command(operation);
         COMPARE_SOON(label("nodeResult").split(')').last(),
                      QByteArray(operation) == "repair" ? ": started" : ": done");
     }
-    QCOMPARE(rest().get("/v1/backups").object()[u"backups"].toArray().size(), 1);
     QVERIFY(!m_driver->find<QWidget>("forget").isEnabled());
     m_cluster->node(2).killHard();
     select(2);

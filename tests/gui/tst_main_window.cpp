@@ -377,7 +377,7 @@ void MainWindowTest::lateStatusIsNotShownAsHealthy()
     connectToCluster();
     const auto &health = m_driver->find<QAbstractButton>("healthPill");
     // The request stays open, as it does while many silent nodes are tried.
-    m_driver->window().session().client()->setSilenceTimeoutMs(600'000);
+    m_driver->window().session().client()->setDeadlineMs(1'800'000);
     for (int i = 0; i < 3; ++i)
         m_cluster->node(i).setHolding(true);
     QTRY_COMPARE_WITH_TIMEOUT(health.text().toUtf8(), "Waiting for an answer", 60'000);

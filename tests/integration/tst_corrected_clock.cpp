@@ -129,9 +129,8 @@ void TestCorrectedClock::exportOnFastClockSaysWhatItLeavesOut()
 {
     QTRY_COMPARE_WITH_TIMEOUT(hoursAheadOfWrite(), 0, 30'000);
     QCOMPARE(m_cluster->rest(0).put("/key/hour?ttl=3600", R"({"value":1})").status, 200);
-    const QString line = QStringLiteral("backup b.db --node ") +
-                         QLatin1String(m_cluster->node(0).address().toString());
-    QCOMPARE(test::runClient(line.split(u' '), m_directory.path()).code, 0);
+    QVERIFY(QFile::copy(m_cluster->node(0).dataDirectory() + QStringLiteral("/storage.db"),
+                        m_directory.filePath(QStringLiteral("b.db"))));
     const test::ExitResult exported = test::runDaemon(
         {QStringLiteral("export"), QStringLiteral("b.db")}, m_directory.path(), fastClock());
     QVERIFY2(exported.err.contains("expired values left out: 1;"), exported.err.constData());

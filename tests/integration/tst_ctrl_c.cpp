@@ -35,19 +35,24 @@ void TestCtrlC::interruptedBackupLeavesNoFile()
 #ifndef Q_OS_UNIX
     QSKIP("needs signals");
 #endif
-    QTcpServer silent;
-    QVERIFY(silent.listen(QHostAddress::LocalHost));
+    const test::FakeNode silent([](const test::FakeRequest &request) {
+        if (request.target == "/v1/revoked-tokens")
+            return nodeAnswer(200, "{}");
+        return request.target.startsWith("/v1/keys")
+                   ? QByteArray()
+                   : test::nodeWith({.clusterId = "00000000000000c1", .state = "ready"})(request);
+    });
     const auto backup =
         test::startClient({QStringLiteral("backup"), QStringLiteral("half.db"),
-                           QStringLiteral("--node"), QString::number(silent.serverPort())},
+                           QStringLiteral("--node"), QString::number(silent.endpoint().port)},
                           m_directory.path());
     const auto files = [this] {
         return QDir(m_directory.path()).entryList({QStringLiteral("half.db*")}).size();
     };
-    QVERIFY(test::waitUntil([&] { return files() == 1; }, 20'000));
+    QVERIFY(test::waitUntil([&] { return files() > 0; }, 20'000));
     backup->terminate();
     QVERIFY(backup->waitForFinished(20'000));
-    QCOMPARE(backup->exitCode(), 130);
+    QCOMPARE(backup->exitCode(), 75);
     QCOMPARE(files(), 0);
 }
 
@@ -73,7 +78,7 @@ void TestCtrlC::ctrlCEndsTransferByItsSignal()
         if (!std::exchange(isSent, true))
             ::kill(static_cast<pid_t>(command->processId()), SIGINT);
         // An import waits for its open requests.
-        return request.target == "/v1/batch" ? nodeAnswer(400, "{}") : QByteArray();
+        return request.target.startsWith("/v1/batch") ? nodeAnswer(400, "{}") : QByteArray();
     });
     command =
         test::startClient(QProcess::splitCommand(line)

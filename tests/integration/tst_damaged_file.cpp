@@ -285,16 +285,20 @@ void TestDamagedFile::recoveredFileWithoutIdentityDoesNotStart()
     if (QTest::currentTestFailed())
         return;
     expectStartFails(kExitUnsafe, "refused to found a new cluster");
-    QVERIFY(logOfStart().contains("JOIN") && logOfStart().contains("dynakvd restore"));
+    QVERIFY(logOfStart().contains("JOIN") && logOfStart().contains("dynakvd export"));
 
-    // First solution: restore the file as a new node.
-    const QString directory = m_cluster->directory() + QStringLiteral("/restored");
-    QCOMPARE(run({QStringLiteral("restore"), file(), QStringLiteral("--data-dir"), directory}).code,
-             0);
+    // First solution: fill a new cluster with its keys.
+    const QString keys = QStringLiteral("keys.ndjson");
+    QCOMPARE(run({QStringLiteral("export"), file(), QStringLiteral("--output"), keys}).code, 0);
     test::DaemonProcess &restored = m_cluster->add();
-    restored.setOptions({QStringLiteral("--data-dir"), directory});
     QVERIFY(restored.start());
     QVERIFY(m_cluster->waitForMembers({1}));
+    QCOMPARE(test::runClient({QStringLiteral("import"), keys, QStringLiteral("--overwrite"),
+                              QStringLiteral("--node"),
+                              QString::fromLatin1(restored.address().toString())},
+                             m_cluster->directory())
+                 .code,
+             0);
     checkAllValues(restored.rest());
 
     // Second solution: join a cluster as a new member, which keeps its data.
@@ -395,20 +399,19 @@ void TestDamagedFile::tornEndIsLoggedEvenIfStartFails()
     if (QTest::currentTestFailed())
         return;
     QCOMPARE(node().terminate(), 0);
-    // A restored node must not join a cluster. That is noticed after its file was opened.
-    const QString directory = m_cluster->directory() + QStringLiteral("/restored");
-    const ExitResult restored =
-        run({QStringLiteral("restore"), file(), QStringLiteral("--data-dir"), directory});
-    QVERIFY2(restored.code == 0, restored.err.constData());
-    const QString restoredFile = directory + QStringLiteral("/storage.db");
-    QVERIFY(test::writeFile(restoredFile, test::readFile(restoredFile) + QByteArray(5000, 'g')));
-    QCOMPARE(verify(restoredFile).code, 1);
-    node().setOptions({QStringLiteral("--data-dir"), directory});
+    // A node that had a secret must not start without one. That is noticed after its file was
+    // opened.
+    test::DaemonProcess &other = m_cluster->add();
+    other.setOptions({QStringLiteral("--data-dir"), node().dataDirectory()});
+    other.protect();
+    QVERIFY(other.start());
+    QCOMPARE(other.terminate(), 0);
+    QVERIFY(test::writeFile(file(), test::readFile(file()) + QByteArray(5000, 'g')));
+    QCOMPARE(verify(file()).code, 1);
     m_logRead = node().log().size();
-    QVERIFY(!node().start({"127.0.0.1:1"}));
-    QVERIFY2(node().exitCode() == kExitUnsafe && logOfStart().contains("refused to join"),
-             logOfStart().constData());
-    QCOMPARE(verify(restoredFile).code, 0);
+    QVERIFY(!node().start());
+    QVERIFY2(node().exitCode() == kExitUnsafe, logOfStart().constData());
+    QCOMPARE(verify(file()).code, 0);
     QVERIFY2(logOfStart().contains("bytes of an unfinished write"), logOfStart().constData());
 }
 

@@ -40,9 +40,6 @@ private Q_SLOTS:
     void unclearDeletesAreRefused();
     void otherServersAreRejected();
     void importOfPipeSaysWhatToDo();
-    void backupsToOneFileDoNotMix();
-    void failedRenameLeavesNoFile();
-    void failedBackupPointsToLog();
     void copyFromMinorityHasWarning();
     void minorityForgetsHostOnlyWithForce();
 
@@ -144,10 +141,10 @@ void TestEverydayTasks::twentyTasksWorkWhileNodeDies()
     QCOMPARE(done("import users.ndjson --only-missing"), QByteArray());
     QCOMPARE(done("get user/1"), QByteArray(R"({"name":"Ada"})"));
     // 19 Make a backup.
-    QVERIFY(done("backup monday.db").contains("wrote"));
+    QVERIFY(run("backup monday.db").err.contains("saved "));
     const ExitResult verified = test::runDaemon(
         {QStringLiteral("verify"), QStringLiteral("monday.db")}, m_cluster.directory());
-    QVERIFY2(verified.code == 0 && verified.out.contains("a backup"), verified.err.constData());
+    QVERIFY2(verified.code == 0 && verified.out.contains("intact"), verified.err.constData());
     QVERIFY(!QFileInfo::exists(path("monday.db.partial")));
     // 20 Remove the dead node permanently.
     QVERIFY(done(("forget " + dead + " --yes").constData()).startsWith("forgot " + dead));
@@ -269,11 +266,11 @@ void TestEverydayTasks::backupGoesToStandardOutput()
                           m_cluster.directory(), {}, path("piped.db"));
     QVERIFY(backup->waitForFinished(60'000));
     const QByteArray told = backup->readAllStandardError();
-    QVERIFY2(backup->exitCode() == 0 && told.contains("to standard output"), told.constData());
+    QVERIFY2(backup->exitCode() == 0 && told.contains("saved "), told.constData());
     QVERIFY(!QFileInfo::exists(path("-")));
     const ExitResult verified = test::runDaemon(
         {QStringLiteral("verify"), QStringLiteral("piped.db")}, m_cluster.directory());
-    QVERIFY2(verified.code == 0 && verified.out.contains("a backup"), verified.err.constData());
+    QVERIFY2(verified.code == 0 && verified.out.contains("intact"), verified.err.constData());
 }
 
 void TestEverydayTasks::outputKeepsItsFile_data()
@@ -422,57 +419,10 @@ void TestEverydayTasks::importOfPipeSaysWhatToDo()
     QVERIFY(run("import /dev/stdin --overwrite --resume").err.contains("standard input can be"));
 }
 
-void TestEverydayTasks::backupsToOneFileDoNotMix()
-{
-    const QStringList arguments{QStringLiteral("backup"), QStringLiteral("shared.db"),
-                                QStringLiteral("--node"),
-                                QString::fromLatin1(m_cluster.node(0).address().toString())};
-    std::vector<std::unique_ptr<QProcess>> backups;
-    for (int i = 0; i < 3; ++i)
-        backups.push_back(test::startClient(arguments, m_cluster.directory()));
-    for (const auto &backup : backups) {
-        QVERIFY(backup->waitForFinished(60'000));
-        QVERIFY2(backup->exitCode() == 0, backup->readAllStandardError().constData());
-    }
-    const ExitResult verified = test::runDaemon(
-        {QStringLiteral("verify"), QStringLiteral("shared.db")}, m_cluster.directory());
-    QVERIFY2(verified.code == 0, verified.out.constData());
-}
-
-void TestEverydayTasks::failedRenameLeavesNoFile()
-{
-    const test::FakeNode node([this](const test::FakeRequest &) {
-        QDir().mkdir(path("taken")); // The command would refuse it at its start.
-        return nodeAnswer(200, "data");
-    });
-    const auto backup =
-        test::startClient({QStringLiteral("backup"), QStringLiteral("taken"),
-                           QStringLiteral("--node"), QString::number(node.endpoint().port)},
-                          m_cluster.directory());
-    QVERIFY(test::waitUntil([&] { return backup->state() == QProcess::NotRunning; }, 60'000));
-    QVERIFY(backup->readAllStandardError().contains("cannot rename"));
-    QVERIFY(!base::writeFile(base::realFileSystem(), path("taken"), "text"));
-    QCOMPARE(QDir(m_cluster.directory()).entryList({QStringLiteral("taken.*")}), QStringList());
-}
-
-void TestEverydayTasks::failedBackupPointsToLog()
-{
-    test::FakeNode node([&node](const test::FakeRequest &request) {
-        node.setClosing(request.target == "/v1/cluster");
-        return test::FakeNode::response(200, "{}", "X-Request-Id: 1\r\n");
-    });
-    const auto backup =
-        test::startClient({QStringLiteral("backup"), QStringLiteral("failed.db"),
-                           QStringLiteral("--node"), QString::number(node.endpoint().port)},
-                          m_cluster.directory());
-    QVERIFY(test::waitUntil([&] { return backup->state() == QProcess::NotRunning; }, 60'000));
-    const QByteArray error = backup->readAllStandardError();
-    QVERIFY2(backup->exitCode() != 0 && error.endsWith("its log says why\n"), error.constData());
-}
-
 void TestEverydayTasks::copyFromMinorityHasWarning()
 {
-    QVERIFY(test::waitUntil([this] { return run("backup last.db").err.isEmpty(); }, 60'000));
+    QVERIFY(
+        test::waitUntil([this] { return !run("backup last.db").err.contains("warning"); }, 60'000));
     m_cluster.node(1).killHard();
     QVERIFY(test::waitUntil([this] { return run("status").out.contains("reaches only 1 of"); },
                             60'000));

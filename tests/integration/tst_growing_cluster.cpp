@@ -106,10 +106,8 @@ void TestGrowingCluster::leaveThroughLoadBalancerNeedsAnId()
             return test::nodeWith(status)(request);
         if (request.target.contains("node=") && !request.target.endsWith(status.nodeId))
             return test::nodeAnswer(409, R"({"status":409,"code":"other_node"})");
-        if (left.contains(status.nodeId))
-            return test::nodeAnswer(503, R"({"status":503,"code":"left"})");
         left += status.nodeId;
-        return test::FakeNode::response(504, "<html>"); // It has taken too long for the balancer.
+        return test::nodeAnswer(200, "{}");
     });
     const auto leave = [&](const QByteArray &options) {
         return test::runWithFakes("leave --yes " + balancer.endpoint().toString() + options,

@@ -137,14 +137,6 @@ void TestHostNames::wrongAddressIsReported()
     for (const int node : {0, 1})
         QTRY_VERIFY_WITH_TIMEOUT(
             m_cluster->ask(node, "GET", "/v1/cluster").body.contains("wrong_address"), 30'000);
-    // A backup still reaches the member, at the address that the user has named.
-    const LocalNetwork::OnMachine at(network(), 2);
-    const QTemporaryDir backups;
-    const test::ExitResult backup =
-        test::runClient({QStringLiteral("backup"), QStringLiteral("all/"),
-                         QStringLiteral("--node=10.89.0.1:6660,10.89.0.2:6660")},
-                        backups.path(), {}, 90'000);
-    QVERIFY2(backup.out.contains("from 2 of 2 members"), (backup.out + backup.err).constData());
 }
 
 /// Otherwise containers with published ports on one host would replace each other.

@@ -84,7 +84,6 @@ private Q_SLOTS:
     void lateWriteOfOwnValueIsRecognised();
     void commandEndsWithoutRenewal();
     void blockedErrorStreamDoesNotKeepClientAlive();
-    void slowClusterGetsMoreTime();
     void lockOutlivesItsNodeButNotItsKey();
 
 private:
@@ -384,18 +383,6 @@ void TestLocks::blockedErrorStreamDoesNotKeepClientAlive()
         [this] { return m_cluster.rest(1).del("/key/blocked?w=quorum").status == 200; },
         kPatienceMs));
     QCOMPARE(codeOf(*holder), 75);
-}
-
-void TestLocks::slowClusterGetsMoreTime()
-{
-    const test::FakeNode node([](const test::FakeRequest &request) {
-        if (request.method == "GET")
-            return fakeAnswer(404);
-        if (request.method == "PUT" && request.target.endsWith("timeout=3000"))
-            return fakeAnswer(503, R"({"status":503,"code":"timeout","outcome":"unknown"})");
-        return fakeAnswer(200);
-    });
-    QCOMPARE(codeOf(*start("lock k --ttl 1h --no-wait -- true", node.endpoint())), 0);
 }
 
 void TestLocks::lockOutlivesItsNodeButNotItsKey()

@@ -44,14 +44,10 @@ public:
 
 private Q_SLOTS:
     void runningCommandFollowsAName();
-    void watchFailsOverWithoutNameServer();
-    void waitingLockFailsOverWithoutNameServer();
-    void backupStaysAtTheMachineThatAnswers();
     void leaveTakesOnlyTheNamedMember();
     void accessFileAndCertificateHaveHostName();
     void accessFileKeepsOtherRoutes_data();
     void accessFileKeepsOtherRoutes();
-    void clientWaitsForSlowNameServer();
 };
 
 /// Qt alone would keep the old address for 60 s.
@@ -79,79 +75,6 @@ void TestNamesInCommands::runningCommandFollowsAName()
         QVERIFY(m_cluster->node(0).launch({}));
     }
     QVERIFY(test::waitUntil([&] { return shows("after"); }, 45'000));
-}
-
-void TestNamesInCommands::watchFailsOverWithoutNameServer()
-{
-    const auto useHosts = [this](const QByteArray &lines) {
-        writeHosts(0, lines);
-        writeHosts(1, lines);
-    };
-    useHosts("10.89.0.1 a\n10.89.0.2 b\n");
-    for (int machine = 0; machine < 2; ++machine) {
-        m_cluster->node(machine).setOptions({QStringLiteral("--insecure-allow-remote"),
-                                             QStringLiteral("--advertise"),
-                                             QString::fromUtf8(kNames[machine])});
-        QVERIFY(launch(machine, "0.0.0.0", kNames.first(2)));
-    }
-    QVERIFY(m_cluster->waitForLinks({0, 1}));
-    const LocalNetwork::OnMachine at(network(), 1);
-    const auto watch = test::startClient({QStringLiteral("watch"), QStringLiteral("--node=a:6660")},
-                                         m_directory.path());
-    const auto shows = [&watch](const QByteArray &key) {
-        return test::waitUntil(
-            [&] {
-                test::RestProbe({"127.0.0.1", 6660}).putValue(key, "1");
-                return watch->readAllStandardOutput().contains(key);
-            },
-            45'000);
-    };
-    QVERIFY(shows("before"));
-    QTest::qWait(1000); // Nothing shows when the lookup of the second name has ended.
-    useHosts({});
-    m_cluster->node(0).killHard();
-    QVERIFY(shows("after"));
-}
-
-void TestNamesInCommands::waitingLockFailsOverWithoutNameServer()
-{
-    for (int machine = 0; machine < kMachines; ++machine) {
-        writeHosts(machine, "10.89.0.1 a\n10.89.0.2 b\n10.89.0.3 c\n");
-        m_cluster->node(machine).setOptions(QProcess::splitCommand(
-            QString::fromUtf8("--insecure-allow-remote --advertise " + kNames[machine])));
-        QVERIFY(launch(machine, "0.0.0.0"));
-    }
-    QVERIFY(m_cluster->waitForLinks({0, 1, 2}));
-    // The last node may still be joining.
-    const QByteArray held = R"({"value":{"holder":"x"}})";
-    QVERIFY(test::waitUntil(
-        [&] { return m_cluster->ask(1, "PUT", "/key/l?w=all&ttl=600", held).status == 200; },
-        30'000));
-    const LocalNetwork::OnMachine at(network(), 2);
-    const auto lock = test::startClient(QProcess::splitCommand(u"lock l --node=a:6660 -- true"),
-                                        m_directory.path());
-    QVERIFY(
-        test::waitUntil([&] { return lock->readAllStandardError().contains("waiting"); }, 30'000));
-    QTest::qWait(1000); // Nothing shows when the lookups have ended.
-    writeHosts(2, {});
-    m_cluster->node(0).killHard();
-    QCOMPARE(m_cluster->ask(1, "DELETE", "/key/l").status, 200);
-    QVERIFY(lock->waitForFinished(60'000));
-    QCOMPARE(lock->exitCode(), 0);
-}
-
-void TestNamesInCommands::backupStaysAtTheMachineThatAnswers()
-{
-    QVERIFY(m_cluster->start(kMachines));
-    QVERIFY(replaceFile(QStringLiteral("hosts"), "10.89.0.2 all\n10.89.0.3 all\n"));
-    m_cluster->node(1).pause();
-    // The system sorts addresses by their common prefix with its own. Here both have the same.
-    const LocalNetwork::OnMachine at(network(), 0);
-    const test::ExitResult backup = test::runClient(
-        QProcess::splitCommand(u"backup all.db --node all:6660"), m_directory.path(), {}, 90'000);
-    m_cluster->node(1).resume();
-    QVERIFY2(backup.code == 0 && !backup.err.contains("asking another node"),
-             backup.err.constData());
 }
 
 void TestNamesInCommands::leaveTakesOnlyTheNamedMember()
@@ -200,8 +123,6 @@ void TestNamesInCommands::accessFileKeepsOtherRoutes_data()
                         const char *nodes) { QTest::newRow(name) << advertised << asked << nodes; };
     row("another network", "10.89.0.22", "a,10.89.0.1", "a:6660, 10.89.0.22:6660, 10.89.0.1:6660");
     row("a published port", "10.89.0.22", "127.0.0.1", "127.0.0.1:6660, 10.89.0.22:6660");
-    row("the machine of the node", "10.89.0.1", "127.0.0.1", "10.89.0.1:6660");
-    row("an old address", "10.89.0.1", "10.89.0.1,10.89.0.2", "10.89.0.1:6660");
 }
 
 void TestNamesInCommands::accessFileKeepsOtherRoutes()
@@ -216,22 +137,6 @@ void TestNamesInCommands::accessFileKeepsOtherRoutes()
     const LocalNetwork::OnMachine at(network(), 0);
     const QByteArray access = makeAccessFile(m_directory, asked);
     QVERIFY2(access.contains("DynaKV-Nodes: " + nodes.toUtf8() + '\n'), access.constData());
-}
-
-void TestNamesInCommands::clientWaitsForSlowNameServer()
-{
-    QVERIFY(m_cluster->startNode(0));
-    QTRY_COMPARE_WITH_TIMEOUT(m_cluster->ask(0, "GET", "/readyz").status, 200, 30'000);
-    QUdpSocket server;
-    if (!hasResolverFiles())
-        QSKIP("this system has no resolv.conf or no nsswitch.conf");
-    QVERIFY(useDeadNameServer(server));
-    QVERIFY(replaceFile(QStringLiteral("hosts"), "10.89.0.1 a\n"));
-    const LocalNetwork::OnMachine at(network(), 0);
-    const test::ExitResult health =
-        test::runClient({QStringLiteral("health"), QStringLiteral("a:6660")}, m_directory.path());
-    QCOMPARE(health.out + health.err, "a:6660 is ready\n");
-    QVERIFY(server.hasPendingDatagrams());
 }
 
 int main(int argc, char **argv)

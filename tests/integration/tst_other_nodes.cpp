@@ -52,56 +52,16 @@ private Q_SLOTS:
     void exportWarnsIfNextNodeIsCutOff();
     void importWarnsIfNodeIsCutOff();
     void importDistrustsClockOfNodeThatIsNotReady();
-    void deletionGoesOnOnlyAfterFault_data();
-    void deletionGoesOnOnlyAfterFault();
     void deletionAvoidsNodeThatIsCutOff();
-    void repeatedDeleteDoesNotDenyTheKey();
+    void deleteIsNotRepeated();
     void revocationReachesBothSidesOfCut();
+    void cutAnswerIsNotSaved();
     void veryLargeValueGetsMoreTime();
     void useSaysThatAccessFileHasPrecedence();
 
 private:
     QTemporaryDir m_directory;
 };
-
-void TestOtherNodes::deletionGoesOnOnlyAfterFault_data()
-{
-    QTest::addColumn<QByteArray>("jobField");
-    QTest::addColumn<QByteArray>("out");
-    const auto row = [](const char *name, const QByteArray &jobField, const QByteArray &out) {
-        QTest::newRow(name) << jobField << out;
-    };
-    row("the first keys fail", "", "deleted at least 7 keys\n");
-    row("the job fails", R"("gave_up":true)", "deleted at least 7 keys\n");
-    row("an operator stops the job", R"("detail":"it was stopped on request")", "");
-}
-
-void TestOtherNodes::deletionGoesOnOnlyAfterFault()
-{
-    QFETCH(const QByteArray, jobField);
-    QFETCH(const QByteArray, out);
-    const auto member = [&jobField](const QByteArray &id, const QByteArray &deletion) {
-        return [=](const FakeRequest &request) {
-            if (request.target == "/v1/cluster")
-                return test::nodeWith({.nodeId = id})(request);
-            if (request.target.startsWith("/v1/jobs/"))
-                return nodeAnswer(200, R"({"state":"failed","records":5,)" + jobField + '}');
-            return request.target.contains("dry_run") ? nodeAnswer(200, "{}") : deletion;
-        };
-    };
-    const FakeNode full(member(
-        "a", jobField.isEmpty()
-                 ? nodeAnswer(503, R"({"status":503,"code":"catching_up","outcome":"unknown"})")
-                 : nodeAnswer(202, R"({"job":{"id":"d1","state":"running"}})")));
-    const FakeNode sameMember(member("a", nodeAnswer(200, R"({"deleted":99})")));
-    const FakeNode healthy(member("b", nodeAnswer(200, R"({"deleted":7})")));
-    const QByteArray nodes = full.endpoint().toString() + ',' + sameMember.endpoint().toString() +
-                             ',' + healthy.endpoint().toString();
-    const auto result =
-        test::runWithFakes("delete --prefix a --yes --node " + nodes, m_directory.path());
-    QCOMPARE(result.out, out);
-    QCOMPARE(result.code, out.isEmpty() ? 5 : 0);
-}
 
 void TestOtherNodes::initTestCase()
 {
@@ -134,11 +94,14 @@ void TestOtherNodes::commandNamesClusterOfFirstAnswer()
 void TestOtherNodes::exportWarnsIfNextNodeIsCutOff()
 {
     const FakeNode first(nodeThatOnlyTellsStatus());
-    const FakeNode cutOff(cutOffNode(R"({"keys":[],"prefixes":[],"total_estimate":0})"));
+    const FakeNode cutOff(
+        cutOffNode(R"({"keys":[],"prefixes":[],"total_estimate":0,)"
+                   R"("partitions_without_majority":256,"partitions_unread":3})"));
     const test::ExitResult result = test::runWithFakes(
         "export --node " + first.endpoint().toString() + ',' + cutOff.endpoint().toString(),
         m_directory.path());
-    QVERIFY2(result.err.contains("cut off"), result.err.constData());
+    QVERIFY2(result.code == 1 && result.err.contains("no member answered for 3"),
+             result.err.constData());
 }
 
 void TestOtherNodes::importWarnsIfNodeIsCutOff()
@@ -161,7 +124,6 @@ void TestOtherNodes::importDistrustsClockOfNodeThatIsNotReady()
     QVERIFY2(result.code == 4 && result.err.contains("clock"), result.err.constData());
 }
 
-/// The node behind the proxy may have deleted the key before it failed.
 void TestOtherNodes::deletionAvoidsNodeThatIsCutOff()
 {
     const FakeNode healthy([](const FakeRequest &request) {
@@ -170,8 +132,9 @@ void TestOtherNodes::deletionAvoidsNodeThatIsCutOff()
     });
     base::api::ClusterStatus status{.members = {{.isSelf = true, .problems = {{"no_majority"}}}}};
     const FakeNode cutOff([&status](const FakeRequest &request) {
-        return request.target == "/v1/cluster" ? test::nodeWith(status)(request)
-                                               : nodeAnswer(200, R"({"count":0})");
+        return request.target == "/v1/cluster"
+                   ? test::nodeWith(status)(request)
+                   : nodeAnswer(200, R"({"count":0})", "DynaKV-Cut-Off: true\r\n");
     });
     const QByteArray line = "delete --prefix a --dry-run --node " + cutOff.endpoint().toString();
     QVERIFY(test::runWithFakes(line, m_directory.path()).err.contains("cut off"));
@@ -181,7 +144,8 @@ void TestOtherNodes::deletionAvoidsNodeThatIsCutOff()
     QCOMPARE(result.err, "");
 }
 
-void TestOtherNodes::repeatedDeleteDoesNotDenyTheKey()
+/// The node behind the proxy may have deleted the key before it failed.
+void TestOtherNodes::deleteIsNotRepeated()
 {
     const FakeNode first([](const FakeRequest &) {
         return QByteArray("HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n");
@@ -192,7 +156,18 @@ void TestOtherNodes::repeatedDeleteDoesNotDenyTheKey()
     const test::ExitResult result = test::runWithFakes(
         "delete k --node " + first.endpoint().toString() + ',' + next.endpoint().toString(),
         m_directory.path());
-    QVERIFY2(result.out.trimmed() == "k is gone", (result.out + result.err).constData());
+    QVERIFY2(result.code == 5 && next.seen().empty(), (result.out + result.err).constData());
+}
+
+void TestOtherNodes::cutAnswerIsNotSaved()
+{
+    const FakeNode cut([](const FakeRequest &) { return FakeNode::cutResponse(R"({"value":1})"); });
+    const FakeNode next(
+        [](const FakeRequest &) { return nodeAnswer(403, R"({"code":"forbidden"})"); });
+    const QByteArray nodes = cut.endpoint().toString() + ',' + next.endpoint().toString();
+    QCOMPARE(test::runWithFakes("get k --output short --node " + nodes, m_directory.path()).code,
+             4);
+    QVERIFY(!QFile::exists(m_directory.filePath(QStringLiteral("short"))));
 }
 
 void TestOtherNodes::veryLargeValueGetsMoreTime()

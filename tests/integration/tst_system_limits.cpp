@@ -54,11 +54,9 @@ void TestSystemLimits::missingThreadIsReported()
     }
 
     // The node runs, but has no thread for a job.
-    for (const char *target : {"/v1/admin/compact", "/v1/backup"}) {
-        const test::HttpAnswer answer = rest.begin("POST", target).finish();
-        QCOMPARE(answer.status, 503);
-        QVERIFY2(answer.body.contains("cannot start a thread"), answer.body.constData());
-    }
+    const test::HttpAnswer answer = rest.begin("POST", "/v1/admin/compact").finish();
+    QCOMPARE(answer.status, 503);
+    QVERIFY2(answer.body.contains("cannot start a thread"), answer.body.constData());
     QCOMPARE(rest.value("k"), QByteArray("1"));
     node.terminate();
     QVERIFY(node.waitForFinished(60'000));

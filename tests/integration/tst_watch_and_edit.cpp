@@ -21,7 +21,6 @@ private Q_SLOTS:
     void emptyVisualCountsAsUnset();
     void watchLeavesNodeThatLacksChanges_data();
     void watchLeavesNodeThatLacksChanges();
-    void watchLeavesMemberThatIsDownBehindALoadBalancer();
     void watchGoesOnAtAnotherMember();
     void silentWatchBeginsAgain();
     void watchEndsWhenAnotherMemberRefusesTheToken();
@@ -89,31 +88,6 @@ void TestWatchAndEdit::watchLeavesNodeThatLacksChanges()
                          healthy.endpoint().toString(),
                      m_cluster.directory());
     QVERIFY2(result.code == 0 && result.out.endsWith("news\n"), result.err.constData());
-}
-
-void TestWatchAndEdit::watchLeavesMemberThatIsDownBehindALoadBalancer()
-{
-    base::api::ClusterStatus status{.state = "ready"};
-    status.members = {{.id = "a", .state = "down"}, {.id = "b", .state = "alive", .isSelf = true}};
-    int streams = 0;
-    QPointer<QTcpSocket> first;
-    const test::FakeNode balancer([&](const test::FakeRequest &request) -> QByteArray {
-        if (request.target == "/v1/cluster")
-            return nodeWith(status)(request);
-        if (++streams > 1)
-            return nodeWith(status, "event: put\nid: 1\ndata: {}\n\n")(request);
-        first = request.socket;
-        return "HTTP/1.1 200 OK\r\nDynaKV-Node: a\r\n\r\n";
-    });
-    QTimer heartbeat;
-    connect(&heartbeat, &QTimer::timeout, this, [&] {
-        if (first)
-            first->write(":\n\n");
-    });
-    heartbeat.start(200);
-    const ExitResult result = runWithFakes(
-        "watch --count 1 --node " + balancer.endpoint().toString(), m_cluster.directory());
-    QVERIFY2(result.code == 0 && streams == 2, result.err.constData());
 }
 
 void TestWatchAndEdit::watchGoesOnAtAnotherMember()

@@ -8,7 +8,7 @@ dynakv_library(dynakv_sim
 
 dynakv_tests(sim_tests
     TESTS
-        tst_clones tst_cluster_sim tst_common_list tst_conditional_writes tst_copies tst_false_downs
+        tst_backup_pages tst_clones tst_cluster_sim tst_common_list tst_conditional_writes tst_copies tst_false_downs
         tst_fenced_reads tst_forget tst_founding tst_full_members tst_joining_node tst_large_cluster
         tst_later_writes tst_leave tst_linearizable tst_lone_accuser tst_missed_writes tst_monitors
         tst_move_steps tst_moves tst_names tst_new_addresses tst_partitions tst_room

@@ -139,7 +139,7 @@ private Q_SLOTS:
     }
 
     /// A satellite link has this round trip.
-    void farMemberStopsNoBackupOrDeletion()
+    void farMemberStopsNoDeletion()
     {
         Busy cluster;
         QVERIFY(cluster.begin(3));

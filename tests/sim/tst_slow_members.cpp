@@ -314,7 +314,7 @@ void TestSlowMembers::slowMergeLeavesMemberCurrent()
     QVERIFY(step > 100 && step < 1000);
 }
 
-/// A backup waits in this way. At first, nothing shows that the member lacks writes.
+/// A deletion by prefix waits in this way. At first, nothing shows that the member lacks writes.
 void TestSlowMembers::memberThatComesBackWaitsForComparison()
 {
     SimCluster cluster(9);

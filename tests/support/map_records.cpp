@@ -107,8 +107,8 @@ core::ListedPage MapRecords::list(const core::ListQuery &query, bool hasValues) 
         const bool isPast = (!query.from.isEmpty() && isBefore(key, query.from)) ||
                             (query.after && !isBefore(*query.after, key)) ||
                             (!groupBehind.isEmpty() && groupOf(key) == groupBehind);
-        if (record.isLive(query.wallMs) && key.startsWith(query.prefix) && !isPast &&
-            query.partitions[core::slotOf(key).partition])
+        if ((query.hasDead || record.isLive(query.wallMs)) && key.startsWith(query.prefix) &&
+            !isPast && query.partitions[core::slotOf(key).partition])
             shown.push_back(&record);
     }
     if (!isUpwards)

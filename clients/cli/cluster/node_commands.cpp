@@ -133,7 +133,7 @@ ExitCode awaitLeave(Session &session, const Endpoint &route, const QByteArray &i
             session.askOnly(route, request(Method::Post, "/v1/admin/leave", id), kLeavePatienceMs);
         const QByteArray &code = exchange.failure.problem.code;
         // A repeated request finds a node that has finished in between.
-        if (isDone(exchange) || ((isRepeated || exchange.wasRepeated) && code == "left")) {
+        if (isDone(exchange) || (isRepeated && code == "left")) {
             printNote(
                 "remove its address from join lists; repeat `dynakv use` and renew access files "
                 "where they name it");
@@ -234,18 +234,17 @@ ExitCode runForget(Session &session, QByteArray name, bool isAsked, bool isForce
     client::Request wanted =
         request(Method::Post, "/v1/admin/forget?member=" + id + (isForced ? "&force" : ""));
     if (isAll) { // On the other side of a cut, the healthy members are those that are down.
-        wanted.node = cluster.node;
+        wanted.nodes = {cluster.node};
         wanted.member = status->nodeId;
         // The question may have been open for a long time.
         const Exchange again =
-            session.askOnly(wanted.node, request(Method::Get, "/v1/cluster", wanted.member));
+            session.askOnly(cluster.node, request(Method::Get, "/v1/cluster", wanted.member));
         if (!isDone(again))
             return fail(again);
         if (const auto now = client::readCluster(again); !now || downMembersOf(*now) != down)
             return fail(ExitCode::Conflict,
                         "the list of nodes that are down has changed; nothing was removed");
     }
-    wanted.prefersCurrentMember = !isAll;
     const Exchange exchange = session.ask(wanted);
     if (!isDone(exchange))
         return fail(exchange);

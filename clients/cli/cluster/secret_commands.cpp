@@ -78,34 +78,9 @@ Option::Store intoAllKeys(std::vector<QByteArray> &prefixes)
 /// What a file for others needs to know of the cluster.
 struct ClusterFacts
 {
-    std::vector<base::Endpoint> nodes = {}; ///< Host names first: they outlast the addresses.
+    std::vector<base::Endpoint> nodes = {}; ///< Those of the user, and those that the members list.
     qint64 nowMs = 0;                       ///< The clock that decides when a token expires.
 };
-
-/// Returns whether \a node is an IP address or `localhost`.
-bool isAddress(const base::Endpoint &node)
-{
-    return node.isLoopback() || !QHostAddress(QString::fromUtf8(node.host)).isNull();
-}
-
-/// Returns whether the session has an IP address that leads to a member, but is not \a listed in
-/// \a status: an address in another network, or a forwarded port.
-bool hasOtherRoute(const Session &session, const base::api::ClusterStatus &status,
-                   const std::vector<base::Endpoint> &listed)
-{
-    const auto leadToMember = [&](const std::vector<base::Endpoint> &nodes) {
-        return std::ranges::any_of(session.idsAt(nodes), [&](const QByteArray &id) {
-            return std::ranges::count(status.members, id, &base::api::MemberStatus::id) > 0;
-        });
-    };
-    std::vector<base::Endpoint> others = session.nodes();
-    std::erase_if(others, [&](const auto &each) {
-        return !isAddress(each) || std::ranges::count(listed, each) > 0;
-    });
-    // On the machine of a node, the loopback works, but so do the listed addresses.
-    return leadToMember(others) &&
-           !(std::ranges::all_of(others, &base::Endpoint::isLoopback) && leadToMember(listed));
-}
 
 /// Takes addresses from both lists in turn. A client that reaches only those of one list must find
 /// one before its time is up.
@@ -138,15 +113,7 @@ ClusterFacts factsOf(Session &session)
                   " has another time, but is not ready or is cut off");
     else
         facts.nowMs = status->timeMs;
-    const std::vector<base::Endpoint> listed = client::addressesOf(*status, exchange.node);
-    if (hasOtherRoute(session, *status, listed)) {
-        printNote("the file will name your addresses and those that the members list. If its user "
-                  "does not reach some, remove them from its line DynaKV-Nodes");
-        return {interleave(facts.nodes, listed), facts.nowMs};
-    }
-    std::erase_if(facts.nodes, isAddress); // They may be old, or mean only this machine.
-    addMembers(facts.nodes, *status, exchange.node);
-    return {facts.nodes.empty() ? session.nodes() : facts.nodes, facts.nowMs};
+    return {interleave(facts.nodes, client::addressesOf(*status, exchange.node)), facts.nowMs};
 }
 
 ExitCode runToken(Session &session, TokenOptions options)
@@ -199,17 +166,17 @@ QStringList revokeAt(Session &session, const QByteArray &target, QStringList mis
     if (missing.isEmpty())
         return missing;
     const Exchange found = session.askCluster();
-    auto status = client::readCluster(found);
+    const auto status = client::readCluster(found);
     if (!status)
         return missing;
-    std::erase_if(status->members, [&missing](const base::api::MemberStatus &member) {
-        return !missing.contains(QString::fromUtf8(member.address));
-    });
-    for (const Route &route : routesToMembers(session, *status, found.node)) {
-        if (!route.hasAnswered || missing.isEmpty())
+    for (const base::api::MemberStatus &member : status->members) {
+        const auto address = base::parseEndpoint(member.address);
+        if (!address || !missing.contains(QString::fromUtf8(member.address)))
             continue;
-        const Exchange answer =
-            session.askOnly(route.address, request(Method::Post, target, route.member));
+        client::Request wanted = request(Method::Post, target, member.id);
+        wanted.nodes = {*address};
+        wanted.isOneRound = true;
+        const Exchange answer = session.ask(wanted);
         if (!isDone(answer) || !objectIn(answer).value(u"detail").toString().isEmpty())
             continue;
         const QStringList others = notReachedIn(answer);

@@ -7,14 +7,10 @@
 #include "shared/client/answer_reader.h"
 #include "shared/console/stop_signals.h"
 
-#include <algorithm>
 #include <memory>
 
 namespace dynakv::cli {
 namespace {
-
-/// Limit for the members at which a deletion by prefix is tried.
-constexpr std::size_t kDeletersMax = 3;
 
 struct DeleteOptions
 {
@@ -42,83 +38,34 @@ ExitCode deleteKeys(Session &session, const DeleteOptions &options)
             print(exchange.body + '\n');
         else if (receipt->existed)
             print("deleted " + safe(key) + '\n');
-        else if (exchange.wasRepeated) // The first attempt may have deleted the key.
-            print(safe(key) + " is gone\n");
         else
             print("there is no key " + safe(key) + '\n');
     }
     return ExitCode::Done;
 }
 
-/// The result of a deletion by prefix at one node.
-struct Attempt
-{
-    ExitCode code = ExitCode::Done;
-    base::Endpoint node = {};
-    bool hasGivenUp = false; ///< The node has said that it cannot delete the rest.
-    qint64 deleted = 0;      ///< Can be too low after a failure.
-};
-
-/// Sends the deletion \a wanted, waits for its end, and prints why it has failed.
-Attempt attemptDeletion(Session &session, const client::Request &wanted)
+/// Sends the deletion by prefix \a wanted, and waits for its end.
+ExitCode finishDeletion(Session &session, const client::Request &wanted, bool isJson)
 {
     Exchange exchange = session.ask(wanted);
-    const base::Endpoint node = exchange.node;
-    if (exchange.failure.outcomeUnknown && !isDone(exchange)) {
-        printNote(node.toString() +
-                  " may have deleted only some of the keys: " + exchange.failure.message);
-        const bool hasGivenUp =
-            exchange.status == client::kUnavailable && !exchange.requestId.isEmpty();
-        return {ExitCode::OutcomeUnknown, node, hasGivenUp};
-    }
+    if (exchange.failure.outcomeUnknown)
+        return fail(ExitCode::OutcomeUnknown,
+                    exchange.node.toString() +
+                        " may have deleted only some of the keys: " + exchange.failure.message);
     if (!isDone(exchange))
-        return {fail(exchange), node};
+        return fail(exchange);
     const bool isJob = exchange.status == kAccepted;
     const ExitCode code = isJob ? followJob(session, exchange, "deleted") : ExitCode::Done;
     const qint64 deleted =
         objectIn(exchange)[QLatin1String(isJob ? "records" : "deleted")].toInteger();
-    if (code != ExitCode::Refused)
-        return {code, node, false, deleted};
-    printNote("it has deleted at least " + countText(deleted, "key"));
-    return {ExitCode::OutcomeUnknown, node, objectIn(exchange).value(u"gave_up").toBool(), deleted};
-}
-
-/// If a node gives up, for example with a full disk, another member deletes the remaining keys.
-ExitCode finishDeletion(Session &session, const client::Request &wanted, bool isJson)
-{
-    std::vector<base::Endpoint> tried;
-    qint64 deleted = 0;
-    while (true) {
-        const Attempt attempt = attemptDeletion(session, wanted);
-        deleted = std::max(deleted, attempt.deleted); // Two nodes can count the same key.
-        if (attempt.code == ExitCode::Done)
-            break;
-        tried.push_back(attempt.node);
-        if (!attempt.hasGivenUp || tried.size() == kDeletersMax || !session.useOtherMember(tried) ||
-            session.isStopped())
-            return tried.size() > 1 ? ExitCode::OutcomeUnknown : attempt.code;
-        printNote("starting again at another node; it also deletes the keys written until now");
-    }
-    if (isJson)
-        return print("{\"deleted\":" + QByteArray::number(deleted) + "}\n");
-    return print((tried.empty() ? "deleted " : "deleted at least ") + countText(deleted, "key") +
-                 '\n');
-}
-
-/// A node that is cut off would count and delete too few keys. So this changes to another member,
-/// or warns. \a answer is the status of the node in use.
-void avoidCutOffNode(Session &session, Exchange answer)
-{
-    std::vector<base::Endpoint> tried;
-    while (true) {
-        const auto status = client::readCluster(answer);
-        if (!status || !client::isCutOff(*status))
-            return;
-        tried.push_back(answer.node);
-        if (tried.size() == kDeletersMax || !session.useOtherMember(tried))
-            return warnOfCutOffNode();
-        answer = session.askCluster();
-    }
+    if (code == ExitCode::Refused)
+        return fail(ExitCode::OutcomeUnknown, "it has deleted at least " +
+                                                  countText(deleted, "key") +
+                                                  "; run the command again for the others");
+    if (code != ExitCode::Done)
+        return code;
+    return print(isJson ? QByteArray("{\"deleted\":" + QByteArray::number(deleted) + "}\n")
+                        : QByteArray("deleted " + countText(deleted, "key") + '\n'));
 }
 
 ExitCode deleteGroup(Session &session, const DeleteOptions &options)
@@ -128,19 +75,19 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
         addParameter(target, "all", "true");
     else
         addParameter(target, "prefix", options.prefix);
-    client::Request wanted{
-        .method = Method::Delete, .target = target, .prefersCurrentMember = true};
+    client::Request wanted{.method = Method::Delete, .target = target};
     client::Request dryRun = wanted;
     addParameter(dryRun.target, "dry_run", "true");
     dryRun.isDryRun = true;
+    dryRun.isPoor = client::isFromCutOffNode; // That node would count and delete too few keys.
     const Exchange status = session.askCluster();
     if (status.status == 0)
         return fail(status);
-    session.keepToCluster(status);
-    avoidCutOffNode(session, status);
     const Exchange counted = session.ask(dryRun);
     if (!isDone(counted))
         return fail(counted);
+    if (counted.isCutOff)
+        warnOfCutOffNode();
     const QJsonObject count = objectIn(counted);
     const QByteArray keys = (count[QLatin1String("estimated")].toBool() ? "about " : "") +
                             countText(count[QLatin1String("count")].toInteger(), "key");
@@ -152,7 +99,6 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
         !isConfirmed((options.isAll ? "Delete ALL " : "Delete ") + keys + which + "?", "--yes"))
         return ExitCode::Usage;
     applyTo(wanted, options.write);
-    wanted.mayRepeat = false; // Ctrl-C would stop only the second of two jobs.
     wanted.isAbandoned = [&session] { return session.isStopped(); };
     // Ctrl-C has to stop the job. Otherwise the node would go on deleting without the command.
     const console::StopSignals stop;

@@ -90,10 +90,6 @@ void applyTo(client::Request &request, const WriteOptions &options)
     if (!options.version.isEmpty())
         request.ifMatch = '"' + options.version + '"';
     addParameter(request.target, "w", options.replicas);
-    // A quorum write without a condition is sent once. A second attempt could replace a newer
-    // value.
-    request.mayRepeat = !options.version.isEmpty() || options.replicas.isEmpty() ||
-                        options.replicas == "reachable" || options.replicas == "1";
 }
 
 Result<qint64> parseDuration(const QByteArray &text)

@@ -116,7 +116,8 @@ ExitCode runList(Session &session, const ListOptions &options)
         addParameter(target, "from", options.from);
         addParameter(target, "search", options.search);
         addParameter(target, "after", after);
-        const Exchange exchange = session.ask({.target = target, .prefersCurrentMember = true});
+        const Exchange exchange = session.ask(
+            {.target = target, .isPoor = hasWarned ? nullptr : client::isFromCutOffNode});
         if (!isDone(exchange))
             return fail(exchange);
         if (exchange.isCutOff && !std::exchange(hasWarned, true))

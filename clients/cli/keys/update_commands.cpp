@@ -44,7 +44,6 @@ ExitCode runUpdate(Session &session, client::Request update, const UpdateOptions
     if (options.ttlSeconds > 0)
         addParameter(update.target, "ttl", QByteArray::number(options.ttlSeconds));
     applyTo(update, options.write);
-    update.mayRepeat = false; // It could take effect twice.
     const Exchange exchange = session.ask(update);
     if (!isDone(exchange))
         return fail(exchange);

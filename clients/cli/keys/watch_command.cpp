@@ -12,9 +12,7 @@
 #include <QEventLoop>
 #include <QTimer>
 
-#include <algorithm>
 #include <memory>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -23,10 +21,8 @@ namespace {
 
 using client::Event;
 
-constexpr int kReconnectPauseMs = 500;
 /// Interval of checks of the watched node. A node that is cut off keeps the stream open.
 constexpr int kNodeCheckMs = 3000;
-constexpr std::size_t kChecksAtOnceMax = 8;
 
 struct WatchOptions
 {
@@ -58,177 +54,75 @@ QByteArray lineOf(const Event &event, const WatchOptions &options)
     return line + '\n';
 }
 
-/// Prints the changes at one node. Moves to another node if that one fails or is cut off.
+/// Prints the changes at the node in use, and has the client leave a node that misses writes.
 class ChangePrinter
 {
 public:
-    ChangePrinter(const Session &session, WatchOptions options);
+    ChangePrinter(Session &session, const WatchOptions &options, qint64 startMs)
+        : m_client(session.client())
+        , m_options(options)
+        , m_watch(
+              m_client, session.prefixToRead(options.prefix), options.hasValues,
+              [this](const Event &event) { take(event); }, startMs)
+    {
+    }
 
-    ExitCode run(const base::Endpoint &first, const base::api::ClusterStatus &status);
+    ExitCode run()
+    {
+        check();
+        return static_cast<ExitCode>(m_loop.exec());
+    }
 
 private:
-    void learnMembers(const base::api::ClusterStatus &status, const base::Endpoint &asked);
-    void follow(std::size_t index);
-    std::size_t nextNode();
-    bool printEvents(const base::Result<std::vector<Event>> &events);
-    void onEnd(const Exchange &exchange);
-    void check(std::size_t step);
-    void warn(const QByteArray &why);
-    void end(ExitCode code) { m_loop.exit(static_cast<int>(code)); }
+    void take(const Event &event);
+    void check();
+    void warn(const QByteArray &text);
 
+    client::RestClient &m_client;
     WatchOptions m_options; ///< Its count goes down.
-    Access m_access;
-    std::vector<base::Endpoint> m_nodes; ///< The named nodes, then all members that were seen.
-    std::vector<std::unique_ptr<client::RestClient>> m_clients; ///< One for each node.
-    std::vector<base::Endpoint> m_members; ///< As the last healthy node has named them.
-    std::size_t m_memberTurn = 0;
-    std::size_t m_checkTurn = 0;
     QEventLoop m_loop;
-    std::size_t m_index = 0;                   ///< The watched node.
-    std::optional<std::size_t> m_lastStreamed; ///< The node that has sent the last stream.
-    std::size_t m_otherClusters = 0;           ///< Tries in a row that reached another cluster.
-    QByteArray m_streamingId;                  ///< The node at the other end of the stream.
-    QByteArray m_lastId;
-    qint64 m_startMs = 0; ///< By the clock of the first node.
+    client::Watch m_watch;
     bool m_isStreaming = false;
     bool m_hasWarned = false;
-    std::unique_ptr<QObject> m_context; ///< Deleting it ends the stream and its checks.
 };
 
-ChangePrinter::ChangePrinter(const Session &session, WatchOptions options)
-    : m_options(std::move(options))
-    , m_access(session.access())
-    , m_nodes(session.nodes())
-{
-    m_options.prefix = session.prefixToRead(m_options.prefix);
-}
-
-void ChangePrinter::learnMembers(const base::api::ClusterStatus &status,
-                                 const base::Endpoint &asked)
-{
-    m_members.clear();
-    addMembers(m_members, status, asked);
-    addMembers(m_nodes, status, asked);
-    while (m_clients.size() < m_nodes.size()) {
-        Access access = m_access;
-        access.nodes = {m_nodes[m_clients.size()]};
-        // Another cluster can run at a member's address later, or at the same one on this machine.
-        if (m_clients.size() >= m_access.nodes.size())
-            access.cluster = status.clusterId;
-        m_clients.emplace_back(makeClient(access))->lookUpNames();
-    }
-}
-
-ExitCode ChangePrinter::run(const base::Endpoint &first, const base::api::ClusterStatus &status)
-{
-    m_startMs = status.timeMs;
-    learnMembers(status, first);
-    follow(static_cast<std::size_t>(std::ranges::find(m_nodes, first) - m_nodes.begin()));
-    return static_cast<ExitCode>(m_loop.exec());
-}
-
-void ChangePrinter::follow(std::size_t index)
-{
-    m_context = std::make_unique<QObject>();
-    m_index = index;
-    m_isStreaming = false;
-    auto wanted = client::watchRequest(m_options.prefix, m_options.hasValues, m_lastId);
-    addParameter(wanted.target, "since", QByteArray::number(m_startMs));
-    wanted.onStream = [this](const QByteArray &nodeId) { m_streamingId = nodeId; };
-    wanted.sink = [this, reader = client::EventReader()](const QByteArray &piece) mutable {
-        return printEvents(reader.read(piece));
-    };
-    m_clients[m_index]->ask(std::move(wanted), m_context.get(),
-                            [this](const Exchange &exchange) { onEnd(exchange); });
-    check(0);
-}
-
-/// Returns the node to try after a failure. The named nodes come again after each other member:
-/// behind a load balancer, the members cannot be reached.
-std::size_t ChangePrinter::nextNode()
-{
-    const std::size_t named = m_access.nodes.size();
-    if (m_index + 1 != named || m_members.empty())
-        return m_index < named ? (m_index + 1) % named : 0;
-    const base::Endpoint &member = m_members[m_memberTurn++ % m_members.size()];
-    return static_cast<std::size_t>(std::ranges::find(m_nodes, member) - m_nodes.begin());
-}
-
-bool ChangePrinter::printEvents(const base::Result<std::vector<Event>> &events)
-{
-    if (!events) {
-        warn(events.error().message);
-        return false;
-    }
-    m_isStreaming = true;
-    m_lastStreamed = m_index;
-    for (const Event &event : *events) {
-        m_lastId = event.id;
-        if (event.name == "bookmark" || m_options.count == 0)
-            continue;
-        print(lineOf(event, m_options));
-        --m_options.count;
-    }
-    return m_options.count != 0;
-}
-
-void ChangePrinter::onEnd(const Exchange &exchange)
+void ChangePrinter::take(const Event &event)
 {
     if (m_options.count == 0)
-        return end(ExitCode::Done);
-    const bool isOtherCluster = exchange.status == client::kOtherCluster;
-    const bool isNamed = m_index < m_access.nodes.size();
-    if (isNamed || m_isStreaming)
-        m_otherClusters = isOtherCluster ? m_otherClusters + 1 : 0;
-    const std::size_t triesMax = m_access.nodes.size() * std::max<std::size_t>(m_members.size(), 1);
-    // A member that has never streamed may be a node of a cluster with another secret.
-    const bool isRefused = exchange.status / 100 == 4 && (isNamed || m_index == m_lastStreamed);
-    if (isOtherCluster ? m_otherClusters > triesMax : isRefused)
-        return end(fail(exchange));
-    // After a stream, the same node comes first, because another one repeats changes.
-    const bool wasStreaming = std::exchange(m_isStreaming, false);
-    if (!wasStreaming && !exchange.failure.message.isEmpty())
-        warn(exchange.failure.message);
-    QTimer::singleShot(kReconnectPauseMs, m_context.get(),
-                       [this, wasStreaming] { follow(wasStreaming ? m_index : nextNode()); });
+        return;
+    const bool wasStreaming = std::exchange(m_isStreaming, event.name != "error");
+    if (m_watch.refusal().status != 0)
+        return m_loop.exit(static_cast<int>(fail(m_watch.refusal())));
+    if (!m_isStreaming && !wasStreaming && !event.data.isEmpty())
+        warn("not watching, trying again: " + event.data);
+    if (!m_isStreaming || event.name == "bookmark")
+        return;
+    print(lineOf(event, m_options));
+    if (--m_options.count == 0)
+        m_loop.exit(static_cast<int>(ExitCode::Done));
 }
 
-/// Checks the node \a step places after the watched one. If the watched node has a problem, several
-/// others are checked at once, because each dead address costs a time-out.
-void ChangePrinter::check(std::size_t step)
+void ChangePrinter::check()
 {
-    const std::size_t index = (m_index + step) % m_nodes.size();
-    m_clients[index]->askStatus(m_context.get(), [this, step, index](const Exchange &exchange) {
-        const auto status = client::readCluster(exchange);
-        const bool isHealthy = status && client::isCurrent(*status);
-        if (isHealthy)
-            learnMembers(*status, exchange.node);
-        if (isHealthy &&
-            (step > 0 || (m_isStreaming && client::isBetterThanWatched(*status, m_streamingId))))
-            return follow(index);
-        if (step > 0)
-            return;
-        if (m_isStreaming && isHealthy && std::exchange(m_hasWarned, false))
-            printNote("watching at " + m_nodes[m_index].toString());
-        if (exchange.status == 0)
-            warn(exchange.failure.message);
-        if (status && isCutOff(*status))
-            warn(m_nodes[m_index].toString() + " is cut off from other members");
-        if (status && status->self().has("behind"))
-            warn(m_nodes[m_index].toString() + " lacks recent writes");
-        const std::size_t others = isHealthy ? 0 : m_nodes.size() - 1;
-        for (std::size_t i = 0; i < std::min(others, kChecksAtOnceMax); ++i)
-            check(1 + m_checkTurn++ % others);
-        QTimer::singleShot(kNodeCheckMs, m_context.get(), [this] { check(0); });
-    });
+    const auto then = [this](const client::Answer<base::api::ClusterStatus> &answer) {
+        const QByteArray node = answer.node.toString();
+        if (!answer.ok())
+            warn("changes may come late: " + answer.failure.message);
+        else if (isCutOff(*answer.value))
+            warn("changes may come late: " + node + " is cut off from other members");
+        else if (answer.value->self().has("behind"))
+            warn("changes may come late: " + node + " lacks recent writes");
+        else if (m_isStreaming && std::exchange(m_hasWarned, false))
+            printNote("watching at " + node);
+        QTimer::singleShot(kNodeCheckMs, &m_loop, [this] { check(); });
+    };
+    m_client.cluster(&m_loop, then, true);
 }
 
-void ChangePrinter::warn(const QByteArray &why)
+void ChangePrinter::warn(const QByteArray &text)
 {
     if (!std::exchange(m_hasWarned, true))
-        printNote((m_isStreaming ? "warning: changes may come late: "
-                                 : "warning: not watching, trying again: ") +
-                  why);
+        printNote("warning: " + text);
 }
 
 ExitCode runWatch(Session &session, const WatchOptions &options)
@@ -239,7 +133,7 @@ ExitCode runWatch(Session &session, const WatchOptions &options)
         return isDone(found) ? failToRead(found, status.error()) : fail(found);
     if (status->state == "left")
         return failAsLeft(found.node);
-    return ChangePrinter(session, options).run(found.node, *status);
+    return ChangePrinter(session, options, status->timeMs).run();
 }
 
 } // namespace

@@ -21,15 +21,10 @@ constexpr qint64 kFreshPercent = 40;
 /// Interval of reads while waiting, because the watched node may be cut off.
 constexpr int kLockPollMs = 3000;
 constexpr int kLockSpreadMsMax = 500;
-constexpr int kConnectMsMin = 300;
 constexpr int kLockRetryMs = 250;
 constexpr int kLockMembersMs = 60'000;
-constexpr int kFirstProbeMs = 300; ///< Commands that end sooner skip the probe.
 /// Time for the cluster to answer a client that does not wait for the lock.
 constexpr qint64 kNoWaitPatienceMs = 15'000;
-constexpr int kReleaseAttemptsMax = 8;
-/// A request in a slow cluster gets up to this many times the usual time.
-constexpr qint64 kSlowFactor = 4;
 
 bool isMismatch(const Exchange &exchange)
 {
@@ -56,7 +51,12 @@ Lease::Lease(const Access &access, LeaseOptions options)
 {
     m_next.setSingleShot(true);
     connect(&m_next, &QTimer::timeout, this, &Lease::sendNext);
-    connect(&m_members, &QTimer::timeout, this, &Lease::updateMembers);
+    connect(&m_members, &QTimer::timeout, this,
+            [this] { m_client->cluster(this, [](const auto &) {}); });
+    // A renewal has half of the TTL before the command must stop, and asks three nodes in that
+    // time.
+    m_client->setDeadlineMs(
+        static_cast<int>(std::clamp<qint64>(m_options.ttlSeconds * 500, 3000, 15'000)));
 }
 
 void Lease::acquire()
@@ -68,7 +68,6 @@ void Lease::acquire()
             return;
         }
         m_hasReachedNode = answer.ok();
-        setTimeoutMs(0);
         sendNext();
     });
 }
@@ -76,7 +75,6 @@ void Lease::acquire()
 void Lease::release()
 {
     m_state = State::Releasing;
-    m_failures = 0;
     // A request that is under way may still take the lock, so its answer comes first.
     if (m_next.isActive())
         m_next.start(0);
@@ -92,37 +90,12 @@ QByteArray Lease::renewalProblem() const
     return m_failures > 0 ? m_problem : "no node answered, or this process was paused";
 }
 
-/// Sets the time that a node has for a request. A short time lets a renewal try several nodes, but
-/// a cluster with slow disks needs more.
-void Lease::setTimeoutMs(qint64 wantedMs)
-{
-    const qint64 leastMs = std::clamp<qint64>(m_options.ttlSeconds * 100, 1000, 3000);
-    m_timeoutMs = static_cast<int>(std::clamp(wantedMs, leastMs, kSlowFactor * leastMs));
-    m_client->setSilenceTimeoutMs(m_timeoutMs);
-}
-
-/// A holder must know in advance which members it reaches: dead addresses would use up the TTL.
-void Lease::updateMembers()
-{
-    m_members.start(kLockMembersMs);
-    m_client->cluster(this, [this](const auto &) {
-        if (m_state == State::Holding)
-            m_client->probeMembers();
-        else
-            m_client->lookUpNames();
-    });
-}
-
 void Lease::sendNext()
 {
-    // The last node may be cut off from the others. Choose only now, after the probes.
-    if (std::exchange(m_hasFailed, false))
-        m_client->useOtherNode();
     client::Request wanted = request(Method::Get, client::keyTarget(m_options.key));
     if (!m_version.isEmpty()) {
         wanted.ifMatch = '"' + m_version + '"';
-        wanted.connectMsMax = m_connectMsMax;
-        wanted.wasRefused = m_wasRefused;
+        wanted.isRepeatable = true;
         if (m_state == State::Releasing) {
             wanted.method = Method::Delete;
             return send(wanted, &Lease::onDeleted);
@@ -145,13 +118,13 @@ void Lease::sendNext()
 void Lease::send(client::Request wanted, Handler handler)
 {
     addParameter(wanted.target, wanted.isWrite() ? "w" : "r", "quorum");
-    addParameter(wanted.target, "timeout", QByteArray::number(m_timeoutMs));
+    if (m_state != State::Releasing)
+        wanted.isAbandoned = [this] { return m_state == State::Releasing; };
     m_sentMs = m_options.clockMs();
     m_client->ask(std::move(wanted), this, [this, handler](const Exchange &exchange) {
         m_hasReachedNode = m_hasReachedNode || !exchange.requestId.isEmpty();
-        m_wasRefused = exchange.status == client::kUnavailable;
         m_mayBeStored |= handler == &Lease::onCreated && exchange.failure.outcomeUnknown;
-        if (!isDone(exchange) && !isMismatch(exchange))
+        if (!isDone(exchange) && !isMismatch(exchange) && handler != &Lease::onDeleted)
             return onFailure(exchange);
         if (exchange.status != 404) // Otherwise the write that follows decides.
             m_failures = 0;
@@ -196,8 +169,11 @@ void Lease::onRenewed(const Exchange &exchange)
         m_next.start(0);
 }
 
-void Lease::onDeleted(const Exchange &)
+void Lease::onDeleted(const Exchange &exchange)
 {
+    if (!isDone(exchange) && !isMismatch(exchange))
+        printNote("cannot release the lock, so it stays until it expires: " +
+                  exchange.failure.message);
     Q_EMIT released();
 }
 
@@ -205,16 +181,8 @@ void Lease::onFailure(const Exchange &exchange)
 {
     ++m_failures;
     m_problem = exchange.failure.message;
-    if (m_state == State::Releasing && m_failures >= kReleaseAttemptsMax) {
-        printNote("cannot release the lock, so it stays until it expires: " + m_problem);
-        Q_EMIT released();
-        return;
-    }
     if (m_state == State::Waiting) {
-        const bool mayPass = m_hasReachedNode
-                                 ? exchange.status == 0 || exchange.status >= 500
-                                 : exchange.status == client::kUnavailable &&
-                                       m_options.clockMs() - m_startMs < kUnavailableMs;
+        const bool mayPass = m_hasReachedNode && (exchange.status == 0 || exchange.status >= 500);
         const qint64 limitMs =
             m_options.waitSeconds == 0 ? kNoWaitPatienceMs : m_options.waitSeconds * 1000;
         if (!mayPass || (limitMs > 0 && m_options.clockMs() - m_startMs >= limitMs)) {
@@ -226,14 +194,6 @@ void Lease::onFailure(const Exchange &exchange)
         if (m_failures == 1 && !console::isBlocked(stderr))
             printNote("trying again: " + m_problem);
     }
-    if (!m_version.isEmpty())
-        m_client->probeMembers(); // A member that was unreachable may be back.
-    m_connectMsMax = std::min(m_connectMsMax * 3 / 2, m_timeoutMs); // The others may be far away.
-    // An attempt that runs out of time still occupies slow disks. So the next one must be enough.
-    const bool wasTooShort = m_options.clockMs() - m_sentMs >= m_timeoutMs;
-    if (exchange.status != 0 && m_state != State::Releasing)
-        setTimeoutMs((wasTooShort ? kSlowFactor : 2) * m_timeoutMs);
-    m_hasFailed = true;
     m_next.start(kLockRetryMs);
 }
 
@@ -241,17 +201,12 @@ void Lease::onFailure(const Exchange &exchange)
 void Lease::confirm()
 {
     m_confirmedMs = m_sentMs;
-    const qint64 tookMs = m_options.clockMs() - m_sentMs;
-    setTimeoutMs(2 * tookMs);
-    // A connection with TLS takes up to four round trips.
-    m_connectMsMax = static_cast<int>(std::min<qint64>(kConnectMsMin + 4 * tookMs, m_timeoutMs));
     if (m_state == State::Releasing || usedPercent() >= kFreshPercent)
         return m_next.start(0);
     const qint64 leftPercent = std::max<qint64>(kRenewPercent - usedPercent(), 0);
     m_next.start(static_cast<int>(leftPercent * m_options.ttlSeconds * 10));
     if (std::exchange(m_state, State::Holding) == State::Holding)
         return;
-    m_members.start(kFirstProbeMs);
     Q_EMIT acquired();
 }
 
@@ -286,7 +241,6 @@ void Lease::scheduleAttempt()
 void Lease::watch()
 {
     m_watchedNode = m_client->nodeInUse();
-    m_client->lookUpNames();
     const quint64 number = ++m_watchNumber;
     client::Request wanted = request(Method::Get, "/v1/watch");
     addParameter(wanted.target, "prefix", m_options.key);

@@ -56,8 +56,6 @@ private:
     enum class State : quint8 { Waiting, Holding, Releasing };
     using Handler = void (Lease::*)(const Exchange &);
 
-    void setTimeoutMs(qint64 wantedMs);
-    void updateMembers();
     void sendNext();
     void send(client::Request wanted, Handler handler);
     void onCreated(const Exchange &exchange);
@@ -73,10 +71,6 @@ private:
     const LeaseOptions m_options;
     const QByteArray m_value;
     const qint64 m_startMs;
-    int m_timeoutMs = 0;
-    int m_connectMsMax = 0;    ///< A holder has no time to wait for dead addresses.
-    bool m_hasFailed = false;  ///< The last request has failed.
-    bool m_wasRefused = false; ///< The last request got 503.
     const std::unique_ptr<client::RestClient> m_client;
     QTimer m_next;    ///< Calls sendNext(). It does not run while a request is under way.
     QTimer m_members; ///< Keeps the nodes for failover up to date.

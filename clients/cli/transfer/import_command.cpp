@@ -6,11 +6,14 @@
 #include "clients/cli/output.h"
 #include "clients/cli/transfer/import_writer.h"
 #include "clients/cli/transfer/transfer_command.h"
+#include "shared/client/answer_reader.h"
+#include "shared/client/exporter.h"
 #include "shared/console/terminal.h"
 #include "shared/transfer/import_source.h"
 
 #include <QDateTime>
 #include <QFileInfo>
+#include <QJsonArray>
 #include <QTimer>
 
 #include <cerrno>
@@ -58,12 +61,13 @@ Result<transfer::ImportFormat> parseImportFormat(const QByteArray &text)
     return {ErrorCode::Invalid, "the format is object or consul; other files need no --format"};
 }
 
-/// Runs `dynakv import`: checks the whole file, then writes its records as new versions. Saves its
-/// progress in a file next to it, for --resume. Standard input is checked while it is written.
+/// Runs `dynakv import` and `restore`: checks the whole file, then writes its records as new
+/// versions. Saves its progress in a file next to it, for --resume. Standard input is checked while
+/// it is written.
 class Importer final : public TransferCommand
 {
 public:
-    Importer(const Session &session, const TransferOptions &options);
+    Importer(Session &session, const TransferOptions &options);
 
     void start();
 
@@ -71,7 +75,11 @@ private:
     [[nodiscard]] bool isStream() const { return options().file == QLatin1String("-"); }
     /// Returns \a text with the name of the file in front.
     [[nodiscard]] QByteArray withFileName(const QByteArray &text) const;
+    [[nodiscard]] QByteArray verb() const { return options().isBackup ? "restored" : "imported"; }
     bool check();
+    bool mayRestore();
+    bool restoreSettings(const base::api::ClusterStatus &status);
+    bool succeeded(const Exchange &exchange);
     void begin(const base::api::ClusterStatus &status);
     /// Returns the progress to start from. Conflict if the saved progress is of another import.
     base::Result<ImportProgress> startingPoint(const QByteArray &clusterId);
@@ -83,7 +91,7 @@ private:
     void finish();
     void finishStopped();
 
-    Access m_access;
+    Session &m_session;
     std::optional<transfer::ImportPlan> m_plan; ///< Only if the source is a file.
     std::unique_ptr<transfer::ImportSource> m_source;
     std::unique_ptr<ImportWriter> m_writer;
@@ -97,9 +105,9 @@ private:
 
 } // namespace
 
-Importer::Importer(const Session &session, const TransferOptions &options)
-    : TransferCommand(session, options, "imported")
-    , m_access(session.access())
+Importer::Importer(Session &session, const TransferOptions &options)
+    : TransferCommand(options, options.isBackup ? "restored" : "imported")
+    , m_session(session)
 {
 }
 
@@ -110,8 +118,73 @@ QByteArray Importer::withFileName(const QByteArray &text) const
 
 void Importer::start()
 {
-    if (isStream() || check())
-        askCluster([this](const base::api::ClusterStatus &status) { begin(status); });
+    if (!isStream() && !check())
+        return;
+    const Exchange found = m_session.askCluster(true);
+    if (!succeeded(found))
+        return;
+    const auto status = client::readCluster(found);
+    if (!status)
+        return end(failToRead(found, status.error()), {});
+    if (status->clusterId.isEmpty())
+        return end(ExitCode::Stopped,
+                   found.node.toString() + " has not joined a cluster yet; try again later");
+    m_session.client().setDeadlineMs(client::kTransferDeadlineMs);
+    if (!options().isBackup || (mayRestore() && restoreSettings(*status)))
+        begin(*status);
+}
+
+/// Returns whether \a exchange is a success. If not, ends the command.
+bool Importer::succeeded(const Exchange &exchange)
+{
+    if (!isDone(exchange))
+        end(fail(exchange), {});
+    return isDone(exchange);
+}
+
+/// Refuses a restore among existing keys, unless the user has said what happens to them.
+bool Importer::mayRestore()
+{
+    if (const QByteArray lack = toText(m_plan->coverage); !lack.isEmpty())
+        print(withFileName("warning: when it was written, " + lack));
+    if (options().isModeNamed || options().resumes)
+        return true;
+    QByteArray target = "/v1/keys?limit=1";
+    addParameter(target, "prefix", options().prefix);
+    const Exchange listed = m_session.ask({.target = target, .isPoor = client::isFromCutOffNode});
+    if (!succeeded(listed))
+        return false;
+    if (objectIn(listed)[u"keys"].toArray().isEmpty())
+        return true;
+    end(ExitCode::Conflict,
+        "the cluster has keys" +
+            (options().prefix.isEmpty() ? "" : " that begin with " + options().prefix) +
+            ", so nothing was written; add --overwrite (they get the values of the file) or "
+            "--only-missing (they keep their values)");
+    return false;
+}
+
+/// Revokes the tokens of the backup before any key can be read with them.
+bool Importer::restoreSettings(const base::api::ClusterStatus &status)
+{
+    const transfer::ExportHeader &header = m_plan->header;
+    if (!options().prefix.isEmpty())
+        return true;
+    for (const auto &[id, untilSeconds] : header.revokedTokens) {
+        QByteArray target = "/v1/admin/revoke?until=" + QByteArray::number(untilSeconds);
+        addParameter(target, "token", id);
+        if (untilSeconds > status.timeMs / 1000 &&
+            !succeeded(m_session.ask(request(Method::Post, target))))
+            return false;
+    }
+    const bool keepsOwn = options().isModeNamed && options().mode == ImportMode::OnlyMissing;
+    if (header.copies == 0 || header.copies == status.placement.copies || keepsOwn)
+        return true;
+    const QByteArray copies = QByteArray::number(header.copies);
+    if (!succeeded(m_session.ask(request(Method::Post, "/v1/admin/copies?count=" + copies))))
+        return false;
+    print("the cluster keeps " + copies + " copies of each key from now on, as the backup says");
+    return true;
 }
 
 bool Importer::check()
@@ -120,6 +193,12 @@ bool Importer::check()
         transfer::ImportSource::open(base::realFileSystem(), options().file, options().format);
     if (!source) {
         end(source.error());
+        return false;
+    }
+    if (options().isBackup && !transfer::isExportFile(options().file)) {
+        end(ExitCode::BadData,
+            withFileName(
+                "it is not a backup, so nothing was written; `dynakv import` reads other files"));
         return false;
     }
     const auto plan = transfer::planImport(**source);
@@ -131,6 +210,13 @@ bool Importer::check()
     m_plan = *plan;
     if (!plan->damage)
         return true;
+    if (options().isBackup) {
+        end(ExitCode::BadData,
+            withFileName(
+                plan->damage->message +
+                "; nothing was written; `dynakv import --force` loads the part before the damage"));
+        return false;
+    }
     const auto &[code, why] = *plan->damage;
     const QByteArray before = countText(plan->records, "record") + " before it";
     if (code != ErrorCode::Invalid) {
@@ -151,7 +237,12 @@ Result<ImportProgress> Importer::startingPoint(const QByteArray &clusterId)
     ImportProgress fresh{clusterId, options().mode, {}, 0, {}};
     if (!m_plan)
         return fresh;
-    fresh.sha256 = m_plan->sha256;
+    // Progress with another prefix must not fit.
+    fresh.sha256 = options().prefix.isEmpty()
+                       ? m_plan->sha256
+                       : QCryptographicHash::hash(m_plan->sha256 + options().prefix,
+                                                  QCryptographicHash::Sha256)
+                             .toHex();
     const auto kept = m_progressFile->load();
     if (!options().resumes) {
         if (kept)
@@ -175,7 +266,7 @@ Result<ImportProgress> Importer::startingPoint(const QByteArray &clusterId)
     if (kept->mode != options().mode)
         return differs("an import with --" + toText(kept->mode));
     if (kept->sha256 != fresh.sha256 || kept->records > m_plan->records)
-        return differs("another version of the file");
+        return differs("another version of the file, or another prefix");
     return kept;
 }
 
@@ -211,7 +302,7 @@ void Importer::begin(const base::api::ClusterStatus &status)
     const qint64 bootMs = nowMs - sinceBootMs();
     if (isClockInDoubt(status))
         return end(ExitCode::Refused,
-                   node().nodeInUse().toString() +
+                   m_session.client().nodeInUse().toString() +
                        " is not ready or is cut off, and its clock differs from this machine's. "
                        "Values could expire at the wrong time; name another node with --node");
     if (m_plan)
@@ -224,9 +315,8 @@ void Importer::begin(const base::api::ClusterStatus &status)
     if (const auto opened = openAfter(m_progress.records); !opened)
         return end(opened.error());
     const auto nodeTime = [bootMs] { return bootMs + sinceBootMs(); };
-    m_access.cluster = status.clusterId;
-    m_access.nodes = node().nodes().candidates(client::NodeList::Time::clock::now());
-    m_writer = std::make_unique<ImportWriter>(m_access, options().mode, m_progress, nodeTime);
+    m_writer =
+        std::make_unique<ImportWriter>(m_session.client(), options().mode, m_progress, nodeTime);
     // Save now, so that --resume works even if the import stops at once.
     saveProgress();
     connect(m_writer.get(), &ImportWriter::progressed, this, &Importer::pump);
@@ -267,6 +357,8 @@ void Importer::readSome()
             m_writer->stop(withFileName(record.error().message));
         } else if (!*record) {
             m_isRead = true;
+        } else if (!(*record)->key.startsWith(options().prefix)) {
+            m_writer->skip();
         } else {
             m_writer->add(*std::move(*record), m_source->line());
         }
@@ -319,10 +411,8 @@ void Importer::finish()
     const ImportCounts &counts = m_writer->counts();
     const auto number = [](qint64 count) { return QByteArray::number(count); };
     const double seconds = static_cast<double>(elapsedMs()) / 1000;
-    const QByteArray unclear =
-        counts.unclear > 0 ? number(counts.unclear) + " written or existing, " : QByteArray();
     end(counts.failed > 0 ? ExitCode::SomeRefused : ExitCode::Done,
-        withFileName("imported: " + number(counts.written) + " written, " + unclear +
+        withFileName(verb() + ": " + number(counts.written) + " written, " +
                      number(counts.existing) + " skipped existing, " + number(counts.expired) +
                      " skipped expired, " + number(counts.failed) + " failed, in " +
                      QByteArray::number(seconds, 'f', 1) + " s"));
@@ -331,14 +421,66 @@ void Importer::finish()
 void Importer::finishStopped()
 {
     saveProgress();
-    QByteArray line =
-        m_writer->stopReason() + "; imported the first " + QByteArray::number(m_writer->done());
+    QByteArray line = m_writer->stopReason() + "; " + verb() + " the first " +
+                      QByteArray::number(m_writer->done());
     if (m_plan)
         line += " of " + QByteArray::number(m_plan->records);
     line += " records";
+    if (m_writer->isOutcomeUnknown())
+        line += ", and perhaps some later ones";
     if (m_progressFile)
         line += "; continue with --resume";
-    end(m_stopCode, line);
+    end(m_writer->isOutcomeUnknown() ? ExitCode::OutcomeUnknown : m_stopCode, line);
+}
+
+Command restoreCommand()
+{
+    struct Options
+    {
+        TransferOptions transfer = {.isBackup = true};
+        bool isOnlyMissing = false;
+        bool isOverwrite = false;
+    };
+    const auto options = std::make_shared<Options>();
+    TransferOptions &transfer = options->transfer;
+    return {
+        .name = "restore",
+        .topic = Topic::Operation,
+        .summary = "fill a running cluster from a backup",
+        .details =
+            "The file is checked completely before anything is written. If keys exist, choose\n"
+            "--overwrite or --only-missing. Keys that are not in the backup stay.",
+        .options = {{.name = "file",
+                     .form = Option::Word,
+                     .store = into(transfer.file, console::asPath),
+                     .isRequired = true,
+                     .help = "a file from `dynakv backup`"},
+                    option("prefix", "PREFIX", into(transfer.prefix, console::asBytes),
+                           "restore only keys that begin with it, and no settings"),
+                    toggle("only-missing", options->isOnlyMissing,
+                           "keep the values of existing keys"),
+                    toggle("overwrite", options->isOverwrite,
+                           "replace the values of existing keys"),
+                    toggle("resume", transfer.resumes, "continue the restore of FILE that stopped"),
+                    progressOption(transfer.showsProgress)},
+        .examples = {{"restore monday.backup", "fill a new cluster"},
+                     {"restore monday.backup --prefix config/ --overwrite", "take some keys back"}},
+        .synonyms = {"recover"},
+        .run = [options](Session &session) {
+            TransferOptions chosen = options->transfer;
+            if (options->isOnlyMissing && options->isOverwrite)
+                return fail(ExitCode::Usage, "choose either --only-missing or --overwrite");
+            if (const QFileInfo file(chosen.file);
+                chosen.file == u"-" || (file.exists() && !file.isFile()))
+                return fail(
+                    ExitCode::Usage,
+                    "restore needs a regular file, because it checks the whole backup first");
+            chosen.mode = options->isOverwrite ? ImportMode::Overwrite : ImportMode::OnlyMissing;
+            chosen.isModeNamed = options->isOnlyMissing || options->isOverwrite;
+            Importer importer(session, chosen);
+            importer.start();
+            return importer.run();
+        }};
 }
 
 Command importCommand()

@@ -22,7 +22,7 @@ constexpr std::array<std::pair<const char *, qint64 ImportCounts::*>, 5> kCounts
     {"existing", &ImportCounts::existing},
     {"expired", &ImportCounts::expired},
     {"failed", &ImportCounts::failed},
-    {"unclear", &ImportCounts::unclear},
+    {"other_prefix", &ImportCounts::otherPrefix},
 }};
 
 } // namespace

@@ -15,10 +15,10 @@ QByteArray toText(ImportMode mode);
 struct ImportCounts
 {
     qint64 written = 0;
-    qint64 existing = 0; ///< Skipped, because the key exists.
-    qint64 expired = 0;  ///< Skipped, because they have expired.
-    qint64 failed = 0;   ///< Rejected by the node.
-    qint64 unclear = 0;  ///< The key exists, perhaps from an attempt with an unknown outcome.
+    qint64 existing = 0;    ///< Skipped, because the key exists.
+    qint64 expired = 0;     ///< Skipped, because they have expired.
+    qint64 failed = 0;      ///< Rejected by the node.
+    qint64 otherPrefix = 0; ///< Skipped, because a restore is limited to a prefix.
     bool operator==(const ImportCounts &) const = default;
 };
 

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/transfer/import_writer.h"
 
-#include "clients/cli/transfer/transfer_command.h"
 #include "shared/base/limits.h"
 #include "shared/client/answer_reader.h"
-
-#include <QRandomGenerator>
 
 #include <utility>
 
@@ -18,7 +15,7 @@ constexpr qint64 kBytesInFlightMax = qint64{32} << 20;
 /// The number of records that a node writes at once.
 constexpr std::size_t kBatchLines = 1000;
 constexpr qsizetype kBatchBytesMax = qsizetype{1} << 20;
-/// Batches grow until one takes this long. Larger ones would time out behind a slow tunnel.
+/// Batches grow until one takes this long. Larger ones could time out on a slow line.
 constexpr qsizetype kBatchMs = 2000;
 /// Limits how many finished records can wait for an unfinished one before them.
 constexpr std::size_t kSlotsMax = 16'384;
@@ -29,12 +26,6 @@ constexpr int kForbidden = 403;
 constexpr int kPreconditionFailed = 412;
 constexpr int kTooLarge = 413;
 constexpr int kUnsupportedType = 415;
-
-/// Returns the time to live in whole seconds, rounded up, because requests have no smaller unit.
-qint64 ttlSeconds(const transfer::ExportRecord &record, qint64 wallMs)
-{
-    return record.expiresAtMs ? (*record.expiresAtMs - wallMs + 999) / 1000 : record.ttlSeconds;
-}
 
 QByteArray refusalText(const transfer::ExportRecord &record, const client::LineAnswer &answer)
 {
@@ -48,16 +39,14 @@ QByteArray refusalText(const transfer::ExportRecord &record, const client::LineA
 
 } // namespace
 
-ImportWriter::ImportWriter(const Access &access, ImportMode mode, const ImportProgress &begin,
+ImportWriter::ImportWriter(client::RestClient &client, ImportMode mode, const ImportProgress &begin,
                            std::function<qint64()> wallMs)
     : m_mode(mode)
     , m_wallMs(std::move(wallMs))
-    , m_client(makeClient(access))
-    , m_prober(makeClient(access))
+    , m_client(client)
     , m_done(begin.records)
     , m_counts(begin.counts)
 {
-    m_client->setSilenceTimeoutMs(kTransferSilenceMs);
     m_elapsed.start();
     m_pauseTimer.setSingleShot(true);
     connect(&m_pauseTimer, &QTimer::timeout, this, &ImportWriter::sendAgain);
@@ -86,6 +75,12 @@ void ImportWriter::add(transfer::ExportRecord record, qint64 line)
     begin(m_done + static_cast<qint64>(m_slots.size()));
 }
 
+void ImportWriter::skip()
+{
+    m_slots.emplace_back();
+    close(m_done + static_cast<qint64>(m_slots.size()), &ImportCounts::otherPrefix);
+}
+
 void ImportWriter::begin(qint64 number)
 {
     const QByteArray &key = slot(number).record.key;
@@ -103,12 +98,12 @@ void ImportWriter::collect(qint64 number)
     if (record.expiresAtMs && *record.expiresAtMs <= wallMs)
         return close(number, &ImportCounts::expired);
     if (record.key.isEmpty() || record.key.size() > base::limits::kKeyBytesMax)
-        return onAnswer(number, {kBadRequest, {}, "a key has 1 to 1024 bytes", false}, 0);
-    const client::Value value{record.value,
-                              !record.contentType.isEmpty(),
-                              record.contentType,
-                              {},
-                              ttlSeconds(record, wallMs)};
+        return onAnswer(number, {kBadRequest, {}, "a key has 1 to 1024 bytes", false});
+    const client::Value value{.bytes = record.value,
+                              .isRaw = !record.contentType.isEmpty(),
+                              .contentType = record.contentType,
+                              .ttlSeconds = record.ttlSeconds,
+                              .expiresAtMs = record.expiresAtMs.value_or(0)};
     const auto text = value.bytes.size() < kBatchBytesMax
                           ? client::batchLine(record.key, value, m_mode == ImportMode::OnlyMissing)
                           : std::nullopt;
@@ -133,20 +128,20 @@ void ImportWriter::sendAlone(qint64 number, const client::Value &value)
         if (answer.ok())
             growBatches(bytes, answer.latencyMs);
         const client::Failure &failure = answer.failure;
-        onAnswer(number,
-                 {answer.ok() ? kOk : failure.problem.status,
-                  {},
-                  failure.message,
-                  failure.outcomeUnknown,
-                  answer.ok() ? answer.value->durability : QByteArray()},
-                 failure.retryAfterSeconds);
+        if (answer.hasStatus(client::kUnavailable)) // The client has tried all nodes.
+            stop(failure.message);
+        onAnswer(number, {answer.ok() ? kOk : failure.problem.status,
+                          {},
+                          failure.message,
+                          failure.outcomeUnknown,
+                          answer.ok() ? answer.value->durability : QByteArray()});
         Q_EMIT progressed();
     };
     const QByteArray &key = slot(number).record.key;
     if (m_mode == ImportMode::Overwrite)
-        m_client->put(key, value, this, done);
+        m_client.put(key, value, this, done);
     else
-        m_client->create(key, value, this, done);
+        m_client.create(key, value, this, done);
 }
 
 void ImportWriter::sendCollected()
@@ -156,15 +151,15 @@ void ImportWriter::sendCollected()
         return;
     ++m_inFlight;
     const qsizetype bytes = m_collected.size();
-    m_client->batch(std::exchange(m_collected, {}), this,
-                    [this, bytes, numbers = std::exchange(m_collectedNumbers, {})](
-                        const client::Answer<std::vector<client::LineAnswer>> &answer) {
-                        --m_inFlight;
-                        if (answer.ok())
-                            growBatches(bytes, answer.latencyMs);
-                        onBatchAnswer(numbers, answer);
-                        Q_EMIT progressed();
-                    });
+    m_client.batch(std::exchange(m_collected, {}), this,
+                   [this, bytes, numbers = std::exchange(m_collectedNumbers, {})](
+                       const client::Answer<std::vector<client::LineAnswer>> &answer) {
+                       --m_inFlight;
+                       if (answer.ok())
+                           growBatches(bytes, answer.latencyMs);
+                       onBatchAnswer(numbers, answer);
+                       Q_EMIT progressed();
+                   });
 }
 
 /// Notes that a request of \a bytes has taken \a tookMs.
@@ -177,32 +172,30 @@ void ImportWriter::growBatches(qsizetype bytes, int tookMs)
 void ImportWriter::onBatchAnswer(const std::vector<qint64> &numbers,
                                  const client::Answer<std::vector<client::LineAnswer>> &answer)
 {
-    const client::Failure &failure = answer.failure;
-    if (!answer.ok() && !answer.hasStatus(client::kUnavailable))
-        return stop(failure.message);
-    for (std::size_t i = 0; i < numbers.size(); ++i) {
-        onAnswer(numbers[i],
-                 answer.ok() ? (*answer.value)[i]
-                             : client::LineAnswer{client::kUnavailable,
-                                                  {},
-                                                  failure.message,
-                                                  failure.outcomeUnknown},
-                 failure.retryAfterSeconds);
-    }
+    m_isOutcomeUnknown |= answer.failure.outcomeUnknown;
+    if (!answer.ok())
+        return stop(answer.failure.message);
+    for (std::size_t i = 0; i < numbers.size(); ++i)
+        onAnswer(numbers[i], (*answer.value)[i]);
 }
 
-void ImportWriter::onAnswer(qint64 number, const client::LineAnswer &answer, int retryAfterSeconds)
+void ImportWriter::onAnswer(qint64 number, const client::LineAnswer &answer)
 {
-    slot(number).mayBeWritten |= answer.outcomeUnknown;
+    m_isOutcomeUnknown |= answer.outcomeUnknown;
+    if (answer.outcomeUnknown)
+        return stop(answer.detail);
     switch (answer.status) {
     case kOk:
-        return onWritten(number, answer.durability);
+        m_pause.succeeded();
+        // A conditional write has needed a majority anyway.
+        m_onMinority +=
+            m_mode == ImportMode::Overwrite && client::isMinority(answer.durability) ? 1 : 0;
+        return close(number, &ImportCounts::written);
     case client::kUnavailable:
-        return tryAgain(number, answer.detail, retryAfterSeconds);
+        return tryAgain(number, answer.detail);
     case kPreconditionFailed:
         m_pause.succeeded();
-        return close(number,
-                     slot(number).mayBeWritten ? &ImportCounts::unclear : &ImportCounts::existing);
+        return close(number, &ImportCounts::existing);
     case kBadRequest:
     case kForbidden: // The token allows only some keys.
     case kTooLarge:
@@ -216,58 +209,23 @@ void ImportWriter::onAnswer(qint64 number, const client::LineAnswer &answer, int
     }
 }
 
-void ImportWriter::onWritten(qint64 number, const QByteArray &durability)
-{
-    constexpr int kRepeatsMax = 3;
-    m_pause.succeeded();
-    // A conditional write has needed a majority anyway.
-    const bool isWeak = m_mode == ImportMode::Overwrite && client::isMinority(durability);
-    if (isWeak && !m_acceptsMinority && ++slot(number).minorityAnswers <= kRepeatsMax) {
-        // The last pause gives distant nodes time to answer their probe.
-        const int seconds = slot(number).minorityAnswers == kRepeatsMax ? 1 : 0;
-        return tryAgain(number, "too few replicas have confirmed some records", seconds);
-    }
-    m_acceptsMinority |= isWeak;
-    m_onMinority += isWeak ? 1 : 0;
-    close(number, &ImportCounts::written);
-}
-
-void ImportWriter::tryAgain(qint64 number, const QByteArray &why, int retryAfterSeconds)
+void ImportWriter::tryAgain(qint64 number, const QByteArray &why)
 {
     if (!m_stopReason.isEmpty())
         return;
     m_again.push_back(number);
     if (m_pauseTimer.isActive())
         return;
-    const auto pauseMs = m_pause.refused(retryAfterSeconds, m_elapsed.elapsed());
+    const auto pauseMs = m_pause.refused(m_elapsed.elapsed());
     if (!pauseMs)
         return stop(why);
     m_pauseTimer.start(*pauseMs);
-    probeOtherNodes();
     Q_EMIT paused(why);
-}
-
-/// Looks for a node for the next try. A dead one would cost kTransferSilenceMs.
-void ImportWriter::probeOtherNodes()
-{
-    constexpr std::size_t kProbesMax = 16;
-    auto nodes = m_client->nodes().candidates(client::NodeList::Time::clock::now());
-    std::erase(nodes, m_client->nodeInUse());
-    nodes.resize(std::min(nodes.size(), kProbesMax));
-    for (const base::Endpoint &node : nodes) {
-        m_prober->ask({.target = "/livez", .node = node}, this,
-                      [this, node](const client::Exchange &answer) {
-                          if (answer.status == kOk)
-                              m_otherNodes.push_back(node);
-                      });
-    }
 }
 
 void ImportWriter::sendAgain()
 {
-    if (const auto nodes = std::exchange(m_otherNodes, {}); !nodes.empty())
-        m_client->use(nodes[QRandomGenerator::global()->generate() % nodes.size()]);
-    m_client->closeIdleConnections();
+    m_client.useNextNode();
     for (const qint64 number : std::exchange(m_again, {}))
         collect(number);
     Q_EMIT progressed();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "clients/cli/session.h"
 #include "clients/cli/transfer/import_progress.h"
 #include "clients/cli/transfer/transfer_pace.h"
 #include "shared/client/rest_client.h"
@@ -14,15 +13,14 @@
 
 #include <deque>
 #include <functional>
-#include <memory>
 #include <vector>
 
 namespace dynakv::cli {
 
 /// Writes records to a cluster in batches, through REST. Limits the number of open requests and
-/// their bytes. A record that does not fit into a batch gets its own request. If no node is
-/// available, the writer waits and tries again (see RetryPause). It also tries again if no majority
-/// of the replicas confirms a record, because the node may be cut off.
+/// their bytes. A record that does not fit into a batch gets its own request. Lines that a node
+/// refuses go to the next node after a pause (see RetryPause). The writer stops if the outcome of a
+/// write is unknown, because it must not repeat that write.
 ///
 /// Records can be written in another order than they were added, but those of one key never are.
 /// Needs a running event loop.
@@ -31,12 +29,14 @@ class ImportWriter final : public QObject
     Q_OBJECT
 public:
     /// Starts after \a begin.records. \a wallMs returns the Unix time, to skip expired records.
-    ImportWriter(const Access &access, ImportMode mode, const ImportProgress &begin,
+    ImportWriter(client::RestClient &client, ImportMode mode, const ImportProgress &begin,
                  std::function<qint64()> wallMs);
 
     [[nodiscard]] bool hasRoom() const;
     /// Adds the next record, which is in \a line of the file.
     void add(transfer::ExportRecord record, qint64 line);
+    /// Counts the next record as done, without writing it.
+    void skip();
     /// Stops sending. Open requests still finish, see isIdle(). Only the first reason counts.
     void stop(const QByteArray &why);
 
@@ -45,6 +45,8 @@ public:
         return m_inFlight == 0 && m_again.empty() && m_collected.isEmpty();
     }
     [[nodiscard]] const QByteArray &stopReason() const { return m_stopReason; }
+    /// Returns whether the writer has stopped because a write may have been stored or not.
+    [[nodiscard]] bool isOutcomeUnknown() const { return m_isOutcomeUnknown; }
     /// The first records of the file, which are all done.
     [[nodiscard]] qint64 done() const { return m_done; }
     /// Of the first done() records.
@@ -66,8 +68,6 @@ private:
         transfer::ExportRecord record = {};
         qint64 line = 0;
         Result result = nullptr; ///< Null until the record is done.
-        bool mayBeWritten = false;
-        int minorityAnswers = 0;
     };
 
     // Records are identified by their number in the file, which begins at 1.
@@ -79,25 +79,20 @@ private:
     void growBatches(qsizetype bytes, int tookMs);
     void onBatchAnswer(const std::vector<qint64> &numbers,
                        const client::Answer<std::vector<client::LineAnswer>> &answer);
-    void onAnswer(qint64 number, const client::LineAnswer &answer, int retryAfterSeconds);
-    void onWritten(qint64 number, const QByteArray &durability);
-    void tryAgain(qint64 number, const QByteArray &why, int retryAfterSeconds);
-    void probeOtherNodes();
+    void onAnswer(qint64 number, const client::LineAnswer &answer);
+    void tryAgain(qint64 number, const QByteArray &why);
     void sendAgain();
     void close(qint64 number, Result result);
 
     const ImportMode m_mode;
     std::function<qint64()> m_wallMs;
-    const std::unique_ptr<client::RestClient> m_client;
-    const std::unique_ptr<client::RestClient> m_prober;
-    std::vector<base::Endpoint> m_otherNodes = {}; ///< Those that have answered a probe.
-    std::deque<Slot> m_slots;                      ///< The records after the first m_done.
+    client::RestClient &m_client;
+    std::deque<Slot> m_slots; ///< The records after the first m_done.
     qint64 m_done = 0;
     ImportCounts m_counts = {};
     qint64 m_onMinority = 0;
-    bool m_acceptsMinority = false; ///< Other nodes did no better.
-    QSet<QByteArray> m_openKeys;    ///< Of the records that were begun and are not done.
-    qint64 m_waiting = 0;           ///< The last record, if its key is open. It must win. 0 if not.
+    QSet<QByteArray> m_openKeys; ///< Of the records that were begun and are not done.
+    qint64 m_waiting = 0;        ///< The last record, if its key is open. It must win. 0 if not.
     qsizetype m_batchBytes = qsizetype{16} << 10; ///< Limit for the next batch.
     QByteArray m_collected = {};                  ///< The next batch.
     std::vector<qint64> m_collectedNumbers = {};
@@ -109,6 +104,7 @@ private:
     QTimer m_pauseTimer;
     QElapsedTimer m_elapsed;
     QByteArray m_stopReason = {};
+    bool m_isOutcomeUnknown = false;
 };
 
 } // namespace dynakv::cli

@@ -4,13 +4,11 @@
 #include "clients/cli/output.h"
 
 #include <QCoreApplication>
-#include <QTimer>
 
 namespace dynakv::cli {
 
-TransferCommand::TransferCommand(const Session &session, TransferOptions options, QByteArray verb)
+TransferCommand::TransferCommand(TransferOptions options, QByteArray verb)
     : m_options(std::move(options))
-    , m_client(makeClient(session.access()))
     , m_meter(std::move(verb), console::isTerminal(stderr))
     , m_showsProgress(m_options.showsProgress || console::isTerminal(stderr))
 {
@@ -22,27 +20,6 @@ ExitCode TransferCommand::run()
     if (!m_isOver)
         QCoreApplication::exec();
     return m_code;
-}
-
-void TransferCommand::askCluster(Begin begin, QElapsedTimer waited)
-{
-    if (!waited.isValid())
-        waited.start();
-    m_client->cluster(this, [this, begin = std::move(begin),
-                             waited](const client::Answer<base::api::ClusterStatus> &answer) {
-        if (isOver())
-            return;
-        if (answer.hasStatus(client::kUnavailable) && waited.elapsed() < kUnavailableMs)
-            QTimer::singleShot(1000, this, [this, begin, waited] { askCluster(begin, waited); });
-        else if (!answer.ok())
-            end(answer.hasStatus(client::kUnavailable) ? ExitCode::Refused : ExitCode::NoConnection,
-                answer.failure.message);
-        else if (answer.value->clusterId.isEmpty())
-            end(ExitCode::Stopped,
-                answer.node.toString() + " has not joined a cluster yet; try again later");
-        else
-            begin(*answer.value);
-    });
 }
 
 void TransferCommand::onSignal(const std::function<void()> &stop)

@@ -43,15 +43,14 @@ QByteArray ProgressMeter::end()
     return wasOpen ? QByteArray("\r\x1b[K") : QByteArray();
 }
 
-std::optional<int> RetryPause::refused(int retryAfterSeconds, qint64 nowMs)
+std::optional<int> RetryPause::refused(qint64 nowMs)
 {
     if (!m_sinceMs)
         m_sinceMs = nowMs;
     m_pauseMs = m_pauseMs == 0 ? kFirstMs : std::min(2 * m_pauseMs, kGreatestMs);
-    const qint64 pauseMs = std::max<qint64>(m_pauseMs, qint64{retryAfterSeconds} * 1000);
-    if (nowMs + pauseMs - *m_sinceMs > kPatienceMs)
+    if (nowMs + m_pauseMs - *m_sinceMs > kPatienceMs)
         return std::nullopt;
-    return static_cast<int>(pauseMs);
+    return m_pauseMs;
 }
 
 void RetryPause::succeeded()

@@ -34,13 +34,13 @@ private:
     qint64 m_lastMs = 0;
 };
 
-/// Says how long to wait after a node was unavailable. The pause doubles each time and is never
-/// shorter than the node asked for. Gives up after a minute without success.
+/// Says how long to wait after a node has refused lines of a batch. The pause doubles each time.
+/// Gives up after a minute without success.
 class RetryPause
 {
 public:
     /// Returns the milliseconds until the next try, or nothing to give up.
-    std::optional<int> refused(int retryAfterSeconds, qint64 nowMs);
+    std::optional<int> refused(qint64 nowMs);
     void succeeded();
 
 private:

@@ -80,12 +80,8 @@ void ClientRequests::ask(ReadJob read, quint8 partition, const Turn &turn)
     const Placement &placement = m_node.placement;
     std::vector<LinkId> links;
     for (const Link *const link : linksOf(partition, turn.now.monoMs)) {
-        const NodeId peer = link->theirs->node;
-        // A member that leaves may be the only one with the latest write.
-        const MemberRecord *const member = m_node.members.find(peer);
-        const bool isLeaving = member != nullptr && member->state == MemberState::Leaving;
         const bool needsNoRecord = read.what.key.isEmpty(); // See ClockRound.
-        if (isCaughtUp(*link) || ((isLeaving || needsNoRecord) && isSound(peer)))
+        if (countsForReads(*link) || (needsNoRecord && isSound(link->theirs->node)))
             links.push_back(link->id);
     }
     // For a majority, this node counts even if it is behind: it has what it has acknowledged.
@@ -134,8 +130,37 @@ void ClientRequests::settleAt(NodeId home, Job<ReadRequest>::Answer answer, Foun
     judgeAt(home, link, groupOf(std::move(probe), then), false, turn);
 }
 
+void ClientRequests::listFromMajority(const Asked<ListingRequest> &listing, const Turn &turn)
+{
+    std::vector<LinkId> links;
+    if (m_node.readiness == Readiness::Ready)
+        links.push_back(kOwnLink);
+    for (const auto &[peer, link] : m_node.links.byPeer()) {
+        if (countsForReads(*link))
+            links.push_back(link->id);
+    }
+    std::ranges::sort(links, {}, [&](LinkId id) {
+        const Link *const link = id == kOwnLink ? nullptr : &m_node.links.at(id);
+        return std::tuple(link && !m_node.detector.isOnTime(link->theirs->node, turn.now.monoMs),
+                          link ? link->rttMs.value_or(std::numeric_limits<double>::infinity()) : -1,
+                          id);
+    });
+    m_majority.list(listing, links, turn);
+}
+
+/// Returns whether the member at \a link holds all that it has acknowledged.
+bool ClientRequests::countsForReads(const Link &link) const
+{
+    // A member that leaves may be the only one with the latest write.
+    const MemberRecord *const member = m_node.members.find(link.theirs->node);
+    return isCaughtUp(link) ||
+           (member != nullptr && member->state == MemberState::Leaving && isCounted(*member));
+}
+
 void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &turn)
 {
+    if (listing.what.query.hasDead)
+        return listFromMajority(listing, turn);
     // Wait for the other links: until then, peers do not know that they are behind. Keep enough
     // time for the listing itself.
     if (m_node.placement.hasLayout() && m_node.gap.awaitsLinks(turn.now.monoMs) &&

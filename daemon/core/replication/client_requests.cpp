@@ -58,12 +58,18 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
             turn.send(link.id, FlushReply{request.id, m_handoff.hasHints(link.theirs->node)});
         },
         [&](const FlushReply &reply) { m_missingWrites.answered(link.id, reply); },
-        [&](const ListRequest &request) { m_listings.serve(link.id, request, turn); },
+        [&](const ListRequest &request) {
+            if (request.query.hasDead)
+                m_majority.serve(link.id, request, turn);
+            else
+                m_listings.serve(link.id, request, turn);
+        },
         [&](const ListReply &reply) {
             // A deletion of the listed keys must get greater versions.
             for (const ListedKey &listed : reply.page.listing.keys)
                 m_node.clock.observe(listed.version.clock, turn.now);
             m_listings.answered(link.id, reply, turn);
+            m_majority.answered(link.id, reply, turn);
         },
         [](const auto &) {},
     };
@@ -114,6 +120,8 @@ void ClientRequests::layoutChanged(const Turn &turn)
     }
     for (const Asked<ListingRequest> &listing : m_listings.takeAll(nowMs))
         handle(listing, turn);
+    for (const Asked<ListingRequest> &listing : m_majority.takeAll(nowMs))
+        handle(listing, turn);
 }
 
 void ClientRequests::expire(const Turn &turn)
@@ -140,6 +148,7 @@ void ClientRequests::expire(const Turn &turn)
     m_inquiry.expire(turn);
     m_reader.expire(turn);
     m_listings.expire(turn);
+    m_majority.expire(turn);
     for (Asked<ListingRequest> &listing : std::exchange(m_heldListings, {})) {
         listing.what.timeoutMs -= kTickMs;
         handle(listing, turn);
@@ -156,6 +165,7 @@ void ClientRequests::linkLost(const Link &lost, const Turn &turn)
     m_inquiry.linkLost(link, turn);
     m_reader.linkLost(link, turn);
     m_listings.linkLost(link, turn);
+    m_majority.linkLost(link, turn);
 }
 
 void ClientRequests::peerStops(const Link &link, const Turn &turn)

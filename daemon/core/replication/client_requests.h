@@ -7,6 +7,7 @@
 #include "daemon/core/replication/missing_writes.h"
 #include "daemon/core/replication/forwarder.h"
 #include "daemon/core/replication/listing_reader.h"
+#include "daemon/core/replication/majority_lister.h"
 #include "daemon/core/replication/replica_inquiry.h"
 #include "daemon/core/replication/update_judge.h"
 
@@ -55,6 +56,7 @@ public:
     void listedHere(const ListReply &reply, const Turn &turn)
     {
         m_listings.answered(kOwnLink, reply, turn);
+        m_majority.answered(kOwnLink, reply, turn);
     }
     /// Begins all reads and listings again, and the writes that are not stored yet. What members
     /// have said under the old layout does not count.
@@ -164,6 +166,8 @@ private:
     [[nodiscard]] std::vector<NodeId> absentMembers(quint8 partition) const;
     [[nodiscard]] bool isSound(NodeId id) const;
     [[nodiscard]] bool isCaughtUp(const Link &link) const;
+    [[nodiscard]] bool countsForReads(const Link &link) const;
+    void listFromMajority(const Asked<ListingRequest> &listing, const Turn &turn);
 
     const ClusterMemory &m_clusterMemory;
     HintedHandoff &m_handoff;
@@ -176,6 +180,7 @@ private:
     QuorumReader m_reader{m_node, m_acceptor};
     MissingWrites m_missingWrites{m_node, m_acceptor};
     ListingReader m_listings{m_node, m_missingWrites};
+    MajorityLister m_majority{m_node};
     std::vector<Asked<ListingRequest>> m_heldListings = {}; ///< Tried again at each tick.
     qint64 m_awakeMs = 0; ///< When writes are accepted again after a pause.
 };

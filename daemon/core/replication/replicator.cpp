@@ -34,7 +34,7 @@ Record recordOf(WriteRequest &&write, const Version &version, const Turn &turn)
     record.setUpdatedAt(turn.wallMs());
     record.contentType = std::move(write.contentType);
     record.value = std::move(write.value);
-    record.expiresAtMs = write.ttlMs ? turn.wallMs() + *write.ttlMs : 0;
+    record.expiresAtMs = write.expiryAt(turn.wallMs());
     return record;
 }
 

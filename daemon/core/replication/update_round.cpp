@@ -16,8 +16,7 @@ Change replace(const WriteRequest &write, qint64 wallMs)
 {
     if (write.kind == RecordKind::Tombstone)
         return {Change::Kind::Delete};
-    return {Change::Kind::Value, write.value, write.contentType,
-            write.ttlMs ? wallMs + *write.ttlMs : 0};
+    return {Change::Kind::Value, write.value, write.contentType, write.expiryAt(wallMs)};
 }
 
 } // namespace

@@ -219,6 +219,7 @@ std::vector<core::WriteRequest> Batch::takeWrites(const core::WriteRequest &opti
         write.value = row.line.value;
         write.contentType = row.line.contentType;
         write.ttlMs = row.line.ttlMs;
+        write.expiresAtMs = row.line.expiresAtMs;
         write.condition = row.line.condition;
         if (row.line.op == BatchLine::Op::Add)
             updates::makeAddition(write, row.line.addition);

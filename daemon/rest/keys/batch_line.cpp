@@ -30,11 +30,13 @@ enum Name : quint8 {
     Amount,
     Min,
     Max,
-    Patch
+    Patch,
+    ExpiresAt
 };
-constexpr std::array<QByteArrayView, 14> kNames{
-    "op",       "key",           "key_b64",  "value",  "value_b64", "content_type", "ttl",
-    "if_match", "if_none_match", "at_least", "amount", "min",       "max",          "patch"};
+constexpr std::array<QByteArrayView, 15> kNames{
+    "op",           "key", "key_b64",  "value",         "value_b64",
+    "content_type", "ttl", "if_match", "if_none_match", "at_least",
+    "amount",       "min", "max",      "patch",         "expires_at"};
 
 /// Source text of each member; null if it is missing.
 using Members = std::array<QByteArrayView, kNames.size()>;
@@ -102,7 +104,7 @@ bool LineReader::takeMembers(QByteArrayView text)
     refuse(400, "bad_line",
            "The member " + unknown +
                " is not one of op, key, key_b64, value, value_b64, content_type, "
-               "ttl, if_match, if_none_match, at_least, amount, min, max, patch.");
+               "ttl, expires_at, if_match, if_none_match, at_least, amount, min, max, patch.");
     takeKey();
     return false;
 }
@@ -199,7 +201,7 @@ bool LineReader::takeRest()
                refuse(400, "bad_line",
                       "Only " + QByteArray(who) + " has '" + kNames[*name].toByteArray() + "'.");
     };
-    if (!allows(isPut, "a put", {Value, ValueB64, ContentType}) ||
+    if (!allows(isPut, "a put", {Value, ValueB64, ContentType, ExpiresAt}) ||
         !allows(isAdd, "an add", {Amount, Min, Max}) || !allows(isMerge, "a merge", {Patch}) ||
         !allows(isPut || isAdd || isMerge, "a put, an add or a merge", {Ttl}))
         return false;
@@ -248,6 +250,12 @@ bool LineReader::takePatch()
 
 bool LineReader::takeTtl()
 {
+    if (has(ExpiresAt)) {
+        const auto time = expiresAtMsFrom(string(ExpiresAt, false).value_or(""), has(Ttl));
+        if (!time)
+            return refuse(400, "bad_ttl", time.error().message);
+        m_line.expiresAtMs = *time;
+    }
     if (!has(Ttl))
         return true;
     const auto ttlMs = ttlMsFrom(m_members[Ttl]);

@@ -30,6 +30,7 @@ struct BatchLine
     {
         return op == Op::Add || op == Op::Merge || !condition.isEmpty();
     }
+    qint64 expiresAtMs = 0; ///< For a put without a time to live: Unix ms. 0: never.
 };
 
 /// Parses one line, without its line end. A member that is unknown or does not belong to the

@@ -33,6 +33,8 @@ struct ListRequest
     bool hasValues = false;
     QByteArray search = {};
     bool isCutOff = false; ///< This node may lack recent writes.
+    QByteArray coverage =
+        {}; ///< With `majority`: the members of the answer that say what it lacks.
 };
 
 /// Reads the parameters of a listing, except `after`.
@@ -48,8 +50,12 @@ base::Result<ListRequest> readListRequest(const Query &query)
     const auto isReversed = query.flag("reverse");
     if (!isReversed)
         return isReversed.error();
+    const auto isMajority = query.flag("majority");
+    if (!isMajority)
+        return isMajority.error();
     ListRequest asked;
     asked.hasValues = *hasValues;
+    asked.list.hasDead = *isMajority;
     asked.list.limit = static_cast<int>(*limit);
     asked.list.order = *isReversed ? table::Order::Descending : table::Order::Ascending;
     for (const auto &[name, text] :
@@ -63,6 +69,9 @@ base::Result<ListRequest> readListRequest(const Query &query)
     }
     if (!asked.search.isEmpty() && !asked.list.delimiter.isEmpty())
         return {base::ErrorCode::Invalid, "'search' and 'delimiter' cannot be used together."};
+    if (*isMajority && (*isReversed || !asked.search.isEmpty() || !asked.list.delimiter.isEmpty()))
+        return {base::ErrorCode::Invalid,
+                "'majority' cannot be used with 'search', 'delimiter' or 'reverse'."};
     return asked;
 }
 
@@ -81,6 +90,8 @@ QByteArray linkToNext(const ListRequest &asked, const QByteArray &next)
         link += "reverse=true&";
     if (asked.hasValues)
         link += "values=true&";
+    if (asked.list.hasDead)
+        link += "majority=true&";
     return link + "limit=" + QByteArray::number(asked.list.limit) + "&after=" + next +
            ">; rel=\"next\"";
 }
@@ -97,7 +108,8 @@ HttpReply pageReply(const ListRequest &asked, const table::Listing &listing,
     }
     if (!asked.search.isEmpty())
         body += ",\"searched\":" + QByteArray::number(searched);
-    body += ",\"total_estimate\":" + QByteArray::number(listing.totalEstimate) + '}';
+    body +=
+        asked.coverage + ",\"total_estimate\":" + QByteArray::number(listing.totalEstimate) + '}';
     HttpReply reply = jsonReply(body);
     reply.headers.emplace_back("DynaKV-Event-Id", eventId.toText());
     if (asked.isCutOff)
@@ -140,6 +152,25 @@ HttpReply notListedReply(const core::ListingOutcome &outcome, const core::Cluste
                             readinessDetail(cluster) + "; " + outcome.detail);
 }
 
+/// Lists \a list from a majority of each partition.
+Answer listFromMajority(const ListRequest &asked, const table::ListQuery &list,
+                        const EventId &eventId, const ApiContext &context)
+{
+    if (auto refused = refusedUntilCaughtUp(context))
+        return *std::move(refused);
+    const auto toReply = [asked, eventId](const core::ListingOutcome &outcome) {
+        if (!outcome.page)
+            return unavailableReply("overload", outcome.detail);
+        ListRequest listed = asked;
+        listed.isCutOff = outcome.withoutMajority > 0;
+        listed.coverage =
+            ",\"partitions_without_majority\":" + QByteArray::number(outcome.withoutMajority) +
+            ",\"partitions_unread\":" + QByteArray::number(outcome.unread);
+        return listedReply(listed, *outcome.page, eventId);
+    };
+    return Pending<core::ListingRequest>{{list, true, base::limits::kMajorityPageMs}, toReply};
+}
+
 base::Result<QByteArray> prefixFrom(const Query &query)
 {
     const QByteArray prefix = query.value("prefix").value_or(QByteArray());
@@ -166,7 +197,10 @@ HttpReply countReply(const table::Listing &listing, bool mayHaveGaps)
                 ",\"estimated\":true}";
     else
         body += QByteArray::number(listed) + '}';
-    return jsonReply(body);
+    HttpReply reply = jsonReply(body);
+    if (mayHaveGaps)
+        reply.headers.emplace_back("DynaKV-Cut-Off", "true");
+    return reply;
 }
 
 HttpReply deletedReply(qint64 deleted, bool wasBehind)
@@ -264,6 +298,8 @@ Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &contex
         }
         list.after = cursor->lastKey;
     }
+    if (list.hasDead)
+        return listFromMajority(*asked, list, eventId, context);
     if (mustAskOthers(*view) || !view->placement.readable.all()) {
         return Pending<core::ListingRequest>{
             {list, asked->hasValues, base::limits::kRequestTimeoutMsDefault},

@@ -16,7 +16,6 @@ using core::MemberState;
 constexpr std::array kMemberStates{MemberState::Joining, MemberState::Alive,   MemberState::Suspect,
                                    MemberState::Down,    MemberState::Leaving, MemberState::Left};
 constexpr std::array kJobKinds{storage::StorageJob::Kind::Compaction,
-                               storage::StorageJob::Kind::Backup,
                                storage::StorageJob::Kind::Healing};
 
 double fromMs(double ms)
@@ -198,7 +197,7 @@ void addJobs(MetricsText &text, const ApiContext &context)
 {
     const storage::StorageMetrics &metrics = context.file.metrics();
     text.family("storage_jobs_total", Type::Counter,
-                "Compactions, backups and healings that ended, by result.");
+                "Compactions and healings that ended, by result.");
     for (const auto kind : kJobKinds) {
         const auto &results = metrics.jobs.at(static_cast<std::size_t>(kind));
         text.sample({{"kind", toText(kind)}, {"result", "done"}}, results[0].value());
@@ -207,7 +206,7 @@ void addJobs(MetricsText &text, const ApiContext &context)
     const auto jobs = context.file.jobs();
     const bool isRunning =
         !jobs.empty() && jobs.front().state == storage::StorageJob::State::Running;
-    text.gauge("storage_jobs_running", "Compactions, backups and healings that are running now.",
+    text.gauge("storage_jobs_running", "Compactions and healings that are running now.",
                isRunning ? 1 : 0);
 }
 

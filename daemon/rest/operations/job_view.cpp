@@ -41,11 +41,6 @@ QJsonObject toJson(const storage::StorageJob &job)
     object.insert(QStringLiteral("bytes"), job.bytes);
     if (job.endedMs != 0)
         object.insert(QStringLiteral("writes_paused_us"), job.pausedUs);
-    if (!job.sha256.isEmpty()) {
-        const qsizetype slash = job.path.lastIndexOf(QLatin1Char('/'));
-        object.insert(QStringLiteral("file"), job.path.sliced(slash + 1));
-        object.insert(QStringLiteral("sha256"), QString::fromLatin1(job.sha256));
-    }
     return object;
 }
 

@@ -190,7 +190,7 @@ Answer getReadiness(const HttpRequest &request, const Query &query, const ApiCon
     };
     if (!*isCurrent)
         return reply();
-    // A node that is cut off cannot know which writes it lacks. A backup may still use it.
+    // A node that is cut off cannot know which writes it lacks.
     const auto refusedIfCutOff = [&context, isForReads = *isForReads,
                                   isStranger = !request.rights]() -> std::optional<HttpReply> {
         const auto view = context.coordinator.clusterView();

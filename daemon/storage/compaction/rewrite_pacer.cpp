@@ -31,7 +31,7 @@ qint64 p99Of(std::vector<qint64> &times)
 
 void RewritePacer::begin(qint64 nowUs)
 {
-    // If there were too few syncs since the last compaction or backup, keep the old baseline.
+    // If there were too few syncs since the last compaction, keep the old baseline.
     const std::size_t undisturbed = qMin(m_count - m_countAtEnd, m_ring.size());
     std::vector<qint64> baseline;
     for (std::size_t i = m_count - undisturbed; i < m_count; ++i)
@@ -56,7 +56,7 @@ void RewritePacer::adapt(qint64 nowUs)
     if (recent.size() < kSamplesMin)
         return;
     const qint64 p99 = p99Of(recent);
-    // Commits began only after the compaction or backup did, so there is no baseline yet.
+    // Commits began only after the compaction did, so there is no baseline yet.
     if (m_baselineP99Us == 0)
         m_baselineP99Us = p99;
     const double ratio =

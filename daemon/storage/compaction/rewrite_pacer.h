@@ -7,7 +7,7 @@
 
 namespace dynakv::storage {
 
-/// Limits how fast a compaction or backup writes, so that the 99th percentile of the log's sync
+/// Limits how fast a compaction writes, so that the 99th percentile of the log's sync
 /// time at most doubles. The limit only applies while there are commits.
 ///
 /// The rate is halved when syncs get too slow, and rises by a quarter when they are fast again.
@@ -22,7 +22,7 @@ public:
     {
         m_ring[m_count++ % m_ring.size()] = {tookUs, nowUs};
     }
-    /// Starts a compaction or backup. The syncs since the last one ended are the baseline.
+    /// Starts a compaction. The syncs since the last one ended are the baseline.
     void begin(qint64 nowUs);
     void end() { m_countAtEnd = m_count; }
     /// Returns how long to wait after writing \a bytes. \a bytesPerSecondMin is a lower limit for
@@ -43,7 +43,7 @@ private:
     };
     std::vector<Sample> m_ring = std::vector<Sample>(8192);
     std::size_t m_count = 0;      ///< Syncs recorded since the start.
-    std::size_t m_countAtEnd = 0; ///< Value of m_count when the last compaction or backup ended.
+    std::size_t m_countAtEnd = 0; ///< Value of m_count when the last compaction ended.
     qint64 m_beganUs = 0;
     qint64 m_adaptedUs = 0;
     qint64 m_baselineP99Us = 0;

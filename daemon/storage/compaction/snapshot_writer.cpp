@@ -133,7 +133,6 @@ base::Result<void> SnapshotWriter::writeIndex()
     superblock.generation = m_target.generation;
     superblock.indexOffset = m_chain.offset;
     superblock.logSeq = m_source.logStart.nextSeq;
-    superblock.isBackup = m_target.isBackup;
     m_index.end = m_chain.offset;
     m_frame.clear(FrameType::Index);
     m_frame.addEncoded(encodeBaseIndex(m_index), 0);

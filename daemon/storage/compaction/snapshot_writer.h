@@ -11,7 +11,7 @@
 namespace dynakv::storage {
 
 /// Writes the content of a table to a new storage file while the table stays in use. Compaction,
-/// backup, restore and the repair of a broken file all use it.
+/// `dynakvd recover` and the repair of a broken file all use it.
 ///
 /// The base section comes first: the writer walks the table in small slices while commits continue.
 /// Then it copies the commits made since the walk began from the log of the old file. Some of them
@@ -37,7 +37,6 @@ public:
         QString path = {};
         FileIdentity identity = {};
         quint64 generation = 1;
-        bool isBackup = false;
     };
 
     SnapshotWriter(base::FileSystem &files, Source source, Target target)

@@ -3,7 +3,6 @@
 
 #include "shared/base/monotonic_clock.h"
 
-#include <QCryptographicHash>
 #include <QDateTime>
 #include <QLoggingCategory>
 
@@ -15,7 +14,6 @@ namespace {
 
 Q_LOGGING_CATEGORY(lcJobs, "dynakv.storage.jobs")
 
-constexpr qsizetype kBackupNameBytesMax = 100;
 /// When less of the log than this is left to copy, the storage thread copies the rest and replaces
 /// the file, while commits wait.
 constexpr qint64 kLogRemainderBytes = qint64{64} << 10;
@@ -28,42 +26,23 @@ constexpr qint64 kCompactFromDiskShare = 4;
 /// Superseded data below this size is not worth a compaction, even on a full disk.
 constexpr qint64 kTightDeadBytesMin = qint64{1} << 20;
 constexpr qint64 kCheckIntervalUs = 1'000'000;
-/// No compaction begins for so long after one has kept a backup out. Clients ask every second.
-constexpr qint64 kBackupTurnUs = 3'000'000;
 constexpr qint64 kStuckUs = 5'000'000;
 constexpr qint64 kJobStuckUs = 15'000'000;
 constexpr qint64 kRetryUsMax = 60'000'000;
-constexpr qint64 kHashStepBytes = qint64{1} << 20;
-constexpr QLatin1String kBackupEnding(".db");
-constexpr QLatin1String kHashEnding(".sha256");
-constexpr QLatin1String kDraftEnding(".partial");
-
-bool isValidBackupName(const QByteArray &name)
-{
-    const auto isAllowed = [](char each) {
-        return (each >= 'A' && each <= 'Z') || (each >= 'a' && each <= 'z') ||
-               (each >= '0' && each <= '9') || each == '.' || each == '_' || each == '-';
-    };
-    return !name.isEmpty() && name.size() <= kBackupNameBytesMax &&
-           std::ranges::all_of(name, isAllowed);
-}
 
 } // namespace
 
 QByteArray toText(StorageJob::Kind kind)
 {
-    constexpr const char *names[] = {"compaction", "backup", "healing"};
+    constexpr const char *names[] = {"compaction", "healing"};
     return names[static_cast<std::size_t>(kind)];
 }
 
-void StorageJobs::start(const QString &directory, bool mustRewrite)
+void StorageJobs::start(bool mustRewrite)
 {
-    m_paths = DataPaths(directory);
-    m_fileId = m_engine.identity().fileId;
     m_compactFromBytes = kCompactFromBytes;
     if (const qint64 disk = m_reserve.totalBytes(); disk > 0)
         m_compactFromBytes = qMin(kCompactFromBytes, disk / kCompactFromDiskShare);
-    removeTemporaryBackups();
     m_thread = std::make_unique<base::TaskThread>();
     const std::scoped_lock lock(m_mutex);
     m_mustRewrite = mustRewrite;
@@ -86,9 +65,6 @@ base::Result<quint64> StorageJobs::begin(StorageJob job, const base::Result<void
     const std::scoped_lock lock(m_mutex);
     if (m_isStopping)
         return {base::ErrorCode::Unavailable, "storage is not open"};
-    if (m_isRunning && job.kind == StorageJob::Kind::Backup &&
-        m_jobs.all().front().kind == StorageJob::Kind::Compaction)
-        m_backupWaitsUntilUs = base::monotonicUs() + kBackupTurnUs;
     if (m_isRunning)
         return {base::ErrorCode::Conflict, "a " + toText(m_jobs.all().front().kind) +
                                                " is already running (" +
@@ -101,7 +77,6 @@ base::Result<quint64> StorageJobs::begin(StorageJob job, const base::Result<void
     job.recordsExpected = static_cast<quint64>(m_table.recordCount());
     m_jobs.add(job);
     m_isRunning = true;
-    m_isCancelled = false;
     m_stepBeganUs = base::monotonicUs();
     m_pacer.begin(m_stepBeganUs);
     m_thread->post([this, job] { run(job); });
@@ -111,123 +86,6 @@ base::Result<quint64> StorageJobs::begin(StorageJob job, const base::Result<void
 base::Result<quint64> StorageJobs::compact()
 {
     return begin({{}, StorageJob::Kind::Compaction}, m_reserve.checkCopy());
-}
-
-base::Result<quint64> StorageJobs::backup(const QByteArray &name)
-{
-    const auto path = backupPath(name);
-    if (!path)
-        return path.error();
-    if (const auto checked = checkIsFree(*path); !checked)
-        return checked.error();
-    return begin({{}, StorageJob::Kind::Backup, *path}, name.startsWith(kTemporaryBackupMark)
-                                                            ? m_reserve.checkDownload()
-                                                            : m_reserve.checkBackup());
-}
-
-FileKeeper::NextPart StorageJobs::backupFromMemory() const
-{
-    MemoryBackup backup(m_table, m_engine.sharedMetas(),
-                        {m_fileId, QDateTime::currentMSecsSinceEpoch()}, status().generation);
-    return [backup = std::move(backup)]() mutable { return backup.next(); };
-}
-
-/// Fails with Conflict if there is a file at \a path.
-base::Result<void> StorageJobs::checkIsFree(const QString &path)
-{
-    const auto existing = m_files.open(path, base::FileSystem::OpenMode::Read);
-    if (existing)
-        return {base::ErrorCode::Conflict, "there is already a backup of that name"};
-    if (existing.error().code != base::ErrorCode::NotFound)
-        return existing.error();
-    return {};
-}
-
-/// Fails with Invalid for a bad name, and with NotFound if there is no data directory.
-base::Result<QString> StorageJobs::backupPath(const QByteArray &name) const
-{
-    if (!isValidBackupName(name))
-        return {base::ErrorCode::Invalid,
-                "the name of a backup must have 1 to 100 characters out of letters, digits and "
-                ". _ -"};
-    if (m_paths.directory.isEmpty())
-        return {base::ErrorCode::NotFound, "this node has no data directory"};
-    return m_paths.backups + QLatin1Char('/') + QString::fromLatin1(name) + kBackupEnding;
-}
-
-base::Result<std::vector<BackupFile>> StorageJobs::backups() const
-{
-    std::vector<BackupFile> backups;
-    if (m_paths.directory.isEmpty())
-        return backups;
-    const auto names = m_files.list(m_paths.backups);
-    if (!names && names.error().code == base::ErrorCode::NotFound)
-        return backups; // None was made yet.
-    if (!names)
-        return names.error();
-    for (const QString &fileName : *names) {
-        if (!fileName.endsWith(kBackupEnding) ||
-            fileName.startsWith(QLatin1Char(kTemporaryBackupMark)))
-            continue;
-        BackupFile backup{fileName.chopped(kBackupEnding.size()).toUtf8()};
-        const auto file = openBackup(backup.name);
-        const auto bytes = file ? (*file)->size() : file.error();
-        if (!bytes)
-            continue; // It has just been removed.
-        backup.bytes = *bytes;
-        constexpr qint64 kHashDigits = 64;
-        const auto hashFile =
-            m_files.open(m_paths.backups + QLatin1Char('/') + fileName + kHashEnding,
-                         base::FileSystem::OpenMode::Read);
-        if (const auto hash = hashFile ? (*hashFile)->readAt(0, kHashDigits) : hashFile.error())
-            backup.sha256 = *hash;
-        backups.push_back(std::move(backup));
-    }
-    std::ranges::sort(backups, {}, &BackupFile::name);
-    return backups;
-}
-
-base::Result<std::unique_ptr<base::File>> StorageJobs::openBackup(const QByteArray &name) const
-{
-    const auto path = backupPath(name);
-    if (!path)
-        return path.error();
-    return m_files.open(*path, base::FileSystem::OpenMode::Read);
-}
-
-base::Result<void> StorageJobs::removeBackup(const QByteArray &name)
-{
-    const auto path = backupPath(name);
-    if (!path)
-        return path.error();
-    {
-        const std::scoped_lock lock(m_mutex);
-        if (m_isRunning && m_jobs.all().front().path == *path) {
-            m_isCancelled = true; // Its job removes it.
-            m_stopping.notify_all();
-            return {};
-        }
-    }
-    return removeFiles(*path);
-}
-
-base::Result<void> StorageJobs::removeFiles(const QString &backup)
-{
-    const auto removed = m_files.remove(backup);
-    (void)m_files.remove(backup + kHashEnding); // Not every backup has one.
-    return removed;
-}
-
-/// Removes temporary and unfinished backups. They remain if the process has ended during a backup.
-void StorageJobs::removeTemporaryBackups()
-{
-    const auto names = m_files.list(m_paths.backups);
-    if (!names)
-        return;
-    for (const QString &name : *names) {
-        if (name.startsWith(QLatin1Char(kTemporaryBackupMark)) || name.endsWith(kDraftEnding))
-            (void)m_files.remove(m_paths.backups + QLatin1Char('/') + name);
-    }
 }
 
 bool StorageJobs::isCompactionWorthIt() const
@@ -286,7 +144,7 @@ void StorageJobs::startIfNeeded(std::optional<qint64> syncUs)
         mustRewrite = m_mustRewrite;
         if (syncUs)
             m_pacer.addSync(*syncUs, now);
-        if (now < qMax(m_nextCheckUs, m_backupWaitsUntilUs) || m_isRunning || m_isStopping)
+        if (now < m_nextCheckUs || m_isRunning || m_isStopping)
             return;
     }
     m_nextCheckUs = now + kCheckIntervalUs;
@@ -312,7 +170,7 @@ void StorageJobs::startIfNeeded(std::optional<qint64> syncUs)
 
 void StorageJobs::run(StorageJob job)
 {
-    const auto done = job.kind == StorageJob::Kind::Backup ? writeBackup(job) : rewrite(job);
+    const auto done = rewrite(job);
     m_reserve.setCopied({}); // Not earlier, because the old file has used its space until now.
     job.endedMs = QDateTime::currentMSecsSinceEpoch();
     job.state = done ? StorageJob::State::Done : StorageJob::State::Failed;
@@ -328,19 +186,11 @@ void StorageJobs::run(StorageJob job)
         qCWarning(lcJobs, "%s failed: %s", toText(job.kind).constData(), job.detail.constData());
     }
     publish(job);
-    bool isUnwanted = false;
-    {
-        const std::scoped_lock lock(m_mutex);
-        if (job.kind != StorageJob::Kind::Backup) {
-            m_mustRewrite = m_mustRewrite && !done;
-            m_whyNotCompacted = job.detail;
-        }
-        m_pacer.end();
-        m_isRunning = false;
-        isUnwanted = m_isCancelled;
-    }
-    if (isUnwanted && done)
-        (void)removeFiles(job.path);
+    const std::scoped_lock lock(m_mutex);
+    m_mustRewrite = m_mustRewrite && !done;
+    m_whyNotCompacted = job.detail;
+    m_pacer.end();
+    m_isRunning = false;
 }
 
 void StorageJobs::publish(const StorageJob &job)
@@ -354,10 +204,9 @@ base::Result<void> StorageJobs::wait(qint64 us)
     std::unique_lock lock(m_mutex);
     m_stepBeganUs = base::monotonicUs() + us;
     if (us > 0)
-        m_stopping.wait_for(lock, std::chrono::microseconds(us),
-                            [this] { return m_isStopping || m_isCancelled; });
-    if (m_isStopping || m_isCancelled)
-        return {base::ErrorCode::Unavailable, "it was cancelled, or the node is stopping"};
+        m_stopping.wait_for(lock, std::chrono::microseconds(us), [this] { return m_isStopping; });
+    if (m_isStopping)
+        return {base::ErrorCode::Unavailable, "the node is stopping"};
     return {};
 }
 
@@ -380,8 +229,7 @@ base::Result<void> StorageJobs::writeBase(SnapshotWriter &writer, StorageJob &jo
         publishUs = now + kPublishUs;
         job.records = qMin(writer.writtenRecords(), job.recordsExpected);
         job.bytes = writer.writtenBytes();
-        if (job.kind != StorageJob::Kind::Backup)
-            m_reserve.setCopied(job.bytes);
+        m_reserve.setCopied(job.bytes);
         publish(job);
     }
     job.records = writer.index().records();
@@ -444,81 +292,6 @@ base::Result<void> StorageJobs::rewrite(StorageJob &job)
     });
     job.bytes = (*writer)->writtenBytes();
     return done;
-}
-
-base::Result<void> StorageJobs::writeBackup(StorageJob &job)
-{
-    // Another backup of this name may have ended since backup() checked it.
-    if (const auto checked = checkIsFree(job.path); !checked)
-        return checked;
-    const QString draft = job.path + kDraftEnding;
-    if (const auto made = m_files.makeDirectory(m_paths.backups); !made)
-        return made;
-    base::Result<std::unique_ptr<SnapshotWriter>> writer = base::Error{};
-    m_onStorageThread([&] { writer = m_engine.beginBackup(draft, job.startedMs); });
-    if (!writer)
-        return writer.error();
-    const auto write = [&, this]() -> base::Result<void> {
-        if (const auto written = writeBase(**writer, job); !written)
-            return written;
-        if (const auto copied = (*writer)->copyLog(m_engine.logEnd()); !copied)
-            return copied;
-        if (const auto finished = (*writer)->finish(true); !finished)
-            return finished.error();
-        job.bytes = (*writer)->writtenBytes();
-        const QByteArray fileName = job.path.sliced(m_paths.backups.size() + 1).toUtf8();
-        if (!fileName.startsWith(kTemporaryBackupMark)) {
-            const auto hash = hashOf(draft);
-            if (!hash)
-                return hash.error();
-            job.sha256 = *hash;
-            // In the format of sha256sum, so that `sha256sum -c` can check it.
-            if (const auto written =
-                    writeText(job.path + kHashEnding, job.sha256 + "  " + fileName + '\n');
-                !written)
-                return written;
-        }
-        if (const auto renamed = m_files.rename(draft, job.path); !renamed)
-            return renamed;
-        if (const auto synced = m_files.syncDirectory(m_paths.backups); !synced)
-            return synced;
-        return m_files.syncDirectory(m_paths.directory);
-    };
-    const auto written = write();
-    if (!written) {
-        (void)m_files.remove(draft);
-        (void)removeFiles(job.path);
-    }
-    return written;
-}
-
-base::Result<QByteArray> StorageJobs::hashOf(const QString &path)
-{
-    auto file = m_files.open(path, base::FileSystem::OpenMode::Read);
-    if (!file)
-        return file.error();
-    QCryptographicHash hash(QCryptographicHash::Sha256);
-    for (qint64 offset = 0;; offset += kHashStepBytes) {
-        const auto bytes = (*file)->readAt(offset, kHashStepBytes);
-        if (!bytes)
-            return bytes.error();
-        hash.addData(*bytes);
-        if (bytes->size() < kHashStepBytes)
-            return hash.result().toHex();
-        if (const auto waited = wait(0); !waited)
-            return waited.error();
-    }
-}
-
-base::Result<void> StorageJobs::writeText(const QString &path, const QByteArray &text)
-{
-    auto file = m_files.open(path, base::FileSystem::OpenMode::Replace);
-    if (!file)
-        return file.error();
-    const base::Written written = (*file)->writeAt(0, text);
-    if (written.error)
-        return *written.error;
-    return (*file)->sync();
 }
 
 std::optional<StorageJob> StorageJobs::job(quint64 id) const

@@ -13,7 +13,7 @@
 
 namespace dynakv::storage {
 
-/// Runs compactions, backups and the repair of a broken file while commits continue. One job runs
+/// Runs compactions and the repair of a broken file while commits continue. One job runs
 /// at a time, on a thread of its own. It reads the table and the committed log. It needs the
 /// storage thread only briefly: when it begins, and when it replaces the file at the end.
 ///
@@ -25,10 +25,9 @@ public:
     /// Runs a task on the storage thread between two commits and returns when it is done.
     using OnStorageThread = std::function<void(const std::function<void()> &task)>;
 
-    StorageJobs(base::FileSystem &files, StorageEngine &engine, table::Table &table,
-                DiskReserve &reserve, OnStorageThread onStorageThread)
-        : m_files(files)
-        , m_engine(engine)
+    StorageJobs(StorageEngine &engine, table::Table &table, DiskReserve &reserve,
+                OnStorageThread onStorageThread)
+        : m_engine(engine)
         , m_table(table)
         , m_reserve(reserve)
         , m_onStorageThread(std::move(onStorageThread))
@@ -38,7 +37,7 @@ public:
 
     /// Allows jobs. Call it after the engine has opened the file. Pass \a mustRewrite if one of the
     /// two superblocks is damaged; the file is then rewritten soon.
-    void start(const QString &directory, bool mustRewrite);
+    void start(bool mustRewrite);
     /// Stops the running job and allows no more jobs. Must not be called on the storage thread,
     /// because the job may still need that thread to finish.
     void stop();
@@ -54,12 +53,6 @@ public:
     void startIfNeeded(std::optional<qint64> syncUs);
 
     base::Result<quint64> compact() override;
-    base::Result<quint64> backup(const QByteArray &name) override;
-    [[nodiscard]] NextPart backupFromMemory() const override;
-    [[nodiscard]] base::Result<std::vector<BackupFile>> backups() const override;
-    [[nodiscard]] base::Result<std::unique_ptr<base::File>>
-    openBackup(const QByteArray &name) const override;
-    base::Result<void> removeBackup(const QByteArray &name) override;
     [[nodiscard]] std::optional<StorageJob> job(quint64 id) const override;
     [[nodiscard]] std::vector<StorageJob> jobs() const override;
     [[nodiscard]] FileStatus status() const override;
@@ -76,29 +69,19 @@ private:
     base::Result<quint64> begin(StorageJob job, const base::Result<void> &room = {});
     void run(StorageJob job);
     base::Result<void> rewrite(StorageJob &job);
-    base::Result<void> writeBackup(StorageJob &job);
     base::Result<void> writeBase(SnapshotWriter &writer, StorageJob &job);
     base::Result<void> catchUp(SnapshotWriter &writer);
     base::Result<void> throttle(qint64 bytes, const Mark &start);
-    base::Result<QByteArray> hashOf(const QString &path);
-    base::Result<void> writeText(const QString &path, const QByteArray &text);
     [[nodiscard]] bool isCompactionWorthIt() const;
     void setWhyNotCompacted(const QByteArray &why);
     void publish(const StorageJob &job);
-    [[nodiscard]] base::Result<QString> backupPath(const QByteArray &name) const;
-    base::Result<void> checkIsFree(const QString &path);
-    base::Result<void> removeFiles(const QString &backup);
-    void removeTemporaryBackups();
-    /// Waits. Fails if the job was cancelled or the node is stopping.
+    /// Waits. Fails if the node is stopping.
     base::Result<void> wait(qint64 us);
 
-    base::FileSystem &m_files;
     StorageEngine &m_engine;
     table::Table &m_table;
     DiskReserve &m_reserve;
     OnStorageThread m_onStorageThread;
-    DataPaths m_paths{QString()};
-    QByteArray m_fileId;
 
     /// Guards the members from here to m_thread. Commits need it, so nothing waits or uses the disk
     /// while it holds this mutex.
@@ -111,8 +94,6 @@ private:
     bool m_isStopping = true; ///< Until start().
     bool m_isRunning = false;
     qint64 m_stepBeganUs = 0; ///< When the running job last went on.
-    qint64 m_backupWaitsUntilUs = 0;
-    bool m_isCancelled = false; ///< removeBackup() was called for the running backup.
     bool m_mustRewrite = false;
     RewritePacer m_pacer;
     std::unique_ptr<base::TaskThread> m_thread; ///< From start() to stop().

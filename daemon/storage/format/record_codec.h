@@ -7,7 +7,7 @@
 #include <QByteArray>
 #include <QByteArrayView>
 
-/// Encodes and decodes records. The data file, backups and messages between nodes all use this
+/// Encodes and decodes records. The data file and messages between nodes both use this
 /// encoding (docs/formats/storage_db.md).
 ///
 ///   op u8 (0 value, 1 tombstone) | flags u8 (1 expiry, 2 type, 4 context, 8 ahead, 16 copy)

@@ -21,10 +21,6 @@ constexpr qsizetype kWriterOffset = 100;
 constexpr qsizetype kWriterBytes = 64;
 constexpr char kNotice[] = "DynaKV storage.db, format 1. Read it with: dynakvd verify FILE";
 
-/// Marks a backup. A version that does not know this flag must not read the file.
-constexpr quint64 kFeatureBackup = 1;
-constexpr quint64 kReadFeaturesKnown = kFeatureBackup;
-
 void putText(QByteArrayView text, qsizetype offset, qsizetype size, QByteArray &out)
 {
     out.replace(offset, size,
@@ -50,7 +46,7 @@ QByteArray encodeSuperblock(const Superblock &superblock)
     putLittleEndian(static_cast<quint32>(kSuperblockBytes), bytes);
     putLittleEndian(quint64{0}, bytes); // features that every reader may ignore
     putLittleEndian(quint64{0}, bytes); // features that a reader must know before it writes
-    putLittleEndian(superblock.isBackup ? kFeatureBackup : quint64{0}, bytes);
+    putLittleEndian(quint64{0}, bytes);
     bytes += superblock.identity.fileId;
     putLittleEndian(superblock.generation, bytes);
     putLittleEndian(superblock.identity.createdMs, bytes);
@@ -87,13 +83,11 @@ base::Result<Superblock> decodeSuperblock(QByteArrayView bytes)
     const auto superblockBytes = takeLittleEndian<quint32>(in);
     takeLittleEndian<quint64>(in);
     const auto writeFeatures = takeLittleEndian<quint64>(in);
-    const auto readFeatures = takeLittleEndian<quint64>(in).value_or(0);
-    if (superblockBytes != kSuperblockBytes || writeFeatures != 0 ||
-        (readFeatures & ~kReadFeaturesKnown) != 0)
+    const auto readFeatures = takeLittleEndian<quint64>(in);
+    if (superblockBytes != kSuperblockBytes || writeFeatures != 0 || readFeatures != 0)
         return {base::ErrorCode::Unsupported,
                 "it uses features that only a newer version supports"};
     Superblock superblock;
-    superblock.isBackup = (readFeatures & kFeatureBackup) != 0;
     superblock.identity.fileId = in.first(kFileIdBytes).toByteArray();
     in = in.sliced(kFileIdBytes);
     superblock.generation = takeLittleEndian<quint64>(in).value_or(0);

@@ -19,7 +19,7 @@ inline constexpr qint64 kDataOffset = 2 * qint64{kSuperblockBytes};
 struct FileIdentity
 {
     QByteArray fileId = {}; ///< 16 random bytes.
-    qint64 createdMs = 0;   ///< Unix ms. In a backup: when the backup was made.
+    qint64 createdMs = 0;   ///< Unix ms.
     bool operator==(const FileIdentity &) const = default;
 };
 
@@ -32,8 +32,6 @@ struct Superblock
     qint64 logOffset = kDataOffset; ///< Where the base section ends and the log begins.
     qint64 indexOffset = 0;         ///< Position of the index frame; 0 if there is no base section.
     quint64 logSeq = 1;             ///< Number of the log's first entry.
-    /// The file is a backup. A node cannot open it; `dynakvd restore` creates a new file from it.
-    bool isBackup = false;
     bool operator==(const Superblock &) const = default;
 };
 

@@ -38,8 +38,6 @@ struct FileReport
     bool isIndexRight = true; ///< The base section matches its index.
     std::vector<Damage> damages = {};
 
-    /// The end of a file can be missing without a trace, but a whole backup ends with a seal.
-    [[nodiscard]] bool isCutBackup() const { return superblock.isBackup && !isSealed; }
     [[nodiscard]] bool isIntact() const
     {
         return damages.empty() && isIndexRight && !isSuperblockDamaged;

@@ -104,12 +104,6 @@ base::Result<void> Recovery::readSuperblock()
         return superblock.error();
     m_superblock = superblock->superblock;
     m_open.report.isSuperblockDamaged = superblock->isOneDamaged;
-    if (m_superblock.isBackup) {
-        return {
-            base::ErrorCode::Corrupt,
-            "it is a backup and has the identity of the node that wrote it; create a new node from "
-            "it with `dynakvd restore`"};
-    }
     m_open.identity = m_superblock.identity;
     m_open.generation = m_superblock.generation;
     m_open.baseBytes = m_superblock.logOffset;

@@ -48,7 +48,7 @@ struct RecoveryOptions
 ///  - Damaged data that was once safe on the disk is an error (Corrupt), and the file is not
 ///    changed. This is the case if a later frame says that the data was synced, and for any damage
 ///    in the base section.
-///  - A backup, a file of an unknown format or of another program is refused and not changed.
+///  - A file of an unknown format or of another program is refused and not changed.
 /// Recovery can be interrupted at any point and started again. After an error \a table may be
 /// partly filled and must be discarded.
 base::Result<OpenFile> recoverFile(base::FileSystem &files, const DataPaths &paths,

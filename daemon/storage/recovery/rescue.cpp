@@ -47,11 +47,6 @@ base::Result<qint64> write(base::FileSystem &files, const Content &content, quin
     return writer.writtenBytes();
 }
 
-bool mayRestore(const FileReport &report)
-{
-    return report.isIntact() && report.tornBytes == 0 && !report.isCutBackup();
-}
-
 QByteArray lossText(const FileReport &report)
 {
     if (report.damages.empty())
@@ -102,56 +97,14 @@ base::Result<FileReport> recoverInto(base::FileSystem &files, const QString &fro
     auto report = walkFile(files, from, onDamage, content.sink());
     if (!report)
         return report;
-    const bool isBackup = report->superblock.isBackup;
-    if (isBackup && mayRestore(*report))
-        return {base::ErrorCode::Conflict,
-                from.toUtf8() + " is a backup without damage; use `dynakvd restore`"};
     content.metas.insert_or_assign(kLossMetaName.toByteArray(), lossText(*report));
     const SnapshotWriter::Target target = {to + QStringLiteral(".partial"),
                                            report->superblock.identity,
-                                           report->superblock.generation + 1, isBackup};
+                                           report->superblock.generation + 1};
     const auto written = write(files, content, report->lastSeq + 1, target, to);
     if (written)
         return report;
     (void)files.remove(target.path).ok(); // It is useless, and may fill the disk.
-    return written.error();
-}
-
-base::Result<Restored> restoreInto(base::FileSystem &files, const QString &backup,
-                                   const QString &directory, const FileIdentity &identity,
-                                   const CheckMetas &check)
-{
-    Content content;
-    const auto report = walkFile(files, backup, OnDamage::Stop, content.sink());
-    if (!report)
-        return report.error();
-    if (!mayRestore(*report))
-        return {base::ErrorCode::Corrupt,
-                backup.toUtf8() + " is damaged or cut short: `dynakvd verify` shows where; use "
-                                  "another backup, or save "
-                                  "the rest of this one with `dynakvd recover --salvage`"};
-    if (const auto checked = check ? check(content.metas) : base::Result<void>(); !checked)
-        return checked.error();
-    if (const auto made = files.makeDirectory(directory); !made)
-        return made.error();
-    const DataPaths paths(directory);
-    const auto lock = lockDataDirectory(files, paths);
-    if (!lock && lock.error().code == base::ErrorCode::Busy)
-        return {base::ErrorCode::Busy,
-                directory.toUtf8() + " is in use by a dynakvd; choose an empty directory"};
-    if (!lock)
-        return lock.error();
-    if (files.open(paths.file, base::FileSystem::OpenMode::Read))
-        return {base::ErrorCode::Conflict, directory.toUtf8() +
-                                               " holds a storage.db already; choose an empty "
-                                               "directory"};
-    content.metas = {{kRestoredMetaName.toByteArray(),
-                      "from a backup of file " + report->superblock.identity.fileId.toHex() +
-                          ", generation " + QByteArray::number(report->superblock.generation)}};
-    const auto written = write(files, content, 1, {paths.unfinished, identity, 1}, paths.file);
-    if (written)
-        return Restored{content.table.recordCount(), *written};
-    (void)files.remove(paths.unfinished).ok(); // It is useless, and may fill the disk.
     return written.error();
 }
 

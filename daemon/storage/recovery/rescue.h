@@ -16,27 +16,9 @@ namespace dynakv::storage {
 /// does not answer clients until its peers have repaired its data.
 ///
 /// Paths are absolute. All data is held in memory while this runs. Conflict if \a to exists
-/// already, or if \a from is a whole backup. The rest of a damaged backup becomes a backup.
+/// already.
 base::Result<FileReport> recoverInto(base::FileSystem &files, const QString &from,
                                      const QString &to, OnDamage onDamage);
-
-/// The size of the data that restoreInto() restored.
-struct Restored
-{
-    qint64 records = 0;
-    qint64 bytes = 0;
-};
-/// Returns an error if a backup with these metas must not be restored.
-using CheckMetas = std::function<base::Result<void>(const Metas &metas)>;
-/// Creates the data directory of a new node from a backup. It gets the records of the backup, but
-/// not its metas (node identity, members, layout), and \a identity as the file's own. Use it if a
-/// whole cluster is lost. To load a backup into a running cluster, export and import it.
-///
-/// Conflict if \a directory contains a storage.db, Busy if a process uses the directory, Corrupt if
-/// any part of the backup is damaged.
-base::Result<Restored> restoreInto(base::FileSystem &files, const QString &backup,
-                                   const QString &directory, const FileIdentity &identity,
-                                   const CheckMetas &check = {});
 
 /// Returns the new name of storage.db, without its extension, given the metas of the file. Returns
 /// an error if the file must not be renamed.

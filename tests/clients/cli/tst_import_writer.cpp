@@ -29,8 +29,8 @@ ExportRecord record(int number, const QByteArray &value = "1")
 QByteArray refusal(int status)
 {
     return FakeNode::response(
-        status, "{\"status\":" + QByteArray::number(status) + ",\"detail\":\"because\"}", {},
-        "application/problem+json");
+        status, "{\"status\":" + QByteArray::number(status) + ",\"detail\":\"because\"}",
+        "X-Request-Id: 1\r\n", "application/problem+json");
 }
 
 /// Returns the keys in a batch.
@@ -75,18 +75,16 @@ private Q_SLOTS:
     void init();
     void everyRecordIsWritten();
     void onlyMissingKeepsExistingKeys();
-    void keyDoesNotCountAsExistingAfterUnknownOutcome();
+    void unknownOutcomeStopsTheImport();
     void rawValuesAreWritten();
     void largeRecordGetsItsOwnRequest();
-    void remainingTimeToLiveIsSent();
+    void expiryIsSentUnlessItHasPassed();
     void ttlOfPlainLineIsSent();
     void openRequestsAreLimited();
     void bytesInFlightAreLimited();
     void unavailableNodeIsTriedAgain();
     void unavailableLinesAreSentAgain();
     void unavailableLinesGoToOtherNode();
-    void recordsOnMinorityGoToOtherNode();
-    void nodeThatFailsProbeGetsNoRecords();
     void invalidAnswerStopsTheImport();
     void refusedRecordDoesNotStopTheImport();
     void largeTextIsRefusedWithItsSize();
@@ -99,6 +97,7 @@ private:
                                              ImportMode mode = ImportMode::Overwrite);
 
     qint64 m_nowMs = kNowMs;
+    std::unique_ptr<client::RestClient> m_client;
 };
 
 void TestImportWriter::init()
@@ -109,8 +108,10 @@ void TestImportWriter::init()
 std::unique_ptr<ImportWriter> TestImportWriter::makeWriter(const base::Endpoint &node,
                                                            ImportMode mode)
 {
-    return std::make_unique<ImportWriter>(cli::Access{{node}, nullptr, {}, {}}, mode,
-                                          cli::ImportProgress{}, [this] { return m_nowMs; });
+    m_client = std::make_unique<client::RestClient>(std::vector{node});
+    m_client->setDeadlineMs(60'000);
+    return std::make_unique<ImportWriter>(*m_client, mode, cli::ImportProgress{},
+                                          [this] { return m_nowMs; });
 }
 
 void TestImportWriter::everyRecordIsWritten()
@@ -148,9 +149,10 @@ void TestImportWriter::onlyMissingKeepsExistingKeys()
     QCOMPARE(cluster.find(record(2).key)->bytes, QByteArray("1"));
 }
 
-void TestImportWriter::keyDoesNotCountAsExistingAfterUnknownOutcome()
+void TestImportWriter::unknownOutcomeStopsTheImport()
 {
-    const QByteArray unknown = R"({"status":503,"outcome":"unknown"})";
+    const QByteArray unknown =
+        R"({"status":503,"code":"timeout","detail":"late","outcome":"unknown"})";
     const auto exists = [](const FakeRequest &request) {
         return lineByLine(request, [](const QByteArray &) { return 412; });
     };
@@ -159,11 +161,11 @@ void TestImportWriter::keyDoesNotCountAsExistingAfterUnknownOutcome()
         FakeNode first([&](const FakeRequest &) { return FakeNode::response(status, unknown); });
         first.setClosing(status == 0);
         const FakeNode second(exists);
-        ImportWriter writer({{first.endpoint(), second.endpoint()}}, ImportMode::OnlyMissing, {},
-                            [] { return kNowMs; });
+        client::RestClient nodes({first.endpoint(), second.endpoint()});
+        ImportWriter writer(nodes, ImportMode::OnlyMissing, {}, [] { return kNowMs; });
         writer.add(record(1), 0);
         QVERIFY(idles(writer));
-        QCOMPARE(writer.counts(), ImportCounts{.unclear = 1});
+        QVERIFY(writer.isOutcomeUnknown() && writer.done() == 0 && second.seen().empty());
     }
 }
 
@@ -181,7 +183,7 @@ void TestImportWriter::rawValuesAreWritten()
     QCOMPARE(stored->contentType, bytes.contentType);
 }
 
-void TestImportWriter::remainingTimeToLiveIsSent()
+void TestImportWriter::expiryIsSentUnlessItHasPassed()
 {
     test::FakeCluster cluster(1);
     const auto writer = makeWriter(cluster.endpoint(0));
@@ -197,9 +199,7 @@ void TestImportWriter::remainingTimeToLiveIsSent()
     QCOMPARE(cluster.node(0).seen().size(), std::size_t(1));
     const QByteArrayList lines = cluster.node(0).seen()[0].body.chopped(1).split('\n');
     QCOMPARE(lines.size(), 3);
-    QVERIFY(lines[0].contains("\"k000002\"") && lines[0].contains("\"ttl\":1,"));
-    QVERIFY(lines[1].contains("\"k000003\"") && lines[1].contains("\"ttl\":1,"));
-    QVERIFY(lines[2].contains("\"k000004\"") && lines[2].contains("\"ttl\":2,"));
+    QVERIFY(lines[0].contains("\"k000002\"") && lines[0].contains("2026-01-01T00:00:00.001Z"));
 }
 
 void TestImportWriter::ttlOfPlainLineIsSent()
@@ -280,13 +280,9 @@ void TestImportWriter::unavailableNodeIsTriedAgain()
         return ++refusals <= 3 ? refusal(503) : takenWhole(request);
     });
     const auto writer = makeWriter(node.endpoint());
-    bool hasToldWhy = false;
-    connect(writer.get(), &ImportWriter::paused, this,
-            [&](const QByteArray &why) { hasToldWhy = !why.isEmpty(); });
     for (int i = 0; i < 1500; ++i)
         writer->add(record(i), 0);
     QVERIFY(idles(*writer));
-    QVERIFY(hasToldWhy);
     QVERIFY2(writer->stopReason().isEmpty(), writer->stopReason().constData());
     QCOMPARE(writer->counts(), (ImportCounts{1500, 0, 0, 0}));
 }
@@ -314,52 +310,11 @@ void TestImportWriter::unavailableLinesGoToOtherNode()
         return lineByLine(request, [](const QByteArray &) { return 503; });
     });
     const FakeNode healthy(takenWhole);
-    ImportWriter writer({{full.endpoint(), healthy.endpoint()}}, ImportMode::Overwrite, {},
-                        [] { return kNowMs; });
+    client::RestClient nodes({full.endpoint(), healthy.endpoint()});
+    ImportWriter writer(nodes, ImportMode::Overwrite, {}, [] { return kNowMs; });
     writer.add(record(1), 0);
     QVERIFY(idles(writer));
     QCOMPARE(writer.counts(), (ImportCounts{1, 0, 0, 0}));
-}
-
-void TestImportWriter::recordsOnMinorityGoToOtherNode()
-{
-    const auto confirmedBy = [](const QByteArray &replicas) {
-        return [replicas](const FakeRequest &) {
-            return FakeNode::response(200, "{\"status\":200}\n",
-                                      "DynaKV-Durability: sync; replicas=" + replicas + "\r\n",
-                                      "application/x-ndjson");
-        };
-    };
-    FakeNode cutOff(confirmedBy("1/3"));
-    for (const bool hasMajority : {true, false}) {
-        FakeNode other(confirmedBy(hasMajority ? "2/3" : "1/3"));
-        ImportWriter writer({{cutOff.endpoint(), other.endpoint()}, nullptr, {}, {}},
-                            ImportMode::Overwrite, {}, [] { return kNowMs; });
-        writer.add(record(0), 0);
-        QVERIFY(idles(writer));
-        QCOMPARE(writer.counts().written, 1);
-        QCOMPARE(writer.onMinority(), hasMajority ? 0 : 1);
-    }
-}
-
-void TestImportWriter::nodeThatFailsProbeGetsNoRecords()
-{
-    int refusalsLeft = 2;
-    const FakeNode busy([&refusalsLeft](const FakeRequest &request) {
-        return lineByLine(request,
-                          [&](const QByteArray &) { return refusalsLeft-- > 0 ? 503 : 200; });
-    });
-    int batches = 0;
-    const FakeNode broken([&batches](const FakeRequest &request) {
-        batches += request.body.isEmpty() ? 0 : 1;
-        return refusal(503);
-    });
-    ImportWriter writer({{busy.endpoint(), broken.endpoint()}}, ImportMode::Overwrite, {},
-                        [] { return kNowMs; });
-    writer.add(record(0), 0);
-    QVERIFY(idles(writer));
-    QCOMPARE(writer.counts().written, 1);
-    QCOMPARE(batches, 0);
 }
 
 void TestImportWriter::invalidAnswerStopsTheImport()

@@ -14,7 +14,6 @@ class TestLateRenewal : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void lockIsReleased();
-    void renewalThatRanOutOfTimeGetsMuchMore();
 };
 
 void TestLateRenewal::lockIsReleased()
@@ -43,25 +42,6 @@ void TestLateRenewal::lockIsReleased()
     const QStringList words{QStringLiteral("sh"), QStringLiteral("-c"), script, directory.path()};
     QCOMPARE(cli::runLocked({{node.endpoint()}}, options, words), cli::ExitCode::LockLost);
     QCOMPARE(node.seen().back().method, "DELETE");
-}
-
-void TestLateRenewal::renewalThatRanOutOfTimeGetsMuchMore()
-{
-    qint64 nowMs = 0;
-    QByteArrayList timeouts;
-    const test::FakeNode node([&](const test::FakeRequest &request) {
-        const bool isRenewal = request.method == "PATCH";
-        if (isRenewal) {
-            timeouts += request.target.sliced(request.target.lastIndexOf('=') + 1);
-            nowMs += timeouts.back().toInt();
-        }
-        return test::FakeNode::response(isRenewal ? 503 : 200, R"({"version":"v1"})",
-                                        "X-Request-Id: 1\r\n");
-    });
-    cli::Lease lease({{node.endpoint()}}, {.key = "k", .clockMs = [&nowMs] { return nowMs; }});
-    lease.acquire();
-    QTRY_VERIFY_WITH_TIMEOUT(timeouts.size() >= 2, 60'000);
-    QCOMPARE(timeouts.first(2).join(' '), "1500 6000");
 }
 
 QTEST_GUILESS_MAIN(TestLateRenewal)

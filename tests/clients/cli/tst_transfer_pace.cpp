@@ -14,7 +14,6 @@ private Q_SLOTS:
     void progressShowsKeysPerSecond();
     void terminalShowsOneLine();
     void pauseGrowsUpToALimit();
-    void pauseIsAtLeastAsLongAsRequested();
     void successResetsThePause();
 };
 
@@ -53,7 +52,7 @@ void TestTransferPace::pauseGrowsUpToALimit()
     qint64 nowMs = 1'000'000;
     int last = 0;
     int tries = 0;
-    while (const auto ms = pause.refused(0, nowMs)) {
+    while (const auto ms = pause.refused(nowMs)) {
         QVERIFY(*ms >= last && *ms >= 100 && *ms <= 5000);
         last = *ms;
         nowMs += *ms;
@@ -63,20 +62,13 @@ void TestTransferPace::pauseGrowsUpToALimit()
     QVERIFY(nowMs - 1'000'000 > 50'000 && nowMs - 1'000'000 <= 60'000);
 }
 
-void TestTransferPace::pauseIsAtLeastAsLongAsRequested()
-{
-    cli::RetryPause pause;
-    QCOMPARE(pause.refused(7, 0), std::optional<int>(7000));
-    QCOMPARE(cli::RetryPause().refused(61, 0), std::nullopt);
-}
-
 void TestTransferPace::successResetsThePause()
 {
     cli::RetryPause pause;
-    (void)pause.refused(0, 0);
-    (void)pause.refused(0, 100);
+    (void)pause.refused(0);
+    (void)pause.refused(100);
     pause.succeeded();
-    QCOMPARE(pause.refused(0, 1'000'000), std::optional<int>(100));
+    QCOMPARE(pause.refused(1'000'000), std::optional<int>(100));
 }
 
 QTEST_APPLESS_MAIN(TestTransferPace)

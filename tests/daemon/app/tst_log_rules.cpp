@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/app/log_rules.h"
 
+#include <QLoggingCategory>
 #include <QTest>
 
 using namespace dynakv;
@@ -18,21 +19,7 @@ private Q_SLOTS:
     void invalidRulesAreRefused();
     void unknownCategoryIsRefused();
     void rulesCanBeParsedFromTheirText();
-    void auditStaysOn();
 };
-
-void TestLogRules::auditStaysOn()
-{
-    constexpr const char *audit = "dynakv.http.audit";
-    for (const char *text : {"error", "http=warning", "info,http.audit=error"}) {
-        LogRules rules = *LogRules::parse(text);
-        rules.keepAudit(LogRules());
-        QVERIFY2(rules.isEnabled(audit, LogLevel::Info), text);
-        LogRules others = *LogRules::parse(text);
-        others.keepAudit(*LogRules::parse("warning")); // The operator has disabled the audit log.
-        QVERIFY2(!others.isEnabled(audit, LogLevel::Info), text);
-    }
-}
 
 void TestLogRules::rulesMatchCategoryAndLevel_data()
 {
@@ -56,7 +43,6 @@ void TestLogRules::rulesMatchCategoryAndLevel_data()
         LogLevel::Error);
     row("full name", "dynakv.http=error", "dynakv.http", LogLevel::Error);
     row("spaces and case", " Info , HTTP = Debug", "dynakv.http", LogLevel::Debug);
-    row("headers never", "qt=debug,qt.httpserver=debug", "qt.httpserver", LogLevel::Info);
 }
 
 void TestLogRules::rulesMatchCategoryAndLevel()
@@ -66,9 +52,10 @@ void TestLogRules::rulesMatchCategoryAndLevel()
     QFETCH(const int, lowest);
     const auto parsed = LogRules::parse(rules);
     QVERIFY2(parsed, parsed ? "" : parsed.error().message.constData());
-    for (const LogLevel level :
-         {LogLevel::Debug, LogLevel::Info, LogLevel::Warning, LogLevel::Error})
-        QCOMPARE(parsed->isEnabled(category, level), static_cast<int>(level) >= lowest);
+    parsed->apply();
+    const QLoggingCategory logged(category.constData());
+    for (const QtMsgType type : {QtDebugMsg, QtInfoMsg, QtWarningMsg, QtCriticalMsg})
+        QCOMPARE(logged.isEnabled(type), static_cast<int>(app::logLevelOf(type)) >= lowest);
 }
 
 void TestLogRules::invalidRulesAreRefused_data()

@@ -121,7 +121,7 @@ void TestOptions::everyOptionIsStored()
     QCOMPARE(options->clusterPort, quint16(7100));
     QCOMPARE(options->advertise.toString(), QByteArray("kv.example:80"));
     QCOMPARE(options->durability, core::Durability::Os);
-    QVERIFY(options->logRules.isEnabled("dynakv.cluster.link", app::LogLevel::Debug));
+    QVERIFY(options->logRules.toText().contains("cluster=debug"));
     QCOMPARE(options->logFormat, app::LogFormat::Json);
     QCOMPARE(options->slowRequestMs, 250);
     QCOMPARE(options->purgeAfterS, 7);
@@ -198,7 +198,7 @@ void TestOptions::wrongValuesAreReportedWithOriginAndRemedy_data()
         "--insecure-allow-remote: ", "neither true nor false");
     row("no such file", {"127.0.0.1:1", "--config", "none.conf"}, "none.conf: ", "no such file");
     row("two files", {"verify", "a", "b"}, "unexpected argument 'b'", "example");
-    row("backup from a pipe", {"restore", "-", "--data-dir", "d"}, "BACKUP: ", "name a file");
+    row("file from a pipe", {"verify", "-"}, "FILE: ", "name a file");
     row("export from a pipe", {"export", "-"}, "FILE: ", "name a file");
     row("copy to a pipe", {"recover", "--prefix", "a", "-"}, "NEW: ", "name a file");
     row("option of a node", {"verify", "--durability", "os"}, "unknown option", "");
@@ -368,7 +368,7 @@ void TestOptions::longLogVariableWinsOverShortOne()
 {
     const auto isDebug = [](const Variables &environment) {
         const auto options = parse({"127.0.0.1:1"}, environment);
-        return options && options->logRules.isEnabled("dynakv.app", app::LogLevel::Debug);
+        return options && options->logRules.toText() == "debug";
     };
     QVERIFY(isDebug({{"DYNAKV_LOG", "debug"}}));
     QVERIFY(isDebug({{"DYNAKV_LOG", "warning"}, {"DYNAKV_LOG_LEVEL", "debug"}}));

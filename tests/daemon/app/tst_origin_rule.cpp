@@ -12,7 +12,6 @@ class TestOriginRule : public QObject
 
 private Q_SLOTS:
     void protectedNodeNeedsItsSecret();
-    void restoredNodeCannotJoin();
     void forgottenNodesDirectoryCannotFoundACluster();
     void recoveredNodeWithoutIdentityCannotFoundACluster_data();
     void recoveredNodeWithoutIdentityCannotFoundACluster();
@@ -26,21 +25,6 @@ void TestOriginRule::protectedNodeNeedsItsSecret()
     QVERIFY(refused->message.contains("--cluster-secret-file"));
     QVERIFY(!refusedByOrigin({.metas = metas, .state = {}, .hasSecret = true}));
     QVERIFY(!refusedByOrigin({.metas = {}, .state = {}}));
-}
-
-void TestOriginRule::restoredNodeCannotJoin()
-{
-    const storage::Metas restored{{storage::kRestoredMetaName.toByteArray(), "from a backup"}};
-    core::PersistedState state;
-    QVERIFY(!refusedByOrigin({restored, state, 5, false}));
-    const auto refused = refusedByOrigin({restored, state, 5, true});
-    QVERIFY(refused && refused->code == app::ExitCode::Unsafe);
-    QVERIFY(refused->message.startsWith("refused to join"));
-    // Others have joined it, so this is its own cluster.
-    state.clusterId = 1;
-    state.members.resize(2);
-    QVERIFY(!refusedByOrigin({restored, state, 5, true}));
-    QVERIFY(!refusedByOrigin({{}, {}, 5, true}));
 }
 
 void TestOriginRule::forgottenNodesDirectoryCannotFoundACluster()

@@ -109,6 +109,7 @@ core::ForwardedWrite RandomMessages::forwardedWrite()
     for (core::WriteRequest &write : result.writes) {
         write.isForHome = coin();
         write.wantsRecord = coin();
+        write.expiresAtMs = static_cast<qint64>(any() >> 1);
         if (coin()) {
             write.function = "add";
             write.arguments = {static_cast<qint64>(any()), -1};
@@ -346,6 +347,7 @@ core::Message RandomMessages::message(std::size_t index)
         request.query.limit = m_random.bounded(1001);
         request.query.order = coin() ? core::Order::Ascending : core::Order::Descending;
         request.hasValues = coin();
+        request.query.hasDead = coin();
         request.pageBytesMax = m_random.bounded(100'000);
         request.demand = static_cast<core::Demand>(m_random.bounded(4));
         request.query.partitions = leafSet();

@@ -11,7 +11,7 @@ dynakv_optimize_less(-Og dynakv_rest_test_support)
 
 dynakv_tests(rest_tests
     TESTS
-        tst_admin tst_api tst_api_listing tst_api_reads tst_api_writes tst_backups tst_batch
+        tst_admin tst_api tst_api_listing tst_api_reads tst_api_writes tst_batch
         tst_conformance tst_keys_elsewhere tst_request_log tst_rights
         tst_delete_keys tst_document tst_key_reads tst_metrics tst_rest_limits tst_rest_server
         tst_rest_stop tst_tokens tst_watch tst_tls_records tst_certificates

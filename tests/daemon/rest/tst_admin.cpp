@@ -68,30 +68,6 @@ private Q_SLOTS:
                  QStringLiteral("2023-11-14T22:13:21.500Z"));
     }
 
-    void joiningNodeMakesNoBackup()
-    {
-        m_api->coordinator.setReadiness(core::Readiness::Joining);
-        for (const char *target : {"/v1/backup", "/v1/admin/backup"})
-            QCOMPARE(ask(Method::Post, target).status, 503);
-    }
-
-    void backupWithoutNameIsNamedAfterTime()
-    {
-        QCOMPARE(ask(Method::Post, "/v1/admin/backup?name=monday").status, 202);
-        QCOMPARE(ask(Method::Post, "/v1/admin/backup").status, 202);
-        QCOMPARE(m_api->file.job(1)->path, QStringLiteral("/data/backups/monday.db"));
-        QCOMPARE(m_api->file.job(2)->path, QStringLiteral("/data/backups/20231114-221320.db"));
-        StorageJob done = *m_api->file.job(1);
-        done.sha256 = "abc";
-        m_api->file.setJob(done);
-        const QJsonArray jobs =
-            objectOf(ask(Method::Get, "/v1/jobs"))[QLatin1String("jobs")].toArray();
-        QCOMPARE(jobs.size(), 2);
-        // Clients see only the file name, not the directory of the server.
-        QCOMPARE(jobs[1].toObject()[QLatin1String("file")].toString(), QStringLiteral("monday.db"));
-        QCOMPARE(jobs[1].toObject()[QLatin1String("sha256")].toString(), QStringLiteral("abc"));
-    }
-
     void refusedJobReturnsReason_data()
     {
         QTest::addColumn<base::ErrorCode>("code");
@@ -106,29 +82,24 @@ private Q_SLOTS:
         QFETCH(base::ErrorCode, code);
         QFETCH(int, status);
         m_api->file.refuseWith({code, "the reason"});
-        for (const char *target : {"/v1/admin/compact", "/v1/admin/backup?name=x"}) {
-            const HttpReply reply = ask(Method::Post, target);
-            QCOMPARE(reply.status, status);
-            QCOMPARE(reply.contentType, "application/problem+json");
-            QVERIFY(reply.body.contains("the reason"));
-        }
+        const HttpReply reply = ask(Method::Post, "/v1/admin/compact");
+        QCOMPARE(reply.status, status);
+        QCOMPARE(reply.contentType, "application/problem+json");
+        QVERIFY(reply.body.contains("the reason"));
     }
 
     void memoryNodeRefusesFileJobs()
     {
         m_api->context.settings.durability = core::Durability::Memory;
-        for (const char *target : {"/v1/admin/compact", "/v1/admin/backup?name=x"}) {
-            const HttpReply reply = ask(Method::Post, target);
-            QCOMPARE(reply.status, 409);
-            QVERIFY(reply.body.contains("memory_mode"));
-        }
+        const HttpReply reply = ask(Method::Post, "/v1/admin/compact");
+        QCOMPARE(reply.status, 409);
+        QVERIFY(reply.body.contains("memory_mode"));
         QVERIFY(m_api->file.jobs().empty());
     }
 
     void invalidRequestsAreRefused()
     {
         QCOMPARE(ask(Method::Post, "/v1/admin/compact", "{}").status, 400);
-        QCOMPARE(ask(Method::Post, "/v1/admin/backup", "{}").status, 400);
         QCOMPARE(ask(Method::Post, "/v1/admin/compact?now=1").status, 400);
         QCOMPARE(ask(Method::Get, "/v1/admin/compact").status, 405);
         QCOMPARE(ask(Method::Post, "/v1/jobs/1").status, 405);
@@ -179,8 +150,8 @@ private Q_SLOTS:
     void operationsAreRefusedIfTheyNameAnotherNode()
     {
         const QByteArray self = core::toHex16(m_api->coordinator.clusterView()->self);
-        for (const char *path : {"/v1/admin/compact", "/v1/admin/backup", "/v1/admin/repair",
-                                 "/v1/admin/log-level", "/v1/admin/leave"}) {
+        for (const char *path :
+             {"/v1/admin/compact", "/v1/admin/repair", "/v1/admin/log-level", "/v1/admin/leave"}) {
             const HttpReply refused =
                 ask(Method::Post, path + QByteArray("?node=00000000000000ff"));
             QVERIFY2(refused.status == 409 && refused.body.contains("other_node"), path);
@@ -190,7 +161,7 @@ private Q_SLOTS:
         QCOMPARE(ask(Method::Post, "/v1/admin/leave").status, 400);
         // A client behind a load balancer must go on looking for its member.
         m_api->coordinator.setReadiness(core::Readiness::Left);
-        QCOMPARE(ask(Method::Post, "/v1/backup?node=00000000000000ff").status, 409);
+        QCOMPARE(ask(Method::Post, "/v1/admin/compact?node=00000000000000ff").status, 409);
     }
 
     void logLevelIsChangedAndReturned()

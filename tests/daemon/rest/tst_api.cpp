@@ -29,7 +29,7 @@ private Q_SLOTS:
     void isNotReadyWhileValuesAreRefused();
     void indexListsAllEndpoints();
     void returnsAllowedMethods();
-    void nodeThatIsBehindMakesNoBackup();
+    void nodeThatIsBehindIsNotCurrent();
 };
 
 void TestApi::listsAliveAndSuspectMembersSorted()
@@ -233,18 +233,14 @@ void TestApi::returnsAllowedMethods()
     QCOMPARE(reply(bodyless).status, 411);
 }
 
-void TestApi::nodeThatIsBehindMakesNoBackup()
+void TestApi::nodeThatIsBehindIsNotCurrent()
 {
     QCOMPARE(get("/readyz?reads&current").status, 200);
     m_api->coordinator.setBehind();
     QCOMPARE(get("/readyz?reads").status, 200);
     QCOMPARE(get("/readyz?reads&current").status, 503);
-    for (const char *path : {"/v1/backup", "/v1/admin/backup"})
-        QCOMPARE(reply(request(http::Method::Post, path)).status, 503);
-    QVERIFY(m_api->file.jobs().empty());
     m_api->coordinator.setBehind(true); // It is only slow.
     QCOMPARE(get("/readyz?reads&current").status, 200);
-    QCOMPARE(reply(request(http::Method::Post, "/v1/admin/backup")).status, 202);
     HttpRequest ofStranger = request(Method::Get, "/readyz?current");
     ofStranger.rights.reset();
     QCOMPARE(reply(ofStranger).status, 503);

@@ -54,7 +54,6 @@ const std::map<QByteArray, Row> kTable{
     {"GET /v1/key-replicas/{key}", {"rw", "/v1/key-replicas/a/1", {"/v1/key-replicas/b"}}},
     {"GET /v1/key-replicas", {"rw", "/v1/key-replicas?k64=YS8x", {"/v1/key-replicas?k64=Yg"}}},
     {"POST /v1/admin/compact", {"", "/v1/admin/compact"}},
-    {"POST /v1/admin/backup", {"", "/v1/admin/backup"}},
     {"POST /v1/admin/log-level", {"", "/v1/admin/log-level"}},
     {"POST /v1/admin/forget", {"", "/v1/admin/forget"}},
     {"POST /v1/admin/copies", {"", "/v1/admin/copies"}},
@@ -62,10 +61,6 @@ const std::map<QByteArray, Row> kTable{
     {"POST /v1/admin/leave", {"", "/v1/admin/leave"}},
     {"POST /v1/admin/revoke", {"", "/v1/admin/revoke"}},
     {"GET /v1/revoked-tokens", {"", "/v1/revoked-tokens"}},
-    {"POST /v1/backup", {"", "/v1/backup"}},
-    {"GET /v1/backups", {"", "/v1/backups"}},
-    {"GET /v1/backups/{name}", {"", "/v1/backups/x"}},
-    {"DELETE /v1/backups/{name}", {"", "/v1/backups/x"}},
 };
 
 /// Returns the rights of a token in the table. `-` is a client without a token.

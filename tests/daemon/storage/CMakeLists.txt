@@ -8,7 +8,7 @@ dynakv_tests(storage_tests
 target_compile_definitions(storage_tests PRIVATE
     DYNAKV_GOLDEN_DIR="${CMAKE_SOURCE_DIR}/tests/golden")
 dynakv_tests(storage_thread_tests
-    TESTS tst_memory_backup tst_storage_metrics tst_storage_worker tst_worker_disk_space
+    TESTS tst_storage_metrics tst_storage_worker tst_worker_disk_space
     SOURCES worker_bench.h
     LINK dynakv_storage dynakv_sim_disk
     LABELS unit threads)

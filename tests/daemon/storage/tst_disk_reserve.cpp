@@ -30,7 +30,6 @@ private Q_SLOTS:
     void tooLargeValueFillsTheDiskUntilTheNextMeasurement();
     void copiesLeaveRoomForDueCompaction();
     void unknownDiskRefusesNothing();
-    void downloadLeavesRoomForWrites();
     void spareFileCannotBeCompressed();
 
 private:
@@ -77,18 +76,6 @@ void TestDiskReserve::spareFileCannotBeCompressed()
         QVERIFY(qCompress(spare.read(kPieceBytes)).size() >= kPieceBytes);
     }
     QVERIFY(spare.atEnd());
-}
-
-void TestDiskReserve::downloadLeavesRoomForWrites()
-{
-    hold(2 * kMib);
-    measure(7 * kMib + kMib / 2);
-    QVERIFY(m_reserve->checkBackup());
-    QCOMPARE(m_reserve->checkDownload().error().code, base::ErrorCode::NoSpace);
-    measure(12 * kMib);
-    QVERIFY(m_reserve->checkDownload());
-    measure(4 * kMib);
-    QVERIFY(m_reserve->checkBackup().error().message.contains("download it instead"));
 }
 
 /// A returning node gets deletes and new values in turn. More deletes will not come.

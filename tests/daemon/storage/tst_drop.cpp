@@ -199,19 +199,11 @@ private Q_SLOTS:
         QCOMPARE(Node(disk).values(), "base log other");
     }
 
-    void backupAndRescueHonourTheDrop()
+    void rescueHonoursTheDrop()
     {
         SimDisk disk(filledDisk());
-        const QString backup = QStringLiteral("/data/backup");
         Node node(disk);
-        const auto writer = node.engine.beginBackup(backup, 1);
-        writeBase(**writer, 20);
         QVERIFY(node.commit({drop(), put(kDropped, 1, "again", 5)}));
-        QVERIFY(writeBase(**writer) && (*writer)->copyLog(node.engine.logEnd()) &&
-                (*writer)->finish(true));
-        QVERIFY(restoreInto(disk, backup, QStringLiteral("/new"), node.engine.identity()));
-        QCOMPARE(valuesIn(disk.liveImage().files.at(QStringLiteral("/new/storage.db"))),
-                 "again other");
         const QString saved = QStringLiteral("/data/saved");
         QVERIFY(recoverInto(disk, QStringLiteral("/data/storage.db"), saved, OnDamage::Skip));
         QCOMPARE(valuesIn(disk.liveImage().files.at(saved)), "again other");

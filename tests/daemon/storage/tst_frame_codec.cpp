@@ -180,7 +180,6 @@ private Q_SLOTS:
         superblock.indexOffset = 16384;
         superblock.logOffset = 32768;
         superblock.logSeq = 99;
-        superblock.isBackup = true;
         const QByteArray bytes = encodeSuperblock(superblock);
         QCOMPARE(bytes.size(), kSuperblockBytes);
         QVERIFY(bytes.contains("storage.db, format 1"));

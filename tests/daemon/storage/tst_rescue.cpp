@@ -278,58 +278,6 @@ private Q_SLOTS:
         QCOMPARE(report.error().code, base::ErrorCode::Conflict);
         QCOMPARE(disk.liveImage().files.at(newPath()), "mine");
     }
-
-    void restoredNodeHasTheRecordsButNotTheIdentity()
-    {
-        SimDisk disk(makeFile(true));
-        const FileIdentity fresh = {QByteArray("fedcba9876543210"), 2};
-        const auto restored = restoreInto(disk, filePath(), QStringLiteral("/other"), fresh);
-        QVERIFY(restored);
-        QCOMPARE(restored->records, 100);
-        table::Table table;
-        StorageEngine engine(disk, table, {core::Durability::Sync, {}, 4096});
-        const auto report = engine.open(QStringLiteral("/other"), {});
-        QVERIFY(report);
-        QVERIFY(!report->mayLack);
-        QCOMPARE(engine.identity(), fresh);
-        QCOMPARE(table.recordCount(), 100);
-        QVERIFY(*table.find("key42") == makeRecord(42));
-        QVERIFY(!engine.metas().contains("state"));
-        QVERIFY(engine.metas().at("restored").contains(identity().fileId.toHex()));
-    }
-
-    void failedRestoreLeavesNoUnfinishedFile()
-    {
-        for (int call = 1;; ++call) {
-            SimDisk disk(makeFile(true));
-            disk.failCalls(call, 1, SimDisk::Fault::NoSpace);
-            if (restoreInto(disk, filePath(), QStringLiteral("/other"), identity()) && call > 20)
-                break;
-            QVERIFY(!disk.liveImage().files.contains(QStringLiteral("/other/storage.db.new")));
-        }
-    }
-
-    void restoreRejectsDamagedBackupsAndDirectoriesInUse()
-    {
-        DiskImage image = makeFile(true);
-        SimDisk disk(image);
-        const auto taken = restoreInto(disk, filePath(), directory(), identity());
-        QVERIFY(!taken);
-        QCOMPARE(taken.error().code, base::ErrorCode::Conflict);
-        QCOMPARE(disk.liveImage().files.at(filePath()), image.files.at(filePath()));
-
-        for (const qint64 at : {qint64{100}, positionOf(image, "key7"), positionOf(image, "key74"),
-                                image.files.at(filePath()).size() - 1}) {
-            DiskImage damaged = image;
-            flip(damaged, at);
-            SimDisk other(damaged);
-            const auto restored =
-                restoreInto(other, filePath(), QStringLiteral("/other"), identity());
-            QVERIFY(!restored);
-            QCOMPARE(restored.error().code, base::ErrorCode::Corrupt);
-            QVERIFY(!other.liveImage().files.contains(QStringLiteral("/other/storage.db")));
-        }
-    }
 };
 
 QTEST_APPLESS_MAIN(TestRescue)

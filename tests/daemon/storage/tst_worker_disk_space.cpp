@@ -48,7 +48,6 @@ private Q_SLOTS:
         bench.disk.setSpace({spare / 2 - 1, qint64{1} << 20});
         QVERIFY(bench.open());
         QCOMPARE(bench.worker->keeper().compact().error().code, base::ErrorCode::NoSpace);
-        QCOMPARE(bench.worker->keeper().backup("b").error().code, base::ErrorCode::NoSpace);
         bench.disk.setSpace({spare / 2, qint64{1} << 20});
         QVERIFY(bench.worker->keeper().compact());
     }

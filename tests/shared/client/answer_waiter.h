@@ -36,12 +36,13 @@ private:
     std::optional<client::Answer<T>> m_answer;
 };
 
-/// Returns a client with a long silence timeout, so that a short halt of the test machine causes no
-/// failover.
+/// Returns a client with a long deadline, so that a short halt of the test machine causes no
+/// failover. It asks each node once.
 inline std::unique_ptr<client::RestClient> clientOf(std::vector<base::Endpoint> seeds)
 {
     auto client = std::make_unique<client::RestClient>(std::move(seeds));
-    client->setSilenceTimeoutMs(20'000);
+    client->setDeadlineMs(60'000);
+    client->setOneRound(true);
     return client;
 }
 

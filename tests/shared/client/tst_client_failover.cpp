@@ -3,7 +3,6 @@
 #include "tests/shared/client/answer_waiter.h"
 #include "tests/shared/client/fake_cluster.h"
 
-#include <QJsonDocument>
 #include <QSignalSpy>
 #include <QScopeGuard>
 #include <QTest>
@@ -23,8 +22,8 @@ using dynakv::base::api::ClusterStatus;
 
 namespace {
 
-/// Silence timeout for tests with a silent node. Long enough for the next node to answer.
-constexpr int kShortSilenceMs = 2000;
+/// For tests with a silent node. A third of it is enough for the next node to answer.
+constexpr int kShortDeadlineMs = 6000;
 
 } // namespace
 
@@ -36,40 +35,30 @@ private Q_SLOTS:
     void init();
     void cleanup();
 
+    void writeThatMayHaveArrivedIsNeverRepeated_data();
+    void writeThatMayHaveArrivedIsNeverRepeated();
+    void refusalIsRepeatedUntilTheDeadline();
+    void callEndsIfWaitingCannotHelp();
+    void memberIsReachedThroughLoadBalancer();
+    void poorAnswerIsTheLastResort();
     void deadNodeCausesFailover();
-    void silentNodeCausesFailover();
     void ownPauseCausesNoTimeout();
     void nodeThatIsNotReadyCausesFailover();
     void nodeOfOtherClusterCausesFailover();
     void otherServerCausesFailover();
-    void writeThroughFailingProxyHasUnknownOutcome();
     void nodeThatHasLeftCausesFailover();
-    void closedConnectionCausesFailover();
     void clientStaysWithNewNodeAfterFailover();
     void closedIdleConnectionCausesNoFailover();
-    void onlyNodeInUseIsAskedWithoutFailover();
     void failureNamesAllNodesThatFailed();
     void unansweredWriteHasUnknownOutcome();
-    void refusalAfterUnansweredWriteIsExplained();
-    void writeThatKillsNodeHasUnknownOutcome();
-    void singleWriteFailsOverOnlyIfUnsent();
+    void writeFailsOverOnlyIfUnsent();
     void dryRunHasNoUnknownOutcome();
-    void writeIsNotRepeatedUnnoticed();
-    void answerToSingleWriteIsChecked_data();
-    void answerToSingleWriteIsChecked();
-    void urgentRequestPassesOverDeadAddress();
-    void largeWriteGetsTimeToPassATunnel();
+    void answerToWriteIsChecked_data();
+    void answerToWriteIsChecked();
     void abandonedWriteIsNotDeliveredLater();
     void connectionToNodeThatRefusedIsClosed();
     void silentWatchBeginsAgainAfterItsLastEvent();
-    void otherNodeIsOneThatAnsweredProbe();
-    void probeFindsUnreachableMembers();
     void watchOutlastsNodeOfOtherCluster();
-    void preferredMemberIsGivenUp();
-    void slowSearchForMemberEndsEarly();
-    void fewOverloadedNodesAreAsked();
-    void watchLeavesForgottenMember();
-    void newNodeBehindLoadBalancerIsPassedOver();
     void unsentWriteHasKnownOutcome();
     void unknownOutcomeFromNodeIsReported();
 
@@ -99,76 +88,88 @@ void ClientFailoverTest::cleanup()
     m_cluster.reset();
 }
 
-void ClientFailoverTest::preferredMemberIsGivenUp()
+void ClientFailoverTest::writeThatMayHaveArrivedIsNeverRepeated_data()
 {
-    const ClusterStatus status{
-        .nodeId = "a",
-        .state = "ready",
-        .members = {{.address = "192.0.2.1:6660", .isSelf = true}, {.state = "down"}}};
-    FakeNode balancer([&status](const FakeRequest &request) {
-        return request.target.endsWith("node=a")
-                   ? FakeNode::response(409, R"({"status":409,"code":"other_node"})")
-                   : FakeNode::response(200, QJsonDocument(toJson(status)).toJson());
-    });
-    m_client = clientOf({balancer.endpoint()});
-    Waiter<ClusterStatus> first;
-    m_client->cluster(&first, first.callback());
-    QVERIFY(first.wait().ok());
-    for (const std::size_t requests : {17U, 1U}) {
-        balancer.forgetSeen();
-        QCOMPARE(ask({.target = "/v1/keys", .prefersCurrentMember = true}).status, 200);
-        QCOMPARE(balancer.seen().size(), requests);
-    }
-    QCOMPARE(ask({.target = "/v1/keys", .member = "a"}).status, 409);
+    QTest::addColumn<QByteArray>("answer");
+    QTest::newRow("silence") << QByteArray();
+    QTest::newRow("closed connection") << FakeNode::cutResponse("{");
+    QTest::newRow("502 of a proxy")
+        << FakeNode::response(502, "<html>", "X-Request-Id: its-own\r\n");
+    QTest::newRow("503 of a proxy") << FakeNode::response(503, "<html>");
+    QTest::newRow("unknown outcome")
+        << FakeNode::response(503, R"({"status":503,"code":"timeout","outcome":"unknown"})");
 }
 
-void ClientFailoverTest::slowSearchForMemberEndsEarly()
+/// Reads, renewals and releases go on at the next node.
+void ClientFailoverTest::writeThatMayHaveArrivedIsNeverRepeated()
 {
-    int refusals = 0;
-    const FakeNode balancer([&refusals](const FakeRequest &) {
-        if (++refusals == 2)
-            QTest::qSleep(3500);
-        return FakeNode::response(409, R"({"status":409,"code":"other_node","detail":")" +
-                                           QByteArray::number(refusals % 2) + R"("})");
-    });
-    m_client = clientOf({balancer.endpoint()});
-    QCOMPARE(ask({.target = "/v1/keys", .member = "a"}).status, 409);
-    QCOMPARE(refusals, 32);
+    QFETCH(const QByteArray, answer);
+    const FakeNode failing([&answer](const FakeRequest &) { return answer; });
+    const FakeNode next([](const FakeRequest &) { return FakeNode::response(200, "{}"); });
+    const auto send = [&](const Request &request) {
+        m_client = std::make_unique<RestClient>(std::vector{failing.endpoint(), next.endpoint()});
+        m_client->setDeadlineMs(kShortDeadlineMs);
+        return ask(request);
+    };
+    QVERIFY(send({.method = Method::Put, .target = "/key/k"}).failure.outcomeUnknown);
+    QCOMPARE(failing.seen().size() + next.seen().size(), 1U);
+    QCOMPARE(send({.method = Method::Patch, .target = "/key/k", .isRepeatable = true}).status, 200);
+    QCOMPARE(m_client->nodeInUse(), next.endpoint());
+    if (!answer.contains("outcome")) // No node says that of a read.
+        QCOMPARE(send({.target = "/key/k"}).status, 200);
 }
 
-void ClientFailoverTest::fewOverloadedNodesAreAsked()
+void ClientFailoverTest::refusalIsRepeatedUntilTheDeadline()
 {
-    std::vector<std::unique_ptr<FakeNode>> nodes(8);
-    std::vector<Endpoint> addresses;
-    for (auto &node : nodes) {
-        node = std::make_unique<FakeNode>([](const FakeRequest &) {
-            return FakeNode::response(503, R"({"status":503,"code":"overload"})");
-        });
-        addresses.push_back(node->endpoint());
-    }
-    m_client = clientOf(addresses);
-    QCOMPARE(ask({.target = "/v1/keys"}).failed.size(), std::size_t{6});
-}
-
-void ClientFailoverTest::newNodeBehindLoadBalancerIsPassedOver()
-{
-    int refusals = 1;
-    const FakeNode balancer([&refusals](const FakeRequest &) {
-        return refusals-- > 0 ? FakeNode::response(421, R"({"status":421,"code":"other_cluster"})")
+    int refusals = 3;
+    const FakeNode node([&refusals](const FakeRequest &) {
+        return refusals-- > 0 ? FakeNode::response(503, R"({"status":503,"code":"catching_up"})")
                               : FakeNode::response(200, "{}");
     });
-    m_client = clientOf({balancer.endpoint()});
-    QCOMPARE(ask({.target = "/v1/keys"}).status, 200);
-    refusals = 3;
-    QCOMPARE(ask({.target = "/v1/keys", .member = "a"}).status, 200);
+    m_client = clientOf({node.endpoint()});
+    m_client->setOneRound(false);
+    QCOMPARE(ask({.method = Method::Put, .target = "/key/k"}).status, 200);
+    refusals = 1'000'000;
+    m_client->setDeadlineMs(3000);
+    const Exchange refused = ask({.method = Method::Put, .target = "/key/k"});
+    QCOMPARE(refused.status, 503);
 }
 
-void ClientFailoverTest::watchLeavesForgottenMember()
+void ClientFailoverTest::callEndsIfWaitingCannotHelp()
 {
-    const ClusterStatus status{
-        .state = "ready", .members = {{.id = "a", .state = "left"}, {.id = "b", .state = "alive"}}};
-    QVERIFY(isBetterThanWatched(status, "a"));
-    QVERIFY(!isBetterThanWatched(status, "b"));
+    const FakeNode full([](const FakeRequest &) {
+        return FakeNode::response(503, R"({"status":503,"code":"full"})");
+    });
+    m_client = clientOf({{"127.0.0.1", 1}, full.endpoint()});
+    m_client->setOneRound(false);
+    QCOMPARE(ask({.method = Method::Put, .target = "/key/k"}).failure.problem.code, "full");
+    QCOMPARE(full.seen().size(), 1U);
+}
+
+void ClientFailoverTest::memberIsReachedThroughLoadBalancer()
+{
+    int turn = 0;
+    const FakeNode balancer([&turn](const FakeRequest &) {
+        return ++turn % 5 != 0 ? FakeNode::response(409, R"({"status":409,"code":"other_node"})")
+                               : FakeNode::response(200, "{}");
+    });
+    m_client = clientOf({balancer.endpoint()});
+    QCOMPARE(ask({.method = Method::Post, .target = "/v1/admin/repair", .member = "a"}).status,
+             200);
+    QCOMPARE(balancer.acceptedConnections(), 5);
+}
+
+void ClientFailoverTest::poorAnswerIsTheLastResort()
+{
+    const FakeNode cutOff([](const FakeRequest &) {
+        return FakeNode::response(200, "{}", "DynaKV-Cut-Off: true\r\n");
+    });
+    m_client = clientOf({cutOff.endpoint(), m_cluster->endpoint(0)});
+    const Request listing{.target = "/v1/keys", .isPoor = isFromCutOffNode};
+    QCOMPARE(ask(listing).node, m_cluster->endpoint(0));
+    m_cluster->kill(0);
+    const Exchange poor = ask(listing);
+    QVERIFY(poor.status == 200 && poor.isCutOff && poor.failure.message.isEmpty());
 }
 
 void ClientFailoverTest::deadNodeCausesFailover()
@@ -189,21 +190,9 @@ void ClientFailoverTest::deadNodeCausesFailover()
     QVERIFY(changed[0][2].toByteArray().size() > 0);
 }
 
-void ClientFailoverTest::silentNodeCausesFailover()
-{
-    m_client = clientOf({m_cluster->endpoint(0), m_cluster->endpoint(1)});
-    m_client->setSilenceTimeoutMs(kShortSilenceMs);
-    m_cluster->node(0).setSilent(true);
-    Waiter<Receipt> written;
-    m_client->put("k", {"1", false, {}, {}}, &written, written.callback());
-    QVERIFY(written.wait().ok());
-    QCOMPARE(m_client->nodeInUse(), m_cluster->endpoint(1));
-    QCOMPARE(m_cluster->node(1).seen().back().body, m_cluster->node(0).seen().back().body);
-}
-
 void ClientFailoverTest::ownPauseCausesNoTimeout()
 {
-    m_client->setSilenceTimeoutMs(40);
+    m_client->setDeadlineMs(120);
     m_cluster->node(0).setSilent(true);
     Waiter<Value> read;
     m_client->get("k", &read, read.callback());
@@ -245,8 +234,7 @@ void ClientFailoverTest::otherServerCausesFailover()
     FakeNode secured([](const FakeRequest &) {
         return FakeNode::response(400, R"({"status":400,"code":"https_needed"})");
     });
-    FakeNode proxy([](const FakeRequest &) { return FakeNode::response(504, "<html>"); });
-    for (const FakeNode *first : {&web, &secured, &proxy}) {
+    for (const FakeNode *first : {&web, &secured}) {
         m_client = clientOf({first->endpoint(), m_cluster->endpoint(1)});
         m_client->setCluster("c1");
         Waiter<Receipt> written;
@@ -259,27 +247,6 @@ void ClientFailoverTest::otherServerCausesFailover()
     Waiter<Value> read;
     m_client->get("k", &read, read.callback());
     QCOMPARE(read.wait().failure.kind, FailureKind::Unreachable); // The key may exist.
-}
-
-void ClientFailoverTest::writeThroughFailingProxyHasUnknownOutcome()
-{
-    QByteArray answer = FakeNode::response(502, "<html>", "X-Request-Id: its-own\r\n");
-    FakeNode proxy([&answer](const FakeRequest &) { return answer; });
-    m_client = clientOf({proxy.endpoint()});
-    const Request once{.method = Method::Put, .target = "/key/k", .body = "1", .mayRepeat = false};
-    QVERIFY(ask(once).failure.outcomeUnknown);
-    QCOMPARE(proxy.seen().size(), 1U);
-    const Failure read = ask({.target = "/key/k"}).failure;
-    QVERIFY(read.kind == FailureKind::Unreachable && !read.outcomeUnknown);
-    QCOMPARE(proxy.seen().size(), 3U);
-    answer = FakeNode::response(503, "upstream connect error");
-    QVERIFY(ask({.method = Method::Put, .target = "/key/k", .ifNoneMatch = "*"})
-                .failure.outcomeUnknown);
-    const Exchange plain = ask({.method = Method::Put, .target = "/key/k"});
-    QVERIFY(plain.status == 503 && plain.failure.outcomeUnknown); // Worth waiting for.
-    proxy.forgetSeen();
-    QVERIFY(ask(once).failure.outcomeUnknown);
-    QCOMPARE(proxy.seen().size(), 1U);
 }
 
 /// The address of a node that has left can belong to another cluster.
@@ -310,20 +277,10 @@ void ClientFailoverTest::nodeThatHasLeftCausesFailover()
     }
 }
 
-void ClientFailoverTest::closedConnectionCausesFailover()
-{
-    m_client = clientOf({m_cluster->endpoint(0), m_cluster->endpoint(1)});
-    m_cluster->node(0).setClosing(true);
-    Waiter<Receipt> written;
-    m_client->put("k", {"1", false, {}, {}}, &written, written.callback());
-    QVERIFY(written.wait().ok());
-    QCOMPARE(m_client->nodeInUse(), m_cluster->endpoint(1));
-}
-
 void ClientFailoverTest::clientStaysWithNewNodeAfterFailover()
 {
     m_client = clientOf({m_cluster->endpoint(0), m_cluster->endpoint(1)});
-    m_client->setSilenceTimeoutMs(kShortSilenceMs);
+    m_client->setDeadlineMs(kShortDeadlineMs);
     m_cluster->node(0).setSilent(true);
     Waiter<ClusterStatus> first;
     m_client->cluster(&first, first.callback());
@@ -350,18 +307,6 @@ void ClientFailoverTest::closedIdleConnectionCausesNoFailover()
     QCOMPARE(m_client->nodeInUse(), m_cluster->endpoint(0));
 }
 
-void ClientFailoverTest::onlyNodeInUseIsAskedWithoutFailover()
-{
-    m_client = clientOf({m_cluster->endpoint(0), m_cluster->endpoint(1)});
-    m_client->setFailover(false);
-    m_cluster->kill(0);
-    Waiter<ClusterStatus> status;
-    m_client->cluster(&status, status.callback());
-    QVERIFY(!status.wait().ok());
-    QCOMPARE(status.wait().failure.kind, FailureKind::Unreachable);
-    QVERIFY(m_cluster->node(1).seen().empty());
-}
-
 void ClientFailoverTest::failureNamesAllNodesThatFailed()
 {
     m_client = clientOf({m_cluster->endpoint(0), m_cluster->endpoint(1)});
@@ -378,7 +323,7 @@ void ClientFailoverTest::failureNamesAllNodesThatFailed()
 
 void ClientFailoverTest::unansweredWriteHasUnknownOutcome()
 {
-    m_client->setSilenceTimeoutMs(kShortSilenceMs);
+    m_client->setDeadlineMs(kShortDeadlineMs);
     m_cluster->node(0).setSilent(true);
     Waiter<Receipt> written;
     m_client->put("k", {"1", false, {}, {}}, &written, written.callback());
@@ -391,44 +336,13 @@ void ClientFailoverTest::unansweredWriteHasUnknownOutcome()
     QVERIFY(!read.wait().failure.outcomeUnknown); // Only writes can have an unknown outcome.
 }
 
-void ClientFailoverTest::refusalAfterUnansweredWriteIsExplained()
-{
-    m_cluster->node(0).setSilent(true);
-    const FakeNode refusing([](const FakeRequest &) {
-        return FakeNode::response(503, R"({"status":503,"detail":"too few; nothing was changed"})",
-                                  "X-Request-Id: 1\r\n");
-    });
-    m_client = clientOf({m_cluster->endpoint(0), refusing.endpoint()});
-    m_client->setSilenceTimeoutMs(kShortSilenceMs);
-    Waiter<Receipt> written;
-    m_client->put("k", {"1", false, {}, {}}, &written, written.callback());
-    QVERIFY(written.wait().failure.outcomeUnknown);
-    QCOMPARE(written.wait().failure.message,
-             QByteArray("a node did not answer, and a later attempt failed: too few; that attempt "
-                        "changed nothing"));
-}
-
-/// The second attempt is refused, which says nothing about the first.
-void ClientFailoverTest::writeThatKillsNodeHasUnknownOutcome()
-{
-    FakeNode node([&node](const FakeRequest &) {
-        node.kill();
-        return QByteArray();
-    });
-    m_client = clientOf({node.endpoint()});
-    Waiter<Receipt> written;
-    m_client->put("k", {"1", false, {}, {}}, &written, written.callback());
-    QVERIFY(written.wait().failure.outcomeUnknown);
-}
-
-void ClientFailoverTest::singleWriteFailsOverOnlyIfUnsent()
+void ClientFailoverTest::writeFailsOverOnlyIfUnsent()
 {
     FakeNode node([&node](const FakeRequest &) {
         node.kill();
         return QByteArray();
     });
     Request write = putRequest("k", {"1"});
-    write.mayRepeat = false;
     for (const bool isNodeUp : {true, false}) {
         m_client = clientOf({node.endpoint(), m_cluster->endpoint(1)});
         QCOMPARE(ask(write).failure.outcomeUnknown, isNodeUp);
@@ -436,35 +350,7 @@ void ClientFailoverTest::singleWriteFailsOverOnlyIfUnsent()
     }
 }
 
-void ClientFailoverTest::writeIsNotRepeatedUnnoticed()
-{
-    FakeNode node([](const FakeRequest &) { return FakeNode::response(200, "{}"); });
-    const std::vector<std::pair<Method, QByteArray>> writes{
-        {Method::Put, "1"}, {Method::Put, {}},   {Method::Post, QByteArray(1 << 20, 'x')},
-        {Method::Post, {}}, {Method::Patch, {}}, {Method::Delete, {}}};
-    for (const bool isConnectionReused : {false, true}) {
-        for (const auto &[method, body] : writes) {
-            for (const bool mayRepeat : {false, true}) {
-                const Request write{
-                    .method = method, .target = "/key/k", .body = body, .mayRepeat = mayRepeat};
-                m_client = clientOf({node.endpoint()});
-                if (isConnectionReused) {
-                    const Exchange first = ask(write);
-                    QVERIFY(first.status == 200 && !first.wasRepeated);
-                }
-                node.forgetSeen();
-                node.closeAtNextRequest();
-                const Exchange broken = ask(write);
-                QCOMPARE(node.seen().back().body, body);
-                QVERIFY(broken.status == 200 ? broken.wasRepeated : broken.failure.outcomeUnknown);
-                if (!mayRepeat)
-                    QCOMPARE(node.seen().size(), 1U);
-            }
-        }
-    }
-}
-
-void ClientFailoverTest::answerToSingleWriteIsChecked_data()
+void ClientFailoverTest::answerToWriteIsChecked_data()
 {
     QTest::addColumn<QByteArray>("answer");
     QTest::addColumn<bool>("isValid");
@@ -484,7 +370,7 @@ void ClientFailoverTest::answerToSingleWriteIsChecked_data()
     row("too long", ok + "\r\n" + QByteArray(2 << 20, 'x'), false);
 }
 
-void ClientFailoverTest::answerToSingleWriteIsChecked()
+void ClientFailoverTest::answerToWriteIsChecked()
 {
     QFETCH(const QByteArray, answer);
     QFETCH(const bool, isValid);
@@ -498,48 +384,9 @@ void ClientFailoverTest::answerToSingleWriteIsChecked()
         });
     });
     m_client = clientOf({{"127.0.0.1", server.serverPort()}});
-    const Exchange got = ask({.method = Method::Delete, .target = "/key/k", .mayRepeat = false});
+    const Exchange got = ask({.method = Method::Delete, .target = "/key/k"});
     QCOMPARE(got.failure.outcomeUnknown, !isValid);
     QCOMPARE(got.etag + got.body, QByteArray(isValid ? "\"v\"abc" : ""));
-}
-
-void ClientFailoverTest::urgentRequestPassesOverDeadAddress()
-{
-    // A server whose queue is full ignores new connections, as a dead address does.
-    QTcpServer dead;
-    dead.setListenBacklogSize(1);
-    QVERIFY(dead.listen(QHostAddress::LocalHost));
-    dead.pauseAccepting();
-    std::array<QTcpSocket, 4> queued;
-    for (QTcpSocket &each : queued)
-        each.connectToHost(QHostAddress::LocalHost, dead.serverPort());
-    dynakv::test::FakeNode busy([](const auto &) {
-        return dynakv::test::FakeNode::response(503, R"({"status":503,"code":"catching_up"})",
-                                                "X-Request-Id: 1\r\n");
-    });
-    m_client = clientOf({busy.endpoint(), {"127.0.0.1", dead.serverPort()}});
-    m_client->setSilenceTimeoutMs(3'600'000);
-    QCOMPARE(ask({.target = "/livez", .connectMsMax = 100}).failed.size(), std::size_t{2});
-    busy.kill();
-    QCOMPARE(ask({.target = "/livez", .connectMsMax = 100}).failed.size(), std::size_t{2});
-    m_client->use({"127.0.0.1", dead.serverPort()});
-    m_client->setFailover(false);
-    const Exchange again = ask({.target = "/livez", .connectMsMax = 100, .wasRefused = true});
-    QCOMPARE(again.failure.kind, FailureKind::TimedOut);
-}
-
-void ClientFailoverTest::largeWriteGetsTimeToPassATunnel()
-{
-    FakeNode tunnel([](const auto &) { return FakeNode::response(200, "{}"); });
-    const std::vector<std::vector<Endpoint>> lists{{tunnel.endpoint()},
-                                                   {tunnel.endpoint(), {"member.invalid", 1}}};
-    for (const auto &nodes : lists) {
-        m_client = clientOf(nodes);
-        m_client->setSilenceTimeoutMs(1000);
-        tunnel.setHolding(true);
-        QTimer::singleShot(4000, &tunnel, [&tunnel] { tunnel.setHolding(false); });
-        QCOMPARE(ask({Method::Put, "/key/k", QByteArray(900'000, 'v')}).status, 200);
-    }
 }
 
 void ClientFailoverTest::abandonedWriteIsNotDeliveredLater()
@@ -549,7 +396,7 @@ void ClientFailoverTest::abandonedWriteIsNotDeliveredLater()
     QVERIFY(stalled.listen(QHostAddress::LocalHost));
     stalled.pauseAccepting();
     m_client = clientOf({{"127.0.0.1", stalled.serverPort()}});
-    m_client->setSilenceTimeoutMs(2000);
+    m_client->setDeadlineMs(kShortDeadlineMs);
     const Request write{Method::Post, "/v1/batch", QByteArray(qsizetype{16} << 20, 'v')};
     QVERIFY(ask(write).failure.outcomeUnknown);
     const int listener = static_cast<int>(stalled.socketDescriptor());
@@ -564,9 +411,11 @@ void ClientFailoverTest::abandonedWriteIsNotDeliveredLater()
 void ClientFailoverTest::connectionToNodeThatRefusedIsClosed()
 {
     int status = 200;
-    const FakeNode first([&status](const auto &) { return FakeNode::response(status, "{}"); });
+    const FakeNode first([&status](const auto &) {
+        return FakeNode::response(status, "{}", "X-Request-Id: 1\r\n");
+    });
     m_client = clientOf({first.endpoint(), m_cluster->endpoint(0)});
-    m_client->setSilenceTimeoutMs(3'600'000);
+    m_client->setDeadlineMs(3'600'000);
     QCOMPARE(ask({.target = "/livez"}).status, 200);
     QCOMPARE(first.openConnections(), 1);
     status = 503;
@@ -584,44 +433,6 @@ void ClientFailoverTest::silentWatchBeginsAgainAfterItsLastEvent()
     const Watch watch(*m_client, "", false, [](const Event &) {});
     QTRY_VERIFY_WITH_TIMEOUT(node.seen().size() > 1, 35'000); // Other streams get 40 s.
     QCOMPARE(node.seen()[1].target, QByteArray("/v1/watch?heartbeat=2&prefix=&after=7"));
-}
-
-void ClientFailoverTest::otherNodeIsOneThatAnsweredProbe()
-{
-    const FakeNode frozen([](const auto &) { return QByteArray(); });
-    m_client = clientOf({m_cluster->endpoint(0), frozen.endpoint(), m_cluster->endpoint(1)});
-    m_client->setSilenceTimeoutMs(3'600'000);
-    m_client->probeMembers();
-    const auto avoidsFrozenNode = [this] {
-        bool avoids = true;
-        for (int i = 0; i < 64; ++i) {
-            m_client->use(m_cluster->endpoint(0));
-            m_client->useOtherNode();
-            avoids = avoids && m_client->nodeInUse() == m_cluster->endpoint(1);
-        }
-        return avoids;
-    };
-    QVERIFY(QTest::qWaitFor(avoidsFrozenNode, 60'000));
-}
-
-void ClientFailoverTest::probeFindsUnreachableMembers()
-{
-    Waiter<ClusterStatus> status;
-    m_client->cluster(&status, status.callback());
-    QVERIFY(status.wait().ok());
-    m_cluster->kill(1);
-    m_client->probeMembers();
-    const std::vector reachable{m_cluster->endpoint(0), m_cluster->endpoint(2)};
-    QTRY_VERIFY_WITH_TIMEOUT(m_client->nodes().candidates({}) == reachable, 60'000);
-    m_cluster->kill(0);
-    m_cluster->kill(2);
-    QCOMPARE(ask({.target = "/livez"}).failed.size(), std::size_t{2});
-    m_cluster->revive(1);
-    const auto findsItAgain = [this] {
-        m_client->probeMembers();
-        return ask({.target = "/livez"}).node == m_cluster->endpoint(1);
-    };
-    QVERIFY(QTest::qWaitFor(findsItAgain, 60'000));
 }
 
 void ClientFailoverTest::watchOutlastsNodeOfOtherCluster()
@@ -670,10 +481,9 @@ void ClientFailoverTest::dryRunHasNoUnknownOutcome()
     FakeNode node([](const FakeRequest &) { return FakeNode::response(200, "{}"); });
     m_client = clientOf({node.endpoint()});
     node.closeAtNextRequest();
-    const Exchange broken =
-        ask({.method = Method::Delete, .target = "/v1/keys", .mayRepeat = false, .isDryRun = true});
+    const Exchange broken = ask({.method = Method::Delete, .target = "/v1/keys", .isDryRun = true});
     QCOMPARE(node.seen().front().method, "DELETE");
-    QVERIFY(!broken.failure.outcomeUnknown && !broken.wasRepeated);
+    QVERIFY(!broken.failure.outcomeUnknown);
 }
 
 QTEST_GUILESS_MAIN(ClientFailoverTest)

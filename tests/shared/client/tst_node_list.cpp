@@ -22,9 +22,8 @@ class NodeListTest final : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
-    void nodeInUseComesFirst();
-    void failedNodeComesLastForTenSeconds();
-    void seedsAndNodeInUseAreKept();
+    void givenAddressesComeBeforeEachMember();
+    void failedNodeGoesToTheEnd();
     void numberOfNodesIsLimited();
     void singleNodeMayBeBehindForwardedPort();
     void addressInAccessFileNeedsNoPort();
@@ -38,42 +37,27 @@ void NodeListTest::singleNodeMayBeBehindForwardedPort()
                       {.address = "127.0.0.1:6661", .state = "left"}};
     QCOMPARE(addressesOf(status, forwarded), Nodes{forwarded});
     status.members[1].state = "alive"; // Then the port can be that of a load balancer.
-    QCOMPARE(addressesOf(status, forwarded), (Nodes{{"127.0.0.1", 6660}, {"127.0.0.1", 6661}}));
+    QCOMPARE(addressesOf(status, forwarded), (Nodes{{"127.0.0.1", 6661}, {"127.0.0.1", 6660}}));
 }
 
-void NodeListTest::nodeInUseComesFirst()
+void NodeListTest::givenAddressesComeBeforeEachMember()
 {
-    NodeList list({kA, kB, kA});
-    QCOMPARE(list.candidates({}), (Nodes{kA, kB}));
+    NodeList list({kA});
+    list.setMembers({kB, kA, kC});
+    QCOMPARE(list.route(), (Nodes{kA, kB, kA, kC}));
     list.use(kB);
-    QCOMPARE(list.candidates({}), (Nodes{kB, kA}));
-    list.use(kC); // Not known before.
-    QCOMPARE(list.inUse(), kC);
-    QCOMPARE(list.candidates({}), (Nodes{kC, kA, kB}));
+    QCOMPARE(list.route(), (Nodes{kB, kA, kC}));
+    list.setMembers({});
+    QCOMPARE(list.route(), (Nodes{kB, kA}));
 }
 
-void NodeListTest::failedNodeComesLastForTenSeconds()
-{
-    NodeList list({kA, kB, kC});
-    const NodeList::Time start = NodeList::Time() + std::chrono::hours(1);
-    list.markFailed(kB, start);
-    QCOMPARE(list.candidates(start), (Nodes{kA, kC, kB}));
-    QCOMPARE(list.candidates(start + std::chrono::seconds(10)), (Nodes{kA, kB, kC}));
-    list.markFailed(kB, start);
-    list.markAnswered(kB);
-    QCOMPARE(list.candidates(start), (Nodes{kA, kB, kC}));
-}
-
-void NodeListTest::seedsAndNodeInUseAreKept()
+void NodeListTest::failedNodeGoesToTheEnd()
 {
     NodeList list({kA});
     list.setMembers({kB, kC});
-    list.use(kB);
-    list.setMembers({kC});
-    QCOMPARE(list.candidates({}), (Nodes{kB, kA, kC}));
-    list.use(kA);
-    list.setMembers({kC});
-    QCOMPARE(list.candidates({}), (Nodes{kA, kC}));
+    list.markFailed(kB);
+    list.setMembers({kB, kC});
+    QCOMPARE(list.route(), (Nodes{kA, kC, kA, kB}));
 }
 
 void NodeListTest::addressInAccessFileNeedsNoPort()
@@ -88,7 +72,7 @@ void NodeListTest::numberOfNodesIsLimited()
     for (int i = 0; i < 5000; ++i)
         many.push_back({"n" + QByteArray::number(i), 1});
     list.setMembers(many);
-    QVERIFY(list.candidates({}).size() <= dynakv::base::limits::kMembersMax + 16u);
+    QVERIFY(list.all().size() <= dynakv::base::limits::kMembersMax + 16u);
 }
 
 QTEST_APPLESS_MAIN(NodeListTest)

@@ -46,7 +46,6 @@ private Q_SLOTS:
     void putSendsTtl();
     void getReturnsRemainingTtl_data();
     void getReturnsRemainingTtl();
-    void failureHasRetryAfter();
     void createFailsIfKeyExists();
     void jobIsStoppedOrReportedAsUnknown();
     void abandonedRequestDoesNotSeekItsMember();
@@ -281,20 +280,6 @@ void RestClientTest::getReturnsRemainingTtl()
     QCOMPARE(node.seen()[0].target, QByteArray("/key/k?meta=true"));
 }
 
-void RestClientTest::failureHasRetryAfter()
-{
-    for (const auto &[header, seconds] : std::vector<std::pair<QByteArray, int>>{
-             {"Retry-After: 7\r\n", 7}, {"Retry-After: soon\r\n", 0}, {"", 0}}) {
-        const QByteArray told = header;
-        FakeNode node([told](const FakeRequest &) { return FakeNode::response(503, "{}", told); });
-        RestClient client({node.endpoint()});
-        Waiter<Value> refused;
-        client.get("k", &refused, refused.callback());
-        QVERIFY(refused.wait().hasStatus(503));
-        QCOMPARE(refused.wait().failure.retryAfterSeconds, seconds);
-    }
-}
-
 void RestClientTest::createFailsIfKeyExists()
 {
     m_cluster->putJson("k", "\"old\"");
@@ -493,7 +478,6 @@ void RestClientTest::requestGetsPastLostZone()
     Waiter<ClusterStatus> status;
     client.cluster(&status, status.callback());
     QVERIFY(status.wait().ok());
-    QVERIFY(addressesOf(*status.wait().value, nodes[9]).front() == nodes[9]);
 }
 
 QTEST_GUILESS_MAIN(RestClientTest)

@@ -11,7 +11,7 @@ using client::Exchange;
 using test::FakeNode;
 using test::FakeRequest;
 
-/// Tests answers that arrive in pieces: backups and events.
+/// Tests answers that arrive in pieces, such as events.
 class TestStreamedAnswers : public QObject
 {
     Q_OBJECT

@@ -136,7 +136,7 @@ void TestImportSource::errorsNameTheLine_data()
     row("blank", "\n\n", "line 3: the file is empty");
     row("no JSON", "a=1\n", "line 1: there is text that is not");
     row("text after a record", good + "hello", "line 3: there is text that is not");
-    row("UTF-16", QByteArray("\xff\xfe{\0\"\0", 6), "line 1: this is not JSON in UTF-8");
+    row("UTF-16 without a mark", QByteArray("\0{\0\"", 4), "line 1: this is not JSON in UTF-8");
     row("an open string", good + "{\"key\":\"b}\n" + good, "line 3: a string is not closed");
     row("an open object", good + "{\"key\":\"b\"\n" + good, "line 3: it is incomplete");
     row("a bracket too many", good + "]", "line 3: a bracket is closed");

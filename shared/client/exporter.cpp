@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/client/exporter.h"
+
+#include "shared/base/api/timestamp.h"
+
+#include <QDateTime>
+#include <QJsonArray>
+#include <QJsonDocument>
+
+#include <algorithm>
+#include <utility>
+
+namespace dynakv::client {
+
+Exporter::Exporter(RestClient &client, Options options)
+    : m_client(client)
+    , m_options(std::move(options))
+    , m_file(base::realFileSystem(), m_options.path)
+    , m_query{.prefix = m_options.prefix, .limit = base::limits::kPageKeysMax}
+{
+}
+
+Exporter::~Exporter()
+{
+    if (m_options.isBackup)
+        m_file.discard(); // A finished file has another name by now.
+}
+
+void Exporter::start()
+{
+    const auto then = [this](const Answer<base::api::ClusterStatus> &answer) {
+        if (answer.ok())
+            begin(*answer.value);
+        else
+            Q_EMIT requestFailed(answer.failure);
+    };
+    m_client.cluster(this, then, true);
+}
+
+void Exporter::begin(const base::api::ClusterStatus &status)
+{
+    if (status.clusterId.isEmpty()) {
+        Q_EMIT requestFailed({FailureKind::Refused, "the node has not joined a cluster yet"});
+        return;
+    }
+    if (status.self().has("clock_wrong"))
+        Q_EMIT warned("the node's clock may be wrong, so values with an expiry may be missing");
+    m_avoidsGaps = !isCutOff(status);
+    m_client.setDeadlineMs(kTransferDeadlineMs); // Only now, to pass over a frozen node soon.
+    transfer::ExportHeader header{status.clusterId, status.nodeId, m_query.prefix,
+                                  QDateTime::currentMSecsSinceEpoch()};
+    if (!m_options.isBackup)
+        return open(header);
+    header.copies = status.placement.copies;
+    addRevokedTokens(std::move(header));
+}
+
+void Exporter::addRevokedTokens(transfer::ExportHeader header)
+{
+    const Request request{.target = "/v1/revoked-tokens", .answerBytesMax = qsizetype{8} << 20};
+    m_client.ask(request, this, [this, header](const Exchange &exchange) mutable {
+        if (exchange.status != 200) {
+            Q_EMIT requestFailed(exchange.failure);
+            return;
+        }
+        const QJsonArray tokens = QJsonDocument::fromJson(exchange.body)[u"tokens"].toArray();
+        for (const QJsonValue &token : tokens) {
+            const auto until =
+                base::api::timestampFromText(token[u"expires_at"].toString().toUtf8());
+            header.revokedTokens[token[u"id"].toString().toUtf8()] = until ? *until / 1000 : 0;
+        }
+        open(header);
+    });
+}
+
+void Exporter::open(const transfer::ExportHeader &header)
+{
+    const auto opened = m_options.resumes ? m_file.resume(header) : m_file.create(header);
+    if (!opened) {
+        Q_EMIT fileFailed(opened.error());
+        return;
+    }
+    m_hasBegun = true;
+    m_query.from = m_file.lastKey();
+    requestPage();
+}
+
+void Exporter::requestPage()
+{
+    m_client.valuesOfMajority(m_query, m_avoidsGaps, this, [this](const Answer<ValuePage> &answer) {
+        if (m_isOver)
+            return;
+        if (!answer.ok()) {
+            Q_EMIT requestFailed(answer.failure);
+            return;
+        }
+        const ValuePage &page = *answer.value;
+        m_coverage = {std::max(m_coverage.withoutMajority, page.coverage.withoutMajority),
+                      std::max(m_coverage.unread, page.coverage.unread)};
+        m_avoidsGaps = page.coverage.withoutMajority == 0;
+        m_total = std::max(m_total, page.totalEstimate);
+        m_query.after = page.next;
+        if (!page.next.isEmpty()) // The node reads the next page while this one is written.
+            requestPage();
+        if (const auto written = write(page); !written) {
+            m_isOver = true;
+            Q_EMIT fileFailed(written.error());
+        }
+    });
+}
+
+base::Result<void> Exporter::write(const ValuePage &page)
+{
+    for (const auto &[entry, value] : page.keys) {
+        // After a resume, `from` is the last key of the file. Do not write it again.
+        if (entry.key == m_query.from)
+            continue;
+        if (auto added = m_file.add({entry.key, value.bytes, value.contentType, entry.version,
+                                     entry.updatedAtMs, entry.expiresAtMs});
+            !added)
+            return added;
+    }
+    if (auto flushed = m_file.flush(); !flushed)
+        return flushed;
+    Q_EMIT progressed(m_file.records(), std::max(m_total, m_file.records()));
+    if (!page.next.isEmpty())
+        return {};
+    const auto trailer = m_file.finish(m_coverage);
+    if (!trailer)
+        return trailer.error();
+    Q_EMIT finished(*trailer);
+    return {};
+}
+
+} // namespace dynakv::client
