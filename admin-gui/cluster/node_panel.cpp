@@ -53,10 +53,11 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
                     [this, each, member = m_member] { run(each.title, each.name, member); });
         });
     }
+    m_result->setAlignment(Qt::AlignRight);
     buttons->setSpacing(space::kTiny);
     fillBox(new QVBoxLayout(setRole(this, "card")), QMargins() + space::kMedium, space::kTiny,
             {fillBox(new QHBoxLayout, {}, space::kMedium, {{m_title, 1}, buttons}),
-             fillBox(new QHBoxLayout, {}, space::kMedium, {{m_fullness, 1}, m_result}),
+             fillBox(new QHBoxLayout, {}, space::kMedium, {{m_fullness, 1}, {m_result, 1}}),
              gap(space::kTiny),
              fillBox(new QHBoxLayout, {}, space::kHuge, {{m_rate, 1}, {m_latency, 1}})});
     connect(&session, &Session::stateChanged, this, [this](Session::State state) {
@@ -68,7 +69,7 @@ NodePanel::NodePanel(Session &session, QWidget *parent)
 void NodePanel::showMember(const base::api::MemberStatus &member,
                            const QList<ClusterHistory::Sample> &samples, qint64 nowMs)
 {
-    m_member = member;
+    const bool isOther = std::exchange(m_member, member).id != member.id;
     m_title->setText(tr("Node %1").arg(displayKey(member.address)));
     const bool isDown = member.state == "down";
     m_fullness->setText(isDown ? tr("Down since %1").arg(displayTime(member.sinceMs))
@@ -76,6 +77,8 @@ void NodePanel::showMember(const base::api::MemberStatus &member,
                                      .arg(displayShare(member.memoryUsedPermille),
                                           displayShare(member.diskUsedPermille)));
     for (QPushButton *button : findChildren<QPushButton *>()) {
+        if (isOther) // It loses the focus, so that a space cannot act on another node.
+            button->setEnabled(false);
         const bool isForDown = button->objectName() == u"forget";
         button->setEnabled(m_session.rights().isUnlimited &&
                            member.state == (isForDown ? "down" : "alive"));

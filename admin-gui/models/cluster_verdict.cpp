@@ -55,7 +55,7 @@ void addOutage(Verdict &verdict, const PartitionStates &states)
         addCause(verdict, Level::Outage,
                  tr("Outage: locks, counters and conditional writes fail for %1")
                      .arg(lacking == 100 ? tr("all data") : tr("%1 % of the data").arg(lacking)),
-                 {});
+                 tr("Plain reads and writes go on, but reads can be old."));
 }
 
 /// Returns whether a member is down.

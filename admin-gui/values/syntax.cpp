@@ -7,6 +7,9 @@
 #include <QScopeGuard>
 #include <QSet>
 
+#include <utility>
+#include <vector>
+
 #include <yaml.h>
 
 namespace dynakv::admin {
@@ -54,6 +57,26 @@ const char *anchorOf(const yaml_event_t &event)
     return reinterpret_cast<const char *>(anchor);
 }
 
+/// An open list or mapping of YAML.
+struct YamlLevel
+{
+    bool isMapping = false;
+    bool awaitsKey = false;
+    QSet<QByteArray> keys = {};
+
+    /// Takes the node that \a event begins. Returns false if it is a key that has come before.
+    bool take(const yaml_event_t &event)
+    {
+        const bool isKey = std::exchange(awaitsKey, isMapping && !awaitsKey);
+        if (!isKey || event.type != YAML_SCALAR_EVENT)
+            return true;
+        const qsizetype before = keys.size();
+        keys.insert(QByteArray(reinterpret_cast<const char *>(event.data.scalar.value),
+                               static_cast<qsizetype>(event.data.scalar.length)));
+        return keys.size() > before;
+    }
+};
+
 std::optional<text::JsonFault> findYamlFault(const QByteArray &text)
 {
     yaml_parser_t parser;
@@ -63,7 +86,7 @@ std::optional<text::JsonFault> findYamlFault(const QByteArray &text)
     yaml_parser_set_input_string(&parser, reinterpret_cast<const unsigned char *>(text.constData()),
                                  static_cast<std::size_t>(text.size()));
     QSet<QByteArray> anchors;
-    for (int depth = 0;;) {
+    for (std::vector<YamlLevel> levels;;) {
         yaml_event_t event;
         if (!yaml_parser_parse(&parser, &event))
             return faultOf(parser, text);
@@ -71,9 +94,13 @@ std::optional<text::JsonFault> findYamlFault(const QByteArray &text)
         if (event.type == YAML_STREAM_END_EVENT)
             return std::nullopt;
         if (event.type == YAML_SEQUENCE_END_EVENT || event.type == YAML_MAPPING_END_EVENT)
-            --depth;
-        if ((event.type == YAML_SEQUENCE_START_EVENT || event.type == YAML_MAPPING_START_EVENT) &&
-            ++depth > kYamlLevelsMax)
+            levels.pop_back();
+        else if (!levels.empty() && !levels.back().take(event))
+            return faultAt(event.start_mark, "this key comes twice");
+        const bool isMapping = event.type == YAML_MAPPING_START_EVENT;
+        if (isMapping || event.type == YAML_SEQUENCE_START_EVENT)
+            levels.push_back({isMapping, isMapping});
+        if (std::ssize(levels) > kYamlLevelsMax)
             return faultAt(event.start_mark, "there are too many levels");
         const QByteArray anchor = anchorOf(event);
         if (event.type == YAML_ALIAS_EVENT && !anchors.contains(anchor))

@@ -203,6 +203,20 @@ void BrowserPage::showUndoResult(const QByteArray &key, const QString &why, bool
         m_value->handleNewerVersion();
 }
 
+/// Returns a preview of \a value that shows its first difference from \a other.
+static QString previewBeside(const client::Value &value, const client::Value &other)
+{
+    constexpr qsizetype kBytesBefore = 30;
+    constexpr qsizetype kBytesShown = 120;
+    const QByteArray &bytes = value.bytes;
+    qsizetype from = std::ranges::mismatch(bytes, other.bytes).in1 - bytes.begin() - kBytesBefore;
+    if (from < kBytesBefore || bytes == other.bytes)
+        return previewOf(value).text;
+    while (from > 0 && (bytes[from] & 0xC0) == 0x80) // Begin with a whole character.
+        --from;
+    return u'…' + displayKey(bytes.mid(from, kBytesShown).simplified());
+}
+
 void BrowserPage::restore(const QByteArray &key, const client::Value &value)
 {
     m_session.client()->getSettled(key, this, [=, this](const client::Answer<client::Value> &now) {
@@ -210,7 +224,7 @@ void BrowserPage::restore(const QByteArray &key, const client::Value &value)
             return showText(this, tr("Nothing was restored"), displaySentence(now.failure.message));
         const QString text =
             now.ok() ? tr("Now: %1\n\nRestored: %2")
-                           .arg(previewOf(*now.value).text, previewOf(value).text)
+                           .arg(previewBeside(*now.value, value), previewBeside(value, *now.value))
                      : tr("The key is created again, without an expiry.\n\nRestored: %1")
                            .arg(previewOf(value).text);
         // The version makes sure that only the value of the question is replaced.

@@ -41,7 +41,7 @@ ConnectPage::ConnectPage(QWidget *parent)
     , m_message(named(newHelpLabel({}, this), "connectMessage"))
     , m_list(new QWidget(this))
     , m_sample(
-          named(new QPushButton(icon("cluster"), tr("&Start a cluster on this computer"), this),
+          named(new QPushButton(icon("cluster"), tr("Start a cl&uster on this computer"), this),
                 "startSample"))
     , m_install(newField("installCommand", tr("The command that installs dynakvd"), this))
     , m_sampleHelp(named(newHelpLabel({}, this), "sampleHelp", "muted"))

@@ -248,7 +248,7 @@ void MainWindow::showNodeChange(const base::Endpoint &from, const base::Endpoint
     m_wasUnreachable = false;
     m_banner->showMessage(
         Tone::Warning,
-        tr("Node %1 failed (%2). Using %3.")
+        tr("Using %3 instead of %1: %2.")
             .arg(QString::fromUtf8(from.toString()), reason, QString::fromUtf8(to.toString())),
         {}, kNodeChangeSeconds);
     updateStatusBar();

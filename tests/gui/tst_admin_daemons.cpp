@@ -310,7 +310,7 @@ void AdminDaemonsTest::unsavedTextSurvivesNodeFailures()
     m_driver->type(QStringLiteral("{\"unsaved\": true}"));
     QTRY_COMPARE(m_driver->memberState(m_cluster->node(1).address()), QByteArray("alive"));
     m_cluster->node(0).killHard();
-    QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(QLatin1String("failed")), kWaitMs);
+    QTRY_VERIFY_WITH_TIMEOUT(m_driver->banner().contains(QLatin1String("instead of")), kWaitMs);
     const auto now = m_driver->window().session().nodeInUse();
     QVERIFY(now != m_cluster->node(0).address());
     QVERIFY(m_driver->banner().contains(QString::fromUtf8(now.toString())));

@@ -29,7 +29,8 @@ private:
     void openPage()
     {
         connectWindow();
-        m_driver->window().session().setPollIntervalMs(100);
+        m_driver->window().session().setPollIntervalMs(20);
+        m_driver->window().session().pollNow(); // The usual pause is longer than a small move.
         m_driver->shortcut(Qt::Key_2);
         COMPARE_SOON(label("clusterHeadline"), "All is well. 3 nodes are up");
     }

@@ -393,7 +393,7 @@ void MainWindowTest::failedNodeIsReplacedByAnother()
     QVERIFY(m_driver->open("a"));
     m_driver->type(QStringLiteral("\"unsaved\""));
     m_cluster->kill(0);
-    QTRY_VERIFY(m_driver->banner().contains(QLatin1String("failed")));
+    QTRY_VERIFY(m_driver->banner().contains(QLatin1String("instead of")));
     QVERIFY(m_driver->banner().contains(QString::fromUtf8(m_cluster->endpoint(0).toString())));
     const QString now = QString::fromUtf8(m_driver->window().session().nodeInUse().toString());
     QVERIFY(m_driver->banner().contains(QStringLiteral("Using ") + now));

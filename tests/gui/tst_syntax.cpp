@@ -63,6 +63,8 @@ void SyntaxTest::yamlErrorHasItsLine_data()
     row("unclosed text", "a: \"b\nc: 1\n", 1);
     row("wrong indent", "a:\n    b: 1\n  c: 2\nd: 3\n", 3);
     row("tab", "a:\n\tb: 1\n", 2);
+    row("one key twice", "a: {b: 1}\nc: [a, a]\na: 2\n", 3);
+    row("one key in two mappings", "a: a\nb:\n  - a: 1\n  - a: 1\n", 0);
     row("unknown anchor", "a: 1\nb: *x\n", 2);
     row("control character", "a: 1\nb: \x01\n", 2);
     row("a million levels", QByteArray(1'000'000, '['), 1);

@@ -22,6 +22,7 @@ class ValuesAtAGlanceTest final : public DaemonsWindowTest
 private Q_SLOTS:
     void listShowsTypeAndStartOfValues();
     void changeIsColouredOpenedAndRestored();
+    void restoreShowsWhereLongValuesDiffer();
     void separatorIsFoundWhenKeysArrive();
     void tokenWithTwoPrefixesHasARoot();
     void bannerMovesNoRow();
@@ -50,6 +51,24 @@ void ValuesAtAGlanceTest::listShowsTypeAndStartOfValues()
     write("a", "false");
     m_driver->shortcut(Qt::Key_F5, Qt::NoModifier);
     VERIFY_SOON(rows().startsWith("type-false false|"));
+}
+
+void ValuesAtAGlanceTest::restoreShowsWhereLongValuesDiffer()
+{
+    const QByteArray start = '"' + QByteArray(300, 'x');
+    write("long", start + "old\"");
+    connectWindow();
+    m_driver->shortcut(Qt::Key_3);
+    VERIFY_SOON(label("changeState").startsWith("Following"));
+    write("long", start + "new\"");
+    auto &list = m_driver->find<QTreeWidget>("changeList");
+    VERIFY_SOON(list.topLevelItemCount() > 0);
+    QTest::keyClick(&list, Qt::Key_Home);
+    m_driver->press("changeRestoreBefore");
+    VERIFY_SOON(m_driver->questionText().contains(u"xnew") &&
+                m_driver->questionText().contains(u"xold"));
+    confirm("Restore");
+    QVERIFY(m_cluster->waitForValue("long", start + "old\""));
 }
 
 void ValuesAtAGlanceTest::changeIsColouredOpenedAndRestored()
