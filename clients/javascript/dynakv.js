@@ -47,29 +47,42 @@ function numberOf(text) {
   return [String(number), number.toPrecision(17)].map(digits).includes(digits(text)) ? number : new Decimal(text);
 }
 
-// JSON.parse() shows only rounded numbers. So long numbers pass it as strings with a mark.
+// For each parsed object or array: the texts of its numbers that String() would spell otherwise, such as 1.0.
+const spellings = new WeakMap();
+
+// JSON.parse() shows only rounded numbers. So unusual numbers pass it as strings with a mark.
 function fromJson(text) {
   const mark = `${Math.random()}:`;
   const marked = text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[-+.\deE]*/g, (token) =>
-    token[0] === '"' || (token.length < 16 && !/e/i.test(token)) ? token : `"${mark}${token}"`,
+    token[0] === '"' || (token.length < 16 && String(Number(token)) === token) ? token : `"${mark}${token}"`,
   );
-  const isMarked = (each) => typeof each === "string" && each.startsWith(mark);
-  const revive = (_, each) => (isMarked(each) ? numberOf(each.slice(mark.length)) : each);
+  function revive(name, each) {
+    if (typeof each !== "string" || !each.startsWith(mark)) return each;
+    const token = each.slice(mark.length);
+    if (!spellings.has(this)) spellings.set(this, new Map());
+    spellings.get(this).set(name, token);
+    return numberOf(token);
+  }
   return marked.length === text.length ? JSON.parse(text) : JSON.parse(marked, revive);
 }
 
 // Unlike JSON.stringify(), writes a BigInt, and refuses what would become null or {}.
-function toJson(value) {
+// A number that is the same in the parsed value `old` keeps its text.
+function toJson(value, old) {
+  const memberToJson = (member, name) => {
+    const text = spellings.get(old)?.get(String(name));
+    return text && Object.is(Number(text), member) ? text : toJson(member, old?.[name]);
+  };
   if (typeof value === "bigint") return String(value);
   if (value instanceof Decimal) return value.text;
   if (typeof value?.toJSON === "function") return toJson(value.toJSON());
-  if (Array.isArray(value)) return `[${Array.from(value, toJson)}]`;
+  if (Array.isArray(value)) return `[${Array.from(value, memberToJson)}]`;
   if (typeof value === "string") return JSON.stringify(value);
   if (value === null || typeof value === "boolean" || Number.isFinite(value)) return String(value);
   const kind = Object.prototype.toString.call(value);
   if (kind !== "[object Object]") throw new TypeError(`JSON cannot hold ${typeof value === "number" ? value : kind}`);
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
-  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${toJson(member)}`)}}`;
+  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${memberToJson(member, name)}`)}}`;
 }
 
 function copyOf(value) {
@@ -390,7 +403,8 @@ export class Client {
         const old = await this.#get(key, "quorum", limit);
         const value = await change(old?.value);
         try {
-          await this.#put(key, value, { ttl: ttl ?? (old && "keep"), ifVersion: old?.version, ifAbsent: !old }, limit);
+          const options = { ttl: ttl ?? (old && "keep"), ifVersion: old?.version, ifAbsent: !old };
+          await this.#put(key, value, options, limit, old?.value);
           return value;
         } catch (error) {
           // A write that runs out of time has an unknown outcome.
@@ -458,11 +472,11 @@ export class Client {
     return found && entryOf(found);
   }
 
-  async #put(key, value, { ttl, w, ifVersion, ifAbsent }, limit) {
+  async #put(key, value, { ttl, w, ifVersion, ifAbsent }, limit, old = value) {
     const isRaw = value instanceof Raw;
     const path = keyTarget(key, { ttl, w, raw: isRaw || undefined });
     const headers = { ...conditions(ifVersion, ifAbsent), ...(isRaw && { "Content-Type": value.contentType }) };
-    const body = isRaw ? value.data : `{"value":${toJson(value)}}`;
+    const body = isRaw ? value.data : `{"value":${toJson(value, old)}}`;
     return (await this.#request({ method: "PUT", path, body, headers }, limit)).version;
   }
 

@@ -91,7 +91,7 @@ struct PendingWatch
     bool hasValues = false;
     std::optional<QByteArray> after = {}; ///< The last event id that the client has seen.
     int heartbeatMs = 0;                  ///< Interval of additional comments; 0 for none.
-    qint64 sinceMs = 0; ///< With the id of another node, no change before this Unix time repeats.
+    qint64 sinceMs = 0;                   ///< No change before this Unix time is repeated.
 };
 
 using AnyAnswer = core::ForEachRequest<Pending, HttpReply, PendingWatch, Pending<FileWork>>;

@@ -253,7 +253,8 @@ void Call::noteFailure(Exchange exchange)
     else if (exchange.status == kOtherCluster)
         why = "it is not in this cluster now";
     else
-        why = isSuccess(exchange.status) ? "it may lack recent writes" : "it is not ready: " + why;
+        why = isSuccess(exchange.status) ? "it has left, is cut off, or is behind"
+                                         : "it is not ready: " + why;
     m_failed.emplace_back(exchange.node, why);
     // Of equal ones, the latest of the first node counts.
     const int gain = m_best ? worthOf(exchange) - worthOf(*m_best) : 1;

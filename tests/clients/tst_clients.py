@@ -278,11 +278,12 @@ class ClientTests:
 
     def test_update_keeps_numbers_of_other_members(self):
         self.connect_to_cluster(1)
-        text = r'{"id":7205759403792793601,"pi":[3.14159265358979323846,1e-400,-0.5],"s":"\"12345678901234567890"}'
+        text = r'{"id":7205759403792793601,"pi":[3.14159265358979323846,1e-400,-0.5,1.0],"s":"\"12345678901234567890"}'
         self.dynakv("put", "app/u", text, "--type", "json")
         self.assertIsNone(self.call("addMember", "app/u"))
         self.assertEqual(json.loads(self.curl("/key/app/u"), parse_float=decimal.Decimal)["value"],
                          {**json.loads(text, parse_float=decimal.Decimal), "new": 1})
+        self.assertIn(b",1.0]", self.curl("/key/app/u"))  # Other languages would read an integer.
 
     def test_raw_value_and_unusual_key_are_kept_or_refused(self):
         self.connect_to_cluster(1)

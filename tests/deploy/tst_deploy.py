@@ -44,7 +44,7 @@ class Deploy(real_nodes.NodeTest):
         self.start("dynakvd", "127.0.0.1:6660", "--log-level", "warning")
         shell("dynakv health --wait 2m")
         metrics = shell("curl -sf 127.0.0.1:6660/metrics")
-        self.assertIn("dynakv_keys", metrics)
+        self.assertIn("dynakv_store_keys", metrics)
         subprocess.run(["promtool", "check", "metrics"], input=metrics, text=True, check=True)
 
     def test_each_query_has_data_and_lost_node_alerts(self):

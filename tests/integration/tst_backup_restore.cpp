@@ -220,7 +220,7 @@ void TestBackupRestore::settingsAndRevokedTokensComeBack()
          {"token lost.access", "revoke lost.access", "copies 5", "backup all"})
         QVERIFY(ends(run(old.node(0), line + " --access-file secret"), 0, ""));
     QCOMPARE(run(next.node(0), "list --access-file lost.access").code, 0);
-    QVERIFY(ends(run(next.node(0), "restore all --access-file secret"), 0, "5 copies"));
+    QVERIFY(ends(run(next.node(0), "restore all --access-file secret"), 0, "on 5 nodes"));
     QVERIFY(ends(run(next.node(0), "copies --access-file secret"), 0, "5 nodes"));
     QCOMPARE(run(next.node(0), "list --access-file lost.access").code, 4);
 }

@@ -356,7 +356,8 @@ void TestTransfer::importResumesAfterKill()
     m_to->node(0).killHard();
     QVERIFY(import->waitForFinished(60'000));
     const QByteArray errors = import->readAllStandardError();
-    QVERIFY2(import->exitCode() == 75, errors.constData());
+    // A batch is nearly always under way, and its outcome is unknown then.
+    QVERIFY2(import->exitCode() == (errors.contains("perhaps") ? 5 : 75), errors.constData());
     QVERIFY2(errors.contains("--resume"), errors.constData());
     const QString progress = path("f.import-progress");
     const int records = QJsonDocument::fromJson(readFile(progress))

@@ -64,6 +64,8 @@ void ExportCommand::finish(const transfer::ExportTrailer &trailer)
 
 void ExportCommand::stop(ExitCode code, QByteArray why)
 {
+    if (why.endsWith('.')) // A node answers with whole sentences.
+        why.chop(1);
     if (options().isBackup) {
         why += options().file.isEmpty() ? "; the backup is incomplete" : "; no backup was written";
     } else if (m_exporter.hasBegun()) {
@@ -76,6 +78,8 @@ void ExportCommand::stop(ExitCode code, QByteArray why)
 
 ExitCode runExport(Session &session, const TransferOptions &options)
 {
+    if (options.file.endsWith(u'/'))
+        return fail(ExitCode::Usage, "name a file, not a directory");
     const Exchange found = session.askCluster();
     return isDone(found) ? ExportCommand(session, options).run() : fail(found);
 }

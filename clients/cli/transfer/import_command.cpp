@@ -183,7 +183,8 @@ bool Importer::restoreSettings(const base::api::ClusterStatus &status)
     const QByteArray copies = QByteArray::number(header.copies);
     if (!succeeded(m_session.ask(request(Method::Post, "/v1/admin/copies?count=" + copies))))
         return false;
-    print("the cluster keeps " + copies + " copies of each key from now on, as the backup says");
+    print("as the backup says, the cluster keeps each key on " +
+          (header.copies == base::limits::kMembersMax ? "all" : copies) + " nodes from now on");
     return true;
 }
 
@@ -264,7 +265,9 @@ Result<ImportProgress> Importer::startingPoint(const QByteArray &clusterId)
         return differs("an import into cluster " + kept->clusterId + ", but the node belongs to " +
                        clusterId);
     if (kept->mode != options().mode)
-        return differs("an import with --" + toText(kept->mode));
+        return {ErrorCode::Conflict,
+                withFileName("the run that stopped had --" + toText(kept->mode) +
+                             "; use that option again, or start again without --resume")};
     if (kept->sha256 != fresh.sha256 || kept->records > m_plan->records)
         return differs("another version of the file, or another prefix");
     return kept;
@@ -429,7 +432,7 @@ void Importer::finishStopped()
     if (m_writer->isOutcomeUnknown())
         line += ", and perhaps some later ones";
     if (m_progressFile)
-        line += "; continue with --resume";
+        line += "; to continue, add --resume to the same command";
     end(m_writer->isOutcomeUnknown() ? ExitCode::OutcomeUnknown : m_stopCode, line);
 }
 

@@ -127,12 +127,15 @@ void WatchHub::begin(Watcher &watcher, const PendingWatch &request)
     if (after && !isOfOtherNode && (!id || id->boot != boot || id->seq > last))
         return reset(watcher.greeting, watcher, "unknown_id");
     watcher.cursor.seq = id ? id->seq : last;
+    const quint64 seenClock =
+        std::max(isOfOtherNode ? id->clock : 0, core::clockAt(request.sinceMs));
     if (isOfOtherNode) {
-        const quint64 seenClock = std::max(id->clock, core::clockAt(request.sinceMs));
         const auto place = m_changes.placeBeforeAllAbove(seenClock);
         if (!place)
             return reset(watcher.greeting, watcher, "too_old");
         watcher.cursor.seq = *place;
+    }
+    if (seenClock != 0 && watcher.cursor.seq < last) {
         watcher.filter.seenClock = seenClock;
         watcher.filter.seenSeq = last;
     }

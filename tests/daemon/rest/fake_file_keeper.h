@@ -3,7 +3,6 @@
 
 #include "daemon/storage/file_keeper.h"
 
-#include <atomic>
 #include <mutex>
 
 namespace dynakv::test {
@@ -14,7 +13,7 @@ class FakeFileKeeper final : public storage::FileKeeper
 public:
     base::Result<quint64> compact() override
     {
-        const auto lock = useDirectory();
+        const std::scoped_lock lock(m_mutex);
         return begin({});
     }
     [[nodiscard]] std::optional<storage::StorageJob> job(quint64 id) const override
@@ -54,17 +53,7 @@ public:
         m_jobs[job.id - 1] = job;
     }
 
-    /// Everything that uses the directory waits while a test holds this mutex.
-    mutable std::mutex directory;
-    mutable std::atomic<int> directoryUses = 0;
-
 private:
-    std::unique_lock<std::mutex> useDirectory() const
-    {
-        ++directoryUses;
-        const std::scoped_lock wait(directory);
-        return std::unique_lock(m_mutex);
-    }
     base::Result<quint64> begin(storage::StorageJob job)
     {
         if (m_refusal)

@@ -88,6 +88,7 @@ private Q_SLOTS:
     void eventIdHidesNumberOfChanges();
     void listingReturnsEventId();
     void watchContinuesAtAnotherNode();
+    void sinceAlsoHoldsAfterOwnId();
     void otherNodeWithoutTheChangesSendsReset();
     void sendsKeepAliveAndBookmarks();
     void heartbeatAddsOnlyComments();
@@ -291,6 +292,19 @@ void TestWatch::watchContinuesAtAnotherNode()
     second.clock -= 3;
     second.put("late", "1");
     QCOMPARE(taken(moved, 1), "put:late");
+}
+
+/// After a failover, the first bookmark of the new node can lie before old changes.
+void TestWatch::sinceAlsoHoldsAfterOwnId()
+{
+    Watched node;
+    const QByteArray id = node.watch().next()->id;
+    node.clock = core::clockAt(5000);
+    node.put("old", "1");
+    node.clock = core::clockAt(7000);
+    node.put("new", "1");
+    EventStream stream = node.watch("?since=6000&after=" + id);
+    QCOMPARE(taken(stream, 2), "bookmark: put:new");
 }
 
 void TestWatch::otherNodeWithoutTheChangesSendsReset()
