@@ -75,6 +75,7 @@ NOT_RUN = {
     "consul kv": "needs Consul and etcd",
 }
 PAGES_NOT_RUN = {
+    "clients/README.md": "installs the clients, see tests/examples/run.sh",
     "CONTRIBUTING.md": "builds DynaKV and runs its tests",
     "docs/testing.md": "runs the tests",
     "docs/benchmarks.md": "needs an idle machine and other stores",
