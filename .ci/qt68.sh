@@ -82,6 +82,6 @@ inside 'dpkg-query -W -f "\${Package} \${Version}\n" qt6-base-dev qt6-httpserver
 echo "-- build"
 inside 'cmake --preset release >/dev/null && cmake --build --preset release -j "$1"' "$jobs"
 echo "-- test"
-inside 'ctest --preset release "$@"' -j "$jobs" "$@"
+inside 'ctest --preset release "$@"' -j "$((jobs * 5))" "$@" # Many tests mostly wait.
 echo "-- packages"
 inside 'installer/tests/deb_contents.sh build/release && cd build/release && cpack >/dev/null && du -cb ./*.deb'

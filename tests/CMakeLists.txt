@@ -1,7 +1,8 @@
 # Compile options for tests. They are in a separate library, because they must come after those of
 # dynakv_options.
 add_library(dynakv_test_options INTERFACE)
-target_compile_definitions(dynakv_test_options INTERFACE DYNAKV_SANITIZED=$<BOOL:${DYNAKV_SANITIZE}>)
+string(REPLACE "," "+" sanitizers "${DYNAKV_SANITIZE}") # A comma would end the argument of BOOL.
+target_compile_definitions(dynakv_test_options INTERFACE DYNAKV_SANITIZED=$<BOOL:${sanitizers}>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # g++ warns of a class with a member from an anonymous namespace, unless the class is in the main
     # file. Tests are included there (see dynakv_tests()).
