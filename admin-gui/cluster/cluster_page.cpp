@@ -227,7 +227,9 @@ void ClusterPage::refresh()
     const base::api::ClusterStatus &status = m_session.status();
     const QByteArrayList receivers = receiversOf(status);
     const auto selected = std::ranges::find(status.members, m_selected, &MemberStatus::id);
-    if (selected == status.members.end() || selected->state == "left") // It has no card any more.
+    // A member that has left has a row in the table, but no card to end the selection with.
+    if (selected == status.members.end() ||
+        (selected->state == "left" && !m_tableView->isChecked()))
         m_selected.clear();
     QList<NodeFace> faces;
     for (const MemberStatus &member : status.members) {

@@ -161,7 +161,6 @@ void AdminOperationsTest::nodePanelOperatesSelectedNode()
     press("leave");
     confirm("Remove");
     COMPARE_SOON(m_driver->memberState(m_cluster->node(1).address()), "left");
-    VERIFY_SOON(label("nodeTitle").endsWith(m_cluster->node(0).address().toString()));
     command("Disconnect");
     QCOMPARE(label("nodeResult"), "");
 }

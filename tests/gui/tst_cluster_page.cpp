@@ -171,6 +171,8 @@ void ClusterPageTest::focusAvoidsButtonsThatWrite()
     m_driver->window().activateWindow();
     COMPARE_SOON(m_driver->memberState(m_cluster->node(2).address()), "left");
     QCOMPARE(m_driver->window().focusWidget()->objectName(), u"clusterPage");
+    QVERIFY(map().lit.all());
+    QCOMPARE(label("nodeTitle"), "Node " + address(0));
 
     // Qt remembers the last focus of a page.
     QTest::mouseClick(&card(1), Qt::LeftButton);
