@@ -24,7 +24,8 @@ void QuorumReader::read(ReadJob read, const std::vector<LinkId> &links, bool isR
     Open open{{read.what, turn.now.monoMs + read.what.timeoutMs},
               std::move(read.answer),
               placement.replicasOf(partition, m_node.members.memberCount()),
-              turn.now.monoMs};
+              turn.now.monoMs,
+              partition};
     open.outcome.replicas = placement.replicasOf(partition, turn.replicas);
     open.outcome.required = placement.requiredOf(read.what.concern, open.outcome.replicas);
     if (const auto reply = isReady ? m_acceptor.ask(kOwnLink, request, turn) : std::nullopt)
@@ -113,6 +114,8 @@ void QuorumReader::answered(LinkId link, const FetchReply &reply, const Turn &tu
         return;
     Open &open = at->second;
     endFetch(open);
+    if (reply.records.empty())
+        return beginAgain(at, turn);
     // A member never goes back, so its record is at least as new as the stamp that it has sent.
     if (reply.records.size() != 1 || reply.records.front().key != open.read.key ||
         stampOf(reply.records.front()) < open.answers[link].copy.stamp) {
@@ -126,6 +129,23 @@ void QuorumReader::answered(LinkId link, const FetchReply &reply, const Turn &tu
     if (!open.answers.contains(kOwnLink))
         m_acceptor.receive(kOwnLink, {0, {fetched}}, turn);
     choose(at, fetched, turn);
+}
+
+/// A member has purged the record since its answer. The other answers may be older than that
+/// record, so none of them counts.
+void QuorumReader::beginAgain(Reads::iterator at, const Turn &turn)
+{
+    Open open = std::move(m_reads.extract(at).mapped());
+    std::vector<LinkId> links;
+    for (const auto &[link, answer] : open.answers)
+        links.push_back(link);
+    links.insert(links.end(), open.awaited.begin(), open.awaited.end());
+    links.insert(links.end(), open.spares.begin(), open.spares.end());
+    const bool isReady = std::erase(links, kOwnLink) > 0;
+    open.read.timeoutMs = static_cast<int>(open.deadlineMs - turn.now.monoMs);
+    Turn same = turn;
+    same.replicas = std::max(turn.replicas, open.outcome.replicas);
+    read({std::move(open.read), std::move(open.answer)}, links, isReady, same, open.partition);
 }
 
 void QuorumReader::linkLost(LinkId link, const Turn &turn)

@@ -82,6 +82,7 @@ private:
         ReadJob::Answer answer = {};
         int members = 0; ///< The size of the cluster, with members that do not belong to N yet.
         qint64 beganMs = 0;
+        quint8 partition = 0;
         std::set<LinkId> awaited = {}; ///< Asked for their version.
         std::map<LinkId, Answer> answers = {};
         std::optional<Fetch> fetch = {};
@@ -91,6 +92,7 @@ private:
     using Reads = std::map<quint64, Open>;
 
     void askSpares(Reads::iterator at, const Turn &turn);
+    void beginAgain(Reads::iterator at, const Turn &turn);
     void updateReplicas(Open &open, quint32 told) const;
     [[nodiscard]] std::optional<Record> ownRecord(const QByteArray &key) const;
     [[nodiscard]] bool reaches(const Stamp &newest, const Version &version) const;

@@ -160,6 +160,20 @@ private Q_SLOTS:
         QCOMPARE(pushes[0].second.records, std::vector<Record>{recordOf(20, "new")});
     }
 
+    void readBeginsAgainIfTheRecordWasPurged()
+    {
+        Bench bench;
+        bench.read(kAll);
+        bench.answer(2, copyOf(recordOf(10)));
+        bench.answer(3, copyOf(recordOf(20)));
+        bench.deliver(3, {});
+        QCOMPARE(bench.sent<CopyRequest>().size(), 4U);
+        bench.answer(3, {});
+        QVERIFY(!bench.outcome()); // The first answer of 2 names a deleted value.
+        bench.answer(2, {});
+        QCOMPARE(*bench.outcome(), (ReadOutcome{Status::Done, {}, 3, 3, 3, {}, true}));
+    }
+
     void ownNewerRecordRepairsOthers()
     {
         Bench bench;
@@ -349,7 +363,7 @@ private Q_SLOTS:
     {
         const Record other{"other", RecordKind::Value, {20, 1}, 0, {}, {}, "v"};
         for (const std::vector<Record> &wrong :
-             {std::vector<Record>{}, {other}, {recordOf(19)}, {recordOf(20), recordOf(20)}}) {
+             {std::vector<Record>{other}, {recordOf(19)}, {recordOf(20), recordOf(20)}}) {
             Bench bench;
             bench.read(kQuorum);
             bench.answer(2, copyOf(recordOf(20)));
