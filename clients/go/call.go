@@ -87,6 +87,9 @@ func (c *Client) call(ctx context.Context, silence time.Duration, isRepeatable b
 		if pause < 300*time.Millisecond {
 			pause *= 2
 		}
+		if timeLeft(ctx) < silence/4 {
+			<-ctx.Done() // So errors.Is finds the error of the context.
+		}
 	}
 	if failure == nil {
 		return unsent(ctx)

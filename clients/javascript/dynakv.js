@@ -307,7 +307,7 @@ class Route {
         if (!failure || (saysMore && !(failure instanceof OutcomeUnknown))) failure = error;
       }
       await sleepUpTo(Math.min(pauseMs, limit.left()));
-      if (!limit.left()) throw failure;
+      if (limit.left() < limit.ms / 12) throw failure;
     }
   }
 

@@ -436,7 +436,7 @@ class Client:
                         not failure or isinstance(error, OutcomeUnknown) or error.code != "unavailable"):
                     failure = error
             time.sleep(min(random.uniform(pause / 2, pause), limit.left()))
-            if not limit.left():
+            if limit.left() < limit.seconds / 12:
                 raise failure
             place, pause = place + 1, min(2 * pause, 0.5)
         if failure and route is self._route:

@@ -279,10 +279,13 @@ void Call::tryNext()
                        [this] { isOver() ? giveUp() : attempt(); });
 }
 
+/// No attempt begins in the last step. The deadline would cut it off, and a write that all nodes
+/// have refused would end with an unknown outcome.
 bool Call::isOver() const
 {
-    return (m_outcomeUnknown && !m_request.isRepeatable) || m_usedMs >= m_deadlineMs ||
-           m_isSinkDone || (m_request.isAbandoned && m_request.isAbandoned());
+    const bool isLastStep = m_usedMs >= m_clock.interval() * (kDeadlineSteps - 1);
+    return (m_outcomeUnknown && !m_request.isRepeatable) || isLastStep || m_isSinkDone ||
+           (m_request.isAbandoned && m_request.isAbandoned());
 }
 
 void Call::giveUp()
