@@ -14,6 +14,7 @@ dynakv_library(dynakv_app
         daemon_app.h daemon_app.cpp
         file_commands.h file_commands.cpp
         file_export.cpp
+        key_import.h key_import.cpp
         log_rules.h log_rules.cpp
         log_writer.h log_writer.cpp
         logging.h logging.cpp

@@ -119,6 +119,7 @@ JoinPlan planJoin(const std::vector<JoinTarget> &asked, const Endpoint &listen,
                                  std::ranges::find(ownHosts, target.api.host) != ownHosts.end()));
         if (isOwnHost && target.api.port == listen.port) {
             own = each.api.toString();
+            plan.isListed = true;
             if (!target.api.isWildcard() && !target.api.isLoopback())
                 plan.listedAs = target.api;
             continue;
@@ -138,6 +139,7 @@ JoinPlan planJoin(const std::vector<JoinTarget> &asked, const Endpoint &listen,
     const auto listed = std::ranges::find(plan.targets, advertised, &JoinTarget::api);
     if (own.isEmpty() && plan.targets.size() > 1 && listed != plan.targets.end()) {
         plan.targets.erase(listed);
+        plan.isListed = true;
         plan.listedAs = advertised.isLoopback() ? Endpoint() : advertised;
     }
     // All machines can have the same list. But a list with nothing else is probably a mistake.

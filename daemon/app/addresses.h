@@ -28,6 +28,7 @@ struct JoinPlan
 {
     std::vector<base::JoinTarget> targets = {};
     base::Endpoint listedAs = {};         ///< See core::NodeConfig.
+    bool isListed = false;                ///< The same.
     std::vector<QByteArray> remarks = {}; ///< What an operator should know of them, for the log.
     bool operator==(const JoinPlan &) const = default;
 };

@@ -8,7 +8,6 @@
 #include "daemon/app/service.h"
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/persisted_state_codec.h"
-#include "daemon/core/membership/single_node.h"
 #include "daemon/table/change_ring.h"
 #include "daemon/updates/functions.h"
 #include "shared/base/api/amount_text.h"
@@ -147,16 +146,18 @@ std::optional<StartFailure> DaemonApp::openStorage()
 {
     // Recovering a large file takes longer than service managers usually wait.
     notifyServiceManager("STATUS=Recovering the data file\nEXTEND_TIMEOUT_USEC=900000000");
+    m_table = std::make_unique<table::Table>();
+    m_state = {};
     m_storage = std::make_unique<storage::StorageWorker>(
-        base::realFileSystem(), m_table, m_options.durability, cluster::followStoredState);
+        base::realFileSystem(), *m_table, m_options.durability, cluster::followStoredState);
     auto report = m_storage->open(m_options.dataDir);
     if (!report)
         return storageFailure(report.error());
     chooseMemoryLimit();
     m_bufferBytesMax =
         bufferBytesMax(machineMemoryBytes(), m_memoryBytesMax, m_options.valueBytesMax);
-    m_table.startChanges(cluster::randomId(), QDateTime::currentMSecsSinceEpoch(),
-                         static_cast<std::size_t>(m_bufferBytesMax));
+    m_table->startChanges(cluster::randomId(), QDateTime::currentMSecsSinceEpoch(),
+                          static_cast<std::size_t>(m_bufferBytesMax));
     m_report = *report;
     m_state.mayLack = m_report.mayLack;
     logFileProblems();
@@ -175,7 +176,7 @@ std::optional<StartFailure> DaemonApp::openStorage()
     }
     m_state = std::move(*state);
     m_state.mayLack = m_state.mayLack || m_report.mayLack; // Of an earlier start or of this one.
-    m_table.setTreeKey(m_state.clusterId);
+    m_table->setTreeKey(m_state.clusterId);
     return std::nullopt;
 }
 
@@ -198,13 +199,13 @@ std::optional<StartFailure> DaemonApp::startNode()
 {
     const QStringList setAside = filesSetAside(m_options.dataDir);
     if (auto refused =
-            refusedByOrigin({m_storage->metas(), m_state, m_table.recordCount(),
+            refusedByOrigin({m_storage->metas(), m_state, m_table->recordCount(),
                              !m_options.join.empty(), !setAside.isEmpty(), !m_secrets.empty()}))
         return refused;
     for (const QString &name : setAside) {
         m_options.remarks.push_back(
             QDir(m_options.dataDir).absoluteFilePath(name).toUtf8() +
-            " holds the data of a forgotten node; read it with `dynakvd export`, or remove "
+            " holds the data of an earlier node; read it with `dynakvd export`, or remove "
             "it if you no longer need it");
     }
     JoinPlan plan = planJoin(m_options.join, m_listen, ownHosts(), m_options.advertise);
@@ -213,10 +214,9 @@ std::optional<StartFailure> DaemonApp::startNode()
         m_options.remarks.push_back(*warning);
 
     cluster::NodeServiceConfig config;
-    if (!plan.targets.empty() && core::hasUnusedCluster(m_state, m_table.liveCount())) {
-        qCInfo(lcApp, "this node has run alone and has no keys, so it starts as a new node");
-        core::makeNew(m_state, cluster::randomId());
-    }
+    const bool hasFile = m_options.durability != core::Durability::Memory;
+    if (hasFile)
+        addRevokedTokens(m_options.dataDir, m_state);
     config.state = m_state;
     for (const security::ClusterSecret &secret : m_secrets)
         config.linkKeys += secret.derive("link psk v1", cluster::kLinkKeyBytes);
@@ -234,6 +234,7 @@ std::optional<StartFailure> DaemonApp::startNode()
     config.node.advertisedHost = m_options.advertise.host;
     config.node.join = std::move(plan.targets);
     config.node.listedAs = plan.listedAs;
+    config.node.isListed = plan.isListed;
     config.node.clusterSize = m_options.clusterSize;
     config.node.zone = m_options.zone;
     config.node.durability = m_options.durability;
@@ -243,13 +244,15 @@ std::optional<StartFailure> DaemonApp::startNode()
     config.node.purgeDelayMs = qint64{m_options.purgeAfterS} * 1000;
     config.node.functions = updates::functions();
     config.node.programVersion = DYNAKV_VERSION;
-    m_node = std::make_unique<cluster::NodeService>(std::move(config), m_table, *m_storage);
+    m_node = std::make_unique<cluster::NodeService>(std::move(config), *m_table, *m_storage);
     if (const auto started = m_node->start(); !started) {
         const bool isFile = started.error().code == base::ErrorCode::NoSpace ||
                             started.error().code == base::ErrorCode::Io;
         return isFile ? storageFailure(started.error())
                       : StartFailure{ExitCode::Unavailable, started.error().message};
     }
+    if (hasFile)
+        m_import = std::make_unique<KeyImport>(m_options.dataDir, *m_node);
     return updateNotes();
 }
 
@@ -337,7 +340,7 @@ std::optional<StartFailure> DaemonApp::startApi()
     config.api.readConcern = m_options.readConcern;
     config.api.programVersion = DYNAKV_VERSION;
     config.api.process = {processStats, changeLogRules, m_memoryBytesMax, m_options.slowRequestMs};
-    m_rest = std::make_unique<rest::RestServer>(config, m_table, *m_node, m_storage->keeper());
+    m_rest = std::make_unique<rest::RestServer>(config, *m_table, *m_node, m_storage->keeper());
     if (const auto started = m_rest->start(); !started)
         return StartFailure{ExitCode::Unavailable, started.error().message};
     return std::nullopt;
@@ -346,7 +349,7 @@ std::optional<StartFailure> DaemonApp::startApi()
 void DaemonApp::logStart() const
 {
     const bool isMemory = m_options.durability == core::Durability::Memory;
-    const table::TableStats stats = m_table.stats();
+    const table::TableStats stats = m_table->stats();
     const QByteArray file =
         isMemory ? "no data file"
                  : QDir(m_options.dataDir).absoluteFilePath(QStringLiteral("storage.db")).toUtf8() +
@@ -383,13 +386,35 @@ int DaemonApp::serve()
     m_statusTimer.start(kStatusMs);
     QObject::connect(&m_memoryTimer, &QTimer::timeout, &m_memoryTimer, [] { returnFreeMemory(); });
     m_memoryTimer.start(kMemoryMs);
+    QObject::connect(&m_joinTimer, &QTimer::timeout, &m_joinTimer, [this] { followJoin(); });
+    m_joinTimer.start(core::kTickMs);
     notifyServiceManager("READY=1");
     reportStatus();
-    QCoreApplication::exec();
+    const int code = QCoreApplication::exec();
     qCInfo(lcApp, "stopping");
     stop();
     qCInfo(lcApp, "stopped");
-    return static_cast<int>(ExitCode::Done);
+    return code;
+}
+
+/// Starts again with an empty data file, if the node needs that to join.
+void DaemonApp::followJoin()
+{
+    const auto view = m_node->clusterView();
+    if (view->readiness != core::Readiness::Joining)
+        m_joinTimer.stop();
+    if (!view->needsEmptyFile)
+        return;
+    m_joinTimer.stop();
+    qCInfo(lcApp, "this node has run alone. It joins as a new node, and then imports its keys");
+    stopParts();
+    m_options.remarks.clear();
+    m_requestsUs = {};
+    const auto path = setAsideForImport(m_options.dataDir);
+    if (const auto failure = path ? start() : storageFailure(path.error())) {
+        m_statusTimer.stop();
+        QCoreApplication::exit(reportFailure(*failure));
+    }
 }
 
 /// Warns if this machine has lost the IP address on which the node listens.
@@ -439,7 +464,13 @@ void DaemonApp::reportStatus()
 void DaemonApp::stop()
 {
     m_statusTimer.stop();
+    m_joinTimer.stop();
     notifyServiceManager("STOPPING=1\nSTATUS=Stopping");
+    stopParts();
+}
+
+void DaemonApp::stopParts()
+{
     constexpr std::chrono::seconds kPatience(10);
     std::promise<void> allStopped;
     base::TaskThread watchdog;
@@ -467,6 +498,7 @@ void DaemonApp::stop()
             m_node->stop();
     }
     m_rest.reset();
+    m_import.reset();
     m_node.reset();
     m_storage.reset();
     allStopped.set_value();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/app/key_import.h"
 #include "daemon/app/options.h"
 #include "daemon/app/start_failure.h"
 #include "daemon/cluster/node_service.h"
@@ -31,6 +32,9 @@ qsizetype bufferBytesMax(qint64 machineBytes, qint64 dataBytesMax, qsizetype val
 ///  3. Lock the data directory and recover the data file, which holds the node's identity.
 ///  4. Start the cluster side, then the API, so that clients connect only when writes can work.
 ///
+/// A node that has run alone starts once more, with an empty file, when it has found the cluster to
+/// join. See key_import.h.
+///
 /// Thread: main, with an event loop.
 class DaemonApp final
 {
@@ -56,6 +60,8 @@ private:
     void checkListenAddress();
     void measureLoad();
     void reportStatus();
+    void followJoin();
+    void stopParts();
     void stop();
 
     Options m_options;
@@ -68,7 +74,7 @@ private:
     qint64 m_measuredMs = 0;            ///< Time of that call, by the monotonic clock.
     base::Endpoint m_listen;            ///< The host is an IP address.
     console::StopSignals m_signals;
-    table::Table m_table;
+    std::unique_ptr<table::Table> m_table;
     storage::OpenReport m_report;
     core::PersistedState m_state;
     qint64 m_memoryBytesMax = 0; ///< 0: no limit.
@@ -76,6 +82,8 @@ private:
     std::unique_ptr<storage::StorageWorker> m_storage;
     std::unique_ptr<cluster::NodeService> m_node;
     std::unique_ptr<rest::RestServer> m_rest;
+    std::unique_ptr<KeyImport> m_import;
+    QTimer m_joinTimer;
     QTimer m_statusTimer;
     QTimer m_memoryTimer;
     bool m_hasListenAddress = true;

@@ -206,8 +206,8 @@ QByteArray toJson(const storage::FileReport &report, const Owner &owner)
     return QJsonDocument(object).toJson();
 }
 
-/// Returns the new name for the file. Conflict unless the node knows that it was forgotten:
-/// otherwise the file may hold acknowledged writes of a member.
+/// Returns the new name for the file. Conflict unless the node knows that it was forgotten or
+/// refused: otherwise the file may hold acknowledged writes of a member.
 base::Result<QString> newNameFor(const storage::Metas &metas)
 {
     const auto stored = metas.find(cluster::kStateMetaName.toByteArray());
@@ -216,7 +216,7 @@ base::Result<QString> newNameFor(const storage::Metas &metas)
     const auto state = cluster::decodeState(stored->second);
     if (!state)
         return state.error();
-    if (!state->isForgotten) {
+    if (!state->isOut()) {
         return {base::ErrorCode::Conflict,
                 "as far as this directory knows, node " + core::toHex16(state->node) +
                     " is a member of its cluster. If it was forgotten while it was down, start "

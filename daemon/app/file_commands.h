@@ -19,8 +19,9 @@ namespace dynakv::app {
 int runVerify(const FileOptions &options);
 /// Runs `dynakvd recover --prefix|--salvage FILE NEW`. Returns 0 if NEW was written.
 int runRecover(const FileOptions &options);
-/// Runs `dynakvd set-aside`: renames the data file of a forgotten node. A new node can then use the
-/// directory, and the old data can still be exported. Refuses files of other nodes.
+/// Runs `dynakvd set-aside`: renames the data file of a forgotten or refused node. A new node
+/// can then use the directory, and the old data can still be exported. Refuses files of other
+/// nodes.
 int runSetAside(const FileOptions &options);
 
 /// Runs `dynakvd export FILE...`: exports the newest value of each key in files that no node uses,

@@ -55,8 +55,8 @@ base::Result<core::PartitionSet> addState(States &states, const storage::Metas &
         return state.error();
     // Two files of one member are from different times. Other old files only cause a warning.
     for (const core::PersistedState &other : states) {
-        if (other.clusterId != state->clusterId || other.node == state->node || other.isForgotten ||
-            state->isForgotten)
+        if (other.clusterId != state->clusterId || other.node == state->node || other.isOut() ||
+            state->isOut())
             return {base::ErrorCode::Invalid,
                     path.toUtf8() +
                         " does not go with the files before it. They must be from different "
@@ -64,7 +64,7 @@ base::Result<core::PartitionSet> addState(States &states, const storage::Metas &
     }
     states.push_back(*state);
     // A forgotten node may have writes that it could not hand over.
-    return state->isForgotten ? ~core::PartitionSet() : partitionsIn(*state);
+    return state->isOut() ? ~core::PartitionSet() : partitionsIn(*state);
 }
 
 /// Returns whether the cluster of \a state has a layout, or is about to get one.
@@ -136,7 +136,7 @@ base::Result<transfer::ExportTrailer> exportFiles(const FileOptions &options)
     }
     const auto warnings = checkCoverage(states, timesMs);
     const base::Result<void> whole = warnings ? base::Result<void>() : warnings.error();
-    if (!whole && !options.allowsPartial && !states.front().isForgotten)
+    if (!whole && !options.allowsPartial && !states.front().isOut())
         return {whole.error().code,
                 whole.error().message +
                     "; name the files of more members, or add --partial to export what there is"};

@@ -24,7 +24,7 @@ std::optional<StartFailure> refusedByOrigin(const DataOrigin &origin)
               "member is left, fill a new cluster with `dynakvd export` and `dynakv import`";
     } else if (founds && origin.hasSetAside) {
         // The old cluster still exists, and the new node probably belongs there.
-        why = "refused to found a new cluster: this data directory holds the data of a forgotten "
+        why = "refused to found a new cluster: this data directory holds the data of an earlier "
               "node. Start with a member of its cluster as JOIN, or move the file away";
     }
     return why ? std::optional(StartFailure{ExitCode::Unsafe, why}) : std::nullopt;

@@ -320,19 +320,10 @@ void describe(Of<core::MemberRecord> auto &member, auto &&visit)
     visit(7, Bytes{member.cluster.host, kHostBytesMax, hostFault});
     visit(8, member.cluster.port);
     visit(9, Bytes{member.programVersion, 64, textFault});
-    visit(10, member.claim);
-    visit(11, member.outranks);
-    visit(12, AtMost{member.standing, core::Standing::New});
-    visit(13, Bytes{member.name.host, kHostBytesMax, hostFault});
-    visit(14, member.name.port);
-    visit(15, member.joinHash);
-}
-
-void describe(Of<core::NodeRun> auto &run, auto &&visit)
-{
-    visit(1, Id{run.node});
-    visit(2, run.claim);
-    visit(3, run.until);
+    visit(10, member.run);
+    visit(11, AtMost{member.standing, core::Standing::New});
+    visit(12, Bytes{member.name.host, kHostBytesMax, hostFault});
+    visit(13, member.name.port);
 }
 
 void put(Output &out, const core::Groups &groups);

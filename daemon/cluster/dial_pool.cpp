@@ -81,7 +81,6 @@ public:
         QTcpSocket *socket = nullptr; ///< Null if the dial has failed.
         Reason reason = Reason::Other;
         int addresses = 1;
-        int addressesOfFamily = 1;
     };
     using Done = std::function<void(const Result &)>;
 
@@ -168,8 +167,6 @@ private:
             socket->disconnect(this);
             socket->setParent(nullptr);
             m_result.socket = socket;
-            m_result.addressesOfFamily =
-                std::max(countOf(m_addresses, socket->peerAddress().protocol()), 1);
             finish();
         });
         socket->connectToHost(address, m_target.port);
@@ -233,7 +230,7 @@ void DialPool::start(const core::Dial &next)
         [this, id = next.dial](const Dial::Result &result) {
             --m_activeDials;
             if (result.socket)
-                Q_EMIT connected(id, result.socket, result.addresses, result.addressesOfFamily);
+                Q_EMIT connected(id, result.socket, result.addresses);
             else
                 Q_EMIT failed(id, result.reason);
             startNext();

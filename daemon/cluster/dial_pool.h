@@ -28,8 +28,8 @@ public:
     void dial(core::DialId id, const base::Endpoint &target, int turn);
 
 Q_SIGNALS:
-    /// The receiver takes ownership of \a socket. For the numbers, see core::LinkOpened.
-    void connected(quint64 dial, QTcpSocket *socket, int addresses, int addressesOfFamily);
+    /// The receiver takes ownership of \a socket. For \a addresses, see core::LinkOpened.
+    void connected(quint64 dial, QTcpSocket *socket, int addresses);
     void failed(quint64 dial, dynakv::core::DialFailed::Reason reason);
 
 private:

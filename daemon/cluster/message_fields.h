@@ -59,34 +59,24 @@ void describe(Of<core::Hello> auto &m, auto &&visit)
     visit(6, Bytes{m.advertisedHost, kHostBytesMax, hostFault});
     visit(7, m.apiPort);
     visit(8, m.clusterPort);
-    visit(9, m.memberCount);
-    visit(10, m.hasData);
-    visit(11, m.wantsToJoin);
+    visit(9, m.hasMembers);
+    visit(10, m.keysAlone);
+    visit(11, m.joins);
     visit(12, Bytes{m.programVersion, kVersionTextMax, textFault});
-    visit(13, m.claim);
-    visit(14, m.founders);
-    visit(15, m.hasAgreed);
-    visit(16, m.wanted);
-    visit(17, m.isYoung);
-    visit(18, m.memoryBytesMax);
-    visit(19, Bytes{m.zone, base::limits::kZoneBytesMax, textFault});
-    visit(20, m.leadsSingles);
-    visit(21, m.keysAtStart);
-    visit(22, m.awaitsOthers);
-    visit(23, m.wallMs);
-    visit(24, m.mayHaveDeletes);
-    visit(25, List{m.linked, core::kLinkedMax});
-    visit(26, m.joinHash);
-    visit(27, List{m.invited, core::kLinkedMax});
-    visit(28, List{m.runs, core::kToldRunsMax});
-    visit(29, List{m.forgotten, core::kToldRunsMax});
+    visit(13, m.founders);
+    visit(14, m.hasAgreed);
+    visit(15, m.wanted);
+    visit(16, m.memoryBytesMax);
+    visit(17, Bytes{m.zone, base::limits::kZoneBytesMax, textFault});
+    visit(18, List{m.linked, core::kLinkedMax});
+    visit(19, List{m.runs, core::kRunsMax});
+    visit(20, m.isRefused);
 }
 
 void describe(Of<core::Refusal> auto &m, auto &&visit)
 {
     visit(1, m.reason);
     visit(2, Text{m.text, kReasonTextMax});
-    visit(3, m.claim);
 }
 
 void describe(Of<core::Heartbeat> auto &m, auto &&visit)
@@ -120,10 +110,9 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(27, m.isClockSteady);
     visit(28, m.lastForwarded);
     visit(29, List{m.unreached, core::kLinkedMax});
-    visit(30, m.runsUntil);
-    visit(31, List{m.slow, core::kLinkedMax});
-    visit(32, m.requestsPerSecond);
-    visit(33, m.meanLatencyUs);
+    visit(30, List{m.slow, core::kLinkedMax});
+    visit(31, m.requestsPerSecond);
+    visit(32, m.meanLatencyUs);
 }
 
 void describe(Of<core::Gossip> auto &m, auto &&visit)

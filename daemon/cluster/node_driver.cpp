@@ -200,7 +200,6 @@ void NodeDriver::apply(core::SaveState &save)
     // it must still be true after a crash.
     request.durability = core::Durability::Sync;
     request.metas[kStateMetaName.toByteArray()] = encodeState(save.state);
-    request.purged = save.purged;
     m_storage.commit(std::move(request),
                      [this, revision = save.revision](const storage::CommitResult &result) {
                          using Status = storage::CommitResult::Status;

@@ -87,11 +87,11 @@ base::Result<void> NodeService::prepareIdentity()
     core::PersistedState &state = m_config.state;
     if (state.node == 0)
         state.node = randomId();
-    state.generation = core::nextGeneration(state);
     if (m_config.node.bootId == 0)
         m_config.node.bootId = randomId();
     if (m_config.node.seed == 0)
         m_config.node.seed = randomId();
+    core::beginRun(state, m_config.node.bootId);
     m_storage.makeRoomForStart();
     storage::CommitRequest request;
     request.metas[kStateMetaName.toByteArray()] = encodeState(state);

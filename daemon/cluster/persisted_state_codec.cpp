@@ -19,8 +19,8 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(7, state.mayLack);
     visit(8, state.isForgotten);
     visit(9, state.watermark);
-    visit(10, state.isMerging);
-    visit(11, state.claim);
+    visit(10, state.isRefused);
+    visit(11, List{state.runs, core::kRunsMax});
     visit(12, state.heldUpTo);
     visit(13, state.founders);
     visit(14, List{state.revokedTokens, core::kRevokedTokensMax});
@@ -30,8 +30,6 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(23, state.clockMark.clock);
     visit(24, state.clockMark.wallMs);
     visit(25, state.owedPartitions);
-    visit(26, List{state.runs, core::kStoredRunsMax});
-    visit(27, List{state.copyClaims, core::kToldRunsMax});
 }
 
 } // namespace dynakv::cluster::cbor
@@ -59,8 +57,6 @@ base::Result<core::PersistedState> decodeState(QByteArrayView bytes)
         return damaged("members are not sorted by id");
     if (!std::ranges::is_sorted(state->revokedTokens, core::hasSmallerId))
         return damaged("tokens are not sorted by id");
-    if (!std::ranges::is_sorted(state->runs))
-        return damaged("runs are not sorted");
     return state;
 }
 

@@ -86,11 +86,8 @@ Transport::Transport(Report report, QByteArrayList keys, BacklogPool backlogPool
     // node refuses them.
     connect(&m_server, &QTcpServer::newConnection, this, &Transport::accept, Qt::QueuedConnection);
     connect(&m_dials, &DialPool::connected, this,
-            [this](core::DialId dial, QTcpSocket *socket, int addresses, int ofFamily) {
-                open(socket, {.isOutgoing = true,
-                              .dial = dial,
-                              .addresses = addresses,
-                              .addressesOfFamily = ofFamily});
+            [this](core::DialId dial, QTcpSocket *socket, int addresses) {
+                open(socket, {.isOutgoing = true, .dial = dial, .addresses = addresses});
             });
     connect(&m_dials, &DialPool::failed, this,
             [this](core::DialId dial, core::DialFailed::Reason reason) {

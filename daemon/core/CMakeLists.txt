@@ -9,15 +9,16 @@ dynakv_library(dynakv_core
         effect.h effect.cpp
         event.h
         health.h health.cpp
+        invariant.h
         key_hash.h key_hash.cpp
         listing.h listing.cpp
         message.h message.cpp
         node.h node.cpp
         node_dials.cpp
-        node_duplicates.cpp
         node_events.cpp
         node_heartbeats.cpp
         node_context.h node_impl.h
+        node_identity.cpp
         node_links.cpp
         node_membership.cpp
         node_operator.cpp
@@ -43,9 +44,6 @@ dynakv_library(dynakv_core
         membership/dissemination.h membership/dissemination.cpp
         membership/failure_detector.h membership/failure_detector.cpp
         membership/founding.h membership/founding.cpp
-        membership/run_history.h membership/run_history.cpp
-        membership/single_node.h membership/single_node.cpp
-        membership/identity_guard.h membership/identity_guard.cpp
         membership/links.h membership/links.cpp
         membership/liveness.h membership/liveness.cpp
         membership/member.h

@@ -50,7 +50,6 @@ QByteArray toText(ProblemKind kind)
                                       "not_joined",
                                       "wrong_address",
                                       "too_few_disks",
-                                      "duplicate_id",
                                       "connection_slow"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));

@@ -50,10 +50,9 @@ enum class ProblemKind : quint8 {
     NotJoined,       ///< It serves, but is not in one cluster with the nodes at its join addresses.
     WrongAddress,    ///< Its address leads to another member, or nowhere.
     TooFewDisks,     ///< It reaches a majority, but too few of their disks take values.
-    DuplicateId,     ///< It has met two running processes with one node id.
     ConnectionSlow,  ///< Its round trip to this node is too long for lists.
 };
-inline constexpr std::size_t kProblemKinds = 25;
+inline constexpr std::size_t kProblemKinds = 24;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {
@@ -123,7 +122,7 @@ struct MemberView
 };
 
 /// Whether a node answers from its own table. Only Ready, Leaving and Stopping do. Left: it has
-/// left the cluster or was forgotten, and takes part in nothing any more.
+/// left the cluster, or was forgotten or refused, and takes part in nothing any more.
 enum class Readiness : quint8 { Joining, CatchingUp, Ready, Leaving, Stopping, Left };
 
 /// A token that nodes refuse although it was made with the cluster's secret.
@@ -181,7 +180,10 @@ struct ClusterView
     /// from its own table then.
     bool isBehind = false;
     bool mayBeBehind = false; ///< It is not known yet, see Gap::isUnclear().
-    bool hasStandIn = false;  ///< Whether this node forwards all writes, see Forwarder.
+    /// This node has run alone, and has found the cluster to join. Only an empty node joins, so the
+    /// data file has to be set aside now.
+    bool needsEmptyFile = false;
+    bool hasStandIn = false; ///< Whether this node forwards all writes, see Forwarder.
     /// Grows when the watches need a `reset`: a list may have lacked keys that this node had
     /// already, and no event would bring those.
     quint64 watchResets = 0;

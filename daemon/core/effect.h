@@ -61,9 +61,6 @@ struct SaveState
 {
     quint64 revision = 0;
     PersistedState state = {};
-    /// Records that are purged in the same write. They do not return at the next start, and do not
-    /// hide older records that come later.
-    std::optional<PurgeBound> purged = {};
 };
 
 /// Answers Asked<Request>.

@@ -58,7 +58,6 @@ struct LinkOpened
     QByteArray peerHost = {};  ///< IP address of the other end of the socket.
     /// How many machines the name that was dialled may stand for: the number of its IP addresses.
     int addresses = 1;
-    int addressesOfFamily = 1; ///< How many of them are of the family of peerHost, IPv4 or IPv6.
 };
 
 /// The connection was closed by the peer or has failed. Not sent for a link that core has closed.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/health.h"
 
-#include "daemon/core/membership/identity_guard.h"
 #include "shared/base/api/timestamp.h"
 
 #include <algorithm>
@@ -119,22 +118,6 @@ void Health::wokeUp(qint64 nowMs)
         m_wakeUpsMs.pop_front();
 }
 
-void Health::sawDuplicate(const base::Endpoint &one, const base::Endpoint &other, qint64 nowMs)
-{
-    m_duplicates = "has met two nodes with one id, at " + one.toString() + " and " +
-                   other.toString() +
-                   "; one is a copy of the other. Stop the one with the older data now";
-    m_duplicatesUntilMs = nowMs + IdentityGuard::kRedialMs;
-}
-
-void Health::sawClone(const base::Endpoint &peer, qint64 nowMs)
-{
-    m_duplicates = "refuses " + peer.toString() +
-                   ", which belongs to a second cluster. One cluster was made from disk copies of "
-                   "the other. Stop all nodes of the one that you do not need";
-    m_duplicatesUntilMs = nowMs + IdentityGuard::kRedialMs;
-}
-
 bool Health::isPausing(Time now) const
 {
     return m_wakeUpsMs.size() == kPausesMin && now.monoMs - m_wakeUpsMs.front() < kPausesWithinMs;
@@ -144,8 +127,7 @@ quint32 Health::ownProblems(Time now) const
 {
     const auto bitIf = [](bool isSo, ProblemKind kind) { return isSo ? bitOf(kind) : 0; };
     const bool isCutOff =
-        !m_node.state.isForgotten &&
-        std::ranges::any_of(m_node.members.all(), [&](const auto &each) {
+        !m_node.state.isOut() && std::ranges::any_of(m_node.members.all(), [&](const auto &each) {
             return isCutOffFrom(each.second, now) ||
                    (isUp(each.second) && m_requests.keepsLosing(each.first, now.monoMs));
         });
@@ -157,8 +139,7 @@ quint32 Health::ownProblems(Time now) const
            bitIf(!m_api.certificateWarning.isEmpty(), ProblemKind::CertificateExpiring) |
            bitIf(m_api.wasFull, ProblemKind::ConnectionsFull) |
            bitIf(isPausing(now), ProblemKind::Pausing) |
-           bitIf(now.monoMs < m_duplicatesUntilMs, ProblemKind::DuplicateId) |
-           bitIf(m_node.readiness == Readiness::Ready && !m_single.whyApart().isEmpty(),
+           bitIf(m_node.readiness == Readiness::Ready && m_founding.foreignJoin(),
                  ProblemKind::NotJoined) |
            bitIf(hasWrongAddress(), ProblemKind::WrongAddress) |
            bitIf(isCutOff, ProblemKind::ConnectionBroken) |
@@ -226,8 +207,7 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
                    "uses " + percentText(disk) +
                        " of its disk, counting the space that a compaction needs");
     if (row.mayLack)
-        addProblem(row, ProblemKind::Repairing,
-                   "is being repaired: its data file was damaged, is old, or is a copy");
+        addProblem(row, ProblemKind::Repairing, "is being repaired: its data file was damaged");
 }
 
 /// Says what a member with full memory means for writes, and what helps.
@@ -280,14 +260,16 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
         addProblem(row, ProblemKind::ConnectionsFull, kConnectionsFull);
     if (isPausing(now))
         addProblem(row, ProblemKind::Pausing, kPausing);
-    if (now.monoMs < m_duplicatesUntilMs)
-        addProblem(row, ProblemKind::DuplicateId, m_duplicates);
     if (hasWrongAddress())
         addProblem(row, ProblemKind::WrongAddress, kWrongAddress);
     if (!isReady)
         return;
-    if (const QByteArray why = m_single.whyApart(); !why.isEmpty())
-        addProblem(row, ProblemKind::NotJoined, why);
+    if (const auto join = m_founding.foreignJoin()) {
+        addProblem(row, ProblemKind::NotJoined,
+                   "has the join address " + m_node.config.join[*join].api.toString() +
+                       ", where another cluster runs. If that node has run alone, restart it with "
+                       "JOIN. Otherwise see \"There are two clusters\" in docs/recovery.md");
+    }
     if (m_requests.failsReads(now.monoMs)) {
         addProblem(row, ProblemKind::Behind,
                    "cannot answer reads: it lacks writes and has no steady connection to another "
@@ -422,7 +404,6 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
         addTold(ProblemKind::WrongAddress, kWrongAddress);
     addTold(ProblemKind::NotJoined,
             "has met another cluster through a join address; ask that node for details");
-    addTold(ProblemKind::DuplicateId, "has met two nodes with one id; ask that node for details");
     addTold(ProblemKind::ClockWrong, "refuses writes, because its clock differs from others");
     if (isCutOffFrom(member, now))
         addProblem(row, ProblemKind::ConnectionBroken,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/single_node.h"
+#include "daemon/core/membership/founding.h"
 #include "daemon/core/replication/client_requests.h"
 
 #include <deque>
@@ -14,10 +14,10 @@ namespace dynakv::core {
 class Health : Observer
 {
 public:
-    Health(const NodeContext &node, const ClientRequests &requests, const SingleNode &single)
+    Health(const NodeContext &node, const ClientRequests &requests, const Founding &founding)
         : Observer(node)
         , m_requests(requests)
-        , m_single(single)
+        , m_founding(founding)
     {
     }
 
@@ -25,10 +25,6 @@ public:
     [[nodiscard]] const ApiState &apiState() const { return m_api; }
     /// This node has not run for more than a second.
     void wokeUp(qint64 nowMs);
-    /// The processes at \a one and \a other both run, and have the same node id.
-    void sawDuplicate(const base::Endpoint &one, const base::Endpoint &other, qint64 nowMs);
-    /// The node at \a peer belongs to a clone of this cluster, see RunHistory.
-    void sawClone(const base::Endpoint &peer, qint64 nowMs);
 
     /// Returns what the other members have to know of this node: the bits of Heartbeat::problems.
     [[nodiscard]] quint32 ownProblems(Time now) const;
@@ -58,11 +54,9 @@ private:
     void addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const;
 
     const ClientRequests &m_requests;
-    const SingleNode &m_single;
+    const Founding &m_founding;
     ApiState m_api = {};
     std::deque<qint64> m_wakeUpsMs = {}; ///< The ends of the last pauses.
-    QByteArray m_duplicates = {};        ///< The text for ProblemKind::DuplicateId.
-    qint64 m_duplicatesUntilMs = std::numeric_limits<qint64>::min();
 };
 
 } // namespace dynakv::core

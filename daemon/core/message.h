@@ -17,63 +17,55 @@ namespace dynakv::core {
 /// Nodes with different numbers refuse each other. A receiver skips unknown fields and messages.
 /// But a missing field is an error, so a field that is added after a release must be made optional.
 inline constexpr quint16 kProtocol = 1;
-/// Limit for Hello::linked, Hello::invited and the lists of Heartbeat.
+/// Limit for Hello::linked and the lists of Heartbeat.
 inline constexpr std::size_t kLinkedMax = 256;
 
 /// The first message on a link, in both directions. Nothing else is accepted before it.
 struct Hello
 {
     quint16 protocol = kProtocol;
-    quint64 clusterId = 0;
+    quint64 clusterId = 0; ///< 0: the sender has no cluster, or has not decided to keep it.
     NodeId node = 0;
     quint64 generation = 0;
     quint64 bootId = 0; ///< Random for each process, to tell apart two with the same node id.
     QByteArray advertisedHost = {}; ///< Empty: the address that the socket shows.
     quint16 apiPort = 0;
     quint16 clusterPort = 0;
-    quint32 memberCount =
-        0;                ///< Members that have not left, the sender included. 0: no cluster yet.
-    bool hasData = false; ///< It has keys. Deleted and expired ones do not count.
-    bool wantsToJoin = false; ///< It was started with a join address and is still alone.
+    bool hasMembers = false; ///< Its cluster has or has had another member.
+    /// The keys of a node that has run alone. -1: the sender is new, or has had other members.
+    qint64 keysAlone = -1;
     QByteArray programVersion = {};
-    /// When this process has claimed its node id: a clock whose last 16 bits are random. See
-    /// IdentityGuard.
-    quint64 claim = 0;
+    /// The cluster that the sender, which is empty, joins on this link. 0: it has not chosen one.
+    quint64 joins = 0;
     quint64 founders = 0;   ///< With which nodes the sender would found a cluster, see Founding.
     bool hasAgreed = false; ///< It has stored that, and never agrees to other founders.
     /// The member that the sender has dialled, which it has no link with. 0: it looks for any node,
     /// or was dialled itself.
     NodeId wanted = 0;
-    bool isYoung = false;      ///< It founded its cluster alone and empty, less than 30 s ago.
     qint64 memoryBytesMax = 0; ///< See NodeConfig.
     QByteArray zone = {};      ///< See NodeConfig.
-    bool leadsSingles = false; ///< It wants to join, but others may join it. See SingleNode.
-    qint64 keysAtStart = 0;    ///< How many keys it had when its process started.
-    /// It wants to join, was dialled, and has not met all nodes of its own list.
-    bool awaitsOthers = false;
-    qint64 wallMs = 0; ///< Its wall clock, Unix ms.
-    /// It is alone, and has to purge its deletes before a merge. See SingleNode::prepareMerge().
-    bool mayHaveDeletes = false;
     /// Members that have opened a link to the sender. Only if it has dialled a join
     /// address, which can lead to one of them. See settleDuplicate().
     std::vector<NodeId> linked = {};
-    quint64 joinHash = 0; ///< Hash of its join addresses, in any order. 0: it has none.
-    /// A node may join on this link only if its joinHash is one of these. Empty: any node may.
-    std::vector<quint64> invited = {};
-    std::vector<NodeRun> runs = {};     ///< The last runs of the sender and of its members.
-    std::vector<NodeId> forgotten = {}; ///< Members that have left its cluster.
+    /// See PersistedState::runs. Empty: the file was damaged, so it may have lost some.
+    std::vector<quint64> runs = {};
+    bool isRefused = false; ///< See PersistedState::isRefused.
+
     bool operator==(const Hello &) const = default;
 };
 
 /// Tells the peer why this node closes the link. The peer logs it.
 struct Refusal
 {
-    enum class Reason : quint8 { Protocol, ForeignCluster, DuplicateId, Forgotten };
+    enum class Reason : quint8 {
+        Protocol,
+        ForeignCluster,
+        Contradiction, ///< The receiver's data file is outdated, or a copy.
+        Forgotten,
+    };
     Reason reason = Reason::Protocol;
     QByteArray text = {};
-    /// For DuplicateId: the claim of another process with the receiver's id, if that process has
-    /// answered a probe since the receiver's Hello. 0: it has not.
-    quint64 claim = 0;
+
     bool operator==(const Refusal &) const = default;
 };
 
@@ -122,7 +114,6 @@ struct Heartbeat
     /// no later one.
     quint64 lastForwarded = 0;
     std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
-    quint64 runsUntil = 0;              ///< NodeRun::until of its process, as stored on its disk.
     std::vector<NodeId> slow = {};      ///< See ClientRequests::slowMembers().
     quint32 requestsPerSecond = 0;      ///< See ApiState.
     quint32 meanLatencyUs = 0;

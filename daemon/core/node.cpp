@@ -2,6 +2,7 @@
 #include "daemon/core/node.h"
 
 #include "daemon/core/membership/admission.h"
+#include "daemon/core/invariant.h"
 #include "daemon/core/node_impl.h"
 
 #include <algorithm>
@@ -97,9 +98,13 @@ Node::Impl::Impl(NodeConfig config, PersistedState state, const RecordSource &re
 Effects Node::Impl::start(Time now, quint64 newestClock)
 {
     m_now = m_started = now;
-    if (m_node.state.members.size() == 1)
-        m_loneClaim = m_node.state.claim;
-    claimId();
+    // The other founders, or the members that this node has begun to join, count on it.
+    const bool hasRunAlone = m_node.state.clusterId == 0
+                                 ? m_node.records.recordCount() > 0
+                                 : m_node.state.caughtUpOnce && !m_founding.isBound();
+    if (hasRunAlone && m_node.state.members.size() <= 1 && !m_node.state.isOut() &&
+        !m_node.config.join.empty())
+        m_identity = Identity::Undecided;
     m_node.clock.restart(m_node.state.clockFloor, now, m_node.config.purgeDelayMs);
     for (const quint64 given :
          {m_node.state.heldUpTo, m_node.state.watermark, m_node.state.ballotLimit, newestClock})
@@ -117,7 +122,7 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     }
     MemberRecord self{.id = m_node.state.node, .generation = m_node.state.generation};
     self.programVersion = m_node.config.programVersion;
-    self.joinHash = joinHashOf(m_node.config);
+    self.run = m_node.config.bootId;
     const auto stored = std::ranges::find(m_node.state.members, self.id, &MemberRecord::id);
     const bool hasRun = stored != m_node.state.members.end();
     if (hasRun) {
@@ -139,8 +144,6 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     if (m_node.state.clusterId == 0 && m_node.config.join.empty() &&
         m_node.config.clusterSize <= 1) {
         foundCluster(m_node.random.next() | 1);
-        constexpr qint64 kYoungMs = 30'000;
-        m_youngUntilMs = m_node.records.recordCount() == 0 ? now.monoMs + kYoungMs : 0;
         // 0 would turn off the check in heardWatermark(). That check is right from the start here,
         // because no later member purges without the founder.
         m_node.saver.edit().heldUpTo =
@@ -155,10 +158,12 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
 
 void Node::Impl::foundCluster(quint64 clusterId)
 {
+    DYNAKV_INVARIANT(m_node.state.clusterId == 0);
     m_node.saver.edit().clusterId = clusterId;
     m_node.saver.edit().caughtUpOnce = true;
     m_isFounding = true;
     m_node.dialer.outdate();
+    m_node.dialer.hurry(m_now.monoMs); // The other founders come when they hear of it.
     m_isViewDirty = true;
     m_out.push_back(ClusterIdChanged{clusterId});
     info("founded cluster " + toHex16(clusterId));
@@ -166,26 +171,10 @@ void Node::Impl::foundCluster(quint64 clusterId)
 
 void Node::Impl::adoptCluster(quint64 clusterId)
 {
-    info("joining cluster " + toHex16(clusterId) +
-         (m_node.state.clusterId != 0 ? ", giving up " + toHex16(m_node.state.clusterId)
-                                      : QByteArray()));
-    PersistedState &state = m_node.saver.edit();
-    state.clusterId = clusterId;
-    state.caughtUpOnce = false;
-    state.isMerging = m_node.records.recordCount() > 0;
-    // These clocks belong to the members of the old cluster.
-    state.watermark = state.heldUpTo = 0;
-    state.layout = {};
-    m_node.placement = {state.node, m_node.config.copies, {}};
-    m_purger.reset();
-    m_isAnnounced = false;
-    m_joinRefusal.clear();
-    m_catchUp.startOver();
-    m_node.clockVote.startOver();
-    for (auto &[id, history] : m_node.history)
-        history.partitionsEqual.reset();
-    m_node.members.clearOthers();
-    m_node.links.markAllStrangers(m_now.monoMs);
+    DYNAKV_INVARIANT(m_node.state.clusterId == 0 && m_node.records.recordCount() == 0);
+    info("joining cluster " + toHex16(clusterId));
+    m_node.saver.edit().clusterId = clusterId;
+    m_node.dialer.outdate();
     m_isViewDirty = true;
     m_out.push_back(ClusterIdChanged{clusterId});
     updateSelf();
@@ -197,7 +186,6 @@ void Node::Impl::saveState()
     if (!m_node.saver.isDue(m_now.monoMs))
         return;
     m_purger.beginSave();
-    m_runs.extend(m_now);
     m_node.saver.save(m_node.members.records(), turn());
 }
 
@@ -211,6 +199,7 @@ ClusterView Node::Impl::view() const
 {
     ClusterView view{
         m_node.state.clusterId, m_node.state.node, m_node.readiness, m_node.detail, {}};
+    view.needsEmptyFile = m_identity == Identity::GivenUp;
     view.hasStandIn = m_requests.standIn(m_now.monoMs) != nullptr;
     const Time now = commonTime();
     const qint64 runsMs = m_now.monoMs - m_started.monoMs - m_node.config.purgeDelayMs;
@@ -219,11 +208,11 @@ ClusterView Node::Impl::view() const
         m_node.clock.before(m_now, m_node.config.purgeDelayMs), runsMs);
     for (const auto &[id, member] : m_node.members.all()) {
         const bool isSelf = id == m_node.state.node;
-        if (m_node.state.isForgotten && !isSelf)
+        if (m_node.state.isOut() && !isSelf)
             continue; // It hears nothing of them any more.
         MemberView row{id, member.api.toString(), member.cluster.toString()};
-        row.state = m_node.state.isForgotten ? MemberState::Left
-                                             : shownStateOf(m_node, member, m_now.monoMs);
+        row.state =
+            m_node.state.isOut() ? MemberState::Left : shownStateOf(m_node, member, m_now.monoMs);
         row.isSelf = isSelf;
         row.programVersion = member.programVersion;
         row.holdsPurgeBack = purgeHolders.contains(id);

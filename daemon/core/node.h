@@ -19,6 +19,7 @@ struct NodeConfig
     std::vector<base::JoinTarget> join = {};
     /// An operator has listed this node too, by its host name or an IP address. `join` lacks that.
     base::Endpoint listedAs = {};
+    bool isListed = false; ///< The same, also by an address that other machines cannot use.
     /// How many nodes make a new cluster together, see Founding. 0: one for each join address.
     int clusterSize = 0;
     Durability durability = Durability::Sync; ///< What this node's file gives.
@@ -71,7 +72,6 @@ struct NodeConfig
 /// - **behind**: a member that serves, but may lack recent writes. It lets others answer its reads.
 /// - **serves**: answers from its own table, and coordinates writes.
 /// - **stand-in**: the member that coordinates the writes of a node that does not serve yet.
-/// - **merging**: a node that joins with records of its own.
 /// - **update**: a write that depends on the old value, by a condition or a function.
 /// - **home** of a key: the member that judges its updates.
 /// - **standing**: whether a member belongs to N, and whether it is *sound*, so that its answers
@@ -83,7 +83,7 @@ struct NodeConfig
 ///   and makes no others.
 /// - **holdings**: a clock up to which a node has all records of all members on its disk.
 /// - **watermark**: a clock up to which every member has purged, or may purge, deleted keys.
-/// - **claim**: when a process took its node id. If two processes have one id, the earlier goes on.
+/// - **run**: one process of a node, from its start to its end.
 ///
 /// \a records must outlive the node. They change only when the driver carries out its Append and
 /// Purge effects.

@@ -144,15 +144,10 @@ void Node::Impl::proceedFounding()
 {
     constexpr qint64 kPatienceMs = 2000;
     m_founding.forgetOldHellos(m_now.monoMs);
-    m_single.proceed(m_now.monoMs);
-    if (m_single.isAboutToJoin())
+    chooseCluster();
+    if (m_node.state.clusterId != 0 || m_identity != Identity::Settled)
         return;
     const quint64 agreed = m_node.saver.stored().founders;
-    if (m_node.state.clusterId != 0) {
-        if (m_node.members.all().size() == 1 && m_founding.hasNews(agreed))
-            m_node.dialer.hurry(m_now.monoMs); // It may lead the other single nodes now.
-        return;
-    }
     const Founding::Step step = m_founding.next(agreed);
     if (step == Founding::Step::Found)
         return foundCluster(Founding::clusterIdOf(agreed));
@@ -166,7 +161,7 @@ void Node::Impl::proceedFounding()
 
 void Node::Impl::dialDue()
 {
-    if (m_node.state.isForgotten || isSilent())
+    if (m_node.state.isOut())
         return;
     if (m_node.dialer.isOutdated(m_node.members.hash()) || m_node.state.clusterId == 0) {
         if (m_address.followLinks(turn())) // The links that used the last address may be gone.
@@ -177,15 +172,14 @@ void Node::Impl::dialDue()
         m_out.push_back(std::move(dial));
 }
 
-/// Returns whether this node looks for its cluster or for a member at this join address. A missing
+/// Returns whether this node looks for its cluster or for a member at its join addresses. A missing
 /// member may be at any of them now, also if the name has led to this node or to a linked one.
-bool Node::Impl::searchesAt(size_t join) const
+bool Node::Impl::isSearching() const
 {
     const bool hasLeft = m_node.members.self().state == MemberState::Left;
     const int others = m_node.members.memberCount() - (hasLeft ? 0 : 1);
     return others == 0 || std::ssize(m_node.links.byPeer()) < others ||
-           m_node.readiness != Readiness::Ready ||
-           m_single.awaitsMergeAt({Dialer::Key::Kind::Join, join});
+           m_node.readiness != Readiness::Ready;
 }
 
 /// Returns the members without a link, and the join addresses where this node searches. It also
@@ -211,9 +205,9 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
         }
     }
     // Outdated names can make this node take another member's name. Check all until they follow.
+    const bool searches = isSearching();
     const bool isRenamed = !m_firstName.isEmpty() && m_firstName != m_node.members.self().name;
     for (size_t i = 0; i < m_node.config.join.size(); ++i) {
-        const bool searches = searchesAt(i);
         if (!searches && !isRenamed && !m_founding.isVacant(i))
             continue;
         const base::Endpoint &target = m_node.config.join[i].cluster;

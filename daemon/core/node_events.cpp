@@ -101,7 +101,8 @@ void Node::Impl::dispatch(Link &link, const Message &message)
         },
         [&](const RootsRequest &request) { askedForRoots(link, request); },
         [&](const RootsReply &reply) {
-            heardWatermark(link, reply.holdings.watermark);
+            if (!heardWatermark(link, reply.holdings.watermark))
+                return;
             m_node.clock.observe(reply.greatestBallot.clock, m_now);
             m_node.promises.inherit(reply.greatestBallot);
             toComparison(reply);
@@ -110,8 +111,8 @@ void Node::Impl::dispatch(Link &link, const Message &message)
         [&](const LeavesReply &reply) { toComparison(reply); },
         [&](const StampsRequest &request) { m_responder.receive(link.id, request, turn()); },
         [&](const StampsReply &reply) {
-            heardWatermark(link, reply.watermark);
-            toComparison(reply);
+            if (heardWatermark(link, reply.watermark))
+                toComparison(reply);
         },
         [&](const FetchRequest &request) { m_responder.receive(link.id, request, turn()); },
         [&](const FetchReply &reply) { toComparison(reply); },
@@ -156,7 +157,6 @@ void Node::Impl::on(const Tick &tick)
     proceedLeaving();
     beginSync();
     m_purger.raiseFloor(m_now);
-    m_runs.tick(m_now.monoMs);
     renewClockMark();
     updateReadiness();
     m_purger.tick(turn());
@@ -211,9 +211,7 @@ void Node::Impl::on(const StateSaved &saved)
     if (!m_node.saver.answered(saved, turn()))
         return;
     m_isViewDirty |= (m_node.problems & bitOf(ProblemKind::FileBroken)) != 0;
-    if (m_node.saver.stored().clusterId == m_node.state.clusterId)
-        adoptLayout(m_node.saver.stored().layout); // This node may have written it.
-    m_single.proceed(m_now.monoMs);
+    adoptLayout(m_node.saver.stored().layout); // This node may have written it.
     m_purger.saved(turn());
     m_requests.stateSaved(turn());
     m_isFounding = m_isFounding && m_node.saver.stored().clusterId != m_node.state.clusterId;

@@ -35,7 +35,6 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
                      link.last.caughtUp != heartbeat.caughtUp;
     const auto offsetMs =
         link.last.sequence != 0 ? std::optional(link.clockOffsetMs) : std::nullopt;
-    m_runs.heard(link, heartbeat);
     link.last = heartbeat;
     if ((heartbeat.problems & kIsStopping) != 0)
         m_requests.peerStops(link, turn());
@@ -43,7 +42,8 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
         updateSelf();
     if (!m_node.links.isStranger(link.theirs->node))
         m_purger.heard(link.theirs->node, heartbeat.holdings);
-    heardWatermark(link, heartbeat.holdings.watermark);
+    if (!heardWatermark(link, heartbeat.holdings.watermark))
+        return;
     m_node.detector.expectWithin(link.theirs->node, heartbeat.intervalMs, m_now.monoMs);
     const auto rttMs = roundTripOf(heartbeat, m_now.monoMs);
     if (rttMs)
@@ -129,7 +129,6 @@ void Node::Impl::sendHeartbeats()
     beat.slow = m_node.slow;
     beat.requestsPerSecond = m_health.apiState().requestsPerSecond;
     beat.meanLatencyUs = m_health.apiState().meanLatencyUs;
-    beat.runsUntil = m_runs.storedUntil();
     const TreeRoots roots = m_node.records.treeRoots();
     while (Link *const link = m_node.links.nextBeat(m_now.monoMs)) {
         link->isSeldom = !m_node.links.isMonitor(link->theirs->node);
@@ -154,7 +153,7 @@ void Node::Impl::on(const Stopping &)
 {
     m_node.isStopping = true;
     if (m_node.members.all().size() > 1)
-        m_node.saver.edit(); // Stores the end of this run, and the last changes of the members.
+        m_node.saver.edit(); // Stores the last changes of the members.
     m_node.links.beatToAll(m_now.monoMs);
     sendHeartbeats();
 }

@@ -5,11 +5,9 @@
 #include "daemon/core/membership/departure.h"
 #include "daemon/core/membership/dissemination.h"
 #include "daemon/core/membership/founding.h"
-#include "daemon/core/membership/identity_guard.h"
 #include "daemon/core/membership/own_address.h"
 #include "daemon/core/membership/replacement.h"
 #include "daemon/core/membership/revocations.h"
-#include "daemon/core/membership/run_history.h"
 #include "daemon/core/placement/mover.h"
 #include "daemon/core/repair/catch_up.h"
 #include "daemon/core/repair/purger.h"
@@ -39,6 +37,16 @@ public:
     [[nodiscard]] bool hasWritesOfPeers() const { return m_requests.hasWritesOfPeers(); }
 
 private:
+    /// A node that has run alone and has join addresses serves nothing until it is Settled.
+    enum class Identity : quint8 {
+        Settled,
+        Undecided, ///< It asks its join addresses, and shows neither its cluster nor its id.
+        /// Another node has named its cluster. So its file has lost that member, or is the image of
+        /// that of a member. It shows its id to find out.
+        OnTrial,
+        GivenUp, ///< See ClusterView::needsEmptyFile.
+    };
+
     // node.cpp
     void saveState();
     void foundCluster(quint64 clusterId);
@@ -111,7 +119,7 @@ private:
     void refusedBy(Link &link, const Refusal &refusal);
     bool settleDuplicate(Link &link, const Hello &hello);
     void establish(Link &link);
-    void refuse(Link &link, Refusal::Reason reason, const QByteArray &text, quint64 claim = 0);
+    void refuse(Link &link, Refusal::Reason reason, const QByteArray &text);
     enum class Redial : quint8 { Soon, Later };
     void dropLink(LinkId id, Redial redial = Redial::Soon, const QByteArray &fault = {});
     void forgetLink(LinkId id, Redial redial, const QByteArray &fault);
@@ -119,20 +127,17 @@ private:
     void closeIdle();
     [[nodiscard]] qint64 idleAfterMs(const Link &link) const;
 
-    // node_duplicates.cpp
-    void claimId();
-    [[nodiscard]] bool refuseClone(Link &link);
-    [[nodiscard]] bool refuseCopy(Link &link);
-    void meetDuplicate(Link &link, const Hello &hello);
+    // node_identity.cpp
+    void meetOutsider(Link &link);
+    void chooseCluster();
+    void setIdentity(Identity identity);
     [[nodiscard]] bool settleRival(Link &link, Link &linked);
-    void refusedAsDuplicate(Link &link, const Refusal &refusal);
-    [[nodiscard]] bool isFromBeforeJoining(const MemberRecord &known) const;
     void updateAboutSelf(const MemberRecord &update);
-    void heardWatermark(const Link &link, quint64 watermark);
-    void distrustDirectory(const QByteArray &why);
-    void loseTrust();
-    void standDown(const QByteArray &where);
-    [[nodiscard]] bool isSilent();
+    [[nodiscard]] bool heardWatermark(const Link &link, quint64 watermark);
+    void repairAsMember();
+    void becomeRefused(const QByteArray &why);
+    void noteCaller(const Link &link);
+    [[nodiscard]] QByteArray whyNotAlone() const;
 
     // node_dials.cpp
     void on(const DialFailed &failed);
@@ -145,7 +150,7 @@ private:
     [[nodiscard]] bool isLostToOtherCluster() const;
     void dialDue();
     void proceedFounding();
-    [[nodiscard]] bool searchesAt(size_t join) const;
+    [[nodiscard]] bool isSearching() const;
     [[nodiscard]] std::map<Dialer::Key, Dialer::Wanted> wantedDials() const;
 
     // node_heartbeats.cpp
@@ -181,30 +186,31 @@ private:
     Time m_started;
     Effects m_out;
 
-    Founding m_founding{m_node};             ///< Decides who founds the cluster.
-    SingleNode m_single{m_node, m_founding}; ///< Decides who leads nodes that have run alone.
-    OwnAddress m_address{m_node};            ///< Finds the address of this node.
-    Dissemination m_dissemination{m_node};   ///< Spreads the member table.
-    Liveness m_liveness{m_node};             ///< Finds members that are down.
-    Replacement m_replacement{m_node};       ///< Lets a new node replace a lost machine.
-    Revocations m_revocations{m_node};       ///< Spreads the revoked tokens.
-    IdentityGuard m_identity;                ///< Finds another process with this node's id.
-    RunHistory m_runs{m_node, m_liveness};   ///< Finds a cluster that was made from disk copies.
-    CatchUp m_catchUp{m_node};               ///< Decides when this node may answer reads.
-    ClusterMemory m_clusterMemory{m_node};   ///< Refuses values when a member is full.
-    HintedHandoff m_handoff{m_node};         ///< Sends members the writes that they missed.
-    AntiEntropy m_sync{m_node};              ///< Repairs the rest by comparing hash trees.
+    Founding m_founding{m_node};           ///< Decides who founds the cluster.
+    OwnAddress m_address{m_node};          ///< Finds the address of this node.
+    Dissemination m_dissemination{m_node}; ///< Spreads the member table.
+    Liveness m_liveness{m_node};           ///< Finds members that are down.
+    Replacement m_replacement{m_node};     ///< Lets a new node replace a lost machine.
+    Revocations m_revocations{m_node};     ///< Spreads the revoked tokens.
+    CatchUp m_catchUp{m_node};             ///< Decides when this node may answer reads.
+    ClusterMemory m_clusterMemory{m_node}; ///< Refuses values when a member is full.
+    HintedHandoff m_handoff{m_node};       ///< Sends members the writes that they missed.
+    AntiEntropy m_sync{m_node};            ///< Repairs the rest by comparing hash trees.
     SyncResponder m_responder{m_node};
     ClientRequests m_requests{m_node, m_clusterMemory, m_handoff};
     Purger m_purger{m_node, m_requests, m_sync};
     Mover m_mover{m_node, m_requests, m_sync};
     Departure m_departure{m_node, m_requests, m_sync};
-    Health m_health{m_node, m_requests, m_single};
+    Health m_health{m_node, m_requests, m_founding};
 
     /// Requests for a comparison that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;
-    qint64 m_syncPausedUntilMs = 0;    ///< While the disk fails, no comparison begins before.
-    bool m_isSyncUrgent = false;       ///< At the end of this turn the next comparison begins.
+    qint64 m_syncPausedUntilMs = 0; ///< While the disk fails, no comparison begins before.
+    bool m_isSyncUrgent = false;    ///< At the end of this turn the next comparison begins.
+    Identity m_identity = Identity::Settled;
+    quint64 m_chosenCluster = 0; ///< See Founding::clusterToJoin().
+    QByteArray m_caller = {}; ///< The last node of another cluster that has missed a member here.
+    qint64 m_calledMs = 0;
     bool m_isLost = false;             ///< See isLostToOtherCluster().
     base::Endpoint m_homeAddress = {}; ///< Where this node may forget failed attempts to join.
     base::Endpoint m_firstName = {};   ///< Its name before the first change. Empty: no change.
@@ -214,9 +220,6 @@ private:
     bool m_isViewDirty = false;
     std::pair<bool, bool> m_shownGap = {}; ///< What the view knows of the gap, see finish().
     qint64 m_viewMs = 0;
-    qint64 m_youngUntilMs = 0; ///< See Hello::isYoung.
-    /// The claim in the data directory, if that had no other member at the start.
-    std::optional<quint64> m_loneClaim;
 };
 
 } // namespace dynakv::core

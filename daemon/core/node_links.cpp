@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/invariant.h"
 #include "daemon/core/membership/admission.h"
 #include "daemon/core/node_impl.h"
 
@@ -22,25 +23,13 @@ QByteArray otherProtocol(const Hello &mine, const Hello &theirs)
            protocolOf(theirs) + "; upgrade node " + toHex16(older.node);
 }
 
-QByteArray notInvited(const Link &link)
-{
-    const QByteArray peer = base::Endpoint{link.peerHost, link.theirs->apiPort}.toString();
-    if (link.isOutgoing)
-        return "the new node at " + peer +
-               " has other join addresses than the members; it joins only if one of them leads to "
-               "this cluster";
-    return "the cluster of " + peer +
-           " looks for a member at this address; this node joins only if its own join addresses "
-           "lead there";
-}
-
 } // namespace
 
 void Node::Impl::on(const LinkOpened &opened)
 {
     // While its cluster id is not stored, a crash would make this node forget it. So nobody may
     // adopt it yet; they dial again.
-    if (m_isFounding || isSilent()) {
+    if (m_isFounding) {
         if (opened.isOutgoing)
             m_node.dialer.closed(opened.dial, m_now.monoMs, false, m_node.random);
         return m_out.push_back(CloseLink{opened.link});
@@ -61,9 +50,8 @@ void Node::Impl::on(const LinkOpened &opened)
     Link &link = m_node.links.open(opened, m_now.monoMs);
     link.dialled = dialled;
     if (const auto join = joinOf(link))
-        m_founding.setAddresses(*join, opened);
+        m_founding.setAddresses(*join, opened.addresses);
     link.sent = makeHello(link);
-    m_runs.describe(link.sent);
     if (joinOf(link)) {
         for (const auto &[peer, other] : m_node.links.byPeer()) {
             if (!other->isOutgoing && link.sent.linked.size() < kLinkedMax)
@@ -90,34 +78,33 @@ void Node::Impl::on(const LinkOverflowed &overflowed)
 
 Hello Node::Impl::makeHello(const Link &link) const
 {
-    // A peer that has only sent its Hello counts as a member too.
-    const auto members = static_cast<quint32>(m_node.members.memberCount()) +
-                         static_cast<quint32>(m_node.links.strangerCount());
+    const bool isHidden = m_identity == Identity::Undecided || m_identity == Identity::GivenUp;
     Hello hello;
-    hello.clusterId = m_node.state.clusterId;
-    hello.node = m_node.state.node;
+    hello.clusterId = isHidden ? 0 : m_node.state.clusterId;
+    // Machines from one image share an id, which most of them are about to give up.
+    hello.node = isHidden ? m_node.config.bootId : m_node.state.node;
     hello.generation = m_node.state.generation;
     hello.bootId = m_node.config.bootId;
     hello.advertisedHost = m_node.config.advertisedHost;
     hello.apiPort = m_node.config.api.port;
     hello.clusterPort = m_node.config.cluster.port;
-    hello.memberCount = m_node.state.clusterId == 0 ? 0 : members;
-    // The other founders join no other cluster, so this one must not give it up.
-    if (hello.memberCount == 1 && m_founding.isBound() && m_node.members.all().size() == 1 &&
-        m_node.state.clusterId == Founding::clusterIdOf(m_node.state.founders))
-        hello.memberCount = 2;
-    m_single.describe(hello, link, m_now);
+    // A peer that has only sent its Hello counts as a member. So do the other founders.
+    hello.hasMembers =
+        hello.clusterId != 0 && (m_node.members.all().size() > 1 ||
+                                 m_node.links.strangerCount() > 0 || m_founding.isBound());
+    if (m_node.state.clusterId != 0 && m_node.state.caughtUpOnce && !hello.hasMembers)
+        hello.keysAlone = m_node.records.liveCount();
+    if (m_node.state.clusterId == 0 && !isHidden && joinOf(link))
+        hello.joins = m_chosenCluster;
+    if (!m_node.state.mayLack)
+        hello.runs = m_node.state.runs;
+    hello.isRefused = m_node.state.isRefused;
     hello.programVersion = m_node.config.programVersion;
-    hello.claim = m_identity.claim();
     hello.memoryBytesMax = m_node.config.memoryBytesMax;
     hello.zone = m_node.config.zone;
-    hello.joinHash = m_node.members.self().joinHash;
-    const auto join = joinOf(link);
-    hello.invited = invitedOn(link, m_node, m_founding, join && searchesAt(*join));
-    hello.isYoung = m_now.monoMs < m_youngUntilMs;
     if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member)
         hello.wanted = link.dialled->id;
-    if (m_node.state.clusterId == 0) {
+    if (m_node.state.clusterId == 0 && !isHidden) {
         hello.founders = m_founding.founders();
         hello.hasAgreed = hello.founders != 0 && hello.founders == m_node.saver.stored().founders;
     }
@@ -129,60 +116,53 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     if (link.theirs)
         return refuse(link, Refusal::Reason::Protocol, "a second greeting on one link");
     link.theirs = hello;
+    if (m_node.state.isRefused)
+        return dropLink(link.id); // Its Hello has told the peer why.
     if (link.dialled && link.dialled->kind == Dialer::Key::Kind::Member &&
         link.dialled->id != hello.node)
         m_catchUp.markGone(link.dialled->id); // Another node has its address.
-    if (const MemberRecord *known = m_node.members.find(hello.node); known && isForgotten(*known))
+    const MemberRecord *const known = m_node.members.find(hello.node);
+    if (known != nullptr && isForgotten(*known))
         return refuse(link, Refusal::Reason::Forgotten,
                       "this cluster was told to forget node " + toHex16(hello.node));
     if (hello.protocol != kProtocol)
         return refuse(link, Refusal::Reason::Protocol, otherProtocol(link.sent, hello));
-    if (refuseClone(link))
-        return;
-    if (hello.node == m_node.state.node) {
-        if (hello.bootId != m_node.config.bootId)
-            return meetDuplicate(link, hello);
+    const auto join = joinOf(link);
+    if (hello.bootId == m_node.config.bootId) {
         markSelfDial(link);
-        const auto join = joinOf(link);
         // Two members may have swapped their IP addresses, and the names follow late.
         const bool mayChange = !join || m_founding.mayLeadElsewhere(*join);
         return dropLink(link.id, mayChange ? Redial::Soon : Redial::Later);
     }
-    if (const auto join = joinOf(link))
-        answered(*join, hello.node, link.peerHost);
-    // The peer decides by the Hello that this node sent when the link opened. If that is outdated,
-    // for example because other members have joined since, both greet again on a new link.
+    if (hello.isRefused)
+        return dropLink(link.id, Redial::Soon,
+                        "its data file is outdated or a copy; run `dynakvd set-aside` there");
     const Admission admission = admit(link.sent, hello);
-    const Hello current = makeHello(link);
-    if (link.sent.clusterId != current.clusterId || admit(current, hello) != admission)
-        return dropLink(link.id);
-    if (mustPurgeFirst(link.sent, hello) || mustPurgeFirst(current, hello)) {
-        m_single.prepareMerge(link, admission == Admission::AdoptTheirs, m_now);
-        if (link.isOutgoing)
-            m_node.dialer.repeat(link.dial);
-        dropLink(link.id);
-        return updateReadiness(); // The next delete must be refused already.
+    if (admission == Admission::NotYet)
+        return meetOutsider(link);
+    if (m_identity == Identity::OnTrial && hello.node == m_node.state.node)
+        return setIdentity(Identity::GivenUp);
+    if (m_identity != Identity::Settled && hello.clusterId == 0)
+        return dropLink(link.id); // Only a member can end the trial.
+    if (hello.node == m_node.state.node) {
+        warn(link.peerHost + " has the id of this node: one data file is a copy of the other");
+        return dropLink(link.id, Redial::Later, "a copy of this node answers");
     }
-    if (admission != Admission::NotYet && admission != Admission::Uninvited)
-        m_single.endWait(hello.node);
-    if (admission == Admission::Refuse || admission == Admission::Uninvited)
-        m_single.stayedApart(link, m_now.monoMs);
-    switch (admission) {
-    case Admission::NotYet:
-        m_founding.met(hello, m_now.monoMs);
-        m_single.met(link);
-        return dropLink(link.id);
-    case Admission::Refuse:
+    if (join)
+        answered(*join, hello.node, link.peerHost);
+    if (admission == Admission::Refuse) {
         markForeign(link);
+        noteCaller(link);
         return refuse(link, Refusal::Reason::ForeignCluster,
                       "this node belongs to cluster " + toHex16(m_node.state.clusterId) + " and " +
                           link.peerHost + " to " + toHex16(hello.clusterId) +
-                          "; grown clusters never merge: empty one data directory to join it");
-    case Admission::Uninvited:
-        warn(notInvited(link));
-        return dropLink(link.id, Redial::Soon, "a new node with other join addresses answers");
-    case Admission::AdoptTheirs:
-        if (m_node.state.clusterId == 0 && !m_founding.mayJoin(hello)) {
+                          "; clusters never merge: only a node that is empty or has run alone "
+                          "joins, through its own JOIN");
+    }
+    if (admission == Admission::Join && hello.clusterId != m_node.state.clusterId) {
+        if (m_node.state.clusterId != 0 || hello.clusterId != m_chosenCluster)
+            return dropLink(link.id); // Its choice has changed since its Hello.
+        if (!m_founding.mayJoin(hello)) {
             return refuse(
                 link, Refusal::Reason::ForeignCluster,
                 "node " + toHex16(m_node.state.node) +
@@ -191,16 +171,17 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
                     "again");
         }
         adoptCluster(hello.clusterId);
-        break;
-    case Admission::Accept:
-        if (!m_node.members.find(hello.node) &&
-            m_node.members.all().size() >= base::limits::kMembersMax) {
-            return refuse(link, Refusal::Reason::ForeignCluster,
-                          "this cluster has had " + QByteArray::number(base::limits::kMembersMax) +
-                              " members, with those that left, and takes no more; export its "
-                              "keys, and import them into a new cluster");
-        }
-        break;
+    }
+    if (known == nullptr && m_node.members.all().size() >= base::limits::kMembersMax) {
+        return refuse(link, Refusal::Reason::ForeignCluster,
+                      "this cluster has had " + QByteArray::number(base::limits::kMembersMax) +
+                          " members, with those that left, and takes no more; export its "
+                          "keys, and import them into a new cluster");
+    }
+    if (known != nullptr && lacksRun(*known, hello.generation, hello.runs)) {
+        return refuse(link, Refusal::Reason::Contradiction,
+                      "node " + toHex16(hello.node) + " has run at " + known->api.toString() +
+                          " with newer data than it has now");
     }
     if (settleDuplicate(link, hello))
         establish(link);
@@ -215,8 +196,8 @@ void Node::Impl::refusedBy(Link &link, const Refusal &refusal)
         return becomeForgotten();
     if (refusal.reason == Refusal::Reason::ForeignCluster && isOwnCluster)
         m_joinRefusal = refusal.text;
-    if (refusal.reason == Refusal::Reason::DuplicateId && link.theirs)
-        return refusedAsDuplicate(link, refusal);
+    if (refusal.reason == Refusal::Reason::Contradiction && isOwnCluster)
+        return becomeRefused(refusal.text);
     dropLink(link.id,
              refusal.reason == Refusal::Reason::ForeignCluster ? Redial::Later : Redial::Soon);
 }
@@ -253,6 +234,7 @@ bool Node::Impl::settleDuplicate(Link &link, const Hello &hello)
 
 void Node::Impl::establish(Link &link)
 {
+    DYNAKV_INVARIANT(m_node.state.clusterId != 0 && !m_node.state.isOut());
     const NodeId peer = link.theirs->node;
     const bool isStranger = m_node.members.find(peer) == nullptr;
     if (m_node.readiness == Readiness::Ready && !isStranger) {
@@ -261,10 +243,8 @@ void Node::Impl::establish(Link &link)
         m_node.gap.linking(m_now.monoMs);
     }
     m_node.links.establish(link, isStranger, m_now.monoMs);
-    m_runs.accepted(*link.theirs);
     m_mover.introduce(link.id, turn());
     m_catchUp.markBack(peer);
-    m_single.merged();
     if (const auto known = m_node.history.find(peer); known != m_node.history.end()) {
         known->second.answeredAt = {}; // It may be behind a firewall by now.
         if (known->second.bootId != link.theirs->bootId)
@@ -276,7 +256,6 @@ void Node::Impl::establish(Link &link)
     if (m_address.followLinks(turn()))
         updateSelf();
     m_node.dialer.outdate();
-    m_identity.acceptedBy(peer);
     m_node.detector.heard(peer, m_now.monoMs);
     m_node.links.beatAt(link, m_now.monoMs);
     m_dissemination.introduce(link, turn());
@@ -295,14 +274,12 @@ void Node::Impl::establish(Link &link)
     m_isViewDirty = true;
 }
 
-void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &text, quint64 claim)
+void Node::Impl::refuse(Link &link, Refusal::Reason reason, const QByteArray &text)
 {
     warn("refused the link with " + link.peerHost + ": " + text);
-    send(link.id, Refusal{reason, text, claim});
+    send(link.id, Refusal{reason, text});
     if (reason == Refusal::Reason::ForeignCluster)
         return dropLink(link.id, Redial::Later, "another cluster answers");
-    if (reason == Refusal::Reason::DuplicateId)
-        return dropLink(link.id, Redial::Soon, "two nodes have one id, see the log");
     dropLink(link.id);
 }
 

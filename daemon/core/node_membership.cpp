@@ -9,8 +9,10 @@ namespace dynakv::core {
 void Node::Impl::applyGossip(Link &link, const Gossip &gossip)
 {
     m_dissemination.setSource(link.id);
-    const NodeId from = link.theirs->node; // An update about this node may end the link.
+    const NodeId from = link.theirs->node; // An update about this node can end the link.
     for (const MemberRecord &update : gossip.members) {
+        if (m_node.state.isOut() || m_identity == Identity::GivenUp)
+            return;
         const MemberRecord *known = m_node.members.find(update.id);
         if (known != nullptr && update.id != m_node.state.node && !isNewer(update, *known))
             continue; // That is nearly all of a whole table.
@@ -39,8 +41,7 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
     // Who belongs to the cluster, and where, is stored at once. The members' states can wait.
     const bool isRosterChange = known == nullptr || update.state == MemberState::Left ||
                                 known->standing != update.standing ||
-                                known->cluster != update.cluster ||
-                                known->joinHash != update.joinHash;
+                                known->cluster != update.cluster || known->run != update.run;
     if (!m_node.members.merge(update))
         return;
     m_dissemination.add(update.id);
@@ -72,7 +73,7 @@ void Node::Impl::forgetFailedAttempt()
     else if (m_homeAddress != m_node.members.self().cluster)
         return;
     const MemberRecord *const failed = m_replacement.failedAttempt(m_now);
-    if (failed == nullptr || m_node.state.isForgotten || !m_catchUp.hasAskedAllThatAreUp())
+    if (failed == nullptr || m_node.state.isOut() || !m_catchUp.hasAskedAllThatAreUp())
         return;
     info("forgets node " + toHex16(failed->id) + ", which had this place and never joined");
     applyUpdate(asForgotten(*failed));
@@ -98,14 +99,13 @@ void Node::Impl::updateSelf()
     const bool isRaised =
         before.api.isEmpty() || (before.api == api && before.state <= state &&
                                  before.standing == standing && before.name == name);
-    if (!isRaised && !m_identity.hasProof())
+    if (!isRaised)
         ++self.incarnation;
     self.state = state;
     self.standing = standing;
     self.api = api;
     self.cluster = cluster;
     self.name = name;
-    self.claim = m_identity.claim();
     m_node.members.setSelf(self);
     MemberHistory &history = m_node.history[self.id];
     if (before.state != state || history.sinceMs == 0)
@@ -116,7 +116,7 @@ void Node::Impl::updateSelf()
 
 void Node::Impl::judgeMembers()
 {
-    if (m_node.state.isForgotten)
+    if (m_node.state.isOut())
         return;
     for (const MemberRecord &report : m_liveness.takeOldReports(m_now.monoMs))
         applyUpdate(report);

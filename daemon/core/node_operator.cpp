@@ -39,11 +39,8 @@ void Node::Impl::on(Asked<OperatorRequest> &client)
 OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
 {
     using Status = OperatorOutcome::Status;
-    if (m_identity.hasFreshProof(m_now.monoMs)) {
-        return {Status::Conflict,
-                "this node is a copy of a member that still runs, so `forget` would stop that "
-                "cluster. To make a separate cluster, use `dynakv backup` and `dynakv restore`"};
-    }
+    if (m_node.state.isRefused)
+        return {Status::Conflict, m_node.detail};
     int joined = 0;
     int staying = 0;
     for (const auto &[id, member] : m_node.members.all()) {

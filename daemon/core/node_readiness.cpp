@@ -25,8 +25,24 @@ void Node::Impl::updateReadiness()
             "forgotten: this node was removed from its cluster. Stop it. To use the machine for a "
             "new node, run `dynakvd set-aside`, which keeps the old data for an export");
     }
+    if (m_node.state.isRefused) {
+        return setReadiness(
+            Readiness::Left,
+            "refused: the data file of this node is outdated, or a copy of that of a member. Stop "
+            "this node. To use the machine for a new node, run `dynakvd set-aside`, and start it "
+            "with the address of a member as JOIN");
+    }
+    if (m_identity == Identity::OnTrial && m_node.members.all().size() > 1)
+        m_identity = Identity::Settled; // A member has admitted it.
+    if (m_identity != Identity::Settled) {
+        return setReadiness(Readiness::Joining, m_founding.detail() +
+                                                    ". This node has run alone; to serve its keys "
+                                                    "alone again, restart it without JOIN");
+    }
     if (m_node.state.clusterId == 0)
-        return setReadiness(Readiness::Joining, m_single.whyJoining());
+        return setReadiness(Readiness::Joining, m_founding.detail());
+    if (const QByteArray why = whyNotAlone(); !why.isEmpty())
+        return setReadiness(Readiness::CatchingUp, why);
     const bool isLost = isLostToOtherCluster();
     if (isLost != m_isLost)
         m_catchUp.startOver();
@@ -35,13 +51,8 @@ void Node::Impl::updateReadiness()
     m_isLost = isLost;
     if (m_isLost)
         return setReadiness(Readiness::CatchingUp, kLostToOtherCluster);
-    // Deletes that it took now would reach the other cluster.
-    if (m_single.isAboutToJoin())
-        return setReadiness(Readiness::CatchingUp, m_single.whyJoining());
-    const bool isDuplicate = m_identity.isDuplicate(m_node.members.memberCount(), m_now.monoMs);
-    const bool isBegun = m_departure.isHandingOver() ||
-                         (m_node.readiness == Readiness::Ready && m_node.state.isSound());
-    if (isBegun && !isDuplicate)
+    if (m_departure.isHandingOver() ||
+        (m_node.readiness == Readiness::Ready && m_node.state.isSound()))
         return;
     if (m_node.saver.storedRevision() == 0) {
         return setReadiness(Readiness::Joining,
@@ -50,18 +61,12 @@ void Node::Impl::updateReadiness()
                                   "be stored; it goes on when there is space again"
                                 : "starting: storing its state");
     }
-    if (isDuplicate || m_identity.isRefused(m_node.members, m_now.monoMs)) {
-        return setReadiness(m_node.state.caughtUpOnce ? Readiness::CatchingUp : Readiness::Joining,
-                            m_identity.detail(m_node.state.node));
-    }
     if (!m_node.state.caughtUpOnce)
         return updateJoining();
     if (m_node.state.mayLack)
         return updateRepair();
     const bool isAlone = m_node.members.memberCount() <= 1;
     const qint64 sinceStartMs = m_now.monoMs - m_started.monoMs;
-    if (const QByteArray why = m_single.whyNotServing(sinceStartMs); !why.isEmpty())
-        return setReadiness(Readiness::CatchingUp, why);
     if (isAlone || (m_catchUp.hasAskedAny() && m_catchUp.hasHeardAll(sinceStartMs)) ||
         m_catchUp.mayReturnAlone(sinceStartMs))
         return setReadiness(Readiness::Ready, {});
@@ -143,35 +148,29 @@ QByteArray Node::Impl::awaitedName() const
 void Node::Impl::updateRepair()
 {
     if (m_node.members.memberCount() <= 1) {
-        // It may have lost the list of members too, so the join addresses are tried first.
-        const bool hasNobodyToAsk =
-            !m_founding.hasOthers() || m_now.monoMs - m_started.monoMs >= CatchUp::kReturnGraceMs;
-        if (hasNobodyToAsk) {
-            warn("there is no other member that could hold what its data file lost: it serves what "
-                 "is left");
-            return setReadiness(Readiness::Ready, {});
-        }
-    } else if (m_catchUp.hasAskedAllThatAreUp() && m_catchUp.holdsWhatMajoritiesHold()) {
+        warn("there is no other member that could hold what its data file lost: it serves what is "
+             "left");
+        return setReadiness(Readiness::Ready, {});
+    }
+    if (m_catchUp.hasAskedAllThatAreUp() && m_catchUp.holdsWhatMajoritiesHold()) {
         info("repaired: compared with every member that is up");
         return setReadiness(Readiness::Ready, {});
-    } else if (m_catchUp.hasComparedWithAll()) {
+    }
+    if (m_catchUp.hasComparedWithAll()) {
         warn("compared with every member, but too few of them were sound: if all of them have "
              "lost the same write, it is gone");
         return setReadiness(Readiness::Ready, {});
     }
-    setReadiness(
-        Readiness::CatchingUp,
-        "its data file was damaged or cut or is an older one, or another process has gone on "
-        "under its id; it is being compared with the other members" +
-            m_catchUp.missingMembers());
+    setReadiness(Readiness::CatchingUp,
+                 "its data file was damaged or cut; it is being compared with the other members" +
+                     m_catchUp.missingMembers());
 }
 
 void Node::Impl::logDamage()
 {
     warn(
-        "its data file was damaged or cut or is an older one, or another process has gone on under "
-        "its id, so that it may lack what was acknowledged; it lets the other members answer "
-        "until it has been compared with them");
+        "its data file was damaged or cut, so it may lack what was acknowledged; it lets the other "
+        "members answer until it has been compared with them");
 }
 
 void Node::Impl::setReadiness(Readiness readiness, const QByteArray &detail)
@@ -190,7 +189,6 @@ void Node::Impl::setReadiness(Readiness readiness, const QByteArray &detail)
         PersistedState &state = m_node.saver.edit();
         state.caughtUpOnce = true;
         state.mayLack = false;
-        state.isMerging = false;
     }
     updateSelf();
 }

@@ -89,14 +89,12 @@ void Node::Impl::beginSync()
         scheduleSync(peer, isUnknown ? AntiEntropy::kSoonMs : AntiEntropy::kPeriodMs / 2);
         return;
     }
-    // Two new members must not exchange records from before they came to this cluster: those are
-    // stamped anew first, when they are compared with a member that is caught up.
+    // A new member copies only from members that hold everything.
     if (!m_node.state.caughtUpOnce && !heartbeat.caughtUp)
         return;
     link->comparedMs = m_now.monoMs;
     SyncSession::Terms terms = m_purger.syncTerms(m_now);
-    terms.mustGive =
-        terms.isRepairing || terms.isMerging || m_node.isGivingAway || m_mover.isGivingTo(peer);
+    terms.mustGive = terms.isRepairing || m_node.isGivingAway || m_mover.isGivingTo(peer);
     terms.onlyFetches = isReplaying && !terms.mustGive;
     m_sync.begin(*link, terms, turn());
 }
@@ -145,13 +143,7 @@ void Node::Impl::finishSync()
         scheduleSync(peer, AntiEntropy::kSoonMs);
     else
         m_handoff.compared(peer, result->beganMs, result->beganId, isWhole);
-    const bool isRejected = session.terms().isMerging && !isWhole;
-    if (isRejected) {
-        warn(toHex16(peer) + " did not take " + QByteArray::number(totals.declined) +
-             " records that this node brings along; it is tried again");
-        scheduleSync(peer, AntiEntropy::kPeriodMs);
-    }
-    m_catchUp.compared(peer, session.theirs().caughtUp && !isRejected);
+    m_catchUp.compared(peer, session.theirs().caughtUp);
     updateReadiness();
     m_isSyncUrgent =
         m_node.readiness != Readiness::Ready || m_mover.isComparing() || m_node.gap.isOpen();

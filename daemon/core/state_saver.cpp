@@ -11,13 +11,6 @@ void StateSaver::membersChanged(qint64 nowMs)
         m_membersDueMs = nowMs + kMembersMs;
 }
 
-void StateSaver::purge(const PurgeBound &bound)
-{
-    m_isChanged = true;
-    m_purge = bound;
-    m_purgeRevision = revision();
-}
-
 bool StateSaver::isDue(qint64 nowMs) const
 {
     const bool isChanged = m_isChanged || (m_membersDueMs && nowMs >= *m_membersDueMs);
@@ -31,8 +24,7 @@ void StateSaver::save(std::vector<MemberRecord> members, const Turn &turn)
     m_state.members = std::move(members);
     m_saving = m_state;
     m_savingSinceMs = turn.now.monoMs;
-    turn.out.push_back(
-        SaveState{++m_revision, m_state, isPurging() ? std::optional(m_purge) : std::nullopt});
+    turn.out.push_back(SaveState{++m_revision, m_state});
 }
 
 bool StateSaver::answered(const StateSaved &event, const Turn &turn)

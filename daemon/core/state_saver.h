@@ -32,10 +32,6 @@ public:
     PersistedState &editLazily() { return m_state; }
     /// Has the member table saved within kMembersMs.
     void membersChanged(qint64 nowMs);
-    /// Has the records up to \a bound purged for good, in one write with the next save.
-    void purge(const PurgeBound &bound);
-    /// Whether that save has not succeeded yet.
-    [[nodiscard]] bool isPurging() const { return m_storedRevision < m_purgeRevision; }
 
     /// Returns the revision that has all changes up to now. They are stored once storedRevision()
     /// is not lower.
@@ -70,8 +66,6 @@ private:
     qint64 m_savingSinceMs = 0;
     PersistedState m_stored = {};
     quint64 m_storedRevision = 0;
-    PurgeBound m_purge = {};
-    quint64 m_purgeRevision = 0;
     qint64 m_retryMs = 0; ///< 0: the last save has not failed.
     bool m_hasError = false;
 };

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "daemon/core/event.h"
-#include "daemon/core/purge_bound.h"
 
 #include <QByteArray>
 
@@ -51,10 +50,6 @@ struct CommitRequest
     /// A partition whose records are all removed, from the table and for every later start. Such a
     /// request has no records.
     std::optional<quint8> dropped = {};
-    /// The same for the records that are purgeable at this bound.
-    std::optional<core::PurgeBound> purged = {};
-
-    [[nodiscard]] bool removesRecords() const { return dropped || purged; }
 };
 
 struct CommitResult

@@ -147,7 +147,7 @@ core::Durability StorageEngine::modeOf(const CommitRequest &request) const
 {
     if (m_options.durability == core::Durability::Memory)
         return core::Durability::Memory;
-    if (request.removesRecords())
+    if (request.dropped)
         return core::Durability::Sync;
     return qMax(request.durability.value_or(m_options.durability), core::Durability::Os);
 }
@@ -163,11 +163,11 @@ std::vector<CommitResult> StorageEngine::commit(std::vector<CommitRequest> reque
 
 void StorageEngine::commit(std::vector<CommitRequest> requests, const Done &done)
 {
-    // A run of drops or a purge ends its frame. Later requests must not find their records in the
+    // A run of drops ends its frame. Later requests must not find their records in the
     // table, which is about to lose them, and must not be applied before the drop.
     std::size_t first = 0;
     for (std::size_t end = 1; end <= requests.size(); ++end) {
-        if (end < requests.size() && (!requests[end - 1].removesRecords() ||
+        if (end < requests.size() && (!requests[end - 1].dropped ||
                                       (requests[end].dropped && requests[end].records.empty())))
             continue;
         commitFrame(
@@ -451,8 +451,6 @@ void StorageEngine::apply(const CommitRequest &request)
         m_open.metas.insert_or_assign(name, value);
     if (request.dropped)
         m_table.drop(*request.dropped);
-    if (request.purged)
-        m_table.purgeAll(*request.purged);
 }
 
 SnapshotWriter::Source StorageEngine::source() const

@@ -24,7 +24,7 @@ QByteArray addressOfThisMachine()
 
 } // namespace
 
-/// Tests how nodes found, join and merge clusters (docs/operations.md, "Starting a cluster").
+/// Tests how nodes found and join clusters (docs/operations.md, "Starting a cluster").
 class TestBecomingACluster : public QObject
 {
     Q_OBJECT
@@ -36,7 +36,6 @@ private Q_SLOTS:
     void deletesOfTestMachineKeepKeysOfProduction();
     void firstNodeKeepsClusterIdAfterRestart();
     void joinIsRetriedUntilMemberAnswers();
-    void emptyNodeAdoptsClusterThatContactsIt();
     void singleNodeKeepsItsDataWhenJoining();
     void memberOfLargerClusterCannotJoinAnother();
     void wildcardListenerHasReachableAddress();
@@ -111,7 +110,6 @@ void TestBecomingACluster::deletesOfTestMachineKeepKeysOfProduction()
     QCOMPARE(cluster.rest(1).put("/key/expired?ttl=1", R"({"value":3})").status, 200);
     QTRY_COMPARE_WITH_TIMEOUT(cluster.rest(1).get("/key/expired").status, 404, 30'000);
     QVERIFY(!hasKeyLeft || cluster.rest(1).putValue("left", "4"));
-    // The second start of the test machine shows that the records are gone from its file too.
     for (const int node : {joining, 1}) {
         cluster.node(node).killHard();
         QVERIFY(cluster.node(node).start({cluster.node(1 - node).address().toString()}));
@@ -159,22 +157,6 @@ void TestBecomingACluster::joinIsRetriedUntilMemberAnswers()
     QVERIFY(cluster.waitForValue("a", "1"));
 }
 
-void TestBecomingACluster::emptyNodeAdoptsClusterThatContactsIt()
-{
-    Cluster cluster(3);
-    QVERIFY(cluster.node(0).start());
-    QVERIFY(cluster.node(1).start({cluster.node(0).address().toString()}));
-    QVERIFY(cluster.waitForMembers({0, 1}));
-    QVERIFY(cluster.rest(0).putValue("a", "1"));
-    QVERIFY(cluster.node(2).start()); // It founds its own cluster. The others do not know it.
-    QVERIFY(cluster.waitForMembers({2}));
-
-    QCOMPARE(cluster.node(1).terminate(), 0);
-    QVERIFY(cluster.node(1).start({cluster.node(2).address().toString()}));
-    QVERIFY(cluster.waitForAll());
-    QVERIFY(cluster.waitForValue("a", "1"));
-}
-
 void TestBecomingACluster::singleNodeKeepsItsDataWhenJoining()
 {
     Cluster cluster(3);
@@ -184,13 +166,28 @@ void TestBecomingACluster::singleNodeKeepsItsDataWhenJoining()
     QVERIFY(cluster.rest(0).putValue("theirs", "1"));
     QVERIFY(cluster.node(2).start());
     QVERIFY(cluster.waitForMembers({2}));
-    QVERIFY(cluster.rest(2).putValue("mine", "2"));
+    QVERIFY(cluster.rest(2).putValue("mine", "2") && cluster.rest(2).putValue("theirs", "3"));
+    QCOMPARE(cluster.rest(2).put("/key/session?ttl=3600", R"({"value":4})").status, 200);
 
     QCOMPARE(cluster.node(2).terminate(), 0);
     QVERIFY(cluster.node(2).start({cluster.node(0).address().toString()}));
     QVERIFY(cluster.waitForAll());
     QVERIFY(cluster.waitForValue("mine", "2"));
+    QTRY_VERIFY_WITH_TIMEOUT(cluster.node(2).log().contains("2 added, 1 existed"), 30'000);
+    QVERIFY(cluster.node(2).log().contains("skipped theirs"));
     QVERIFY(cluster.waitForValue("theirs", "1"));
+    QVERIFY(cluster.rest(0).get("/key/session?r=quorum").headers.contains("dynakv-ttl"));
+    const QDir directory(cluster.node(2).dataDirectory());
+    const QStringList kept = directory.entryList({QStringLiteral("*-*.db")});
+    QVERIFY(kept.size() == 1 && kept[0].startsWith(QLatin1String("set-aside-")));
+
+    // A crash during the import leaves the file under its first name.
+    QCOMPARE(cluster.rest(0).del("/key/mine").status, 200);
+    cluster.node(2).killHard();
+    QVERIFY(QFile::rename(directory.filePath(kept[0]),
+                          directory.filePath(QStringLiteral("import-1.db"))));
+    QVERIFY(cluster.node(2).restart());
+    QVERIFY(cluster.waitForValue("mine", "2"));
 }
 
 void TestBecomingACluster::memberOfLargerClusterCannotJoinAnother()

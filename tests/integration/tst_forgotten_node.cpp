@@ -195,7 +195,7 @@ void TestForgottenNode::directoryReturnsAsNewNode()
     QVERIFY(victim().start({seed()}));
     QVERIFY(m_cluster->waitForAll());
     QVERIFY(m_cluster->rest(kVictim).nodeId() != m_id);
-    QVERIFY(victim().log().contains(aside.toUtf8() + " holds the data of a forgotten node"));
+    QVERIFY(victim().log().contains(aside.toUtf8() + " holds the data of an earlier node"));
     const auto isCounted = [&](int node) {
         return m_cluster->rest(node).get("/key/" + keyOf(4) + "?r=3").status == 200;
     };

@@ -180,8 +180,9 @@ void TestProtocolVersions::additionsOfNextVersionAreIgnored()
           MessageType::RootsRequest, MessageType::CopyReply, MessageType::ForwardedWrite,
           MessageType::ForwardedOutcome})
         QVERIFY2(m_relay->seen(typeOf(type)) > 0, QByteArray::number(typeOf(type)).constData());
-    QCOMPARE(m_relay->seen(typeOf(MessageType::Hello)), 2);
-    QCOMPARE(m_relay->endedLinks(), 0);
+    QCOMPARE(m_relay->seen(typeOf(MessageType::Hello)),
+             4); // The first link only names the cluster.
+    QCOMPARE(m_relay->endedLinks(), 1);
     for (int i = 0; i < 2; ++i)
         QVERIFY2(!m_cluster->node(i).log().contains("warning"),
                  m_cluster->node(i).log().constData());

@@ -8,7 +8,7 @@ dynakv_library(dynakv_sim
 
 dynakv_tests(sim_tests
     TESTS
-        tst_backup_pages tst_clones tst_cluster_sim tst_common_list tst_conditional_writes tst_copies tst_false_downs
+        tst_backup_pages tst_cluster_sim tst_common_list tst_conditional_writes tst_copies tst_false_downs
         tst_fenced_reads tst_forget tst_founding tst_full_members tst_joining_node tst_large_cluster
         tst_later_writes tst_leave tst_linearizable tst_lone_accuser tst_missed_writes tst_monitors
         tst_move_steps tst_moves tst_names tst_new_addresses tst_partitions tst_room
@@ -28,4 +28,4 @@ if(DYNAKV_SANITIZE)
     set_property(TEST tst_random_faults APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=25)
     set_property(TEST tst_moves tst_names tst_purge_faults APPEND PROPERTY ENVIRONMENT DYNAKV_SIM_SEEDS=10)
 endif()
-dynakv_slow_tests(ALWAYS tst_clones tst_false_downs tst_large_cluster tst_lone_accuser tst_room tst_two_faults)
+dynakv_slow_tests(ALWAYS tst_false_downs tst_large_cluster tst_lone_accuser tst_room tst_two_faults)

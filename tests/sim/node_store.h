@@ -31,8 +31,7 @@ public:
     /// Writes to the disk, then to the table. Returns false if both are unchanged.
     virtual bool commit(const std::vector<core::Record> &records,
                         std::optional<quint8> dropped = {}) = 0;
-    virtual bool save(const core::PersistedState &state,
-                      std::optional<core::PurgeBound> purged = {}) = 0;
+    virtual bool save(const core::PersistedState &state) = 0;
     virtual void setTreeKey(quint64 clusterId) = 0;
     virtual void purge(const core::PurgeBound &bound) = 0;
     /// Rewrites the file.

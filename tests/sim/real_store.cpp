@@ -99,9 +99,9 @@ bool RealStore::commit(const std::vector<core::Record> &records, std::optional<q
     return commit(storage::CommitRequest{.records = records, .dropped = dropped});
 }
 
-bool RealStore::save(const core::PersistedState &state, std::optional<core::PurgeBound> purged)
+bool RealStore::save(const core::PersistedState &state)
 {
-    storage::CommitRequest request{.purged = purged};
+    storage::CommitRequest request;
     request.metas[cluster::kStateMetaName.toByteArray()] = cluster::encodeState(state);
     request.durability = core::Durability::Sync;
     return commit(std::move(request));

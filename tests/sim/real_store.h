@@ -26,8 +26,7 @@ public:
     [[nodiscard]] Records all() const override;
     bool commit(const std::vector<core::Record> &records,
                 std::optional<quint8> dropped = {}) override;
-    bool save(const core::PersistedState &state,
-              std::optional<core::PurgeBound> purged = {}) override;
+    bool save(const core::PersistedState &state) override;
     void setTreeKey(quint64 clusterId) override;
     void purge(const core::PurgeBound &bound) override;
     void compact() override;

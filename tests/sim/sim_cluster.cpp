@@ -2,7 +2,6 @@
 #include "tests/sim/sim_cluster.h"
 
 #include "daemon/core/key_hash.h"
-#include "daemon/core/membership/single_node.h"
 #include "daemon/core/placement/planner.h"
 
 #include <algorithm>
@@ -87,13 +86,11 @@ void SimCluster::start(int node)
         machine.records->apply(record);
     machine.records->setTime(timeAt(machine).wallMs);
     core::PersistedState state = machine.disk;
-    if (!machine.config.join.empty() && core::hasUnusedCluster(state, machine.records->liveCount()))
-        core::makeNew(state, m_random.next() | 1);
-    state.generation = core::nextGeneration(state);
+    machine.config.bootId = m_random.next();
+    core::beginRun(state, machine.config.bootId);
     writeDisk(machine, state); // Before the first message, like the daemon.
     if (machine.store)
         machine.store->save(state);
-    machine.config.bootId = m_random.next();
     machine.config.seed = m_random.next();
     machine.config.functions = updates::functions();
     machine.records->setTreeKey(machine.disk.clusterId);
@@ -455,7 +452,23 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
     }
     if (m_watchesDowns && isViewNew)
         countFalseDowns(machine);
+    if (isViewNew && machine.node->readiness() == core::Readiness::Joining &&
+        machine.node->view().needsEmptyFile)
+        setAside(machine);
     checkRepair(machine);
+}
+
+/// Restarts the node with an empty disk, like the daemon. The import of its keys is not simulated.
+void SimCluster::setAside(Machine &machine)
+{
+    schedule(core::kTickMs, [this, node = machine.index, boot = machine.boot] {
+        if (m_nodes[at(node)].boot != boot)
+            return;
+        crash(node);
+        note("set the file of " + QByteArray::number(node) + " aside");
+        wipe(node);
+        start(node);
+    });
 }
 
 bool SimCluster::isRunning(int node) const

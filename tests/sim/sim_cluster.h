@@ -68,8 +68,7 @@ class SimCluster
 {
 public:
     /// A state, records, or the number of a partition that is dropped.
-    using DiskWrite =
-        std::variant<core::PersistedState, std::vector<core::Record>, quint8, core::PurgeBound>;
+    using DiskWrite = std::variant<core::PersistedState, std::vector<core::Record>, quint8>;
     /// The content of a disk at one moment.
     struct DiskSnapshot
     {
@@ -370,6 +369,7 @@ private:
     void answered(const core::Answered<core::WriteRequest> &reply);
     void countFalseDowns(const Machine &machine);
     [[nodiscard]] bool partitionsAgree(const core::Layout &layout) const;
+    void setAside(Machine &machine);
     void checkRepair(Machine &machine);
     void dial(Machine &machine, const core::Dial &dial);
     void connect(int from, int to, const QByteArray &farHost, core::LinkOpened opened);

@@ -101,8 +101,7 @@ void SimCluster::dial(Machine &machine, const core::Dial &dial)
         } else if (m_nodes[at(to)].node) {
             return schedule(waitedMs, [this, from, to, boot, host, addresses, id = dial.dial] {
                 if (m_nodes[at(from)].boot == boot && m_nodes[at(to)].node)
-                    connect(from, to, host,
-                            {.dial = id, .addresses = addresses, .addressesOfFamily = addresses});
+                    connect(from, to, host, {.dial = id, .addresses = addresses});
                 else
                     deliver(from, boot, core::DialFailed{id, core::DialFailed::Reason::Refused});
             });

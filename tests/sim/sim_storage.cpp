@@ -44,8 +44,6 @@ void SimCluster::writeDisk(Machine &machine, DiskWrite write) const
         if (const core::PurgeBound bound{state->watermark, state->expiredMs}; bound.clock != 0)
             purge(bound);
         m_keepsJournals ? machine.disk = *state : machine.disk = std::move(*state);
-    } else if (const auto *bound = std::get_if<core::PurgeBound>(&write)) {
-        purge(*bound);
     } else if (const auto *dropped = std::get_if<quint8>(&write)) {
         std::erase_if(machine.diskRecords, [&](const auto &each) {
             const bool isDropped = core::slotOf(each.first).partition == *dropped;
@@ -247,12 +245,7 @@ void SimCluster::save(Machine &machine, core::SaveState save)
                      return;
                  const bool isFull = on.isDiskFull && !on.hasRoomForState;
                  if (!isFull && on.store)
-                     on.store->save(save.state, save.purged);
-                 if (!isFull && save.purged) {
-                     on.records->purge(*save.purged);
-                     writeDisk(on, *save.purged);
-                     on.newestStamps.clear();
-                 }
+                     on.store->save(save.state);
                  if (!isFull)
                      writeDisk(on, std::move(save.state));
                  deliver(node, boot, core::StateSaved{save.revision, !isFull, isFull});

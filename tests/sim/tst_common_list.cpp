@@ -50,7 +50,6 @@ private Q_SLOTS:
     void nodesWithDifferentListsDoNotFound();
     void wipedNodesDoNotFoundAnotherCluster();
     void nodesWithOneNameFoundClusterOfGivenSize();
-    void newNodesWaitWhileTheOldOnesAreDown();
     void nodeThatFindsOnlyItselfWaits();
     void faultsNeverLeadToTwoClusters();
     void surplusNodesFoundNoSecondCluster();
@@ -167,28 +166,6 @@ void TestCommonList::nodesWithOneNameFoundClusterOfGivenSize()
         cluster.setHostsOfName(4);
         QVERIFY(cluster.runUntil(30'000, [&] { return isOneCluster(cluster); }));
     }
-}
-
-void TestCommonList::newNodesWaitWhileTheOldOnesAreDown()
-{
-    SimCluster cluster(1);
-    for (int node = 0; node < 6; ++node) {
-        cluster.addNode({});
-        cluster.setJoinByName(node, 3);
-    }
-    cluster.setHostsOfName(3);
-    for (const int node : {0, 1, 2})
-        cluster.start(node);
-    cluster.run(30'000);
-    QCOMPARE(clustersOf(cluster).size(), 1U);
-    cluster.crashAll();
-    cluster.setHostsOfName(6);
-    for (const int node : {3, 4, 5})
-        cluster.start(node);
-    cluster.run(60'000);
-    QVERIFY(cluster.view(3).detail.contains("a cluster may be there already"));
-    cluster.startAll();
-    QVERIFY(cluster.runUntil(120'000, [&] { return isOneCluster(cluster); }));
 }
 
 /// The name may also belong to nodes that have not started yet.

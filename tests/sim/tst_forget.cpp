@@ -48,7 +48,6 @@ private Q_SLOTS:
     void answerReportsLastContact();
     void restartedNodeDoesNotKnowLastContact();
     void wipedNodeReturnsWithoutItsOldData();
-    void emptyFounderAtForgottenAddressJoins();
     void runningMemberIsNotForgotten();
     void forgottenNodeStaysOut();
     void writesOfForgottenNodeAreNotMerged();
@@ -178,23 +177,6 @@ void TestForget::wipedNodeReturnsWithoutItsOldData()
         QCOMPARE(valueOn(cluster, node, "kept"), "1");
     }
     QCOMPARE(replicasOf(cluster, 2), 3);
-}
-
-/// Its address is the join address of the other member, which dials it.
-void TestForget::emptyFounderAtForgottenAddressJoins()
-{
-    SimCluster cluster(13);
-    QVERIFY(cluster.form(2)); // Node 1 joins through node 0.
-    cluster.put(1, "k", "1");
-    cluster.run(1000);
-    const NodeId id = cluster.idOf(0);
-    cluster.crash(0);
-    QVERIFY(waitForState(cluster, 1, id, MemberState::Down, 30'000));
-    QCOMPARE(forget(cluster, 1, id).status, OperatorStatus::Done);
-    cluster.wipe(0);
-    cluster.start(0); // It has no join address, so it founds a cluster at first.
-    QVERIFY(converges(cluster));
-    QVERIFY(cluster.records(0).find("k"));
 }
 
 void TestForget::runningMemberIsNotForgotten()

@@ -17,7 +17,7 @@ private Q_SLOTS:
     void singleRestartedNodeServes();
     void joiningNodeIsReadyOnlyWithAllRecords();
     void joiningNodeFetchesEachRecordOnce();
-    void emptyFounderJoinsClusterThatDialsIt();
+    void nodeJoinsNoClusterThatDialsIt();
     void clustersWithSeveralMembersDoNotMerge();
     void nodeThatJoinsItselfFoundsCluster();
     void founderCanCrashDuringFirstJoin();
@@ -107,7 +107,7 @@ void TestFounding::joiningNodeFetchesEachRecordOnce()
     }
 }
 
-void TestFounding::emptyFounderJoinsClusterThatDialsIt()
+void TestFounding::nodeJoinsNoClusterThatDialsIt()
 {
     SimCluster cluster(16);
     QVERIFY(cluster.form(2));
@@ -119,10 +119,9 @@ void TestFounding::emptyFounderJoinsClusterThatDialsIt()
     cluster.setJoin(1, {2});
     cluster.setCutBothWays(0, 1, true);
     cluster.start(1);
-    QVERIFY(cluster.runUntil(
-        30'000, [&] { return cluster.view(2).clusterId == cluster.view(1).clusterId; }));
-    cluster.healAll();
-    QVERIFY(cluster.runUntil(15'000, [&] { return cluster.isFormed(); }));
+    cluster.run(30'000);
+    QVERIFY(isReady(cluster, 2));
+    QCOMPARE(cluster.view(2).members.size(), 1U);
 }
 
 void TestFounding::clustersWithSeveralMembersDoNotMerge()
@@ -142,7 +141,7 @@ void TestFounding::clustersWithSeveralMembersDoNotMerge()
     cluster.run(40'000);
     QVERIFY(cluster.view(3).clusterId != cluster.view(0).clusterId);
     QCOMPARE(cluster.view(0).members.size(), 2U);
-    QVERIFY(isLogged(cluster, "grown clusters never merge"));
+    QVERIFY(isLogged(cluster, "clusters never merge"));
     cluster.healAll();
     cluster.run(60'000);
     QVERIFY(isApart(cluster, 3));

@@ -249,6 +249,8 @@ private Q_SLOTS:
             key += 'x';
         cluster.keepRoomForState(3);
         cluster.setDiskFull(3, true);
+        cluster.put(3, key, "v"); // The members learn that the disk is full.
+        cluster.run(1000);
         QCOMPARE(cluster.fill(), kKeys);
         const Version version{static_cast<quint64>(cluster.wallMs(3)) << 16, 1};
         cluster.storeLocally(3, {.key = key, .version = version, .value = "only there"});

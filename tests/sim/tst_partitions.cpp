@@ -471,21 +471,6 @@ private Q_SLOTS:
         QCOMPARE(cluster.view(0).placement.copies, 100);
     }
 
-    void mergingNodeGivesItsKeysToTheirVoters()
-    {
-        Split cluster;
-        QVERIFY(cluster.begin(5));
-        const int single = cluster.addNode({});
-        cluster.start(single);
-        QVERIFY(becomesReady(cluster, single));
-        QCOMPARE(cluster.fill(kKeys, "own", single), kKeys);
-        cluster.crash(single);
-        cluster.setJoin(single, {0});
-        cluster.start(single);
-        QVERIFY(becomesBalanced(cluster));
-        QCOMPARE(cluster.recordsInAll(), 3 * kKeys);
-    }
-
     void deletedKeysArePurgedAndStayDeleted_data()
     {
         QTest::addColumn<bool>("hasNewVoters");

@@ -90,9 +90,6 @@ private Q_SLOTS:
     void smallMemberCatchesUpWithMoreDeletesThanFit();
     void smallMemberKeepsTombstonesWhileAnotherIsAway();
     void newMemberDelaysPurge();
-    void dataOfMergingNodeIsKept();
-    void joiningNodeDropsItsOldWatermark();
-    void joiningNodePurgesWithTheOthers();
     void lostDeleteIsRepeated();
     void readOfPurgedVersionIsAnswered();
     void purgedKeyCanBeWrittenAgain();
@@ -260,85 +257,6 @@ void TestPurge::newMemberDelaysPurge()
     cluster.start(fourth);
     QVERIFY(waitForPurge(cluster, "k", 120'000));
     QVERIFY(isReadable(cluster, fourth, "l"));
-}
-
-/// A node with data joins a cluster whose watermark is above the versions of that data.
-void TestPurge::dataOfMergingNodeIsKept()
-{
-    SimCluster cluster(7);
-    form(cluster);
-    const int single = cluster.addNode({});
-    cluster.start(single);
-    cluster.run(3000);
-    QVERIFY(put(cluster, single, "old", {}));
-    QVERIFY(put(cluster, single, "both", {}));
-    QVERIFY(put(cluster, single, "deleted there", {}));
-    QVERIFY(remove(cluster, single, "deleted there", {}));
-    cluster.run(1000);
-    QVERIFY(succeeds(cluster, cluster.put(0, "both", "2", kAll)));
-    cluster.run(120'000);
-    QVERIFY(cluster.view(0).purgedUpToMs > 0);
-    cluster.crash(single);
-    cluster.setJoin(single, {0});
-    cluster.start(single);
-    QVERIFY(converges(cluster));
-    cluster.run(120'000);
-    QVERIFY(cluster.recordsAgree());
-    for (int node = 0; node < cluster.count(); ++node) {
-        QVERIFY(isReadable(cluster, node, "old"));
-        QCOMPARE(valueOn(cluster, node, "both"), "2");
-        QCOMPARE(valueOn(cluster, node, "deleted there"), "(none)");
-    }
-}
-
-/// The old watermark says nothing about the records of the cluster that the node joins.
-void TestPurge::joiningNodeDropsItsOldWatermark()
-{
-    SimCluster cluster(12);
-    form(cluster, 2);
-    cluster.setCutBothWays(0, 1, true);
-    QVERIFY(put(cluster, 1, "alone", {}));
-    const int single = cluster.addNode({});
-    cluster.setCutBothWays(single, 1, true);
-    cluster.start(single);
-    cluster.run(3000);
-    QVERIFY(put(cluster, single, "its own", {}));
-    cluster.run(30'000);
-    QVERIFY(cluster.view(single).purgedUpToMs >
-            cluster.records(1).find("alone")->version.clockMs());
-    cluster.crash(single);
-    cluster.setJoin(single, {0});
-    cluster.start(single);
-    QVERIFY(cluster.runUntil(30'000, [&] {
-        return isReady(cluster, single) && cluster.view(single).members.size() == 3;
-    }));
-    QVERIFY(!cluster.records(single).find("alone"));
-    cluster.healAll();
-    QVERIFY(cluster.runUntil(60'000, [&] { return isReadable(cluster, single, "alone"); }));
-    QVERIFY(cluster.runUntil(60'000, [&] { return cluster.recordsAgree(); }));
-    QVERIFY(isReadable(cluster, 1, "its own"));
-}
-
-/// The node's old watermark is above the one of the cluster that it joins.
-void TestPurge::joiningNodePurgesWithTheOthers()
-{
-    SimCluster cluster(13);
-    form(cluster, 2);
-    const int single = cluster.addNode({});
-    cluster.start(single);
-    cluster.run(3000);
-    cluster.setWallOffset(single, 600'000); // So its watermark is in the future.
-    cluster.run(30'000);
-    const qint64 aheadMs = cluster.view(single).purgedUpToMs;
-    cluster.crash(single);
-    cluster.setWallOffset(single, 0);
-    cluster.setJoin(single, {0});
-    cluster.start(single);
-    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.isFormed(); }));
-    QVERIFY(put(cluster, 0, "k", kAll));
-    QVERIFY(remove(cluster, 0, "k", kAll));
-    QVERIFY(waitForPurge(cluster, "k"));
-    QVERIFY(cluster.view(single).purgedUpToMs < aheadMs);
 }
 
 /// A node loses the end of its file, with a delete that all others have already purged.

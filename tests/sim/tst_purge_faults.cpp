@@ -51,6 +51,7 @@ private:
     void operate();
     void injectFault();
     void replace();
+    void replaceRefused();
     void loseData();
     void takeSnapshot();
     void recover();
@@ -63,6 +64,7 @@ private:
     Counts &m_counts;
     int m_number = 0;
     int m_disksLost = 0;
+    std::optional<int> m_restored; ///< The node that has just got an older disk.
     std::optional<std::pair<int, SimCluster::DiskSnapshot>> m_snapshot; ///< Of one node.
 };
 
@@ -171,6 +173,7 @@ void Run::loseData()
     if (isPutBack) {
         m_cluster.restoreDisk(node, m_snapshot->second);
         m_snapshot.reset();
+        m_restored = node;
         ++m_disksLost;
         ++m_counts.faults["older disk"];
         return;
@@ -191,6 +194,23 @@ void Run::recover()
     }
     m_cluster.startAll();
     m_cluster.run(m_cluster.randomBelow(150'000));
+    replaceRefused();
+}
+
+/// Does what the operator is told to do with an older disk that the members have noticed.
+void Run::replaceRefused()
+{
+    if (!m_restored)
+        return;
+    m_cluster.run(10'000);
+    if (const int node = *std::exchange(m_restored, {}); m_cluster.diskState(node).isRefused) {
+        m_cluster.crash(node);
+        m_cluster.wipe(node);
+        m_cluster.setJoin(node, {(node + 1) % kNodes, (node + 2) % kNodes});
+        m_cluster.start(node);
+        becomesReady(m_cluster, node, 120'000);
+        ++m_counts.faults["refused disk"];
+    }
 }
 
 /// Lets the cluster forget a member, whose machine then returns empty.

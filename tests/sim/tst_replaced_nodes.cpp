@@ -55,8 +55,7 @@ class TestReplacedNodes : public QObject
 
 private Q_SLOTS:
     void wipedNodeReplacesItsPredecessor();
-    void firstNodeReturnsAfterEarlyWrite_data();
-    void firstNodeReturnsAfterEarlyWrite();
+    void firstNodeNeedsJoinAfterItsLoss();
     void predecessorIsNotReplacedWithinAMinute();
     void predecessorThatReturnsIsNotReplaced();
     void startsThatNeverJoinedAreForgotten_data();
@@ -69,7 +68,6 @@ private Q_SLOTS:
     void runningMemberIsNotReplacedByNamesake();
     void operatorReplacesTwoLostMembers();
     void oldMemberDoesNotServeBesideNewCluster();
-    void singleNodeStillJoinsNewCluster();
 };
 
 void TestReplacedNodes::wipedNodeReplacesItsPredecessor()
@@ -215,6 +213,7 @@ void TestReplacedNodes::replacementsNeverGrowTheCluster()
             const int lost = cluster.randomBelow(3);
             const int other = (lost + 1) % 3;
             loseDisk(cluster, lost);
+            cluster.setJoin(lost, {other});
             cluster.run(cluster.randomBelow(90'000));
             cluster.start(lost);
             for (int step = 0; step < 20; ++step) {
@@ -343,7 +342,7 @@ void TestReplacedNodes::oldMemberDoesNotServeBesideNewCluster()
     cluster.wipe(0);
     cluster.setJoin(0, {});
     cluster.start(0);
-    cluster.run(31'000); // A younger node would join the old cluster.
+    cluster.run(200);
     cluster.put(0, "k", "new");
     cluster.setJoin(1, {0});
     cluster.start(1);
@@ -364,53 +363,23 @@ void TestReplacedNodes::oldMemberDoesNotServeBesideNewCluster()
     QCOMPARE(valueOn(cluster, 0, "k"), "new");
 }
 
-void TestReplacedNodes::singleNodeStillJoinsNewCluster()
+/// The first node has no join address. With an empty disk it founds a cluster.
+void TestReplacedNodes::firstNodeNeedsJoinAfterItsLoss()
 {
-    SimCluster cluster(6);
-    QVERIFY(cluster.form(1));
-    cluster.put(0, "lone", "1");
-    cluster.run(1000);
-    cluster.crash(0);
-    cluster.addNode({});
-    cluster.start(1);
-    cluster.run(1000);
-    cluster.put(1, "other", "1");
-    cluster.setJoin(0, {1});
-    cluster.start(0);
-    QVERIFY(cluster.runUntil(30'000, [&] { return hasMembers(cluster, 2); }));
-    QCOMPARE(valueOn(cluster, 1, "lone"), "1");
-    QCOMPARE(valueOn(cluster, 0, "other"), "1");
-}
-
-void TestReplacedNodes::firstNodeReturnsAfterEarlyWrite_data()
-{
-    QTest::addColumn<qint64>("aloneMs");
-    QTest::addColumn<bool>("returns");
-    QTest::newRow("young") << qint64{1000} << true;
-    QTest::newRow("a cluster of its own") << qint64{40'000} << false;
-}
-
-/// The first node has no join address. With an empty disk it founds a cluster and serves at once.
-void TestReplacedNodes::firstNodeReturnsAfterEarlyWrite()
-{
-    QFETCH(const qint64, aloneMs);
-    QFETCH(const bool, returns);
     SimCluster cluster(31);
     QVERIFY(cluster.form(3));
     QVERIFY(succeeds(cluster, cluster.put(0, "old", "1", kAll)));
-    cluster.crash(0);
-    cluster.wipe(0);
-    isolate(cluster, 0);
+    loseDisk(cluster, 0);
     cluster.start(0);
-    cluster.run(aloneMs);
-    QVERIFY(succeeds(cluster, cluster.put(0, "early", "2")));
-    cluster.healAll();
-    QCOMPARE(converges(cluster, 120'000), returns);
-    QCOMPARE(valueOn(cluster, 0, "old") == "1" && valueOn(cluster, 1, "early") == "2", returns);
-    const auto saysWhy = [](const MemberView &member) {
-        return !member.problems.empty() && member.problems[0].text.contains("another cluster");
-    };
-    QCOMPARE(std::ranges::any_of(cluster.view(1).members, saysWhy), !returns);
+    cluster.run(6000);
+    QVERIFY(!becomesReady(cluster, 0, 200'000));
+    QVERIFY(cluster.view(0).detail.contains("as JOIN"));
+    QVERIFY(memberSeenBy(cluster, 1, cluster.idOf(1)).problems.empty());
+    cluster.crash(0);
+    cluster.setJoin(0, {1});
+    cluster.start(0);
+    QVERIFY(cluster.runUntil(20'000, [&] { return hasMembers(cluster, 3); }));
+    QCOMPARE(valueOn(cluster, 0, "old"), "1");
 }
 
 QTEST_APPLESS_MAIN(TestReplacedNodes)

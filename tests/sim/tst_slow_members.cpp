@@ -57,7 +57,6 @@ private Q_SLOTS:
     void slowMemberDoesNotHoldUpRestartOfOthers();
     void majorityIsBehindWhileReturningMemberHandsOver();
     void postponedComparisonKeepsPeerBehind();
-    void slowMergeLeavesMemberCurrent();
     void memberThatComesBackWaitsForComparison();
     void memberThatMissedNothingIsNotBehind();
     void slowMemberIsToldWhenTheClientIsAnswered();
@@ -286,32 +285,6 @@ void TestSlowMembers::postponedComparisonKeepsPeerBehind()
     cluster.setDiskFull(0, false);
     QVERIFY(cluster.runUntil(40'000, [&] { return !cluster.view(0).isBehind; }));
     QVERIFY(memberSeenBy(cluster, 0, cluster.idOf(2)).pushLagMs.value_or(0) > 10'000);
-}
-
-void TestSlowMembers::slowMergeLeavesMemberCurrent()
-{
-    SimCluster cluster(9);
-    QVERIFY(cluster.form(1));
-    const int other = cluster.addNode({});
-    cluster.start(other);
-    QVERIFY(cluster.runUntil(5000, [&] { return isReady(cluster, other); }));
-    constexpr int kKeys = 1000;
-    for (int i = 0; i < kKeys; ++i)
-        cluster.put(other, keyOf(i), "1");
-    cluster.put(0, "own", "1");
-    cluster.run(60'000);
-    cluster.crash(other);
-    cluster.setDelay([](int, int, const Message &message) {
-        return std::holds_alternative<Push>(message) ? 2000 : 0;
-    });
-    cluster.setJoin(other, {0});
-    cluster.start(other);
-    int step = 0;
-    for (; step < 1000 && cluster.records(0).recordCount() <= kKeys; ++step) {
-        QVERIFY(!cluster.view(0).isBehind);
-        cluster.run(100);
-    }
-    QVERIFY(step > 100 && step < 1000);
 }
 
 /// A deletion by prefix waits in this way. At first, nothing shows that the member lacks writes.

@@ -65,7 +65,6 @@ private Q_SLOTS:
     void laterWriteWinsAtAnotherStandIn();
     void lostStandInLeavesOutcomeUnknown();
     void withoutStandInNothingIsStored();
-    void mergingNodeForwardsNothing();
     void groupOfReadsIsLimited();
     void newNodeKnowsThatOldDeletionIsPurged();
     void forwardedWritesAreSeenWhileNodesComeAndGo();
@@ -174,25 +173,6 @@ void TestStandIns::withoutStandInNothingIsStored()
     cluster.run(10'000);
     for (int node = 0; node <= kJoiner; ++node)
         QCOMPARE(cluster.records(node).recordCount(), 0);
-}
-
-/// The members would give out a lock that is held at the merging node.
-void TestStandIns::mergingNodeForwardsNothing()
-{
-    Joining cluster(7);
-    cluster.crash(kJoiner);
-    cluster.wipe(kJoiner);
-    cluster.setJoin(kJoiner, {});
-    cluster.start(kJoiner);
-    cluster.run(1000);
-    const WriteRequest lock{.key = "lock", .value = "1", .condition = kIsNew};
-    QVERIFY(succeeds(cluster, cluster.write(kJoiner, lock)));
-    cluster.crash(kJoiner);
-    cluster.setJoin(kJoiner, {0});
-    cluster.start(kJoiner);
-    QVERIFY(cluster.runUntil(20'000, [&] { return cluster.isLinkedWithAll(kJoiner); }));
-    cluster.run(1000);
-    QCOMPARE(statusOf(cluster, cluster.write(kJoiner, lock)), WriteStatus::NotReady);
 }
 
 void TestStandIns::groupOfReadsIsLimited()

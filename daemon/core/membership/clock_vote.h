@@ -22,8 +22,6 @@ public:
     /// Computes the correction again. \a members includes this node. 0: it is alone, and must not
     /// confirm its own clock.
     void update(int members);
-    /// This node joins another cluster, whose members have not confirmed its clock.
-    void startOver() { m_isConfirmed = false; }
     /// This node's clock was set, or the machine was suspended. After a large step, earlier results
     /// no longer count.
     void clockWasSet(qint64 stepMs, int members, qint64 nowMs);

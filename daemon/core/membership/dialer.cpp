@@ -93,6 +93,7 @@ std::optional<Dialer::Key> Dialer::closed(DialId dial, qint64 nowMs, bool isFore
     target.dial = 0;
     target.isOpen = false;
     target.fault = fault;
+    target.wasTried = true;
     target.failures = std::min(target.failures + 1, 1'000'000);
     const qint64 grown = kFirstRetryMs << std::min(target.failures - 1, 8);
     const qint64 retryMsMax = it->first.kind == Key::Kind::Join ? m_joinRetryMsMax : kRetryMsMax;
@@ -101,12 +102,15 @@ std::optional<Dialer::Key> Dialer::closed(DialId dial, qint64 nowMs, bool isFore
     return it->first;
 }
 
-void Dialer::repeat(DialId dial)
+void Dialer::retryNow(qint64 nowMs)
 {
-    if (const auto it = byDial(dial); it != m_targets.end()) {
-        it->second.failures = 0;
-        --it->second.turn;
-    }
+    hurry(nowMs - kFirstRetryMs);
+}
+
+bool Dialer::wasTried(const Key &key) const
+{
+    const auto it = m_targets.find(key);
+    return it != m_targets.end() && it->second.wasTried;
 }
 
 void Dialer::hurry(qint64 nowMs)

@@ -54,14 +54,16 @@ public:
     std::optional<Key> closed(DialId dial, qint64 nowMs, bool isForeign, Random &random,
                               const QByteArray &fault = {});
 
-    /// Once \a dial is closed, has the same IP address dialled again without a long pause.
-    void repeat(DialId dial);
     /// Sets the longest pause between two dials of a join address.
     void setJoinRetryMsMax(qint64 ms) { m_joinRetryMsMax = ms; }
     /// Has every target that is not linked dialled again soon.
     void hurry(qint64 nowMs);
-    /// Does the same for one member. A dial that is under way goes on.
+    /// Does the same without a pause.
+    void retryNow(qint64 nowMs);
+    /// Like hurry(), for one member. A dial that is under way goes on.
     void hurry(NodeId member, qint64 nowMs);
+    /// Whether a dial to \a key has failed, or its link is closed.
+    [[nodiscard]] bool wasTried(const Key &key) const;
     /// Returns how often dials to \a key have failed in a row.
     [[nodiscard]] int failureCount(const Key &key) const;
     /// Returns why the last dial to \a key has led to no node, for an operator: " (timed out)".
@@ -78,6 +80,7 @@ private:
         int turn = 0;    ///< Of the next dial.
         DialId dial = 0; ///< In flight or open, 0: none.
         bool isOpen = false;
+        bool wasTried = false;
     };
     std::map<Key, Target>::iterator byDial(DialId dial);
 

@@ -50,9 +50,8 @@ void Dissemination::send(const std::set<NodeId> &members, const std::vector<Link
 
 void Dissemination::introduce(const Link &link, const Turn &turn) const
 {
-    if (link.theirs->clusterId != m_node.state.clusterId)
-        turn.send(link.id,
-                  Gossip{m_node.members.records(), true}); // Its Hello is from before it joined.
+    if (!link.theirs->hasMembers)
+        turn.send(link.id, Gossip{m_node.members.records(), true});
     else
         send({m_node.members.self().id, link.theirs->node}, {link.id}, turn);
 }

@@ -32,25 +32,12 @@ bool isName(const QByteArray &host)
            std::ranges::any_of(host, [](char c) { return c != '.' && (c < '0' || c > '9'); });
 }
 
-/// Returns 0 for an IPv4 address and 1 for an IPv6 address.
-std::size_t familyOf(const QByteArray &host)
-{
-    return host.contains(':') ? 1 : 0;
-}
-
 } // namespace
 
 bool Founding::Answer::isCertain() const
 {
     const std::set<QByteArray> distinct(hosts.begin(), hosts.end());
     return isSettled() && distinct.size() == static_cast<std::size_t>(addresses);
-}
-
-void Founding::setAddresses(std::size_t join, const LinkOpened &opened)
-{
-    Answer &answer = m_answers[join];
-    answer.addresses = opened.addresses;
-    answer.addressesByFamily[familyOf(opened.peerHost)] = opened.addressesOfFamily;
 }
 
 void Founding::answered(std::size_t join, NodeId node, const QByteArray &host)
@@ -65,9 +52,6 @@ void Founding::answered(std::size_t join, NodeId node, const QByteArray &host)
     answer.hosts.append(host);
     while (answer.hosts.size() > answer.addresses)
         answer.hosts.removeFirst();
-    answer.reached.append(host);
-    answer.reached =
-        answer.reached.mid(std::max<qsizetype>(answer.reached.size() - answer.addresses, 0));
 }
 
 const Founding::Answer *Founding::answerAt(std::size_t join) const
@@ -102,19 +86,6 @@ bool Founding::isUnanswered(const base::Endpoint &name) const
     for (std::size_t join = 0; join < m_join.size(); ++join) {
         if (m_join[join].api == name)
             return answerAt(join) == nullptr;
-    }
-    return false;
-}
-
-bool Founding::lists(const base::Endpoint &address) const
-{
-    for (std::size_t join = 0; join < m_join.size(); ++join) {
-        const Answer *const answer = answerAt(join);
-        const bool hasLedThere = answer != nullptr && !m_node.members.find(answer->node) &&
-                                 answer->hosts.contains(address.host);
-        const base::Endpoint &listed = m_join[join].cluster;
-        if (listed.port == address.port && (listed.host == address.host || hasLedThere))
-            return true;
     }
     return false;
 }
@@ -158,9 +129,101 @@ bool Founding::isForeign(std::size_t join) const
     return answer != nullptr && answer->isForeign;
 }
 
-void Founding::met(const Hello &hello, qint64 nowMs)
+void Founding::met(NodeId node, const Link &link, std::optional<std::size_t> join, qint64 nowMs)
 {
-    m_others[hello.node] = {hello.founders, hello.hasAgreed, hello.clusterId != 0, nowMs};
+    const Hello &hello = *link.theirs;
+    if (!join && hello.clusterId != 0)
+        return; // Only the own list leads to a cluster.
+    const auto place = join ? std::optional(std::pair(*join, link.peerHost)) : std::nullopt;
+    // A machine that was restarted can have another id. Behind a proxy, nodes share an address.
+    if (join && (m_size == 0 || m_answers.at(*join).addresses > 1)) {
+        std::erase_if(m_others, [&](const auto &each) {
+            return each.first != node && each.second.place == place;
+        });
+    }
+    Other &other = m_others[node];
+    other = {hello.founders,           hello.hasAgreed, hello.clusterId, hello.hasMembers,
+             hello.keysAlone,          hello.bootId,    nowMs,           join ? place : other.place,
+             other.hasDialled || !join};
+}
+
+/// Returns the listed nodes that name a cluster. A node that has run alone and has no keys counts
+/// only if there is no other cluster: a package starts such a node on each new machine.
+std::vector<const Founding::Other *> Founding::namingClusters() const
+{
+    std::vector<const Other *> used;
+    std::vector<const Other *> unused;
+    for (const auto &[id, other] : m_others) {
+        if (other.place && other.clusterId != 0)
+            (other.hasMembers || other.keysAlone > 0 ? used : unused).push_back(&other);
+    }
+    return used.empty() ? unused : used;
+}
+
+bool Founding::hasAllAnswers() const
+{
+    for (std::size_t join = 0; m_size == 0 && join < m_join.size(); ++join) {
+        const auto isThere = [join](const auto &each) {
+            return each.second.place && each.second.place->first == join;
+        };
+        if (!isSelf(join) && std::ranges::none_of(m_others, isThere))
+            return false;
+    }
+    return std::ssize(m_others) + 1 >= m_size;
+}
+
+/// Returns whether this node is in its own list, or in that of a listed node.
+bool Founding::isInList() const
+{
+    const auto isOwn = [this](const auto &each) { return each.second.node == m_node.state.node; };
+    const auto listsThis = [](const auto &each) {
+        return each.second.place && each.second.hasDialled;
+    };
+    return m_node.config.isListed || m_size != 0 || std::ranges::any_of(m_answers, isOwn) ||
+           std::ranges::any_of(m_others, listsThis);
+}
+
+/// Returns this node as it competes with the others that have run alone.
+Founding::Other Founding::ownEntry() const
+{
+    const bool competes = m_node.state.clusterId != 0 && isInList();
+    return {.keysAlone = competes ? m_node.records.liveCount() : -1,
+            .bootId = m_node.config.bootId};
+}
+
+quint64 Founding::clusterToJoin() const
+{
+    const std::vector<const Other *> naming = namingClusters();
+    const auto differs = [&](const Other *each) { return each->clusterId != naming[0]->clusterId; };
+    if (naming.empty() || std::ranges::any_of(naming, differs))
+        return 0;
+    for (std::size_t join = 0; join < m_join.size(); ++join) {
+        if (!m_node.dialer.wasTried({Dialer::Key::Kind::Join, join}))
+            return 0;
+    }
+    if (std::ranges::any_of(naming, &Other::hasMembers))
+        return naming[0]->clusterId;
+    // A single node must not take this one away from a larger cluster, or from a node with more
+    // keys.
+    const auto isGreater = [&](const Other &each) { return each.rank() > naming[0]->rank(); };
+    const auto isListedGreater = [&](const auto &each) {
+        return each.second.place && each.second.clusterId == 0 && isGreater(each.second);
+    };
+    const bool waits =
+        !hasAllAnswers() || isGreater(ownEntry()) || std::ranges::any_of(m_others, isListedGreater);
+    return waits ? 0 : naming[0]->clusterId;
+}
+
+bool Founding::keepsCluster() const
+{
+    const Other own = ownEntry();
+    const auto isLess = [&own](const auto &each) {
+        const Other &other = each.second;
+        return !other.hasMembers && other.rank() < own.rank();
+    };
+    const bool knowsAll = m_size != 0 ? hasAllAnswers() : !ids().empty();
+    return own.keysAlone >= 0 &&
+           (!hasOthers() || (knowsAll && std::ranges::all_of(m_others, isLess)));
 }
 
 void Founding::forgetOldHellos(qint64 nowMs)
@@ -192,7 +255,7 @@ std::set<NodeId> Founding::ids() const
     if (m_size != 0) {
         for (const auto &[id, other] : m_others)
             ids.insert(id);
-        return std::ssize(ids) == m_size && !mayHideCluster() ? ids : std::set<NodeId>{};
+        return std::ssize(ids) == m_size ? ids : std::set<NodeId>{};
     }
     if (!hasCertainAddress() || isAloneUnderAName())
         return {};
@@ -204,25 +267,6 @@ std::set<NodeId> Founding::ids() const
         ids.insert(m_answers.at(join).node);
     }
     return ids;
-}
-
-/// Returns whether so many addresses of a name are silent that a whole cluster may be there. That
-/// happens if a cluster gets more nodes while its members are down.
-bool Founding::mayHideCluster() const
-{
-    const auto hasManySilent = [this](const auto &each) {
-        const Answer &answer = each.second;
-        if (answer.addresses > m_size && answer.reached.size() < answer.addresses)
-            return true; // Not all were tried yet.
-        // A family in which nothing answers is not in use.
-        std::map<std::size_t, std::set<QByteArray>> answering;
-        for (const QByteArray &host : answer.reached)
-            answering[familyOf(host)].insert(host);
-        return std::ranges::any_of(answering, [&](const auto &family) {
-            return answer.addressesByFamily[family.first] - std::ssize(family.second) >= m_size;
-        });
-    };
-    return m_size > 1 && std::ranges::any_of(m_answers, hasManySilent);
 }
 
 /// Returns whether names are all that this node was given, and all lead to itself. The name of
@@ -254,8 +298,7 @@ bool Founding::mayJoin(const Hello &hello) const
         for (const auto &[join, answer] : m_answers)
             ids.insert(answer.node);
     }
-    return hello.memberCount > 1 && ids.contains(hello.node) &&
-           hashOf(ids) == m_node.state.founders;
+    return hello.hasMembers && ids.contains(hello.node) && hashOf(ids) == m_node.state.founders;
 }
 
 bool Founding::isBound() const
@@ -310,6 +353,18 @@ QByteArray Founding::detail() const
         }
         return listed(names);
     };
+    const std::vector<const Other *> naming = namingClusters();
+    std::map<quint64, QByteArray> clusters;
+    for (const Other *const each : naming) {
+        clusters[each->clusterId] =
+            base::Endpoint{each->place->second, m_join[each->place->first].api.port}.toString();
+    }
+    if (clusters.size() > 1) {
+        return "its join addresses lead to different clusters, at " + clusters.begin()->second +
+               " and " + clusters.rbegin()->second +
+               "; restart each node that has run alone with the same join addresses, or remove "
+               "the address of the wrong cluster";
+    }
     const auto isHere = [](const base::JoinTarget &target) { return target.api.isLoopback(); };
     QByteArray hint;
     if (m_node.config.api.isLoopback() && !std::ranges::all_of(m_join, isHere))
@@ -325,11 +380,6 @@ QByteArray Founding::detail() const
     if (m_size != 0 && m_others.size() + 1 != static_cast<std::size_t>(m_size)) {
         return "waiting to form a cluster of " + QByteArray::number(m_size) +
                " nodes (--cluster-size): found " + QByteArray::number(m_others.size() + 1) + hint;
-    }
-    if (mayHideCluster()) {
-        return "the join name has so many addresses that do not answer that a cluster may be there "
-               "already; start its members, or remove the addresses from the name. If all nodes "
-               "are new, give their number as --cluster-size";
     }
     const auto missing = namesOf([this](std::size_t join) { return otherAt(join) == nullptr; });
     QByteArrayList unclear;
@@ -350,16 +400,18 @@ QByteArray Founding::detail() const
     }
     if (m_size == 0 && !missing.isEmpty())
         return "waiting for " + missing +
-               (m_node.state.clusterId == 0 ? " to found a new cluster" : "") + hint;
-    const auto singles = namesOf(
-        [this](std::size_t join) { return otherAt(join) != nullptr && otherAt(join)->hasCluster; });
+               (m_node.state.clusterId == 0 && naming.empty() ? " to found a new cluster" : "") +
+               hint;
+    const auto singles = namesOf([this](std::size_t join) {
+        const Other *const other = otherAt(join);
+        return other != nullptr && other->clusterId == 0 && other->keysAlone >= 0;
+    });
     if (!singles.isEmpty())
-        return "waiting for " + singles +
-               ", where a node has run alone and waits for its own join addresses; see `dynakv "
-               "status` there, or start that node without them";
+        return "waiting for " + singles + ", which has run alone; see `dynakv health` there";
+    if (!naming.empty())
+        return "it joins " + clusters.begin()->second + " when all join addresses were tried";
     if (m_node.state.clusterId != 0)
-        return "waiting for nodes that wait for their own join addresses; see `dynakv health` "
-               "there";
+        return "waiting for the nodes at its join addresses; see `dynakv health` there";
     const quint64 founders = this->founders();
     if (hashOf(ids()) != founders) {
         return "this node has agreed to found a cluster with other nodes than those that it "

@@ -14,10 +14,14 @@
 
 namespace dynakv::core {
 
-/// Makes one new cluster of empty nodes that were all started with the same list of addresses.
+/// Finds the cluster of a node that has join addresses, and has never had another member. See
+/// docs/decisions/0037-identity.md.
 ///
-/// 1. A node without a cluster dials all its join addresses. If a node there belongs to a cluster,
-///    it joins that one, and the rest does not happen. For a single node, see SingleNode.
+/// Such a node first asks each join address. It joins if the answers name one cluster
+/// (clusterToJoin()). If it has run alone, it may keep its own cluster instead (keepsCluster()).
+///
+/// If no answer names a cluster, empty nodes with the same list found one:
+/// 1. Each dials all its join addresses.
 /// 2. Once each address has answered, it proposes to found a cluster of exactly these nodes.
 /// 3. Once each of them proposes the same, it agrees: it stores this, and never agrees to other
 ///    founders.
@@ -43,7 +47,7 @@ public:
 
     /// Notes how many IP addresses the join address with this index has. They may belong to as many
     /// machines.
-    void setAddresses(std::size_t join, const LinkOpened &opened);
+    void setAddresses(std::size_t join, int addresses) { m_answers[join].addresses = addresses; }
     /// \a node, which may be this one, has answered there. \a host: the IP address.
     void answered(std::size_t join, NodeId node, const QByteArray &host);
     /// Notes that this join address leads back to this node through NAT or a proxy.
@@ -55,8 +59,6 @@ public:
     [[nodiscard]] base::Endpoint ownName(const base::Endpoint &last) const;
     /// Whether \a name is in the list, and nothing has answered there yet.
     [[nodiscard]] bool isUnanswered(const base::Endpoint &name) const;
-    /// Whether a join address is \a address, or has last led to a node there that is no member.
-    [[nodiscard]] bool lists(const base::Endpoint &address) const;
     /// Whether this join address has last led to no member, or was never answered.
     [[nodiscard]] bool isVacant(std::size_t join) const;
     /// Whether a join address may lead to another node.
@@ -75,13 +77,17 @@ public:
     /// Returns the first such address, if there is one.
     [[nodiscard]] std::optional<std::size_t> foreignJoin() const;
 
-    /// A node has sent \a hello, and waits like this one for the decision who leads.
-    void met(const Hello &hello, qint64 nowMs);
+    /// The peer on \a link has sent its Hello. \a node: its id. \a join: the index of the join
+    /// address, if this node has opened the link.
+    void met(NodeId node, const Link &link, std::optional<std::size_t> join, qint64 nowMs);
     void forgetOldHellos(qint64 nowMs);
-    /// Whether such a node has sent a Hello lately.
-    [[nodiscard]] bool hasMet(NodeId id) const { return m_others.contains(id); }
-    /// Whether all nodes of the list have done so.
-    [[nodiscard]] bool hasMetAll() const { return !ids().empty(); }
+
+    /// Returns the cluster that the join addresses name. 0: there is none, or there are several, or
+    /// an answer is missing that could change the result.
+    [[nodiscard]] quint64 clusterToJoin() const;
+    /// Whether this node, which has run alone, keeps its cluster: it is in the list, no node there
+    /// has members, and it has the most keys.
+    [[nodiscard]] bool keepsCluster() const;
 
     enum class Step : quint8 { Wait, Agree, Found };
     /// Returns what to do now. \a agreed: the founders in the last stored state.
@@ -111,12 +117,10 @@ private:
     struct Answer
     {
         int addresses = 1;
-        std::array<int, 2> addressesByFamily = {}; ///< IPv4 and IPv6. 0 until a dial has used it.
         NodeId node = 0;
         /// Where the last dials have reached this node, at most `addresses` of them.
         QByteArrayList hosts = {};
-        QByteArrayList reached = {}; ///< The same as `hosts`, for any node.
-        bool hasChanged = false;     ///< Another node has answered before.
+        bool hasChanged = false; ///< Another node has answered before.
         bool isForeign = false;
         bool isTranslated = false;
 
@@ -129,12 +133,25 @@ private:
     {
         quint64 founders = 0;
         bool hasAgreed = false;
-        bool hasCluster = false;
+        quint64 clusterId = 0;
+        bool hasMembers = false;
+        qint64 keysAlone = -1;
+        quint64 bootId = 0;
         qint64 heardMs = 0;
+        /// The join address and the IP address where it has answered. Nothing: it has only dialled.
+        std::optional<std::pair<std::size_t, QByteArray>> place = {};
+        bool hasDialled = false; ///< This node is in its list.
+
+        /// Of the nodes that have run alone, the greatest keeps its cluster.
+        [[nodiscard]] auto rank() const { return std::tuple(keysAlone, clusterId != 0, bootId); }
     };
+
+    [[nodiscard]] std::vector<const Other *> namingClusters() const;
+    [[nodiscard]] bool hasAllAnswers() const;
+    [[nodiscard]] bool isInList() const;
+    [[nodiscard]] Other ownEntry() const;
     /// Returns the ids of all founders, this node's too. Empty if it does not know all of them yet.
     [[nodiscard]] std::set<NodeId> ids() const;
-    [[nodiscard]] bool mayHideCluster() const;
     [[nodiscard]] bool isAloneUnderAName() const;
     [[nodiscard]] bool hasCertainAddress() const;
     [[nodiscard]] const Answer *answerAt(std::size_t join) const;

@@ -80,12 +80,6 @@ std::vector<LinkId> Links::established() const
     return links;
 }
 
-void Links::markAllStrangers(qint64 nowMs)
-{
-    for (const auto &[peer, link] : m_byPeer)
-        m_strangers[peer] = nowMs;
-}
-
 std::optional<qint64> Links::strangerSinceMs(NodeId peer) const
 {
     const auto at = m_strangers.find(peer);

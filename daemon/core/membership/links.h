@@ -110,7 +110,6 @@ public:
 
     /// @name Strangers: linked peers that are not in the member table
     /// @{
-    void markAllStrangers(qint64 nowMs);
     void markMember(NodeId peer) { m_strangers.erase(peer); }
     [[nodiscard]] bool isStranger(NodeId peer) const { return m_strangers.contains(peer); }
     [[nodiscard]] std::size_t strangerCount() const { return m_strangers.size(); }

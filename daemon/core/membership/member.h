@@ -55,15 +55,11 @@ struct MemberRecord
     base::Endpoint api = {};
     base::Endpoint cluster = {};
     QByteArray programVersion = {};
-    quint64 claim = 0; ///< Of the process that wrote this record, see Hello.
-    /// Another process with this id has written a record that this one refutes: the claim of that
-    /// process. It shows the other process that this one runs too. 0: none.
-    quint64 outranks = 0;
+    quint64 run = 0; ///< The process that wrote this record, see Hello::bootId. 0: not known.
     Standing standing = Standing::Sound;
     /// The name in the node's own list of join addresses that leads to it alone. Empty: none.
     /// A new machine with this name replaces a lost one, see Replacement.
     base::Endpoint name = {};
-    quint64 joinHash = 0; ///< Of the node's last start, see Hello.
     bool operator==(const MemberRecord &) const = default;
 };
 
@@ -104,18 +100,8 @@ inline MemberRecord asForgotten(MemberRecord member)
     return member;
 }
 
-/// The time for which one process has used a node id. See RunHistory.
-struct NodeRun
-{
-    NodeId node = 0;
-    quint64 claim = 0; ///< The beginning, see Hello.
-    quint64 until = 0; ///< A clock. Each later claim of the same data directory is greater.
-    auto operator<=>(const NodeRun &) const = default;
-};
-inline constexpr std::size_t kRunsPerNodeMax = 8;
-inline constexpr std::size_t kStoredRunsMax = kRunsPerNodeMax * base::limits::kMembersMax;
-/// Limit for Hello::runs, Hello::forgotten and PersistedState::copyClaims.
-inline constexpr std::size_t kToldRunsMax = 56;
+/// Length of PersistedState::runs.
+inline constexpr std::size_t kRunsMax = 16;
 
 /// What must survive a restart, stored in storage.db. A new generation is stored before the first
 /// message is sent.
@@ -134,15 +120,15 @@ struct PersistedState
     bool mayLack = false;
     /// Deleted keys were purged up to this clock, see PurgeWatermark.
     quint64 watermark = 0;
-    /// Whether the node brings records along from before it joined this cluster.
-    bool isMerging = false;
     /// Whether the cluster has forgotten this node. It never takes part again under this id.
     bool isForgotten = false;
     /// The greatest clock up to which the node has said that it holds everything. If the
     /// others have purged more than that, this directory was restored from an old copy. 0: not
     /// known.
     quint64 heldUpTo = 0;
-    quint64 claim = 0; ///< The last claim, see IdentityGuard.
+    /// Whether this file contradicts what the cluster knows of the node: it is outdated, or a copy.
+    /// The node never takes part again under this id.
+    bool isRefused = false;
     /// The nodes with which this one has agreed to found a cluster, see Founding. 0: none.
     quint64 founders = 0;
     std::vector<RevokedToken> revokedTokens = {}; ///< Sorted by id, see Revocations.
@@ -152,9 +138,12 @@ struct PersistedState
     ClockMark clockMark = {};
     /// Partitions of which this node may hold the only copy of a record, see Mover.
     PartitionSet owedPartitions = {};
-    std::vector<NodeRun> runs = {};       ///< The last runs of each node, sorted.
-    std::vector<quint64> copyClaims = {}; ///< Of processes that are known to be copies.
+    /// A random number for each of the last starts, the oldest first. The last one belongs to
+    /// `generation`, the one before it to the generation before, and so on.
+    std::vector<quint64> runs = {};
 
+    /// Whether the node takes part in nothing any more.
+    [[nodiscard]] bool isOut() const { return isForgotten || isRefused; }
     /// Whether this node has Standing::Sound.
     [[nodiscard]] bool isSound() const { return caughtUpOnce && !mayLack; }
     /// A record up to this clock whose key is unknown here counts as purged, and is refused. A node
@@ -163,13 +152,18 @@ struct PersistedState
     bool operator==(const PersistedState &) const = default;
 };
 
-/// Returns the generation of a start with the stored \a state. None may repeat, since the peers
-/// would ignore the new records as old ones. If the end of the file was lost, the last generations
-/// may be missing in it, so a million of them are skipped.
-inline quint64 nextGeneration(const PersistedState &state)
+/// Notes a start in \a state, which must be stored before the first Hello. No generation may
+/// repeat, since the peers would ignore the new records as old ones. If the end of the file was
+/// lost, the last generations may be missing in it, so a million of them are skipped.
+inline void beginRun(PersistedState &state, quint64 bootId)
 {
     constexpr quint64 kLostGenerationsMax = quint64{1} << 20;
-    return state.generation + (state.mayLack ? kLostGenerationsMax : 1);
+    state.generation += state.mayLack ? kLostGenerationsMax : 1;
+    if (state.mayLack)
+        state.runs.clear();
+    if (state.runs.size() >= kRunsMax)
+        state.runs.erase(state.runs.begin());
+    state.runs.push_back(bootId);
 }
 
 } // namespace dynakv::core

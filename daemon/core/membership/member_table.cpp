@@ -14,15 +14,15 @@ auto rankOf(const MemberRecord &record)
 {
     return std::tie(record.generation, record.incarnation, record.state, record.api.host,
                     record.api.port, record.cluster.host, record.cluster.port,
-                    record.programVersion, record.claim, record.outranks, record.standing,
-                    record.name.host, record.name.port, record.joinHash);
+                    record.programVersion, record.run, record.standing, record.name.host,
+                    record.name.port);
 }
 
 quint64 hashOf(const MemberRecord &record)
 {
     QByteArray bytes =
         toHex16(record.id) + toHex16(record.generation) + toHex16(record.incarnation);
-    bytes += toHex16(record.claim) + toHex16(record.outranks) + toHex16(record.joinHash);
+    bytes += toHex16(record.run);
     bytes += static_cast<char>(record.state);
     bytes += static_cast<char>(record.standing);
     bytes += record.api.toString() + ' ' + record.cluster.toString() + ' ' + record.programVersion;
@@ -73,27 +73,12 @@ bool MemberTable::refute(const MemberRecord &word)
     MemberRecord mine = self();
     if (!isNewer(word, mine))
         return false;
-    if (word.generation > mine.generation) {
-        // Only a copied or restored directory causes this. The own record goes above it all the
-        // same.
-        mine.generation = word.generation;
-    }
-    if (word.claim != 0 && word.claim != mine.claim)
-        mine.outranks = word.claim;
+    mine.generation = std::max(mine.generation, word.generation);
     mine.incarnation = word.incarnation + 1;
     if (mine.incarnation == 0)
         ++mine.generation; // There is no greater incarnation.
     put(mine);
     return true;
-}
-
-void MemberTable::clearOthers()
-{
-    const MemberRecord mine = self();
-    m_members.clear();
-    m_hash = 0;
-    m_count = m_replicas = 0;
-    put(mine);
 }
 
 const MemberRecord &MemberTable::self() const

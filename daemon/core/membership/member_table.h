@@ -30,8 +30,6 @@ public:
     /// Compares this node's own record with the \a word of another node about it. If that is newer,
     /// raises the incarnation above it and returns true.
     bool refute(const MemberRecord &word);
-    /// Removes all members except this node, which joins another cluster.
-    void clearOthers();
 
     [[nodiscard]] const MemberRecord &self() const;
     [[nodiscard]] const MemberRecord *find(NodeId id) const;

@@ -291,7 +291,7 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
         shown.copiesUp =
             std::min(shown.copiesUp, m_requests.reachableVoters(static_cast<quint8>(i), nowMs));
     }
-    if (!m_node.state.isForgotten)
+    if (!m_node.state.isOut())
         shown.room = Room(m_node).summary(shown.copies);
 }
 

@@ -69,9 +69,7 @@ CatchUp::othersByGroup(const std::function<bool(NodeId)> &isAmong) const
 {
     const Placement &placement = m_node.placement;
     const PartitionSet votes = placement.partitionsOf(m_node.state.node, Role::Incoming);
-    const PartitionSet own = !placement.hasLayout()   ? PartitionSet(1)
-                             : m_node.state.isMerging ? votes | placement.leftovers(m_node.records)
-                                                      : votes;
+    const PartitionSet own = placement.hasLayout() ? votes : PartitionSet(1);
     const auto count = [&](const MemberRecord &member, Others &others) {
         // An entering member without a link may count by now.
         const bool mayHaveCounted =

@@ -27,7 +27,6 @@ void Purger::raiseFloor(Time now)
 
 void Purger::reset()
 {
-    m_purged.clock = std::min(m_purged.clock, m_node.state.watermark); // It is 0 in a new cluster.
     m_purging.reset();
     m_node.purgedEarly = {};
 }
@@ -112,7 +111,6 @@ SyncSession::Terms Purger::syncTerms(Time now)
     terms.expiredMs = expiredUpToMs(now);
     terms.membersHash = m_purging.membersHash();
     terms.isRepairing = m_node.state.mayLack && m_node.state.caughtUpOnce;
-    terms.isMerging = m_node.state.isMerging;
     terms.needsPromise = !m_node.state.isSound();
     return terms;
 }
@@ -196,8 +194,6 @@ quint64 Purger::purgeStep() const
 /// Purges up to \a watermark, which is on the disk.
 void Purger::purge(quint64 watermark, const Turn &turn)
 {
-    if (watermark > m_node.state.watermark)
-        return; // It belonged to another cluster.
     const PurgeBound upTo{std::max(watermark, m_purged.clock),
                           expiredUpToMs(m_node.state.watermark, turn.now)};
     if (upTo.clock >= m_node.purgedEarly.clock || m_node.placement.hasLayout())

@@ -28,7 +28,7 @@ public:
     /// Raises the stored clock floor. Promises must stay below it.
     void raiseFloor(Time now);
     void tick(const Turn &turn);
-    /// Forgets every comparison, since this node is new in its cluster or may lack records.
+    /// Forgets every comparison, since this node may lack records.
     void reset();
     /// The step does not count for purging until the purge delay is over, because it may be wrong.
     void clockJumpedAhead(qint64 stepMs, qint64 nowMs) { m_steps.emplace_back(nowMs, stepMs); }

@@ -206,41 +206,34 @@ void SyncSession::sortOwn(Partition &partition, const KeyStamp &my, bool isUnkno
                        !(m_node.placement.hasLayout() && isOnlyVoter());
     const Role role = m_node.placement.ownRole(partition.number);
     const bool mayLackDelete = role != Role::None && (m_terms.isRepairing || role < Role::Outgoing);
-    if ((mayLackDelete && isOld && hasAllThere) || (m_terms.isMerging && clock <= mergeBase()))
+    if (mayLackDelete && isOld && hasAllThere)
         partition.renewed.push_back(my.key);
     else if (!isOld || role >= Role::Outgoing)
         partition.given.push_back(my.key);
 }
 
-/// - A damaged node, or one that gets the partition again, may lack a delete that the others have
-///   purged already. It deletes the key again.
-/// - A node that joined may bring records that are older than the others' watermark or promises.
-///   They get versions right above those, so that recent writes of the members still win.
+/// A damaged node, or one that gets the partition again, may lack a delete that the others have
+/// purged already. It deletes the key again.
 void SyncSession::renew(Partition &partition, const Turn &turn)
 {
     std::vector<Record> renewed;
     qsizetype bytes = 0;
     while (!partition.renewed.empty() && bytes < kPushBytesTarget &&
            renewed.size() < kPushRecordsMax) {
-        if (auto record = m_node.records.find(partition.renewed.front())) {
-            const quint64 base = m_terms.isMerging ? mergeBase() : m_theirWatermark;
-            if (!m_terms.isMerging && isPurgedThere(*record)) {
-                partition.renewed.pop_front();
-                continue; // Deleted here too, and purged soon.
-            }
-            if (record->version.clock <= base) {
-                if (!m_terms.isMerging)
-                    *record = {.key = record->key, .kind = RecordKind::Tombstone};
-                const qint64 updatedAtMs = updatedAtMsOf(*record);
-                record->version = {base + 1, m_node.config.bootId};
-                record->isCopy = true;
-                record->setUpdatedAt(updatedAtMs);
-                bytes += record->key.size() + record->value.size();
-                renewed.push_back(*std::move(record));
-            }
-            partition.given.push_back(partition.renewed.front());
-        }
+        auto record = m_node.records.find(partition.renewed.front());
         partition.renewed.pop_front();
+        if (!record || isPurgedThere(*record))
+            continue; // Deleted here too, and purged soon.
+        partition.given.push_back(record->key);
+        if (record->version.clock > m_theirWatermark)
+            continue;
+        *record = {.key = record->key, .kind = RecordKind::Tombstone};
+        const qint64 updatedAtMs = updatedAtMsOf(*record);
+        record->version = {m_theirWatermark + 1, m_node.config.bootId};
+        record->isCopy = true;
+        record->setUpdatedAt(updatedAtMs);
+        bytes += record->key.size();
+        renewed.push_back(*std::move(record));
     }
     partition.isFetched = false;
     append(partition, std::move(renewed), turn);
@@ -273,8 +266,7 @@ void SyncSession::handle(const FetchReply &reply, const Turn &turn)
             news.push_back(record);
     }
     // A missing record was purged there since its stamp was sent. This node would miss the delete.
-    if (reply.records.size() < reply.answeredKeys && !m_isDiskFull &&
-        (m_terms.isRepairing || m_terms.isMerging))
+    if (reply.records.size() < reply.answeredKeys && !m_isDiskFull && m_terms.isRepairing)
         return fail();
     partition.wanted.erase(partition.wanted.begin(), answeredEnd);
     store(at, std::move(news), turn);
@@ -388,9 +380,7 @@ void SyncSession::give(Partition &partition, const Turn &turn)
         const auto isValue = [this](const QByteArray &key) { return m_node.records.hasValue(key); };
         m_totals.declined += static_cast<qint64>(std::erase_if(partition.given, isValue));
     }
-    // The keys that a new node brings along are not writes that the cluster has missed.
-    Push push{.restores = m_node.refusedUpTo(partition.number) != 0,
-              .wasMissed = !m_terms.isMerging};
+    Push push{.restores = m_node.refusedUpTo(partition.number) != 0, .wasMissed = true};
     qsizetype bytes = 0;
     while (!partition.given.empty() && bytes < kPushBytesTarget &&
            push.records.size() < kPieceRecords) {

@@ -49,11 +49,10 @@ public:
         quint64 membersHash = 0; ///< The members that the promise is for.
         /// It has lost records, and may hold values whose delete is among them.
         bool isRepairing = false;
-        bool isMerging = false; ///< It has records from before it joined this cluster.
         /// It needs the peer's promise, to know above which clock it has to stamp.
         bool needsPromise = false;
         NodeId peer = 0;
-        /// A repair, a merge, a move or a departure waits until the peer has its records.
+        /// A repair, a move or a departure waits until the peer has its records.
         bool mustGive = false;
         bool onlyFetches = false; ///< The peer gets the records of this node later, or as hints.
     };
@@ -137,14 +136,10 @@ private:
     [[nodiscard]] bool takesNewKeys() const;
     [[nodiscard]] bool isNews(quint8 number, const Record &record) const;
     void give(Partition &partition, const Turn &turn);
-    /// Gives a new version to own records that the others would refuse as purged, or that would
-    /// win over newer writes.
     void renew(Partition &partition, const Turn &turn);
     void sortOwn(Partition &partition, const KeyStamp &my, bool isUnknownThere) const;
     void compareSlice(quint8 number, Partition &partition);
     bool isWellFormed(quint8 number, const Partition &partition, const StampsReply &reply) const;
-    /// Records that a merging node brings along are stamped above this.
-    [[nodiscard]] quint64 mergeBase() const { return std::max(m_theirs.promise, m_theirWatermark); }
     [[nodiscard]] bool isPurgedThere(const Record &record) const
     {
         return isPurgeable(record, {m_theirWatermark, m_terms.expiredMs});

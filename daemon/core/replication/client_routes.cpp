@@ -156,9 +156,7 @@ const Link *ClientRequests::standIn(qint64 nowMs, LinkId except) const
 {
     const bool isComing =
         m_node.readiness == Readiness::Joining || m_node.readiness == Readiness::CatchingUp;
-    // While this node merges, the members lack its keys and would judge conditions wrongly.
-    if (!isComing || m_node.state.isMerging || nowMs < m_awakeMs ||
-        (m_node.problems & kRefusesWrites) != 0)
+    if (!isComing || nowMs < m_awakeMs || (m_node.problems & kRefusesWrites) != 0)
         return nullptr;
     for (const Link *const link : servingLinks()) {
         if (link->id != except && m_node.detector.isOnTime(link->theirs->node, nowMs))

@@ -13,9 +13,7 @@ namespace {
 constexpr quint32 kFrameMagic = 0x464B5944; // "DYKF" in the file.
 constexpr quint8 kOpMeta = 2;
 constexpr quint8 kOpDrop = 3;
-constexpr quint8 kOpPurge = 4;
 constexpr qsizetype kDropBytes = 6;
-constexpr qsizetype kPurgeBytes = 21;
 constexpr qsizetype kHeaderCrcOffset = 44;
 constexpr qsizetype kMetaOverheadMax = 16;
 constexpr qsizetype kKeptBytesMax = qsizetype{8} << 20;
@@ -79,28 +77,6 @@ base::Result<void> takeDrop(QByteArrayView &in, const EntrySink &sink)
     return {};
 }
 
-QByteArray encodePurge(const core::PurgeBound &bound)
-{
-    QByteArray bytes;
-    putLittleEndian(kOpPurge, bytes);
-    putLittleEndian(bound.clock, bytes);
-    putLittleEndian(bound.expiredMs, bytes);
-    putLittleEndian(crc32c(bytes), bytes);
-    return bytes;
-}
-
-base::Result<void> takePurge(QByteArrayView &in, const EntrySink &sink)
-{
-    QByteArrayView rest = in.sliced(1);
-    const core::PurgeBound bound{takeLittleEndian<quint64>(rest).value_or(0),
-                                 takeLittleEndian<qint64>(rest).value_or(0)};
-    if (!in.startsWith(encodePurge(bound)))
-        return {base::ErrorCode::Corrupt, "purge: damaged"};
-    sink.purge(bound);
-    in = in.sliced(kPurgeBytes);
-    return {};
-}
-
 base::Result<void> takeEntry(QByteArrayView &in, const EntrySink &sink, RecordCheck check)
 {
     if (in.isEmpty())
@@ -110,9 +86,7 @@ base::Result<void> takeEntry(QByteArrayView &in, const EntrySink &sink, RecordCh
         return takeMeta(in, sink);
     if (op == kOpDrop)
         return takeDrop(in, sink);
-    if (op == kOpPurge)
-        return takePurge(in, sink);
-    if (op > kOpPurge)
+    if (op > kOpDrop)
         return {base::ErrorCode::Unsupported,
                 "an entry of an unknown kind, written by a newer version"};
     const auto record = decodeRecordView(in, check);
@@ -148,7 +122,7 @@ FrameChain chainAtStart(const FileIdentity &identity, quint64 generation)
 
 qsizetype encodedSize(const CommitRequest &request)
 {
-    qsizetype bytes = (request.dropped ? kDropBytes : 0) + (request.purged ? kPurgeBytes : 0);
+    qsizetype bytes = request.dropped ? kDropBytes : 0;
     for (const core::Record &record : request.records)
         bytes += encodedSize(core::viewOf(record));
     for (const auto &[name, value] : request.metas)
@@ -179,8 +153,6 @@ base::Result<void> FrameBuilder::add(const CommitRequest &request)
         addMeta(name, value);
     if (request.dropped)
         addEncoded(encodeDrop(*request.dropped), 1);
-    if (request.purged)
-        addEncoded(encodePurge(*request.purged), 1);
     return {};
 }
 
@@ -292,8 +264,7 @@ base::Result<void> readEntries(const FrameHeader &header, QByteArrayView payload
 EntrySink sinkInto(table::Table &table)
 {
     return {.record = [&table](const core::RecordView &record) { table.apply(record); },
-            .drop = [&table](quint8 partition) { table.drop(partition); },
-            .purge = [&table](const core::PurgeBound &bound) { table.purgeAll(bound); }};
+            .drop = [&table](quint8 partition) { table.drop(partition); }};
 }
 
 quint32 salvageEntries(QByteArrayView payload, const EntrySink &sink)

@@ -122,8 +122,6 @@ struct EntrySink
     std::function<void(QByteArrayView name, QByteArrayView value)> meta = [](auto, auto) {};
     /// A reader that keeps records must forget all that it has received of this partition.
     std::function<void(quint8 partition)> drop = [](quint8) {};
-    /// Such a reader must forget the newest record of each key, if that is purgeable.
-    std::function<void(const core::PurgeBound &)> purge = [](const auto &) {};
 };
 /// Returns a function for EntrySink::meta that puts the metas into \a metas.
 inline auto storeIn(Metas &metas)

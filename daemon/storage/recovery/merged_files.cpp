@@ -20,11 +20,9 @@ base::Result<void> MergedFiles::add(const QString &path, const Choose &choose)
 {
     Metas metas;
     DropCounts drops = {};
-    bool hasPurge = false;
-    const auto report = walkFile(m_files, path, OnDamage::Stop,
-                                 {.meta = storeIn(metas),
-                                  .drop = [&drops](quint8 partition) { ++drops[partition]; },
-                                  .purge = [&hasPurge](const auto &) { hasPurge = true; }});
+    const auto report = walkFile(
+        m_files, path, OnDamage::Stop,
+        {.meta = storeIn(metas), .drop = [&drops](quint8 partition) { ++drops[partition]; }});
     if (!report)
         return report.error();
     if (!report->isIntact())
@@ -34,8 +32,6 @@ base::Result<void> MergedFiles::add(const QString &path, const Choose &choose)
     const auto chosen = choose(*report, metas);
     if (!chosen)
         return chosen.error();
-    if (hasPurge)
-        return load(path, *chosen);
     auto opened = m_files.open(path, base::FileSystem::OpenMode::Read);
     if (!opened)
         return opened.error();
@@ -57,28 +53,6 @@ base::Result<void> MergedFiles::add(const QString &path, const Choose &choose)
                 {static_cast<quint8>(i), file, loader.chainOf(i), loader.index().endOf(i)});
     }
     return readLog(window, *logStart, *chosen, drops);
-}
-
-/// A purge removes a key only if its newest record is purgeable. That needs all records of the
-/// file.
-base::Result<void> MergedFiles::load(const QString &path, const core::PartitionSet &chosen)
-{
-    table::Table table;
-    const auto report = walkFile(m_files, path, OnDamage::Stop, sinkInto(table));
-    if (!report || !report->isIntact())
-        return report ? fileChangedError() : report.error();
-    const auto take = [this](const core::RecordView &record) {
-        m_logs.apply(record);
-        return true;
-    };
-    for (std::size_t i = 0; i < chosen.size(); ++i) {
-        const auto partition = static_cast<quint8>(i);
-        table::Bound bound;
-        while (chosen[i] && table.visitSlice(partition, bound, take) != table::Walk::Ended) {
-        }
-        table.drop(partition);
-    }
-    return {};
 }
 
 /// All logs share one table. So a drop cannot empty it, and the records before a drop are skipped.

@@ -15,7 +15,6 @@ namespace dynakv::storage {
 ///
 /// The logs are held in memory. The base sections stay on the disk, because each of their
 /// partitions is sorted already. Only the keys of one frame per partition and file are in memory.
-/// A file with a purge in its log is held in memory as a whole.
 ///
 /// Thread: its owner's. \a files must outlive it, and the files must not change.
 class MergedFiles
@@ -53,7 +52,6 @@ private:
         std::vector<Entry> entries = {}; ///< The next records. The smallest key is the last one.
     };
 
-    base::Result<void> load(const QString &path, const core::PartitionSet &chosen);
     base::Result<void> readLog(FileWindow &window, const FrameChain &start,
                                const core::PartitionSet &chosen, DropCounts dropsAhead);
     /// Fetches the entries behind the key \a after. At the end of \a run there are none.

@@ -64,9 +64,7 @@ core::MemberRecord RandomMessages::member()
     member.api = {host(), static_cast<quint16>(number())};
     member.cluster = {host(), static_cast<quint16>(number())};
     member.programVersion = "0.1." + QByteArray::number(m_random.bounded(100));
-    member.claim = number();
-    member.outranks = number();
-    member.joinHash = number();
+    member.run = number();
     member.standing = static_cast<core::Standing>(m_random.bounded(4));
     member.name = {host(), static_cast<quint16>(number())};
     return member;
@@ -228,28 +226,20 @@ core::Message RandomMessages::message(std::size_t index)
                            host(),
                            static_cast<quint16>(number()),
                            static_cast<quint16>(number()),
-                           static_cast<quint32>(number()),
                            coin(),
-                           coin(),
+                           signedNumber(),
                            "0.1.0",
                            number(),
                            number(),
                            coin(),
                            number(),
-                           coin(),
                            signedNumber(),
                            host(),
-                           coin(),
-                           signedNumber(),
-                           coin(),
-                           signedNumber(),
-                           coin(),
                            std::vector(m_random.bounded(3U), number()),
-                           number(),
-                           std::vector(m_random.bounded(3U), number())};
+                           std::vector(m_random.bounded(3U), number()),
+                           coin()};
     case 1:
-        return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(4)), "no",
-                             number()};
+        return core::Refusal{static_cast<core::Refusal::Reason>(m_random.bounded(4)), "no"};
     case 2:
         return core::Heartbeat{number(),
                                number(),

@@ -82,9 +82,8 @@ void TestMessageCodec::helloWithFullListsFitsInFirstFrame()
 {
     constexpr qsizetype kOtherFieldsBytesMax = 1024;
     core::Hello hello;
-    hello.linked = hello.invited = std::vector(core::kLinkedMax, ~quint64{0});
-    hello.runs.assign(core::kToldRunsMax, {~quint64{0}, ~quint64{0}, ~quint64{0}});
-    hello.forgotten.assign(core::kToldRunsMax, ~quint64{0});
+    hello.linked = std::vector(core::kLinkedMax, ~quint64{0});
+    hello.runs.assign(core::kRunsMax, ~quint64{0});
     QVERIFY(encodeMessage(hello).size() + kOtherFieldsBytesMax <= kFirstFrameBytesMax);
 }
 
@@ -98,17 +97,14 @@ void TestMessageCodec::helloMatchesDocumentation()
     hello.bootId = 7;
     hello.apiPort = 6661;
     hello.clusterPort = 16661;
-    hello.memberCount = 2;
-    hello.hasData = true;
+    hello.hasMembers = true;
     hello.programVersion = "0.1.0";
-    hello.claim = 0x654f0007;
-    QCOMPARE(encodeMessage(hello).toHex(),
-             "0000005a0100b81d"
-             "0101021b11223344556677880318a104030507"
-             "064007191a0508194115"
-             "09020af50bf40c45302e312e30"
-             "0d1a654f00070e000ff4100011f41200134014f4150016f417001818f4181980181a00181b80"
-             "181c80181d80");
+    hello.runs = {6, 7};
+    QCOMPARE(encodeMessage(hello).toHex(), "0000003f0100b4"
+                                           "0101021b11223344556677880318a104030507"
+                                           "064007191a0508194115"
+                                           "09f50a200b000c45302e312e30"
+                                           "0d000ef40f001000114012801382060714f4");
 }
 
 // Golden bytes: every later version must be able to read them.
@@ -136,13 +132,13 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
     beat.slow = {5};
     beat.requestsPerSecond = 2;
     beat.meanLatencyUs = 3;
-    QCOMPARE(encodeMessage(beat).toHex(), "0000007b0300b821"
+    QCOMPARE(encodeMessage(beat).toHex(), "000000780300b820"
                                           "0107021b0123456789abcdef031bfffffffffffffffe"
                                           "041b0000018bcfe56800051913880600072008030919012c0af5"
                                           "0b1903b70cf50d1901f40e1b11223344556677890f0710081109"
                                           "12f413190384"
                                           "14071504160017f41818201819f4181af4181bf4181c00181d80"
-                                          "181e00181f8105182002182103");
+                                          "181e8105181f02182003");
 }
 
 void TestMessageCodec::copyMessagesMatchGoldenBytes()

@@ -257,9 +257,10 @@ void TestNodeService::stoppedNodeIsDownUntilItReturns()
     QTRY_COMPARE_WITH_TIMEOUT(a.aliveMembers(), 1, 15'000);
     a.put("meanwhile", "3");
     // The node keeps nothing on disk, so it returns as a new member.
-    QVERIFY(b.start(&a));
+    TestNode again;
+    QVERIFY(again.start(&a));
     QTRY_COMPARE_WITH_TIMEOUT(a.aliveMembers(), 2, 30'000);
-    QTRY_VERIFY_WITH_TIMEOUT(b.table.find("meanwhile").has_value(), 30'000);
+    QTRY_VERIFY_WITH_TIMEOUT(again.table.find("meanwhile").has_value(), 30'000);
 }
 
 void TestNodeService::generationRisesWithEachStart()
@@ -437,7 +438,7 @@ void TestNodeService::unknownClientsChangeNothing()
     hello.generation = 1;
     hello.bootId = 3;
     hello.clusterId = 99;
-    hello.memberCount = 3;
+    hello.hasMembers = true;
     hello.apiPort = hello.clusterPort = 9;
     foreigner.write(kPreamble);
     foreigner.send(hello);

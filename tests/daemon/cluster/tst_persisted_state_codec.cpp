@@ -23,13 +23,11 @@ core::PersistedState sampleState(quint32 seed)
     state.caughtUpOnce = seed % 2 == 1;
     state.mayLack = seed % 3 == 1;
     state.watermark = seed % 2 == 0 ? 0 : static_cast<quint64>(seed) * 1'000'003;
-    state.isMerging = seed % 5 == 1;
-    state.claim = static_cast<quint64>(seed) << 20;
+    state.isRefused = seed % 5 == 1;
     state.founders = seed % 2 == 0 ? 0 : ~quint64{seed};
     state.owedPartitions.set(seed % 256);
     state.clockMark = {quint64{seed} << 30, qint64{seed}};
-    state.runs = {{1, seed, seed + 1}, {state.node, 5, 6}};
-    state.copyClaims = {seed};
+    state.runs = {seed, 5};
     RandomMessages random(seed);
     for (quint32 i = 0; i < seed; ++i)
         state.members.push_back(random.member());
@@ -51,7 +49,6 @@ private Q_SLOTS:
     void unknownKeyIsIgnored();
     void stateMatchesGoldenBytes();
     void unsortedMembersAreRefused();
-    void unsortedRunsAreRefused();
     void damagedStateDoesNotCrash();
     void startPurgesAndClosesHoles();
 };
@@ -103,11 +100,11 @@ void TestPersistedStateCodec::stateMatchesGoldenBytes()
     state.clockFloor = 7;
     state.caughtUpOnce = true;
     state.mayLack = true;
-    state.claim = 9;
+    state.runs = {9};
     QCOMPARE(encodeState(state).toHex(),
-             QByteArray("b81b0118a102030305040705f5068007f508f409000af40b090c000d000e800f00"
+             QByteArray("b8190118a102030305040705f5068007f508f409000af40b81090c000d000e800f00"
                         "1000110012001340140015001600170018180018195820") +
-                 QByteArray(64, '0') + "181a80181b80");
+                 QByteArray(64, '0'));
 }
 
 void TestPersistedStateCodec::unsortedMembersAreRefused()
@@ -116,13 +113,6 @@ void TestPersistedStateCodec::unsortedMembersAreRefused()
     std::swap(state.members[0], state.members[1]);
     QVERIFY(!decodeState(encodeState(state)));
     state.members[0] = state.members[1];
-    QVERIFY(!decodeState(encodeState(state)));
-}
-
-void TestPersistedStateCodec::unsortedRunsAreRefused()
-{
-    core::PersistedState state = sampleState(2);
-    std::swap(state.runs[0], state.runs[1]);
     QVERIFY(!decodeState(encodeState(state)));
 }
 

@@ -2,7 +2,7 @@
 dynakv_tests(core_tests
     TESTS
         tst_accusations tst_admission tst_dialer tst_failure_detector tst_gap
-        tst_hybrid_clock tst_identity_guard tst_listing_reader tst_member_table
+        tst_hybrid_clock tst_listing_reader tst_member_table
         tst_planner tst_purge_watermark tst_record tst_replacement tst_state_saver tst_version
         tst_own_memory tst_default_writes tst_hints tst_replica_inquiry tst_quorum_reader tst_replicator
         tst_acceptor tst_replicator_stamps

@@ -52,7 +52,7 @@ struct NodeBench
         config.bootId = 77;
         config.seed = 1;
         state.node = kSelf;
-        state.generation = 1;
+        beginRun(state, config.bootId);
     }
     void start()
     {
@@ -124,7 +124,8 @@ struct NodeBench
         peer.hello.bootId = id;
         peer.hello.apiPort = 6660;
         peer.hello.clusterPort = 16660;
-        peer.hello.memberCount = memberCount;
+        peer.hello.hasMembers = memberCount > 1;
+        peer.hello.joins = clusterId == 0 ? this->clusterId() : 0;
         feed(core::LinkOpened{peer.link, isOutgoing, 0, localHost, "10.0.0.1"});
         return peer;
     }

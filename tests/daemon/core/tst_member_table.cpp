@@ -72,7 +72,6 @@ private Q_SLOTS:
     void equalOrOlderRecordIsNotRefuted();
     void allButFormerMembersAreReplicas();
     void newMembersAreNotReplicas();
-    void clearingKeepsOnlyThisNode();
 };
 
 void TestMemberTable::mergeIsCommutative()
@@ -282,18 +281,6 @@ void TestMemberTable::newMembersAreNotReplicas()
     table.merge(record);
     QCOMPARE(table.replicaCount(), 1);
     QCOMPARE(table.memberCount(), 1);
-}
-
-void TestMemberTable::clearingKeepsOnlyThisNode()
-{
-    Random random(16);
-    MemberTable table = tableOf({randomMember(random), randomMember(random)});
-    const MemberRecord mine = member(1, 0, MemberState::Alive);
-    table.setSelf(mine);
-    table.clearOthers();
-    QCOMPARE(table.all().size(), 1U);
-    QVERIFY(table.self() == mine);
-    QCOMPARE(table.hash(), tableOf({mine}).hash());
 }
 
 QTEST_GUILESS_MAIN(TestMemberTable)

@@ -27,7 +27,6 @@ private Q_SLOTS:
     void founderIsReadyAtOnce();
     void founderWithMembersJoinsNoOtherCluster_data();
     void founderWithMembersJoinsNoOtherCluster();
-    void emptyFounderJoinsOtherCluster();
     void memberWithFastClockDoesNotBlockWrites();
     void fullMemberTableRefusesNewNodes();
     void refusedNodeSaysWhyItCannotJoin();
@@ -221,18 +220,6 @@ void TestNode::founderWithMembersJoinsNoOtherCluster()
     QCOMPARE(bench.clusterId(), founded);
 }
 
-void TestNode::emptyFounderJoinsOtherCluster()
-{
-    Bench bench;
-    bench.start();
-    const Bench::Peer other = bench.connect(20, 3, 0xabc);
-    QCOMPARE(bench.clusterId(), quint64{0xabc});
-    QCOMPARE(bench.readiness(), Readiness::Joining);
-    QVERIFY(!bench.isClosed(other));
-    QCOMPARE(bench.write("k").status, Status::NotReady);
-    QVERIFY(!bench.records.find("k"));
-}
-
 void TestNode::memberWithFastClockDoesNotBlockWrites()
 {
     Bench bench;
@@ -404,6 +391,7 @@ void TestNode::fullMemberTableRefusesNewNodes()
 void TestNode::refusedNodeSaysWhyItCannotJoin()
 {
     Bench bench;
+    bench.state.clusterId = 0xabc;
     bench.start();
     bench.receive(bench.connect(20, 3, 0xabc), Refusal{Refusal::Reason::ForeignCluster, "no room"});
     bench.tick();

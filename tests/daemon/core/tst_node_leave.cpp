@@ -149,13 +149,10 @@ void TestNodeLeave::oldDataDirectoryEndsLeaving()
     pair.leave();
     MemberRecord later = Bench::memberRecord(testing::kSelf, MemberState::Down);
     later.generation = 5;
-    later.claim = 1;
+    later.run = 1;
     pair.gossip(pair.peer, {later});
-    QCOMPARE(pair.readiness(), Readiness::CatchingUp);
     QCOMPARE(pair.operated.at(0).outcome.status, OperatorOutcome::Status::Conflict);
-    for (int i = 0; i < 700; ++i)
-        pair.turn(false);
-    QVERIFY(pair.node->persistedState().mayLack);
+    QVERIFY(pair.node->persistedState().isRefused && !pair.node->persistedState().isForgotten);
 }
 
 void TestNodeLeave::leavingMemberIsAskedForReads()

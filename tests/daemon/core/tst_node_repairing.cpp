@@ -36,8 +36,8 @@ void TestNodeRepairing::incompleteNodeIsNotReadyAfterTimeout()
     }
     QCOMPARE(bench.readiness(), Readiness::CatchingUp);
     QCOMPARE(bench.node->view().detail,
-             QByteArray("its data file was damaged or cut or is an older one, or another process "
-                        "has gone on under its id; it is being compared with the other members"));
+             QByteArray(
+                 "its data file was damaged or cut; it is being compared with the other members"));
     QVERIFY(bench.row(kSelf).mayLack);
     QCOMPARE(bench.write("k").status, Status::NotReady);
     const auto beats = bench.sentOn<Heartbeat>(peer.link);
@@ -121,7 +121,8 @@ void TestNodeRepairing::incompleteNodeAsksJoinAddresses()
     bench.state.mayLack = true;
     bench.config.join = {{{"10.0.0.20", 6660}, {"10.0.0.20", 16660}}};
     bench.start();
-    QCOMPARE(bench.readiness(), Readiness::CatchingUp);
+    QCOMPARE(bench.readiness(), Readiness::Joining);
+    bench.connect(20, 2, 0xabc); // The member names the cluster of this node.
     Bench::Peer peer = bench.connect(20, 2, 0xabc);
     bench.gossip(peer, {Bench::memberRecord(20, MemberState::Alive)});
     for (int i = 0; i < 60; ++i) {

@@ -37,11 +37,8 @@ private Q_SLOTS:
     void purgedRecordsAreNotFetched();
     void lostDeleteIsRepeated_data();
     void lostDeleteIsRepeated();
-    void deletePurgedDuringFetchFailsSession_data();
     void deletePurgedDuringFetchFailsSession();
-    void mergedRecordsAreStampedAgain_data();
-    void mergedRecordsAreStampedAgain();
-    void mergingNeedsPromiseOfPeer();
+    void newMemberNeedsPromiseOfPeer();
 };
 
 void TestSyncSession::bothSidesBecomeEqual_data()
@@ -477,19 +474,9 @@ void TestSyncSession::lostDeleteIsRepeated()
 }
 
 /// If the session did not fail, the deleted value would stay on this node.
-void TestSyncSession::deletePurgedDuringFetchFailsSession_data()
-{
-    QTest::addColumn<bool>("isRepairing");
-    QTest::addColumn<bool>("isMerging");
-    QTest::newRow("repairing") << true << false;
-    QTest::newRow("merging") << false << true;
-}
-
 void TestSyncSession::deletePurgedDuringFetchFailsSession()
 {
-    QFETCH(const bool, isRepairing);
-    QFETCH(const bool, isMerging);
-    SyncPair pair(0, {.isRepairing = isRepairing, .isMerging = isMerging});
+    SyncPair pair(0, {.isRepairing = true});
     pair.mine.apply(record("k", {50, 1}));
     pair.theirs.apply(record("k", {60, 1}));
     pair.tamper = [](Message &message) {
@@ -503,40 +490,11 @@ void TestSyncSession::deletePurgedDuringFetchFailsSession()
     QCOMPARE(pair.fetches, 1);
 }
 
-void TestSyncSession::mergedRecordsAreStampedAgain_data()
-{
-    QTest::addColumn<quint64>("promise");
-    QTest::addColumn<quint64>("watermark");
-    QTest::newRow("above the promise") << quint64{100} << quint64{70};
-    QTest::newRow("above the watermark") << quint64{60} << quint64{100};
-}
-
-void TestSyncSession::mergedRecordsAreStampedAgain()
-{
-    QFETCH(const quint64, promise);
-    QFETCH(const quint64, watermark);
-    SyncPair pair(0, {.isMerging = true});
-    pair.tamper = changing<RootsReply>([&](RootsReply &roots) {
-        roots.promise = promise;
-        roots.holdings.watermark = watermark;
-    });
-    pair.mine.apply(record("old", {50, 1}, "mine"));
-    pair.mine.apply(record("late", {150, 1}, "mine"));
-    pair.mine.apply(record("both", {50, 1}, "mine"));
-    pair.theirs.apply(record("both", {60, 1}, "theirs"));
-    QCOMPARE(pair.run(), State::Complete);
-    QVERIFY(pair.mine.all() == pair.theirs.all());
-    QCOMPARE(pair.theirs.find("old")->version, (Version{101, 9}));
-    QCOMPARE(pair.theirs.find("old")->value, "mine");
-    QCOMPARE(pair.theirs.find("late")->version, (Version{150, 1}));
-    QCOMPARE(pair.theirs.find("both")->value, "theirs");
-}
-
-/// Without a promise, the peer could refuse the merged records as purged.
-void TestSyncSession::mergingNeedsPromiseOfPeer()
+/// Without a promise, the peer could refuse the first writes of the new member as purged.
+void TestSyncSession::newMemberNeedsPromiseOfPeer()
 {
     for (const quint64 promise : {quint64{0}, quint64{60}}) {
-        SyncPair pair(0, {.isMerging = true, .needsPromise = true});
+        SyncPair pair(0, {.needsPromise = true});
         pair.mine.apply(record("old", {50, 1}, "mine"));
         pair.tamper = changing<RootsReply>([&](RootsReply &roots) { roots.promise = promise; });
         QCOMPARE(pair.run(), promise != 0 ? State::Complete : State::Failed);

@@ -209,45 +209,6 @@ private Q_SLOTS:
         QCOMPARE(valuesIn(disk.liveImage().files.at(saved)), "again other");
     }
 
-    void purgeHasTheDocumentedBytes()
-    {
-        FrameBuilder frame;
-        QVERIFY(frame.add(CommitRequest{.purged = core::PurgeBound{20, 30}}));
-        QCOMPARE(frame.seal({}, 0).sliced(kFrameHeaderBytes, 21).toByteArray().toHex(),
-                 "0414000000000000001e000000000000007d559805");
-    }
-
-    /// A purged tombstone neither brings back the value that it deleted, nor hides a later one.
-    void allReadersHonourAPurge()
-    {
-        SimDisk disk(filledDisk());
-        const QString path = QStringLiteral("/data/storage.db");
-        CommitRequest deleted = put(kDropped, 0, {}, 20);
-        deleted.records[0].kind = core::RecordKind::Tombstone;
-        CommitRequest expired = put(kDropped, 1, "expired", 20);
-        expired.records[0].expiresAtMs = 30;
-        {
-            Node node(disk);
-            QVERIFY(node.commit({deleted, expired}));
-            QVERIFY(
-                node.commit({{.purged = core::PurgeBound{20, 30}}, put(kDropped, 1, "older", 5)}));
-            QCOMPARE(node.values(), "older other");
-        }
-        QCOMPARE(Node(disk).values(), "older other");
-        const QString saved = QStringLiteral("/data/saved");
-        QVERIFY(recoverInto(disk, path, saved, OnDamage::Skip));
-        QCOMPARE(valuesIn(disk.liveImage().files.at(saved)), "older other");
-        MergedFiles merged(disk);
-        QVERIFY(merged.add(
-            path, [](const auto &, const auto &) { return core::PartitionSet().set(kDropped); }));
-        QByteArrayList values;
-        QVERIFY(merged.read([&](const core::Record &record) {
-            values += record.value;
-            return base::Result<void>();
-        }));
-        QCOMPARE(values, QByteArrayList{"older"});
-    }
-
     /// The files have large base frames, logs, drops, and different versions of the same keys.
     void mergedFilesGiveTheNewestRecordsInOrder()
     {

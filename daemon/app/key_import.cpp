@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/app/key_import.h"
+
+#include "daemon/cluster/persisted_state_codec.h"
+#include "daemon/storage/recovery/file_walk.h"
+#include "daemon/storage/recovery/merged_files.h"
+#include "daemon/storage/recovery/rescue.h"
+
+#include <QDateTime>
+#include <QDir>
+#include <QFileInfo>
+#include <QLoggingCategory>
+
+#include <algorithm>
+#include <future>
+#include <utility>
+
+namespace dynakv::app {
+namespace {
+
+Q_LOGGING_CATEGORY(lcImport, "dynakv.app")
+
+constexpr QLatin1String kImportPrefix("import-");
+
+QStringList filesToImport(const QString &directory)
+{
+    QStringList paths;
+    for (const QFileInfo &file :
+         QDir(directory).entryInfoList({kImportPrefix + QLatin1String("*.db")}, QDir::Files))
+        paths += file.absoluteFilePath();
+    return paths;
+}
+
+/// Returns a new state if the file has none that can be read.
+core::PersistedState stateIn(const storage::Metas &metas)
+{
+    const auto stored = metas.find(cluster::kStateMetaName.toByteArray());
+    if (stored == metas.end())
+        return {};
+    const auto state = cluster::decodeState(stored->second);
+    return state ? *state : core::PersistedState();
+}
+
+base::Result<void> readAll(const QString &path, const storage::MergedFiles::Visitor &visit)
+{
+    storage::MergedFiles file(base::realFileSystem());
+    const auto added =
+        file.add(path, [](const auto &, const auto &) { return ~core::PartitionSet(); });
+    return added ? file.read(visit) : added;
+}
+
+core::WriteRequest writeIfAbsent(const core::Record &record)
+{
+    core::WriteRequest write{record.key, record.kind, record.value, record.contentType};
+    write.concern = core::kDefaultWriteConcern;
+    write.condition.ifNoneMatch = core::VersionSet{true};
+    write.expiresAtMs = record.expiresAtMs;
+    return write;
+}
+
+} // namespace
+
+base::Result<QString> setAsideForImport(const QString &directory)
+{
+    const auto nameFor = [](const storage::Metas &metas) -> base::Result<QString> {
+        return QString(kImportPrefix) + QString::fromLatin1(core::toHex16(stateIn(metas).node));
+    };
+    return storage::setFileAside(base::realFileSystem(), QDir(directory).absolutePath(), nameFor);
+}
+
+void addRevokedTokens(const QString &directory, core::PersistedState &state)
+{
+    std::vector<core::RevokedToken> &tokens = state.revokedTokens;
+    for (const QString &path : filesToImport(directory)) {
+        storage::Metas metas;
+        if (!storage::walkFile(base::realFileSystem(), path, storage::OnDamage::Skip,
+                               {.meta = storage::storeIn(metas)}))
+            continue; // The import reports it.
+        const core::PersistedState old = stateIn(metas);
+        for (const core::RevokedToken &token : old.revokedTokens) {
+            if (!core::isRevoked(tokens, token.id) && tokens.size() < core::kRevokedTokensMax)
+                tokens.insert(std::ranges::lower_bound(tokens, token, core::hasSmallerId), token);
+        }
+    }
+}
+
+KeyImport::KeyImport(const QString &directory, core::Coordinator &node)
+    : m_node(node)
+{
+    for (const QString &path : filesToImport(directory)) {
+        if (!m_thread.post([this, path] { importFile(path); }))
+            qCWarning(lcImport, "cannot start a thread to import %s", qUtf8Printable(path));
+    }
+}
+
+KeyImport::~KeyImport()
+{
+    const std::lock_guard lock(m_mutex);
+    m_isInterrupted = true;
+    m_interrupted.notify_all();
+}
+
+bool KeyImport::pause()
+{
+    std::unique_lock lock(m_mutex);
+    return !m_interrupted.wait_for(lock, std::chrono::milliseconds(100),
+                                   [this] { return m_isInterrupted; });
+}
+
+void KeyImport::importFile(const QString &path)
+{
+    constexpr std::size_t kWritesMax = 200;
+    while (m_node.clusterView()->readiness != core::Readiness::Ready) {
+        if (!pause())
+            return;
+    }
+    Counts counts;
+    std::vector<core::WriteRequest> writes;
+    qsizetype bytes = 0;
+    const auto take = [&](const core::Record &record) -> base::Result<void> {
+        if (!record.isLive(QDateTime::currentMSecsSinceEpoch()))
+            return {};
+        writes.push_back(writeIfAbsent(record));
+        bytes += record.key.size() + record.value.size();
+        if (writes.size() < kWritesMax && bytes < core::kGroupBytesMax)
+            return {};
+        bytes = 0;
+        return write(std::exchange(writes, {}), counts);
+    };
+    auto done = readAll(path, take);
+    done = done ? write(std::move(writes), counts) : done;
+    if (!done) {
+        qCWarning(lcImport, "the import of %s has not ended: %s. The next start repeats it",
+                  qUtf8Printable(path), done.error().message.constData());
+        return;
+    }
+    const QFileInfo source(path);
+    const QString kept = source.dir().filePath(QLatin1String("set-aside-") +
+                                               source.fileName().sliced(kImportPrefix.size()));
+    const bool isCleared = counts.existing > 0 ? QFile::rename(path, kept) : QFile::remove(path);
+    if (!isCleared || !base::realFileSystem().syncDirectory(source.absolutePath()))
+        qCWarning(lcImport, "move %s out of its directory, or the next start imports it again",
+                  qUtf8Printable(path));
+    QByteArray result = "brought its keys into the cluster: " + QByteArray::number(counts.added) +
+                        " added, " + QByteArray::number(counts.existing) + " existed";
+    if (counts.existing > 0)
+        result += "; `dynakvd export " + kept.toUtf8() + "` shows the values that this node had";
+    qCInfo(lcImport, "%s", result.constData());
+}
+
+/// Repeats each write until it is decided. The condition makes that safe.
+base::Result<void> KeyImport::write(std::vector<core::WriteRequest> writes, Counts &counts)
+{
+    using Status = core::WriteOutcome::Status;
+    constexpr qint64 kNamedMax = 20;
+    constexpr int kTriesPerWarning = 300;
+    for (int tries = 1; !writes.empty(); ++tries) {
+        const auto answer = std::make_shared<std::promise<core::WriteGroup::Outcome>>();
+        auto answered = answer->get_future();
+        m_node.submit(core::WriteGroup{writes},
+                      [answer](auto outcomes) { answer->set_value(std::move(outcomes)); });
+        const core::WriteGroup::Outcome outcomes = answered.get();
+        std::vector<core::WriteRequest> open;
+        QByteArray why;
+        for (std::size_t i = 0; i < writes.size(); ++i) {
+            if (outcomes[i].status == Status::Done) {
+                ++counts.added;
+            } else if (outcomes[i].status != Status::ConditionFailed) {
+                why = outcomes[i].detail;
+                open.push_back(std::move(writes[i]));
+            } else if (++counts.existing <= kNamedMax) {
+                qCInfo(lcImport, "skipped %s: the cluster has a value for it",
+                       writes[i].key.toPercentEncoding("/:").constData());
+            }
+        }
+        writes = std::move(open);
+        if (!writes.empty() && tries % kTriesPerWarning == 20)
+            qCWarning(lcImport, "the import of this node's keys waits: %s", why.constData());
+        if (!writes.empty() && !pause())
+            return {base::ErrorCode::Busy, "the node stops"};
+    }
+    return {};
+}
+
+} // namespace dynakv::app
