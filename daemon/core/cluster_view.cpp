@@ -55,6 +55,37 @@ QByteArray toText(ProblemKind kind)
     return names.at(static_cast<std::size_t>(kind));
 }
 
+bool ClusterView::readsAlone(QByteArrayView key) const
+{
+    return !isBehind && !isOutside() && placement.readable[slotOf(key).partition];
+}
+
+bool ClusterView::listsAlone() const
+{
+    return !isBehind && !isOutside() && placement.readable.all();
+}
+
+qsizetype ClusterView::copies() const
+{
+    const qsizetype present =
+        std::ssize(members) - std::ranges::count(members, MemberState::Left, &MemberView::state);
+    return placement.groups.isEmpty() ? present : std::min<qsizetype>(present, placement.copies);
+}
+
+bool ClusterView::isCutOff() const
+{
+    const auto down = std::ranges::count(members, MemberState::Down, &MemberView::state);
+    const auto up = placement.groups.isEmpty() ? copies() - down : placement.copiesUp;
+    if (down > 0 && 2 * up <= copies())
+        return true;
+    return std::ranges::any_of(members, [this](const MemberView &member) {
+        const bool isLinked = member.isSelf || member.rttMs.has_value();
+        return (!isLinked || !placement.readable.all()) &&
+               std::ranges::count(member.problems, ProblemKind::ConnectionBroken, &Problem::kind) >
+                   0;
+    });
+}
+
 const Problem *ClusterView::writeRefusal() const
 {
     // A load balancer would take out all nodes. That is better only if most values are refused.

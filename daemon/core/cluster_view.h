@@ -198,6 +198,22 @@ struct ClusterView
     {
         return (readiness == Readiness::Ready || hasStandIn) && writeRefusal() == nullptr;
     }
+    /// Whether this node lacks the keys of its cluster, because it is joining or has left.
+    [[nodiscard]] bool isOutside() const
+    {
+        return readiness == Readiness::Joining || readiness == Readiness::CatchingUp ||
+               readiness == Readiness::Left;
+    }
+    /// Whether a plain read of \a key is answered from this node's table. Otherwise it is a
+    /// ReadRequest.
+    [[nodiscard]] bool readsAlone(QByteArrayView key) const;
+    /// The same for a listing, which is a ListingRequest otherwise.
+    [[nodiscard]] bool listsAlone() const;
+    /// Returns how many members have each key. 0 before this node has joined.
+    [[nodiscard]] qsizetype copies() const;
+    /// Whether a listing may lack writes that were made behind a cut. That is so if half of the
+    /// copies of a key seem down, or if a member that is up has no connection to one that lists.
+    [[nodiscard]] bool isCutOff() const;
     /// Returns the problem because of which this node refuses values or all writes although it is
     /// ready. Null if there is none.
     [[nodiscard]] const Problem *writeRefusal() const;

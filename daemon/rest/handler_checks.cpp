@@ -29,13 +29,6 @@ const ReadinessText &textOf(core::Readiness readiness)
     return texts.at(static_cast<std::size_t>(readiness));
 }
 
-/// Returns whether a node lacks keys of its cluster, because it is joining or has left.
-bool isOutside(core::Readiness readiness)
-{
-    return readiness == core::Readiness::Joining || readiness == core::Readiness::CatchingUp ||
-           readiness == core::Readiness::Left;
-}
-
 } // namespace
 
 std::optional<HttpReply> refusedBody(const HttpRequest &request)
@@ -64,11 +57,6 @@ QByteArray allowedKeysText(const security::Rights &rights, bool isWrite)
     return "The token allows " + verb + " only keys that begin with " + shown.join(" or ") + ".";
 }
 
-bool mustAskOthers(const core::ClusterView &view)
-{
-    return view.isBehind || isOutside(view.readiness);
-}
-
 bool mayBeBehind(const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();
@@ -79,11 +67,6 @@ bool mayBeBehind(const ApiContext &context)
     return view->isBehind || view->mayBeBehind || wasPaused;
 }
 
-bool canRead(const core::ClusterView &view, QByteArrayView key)
-{
-    return !mustAskOthers(view) && view.placement.readable[core::slotOf(key).partition];
-}
-
 bool missesChanges(const core::ClusterView &view)
 {
     using Kind = core::ProblemKind;
@@ -91,35 +74,10 @@ bool missesChanges(const core::ClusterView &view)
                              view.ownProblem(Kind::FileBroken));
 }
 
-qsizetype copiesOf(const core::ClusterView &view)
-{
-    const qsizetype members =
-        std::ssize(view.members) -
-        std::ranges::count(view.members, core::MemberState::Left, &core::MemberView::state);
-    return view.placement.groups.isEmpty() ? members
-                                           : std::min<qsizetype>(members, view.placement.copies);
-}
-
-bool isCutOff(const core::ClusterView &view)
-{
-    const auto down =
-        std::ranges::count(view.members, core::MemberState::Down, &core::MemberView::state);
-    const auto up =
-        view.placement.groups.isEmpty() ? copiesOf(view) - down : view.placement.copiesUp;
-    if (down > 0 && 2 * up <= copiesOf(view))
-        return true;
-    return std::ranges::any_of(view.members, [&view](const core::MemberView &member) {
-        const bool isLinked = member.isSelf || member.rttMs.has_value();
-        return (!isLinked || !view.placement.readable.all()) &&
-               std::ranges::count(member.problems, core::ProblemKind::ConnectionBroken,
-                                  &core::Problem::kind) > 0;
-    });
-}
-
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();
-    return isOutside(view->readiness) ? std::optional(notReadyReply(*view)) : std::nullopt;
+    return view->isOutside() ? std::optional(notReadyReply(*view)) : std::nullopt;
 }
 
 Answer whenCurrent(const ApiContext &context, std::function<Answer()> then)

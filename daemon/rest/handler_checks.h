@@ -17,19 +17,10 @@ std::optional<HttpReply> refusedBody(const HttpRequest &request);
 /// change if \a isWrite.
 QByteArray allowedKeysText(const security::Rights &rights, bool isWrite);
 
-/// Whether other nodes must answer a read, because this one may lack keys and could not say 404.
-bool mustAskOthers(const core::ClusterView &view);
 /// Whether this node is behind, or has just come back and does not know it yet.
 bool mayBeBehind(const ApiContext &context);
-/// Whether the table of this node may answer a read of \a key.
-bool canRead(const core::ClusterView &view, QByteArrayView key);
 /// Whether this node lacks writes of others and cannot store them. Its watches would stay silent.
 bool missesChanges(const core::ClusterView &view);
-/// Returns how many members have each key. 0 before this node has joined.
-qsizetype copiesOf(const core::ClusterView &view);
-/// Whether a listing may lack writes that were made behind a cut. That is so if half of the copies
-/// of a key seem down, or if a member that is up has no connection to one that lists.
-bool isCutOff(const core::ClusterView &view);
 /// Returns 503 while this node has not caught up with the others.
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context);
 /// Calls \a then. A node that is behind first waits for its missing writes. Answers 503 if they do

@@ -160,7 +160,7 @@ checkedConcern(const std::optional<core::WriteConcern> &concern, const QByteArra
 {
     if (!concern || concern->count > limits::kMembersMax)
         return {base::ErrorCode::Invalid, "must be " + words + " or a number of replicas from 1."};
-    const qsizetype replicas = copiesOf(view);
+    const qsizetype replicas = view.copies();
     // Before this node has joined, the coordinator refuses the write with a better reason.
     if (replicas > 0 && concern->count > replicas) {
         return {base::ErrorCode::Invalid,

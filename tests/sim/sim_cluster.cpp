@@ -316,6 +316,27 @@ size_t SimCluster::list(int node, const core::ListingRequest &request)
     return index;
 }
 
+size_t SimCluster::plainRead(int node, const QByteArray &key)
+{
+    if (!m_nodes[at(node)].published.readsAlone(key))
+        return read(node, {key});
+    m_reads.push_back({true, {.record = records(node).find(key)}});
+    return m_reads.size() - 1;
+}
+
+size_t SimCluster::plainList(int node, const QByteArray &prefix)
+{
+    const core::ClusterView &view = m_nodes[at(node)].published;
+    const bool isMarked = view.isCutOff();
+    const core::ListQuery query{.prefix = prefix, .wallMs = wallMs(node)};
+    if (view.listsAlone())
+        m_listingResults.push_back({true, {records(node).list(query, true)}});
+    else
+        list(node, {query, true});
+    m_listingResults.back().isMarked = isMarked;
+    return m_listingResults.size() - 1;
+}
+
 void SimCluster::run(qint64 ms)
 {
     const qint64 end = m_nowMs + ms;
@@ -422,7 +443,8 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
         } else if (auto *listing = std::get_if<core::Answered<core::ListingRequest>>(&effect)) {
             if (m_listingResults[listing->request].isAnswered)
                 m_violation = "a listing was answered twice";
-            m_listingResults[listing->request] = {true, std::move(listing->outcome)};
+            m_listingResults[listing->request].isAnswered = true;
+            m_listingResults[listing->request].outcome = std::move(listing->outcome);
         } else if (auto *asked = std::get_if<core::AnswerListing>(&effect)) {
             const core::ListReply page{
                 asked->request.id, true,
@@ -450,6 +472,8 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
             isViewNew = true;
         }
     }
+    if (m_publishesViews && isViewNew)
+        machine.published = machine.node->view();
     if (m_watchesDowns && isViewNew)
         countFalseDowns(machine);
     if (isViewNew && machine.node->readiness() == core::Readiness::Joining &&

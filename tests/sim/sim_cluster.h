@@ -58,6 +58,7 @@ struct ListingResult
 {
     bool isAnswered = false;
     core::ListingOutcome outcome = {};
+    bool isMarked = false; ///< The answer warns that it may lack writes.
 };
 
 /// A whole cluster in one thread and in virtual time. Real core::Nodes run on a simulated network,
@@ -216,6 +217,12 @@ public:
     /// Sends a read to a node and returns the number to pass to readResult().
     size_t read(int node, const core::ReadRequest &request);
     [[nodiscard]] const ReadResult &readResult(size_t read) const { return m_reads[read]; }
+    /// Each node keeps its last published view, as the REST layer does. The next two need that.
+    void publishViews() { m_publishesViews = true; }
+    /// Like read(), but from the node's table if its view allows that.
+    size_t plainRead(int node, const QByteArray &key);
+    /// The same for list(). The page has values.
+    size_t plainList(int node, const QByteArray &prefix);
     /// Sends a listing to a node and returns the number to pass to listingResult().
     size_t list(int node, const core::ListingRequest &request);
     [[nodiscard]] const ListingResult &listingResult(size_t listing) const
@@ -328,6 +335,7 @@ private:
         /// Newest stamp that the node ever held for each key, unless its disk lost data.
         std::map<QByteArray, core::Stamp> newestStamps = {};
         std::unique_ptr<core::Node> node = {};
+        core::ClusterView published = {};
         quint64 boot = 0; ///< Number of starts and stops. Events for an older one are dropped.
         bool isPaused = false;
         bool isHostUp = true;
@@ -425,6 +433,7 @@ private:
     int m_falseDowns = 0;
     int m_diskLosses = 0;
     bool m_watchesDowns = false;
+    bool m_publishesViews = false;
     std::function<qint64(const core::Message &)> m_onSend = {};
     std::array<qint64, core::kMessageKinds> m_sent = {};
     std::function<void(const core::Record &)> m_onStore = {};

@@ -322,7 +322,7 @@ static Answer runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConc
 {
     const auto view = context.coordinator.clusterView();
     const auto asksOthers = [&](const QByteArray &key) {
-        return !canRead(*view, key) || concern != core::ReadConcern{};
+        return !view->readsAlone(key) || concern != core::ReadConcern{};
     };
     core::ReadGroup reads = batch->reads();
     const auto isTooOldHere = [&](const auto &least) {

@@ -217,7 +217,7 @@ Answer getKey(const HttpRequest &request, const Query &query, const ApiContext &
     if (!read)
         return problemReply(400, "bad_parameter", read.error().message);
     const auto cluster = context.coordinator.clusterView();
-    if (canRead(*cluster, *key) && read->request.concern == core::ReadConcern{}) {
+    if (cluster->readsAlone(*key) && read->request.concern == core::ReadConcern{}) {
         auto record = context.table.find(*key);
         const auto &atLeast = read->request.atLeast;
         if (!atLeast || (record && record->version >= *atLeast))

@@ -287,7 +287,7 @@ Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &contex
     const auto view = context.coordinator.clusterView();
     const bool hasLayout = !view->placement.groups.isEmpty();
     const EventId eventId = idBeforeListing(context.table, *view);
-    asked->isCutOff = isCutOff(*view);
+    asked->isCutOff = view->isCutOff();
     list.wallMs = context.wallMs();
     if (const auto after = query.value("after")) {
         const auto cursor = PageCursor::fromText(*after, identityOf(list));
@@ -300,7 +300,7 @@ Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &contex
     }
     if (list.hasDead)
         return listFromMajority(*asked, list, eventId, context);
-    if (mustAskOthers(*view) || !view->placement.readable.all()) {
+    if (!view->listsAlone()) {
         return Pending<core::ListingRequest>{
             {list, asked->hasValues, base::limits::kRequestTimeoutMsDefault},
             [asked = *asked, hasLayout, eventId, &context](const core::ListingOutcome &outcome) {
@@ -393,7 +393,7 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
     const PrefixDeletions::Order order{.prefix = *prefix,
                                        .options = options,
                                        .token = request.rights->id,
-                                       .wasBehind = isCutOff(*view)};
+                                       .wasBehind = view->isCutOff()};
     const auto then = [&context, order, isDryRun = *isDryRun](const table::Listing &listing,
                                                               bool mayHaveGaps) -> Answer {
         PrefixDeletions::Order found = order;
