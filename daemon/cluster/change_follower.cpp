@@ -205,6 +205,16 @@ bool ChangeFollower::isNew(const table::KeyChange &change, quint64 stream)
     return true;
 }
 
+std::optional<core::Version> ChangeFollower::announced(QByteArrayView key) const
+{
+    const quint64 hash = core::hashBytes(key, m_seed);
+    for (const AddedKeys *const added : {&m_added, &m_addedBefore}) {
+        if (const auto at = added->find(hash); at != added->end())
+            return at->second.version;
+    }
+    return std::nullopt;
+}
+
 core::PartitionSet ChangeFollower::cover()
 {
     const qint64 nowNs = table::steadyNs();

@@ -38,6 +38,9 @@ public:
     void setView(const core::ClusterView &view);
     void tick();
     void receive(core::NodeId member, const core::ChangesReply &reply);
+    /// Returns the version of the last change of \a key that has come from another member, if that
+    /// was lately. See core::ReadRequest::announced.
+    [[nodiscard]] std::optional<core::Version> announced(QByteArrayView key) const;
 
 private:
     /// The changes of one member. The ring has all that it applied from `fromNs` to `untilNs`.

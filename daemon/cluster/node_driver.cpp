@@ -371,6 +371,15 @@ void NodeDriver::submit(core::Coordinator::AnyCall call)
     const auto begin = [this]<typename Request>(core::Coordinator::Call<Request> &asked) {
         if (m_phase != Phase::Running)
             return asked.done(core::refusalOf(asked.request, kStopping));
+        // The member that answers first may not have the change yet that a watch has seen.
+        if constexpr (std::is_same_v<Request, core::ReadRequest>) {
+            asked.request.announced = m_follower.announced(asked.request.key);
+        } else if constexpr (std::is_same_v<Request, core::ReadGroup>) {
+            for (std::size_t i = 0; i < asked.request.keys.size(); ++i) {
+                if (const auto version = m_follower.announced(asked.request.keys[i]))
+                    asked.request.announced[i] = *version;
+            }
+        }
         m_requests.emplace(++m_lastRequest,
                            Waiting<Request>{std::move(asked.done), sizeOf(asked.request)});
         enqueue(core::Asked<Request>{m_lastRequest, std::move(asked.request)});

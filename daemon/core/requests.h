@@ -192,6 +192,9 @@ struct ReadRequest
     int timeoutMs = 3000;
     std::optional<Version> ballot = {};         ///< See CopyRequest. Not for clients.
     std::shared_ptr<RequestMemory> memory = {}; ///< Counts the value. Null: there is no limit.
+    /// The version that this node has told its watches. An older record is the answer only if no
+    /// member with that version answers.
+    std::optional<Version> announced = {};
     bool operator==(const ReadRequest &) const = default;
 };
 
@@ -223,8 +226,9 @@ struct ReadGroup
     std::vector<QByteArray> keys = {};
     ReadConcern concern = {};
     int timeoutMs = 3000;
-    std::shared_ptr<RequestMemory> memory = {};  ///< See ReadRequest.
-    std::map<std::size_t, Version> atLeast = {}; ///< By the index of the key. See ReadRequest.
+    std::shared_ptr<RequestMemory> memory = {};    ///< See ReadRequest.
+    std::map<std::size_t, Version> atLeast = {};   ///< By the index of the key. See ReadRequest.
+    std::map<std::size_t, Version> announced = {}; ///< The same.
 };
 
 /// A page of keys that other members have to list, because this node is not caught up or has only

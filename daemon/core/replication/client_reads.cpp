@@ -63,6 +63,8 @@ void ClientRequests::readNext(const std::shared_ptr<Reads> &reads, const Turn &t
         ReadRequest request{group.keys[place], group.concern, {}, leftMs, {}, group.memory};
         if (const auto least = group.atLeast.find(place); least != group.atLeast.end())
             request.atLeast = least->second;
+        if (const auto told = group.announced.find(place); told != group.announced.end())
+            request.announced = told->second;
         read({std::move(request), then}, turn);
     }
     if (reads->ended == reads->begun)

@@ -254,6 +254,11 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
         return fail(at, ReadOutcome::Status::TooOld,
                     "no replica that can be asked has that version");
     }
+    if (open.read.announced && newest->second.copy.stamp.version < *open.read.announced) {
+        askSpares(at, turn);
+        if (!std::ranges::all_of(open.awaited, isStalled))
+            return;
+    }
     auto own = ownRecord(open.read.key);
     if (stampOrZero(own) >= newest->second.copy.stamp || newest->first == kOwnLink)
         return choose(at, std::move(own), turn);

@@ -174,6 +174,22 @@ private Q_SLOTS:
         QCOMPARE(*bench.outcome(), (ReadOutcome{Status::Done, {}, 3, 3, 3, {}, true}));
     }
 
+    void readWaitsForTheAnnouncedVersion()
+    {
+        for (const bool isHolderLost : {false, true}) {
+            Bench bench;
+            const ReadRequest read{.key = "k", .announced = recordOf(20).version};
+            bench.reader.read(bench.jobOf(read), {2, 3}, false, {{5000}, bench.out, 3});
+            bench.answer(2, copyOf(recordOf(10)));
+            QVERIFY(bench.sent<FetchRequest>().empty());
+            isHolderLost ? bench.reader.linkLost(3, {{}, bench.out})
+                         : bench.answer(3, copyOf(recordOf(20)));
+            const Record expected = recordOf(isHolderLost ? 10 : 20);
+            bench.deliver(isHolderLost ? 2 : 3, {expected});
+            QCOMPARE(bench.outcome()->record, std::optional(expected));
+        }
+    }
+
     void ownNewerRecordRepairsOthers()
     {
         Bench bench;
