@@ -66,8 +66,9 @@ spec:
             - dynakv-2.dynakv-nodes:6660
             - --allowed-host=dynakv
           readinessProbe: {httpGet: {scheme: HTTPS, port: 6660, path: "/readyz?reads"}, periodSeconds: 2}
-          # The Service needs a moment to drop a pod that stops.
-          lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
+          # A pod stops only when every key has all its copies, or after 90 seconds. The Service needs a
+          # moment to drop it.
+          lifecycle: {preStop: {exec: {command: [sh, -c, "sleep 5; dynakv status --wait 90s"]}}}
           resources: {requests: {cpu: 100m}, limits: {memory: 1Gi}}
           securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts:

@@ -62,11 +62,18 @@ void addOutage(Verdict &verdict, const PartitionStates &states)
 bool addDownMembers(Verdict &verdict, const ClusterStatus &status)
 {
     QStringList down;
-    for (const MemberStatus &member : status.members)
+    bool isReplaced = false;
+    for (const MemberStatus &member : status.members) {
         if (member.state == "down")
             down += displayKey(member.address);
+        isReplaced |= isBeingReplaced(status, member);
+    }
     down.sort();
-    if (down.size() == 1)
+    if (down.size() == 1 && isReplaced)
+        addCause(verdict, Level::Warning, tr("1 node is down. All data is available"),
+                 tr("%1 was lost. The new node at its address takes its place after a minute.")
+                     .arg(down[0]));
+    else if (down.size() == 1)
         addCause(
             verdict, Level::Warning, tr("1 node is down. All data is available"),
             tr("%1 is down. Start it again, or forget it if it is lost for ever.").arg(down[0]));

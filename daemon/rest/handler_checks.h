@@ -3,6 +3,7 @@
 
 #include "daemon/core/coordinator.h"
 #include "daemon/rest/api_context.h"
+#include "shared/base/api/cluster_status.h"
 
 #include <QJsonObject>
 
@@ -21,6 +22,9 @@ QByteArray allowedKeysText(const security::Rights &rights, bool isWrite);
 bool mayBeBehind(const ApiContext &context);
 /// Whether this node lacks writes of others and cannot store them. Its watches would stay silent.
 bool missesChanges(const core::ClusterView &view);
+/// Returns what `GET /v1/cluster` answers.
+base::api::ClusterStatus statusOf(const core::ClusterView &view, const ApiContext &context);
+
 /// Returns 503 while this node has not caught up with the others.
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context);
 /// Calls \a then. A node that is behind first waits for its missing writes. Answers 503 if they do

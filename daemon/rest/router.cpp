@@ -44,7 +44,7 @@ constexpr std::array kRoutes{
           "/readyz",
           getReadiness,
           Need::Nothing,
-          {"verbose", "reads", "current", "node"}},
+          {"verbose", "reads", "current", "copies", "node"}},
     Route{Method::Get, "/version", getVersion, Need::AnyToken},
     Route{Method::Get, "/", getIndex, Need::Nothing},
     Route{Method::Post,

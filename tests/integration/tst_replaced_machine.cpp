@@ -30,10 +30,24 @@ void TestReplacedMachine::emptyNodeReplacesLostOne()
     QVERIFY(lost.start({cluster.node(0).address().toString()}));
     QVERIFY(test::waitUntil([&] { return lost.rest().get("/readyz").body.contains("it replaces"); },
                             20'000));
+    const auto status = [&](const char *wait) {
+        return test::runClient({QStringLiteral("status"), QStringLiteral("--wait"),
+                                QLatin1String(wait), QStringLiteral("--node"),
+                                QString::fromLatin1(cluster.node(0).address().toString())},
+                               cluster.directory());
+    };
+    QTRY_VERIFY_WITH_TIMEOUT(status("1s").out.contains("takes its place"), 30'000);
+    const test::ExitResult early = status("1s");
+    QCOMPARE(early.code, 1);
+    QVERIFY2(!early.out.contains("Start it again"), early.out.constData());
+    QCOMPARE(cluster.rest(0).get("/readyz?copies").status, 503);
+
     const auto forget = [&] {
         return cluster.rest(0).begin("POST", "/v1/admin/forget?member=" + lostId).finish().status;
     };
     QVERIFY(test::waitUntil([&] { return forget() == 200; }, 30'000));
+    QCOMPARE(status("1m").code, 0);
+    QCOMPARE(cluster.rest(0).get("/readyz?copies").status, 200);
     QVERIFY(cluster.waitForAll());
 
     QCOMPARE(lost.rest().value("k"), QByteArray("1"));

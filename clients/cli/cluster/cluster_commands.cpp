@@ -4,6 +4,7 @@
 #include "clients/cli/cluster/cluster_report.h"
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/output.h"
+#include "shared/base/api/data_safety.h"
 #include "shared/base/api/key_text.h"
 #include "shared/base/limits.h"
 #include "shared/client/answer_reader.h"
@@ -20,6 +21,16 @@ namespace {
 
 using Report = QByteArray (*)(const base::api::ClusterStatus &);
 
+constexpr unsigned long kWaitPauseMs = 200;
+
+/// Returns whether a failure can pass, unlike "a token is missing". A node that has not joined yet
+/// says that it is of another cluster.
+bool mayChange(const Exchange &exchange)
+{
+    return exchange.status == 0 || exchange.status == client::kUnavailable ||
+           exchange.status == client::kOtherCluster;
+}
+
 /// Prints the cluster as JSON or as \a report describes it. \a isHealthy says whether all is well.
 ExitCode showCluster(Session &session, bool isJson, Report report, bool &isHealthy)
 {
@@ -32,6 +43,30 @@ ExitCode showCluster(Session &session, bool isJson, Report report, bool &isHealt
     print(isJson ? exchange.body + '\n' : report(*status));
     isHealthy = problemsOf(*status).empty();
     return ExitCode::Done;
+}
+
+/// Waits until every key has all its copies, at most \a seconds. Then prints the overview.
+ExitCode waitForCopies(Session &session, bool isJson, qint64 seconds)
+{
+    QElapsedTimer elapsed;
+    elapsed.start();
+    for (;; QThread::msleep(kWaitPauseMs)) {
+        const Exchange exchange = session.askCluster();
+        const bool hasTime = elapsed.elapsed() < seconds * 1000;
+        if (mayChange(exchange) && hasTime)
+            continue;
+        if (!isDone(exchange))
+            return fail(exchange);
+        const auto status = client::readCluster(exchange);
+        if (!status)
+            return failToRead(exchange, status.error());
+        const QByteArray why = base::api::whyCopiesAreMissing(*status);
+        if (!why.isEmpty() && hasTime)
+            continue;
+        print(isJson ? exchange.body + '\n' : overview(*status));
+        return why.isEmpty() ? ExitCode::Done
+                             : fail(ExitCode::NotReady, "do not stop another node yet. " + why);
+    }
 }
 
 ExitCode runReplicas(Session &session, const QByteArray &key, bool isJson)
@@ -106,7 +141,6 @@ struct HealthOptions
 /// Asks one node whether it is ready, until it is or the time is up.
 ExitCode runHealth(Session &session, const HealthOptions &options)
 {
-    constexpr unsigned long pauseMs = 200;
     const base::Endpoint target = session.chooseNode(options.node);
     QElapsedTimer elapsed;
     elapsed.start();
@@ -118,12 +152,8 @@ ExitCode runHealth(Session &session, const HealthOptions &options)
         const Exchange exchange = session.askOnly(target, request(Method::Get, path));
         if (isDone(exchange))
             return print(target.toString() + " is ready\n");
-        // Another answer, such as "a token is missing", will not change. A node that has not joined
-        // yet says that it is of another cluster.
-        const bool mayChange = exchange.status == 0 || exchange.status == client::kUnavailable ||
-                               exchange.status == client::kOtherCluster;
-        if (mayChange && elapsed.elapsed() < options.waitSeconds * 1000) {
-            QThread::msleep(pauseMs);
+        if (mayChange(exchange) && elapsed.elapsed() < options.waitSeconds * 1000) {
+            QThread::msleep(kWaitPauseMs);
             continue;
         }
         // On a busy cluster with slow disks, every node lacks some writes all the time.
@@ -143,15 +173,23 @@ ExitCode runHealth(Session &session, const HealthOptions &options)
 Command statusCommand()
 {
     const auto isJson = std::make_shared<bool>(false);
+    const auto waitSeconds = std::make_shared<qint64>(0);
     return {.name = "status",
             .topic = Topic::Cluster,
             .summary = "show whether the cluster is healthy, and what needs attention",
             .details = "The exit code is 1 if something needs attention. A dead node is noticed "
-                       "after some seconds.",
-            .options = {toggle("json", *isJson, "print the answer of the node")},
-            .examples = {{"status", "an overview"}, {"members", "the details of each node"}},
+                       "after some seconds.\nWith --wait, it is 0 as soon as every key has all its "
+                       "copies. Then you may stop the next node.",
+            .options = {toggle("json", *isJson, "print the answer of the node"),
+                        option("wait", "TIME", into(*waitSeconds, parseDuration),
+                               "wait until every key has all its copies, at most so long")},
+            .examples = {{"status", "an overview"},
+                         {"status --wait 5m", "between the restarts of two nodes"},
+                         {"members", "the details of each node"}},
             .synonyms = {"info", "overview", "check", "stats", "cluster"},
-            .run = [isJson](Session &session) {
+            .run = [isJson, waitSeconds](Session &session) {
+                if (*waitSeconds > 0)
+                    return waitForCopies(session, *isJson, *waitSeconds);
                 bool isHealthy = true;
                 const ExitCode code = showCluster(session, *isJson, overview, isHealthy);
                 return code == ExitCode::Done && !isHealthy ? ExitCode::NotReady : code;

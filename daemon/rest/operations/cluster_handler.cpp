@@ -156,6 +156,20 @@ Pending<OperatorRequest> operate(OperatorRequest wanted, Describe describe)
 
 } // namespace
 
+base::api::ClusterStatus statusOf(const core::ClusterView &view, const ApiContext &context)
+{
+    base::api::ClusterStatus status = toStatus(view);
+    status.timeMs = context.wallMs();
+    // The view is up to a second old. A client that has just written a key expects it here.
+    const auto self = std::ranges::find(status.members, true, &base::api::MemberStatus::isSelf);
+    if (self != status.members.end()) {
+        self->keys = context.table.liveCount();
+        self->bytes = context.table.byteCount();
+    }
+    estimateTotals(status);
+    return status;
+}
+
 Answer getMembership(const HttpRequest &, const Query &, const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();
@@ -173,15 +187,7 @@ Answer getCluster(const HttpRequest &, const Query &query, const ApiContext &con
     if (!wantsGroups)
         return problemReply(400, "bad_parameter", wantsGroups.error().message);
     const auto view = context.coordinator.clusterView();
-    base::api::ClusterStatus status = toStatus(*view);
-    status.timeMs = context.wallMs();
-    // The view is up to a second old. A client that has just written a key expects it here.
-    const auto self = std::ranges::find(status.members, true, &base::api::MemberStatus::isSelf);
-    if (self != status.members.end()) {
-        self->keys = context.table.liveCount();
-        self->bytes = context.table.byteCount();
-    }
-    estimateTotals(status);
+    base::api::ClusterStatus status = statusOf(*view, context);
     if (*wantsGroups)
         status.groups = groupsOf(view->placement.groups);
     return jsonReply(toJson(status));

@@ -6,6 +6,7 @@
 #include "daemon/rest/router.h"
 #include "daemon/storage/file_keeper.h"
 #include "daemon/table/table.h"
+#include "shared/base/api/data_safety.h"
 
 #include <QJsonArray>
 #include <QJsonObject>
@@ -188,6 +189,14 @@ Answer getReadiness(const HttpRequest &request, const Query &query, const ApiCon
         return readinessReply(*context.coordinator.clusterView(), isVerbose, isForReads,
                               isStranger);
     };
+    const auto needsCopies = query.flag("copies");
+    if (!needsCopies)
+        return problemReply(400, "bad_parameter", needsCopies.error().message);
+    if (const QByteArray why = *needsCopies ? base::api::whyCopiesAreMissing(statusOf(
+                                                  *context.coordinator.clusterView(), context))
+                                            : QByteArray();
+        !why.isEmpty())
+        return unavailableReply("not_ready", request.rights ? why : "Some copies are missing.");
     if (!*isCurrent)
         return reply();
     // A node that is cut off cannot know which writes it lacks.

@@ -48,8 +48,11 @@ bool isFullAndDiffers(const MemberStatus &member, const MemberStatus &peer)
 }
 
 /// Returns why \a member does not count as a full copy. Empty if it does.
-QByteArray whyIncomplete(const MemberStatus &member, bool hasLackedRoom)
+QByteArray whyIncomplete(const ClusterStatus &status, const MemberStatus &member,
+                         bool hasLackedRoom)
 {
+    if (isBeingReplaced(status, member))
+        return "was lost. The new node at its address takes its place after a minute.";
     if (member.state == "down")
         return "is down. Start it again; it then catches up by itself.";
     if (isUnreached(member))
@@ -118,7 +121,7 @@ DataSafety safetyWithLayout(const ClusterStatus &status, const MemberStatus &sel
     const qint64 up = status.placement.copiesUp;
     DataSafety safety{DataSafety::Level::AtRisk, {}, {}, {}};
     for (const MemberStatus &member : status.members) {
-        const QByteArray why = whyIncomplete(member, isFull(member));
+        const QByteArray why = whyIncomplete(status, member, isFull(member));
         if (member.partitions > 0 && !why.isEmpty())
             safety.reasons.push_back(member.address + ' ' + why);
     }
@@ -210,7 +213,7 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
     for (const MemberStatus &member : status.members) {
         if (member.isSelf || member.state == "left")
             continue;
-        const QByteArray why = whyIncomplete(member, isFullAndDiffers(member, *self));
+        const QByteArray why = whyIncomplete(status, member, isFullAndDiffers(member, *self));
         if (!why.isEmpty()) {
             lower(DataSafety::Level::AtRisk, member.address + ' ' + why);
             continue;
@@ -249,6 +252,32 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
     else
         safety.headline = allKeysAre(*self->keys) + " on " + shareText(copies, nodes) + '.';
     return safety;
+}
+
+QByteArray whyCopiesAreMissing(const ClusterStatus &status)
+{
+    const DataSafety safety = dataSafetyOf(status);
+    const bool isSingle = countNodes(status) == 1 && status.state == "ready";
+    if (!isSingle && safety.level > DataSafety::Level::Repaired) {
+        QByteArray text = safety.headline;
+        for (const QByteArray &reason : safety.reasons)
+            text += reason == kOneMachine ? QByteArray() : ' ' + reason;
+        return text;
+    }
+    // A node that has just stopped counts as alive for some seconds. With a layout, the count of
+    // copies has left it out already.
+    const QByteArray silent = addressesOf(status, [&status](const MemberStatus &each) {
+        return !status.placement.hasLayout() && !each.isSelf && each.state != "left" &&
+               (each.state != "alive" || !each.rttMs);
+    });
+    return silent.isEmpty() ? silent : "There is no answer from " + silent + '.';
+}
+
+bool isBeingReplaced(const ClusterStatus &status, const MemberStatus &lost)
+{
+    return lost.state == "down" && std::ranges::any_of(status.members, [&lost](const auto &each) {
+               return each.state == "joining" && each.address == lost.address;
+           });
 }
 
 QByteArray roomText(const ClusterStatus &status)
@@ -301,8 +330,9 @@ QByteArray layoutText(const ClusterStatus &status)
 QByteArray movesText(const ClusterStatus &status)
 {
     const PlacementStatus &placement = status.placement;
-    const QByteArray down =
-        addressesOf(status, [](const MemberStatus &each) { return each.state == "down"; });
+    const QByteArray down = addressesOf(status, [&status](const MemberStatus &each) {
+        return each.state == "down" && !isBeingReplaced(status, each);
+    });
     const QByteArray busy = addressesOf(status, &MemberStatus::holdsMovesBack);
     if (placement.moving == 0 && !down.isEmpty()) {
         return countNodes(status) <= placement.copies

@@ -24,6 +24,13 @@ struct DataSafety
 
 DataSafety dataSafetyOf(const ClusterStatus &status);
 
+/// Answers "may I stop the next node?". Returns why a key may lack one of its copies, in sentences.
+/// Empty: every key has all its copies. The one copy of a single node counts as all.
+QByteArray whyCopiesAreMissing(const ClusterStatus &status);
+
+/// Returns whether a new node is joining at the address of the \a lost member.
+bool isBeingReplaced(const ClusterStatus &status, const MemberStatus &lost);
+
 /// Says how much memory the data uses, and whether a lost machine would leave enough. Empty if a
 /// member has no memory limit.
 QByteArray roomText(const ClusterStatus &status);

@@ -59,6 +59,7 @@ private Q_SLOTS:
     void equalNodesAreSafe();
     void fullNodeWithOtherDataIsNoCopy();
     void layoutCountsCopiesOfPartitions();
+    void nextNodeMayStopOnlyWithAllCopies();
     void roomSaysWhetherLossFits();
     void movesNameWhomTheyWaitFor();
     void problemIsReported_data();
@@ -116,6 +117,25 @@ void DataSafetyTest::layoutCountsCopiesOfPartitions()
     QCOMPARE(dataSafetyOf(status).headline, "All keys are on both nodes.");
     status.members.resize(1);
     QCOMPARE(dataSafetyOf(status).level, Level::AtRisk);
+}
+
+void DataSafetyTest::nextNodeMayStopOnlyWithAllCopies()
+{
+    ClusterStatus three = healthyCluster();
+    three.members[1].rttMs = 1;
+    QCOMPARE(whyCopiesAreMissing(three), "There is no answer from c:1.");
+    three.members[2].rttMs = 1;
+    QCOMPARE(whyCopiesAreMissing(three), "");
+    three.members[2].state = "joining";
+    QVERIFY(whyCopiesAreMissing(three).contains("c:1 is being brought up to date"));
+    three.members.resize(1);
+    QCOMPARE(whyCopiesAreMissing(three), "");
+
+    ClusterStatus six = clusterWithLayout();
+    QCOMPARE(whyCopiesAreMissing(six), "");
+    six.members[5].partitions = 0; // It is ready, and has replaced a lost member.
+    six.placement.copiesUp = 2;
+    QCOMPARE(whyCopiesAreMissing(six), "Some keys are on only 2 of 6 nodes.");
 }
 
 void DataSafetyTest::roomSaysWhetherLossFits()
