@@ -29,8 +29,7 @@ PAGES = {
         "./app": "printf '#!/bin/sh\\nexec sleep infinity' >app; chmod +x app;"
                  "(while sleep 1; do dynakv put locks/app2 1; done) &",
     },
-    "docs/operations.md": {"dynakv token": "machine; start 1 2 3; healthy; export DYNAKV_ACCESS_FILE=cluster.secret;"
-                                           "dynakv use 10.0.0.1:6660; dynakv put a 1"},
+    "docs/operations.md": {"dynakv use": "machine; start 1 2 3; healthy; export DYNAKV_ACCESS_FILE=cluster.secret"},
     "docs/security.md": {
         "dynakv use": "machine; start 1 2 3; healthy",
         "--tls-cert": "stop 1 2 3; export CURL_CA_BUNDLE=fullchain.pem",
@@ -62,21 +61,22 @@ CHANGES = {
     r"^dynakv watch locks/app --values": r"\g<0> --count 1",
     r"^(dynakv lock .*) -- ./app": r"\1 --ttl 10m -- ./app &\nawait web1 'dynakv leader locks/app'",
     r"\?ttl=15\b": "?ttl=600",
+    r"^python3 watcher.py$": r"\g<0> >seen &\ndynakv put flags/a 1; await flags/a 'cat seen'; dynakv put flags/a changed;"
+                             r"await changed 'cat seen'; dynakv delete flags/a; await empty 'tail -1 seen | sed s/{}/empty/'",
     r"^curl -N .*": r"\g<0> -m 5 #> event: bookmark (exit code 28)",
     r"--tls-key privkey.pem$": r"\g<0> &\nawait ok 'curl -k https://localhost:6660/livez'",
 }
 # Blocks and tables that cannot run, by a text that they contain.
 NOT_RUN = {
     "build/release": "needs ./run.sh, which builds DynaKV",
-    "cpack": "builds and installs packages",
     "| install |": "installs packages, see installer/tests",
-    ".exe /S": "needs Windows, see installer/tests",
     "docker ": "needs Docker",
     "consul kv": "needs Consul and etcd",
 }
 PAGES_NOT_RUN = {
     "clients/README.md": "installs the clients, see tests/examples/run.sh",
     "CONTRIBUTING.md": "builds DynaKV and runs its tests",
+    "docs/installing.md": "builds and installs packages, see installer/tests",
     "docs/testing.md": "runs the tests",
     "docs/benchmarks.md": "needs an idle machine and other stores",
     "docs/admin.md": "opens a window and waits for a user",
