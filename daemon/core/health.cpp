@@ -180,9 +180,17 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
     if (row.state == MemberState::Down) {
         constexpr qint64 kLostMs = 60'000;
         const qint64 downMs = now.wallMs - row.sinceMs;
-        const QByteArray advice =
-            downMs >= kLostMs ? "; if it will not come back, run: dynakv forget " + row.address
-                              : QByteArray();
+        const auto replaces = [&](const auto &each) {
+            const MemberRecord &other = each.second;
+            return other.standing == Standing::New && m_node.links.isLinked(other.id) &&
+                   (other.cluster == member.cluster ||
+                    (!other.name.isEmpty() && other.name == member.name));
+        };
+        QByteArray advice;
+        if (downMs >= kLostMs)
+            advice = "; if it will not come back, run: dynakv forget " + row.address;
+        else if (std::ranges::any_of(m_node.members.all(), replaces))
+            advice = "; a new node runs there, and takes its place after a minute";
         return addProblem(row, ProblemKind::Down,
                           "has been down for " + durationText(downMs) +
                               m_node.dialer.faultOf({Dialer::Key::Kind::Member, member.id}) +
