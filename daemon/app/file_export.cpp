@@ -70,9 +70,7 @@ base::Result<core::PartitionSet> addState(States &states, const storage::Metas &
 /// Returns whether the cluster of \a state has a layout, or is about to get one.
 bool isPartitioned(const core::PersistedState &state)
 {
-    const auto isMember = [](const auto &each) { return each.state != core::MemberState::Left; };
-    return !state.layout.groups.isEmpty() ||
-           std::ranges::count_if(state.members, isMember) > core::kCopiesDefault;
+    return !state.layout.groups.isEmpty() || std::ssize(state.members) > core::kCopiesDefault;
 }
 
 transfer::ExportRecord recordOf(const core::Record &record)

@@ -314,7 +314,7 @@ void describe(Of<core::MemberRecord> auto &member, auto &&visit)
     visit(1, Id{member.id});
     visit(2, member.generation);
     visit(3, member.incarnation);
-    visit(4, AtMost{member.state, core::MemberState::Left});
+    visit(4, AtMost{member.state, core::MemberState::Leaving});
     visit(5, Bytes{member.api.host, kHostBytesMax, hostFault});
     visit(6, member.api.port);
     visit(7, Bytes{member.cluster.host, kHostBytesMax, hostFault});

@@ -119,6 +119,7 @@ void describe(Of<core::Gossip> auto &m, auto &&visit)
 {
     visit(1, List{m.members, kMemberRecordsMax});
     visit(2, m.isWholeTable);
+    visit(3, List{m.forgotten, core::kForgottenMax});
 }
 
 void describe(Of<core::ProbeRequest> auto &m, auto &&visit)

@@ -30,6 +30,7 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(23, state.clockMark.clock);
     visit(24, state.clockMark.wallMs);
     visit(25, state.owedPartitions);
+    visit(26, List{state.forgotten, core::kForgottenMax});
 }
 
 } // namespace dynakv::cluster::cbor

@@ -125,6 +125,7 @@ struct Gossip
 {
     std::vector<MemberRecord> members = {};
     bool isWholeTable = false;
+    std::vector<NodeId> forgotten = {}; ///< See MemberTable::forgotten().
     bool operator==(const Gossip &) const = default;
 };
 

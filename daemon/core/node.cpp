@@ -102,7 +102,7 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     const bool hasRunAlone = m_node.state.clusterId == 0
                                  ? m_node.records.recordCount() > 0
                                  : m_node.state.caughtUpOnce && !m_founding.isBound();
-    if (hasRunAlone && m_node.state.members.size() <= 1 && !m_node.state.isOut() &&
+    if (hasRunAlone && !m_node.state.hasMetOthers() && !m_node.state.isOut() &&
         !m_node.config.join.empty())
         m_identity = Identity::Undecided;
     m_node.clock.restart(m_node.state.clockFloor, now, m_node.config.purgeDelayMs);
@@ -120,6 +120,10 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
         if (member.state == MemberState::Down)
             m_catchUp.markGone(member.id);
     }
+    for (const NodeId id : m_node.state.forgotten) {
+        if (id != m_node.state.node)
+            m_node.members.forget(id);
+    }
     MemberRecord self{.id = m_node.state.node, .generation = m_node.state.generation};
     self.programVersion = m_node.config.programVersion;
     self.run = m_node.config.bootId;
@@ -129,8 +133,7 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
         self.name = stored->name;
         // If a stored member has the same address, this node may have taken the address from it.
         if (std::ranges::none_of(m_node.state.members, [&](const MemberRecord &other) {
-                return other.id != self.id && other.state != MemberState::Left &&
-                       other.cluster == stored->cluster;
+                return other.id != self.id && other.cluster == stored->cluster;
             }))
             m_homeAddress = stored->cluster;
     }
@@ -186,11 +189,13 @@ void Node::Impl::saveState()
     if (!m_node.saver.isDue(m_now.monoMs))
         return;
     m_purger.beginSave();
-    m_node.saver.save(m_node.members.records(), turn());
+    m_node.saver.save(m_node.members, turn());
 }
 
 std::optional<MemberState> Node::Impl::stateOf(NodeId id) const
 {
+    if (m_node.members.hasLeft(id))
+        return MemberState::Left;
     const MemberRecord *const member = m_node.members.find(id);
     return member ? std::optional(shownStateOf(m_node, *member, m_now.monoMs)) : std::nullopt;
 }
@@ -245,6 +250,9 @@ ClusterView Node::Impl::view() const
         view.members.push_back(std::move(row));
     }
     m_mover.show(view, m_now.monoMs);
+    if (!m_node.state.isOut())
+        view.members.insert(view.members.end(), m_left.begin(), m_left.end());
+    std::ranges::sort(view.members, {}, &MemberView::id);
     view.isBehind = m_requests.isBehind(m_now.monoMs);
     view.mayBeBehind = m_node.gap.isUnclear(m_now.monoMs);
     view.watchResets = m_requests.watchResets();

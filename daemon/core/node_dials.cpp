@@ -176,8 +176,7 @@ void Node::Impl::dialDue()
 /// member may be at any of them now, also if the name has led to this node or to a linked one.
 bool Node::Impl::isSearching() const
 {
-    const bool hasLeft = m_node.members.self().state == MemberState::Left;
-    const int others = m_node.members.memberCount() - (hasLeft ? 0 : 1);
+    const int others = m_node.members.memberCount() - 1;
     return others == 0 || std::ssize(m_node.links.byPeer()) < others ||
            m_node.readiness != Readiness::Ready;
 }
@@ -191,8 +190,7 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
         m_node.links.byPeer().begin(); // Both maps have the same order: no search is needed.
     const auto end = m_node.links.byPeer().end();
     for (const auto &[id, member] : m_node.members.all()) {
-        if (id == m_node.state.node || member.state == MemberState::Left ||
-            member.cluster.isEmpty())
+        if (id == m_node.state.node || member.cluster.isEmpty())
             continue;
         while (linked != end && linked->first < id)
             ++linked;
@@ -212,8 +210,7 @@ std::map<Dialer::Key, Dialer::Wanted> Node::Impl::wantedDials() const
             continue;
         const base::Endpoint &target = m_node.config.join[i].cluster;
         const bool isKnown = std::ranges::any_of(m_node.members.all(), [&](const auto &each) {
-            return each.first != m_node.state.node && each.second.state != MemberState::Left &&
-                   each.second.cluster == target;
+            return each.first != m_node.state.node && each.second.cluster == target;
         });
         if (!isKnown || m_founding.isForeign(i))
             wanted[{Dialer::Key::Kind::Join, i}] = {target, searches ? 0 : Dialer::kRetryMsMax};

@@ -152,7 +152,7 @@ void Node::Impl::sendHeartbeats()
 void Node::Impl::on(const Stopping &)
 {
     m_node.isStopping = true;
-    if (m_node.members.all().size() > 1)
+    if (m_node.members.hasMetOthers())
         m_node.saver.edit(); // Stores the last changes of the members.
     m_node.links.beatToAll(m_now.monoMs);
     sendHeartbeats();
@@ -195,7 +195,7 @@ void Node::Impl::renewClockMark()
 {
     // A single node needs no mark. Store a mark only if the wall clock is confirmed. Otherwise the
     // next start could count a correction of the wall clock as downtime.
-    if (m_node.state.members.size() <= 1 || !m_node.clockVote.isConfirmed())
+    if (!m_node.state.hasMetOthers() || !m_node.clockVote.isConfirmed())
         return;
     m_node.clock.reachMark(m_now);
     const ClockMark mark = m_node.clock.mark(m_node.state.clockMark, m_now);

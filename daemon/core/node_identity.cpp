@@ -61,7 +61,7 @@ void Node::Impl::setIdentity(Identity identity)
 /// Notes whether the node of another cluster on \a link has missed a member at this address.
 void Node::Impl::noteCaller(const Link &link)
 {
-    if (link.theirs->wanted == 0 || m_node.members.all().size() > 1)
+    if (link.theirs->wanted == 0 || m_node.members.hasMetOthers())
         return;
     m_caller = base::Endpoint{link.peerHost, link.theirs->apiPort}.toString();
     m_calledMs = m_now.monoMs;
@@ -72,7 +72,7 @@ void Node::Impl::noteCaller(const Link &link)
 /// the clients of the old one. Returns why this node does not serve. Empty: it may.
 QByteArray Node::Impl::whyNotAlone() const
 {
-    if (m_caller.isEmpty() || m_node.members.all().size() > 1 ||
+    if (m_caller.isEmpty() || m_node.members.hasMetOthers() ||
         m_now.monoMs - m_calledMs > 2 * Dialer::kForeignRetryMs)
         return {};
     return "the cluster of " + m_caller +
@@ -113,8 +113,6 @@ bool Node::Impl::settleRival(Link &link, Link &linked)
 /// Another member's record of this node has arrived.
 void Node::Impl::updateAboutSelf(const MemberRecord &update)
 {
-    if (isForgotten(update))
-        return becomeForgotten();
     const bool isUnknownRun = lacksRun(update, m_node.state.generation, m_node.state.runs);
     if (isUnknownRun && !m_node.state.mayLack)
         return becomeRefused("it has run at " + update.api.toString() + " with newer data");

@@ -167,6 +167,7 @@ private:
     void answerProbe(Link &link, const ProbeRequest &request);
     void probeAnswered(Link &link, const ProbeReply &reply);
     void applyUpdate(const MemberRecord &update);
+    void applyForgetting(NodeId id);
     void updateSelf();
     void judgeMembers();
     void forgetFailedAttempt();
@@ -217,6 +218,8 @@ private:
     QByteArray m_joinRefusal = {};     ///< Why its own cluster does not let this node in.
     bool m_isAnnounced = false;        ///< As a new member that belongs to N from now on.
     bool m_isFounding = false;         ///< This node made its cluster id, which is not stored yet.
+    /// The last members that have left since the start, so that an operator sees them go.
+    std::deque<MemberView> m_left = {};
     bool m_isViewDirty = false;
     std::pair<bool, bool> m_shownGap = {}; ///< What the view knows of the gap, see finish().
     qint64 m_viewMs = 0;

@@ -38,7 +38,7 @@ void Node::Impl::on(const LinkOpened &opened)
         return m_out.push_back(CloseLink{opened.link});
     // The members could never dial this node, and all such nodes would have the same address.
     if (m_node.config.api.isLoopback() && m_node.config.advertisedHost.isEmpty() &&
-        m_node.members.all().size() == 1 && opened.isOutgoing &&
+        !m_node.members.hasMetOthers() && opened.isOutgoing &&
         opened.localHost != opened.peerHost && !base::Endpoint{opened.peerHost, 0}.isLoopback()) {
         m_node.dialer.closed(opened.dial, m_now.monoMs, true, m_node.random,
                              "it is on another machine");
@@ -90,8 +90,8 @@ Hello Node::Impl::makeHello(const Link &link) const
     hello.clusterPort = m_node.config.cluster.port;
     // A peer that has only sent its Hello counts as a member. So do the other founders.
     hello.hasMembers =
-        hello.clusterId != 0 && (m_node.members.all().size() > 1 ||
-                                 m_node.links.strangerCount() > 0 || m_founding.isBound());
+        hello.clusterId != 0 &&
+        (m_node.members.hasMetOthers() || m_node.links.strangerCount() > 0 || m_founding.isBound());
     if (m_node.state.clusterId != 0 && m_node.state.caughtUpOnce && !hello.hasMembers)
         hello.keysAlone = m_node.records.liveCount();
     if (m_node.state.clusterId == 0 && !isHidden && joinOf(link))
@@ -122,7 +122,7 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
         link.dialled->id != hello.node)
         m_catchUp.markGone(link.dialled->id); // Another node has its address.
     const MemberRecord *const known = m_node.members.find(hello.node);
-    if (known != nullptr && isForgotten(*known))
+    if (m_node.members.hasLeft(hello.node))
         return refuse(link, Refusal::Reason::Forgotten,
                       "this cluster was told to forget node " + toHex16(hello.node));
     if (hello.protocol != kProtocol)
@@ -174,9 +174,8 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
     }
     if (known == nullptr && m_node.members.all().size() >= base::limits::kMembersMax) {
         return refuse(link, Refusal::Reason::ForeignCluster,
-                      "this cluster has had " + QByteArray::number(base::limits::kMembersMax) +
-                          " members, with those that left, and takes no more; export its "
-                          "keys, and import them into a new cluster");
+                      "this cluster has " + QByteArray::number(base::limits::kMembersMax) +
+                          " members, and takes no more");
     }
     if (known != nullptr && lacksRun(*known, hello.generation, hello.runs)) {
         return refuse(link, Refusal::Reason::Contradiction,

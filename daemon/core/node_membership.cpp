@@ -10,6 +10,8 @@ void Node::Impl::applyGossip(Link &link, const Gossip &gossip)
 {
     m_dissemination.setSource(link.id);
     const NodeId from = link.theirs->node; // An update about this node can end the link.
+    for (const NodeId id : gossip.forgotten)
+        applyForgetting(id);
     for (const MemberRecord &update : gossip.members) {
         if (m_node.state.isOut() || m_identity == Identity::GivenUp)
             return;
@@ -39,8 +41,7 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
     const bool isSameState = known != nullptr && known->state == update.state;
     const bool wasDown = known != nullptr && known->state == MemberState::Down;
     // Who belongs to the cluster, and where, is stored at once. The members' states can wait.
-    const bool isRosterChange = known == nullptr || update.state == MemberState::Left ||
-                                known->standing != update.standing ||
+    const bool isRosterChange = known == nullptr || known->standing != update.standing ||
                                 known->cluster != update.cluster || known->run != update.run;
     if (!m_node.members.merge(update))
         return;
@@ -51,9 +52,6 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
     // Only the member itself says so: it was there a moment ago.
     if (update.state == MemberState::Alive || update.state == MemberState::Joining)
         m_node.detector.vouched(update.id, m_now.monoMs);
-    if (Link *link = m_node.links.to(update.id); link && isForgotten(update))
-        refuse(*link, Refusal::Reason::Forgotten,
-               "this cluster was told to forget node " + toHex16(update.id));
     if (isSameState)
         return;
     if (wasDown && update.state == MemberState::Alive && !m_node.links.isLinked(update.id))
@@ -62,6 +60,34 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
     const QByteArray news = "member " + toHex16(update.id) + " at " + update.api.toString() +
                             " is " + toText(update.state);
     update.state == MemberState::Down ? warn(news) : info(news);
+}
+
+/// Removes the member \a id for ever, and tells the others.
+void Node::Impl::applyForgetting(NodeId id)
+{
+    constexpr std::size_t kShownMax = 64;
+    if (id == m_node.state.node)
+        return becomeForgotten();
+    if (const MemberRecord *const member = m_node.members.find(id)) {
+        info("member " + toHex16(id) + " at " + member->api.toString() + " has left");
+        if (m_left.size() == kShownMax)
+            m_left.pop_front();
+        m_left.push_back({.id = id,
+                          .address = member->api.toString(),
+                          .clusterAddress = member->cluster.toString(),
+                          .state = MemberState::Left,
+                          .sinceMs = commonTime().wallMs,
+                          .programVersion = member->programVersion,
+                          .places = 0});
+    }
+    if (!m_node.members.forget(id))
+        return;
+    m_dissemination.add(id);
+    m_node.saver.edit();
+    if (Link *const link = m_node.links.to(id))
+        refuse(*link, Refusal::Reason::Forgotten,
+               "this cluster was told to forget node " + toHex16(id));
+    m_node.history.erase(id);
 }
 
 /// Each start with an empty directory leaves a member behind, for example if a volume is missing.
@@ -76,7 +102,7 @@ void Node::Impl::forgetFailedAttempt()
     if (failed == nullptr || m_node.state.isOut() || !m_catchUp.hasAskedAllThatAreUp())
         return;
     info("forgets node " + toHex16(failed->id) + ", which had this place and never joined");
-    applyUpdate(asForgotten(*failed));
+    applyForgetting(failed->id);
 }
 
 /// Renews this node's own record after something that it tells has changed.

@@ -85,7 +85,7 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
 bool Node::Impl::wouldForget(NodeId id, const MemberRecord &member) const
 {
     return member.id != m_node.state.node && (id == 0 || member.id == id) &&
-           member.state != MemberState::Left && isGone(m_node, member, m_now.monoMs);
+           isGone(m_node, member, m_now.monoMs);
 }
 
 /// Says which partitions lose the majority of their voters if \a id is forgotten, or all members
@@ -122,10 +122,10 @@ OperatorOutcome Node::Impl::forget(NodeId id)
 {
     using Status = OperatorOutcome::Status;
     const MemberRecord *const member = m_node.members.find(id);
+    if (m_node.members.hasLeft(id))
+        return {Status::Done, "it was forgotten before"};
     if (member == nullptr)
         return {Status::UnknownMember, "there is no member of this id"};
-    if (isForgotten(*member))
-        return {Status::Done, "it was forgotten before"};
     if (id == m_node.state.node)
         return {Status::Conflict, "a node does not forget itself: ask another one"};
     if (!isGone(m_node, *member, m_now.monoMs)) {
@@ -143,7 +143,7 @@ OperatorOutcome Node::Impl::forget(NodeId id)
     outcome.detail =
         "it can never come back with its old data. Its last writes may exist only in its "
         "data directory: `dynakvd set-aside` and `dynakvd export` there save them";
-    applyUpdate(asForgotten(*member));
+    applyForgetting(id);
     return outcome;
 }
 
@@ -153,8 +153,7 @@ OperatorOutcome Node::Impl::forgetAllDown()
     std::vector<MemberRecord> lost;
     QByteArray names;
     for (const auto &[id, member] : m_node.members.all()) {
-        if (id == m_node.state.node || member.state == MemberState::Left ||
-            !isGone(m_node, member, m_now.monoMs))
+        if (id == m_node.state.node || !isGone(m_node, member, m_now.monoMs))
             continue;
         names += (names.isEmpty() ? "" : ", ") + toHex16(id) + " at " + member.api.toString();
         lost.push_back(member);
@@ -162,7 +161,7 @@ OperatorOutcome Node::Impl::forgetAllDown()
     if (lost.empty())
         return {OperatorOutcome::Status::Conflict, "no member is down"};
     for (const MemberRecord &member : lost)
-        applyUpdate(asForgotten(member));
+        applyForgetting(member.id);
     return {OperatorOutcome::Status::Done,
             "removed " + names +
                 ". Make sure that these nodes never run again. Writes that only they had are lost",

@@ -32,7 +32,7 @@ void Node::Impl::updateReadiness()
             "this node. To use the machine for a new node, run `dynakvd set-aside`, and start it "
             "with the address of a member as JOIN");
     }
-    if (m_identity == Identity::OnTrial && m_node.members.all().size() > 1)
+    if (m_identity == Identity::OnTrial && m_node.members.hasMetOthers())
         m_identity = Identity::Settled; // A member has admitted it.
     if (m_identity != Identity::Settled) {
         return setReadiness(Readiness::Joining, m_founding.detail() +
@@ -77,7 +77,7 @@ void Node::Impl::updateReadiness()
 /// compares once more: in between, smaller majorities may have taken writes without it.
 void Node::Impl::updateJoining()
 {
-    if (!m_joinRefusal.isEmpty() && m_node.members.all().size() == 1)
+    if (!m_joinRefusal.isEmpty() && !m_node.members.hasMetOthers())
         return setReadiness(Readiness::Joining, "cannot join: " + m_joinRefusal);
     // If this node replaces one of two members, the other one has all that is left.
     const bool replacesOneOfTwo =
@@ -107,7 +107,7 @@ void Node::Impl::updateJoining()
                                              : ""));
             }
             info("it replaces " + name);
-            applyUpdate(asForgotten(*lost)); // The others learn both changes from one message.
+            applyForgetting(lost->id); // The others learn both changes from one message.
         } else if (!m_node.placement.hasLayout() &&
                    m_node.members.replicaCount() >= m_node.placement.copies()) {
             return setReadiness(
@@ -136,8 +136,7 @@ QByteArray Node::Impl::awaitedName() const
         m_now.monoMs - m_started.monoMs >= Replacement::kLostMs)
         return {};
     for (const auto &[id, member] : m_node.members.all()) {
-        if (member.state != MemberState::Left && !m_node.links.isLinked(id) &&
-            m_founding.isUnanswered(member.name))
+        if (!m_node.links.isLinked(id) && m_founding.isUnanswered(member.name))
             return member.name.toString();
     }
     return {};

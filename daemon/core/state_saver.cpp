@@ -17,11 +17,12 @@ bool StateSaver::isDue(qint64 nowMs) const
     return isChanged && !m_saving && nowMs >= m_retryMs;
 }
 
-void StateSaver::save(std::vector<MemberRecord> members, const Turn &turn)
+void StateSaver::save(const MemberTable &members, const Turn &turn)
 {
     m_isChanged = false;
     m_membersDueMs.reset();
-    m_state.members = std::move(members);
+    m_state.members = members.records();
+    m_state.forgotten.assign(members.forgotten().begin(), members.forgotten().end());
     m_saving = m_state;
     m_savingSinceMs = turn.now.monoMs;
     turn.out.push_back(SaveState{++m_revision, m_state});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/membership/member_table.h"
 #include "daemon/core/turn.h"
 
 #include <optional>
@@ -48,7 +49,7 @@ public:
     }
     /// Whether save() has to be called now.
     [[nodiscard]] bool isDue(qint64 nowMs) const;
-    void save(std::vector<MemberRecord> members, const Turn &turn);
+    void save(const MemberTable &members, const Turn &turn);
     /// Returns whether \a event says that the state was stored.
     bool answered(const StateSaved &event, const Turn &turn);
 

@@ -37,8 +37,7 @@ private Q_SLOTS:
         bool wasLost = false;
         cluster.setDelay([&](int from, int, const Message &message) {
             const auto *const gossip = std::get_if<Gossip>(&message);
-            wasLost |= gossip != nullptr && std::ranges::count(gossip->members, MemberState::Left,
-                                                               &MemberRecord::state) > 0;
+            wasLost |= gossip != nullptr && !gossip->forgotten.empty();
             return wasLost && from == 3 ? std::nullopt : std::optional(0);
         });
         const auto leave = cluster.beginOperation(3, {OperatorRequest::Kind::Leave});

@@ -202,7 +202,7 @@ Command membersCommand()
     return {.name = "members",
             .topic = Topic::Cluster,
             .summary = "list the nodes with their state, memory, disk and version",
-            .details = "The node that answered is marked with *. Nodes that left for ever are "
+            .details = "The node that answered is marked with *. Nodes that have left lately are "
                        "shown too.",
             .options = {toggle("json", *isJson, "print the answer of the node")},
             .examples = {{"members", "a table of all nodes"}},

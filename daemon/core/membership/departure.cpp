@@ -68,7 +68,7 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
     const auto announce = [&] {
         m_leave->announcedMs = turn.now.monoMs;
         for (const LinkId link : m_node.links.established())
-            turn.send(link, Gossip{{asForgotten(m_node.members.self())}, false});
+            turn.send(link, Gossip{.forgotten = {m_node.state.node}});
         return Step::None;
     };
     if (m_leave->announcedMs) {

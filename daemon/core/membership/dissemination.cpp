@@ -43,15 +43,23 @@ void Dissemination::send(const std::set<NodeId> &members, const std::vector<Link
     for (const NodeId id : members) {
         if (const MemberRecord *member = m_node.members.find(id))
             gossip.members.push_back(*member);
+        else if (m_node.members.hasLeft(id))
+            gossip.forgotten.push_back(id);
     }
     for (const LinkId link : links)
         turn.send(link, gossip);
 }
 
+Gossip Dissemination::wholeTable() const
+{
+    const std::set<NodeId> &forgotten = m_node.members.forgotten();
+    return {m_node.members.records(), true, {forgotten.begin(), forgotten.end()}};
+}
+
 void Dissemination::introduce(const Link &link, const Turn &turn) const
 {
     if (!link.theirs->hasMembers)
-        turn.send(link.id, Gossip{m_node.members.records(), true});
+        turn.send(link.id, wholeTable());
     else
         send({m_node.members.self().id, link.theirs->node}, {link.id}, turn);
 }
@@ -63,7 +71,7 @@ bool Dissemination::sendTable(LinkId link, const Turn &turn)
         return false;
     const auto members = static_cast<qint64>(m_node.members.all().size());
     m_tablesDueMs = std::max(m_tablesDueMs, nowMs) + members * 1000 / kTableRecordsPerSecond;
-    turn.send(link, Gossip{m_node.members.records(), true});
+    turn.send(link, wholeTable());
     return true;
 }
 

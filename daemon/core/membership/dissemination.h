@@ -43,6 +43,7 @@ public:
     bool sendTable(LinkId link, const Turn &turn);
 
 private:
+    [[nodiscard]] Gossip wholeTable() const;
     void forward(const std::set<NodeId> &changed, const Turn &turn);
     void send(const std::set<NodeId> &members, const std::vector<LinkId> &links,
               const Turn &turn) const;

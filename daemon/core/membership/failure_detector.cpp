@@ -133,7 +133,7 @@ bool FailureDetector::isMissed(NodeId id, qint64 nowMs) const
 /// Returns until when judge() finds nothing, whatever arrives until then.
 qint64 FailureDetector::calmUntil(const Watch &watch, MemberState state, qint64 nowMs)
 {
-    if (state == MemberState::Down || state == MemberState::Left)
+    if (state == MemberState::Down)
         return nowMs + kProbeAfterMs;
     return isSilent(watch, nowMs) ? nowMs
                                   : std::max(watch.heardMs, watch.vouchedMs) + patienceOf(watch);
@@ -143,7 +143,7 @@ std::vector<FailureDetector::Finding> FailureDetector::judge(NodeId id, Watch &w
                                                              MemberState state, qint64 nowMs)
 {
     using Kind = Finding::Kind;
-    if (state == MemberState::Down || state == MemberState::Left || !isSilent(watch, nowMs)) {
+    if (state == MemberState::Down || !isSilent(watch, nowMs)) {
         watch.suspectMs = -1;
         if (state != MemberState::Suspect)
             watch.probedMs = -1;

@@ -95,8 +95,7 @@ bool Founding::isVacant(std::size_t join) const
     const auto at = m_answers.find(join);
     if (at == m_answers.end() || at->second.isForeign)
         return true;
-    const MemberRecord *const member = m_node.members.find(at->second.node);
-    return !at->second.isTranslated && (member == nullptr || member->state == MemberState::Left);
+    return !at->second.isTranslated && m_node.members.find(at->second.node) == nullptr;
 }
 
 bool Founding::hasOthers() const

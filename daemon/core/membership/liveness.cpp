@@ -86,8 +86,7 @@ MemberState shownStateOf(const NodeContext &node, const MemberRecord &member, qi
 
 bool isGone(const NodeContext &node, const MemberRecord &member, qint64 nowMs)
 {
-    return member.state == MemberState::Left ||
-           shownStateOf(node, member, nowMs) == MemberState::Down;
+    return shownStateOf(node, member, nowMs) == MemberState::Down;
 }
 
 } // namespace dynakv::core

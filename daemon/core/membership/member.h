@@ -25,7 +25,6 @@ namespace dynakv::core {
 /// | has restarted    | CatchingUp | Joining     | Sound    | yes  | yes  |       |        |
 /// | may lack records | CatchingUp | Joining     | Lacking  | yes  |      |       |        |
 /// | hands over       | Leaving    | Leaving     | Sound    | yes  | yes  | yes   |        |
-/// | is forgotten     | Left       | Left        | any      |      |      |       |        |
 ///
 /// - *in N*: quorums are made of these members, see isReplica().
 /// - *acks*: its copy of a write counts towards `w`, see isCounted().
@@ -66,9 +65,9 @@ struct MemberRecord
 /// Returns whether \a member belongs to N.
 inline bool isReplica(const MemberRecord &member)
 {
-    return member.state != MemberState::Left && member.standing != Standing::New;
+    return member.standing != Standing::New;
 }
-/// Returns whether \a member has finished joining, and has not left.
+/// Returns whether \a member has finished joining.
 inline bool hasJoined(const MemberRecord &member)
 {
     return isReplica(member) && member.standing != Standing::Entering;
@@ -84,21 +83,8 @@ inline bool isUp(const MemberRecord &member)
     return member.state == MemberState::Alive || member.state == MemberState::Suspect;
 }
 
-/// Generation of a member that was forgotten. No start of the node has a greater one, so that this
-/// record is never replaced.
-inline constexpr quint64 kForgottenGeneration = std::numeric_limits<quint64>::max();
-inline bool isForgotten(const MemberRecord &member)
-{
-    return member.state == MemberState::Left && member.generation == kForgottenGeneration;
-}
-/// Returns the record that removes \a member for ever.
-inline MemberRecord asForgotten(MemberRecord member)
-{
-    member.generation = kForgottenGeneration;
-    member.incarnation = 0;
-    member.state = MemberState::Left;
-    return member;
-}
+/// Limit of the ids of forgotten members. One a day would reach it after 270 years.
+inline constexpr std::size_t kForgottenMax = 100'000;
 
 /// Length of PersistedState::runs.
 inline constexpr std::size_t kRunsMax = 16;
@@ -141,7 +127,10 @@ struct PersistedState
     /// A random number for each of the last starts, the oldest first. The last one belongs to
     /// `generation`, the one before it to the generation before, and so on.
     std::vector<quint64> runs = {};
+    std::vector<NodeId> forgotten = {}; ///< See MemberTable::forgotten().
 
+    /// Whether the node has or has had another member.
+    [[nodiscard]] bool hasMetOthers() const { return members.size() + forgotten.size() > 1; }
     /// Whether the node takes part in nothing any more.
     [[nodiscard]] bool isOut() const { return isForgotten || isRefused; }
     /// Whether this node has Standing::Sound.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/membership/member_table.h"
 
+#include "daemon/core/invariant.h"
 #include "daemon/core/key_hash.h"
 
 #include <tuple>
@@ -40,7 +41,7 @@ bool isNewer(const MemberRecord &left, const MemberRecord &right)
 bool MemberTable::merge(const MemberRecord &record)
 {
     const MemberRecord *known = find(record.id);
-    if (known != nullptr && !isNewer(record, *known))
+    if (known != nullptr ? !isNewer(record, *known) : hasLeft(record.id))
         return false;
     put(record);
     return true;
@@ -54,18 +55,27 @@ void MemberTable::setSelf(const MemberRecord &record)
 void MemberTable::put(const MemberRecord &record)
 {
     const auto [it, isNew] = m_members.try_emplace(record.id);
-    const auto count = [this](const MemberRecord &each, int change) {
-        m_hash ^= hashOf(each);
-        if (each.state == MemberState::Left)
-            return;
-        m_count += change;
-        if (isReplica(each))
-            m_replicas += change;
-    };
     if (!isNew)
         count(it->second, -1);
     it->second = record;
     count(record, 1);
+}
+
+void MemberTable::count(const MemberRecord &record, int change)
+{
+    m_hash ^= hashOf(record);
+    m_replicas += isReplica(record) ? change : 0;
+}
+
+bool MemberTable::forget(NodeId id)
+{
+    DYNAKV_INVARIANT(id != m_self);
+    if (m_forgotten.size() >= kForgottenMax || !m_forgotten.insert(id).second)
+        return false;
+    m_hash ^= hashBytes(toHex16(id), 0);
+    if (const auto row = m_members.extract(id))
+        count(row.mapped(), -1);
+    return true;
 }
 
 bool MemberTable::refute(const MemberRecord &word)

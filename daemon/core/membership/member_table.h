@@ -4,6 +4,7 @@
 #include "daemon/core/membership/member.h"
 
 #include <map>
+#include <set>
 #include <vector>
 
 namespace dynakv::core {
@@ -33,30 +34,32 @@ public:
 
     [[nodiscard]] const MemberRecord &self() const;
     [[nodiscard]] const MemberRecord *find(NodeId id) const;
-    /// False for a member that is not known yet.
-    [[nodiscard]] bool hasLeft(NodeId id) const
-    {
-        const MemberRecord *const member = find(id);
-        return member != nullptr && member->state == MemberState::Left;
-    }
+    /// Removes the member \a id for ever, also if it is not known yet. Returns whether that is
+    /// news. \a id must not be this node.
+    bool forget(NodeId id);
+    /// The members that were forgotten or have left. Only their ids are kept.
+    [[nodiscard]] const std::set<NodeId> &forgotten() const { return m_forgotten; }
+    /// Whether this node has or has had another member.
+    [[nodiscard]] bool hasMetOthers() const { return m_members.size() + m_forgotten.size() > 1; }
+    [[nodiscard]] bool hasLeft(NodeId id) const { return m_forgotten.contains(id); }
     [[nodiscard]] const std::map<NodeId, MemberRecord> &all() const { return m_members; }
     [[nodiscard]] std::vector<MemberRecord> records() const;
-    /// Returns how many members have not left. Members that are down count.
-    [[nodiscard]] int memberCount() const { return m_count; }
-    /// Returns N, the number of members that quorums are made of: those that have not left and are
-    /// not new.
+    /// Returns the number of members, with those that are down.
+    [[nodiscard]] int memberCount() const { return static_cast<int>(m_members.size()); }
+    /// Returns N, the number of members that quorums are made of: those that are not new.
     [[nodiscard]] int replicaCount() const { return m_replicas; }
     /// Equal tables have equal hashes.
     [[nodiscard]] quint64 hash() const { return m_hash; }
 
 private:
     void put(const MemberRecord &record);
+    void count(const MemberRecord &record, int change);
 
     NodeId m_self;
     std::map<NodeId, MemberRecord> m_members; ///< Sorted, as the records are sent.
-    int m_count = 0;
+    std::set<NodeId> m_forgotten;
     int m_replicas = 0;
-    quint64 m_hash = 0; ///< XOR of the hashes of all records.
+    quint64 m_hash = 0; ///< XOR of the hashes of all records and forgotten ids.
 };
 
 } // namespace dynakv::core

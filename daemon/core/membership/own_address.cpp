@@ -48,8 +48,7 @@ bool OwnAddress::followLinks(const Turn &turn)
         return true;
     }
     // After all other members have left, no link would show a new address.
-    const bool isLast = m_node.members.all().size() > 1 && m_node.members.memberCount() == 1 &&
-                        m_node.members.self().state != MemberState::Left;
+    const bool isLast = m_node.members.hasMetOthers() && m_node.members.memberCount() == 1;
     return isLast && std::exchange(m_host, kUnknownHost) != kUnknownHost;
 }
 

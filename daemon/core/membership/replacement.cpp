@@ -34,8 +34,7 @@ bool Replacement::mayReplace(const MemberRecord &lost, Time now) const
     const auto down = std::ranges::count_if(m_node.members.all(), isDown);
     const auto isAway = [&](NodeId id) {
         const MemberRecord *const member = m_node.members.find(id);
-        return member == nullptr || member->state == MemberState::Left ||
-               isGone(m_node, *member, now.monoMs);
+        return member == nullptr || isGone(m_node, *member, now.monoMs);
     };
     const auto losesMajority = [&](const Group &group) {
         return group.isVoter(lost.id) && mayLoseWrites(group, isAway);
@@ -49,7 +48,7 @@ const MemberRecord *Replacement::failedAttempt(Time now) const
 {
     const MemberRecord &self = m_node.members.self();
     for (const auto &[id, other] : m_node.members.all()) {
-        if (id == self.id || other.standing != Standing::New || other.state == MemberState::Left)
+        if (id == self.id || other.standing != Standing::New)
             continue;
         const bool haveNames = !self.name.isEmpty() && !other.name.isEmpty();
         const bool hadThisPlace =
@@ -67,7 +66,7 @@ const MemberRecord *Replacement::predecessorOf(const MemberRecord &member) const
     const MemberRecord *namesake = nullptr;
     int namesakes = 0;
     for (const auto &[id, other] : m_node.members.all()) {
-        if (id == member.id || other.state == MemberState::Left)
+        if (id == member.id)
             continue;
         // One that was lost while it was new does not count for quorums, so it comes last.
         const bool isNew = other.standing == Standing::New;

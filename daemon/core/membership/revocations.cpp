@@ -104,8 +104,6 @@ bool Revocations::answer(const Open &open, const Turn &turn)
     OperatorOutcome outcome;
     outcome.isOnDisk = open.isOnDiskOfPeer || m_node.config.durability != Durability::Memory;
     for (const auto &[id, member] : m_node.members.all()) {
-        if (member.state == MemberState::Left)
-            continue;
         if (id == m_node.state.node || open.toldTo.contains(id)) {
             ++outcome.members;
             continue;

@@ -91,7 +91,7 @@ bool LayoutWriter::knowsAllOf(const Groups &groups) const
 {
     const auto isKnown = [this](NodeId id) {
         const MemberRecord *const member = m_node.members.find(id);
-        return id == 0 || (member && (isReplica(*member) || member->state == MemberState::Left));
+        return id == 0 || m_node.members.hasLeft(id) || (member && isReplica(*member));
     };
     return std::ranges::all_of(groups, [&](const Group &group) {
         return isKnown(group.incoming) && std::ranges::all_of(group.voters, isKnown);

@@ -31,8 +31,8 @@ bool CatchUp::mayReturnAlone(qint64 sinceStartMs) const
     const auto isCompared = [this](const auto &each) { return m_compared.contains(each.first); };
     const auto isAway = [&](const auto &each) {
         const auto &[id, member] = each;
-        return id == m_node.state.node || member.state == MemberState::Left ||
-               m_node.links.isLinked(id) || m_gone.contains(id) || sinceStartMs >= kSilentGraceMs;
+        return id == m_node.state.node || m_node.links.isLinked(id) || m_gone.contains(id) ||
+               sinceStartMs >= kSilentGraceMs;
     };
     return std::ranges::all_of(m_node.links.byPeer(), isCompared) &&
            std::ranges::all_of(m_node.members.all(), isAway);
@@ -75,7 +75,7 @@ CatchUp::othersByGroup(const std::function<bool(NodeId)> &isAmong) const
         const bool mayHaveCounted =
             member.standing == Standing::Sound || member.standing == Standing::Lacking ||
             (member.standing == Standing::Entering && !m_node.links.isLinked(member.id));
-        if (member.id == m_node.state.node || member.state == MemberState::Left || !mayHaveCounted)
+        if (member.id == m_node.state.node || !mayHaveCounted)
             return;
         ++others.all;
         others.among += isAmong(member.id) ? 1 : 0;
@@ -109,9 +109,7 @@ bool CatchUp::isPartOfEveryMajority(const std::function<bool(NodeId)> &isAmong) 
     // For example, 2 of 3 members hold a write. So a new node needs more than 1 of them. A damaged
     // member needs both others, because only 1 of them may hold the write.
     // If a group has shrunk or grown, only half of it may hold a write: 1 of 2, or 2 of 4.
-    const auto hasLeft = [](const auto &each) { return each.second.state == MemberState::Left; };
-    const bool mayHaveChanged =
-        m_node.placement.hasLayout() || std::ranges::any_of(m_node.members.all(), hasLeft);
+    const bool mayHaveChanged = m_node.placement.hasLayout() || !m_node.members.forgotten().empty();
     const auto isCovered = [mayHaveChanged](const Others &others) {
         const int self = others.isWithSelf ? 1 : 0;
         const int size = others.all + self;
@@ -153,8 +151,7 @@ QByteArray CatchUp::missingMembers() const
     QByteArray names;
     int missing = 0;
     for (const auto &[id, member] : m_node.members.all()) {
-        if (id == m_node.state.node || member.state == MemberState::Left ||
-            m_node.links.isLinked(id))
+        if (id == m_node.state.node || m_node.links.isLinked(id))
             continue;
         if (++missing <= kNamedMax)
             names += (names.isEmpty() ? "" : ", ") + toHex16(id) + " at " + member.api.toString();

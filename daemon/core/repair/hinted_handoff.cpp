@@ -195,8 +195,7 @@ std::vector<NodeId> HintedHandoff::tick(const Turn &turn)
     std::erase_if(m_members, [this](const auto &each) {
         if (each.second.link.id != 0)
             return false;
-        const MemberRecord *const known = m_node.members.find(each.first);
-        const bool hasLeft = known == nullptr || known->state == MemberState::Left;
+        const bool hasLeft = m_node.members.find(each.first) == nullptr;
         m_bytes -= hasLeft ? each.second.bytes : 0;
         return hasLeft;
     });

@@ -23,10 +23,8 @@ void PurgeWatermark::follow(const MemberTable &table, quint64 layout)
         return;
     m_tableHash = table.hash();
     std::set<NodeId> members;
-    for (const auto &[id, member] : table.all()) {
-        if (member.state != MemberState::Left)
-            members.insert(id);
-    }
+    for (const auto &[id, member] : table.all())
+        members.insert(id);
     setMembers(members, layout);
 }
 
@@ -134,8 +132,6 @@ std::set<NodeId> PurgeWatermark::holders(const MemberTable &members, quint64 wat
     std::set<NodeId> away;
     std::set<NodeId> slow;
     for (const auto &[id, member] : members.all()) {
-        if (member.state == MemberState::Left)
-            continue;
         const auto upToMs = static_cast<qint64>(std::max(upToOf(id), watermark) >> 16);
         if (!isUp(member) && upToMs < dueMs - kAwayMs)
             away.insert(id);

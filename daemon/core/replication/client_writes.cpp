@@ -86,8 +86,8 @@ std::vector<NodeId> ClientRequests::absentMembers(quint8 partition) const
 {
     std::vector<NodeId> absent;
     for (const auto &[id, member] : m_node.members.all()) {
-        if (id != m_node.state.node && member.state != MemberState::Left &&
-            !m_node.links.isLinked(id) && m_node.placement.roleOf(partition, id) != Role::None)
+        if (id != m_node.state.node && !m_node.links.isLinked(id) &&
+            m_node.placement.roleOf(partition, id) != Role::None)
             absent.push_back(id);
     }
     return absent;

@@ -20,8 +20,7 @@ void ReplicaInquiry::ask(const Asked<ReplicaQuestion> &question, const Turn &tur
     const quint64 number = ++m_node.ids;
     Open open{question.request, turn.now.monoMs + question.what.timeoutMs, {}, {}};
     for (const auto &[id, member] : m_node.members.all()) {
-        if (member.state == MemberState::Left ||
-            m_node.placement.roleOf(slotOf(question.what.key).partition, id) == Role::None)
+        if (m_node.placement.roleOf(slotOf(question.what.key).partition, id) == Role::None)
             continue;
         ReplicaView replica{id, member.api.toString(), member.state, id == m_node.state.node};
         const Link *const link = m_node.links.to(id);

@@ -60,7 +60,7 @@ core::MemberRecord RandomMessages::member()
     member.id = any() | 1;
     member.generation = number();
     member.incarnation = static_cast<quint32>(number());
-    member.state = static_cast<core::MemberState>(m_random.bounded(6));
+    member.state = static_cast<core::MemberState>(m_random.bounded(5));
     member.api = {host(), static_cast<quint16>(number())};
     member.cluster = {host(), static_cast<quint16>(number())};
     member.programVersion = "0.1." + QByteArray::number(m_random.bounded(100));
@@ -269,7 +269,7 @@ core::Message RandomMessages::message(std::size_t index)
                                number(),
                                std::vector(m_random.bounded(3U), number())};
     case 3:
-        return core::Gossip{members, coin()};
+        return core::Gossip{members, coin(), std::vector(m_random.bounded(3U), number())};
     case 4:
         return core::ProbeRequest{number(), any() | 1};
     case 5:

@@ -28,6 +28,7 @@ core::PersistedState sampleState(quint32 seed)
     state.owedPartitions.set(seed % 256);
     state.clockMark = {quint64{seed} << 30, qint64{seed}};
     state.runs = {seed, 5};
+    state.forgotten = {seed + 7};
     RandomMessages random(seed);
     for (quint32 i = 0; i < seed; ++i)
         state.members.push_back(random.member());
@@ -102,9 +103,9 @@ void TestPersistedStateCodec::stateMatchesGoldenBytes()
     state.mayLack = true;
     state.runs = {9};
     QCOMPARE(encodeState(state).toHex(),
-             QByteArray("b8190118a102030305040705f5068007f508f409000af40b81090c000d000e800f00"
+             QByteArray("b81a0118a102030305040705f5068007f508f409000af40b81090c000d000e800f00"
                         "1000110012001340140015001600170018180018195820") +
-                 QByteArray(64, '0'));
+                 QByteArray(64, '0') + "181a80");
 }
 
 void TestPersistedStateCodec::unsortedMembersAreRefused()

@@ -270,7 +270,7 @@ void TestAcceptor::promiseWaitsForTheDisk()
     QVERIFY(!ask("k", {9, 9}) && !ask("other", {9, 9}));
     QVERIFY(bench.copyReplies.empty());
     bench.run([&bench](const Turn &turn) {
-        bench.node.saver.save({}, turn);
+        bench.node.saver.save(bench.node.members, turn);
         bench.node.saver.answered({1, true}, turn);
         bench.acceptor.sendPromises(turn);
     });

@@ -87,8 +87,7 @@ struct Watcher
             {"unknown", [&] { members.clear(); }},
             {"alive", set(MemberState::Alive)},
             {"suspect", set(MemberState::Suspect)},
-            {"down", set(MemberState::Down)},
-            {"left", set(MemberState::Left)}};
+            {"down", set(MemberState::Down)}};
         for (const QByteArray &step : steps.split(',')) {
             const QByteArrayList words = step.trimmed().split(' ');
             ms = words.value(1).toLongLong();
@@ -332,7 +331,6 @@ void TestFailureDetector::timeToDownDependsOnThePast_data()
     row("refusal ends the calm", "calm 0, refused, not-calm 0", 0, 1000);
     row("own pause ends the calm", "calm 0, not-calm 1100", 0, 4000);
     row("down", "down, refused, silent 60000", 0, -1);
-    row("left", "left, refused, silent 60000", 0, -1);
 }
 
 void TestFailureDetector::timeToDownDependsOnThePast()

@@ -46,7 +46,7 @@ struct Bench : testing::ContextBench
     void tick(qint64 nowMs) { hints.tick({{nowMs}, out}); }
     void leave(NodeId id)
     {
-        node.members.merge(NodeBench::memberRecord(id, MemberState::Left));
+        node.members.forget(id);
         tick(0);
     }
     void miss(const QByteArray &key, NodeId peer = kPeer) { hints.missed({peer}, {{.key = key}}); }
@@ -295,7 +295,7 @@ void TestHints::memoryIsLimitedPerMemberAndInTotal()
     QVERIFY(total > Hints::kTotalBytesMax * 9 / 10);
     QCOMPARE(bench.waiting(members).keys, 0);
     // Memory that one member frees can be used for others.
-    bench.leave(1);
+    bench.leave(2);
     bench.miss(name(0), members);
     QCOMPARE(bench.waiting(members).keys, 1);
 }

@@ -21,7 +21,7 @@ MemberRecord randomMember(Random &random)
     record.id = 1 + random.below(3);
     record.generation = random.below(3);
     record.incarnation = static_cast<quint32>(random.below(3));
-    record.state = static_cast<MemberState>(random.below(6));
+    record.state = static_cast<MemberState>(random.below(5));
     record.api = {"10.0.0.1", static_cast<quint16>(6660 + random.below(2))};
     record.cluster = {"10.0.0.1", static_cast<quint16>(16660 + random.below(2))};
     record.programVersion = random.below(2) == 0 ? "1" : "2";
@@ -70,7 +70,7 @@ private Q_SLOTS:
     void wrongRecordOfThisNodeIsRefuted();
     void equalOrOlderRecordIsNotRefuted_data();
     void equalOrOlderRecordIsNotRefuted();
-    void allButFormerMembersAreReplicas();
+    void membersOfAllStatesAreReplicas();
     void newMembersAreNotReplicas();
 };
 
@@ -247,14 +247,14 @@ void TestMemberTable::equalOrOlderRecordIsNotRefuted()
     QVERIFY(table.self() == mine);
 }
 
-void TestMemberTable::allButFormerMembersAreReplicas()
+void TestMemberTable::membersOfAllStatesAreReplicas()
 {
     MemberTable table(kSelf);
     table.setSelf(member(1, 0, MemberState::Alive));
     QCOMPARE(table.replicaCount(), 1);
     NodeId id = 1;
     for (const MemberState state : {MemberState::Joining, MemberState::Alive, MemberState::Suspect,
-                                    MemberState::Down, MemberState::Leaving, MemberState::Left}) {
+                                    MemberState::Down, MemberState::Leaving}) {
         MemberRecord record = member(1, 0, state);
         record.id = id++;
         table.merge(record);
@@ -277,10 +277,17 @@ void TestMemberTable::newMembersAreNotReplicas()
     record.standing = Standing::Entering;
     table.merge(record);
     QCOMPARE(table.replicaCount(), 2);
-    record.state = MemberState::Left;
-    table.merge(record);
+    QVERIFY(table.forget(record.id) && !table.forget(record.id));
+    ++record.generation;
+    QVERIFY(!table.merge(record));
     QCOMPARE(table.replicaCount(), 1);
     QCOMPARE(table.memberCount(), 1);
+
+    MemberTable late(kSelf); // It has never known that member.
+    late.setSelf(table.self());
+    QVERIFY(late.hash() != table.hash());
+    late.forget(record.id);
+    QCOMPARE(late.hash(), table.hash());
 }
 
 QTEST_GUILESS_MAIN(TestMemberTable)

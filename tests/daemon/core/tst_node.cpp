@@ -378,14 +378,19 @@ void TestNode::fullMemberTableRefusesNewNodes()
     Bench bench;
     bench.start();
     const auto member = bench.join(20);
-    std::vector<MemberRecord> left;
-    for (NodeId id = 0; id < dynakv::base::limits::kMembersMax; ++id)
-        left.push_back(asForgotten(Bench::memberRecord(5000 + id, MemberState::Down)));
-    bench.gossip(member, left);
+    std::vector<MemberRecord> many;
+    Gossip forgetting;
+    for (NodeId id = 0; id < dynakv::base::limits::kMembersMax; ++id) {
+        many.push_back(Bench::memberRecord(5000 + id, MemberState::Down));
+        forgetting.forgotten.push_back(5000 + id);
+    }
+    bench.gossip(member, many);
     const auto refusals = bench.sentOn<Refusal>(bench.connect(21, 1, 0).link);
     QCOMPARE(refusals.size(), std::size_t{1});
     QVERIFY(refusals.front().text.contains("takes no more"));
     QVERIFY(bench.sentOn<Refusal>(bench.connect(20, 3, bench.clusterId()).link).empty());
+    bench.receive(member, forgetting);
+    QVERIFY(!bench.isClosed(bench.connect(21, 1, 0)));
 }
 
 void TestNode::refusedNodeSaysWhyItCannotJoin()

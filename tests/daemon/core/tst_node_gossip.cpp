@@ -211,10 +211,8 @@ void TestNodeGossip::newMembersAreStoredAtOnceAndStatesLater()
     QCOMPARE(stored(26).state, MemberState::Alive);
     bench.tick(10);
     QCOMPARE(stored(26).state, MemberState::Suspect);
-    MemberRecord forgotten = Bench::memberRecord(27, MemberState::Left);
-    forgotten.generation = kForgottenGeneration;
-    bench.gossip(peer, {forgotten});
-    QCOMPARE(stored(27).state, MemberState::Left);
+    bench.receive(peer, Gossip{.forgotten = {27}});
+    QCOMPARE(bench.node->persistedState().forgotten, std::vector<NodeId>{27});
 }
 
 QTEST_APPLESS_MAIN(TestNodeGossip)

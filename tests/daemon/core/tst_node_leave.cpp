@@ -31,7 +31,7 @@ struct Pair : Bench
         if (answers)
             answerComparisons(peer, true);
         const auto gossip = sentOn<Gossip>(peer.link);
-        if (!gossip.empty() && std::ranges::any_of(gossip.back().members, isForgotten))
+        if (!gossip.empty() && !gossip.back().forgotten.empty())
             receive(peer, Refusal{Refusal::Reason::Forgotten});
     }
     void leave() { feed(Asked<OperatorRequest>{7, {OperatorRequest::Kind::Leave, 0}}); }
@@ -137,8 +137,7 @@ void TestNodeLeave::leavingIsAnnouncedToPeers()
         pair.turn();
     const auto gossip = pair.sentOn<Gossip>(pair.peer.link);
     QVERIFY(!gossip.empty());
-    QCOMPARE(gossip.back().members.size(), 1U);
-    QVERIFY(isForgotten(gossip.back().members[0]));
+    QCOMPARE(gossip.back().forgotten, std::vector{testing::kSelf});
     QVERIFY(pair.isClosed(pair.peer));
     QVERIFY(pair.node->persistedState().isForgotten);
 }

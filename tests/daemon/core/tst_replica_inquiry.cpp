@@ -85,7 +85,7 @@ private Q_SLOTS:
         Bench bench;
         bench.node.links.close(2);
         bench.node.links.close(3);
-        bench.node.members.merge(memberOf(40, MemberState::Left));
+        bench.node.members.forget(40);
         bench.ask();
         QVERIFY(bench.outcome());
         QCOMPARE(bench.outcome()->size(), 3U); // Without the member that left.

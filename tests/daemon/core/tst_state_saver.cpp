@@ -20,7 +20,7 @@ struct Bench
     {
         if (!saver.isDue(nowMs))
             return std::nullopt;
-        saver.save({}, turn());
+        saver.save(MemberTable(1), turn());
         return std::get<SaveState>(out.back());
     }
     bool answer(const SaveState &save, bool isSaved)
