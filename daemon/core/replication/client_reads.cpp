@@ -117,10 +117,18 @@ void ClientRequests::settleAt(NodeId home, Job<ReadRequest>::Answer answer, Foun
         if (!isDecided && isForwarded)
             return settleAt(m_node.state.node, answer, found, later);
         const qsizetype countedBytes = std::exchange(outcome.record, {})->value.size();
+        // The version that the client has seen may be on a minority only.
+        const auto &least = found.read.atLeast;
+        const bool isTooOld =
+            least && (verdict.records.empty() ? least->clock > m_node.state.watermark
+                                              : verdict.records.front().version < *least);
         outcome.isSettled = isDecided;
         if (!isDecided) {
             outcome.status = ReadOutcome::Status::TooFewReplicas;
             outcome.detail = verdict.detail;
+        } else if (isTooOld) {
+            outcome.status = ReadOutcome::Status::TooOld;
+            outcome.detail = "no majority has that version";
         } else if (!verdict.records.empty()) {
             outcome.record = verdict.records.front();
             const qsizetype moreBytes = outcome.record->value.size() - countedBytes;
