@@ -30,6 +30,7 @@ private Q_SLOTS:
     void tokenIsLimited();
     void accessFileNamesTheNodes();
     void revokedTokenIsRefused();
+    void joiningNodeBringsItsRevokedTokens();
     void revocationWithoutDiskHasWarning();
     void forbiddenLineOfBatchIsAudited();
     void strangerLearnsNoClusterId();
@@ -382,6 +383,27 @@ void TestClusterSecret::cutOffNodeDoubtsThatTokenHasExpired()
     QVERIFY(cluster.node(0).start());
     QCOMPARE(statusWith(1), 503);
     QTRY_VERIFY_WITH_TIMEOUT(cluster.node(0).log().contains("was refused: 503"), 60'000);
+}
+
+/// The node has run alone, so it joins with an empty data file.
+void TestClusterSecret::joiningNodeBringsItsRevokedTokens()
+{
+    Cluster cluster(2);
+    for (const int node : {0, 1}) {
+        cluster.node(node).protect();
+        QVERIFY(cluster.node(node).start() && cluster.waitForMembers({node}));
+    }
+    QCOMPARE(runAt(cluster.node(1), "token alone.access").code, 0);
+    QCOMPARE(runAt(cluster.node(1), "revoke alone.access").code, 0);
+    QFile file(m_directory.filePath(QStringLiteral("alone.access")));
+    QVERIFY(file.open(QIODevice::ReadOnly));
+    const RestProbe revoked(cluster.node(0).address(), file.readLine().trimmed().split(' ').last());
+    QCOMPARE(revoked.get("/v1/keys").status, 200);
+
+    QCOMPARE(cluster.node(1).terminate(), 0);
+    QVERIFY(cluster.node(1).start({cluster.node(0).address().toString()}));
+    QVERIFY(cluster.waitForAll());
+    QTRY_COMPARE_WITH_TIMEOUT(revoked.get("/v1/keys").status, 401, 30'000);
 }
 
 void TestClusterSecret::revokedTokenIsRefused()
