@@ -246,8 +246,10 @@ qint64 Purger::expiredUpToMs(Time now) const
         return std::max<qint64>(0, wallMs - m_node.config.purgeDelayMs) / stepMs * stepMs;
     };
     const auto doubtMs = clockDoubtMs(now);
+    // Values expire by the clock of the majority, which can be behind this one.
+    const qint64 commonMs = now.wallMs + std::min<qint64>(m_node.clockVote.correctionMs(), 0);
     return std::max(std::min(delayBefore(now.wallMs), m_purged.expiredMs),
-                    doubtMs ? delayBefore(now.wallMs - *doubtMs) : 0);
+                    doubtMs ? delayBefore(std::min(now.wallMs - *doubtMs, commonMs)) : 0);
 }
 
 /// A member that is away may hold an unfinished renewal, which only a tombstone can outbid. All
