@@ -63,6 +63,8 @@ void Session::connectTo(const base::Endpoint &node,
             [this](const base::Endpoint &from, const base::Endpoint &to, const QByteArray &reason) {
                 Q_EMIT nodeChanged(from, to, QString::fromUtf8(reason));
             });
+    connect(m_client.get(), &client::RestClient::keysRead, this, &Session::keysRead);
+    Q_EMIT keysRead(false);
     setState(State::Connecting);
     poll();
 }

@@ -88,6 +88,8 @@ Q_SIGNALS:
     void nodeChanged(const dynakv::base::Endpoint &from, const dynakv::base::Endpoint &to,
                      const QString &reason);
     void rightsChanged();
+    /// See client::RestClient::keysRead(). Also emitted for a new connection.
+    void keysRead(bool isStale);
     /// previewOf() knows another value now.
     void previewLoaded();
     /// isOverdue() has become true.

@@ -9,6 +9,7 @@
 #include "admin-gui/views/key_actions.h"
 #include "admin-gui/views/key_panel.h"
 #include "admin-gui/views/value_panel.h"
+#include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/parts.h"
 
 #include <QMenu>
@@ -35,7 +36,19 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     splitter->setSizes({580, 700});
     m_keys->setMinimumWidth(300);
     m_value->setMinimumWidth(420);
-    fillBox(new QVBoxLayout(this), {}, 0, {splitter});
+    auto *stale = named(new Banner(this), "staleNotice");
+    stale->hide();
+    fillBox(new QVBoxLayout(this), {}, 0, {BoxPart(splitter, 1), stale});
+
+    connect(&m_session, &Session::keysRead, stale, [this, stale](bool isStale) {
+        if (!isStale)
+            stale->hide();
+        else if (stale->isHidden())
+            stale->showMessage(
+                Tone::Warning,
+                tr("Stale: too few nodes answer, so keys and values may lack recent writes."),
+                {tr("Reload"), [this] { refresh(); }});
+    });
 
     connect(&m_session, &Session::rightsChanged, m_keys, [this] {
         m_keys->setCanCreate(m_session.mayWrite());

@@ -186,10 +186,11 @@ ExitCode failAsLeft(const base::Endpoint &node)
                 node.toString() + " has left its cluster; name a member with `dynakv use ADDRESS`");
 }
 
-void warnOfCutOffNode()
+void warnOfStaleAnswer()
 {
-    printNote("warning: the node is cut off from other members, so its data may lack recent "
-              "writes; see `dynakv status`");
+    printNote(
+        "warning: this answer is stale: too few members answer, so recent writes may be missing; "
+        "see `dynakv status`");
 }
 
 bool isClockInDoubt(const base::api::ClusterStatus &status)

@@ -83,8 +83,8 @@ void addMembers(std::vector<base::Endpoint> &nodes, const base::api::ClusterStat
 
 /// Says that \a node has left its cluster, and returns the exit code.
 ExitCode failAsLeft(const base::Endpoint &node);
-/// Warns that data may be old, because its node is cut off.
-void warnOfCutOffNode();
+/// Warns that an answer has the mark `DynaKV-Stale`.
+void warnOfStaleAnswer();
 /// Returns whether the node's clock differs from this machine's, and no majority confirms it.
 bool isClockInDoubt(const base::api::ClusterStatus &status);
 

@@ -172,9 +172,9 @@ func (c *Cache) problemOf(ctx context.Context, at node) error {
 	return err
 }
 
-func (c *Cache) load(ctx context.Context, acceptsCutOff bool) error {
+func (c *Cache) load(ctx context.Context, acceptsStale bool) error {
 	listed, err := listAll(c.prefix, func(target string) (answer, error) {
-		return c.ask(ctx, c.watched, request{target: target, acceptsCutOff: acceptsCutOff})
+		return c.ask(ctx, c.watched, request{target: target, refusesStale: !acceptsStale})
 	})
 	if err != nil {
 		return err

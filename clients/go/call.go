@@ -32,7 +32,7 @@ type request struct {
 	body           []byte
 	headers        map[string]string
 	isRepeatable   bool // A renewal or a release. These do not wait behind other requests.
-	acceptsCutOff  bool
+	refusesStale   bool
 }
 
 func (c *Client) request(ctx context.Context, r request) (result answer, err error) {
@@ -177,10 +177,10 @@ func (c *Client) send(ctx context.Context, silence time.Duration, at node, r req
 	if err != nil {
 		return answer{}, unavailable(at, err, r.method != "GET")
 	}
-	if response.Header.Get("DynaKV-Cut-Off") != "" && !r.acceptsCutOff {
+	if result.isStale = response.Header.Get("DynaKV-Stale") != ""; result.isStale && r.refusesStale {
 		c.Transport.CloseIdleConnections()
-		return answer{}, &Error{Code: "cut_off", Status: 503,
-			Detail: at.url + " is cut off from other members, so keys may be missing or old"}
+		return answer{}, &Error{Code: "stale", Status: 503,
+			Detail: at.url + " reaches too few members, so keys may be missing or old"}
 	}
 	return result, nil
 }

@@ -55,6 +55,7 @@ func (e *Error) Is(kind error) bool {
 type Entry struct {
 	Value                json.RawMessage
 	ContentType, Version string
+	Stale                bool // Too few members have answered, so a recent write may be missing.
 }
 
 // Raw is a value for Put that is not JSON.
@@ -65,13 +66,13 @@ type Raw struct {
 
 // Options has the parameters of the REST API. The zero value sets none.
 type Options struct {
-	R, W         string // A number, "quorum" or "all".
-	TTLSeconds   int
-	IfVersion    string
-	IfAbsent     bool
-	Min, Max     *int64 // The bounds of the result of Add, see Bound.
-	AcceptCutOff bool   // Lets List return keys although some may be missing.
-	keepsTTL     bool
+	R, W        string // A number, "quorum" or "all".
+	TTLSeconds  int
+	IfVersion   string
+	IfAbsent    bool
+	Min, Max    *int64 // The bounds of the result of Add, see Bound.
+	AcceptStale bool   // Lets List return keys although some may be missing.
+	keepsTTL    bool
 }
 
 // Bound returns a value for Options.Min or Options.Max.
@@ -223,11 +224,11 @@ func Update[T any](ctx context.Context, c *Client, key string, change func(T) T,
 	}
 }
 
-// List returns all keys that begin with prefix. Each page has its own Timeout. The error has the code "cut_off" if keys
+// List returns all keys that begin with prefix. Each page has its own Timeout. The error has the code "stale" if keys
 // may be missing, unless options accept that.
 func (c *Client) List(ctx context.Context, prefix string, options Options) (map[string]Entry, error) {
 	return listAll(prefix, func(target string) (answer, error) {
-		return c.request(ctx, request{method: "GET", target: target, acceptsCutOff: options.AcceptCutOff})
+		return c.request(ctx, request{method: "GET", target: target, refusesStale: !options.AcceptStale})
 	})
 }
 
@@ -239,6 +240,7 @@ func listAll(prefix string, readPage func(target string) (answer, error)) (map[s
 			return nil, err
 		}
 		for _, row := range page.Keys {
+			row.isStale = page.isStale
 			entries[row.key()] = row.entry()
 		}
 		if after = page.Next; after == "" {
@@ -266,6 +268,7 @@ func takeUpdateTurn(ctx context.Context, key string) (release func(), err error)
 
 // answer has the members of all answers and events that this client reads.
 type answer struct {
+	isStale                      bool
 	Key, Version, Encoding, Next string
 	KeyBytes                     []byte `json:"key_b64"`
 	ContentType                  string `json:"content_type"`
@@ -284,9 +287,9 @@ func (a answer) key() string { return a.Key + string(a.KeyBytes) }
 func (a answer) entry() Entry {
 	var data []byte
 	if a.Encoding == "base64" && json.Unmarshal(a.Value, &data) == nil {
-		return Entry{data, a.ContentType, a.Version}
+		return Entry{data, a.ContentType, a.Version, a.isStale}
 	}
-	return Entry{a.Value, "", a.Version}
+	return Entry{a.Value, "", a.Version, a.isStale}
 }
 
 func (e Entry) decodeExactly(into any) error {

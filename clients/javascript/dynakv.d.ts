@@ -27,6 +27,8 @@ export interface Lock {
 export interface Entry<T = Json> {
   value: T;
   version: string;
+  /** Too few members have answered, so a recent write may be missing. */
+  stale?: true;
 }
 
 export interface WriteOptions {
@@ -95,10 +97,10 @@ export class Client {
   /** Stores and returns the result of `change`. Starts again if another client wrote in between. */
   update<T = Json>(key: string, change: (old: T | undefined) => T | Promise<T>, options?: { ttl?: number }): Promise<T>;
   /**
-   * Each page has its own timeout. Fails with `cut_off` if keys may be missing, unless you accept that.
+   * Each page has its own timeout. Fails with `stale` if keys may be missing, unless you accept that.
    * Fails with `not_utf8` if a key is not text.
    */
-  list<T = Json>(prefix?: string, options?: { acceptCutOff?: boolean }): Promise<Map<string, Entry<T>>>;
+  list<T = Json>(prefix?: string, options?: { acceptStale?: boolean }): Promise<Map<string, Entry<T>>>;
   /**
    * Runs `work` while it holds a lock. Others get the lock `ttl` seconds (15) after this process has died.
    * Fails with Conflict if the lock is still taken after `wait` seconds, and with LockLost if it was lost.

@@ -92,9 +92,9 @@ function copyOf(value) {
   return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, copyOf(member)]));
 }
 
-function entryOf({ value, version, encoding, content_type }) {
-  if (encoding !== "base64") return { value, version };
-  return { value: new Raw(Uint8Array.from(atob(value), (each) => each.charCodeAt(0)), content_type), version };
+function entryOf({ value, version, encoding, content_type, stale }) {
+  if (encoding === "base64") value = new Raw(Uint8Array.from(atob(value), (each) => each.charCodeAt(0)), content_type);
+  return stale ? { value, version, stale } : { value, version };
 }
 
 function keyOf({ key, key_b64 }) {
@@ -261,9 +261,10 @@ class Node {
       const answer = await this.open(limit, request);
       const text = await answer.text();
       const json = text.trim() === "ok" ? {} : fromJson(text);
-      if (!answer.headers["dynakv-cut-off"] || request.acceptCutOff) return json;
+      if (!answer.headers["dynakv-stale"]) return json;
+      if (request.acceptStale !== false) return { ...json, stale: true };
       answer.reconnect?.();
-      throw new DynaKVError("cut_off", `${this.url} is cut off from other members, so keys may be missing or old`);
+      throw new DynaKVError("stale", `${this.url} reaches too few members, so keys may be missing or old`);
     } catch (error) {
       if (error.code !== "not_found") throw this.failureOf(error, request.method);
     }
@@ -332,7 +333,7 @@ async function listAll(prefix, readPage) {
   let after;
   do {
     const page = await readPage(target("/v1/keys", { prefix, values: true, limit: 1000, after }));
-    for (const row of page.keys) entries.set(keyOf(row), entryOf(row));
+    for (const row of page.keys) entries.set(keyOf(row), entryOf({ ...row, stale: page.stale }));
     after = page.next;
   } while (after);
   return entries;
@@ -416,8 +417,8 @@ export class Client {
     return turns.run(attempt).finally(() => turns.isIdle && updateTurns.delete(key));
   }
 
-  async list(prefix = "", { acceptCutOff } = {}) {
-    return listAll(prefix, (path) => this.#request({ path, acceptCutOff }));
+  async list(prefix = "", { acceptStale = false } = {}) {
+    return listAll(prefix, (path) => this.#request({ path, acceptStale }));
   }
 
   async watch(prefix = "", onChange) {
@@ -598,8 +599,8 @@ class Cache {
     }
   }
 
-  async #load(node, acceptCutOff) {
-    const listed = await listAll(this.#prefix, (path) => this.#ask(node, path, { acceptCutOff }));
+  async #load(node, acceptStale = false) {
+    const listed = await listAll(this.#prefix, (path) => this.#ask(node, path, { acceptStale }));
     for (const key of new Set([...this.#entries.keys(), ...listed.keys()])) this.#store(key, listed.get(key));
     this.#isLoaded = true;
   }

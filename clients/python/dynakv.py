@@ -63,6 +63,7 @@ class LockLost(Error):
 class Entry(NamedTuple):
     value: Any
     version: str
+    stale: bool = False  # Too few members have answered, so a recent write may be missing.
 
 
 class Raw(NamedTuple):
@@ -98,9 +99,10 @@ def _to_json(value):
     return json.dumps(value, allow_nan=False, ensure_ascii=False)
 
 
-def _entry_of(row):
+def _entry_of(row, page=None):
     is_raw = row.get("encoding") == "base64"
-    return Entry(Raw(base64.b64decode(row["value"]), row["content_type"]) if is_raw else row["value"], row["version"])
+    value = Raw(base64.b64decode(row["value"]), row["content_type"]) if is_raw else row["value"]
+    return Entry(value, row["version"], "stale" in (page or row))
 
 
 def _key_of(row):
@@ -214,7 +216,7 @@ class _Node:
             self.close()  # Behind a load balancer, a new connection can lead to another node.
         raise refusal
 
-    def send(self, limit, method, *request, accepts_cut_off=False):
+    def send(self, limit, method, *request, accepts_stale=True):
         """Returns the JSON of the answer, or None for a missing key."""
         try:
             sock, connection, response = self.open(limit, method, *request)
@@ -227,10 +229,12 @@ class _Node:
             answer = {} if body.strip() == b"ok" else _from_json(body)
         except _TRANSPORT_ERRORS as error:
             raise self._failure(connection, method, error) from error
-        if response.getheader("DynaKV-Cut-Off") and not accepts_cut_off:
-            self.close()
-            raise Error("cut_off", f"{self.url} is cut off from other members, so keys may be missing or old")
-        return answer
+        if not response.getheader("DynaKV-Stale"):
+            return answer
+        if accepts_stale:
+            return {**answer, "stale": True}
+        self.close()
+        raise Error("stale", f"{self.url} reaches too few members, so keys may be missing or old")
 
     def close(self):
         with contextlib.suppress(IndexError):
@@ -367,13 +371,13 @@ class Client:
         finally:
             turn.release()
 
-    def list(self, prefix="", *, accept_cut_off=False):
+    def list(self, prefix="", *, accept_stale=False):
         """Returns a dictionary with an Entry for each key that begins with `prefix`. Each page has its own timeout.
 
-        Raises an Error with the code `cut_off` if keys may be missing, unless you accept that.
+        Raises an Error with the code `stale` if keys may be missing, unless you accept that.
         """
         return _list(prefix, lambda target: self._call(
-            None, lambda node, limit: node.send(limit, "GET", target, accepts_cut_off=accept_cut_off)))
+            None, lambda node, limit: node.send(limit, "GET", target, accepts_stale=accept_stale)))
 
     def watch(self, prefix="", on_change=None):
         """Returns a loaded Cache. It calls `on_change(key, Entry or None)` for each key, then for each change."""
@@ -467,7 +471,7 @@ def _list(prefix, read_page):
     entries, after = {}, None
     while True:
         page = read_page(_target("/v1/keys", prefix=prefix, values="true", limit=1000, after=after))
-        entries.update((_key_of(row), _entry_of(row)) for row in page["keys"])
+        entries.update((_key_of(row), _entry_of(row, page)) for row in page["keys"])
         if not (after := page.get("next")):
             return entries
 
@@ -582,7 +586,7 @@ class Cache:
             self._socket.settimeout(3 * _HEARTBEAT_SECONDS)
             problem = self._problem_of(node)
             if not problem or not self._is_loaded:
-                self._load(node, accepts_cut_off=bool(problem))
+                self._load(node, accepts_stale=bool(problem))
             self.error = problem
             return node, stream, ends.pop_all()
 
@@ -621,8 +625,8 @@ class Cache:
         except Error as error:
             return error
 
-    def _load(self, node, **options):
-        listed = _list(self._prefix, lambda target: self._ask(node, target, **options))
+    def _load(self, node, accepts_stale=False):
+        listed = _list(self._prefix, lambda target: self._ask(node, target, accepts_stale=accepts_stale))
         for key in {**self._entries, **listed}:
             self._store(key, listed.get(key))
         self._is_loaded = True

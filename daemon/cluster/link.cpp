@@ -130,7 +130,6 @@ void Link::queueData(const core::Message &message, qint64 waitMs)
     drop(message);
 }
 
-/// Drops all of the backlog, because a FlushReply must not arrive without the pushes before it.
 void Link::dropBacklog()
 {
     while (!m_backlog.isEmpty())
@@ -145,7 +144,7 @@ void Link::drop(const core::Message &message)
         std::holds_alternative<core::ForwardedOutcome>(message))
         std::ignore = m_queue.add(core::Lane::Data, encodeMessage(message));
     else if (std::holds_alternative<core::Push>(message) && !std::exchange(m_isOverflowing, true))
-        Q_EMIT overflowed();
+        Q_EMIT overflowed(false);
 }
 
 void Link::write()
@@ -163,8 +162,8 @@ void Link::write()
                m_queue.hasRoom(core::Lane::Data, m_backlog.nextFrameBytes()))
             std::ignore = m_queue.add(core::Lane::Data, encodeMessage(m_backlog.take()));
     }
-    if (m_queue.dataBytes() < kDataLaneBytesMax / 2)
-        m_isOverflowing = false;
+    if (m_queue.dataBytes() < kDataLaneBytesMax / 2 && std::exchange(m_isOverflowing, false))
+        Q_EMIT overflowed(true);
     const bool isFlushed = (m_queue.isEmpty() || !m_hasFrame) && m_socket->bytesToWrite() == 0;
     if (m_phase == Phase::Flushing && isFlushed)
         m_socket->disconnectFromHost();

@@ -64,8 +64,8 @@ public:
 
 Q_SIGNALS:
     void received(const dynakv::core::Message &message);
-    /// The send queue overflowed and at least one Push was dropped.
-    void overflowed();
+    /// The send queue overflowed and at least one Push was dropped. \a isOver: it has room again.
+    void overflowed(bool isOver);
     /// Emitted once. \a fault says what the peer did wrong; it is empty after a normal close.
     void closed(const QByteArray &fault);
 

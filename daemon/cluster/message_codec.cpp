@@ -19,7 +19,7 @@ constexpr MessageType kTypes[] = {
     MessageType::ForwardedWrite, MessageType::ForwardedOutcome, MessageType::ListRequest,
     MessageType::ListReply,      MessageType::RevokedTokens,    MessageType::RevokedTokensKept,
     MessageType::Layout,         MessageType::ChangesRequest,   MessageType::ChangesReply,
-    MessageType::FlushRequest,   MessageType::FlushReply,
+    MessageType::LeaseRequest,   MessageType::LeaseStatus,
 };
 static_assert(std::size(kTypes) == core::kMessageKinds);
 

@@ -41,8 +41,8 @@ enum class MessageType : quint8 {
     Layout = 34,
     ChangesRequest = 35,
     ChangesReply = 36,
-    FlushRequest = 37,
-    FlushReply = 38,
+    LeaseRequest = 37,
+    LeaseStatus = 38,
 };
 
 /// Encodes \a message as one frame. Receivers refuse more than core::kFrameBytesMax.

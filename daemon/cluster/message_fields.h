@@ -98,14 +98,12 @@ void describe(Of<core::Heartbeat> auto &m, auto &&visit)
     visit(15, m.holdings.upTo);
     visit(16, m.holdings.members);
     visit(17, m.holdings.watermark);
-    visit(18, m.isReceiverBehind);
     visit(19, m.diskUsedPermille);
     visit(20, m.replaceable);
     visit(21, m.problems);
     visit(22, m.confirmed);
     visit(23, m.isGivingAway);
     visit(24, m.diskRoomBytes);
-    visit(25, m.hasHints);
     visit(26, m.isClockConfirmed);
     visit(27, m.isClockSteady);
     visit(28, m.lastForwarded);
@@ -140,7 +138,6 @@ void describe(Of<core::Push> auto &m, auto &&visit)
     visit(1, m.id);
     visit(2, m.records);
     visit(3, m.restores);
-    visit(4, m.wasMissed);
 }
 
 void describe(Of<core::PushAck> auto &m, auto &&visit)
@@ -289,7 +286,7 @@ void describe(Of<core::CopyReply> auto &m, auto &&visit)
     visit(8, m.copy.valueBytes);
     visit(9, m.copy.updatedAtMs);
     visit(10, m.replicas);
-    visit(11, m.isBehind);
+    visit(11, m.hasLease);
     visit(12, m.clock);
     visit(13, m.isAccepted);
     visit(14, m.isStoring);
@@ -308,7 +305,7 @@ void describe(Of<core::ListRequest> auto &m, auto &&visit)
     visit(7, AtMost{m.query.order, core::Order::Descending});
     visit(8, m.hasValues);
     visit(9, m.query.partitions);
-    visit(10, AtMost{m.demand, core::Demand::None});
+    visit(10, m.waitMs);
     visit(11, AtMost{m.pageBytesMax, base::limits::kValuePageBytesMax});
     visit(12, m.query.hasDead);
 }
@@ -326,15 +323,16 @@ void describe(Of<core::ListReply> auto &m, auto &&visit)
     visit(9, m.page.values);
 }
 
-void describe(Of<core::FlushRequest> auto &m, auto &&visit)
+void describe(Of<core::LeaseRequest> auto &m, auto &&visit)
 {
-    visit(1, m.id);
+    visit(1, m.sentMs);
 }
 
-void describe(Of<core::FlushReply> auto &m, auto &&visit)
+void describe(Of<core::LeaseStatus> auto &m, auto &&visit)
 {
-    visit(1, m.id);
-    visit(2, m.hasHints);
+    visit(1, m.grantedMs);
+    visit(2, List{m.late, base::limits::kMembersMax});
+    visit(3, List{m.excluded, base::limits::kMembersMax});
 }
 
 void describe(Of<core::RevokedTokens> auto &m, auto &&visit)

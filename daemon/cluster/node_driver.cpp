@@ -345,7 +345,15 @@ void NodeDriver::publishView()
     static_cast<core::DriverCounts &>(view.counts) = m_counts;
     if (m_phase != Phase::Running)
         view.setStopping(kStopping);
-    m_publish(std::move(view));
+    m_publish(m_view = std::move(view));
+}
+
+void NodeDriver::apply(core::LeaseChanged &)
+{
+    if (m_phase != Phase::Running)
+        return; // stop() has ended the lease.
+    m_view.lease = m_node->lease();
+    m_publish(m_view);
 }
 
 /// Pauses reading from peers while too many of their records wait for the disk, or while the hash

@@ -76,6 +76,7 @@ private:
     void apply(core::Answered<Request> &answer);
     void apply(core::AnswerListing &asked);
     void apply(core::ViewChanged &) { publishView(); }
+    void apply(core::LeaseChanged &);
     void apply(core::ClusterIdChanged &change);
     void apply(core::Purge &purge);
     void apply(core::Log &log);
@@ -93,7 +94,8 @@ private:
     base::Mailbox &m_inbox;
     WriteWindow &m_window; ///< Gets the ticks.
     Publish m_publish;
-    core::NodeConfig m_config; ///< Moved into the node by start().
+    core::ClusterView m_view = {}; ///< As published.
+    core::NodeConfig m_config;     ///< Moved into the node by start().
     const quint16 m_advertisedPort;
     core::PersistedState m_state; ///< Moved into the node by start().
     std::function<core::ApiState()> m_apiState;

@@ -80,6 +80,11 @@ std::shared_ptr<const core::ClusterView> NodeService::clusterView() const
     return m_view;
 }
 
+qint64 NodeService::monoMs() const
+{
+    return monotonicMs();
+}
+
 /// Creates an identity if the data directory has none, and chooses a generation that was never used
 /// before. Saves both before the node can send its first frame.
 base::Result<void> NodeService::prepareIdentity()
@@ -257,21 +262,23 @@ void NodeService::post(Call<core::WriteGroup> call)
 }
 
 /// Submits one part and posts the next one, so that other requests get their turn in between. While
-/// this node forwards writes, each part waits for the one before. Otherwise this node could become
-/// ready in between, and a later write of a key could get the older version.
+/// this node forwards writes, each part waits for the one before. Otherwise the parts could
+/// take different ways, and a later write of a key could get the older version.
 void NodeService::submitNextPart(const std::shared_ptr<GroupInParts> &parts, qint64 beganMs)
 {
     const auto postNext = [this, parts, beganMs] {
         if (parts->hasPart())
             m_inbox.post([this, parts, beganMs] { submitNextPart(parts, beganMs); });
     };
-    const bool isReady = clusterView()->readiness == core::Readiness::Ready;
+    const auto view = clusterView();
+    const bool isReady = view->readiness == core::Readiness::Ready;
+    const bool forwards = !isReady || !view->placement.readable.all();
     GroupInParts::Part part = parts->takePart();
     Call<core::WriteGroup> call{{std::move(part.writes)}};
     int &timeoutMs = call.request.writes.front().timeoutMs;
     timeoutMs -= isReady ? 0 : static_cast<int>(monotonicMs() - beganMs);
     call.done = [=, firstIndex = part.firstIndex](std::vector<core::WriteOutcome> outcomes) {
-        if (!isReady)
+        if (forwards)
             postNext();
         parts->answer(firstIndex, std::move(outcomes));
     };
@@ -279,7 +286,7 @@ void NodeService::submitNextPart(const std::shared_ptr<GroupInParts> &parts, qin
         m_driver->submit(std::move(call));
     else
         call.done(core::refusalOf(call.request, m_driver ? "there was no time left" : kStopping));
-    if (isReady)
+    if (!forwards)
         postNext();
 }
 

@@ -62,6 +62,7 @@ public:
     [[nodiscard]] quint16 clusterPort() const { return m_port; }
 
     [[nodiscard]] std::shared_ptr<const core::ClusterView> clusterView() const override;
+    [[nodiscard]] qint64 monoMs() const override;
 
 private:
     enum class Phase : quint8 { New, Running, Stopped };

@@ -217,9 +217,9 @@ void Transport::open(QTcpSocket *socket, core::LinkOpened opened)
         ++m_counts.messages[message.index()].received;
         m_report(core::Received{id, message});
     });
-    connect(link, &Link::overflowed, this, [this, id] {
-        ++m_counts.overflows;
-        m_report(core::LinkOverflowed{id});
+    connect(link, &Link::overflowed, this, [this, id](bool isOver) {
+        m_counts.overflows += isOver ? 0 : 1;
+        m_report(core::LinkOverflowed{id, isOver});
     });
     connect(link, &Link::closed, this,
             [this, id](const QByteArray &fault) { removeLink(id, fault); });

@@ -68,9 +68,9 @@ dynakv_library(dynakv_core
         replication/clock_round.h replication/clock_round.cpp
         replication/cluster_memory.h replication/cluster_memory.cpp
         replication/disk_space.h replication/disk_space.cpp
-        replication/missing_writes.h replication/missing_writes.cpp
         replication/forwarder.h replication/forwarder.cpp
         replication/hybrid_clock.h replication/hybrid_clock.cpp
+        replication/leases.h replication/leases.cpp
         replication/listing_reader.h replication/listing_reader.cpp
         replication/majority_lister.h replication/majority_lister.cpp
         replication/own_memory.h replication/own_memory.cpp
@@ -80,10 +80,10 @@ dynakv_library(dynakv_core
         replication/replicator.h replication/replicator.cpp
         replication/update_judge.h replication/update_judge.cpp
         replication/update_round.h replication/update_round.cpp
+        replication/write_waits.h replication/write_waits.cpp
 
         repair/anti_entropy.h repair/anti_entropy.cpp
         repair/catch_up.h repair/catch_up.cpp
-        repair/gap.h repair/gap.cpp
         repair/hinted_handoff.h repair/hinted_handoff.cpp
         repair/purge_watermark.h repair/purge_watermark.cpp
         repair/purger.h repair/purger.cpp

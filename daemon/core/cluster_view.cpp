@@ -55,14 +55,29 @@ QByteArray toText(ProblemKind kind)
     return names.at(static_cast<std::size_t>(kind));
 }
 
-bool ClusterView::readsAlone(QByteArrayView key) const
+bool ReadLease::covers(const PartitionSet &partitions, qint64 monoMs) const
 {
-    return !isBehind && !isOutside() && placement.readable[slotOf(key).partition];
+    for (std::size_t i = 0; i < untilMs.size(); ++i) {
+        if (partitions[i] && monoMs >= untilMs[i])
+            return false;
+    }
+    return true;
 }
 
-bool ClusterView::listsAlone() const
+void ReadLease::end()
 {
-    return !isBehind && !isOutside() && placement.readable.all();
+    std::ranges::replace_if(
+        untilMs, [](qint64 ms) { return ms != kForever; }, 0);
+}
+
+bool ClusterView::readsAlone(QByteArrayView key, qint64 monoMs) const
+{
+    return lease.covers(slotOf(key).partition, monoMs);
+}
+
+bool ClusterView::listsAlone(qint64 monoMs) const
+{
+    return lease.covers(~PartitionSet(), monoMs);
 }
 
 qsizetype ClusterView::copies() const
@@ -70,20 +85,6 @@ qsizetype ClusterView::copies() const
     const qsizetype present =
         std::ssize(members) - std::ranges::count(members, MemberState::Left, &MemberView::state);
     return placement.groups.isEmpty() ? present : std::min<qsizetype>(present, placement.copies);
-}
-
-bool ClusterView::isCutOff() const
-{
-    const auto down = std::ranges::count(members, MemberState::Down, &MemberView::state);
-    const auto up = placement.groups.isEmpty() ? copies() - down : placement.copiesUp;
-    if (down > 0 && 2 * up <= copies())
-        return true;
-    return std::ranges::any_of(members, [this](const MemberView &member) {
-        const bool isLinked = member.isSelf || member.rttMs.has_value();
-        return (!isLinked || !placement.readable.all()) &&
-               std::ranges::count(member.problems, ProblemKind::ConnectionBroken, &Problem::kind) >
-                   0;
-    });
 }
 
 const Problem *ClusterView::writeRefusal() const
@@ -118,6 +119,7 @@ void ClusterView::setStopping(const QByteArray &why)
     readiness = Readiness::Stopping;
     detail = why;
     hasStandIn = false;
+    lease.end();
     for (MemberView &member : members) {
         if (member.isSelf)
             member.problems = {{ProblemKind::NotReady, member.address + " is stopping"}};

@@ -8,6 +8,8 @@
 
 #include <QByteArray>
 
+#include <array>
+#include <limits>
 #include <optional>
 #include <vector>
 
@@ -70,9 +72,7 @@ inline constexpr quint32 kDiskLags = 1U << 31;
 inline constexpr quint32 kAddressFails = 1U << 30;
 /// Another one: the disk of the sender fails, or is too full even for the values of other members.
 inline constexpr quint32 kRefusesCopies = 1U << 29;
-/// Another one. See Gap::isFetchingLong().
-inline constexpr quint32 kFetchesLong = 1U << 27;
-/// Another one. See Gap::needsRoom().
+/// Another one. See Links::needsRoom().
 inline constexpr quint32 kNeedsRoom = 1U << 26;
 /// Returns the name in snake_case.
 QByteArray toText(ProblemKind kind);
@@ -156,7 +156,7 @@ struct PlacementView
     int copies = kCopiesDefault; ///< As wanted. A smaller cluster has one copy on each member.
     quint64 step = 0;            ///< See Layout.
     Groups groups = {};          ///< Empty: every member has every key.
-    PartitionSet readable = ~PartitionSet(); ///< This node answers reads of these alone.
+    PartitionSet readable = ~PartitionSet(); ///< This node can have a lease for these.
     int moving = 0;                          ///< Number of partitions.
     int full = 0;                            ///< Partitions with a voter whose memory is full.
     int copiesUp = 1;              ///< This node reaches at least so many voters of each partition.
@@ -164,22 +164,33 @@ struct PlacementView
     bool operator==(const PlacementView &) const = default;
 };
 
+/// Until when this node may answer plain reads from its own table, see Leases.
+struct ReadLease
+{
+    static constexpr qint64 kForever = std::numeric_limits<qint64>::max(); ///< For the only voter.
+
+    std::array<qint64, kPartitionCount> untilMs = {}; ///< By the monotonic clock.
+
+    [[nodiscard]] bool covers(quint8 partition, qint64 monoMs) const
+    {
+        return monoMs < untilMs[partition];
+    }
+    [[nodiscard]] bool covers(const PartitionSet &partitions, qint64 monoMs) const;
+    /// Ends the lease of each partition that has another voter.
+    void end();
+
+    bool operator==(const ReadLease &) const = default;
+};
+
 /// A snapshot of the cluster as this node sees it. Every change publishes a new one.
 struct ClusterView
 {
-    /// After a pause of this length, the peers may have closed their links. A node that runs makes
-    /// a new view each second.
-    static constexpr qint64 kAwayMs = 5000;
-
     quint64 clusterId = 0; ///< 0: no cluster yet.
     NodeId self = 0;
     Readiness readiness = Readiness::Joining;
     QByteArray detail = {}; ///< Why it is not ready, for an operator.
     std::vector<MemberView> members = {};
-    /// Whether this node may lack writes of another one. It does not answer reads
-    /// from its own table then.
-    bool isBehind = false;
-    bool mayBeBehind = false; ///< It is not known yet, see Gap::isUnclear().
+    bool isBehind = false; ///< See Leases::isBehind().
     /// This node has run alone, and has found the cluster to join. Only an empty node joins, so the
     /// data file has to be set aside now.
     bool needsEmptyFile = false;
@@ -193,6 +204,7 @@ struct ClusterView
     std::vector<RevokedToken> revokedTokens = {}; ///< Sorted by id.
     ClusterCounts counts = {};
     PlacementView placement = {};
+    ReadLease lease = {};
 
     [[nodiscard]] bool takesWrites() const
     {
@@ -205,15 +217,12 @@ struct ClusterView
                readiness == Readiness::Left;
     }
     /// Whether a plain read of \a key is answered from this node's table. Otherwise it is a
-    /// ReadRequest.
-    [[nodiscard]] bool readsAlone(QByteArrayView key) const;
+    /// ReadRequest. Read \a monoMs after the request has arrived, and the table after that.
+    [[nodiscard]] bool readsAlone(QByteArrayView key, qint64 monoMs) const;
     /// The same for a listing, which is a ListingRequest otherwise.
-    [[nodiscard]] bool listsAlone() const;
+    [[nodiscard]] bool listsAlone(qint64 monoMs) const;
     /// Returns how many members have each key. 0 before this node has joined.
     [[nodiscard]] qsizetype copies() const;
-    /// Whether a listing may lack writes that were made behind a cut. That is so if half of the
-    /// copies of a key seem down, or if a member that is up has no connection to one that lists.
-    [[nodiscard]] bool isCutOff() const;
     /// Returns the problem because of which this node refuses values or all writes although it is
     /// ready. Null if there is none.
     [[nodiscard]] const Problem *writeRefusal() const;
@@ -221,7 +230,7 @@ struct ClusterView
     [[nodiscard]] const Problem *readRefusal() const;
     /// Returns this node's problem of that \a kind, or null.
     [[nodiscard]] const Problem *ownProblem(ProblemKind kind) const;
-    /// The node stops, which only its driver knows.
+    /// The node stops, which only its driver knows. That ends its lease.
     void setStopping(const QByteArray &why);
     bool operator==(const ClusterView &) const = default;
 };

@@ -34,6 +34,8 @@ public:
         begin(Call<Request>{std::move(request), std::move(done)});
     }
     [[nodiscard]] virtual std::shared_ptr<const ClusterView> clusterView() const = 0;
+    /// Returns the clock of ReadLease.
+    [[nodiscard]] virtual qint64 monoMs() const = 0;
 
 private:
     virtual void begin(AnyCall call) = 0;

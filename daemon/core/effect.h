@@ -85,6 +85,11 @@ struct ViewChanged
 {
 };
 
+/// Publishes Node::lease(), which has changed. That happens several times a second.
+struct LeaseChanged
+{
+};
+
 /// Rebuilds the table's hash tree, which depends on the cluster id, before the next event.
 struct ClusterIdChanged
 {
@@ -105,7 +110,7 @@ struct Log
 };
 
 using AnyEffect = ForEachRequest<Answered, Dial, CloseLink, Send, Append, SaveState, AnswerListing,
-                                 ViewChanged, ClusterIdChanged, Purge, Log, Resume>;
+                                 ViewChanged, LeaseChanged, ClusterIdChanged, Purge, Log, Resume>;
 /// One effect. Copying and moving are compiled in effect.cpp alone, as those of Message are.
 struct Effect : AnyEffect
 {

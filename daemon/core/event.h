@@ -92,6 +92,7 @@ struct Received
 struct LinkOverflowed
 {
     LinkId link = 0;
+    bool isOver = false; ///< The queue has room again, and drops nothing until the next event.
 };
 
 /// A request. A client gets Answered<Request> with the same number.

@@ -25,7 +25,7 @@ constexpr const char *kWrongAddress =
     "listens on, and the firewalls of all members";
 constexpr std::size_t kPausesMin = 3;
 constexpr qint64 kPausesWithinMs = 60'000;
-constexpr const char *kFetching = "is behind, and is fetching the writes that it has missed";
+constexpr const char *kNoLease = "may lack recent writes, so it asks other members for each read";
 constexpr const char *kPausing = "stopped running several times in the last minute; check whether "
                                  "its machine swaps or is overloaded";
 
@@ -128,13 +128,12 @@ quint32 Health::ownProblems(Time now) const
     const auto bitIf = [](bool isSo, ProblemKind kind) { return isSo ? bitOf(kind) : 0; };
     const bool isCutOff =
         !m_node.state.isOut() && std::ranges::any_of(m_node.members.all(), [&](const auto &each) {
-            return isCutOffFrom(each.second, now) ||
-                   (isUp(each.second) && m_requests.keepsLosing(each.first, now.monoMs));
+            return isCutOffFrom(each.second, now);
         });
     return bitIf(!m_node.disk.whyFull().isEmpty(), ProblemKind::DiskFull) |
            bitIf(!diskFault(now).isEmpty(), ProblemKind::FileBroken) |
            bitIf(!m_requests.clockFault().isEmpty(), ProblemKind::ClockWrong) |
-           bitIf(m_requests.failsReads(now.monoMs), ProblemKind::Behind) |
+           bitIf(m_leases.lackingMs(now.monoMs) >= kPushLagMs, ProblemKind::Behind) |
            bitIf(!m_node.disk.whyNotCompacted().isEmpty(), ProblemKind::CompactionFailed) |
            bitIf(!m_api.certificateWarning.isEmpty(), ProblemKind::CertificateExpiring) |
            bitIf(m_api.wasFull, ProblemKind::ConnectionsFull) |
@@ -146,8 +145,7 @@ quint32 Health::ownProblems(Time now) const
            bitIf(m_node.disk.isSlow() && diskFault(now).isEmpty(), ProblemKind::DiskSlow) |
            (m_node.disk.refusesCopies(now.monoMs) || !diskFault(now).isEmpty() ? kRefusesCopies
                                                                                : 0) |
-           (m_node.gap.isFetchingLong(now.monoMs) ? kFetchesLong : 0) |
-           (m_node.gap.needsRoom() ? kNeedsRoom : 0) | (m_node.disk.lags() ? kDiskLags : 0);
+           (m_node.links.needsRoom() ? kNeedsRoom : 0) | (m_node.disk.lags() ? kDiskLags : 0);
 }
 
 /// A conditional write can wait for a save of the state, before it has any record to store.
@@ -278,14 +276,8 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
                        ", where another cluster runs. If that node has run alone, restart it with "
                        "JOIN. Otherwise see \"There are two clusters\" in docs/recovery.md");
     }
-    if (m_requests.failsReads(now.monoMs)) {
-        addProblem(row, ProblemKind::Behind,
-                   "cannot answer reads: it lacks writes and has no steady connection to another "
-                   "member; check that the others run, and the network");
-        row.problems.back().stopsReads = true;
-    } else if (m_node.gap.isFetchingLong(now.monoMs)) {
-        addProblem(row, ProblemKind::Behind, kFetching);
-    }
+    if (m_leases.lackingMs(now.monoMs) >= kPushLagMs)
+        addProblem(row, ProblemKind::Behind, kNoLease);
     addLackOfDisks(row, now);
     if (m_node.placement.hasLayout()) {
         addMissingCopies(row);
@@ -417,17 +409,13 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
         addProblem(row, ProblemKind::ConnectionBroken,
                    "is up, but cannot be reached from " + m_node.members.self().api.toString() +
                        m_node.dialer.faultOf({Dialer::Key::Kind::Member, member.id}));
-    else if (m_requests.keepsLosing(member.id, now.monoMs))
-        addProblem(row, ProblemKind::ConnectionBroken,
-                   "keeps losing its connection to " + m_node.members.self().api.toString() +
-                       "; check the network and its MTU");
     else
         addTold(ProblemKind::ConnectionBroken, "does not reach all members that are up");
     if (link != nullptr && link->isSlow())
         addProblem(row, ProblemKind::ConnectionSlow,
                    "has a round trip of " + QByteArray::number(link->slowRttMs) + " ms to " +
                        m_node.members.self().api.toString() +
-                       ", so lists and other requests can fail; check the network");
+                       ", so reads are slow and requests can fail; check the network");
     // If this node's clock is wrong, those of all others seem to be.
     const qint64 offsetMs = row.clockOffsetMs.value_or(0);
     if (isClockOffset(offsetMs, link) && !m_node.clockVote.isOff() && ownClockErrorMs() == 0)
@@ -439,10 +427,8 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     else if (row.pushLagMs.value_or(0) >= kPushLagMs)
         addProblem(row, ProblemKind::Behind,
                    "is " + durationText(*row.pushLagMs) + " behind with writes");
-    else if ((told & (kFetchesLong | bitOf(ProblemKind::Behind))) == kFetchesLong)
-        addProblem(row, ProblemKind::Behind, kFetching);
     else
-        addTold(ProblemKind::Behind, "lacks writes and cannot answer reads");
+        addTold(ProblemKind::Behind, kNoLease);
 }
 
 } // namespace dynakv::core

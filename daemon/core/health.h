@@ -14,9 +14,11 @@ namespace dynakv::core {
 class Health : Observer
 {
 public:
-    Health(const NodeContext &node, const ClientRequests &requests, const Founding &founding)
+    Health(const NodeContext &node, const ClientRequests &requests, const Leases &leases,
+           const Founding &founding)
         : Observer(node)
         , m_requests(requests)
+        , m_leases(leases)
         , m_founding(founding)
     {
     }
@@ -54,6 +56,7 @@ private:
     void addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time now) const;
 
     const ClientRequests &m_requests;
+    const Leases &m_leases;
     const Founding &m_founding;
     ApiState m_api = {};
     std::deque<qint64> m_wakeUpsMs = {}; ///< The ends of the last pauses.

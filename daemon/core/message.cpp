@@ -46,8 +46,8 @@ const char *kindName(std::size_t index)
                                       "layout",
                                       "changes_request",
                                       "changes_reply",
-                                      "flush_request",
-                                      "flush_reply"};
+                                      "lease_request",
+                                      "lease_status"};
     static_assert(names.size() == kMessageKinds);
     return names.at(index);
 }
@@ -78,7 +78,8 @@ Lane laneOf(const Message &message)
         std::holds_alternative<ProbeReply>(message) ||
         std::holds_alternative<RevokedTokens>(message) ||
         std::holds_alternative<RevokedTokensKept>(message) ||
-        std::holds_alternative<Layout>(message);
+        std::holds_alternative<Layout>(message) || std::holds_alternative<LeaseRequest>(message) ||
+        std::holds_alternative<LeaseStatus>(message);
     return isControl ? Lane::Control : isQuery(message) ? Lane::Query : Lane::Data;
 }
 

@@ -98,8 +98,7 @@ struct Heartbeat
     /// compared. 0: none.
     quint64 treeHash = 0;
     Holdings holdings = {};
-    bool isReceiverBehind = false; ///< The receiver may lack writes of the sender.
-    quint32 diskUsedPermille = 0;  ///< Of the sender's disk. 0: not known.
+    quint32 diskUsedPermille = 0; ///< Of the sender's disk. 0: not known.
     /// The member that was at the receiver's address and has been down for a minute. The receiver
     /// is new and may replace it. 0: none.
     NodeId replaceable = 0;
@@ -107,7 +106,6 @@ struct Heartbeat
     quint64 confirmed = 0; ///< Hash of the layout and members that it confirms, see Mover. 0: none.
     bool isGivingAway = false;     ///< It wants to leave, and takes no places.
     qint64 diskRoomBytes = -1;     ///< See DiskUse::roomBytes.
-    bool hasHints = false;         ///< See FlushReply.
     bool isClockConfirmed = false; ///< See ClockVote.
     bool isClockSteady = false;    ///< See Purger::isClockSteady().
     /// The id of the last ForwardedWrite that it has taken on this link. With kIsStopping, it takes
@@ -152,7 +150,6 @@ struct Push
     /// From a comparison. The sender holds everything, so these keys were not deleted: values that
     /// the receiver has purged are stored again.
     bool restores = false;
-    bool wasMissed = false; ///< A comparison has shown that the receiver lacks these records.
     bool operator==(const Push &) const = default;
 };
 /// Limit for the N that a peer tells.
@@ -251,7 +248,7 @@ struct CopyReply
     quint64 id = 0;
     ReplicaCopy copy = {};
     quint32 replicas = 0;    ///< See PushAck.
-    bool isBehind = false;   ///< The sender may lack writes that others have acknowledged.
+    bool hasLease = false;   ///< The sender may read the key alone, see Leases.
     quint64 clock = 0;       ///< Not below any record or promise of the sender.
     bool isAccepted = false; ///< The record counts towards a majority, see Acceptor.
     bool isStoring = false;  ///< A record of the key is on its way to the sender's disk.
@@ -280,25 +277,19 @@ struct ForwardedOutcome
     bool operator==(const ForwardedOutcome &) const = default;
 };
 
-/// Asks for a reply that travels behind all pushes of the receiver, see MissingWrites.
-struct FlushRequest
+/// Asks a voter for a grant, see Leases.
+struct LeaseRequest
 {
-    quint64 id = 0;
-    bool operator==(const FlushRequest &) const = default;
+    qint64 sentMs = 0; ///< The sender's monotonic clock.
+    bool operator==(const LeaseRequest &) const = default;
 };
-struct FlushReply
+/// Answers a LeaseRequest. Also sent when a set changes.
+struct LeaseStatus
 {
-    quint64 id = 0;
-    bool hasHints = false; ///< The receiver lacks writes of the sender that are not on their way.
-    bool operator==(const FlushReply &) const = default;
-};
-
-/// Which writes a member must have before it lists. Sorted, the strictest first.
-enum class Demand : quint8 {
-    Current, ///< All: the member is not behind.
-    All,     ///< All, but the member may wait for them, see MissingWrites.
-    Heard,   ///< Like All, but it may skip a minority that does not reply in time.
-    None,
+    qint64 grantedMs = 0;              ///< LeaseRequest::sentMs. 0: no grant.
+    std::vector<NodeId> late = {};     ///< The members that lack writes of the sender.
+    std::vector<NodeId> excluded = {}; ///< The members that have no grant of the sender.
+    bool operator==(const LeaseStatus &) const = default;
 };
 
 /// Asks for a page of keys, since the sender is not caught up or lacks these partitions.
@@ -307,7 +298,9 @@ struct ListRequest
     quint64 id = 0;
     ListQuery query = {}; ///< Its wall time is not sent. The receiver uses its own.
     bool hasValues = false;
-    Demand demand = Demand::Current;
+    /// How long a receiver without a lease may compare with a majority, before it refuses.
+    /// Negative: it lists what it has.
+    qint64 waitMs = -1;
     /// A page with values ends at this size, but has room for one value.
     qsizetype pageBytesMax = base::limits::kValuePageBytesMax;
     bool operator==(const ListRequest &) const = default;
@@ -315,7 +308,7 @@ struct ListRequest
 struct ListReply
 {
     quint64 id = 0;
-    bool isAnswered = false; ///< False: the receiver is not caught up either, or is overloaded.
+    bool isAnswered = false; ///< False: the receiver may lack writes, or is overloaded.
     ListedPage page = {};
     bool operator==(const ListReply &) const = default;
 };
@@ -377,7 +370,7 @@ using AnyMessage =
                  RootsRequest, RootsReply, LeavesRequest, LeavesReply, StampsRequest, StampsReply,
                  FetchRequest, FetchReply, CopyRequest, CopyReply, ForwardedWrite, ForwardedOutcome,
                  ListRequest, ListReply, RevokedTokens, RevokedTokensKept, Layout, ChangesRequest,
-                 ChangesReply, FlushRequest, FlushReply>;
+                 ChangesReply, LeaseRequest, LeaseStatus>;
 
 inline constexpr std::size_t kMessageKinds = std::variant_size_v<AnyMessage>;
 

@@ -62,6 +62,11 @@ Readiness Node::readiness() const
     return m_impl->readiness();
 }
 
+const ReadLease &Node::lease() const
+{
+    return m_impl->lease();
+}
+
 std::optional<MemberState> Node::stateOf(NodeId member) const
 {
     return m_impl->stateOf(member);
@@ -143,6 +148,7 @@ Effects Node::Impl::start(Time now, quint64 newestClock)
     if (m_node.config.clusterSize > 1)
         m_node.dialer.setJoinRetryMsMax(Founding::kDialByNameMs);
     m_sync.start(now.monoMs);
+    m_leases.start(now.monoMs);
     m_purger.start(turn());
     if (m_node.state.clusterId == 0 && m_node.config.join.empty() &&
         m_node.config.clusterSize <= 1) {
@@ -241,8 +247,7 @@ ClusterView Node::Impl::view() const
         }
         if (const auto known = m_node.history.find(id); known != m_node.history.end()) {
             row.sinceMs = now.wallOf(known->second.sinceMs);
-            if (!m_node.gap.isFetching(m_now.monoMs)) // Then the last comparison is out of date.
-                row.partitionsEqual = known->second.partitionsEqual;
+            row.partitionsEqual = known->second.partitionsEqual;
             if (row.partitionsEqual)
                 row.comparedMs = now.wallOf(known->second.compareEndedMs);
         }
@@ -253,8 +258,8 @@ ClusterView Node::Impl::view() const
     if (!m_node.state.isOut())
         view.members.insert(view.members.end(), m_left.begin(), m_left.end());
     std::ranges::sort(view.members, {}, &MemberView::id);
-    view.isBehind = m_requests.isBehind(m_now.monoMs);
-    view.mayBeBehind = m_node.gap.isUnclear(m_now.monoMs);
+    view.isBehind = m_leases.isBehind(m_now.monoMs);
+    view.lease = m_leases.lease();
     view.watchResets = m_requests.watchResets();
     view.clock = {m_now, m_node.clockVote.correctionMs()};
     view.heldUpTo = m_purger.watermark().holdsUpTo();

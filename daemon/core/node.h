@@ -47,8 +47,8 @@ struct NodeConfig
 ///   The client is answered when enough members have it: Replicator. An update is first judged by
 ///   one member, the home of its key: UpdateJudge. A write with `w=quorum` first asks for the
 ///   clocks of a majority: ClockRound. The other members' part is in Acceptor.
-/// - **A read** is answered from the table, without this class. Only if the client wants several
-///   members to agree, or this node may lack something, others are asked: QuorumReader.
+/// - **A read** is answered from the table, without this class, while the node has a lease: Leases.
+///   Otherwise, or if the client wants several members to agree, others are asked: QuorumReader.
 /// - **A missed write** leaves a hint and is sent when the member is back: HintedHandoff. Whatever
 ///   else differs is found by comparing hash trees: AntiEntropy.
 /// - **A dead node** is noticed by its silence: FailureDetector. The others learn of it by gossip:
@@ -69,7 +69,7 @@ struct NodeConfig
 /// - **caught up**: a member that has compared itself with the others since its start, and serves.
 /// - **stamp**: the version of a record and a hash of its content. Equal stamps mean equal records.
 ///   To stamp a write is to give it its version.
-/// - **behind**: a member that serves, but may lack recent writes. It lets others answer its reads.
+/// - **behind**: a member that serves, but has no lease. It asks others for each read.
 /// - **serves**: answers from its own table, and coordinates writes.
 /// - **stand-in**: the member that coordinates the writes of a node that does not serve yet.
 /// - **update**: a write that depends on the old value, by a condition or a function.
@@ -103,6 +103,7 @@ public:
     [[nodiscard]] ClusterView view() const;
     /// The same as in view(), but cheap.
     [[nodiscard]] Readiness readiness() const;
+    [[nodiscard]] const ReadLease &lease() const;
     [[nodiscard]] std::optional<MemberState> stateOf(NodeId member) const;
     /// Returns the established link with \a peer, and the peer of an established link. 0: none.
     [[nodiscard]] LinkId linkTo(NodeId peer) const;

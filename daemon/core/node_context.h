@@ -8,7 +8,6 @@
 #include "daemon/core/node.h"
 #include "daemon/core/placement/placement.h"
 #include "daemon/core/purge_bound.h"
-#include "daemon/core/repair/gap.h"
 #include "daemon/core/replication/disk_space.h"
 #include "daemon/core/replication/hybrid_clock.h"
 #include "daemon/core/replication/own_memory.h"
@@ -25,7 +24,6 @@ struct MemberHistory
     qint64 compareBeganMs = 0;
     qint64 compareEndedMs = 0;
     QByteArray zone = {};           ///< As told on a link that is closed.
-    quint64 bootId = 0;             ///< The same. 0: the next link counts as a restart.
     base::Endpoint answeredAt = {}; ///< Where it was dialled with success, during this link.
 };
 
@@ -55,7 +53,6 @@ struct NodeContext
     Links links = {};
     std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
     std::vector<NodeId> slow = {};      ///< See ClientRequests::slowMembers().
-    Gap gap{links, members, ids};
     ClockVote clockVote{links};
     Dialer dialer = {};
     Placement placement{state.node, config.copies, state.layout};
@@ -66,21 +63,6 @@ struct NodeContext
     [[nodiscard]] quint64 refusedUpTo(quint8 partition) const
     {
         return placement.ownRole(partition) >= Role::Outgoing ? state.refusedUpTo() : 0;
-    }
-    /// Tells the gap that a comparison with \a peer has brought \a news of one partition.
-    void noteMissed(NodeId peer, const std::vector<Record> &news, const Turn &turn)
-    {
-        constexpr qint64 kOverdueMs = 5000; // Younger writes may have been on their way.
-        const auto isOverdue = [&turn](const Record &each) {
-            // Not updatedAtMsOf(): a change of the expiry keeps that time.
-            return turn.wallMs() - each.version.clockMs() + each.aheadS * qint64{1000} > kOverdueMs;
-        };
-        if (news.empty())
-            return;
-        if (readiness == Readiness::Ready && std::ranges::any_of(news, isOverdue) &&
-            placement.ownRole(placement.groupOf(news.front().key)) >= Role::Outgoing)
-            gap.foundOverdue(peer, turn.now.monoMs);
-        gap.fetching(peer, turn.now.monoMs);
     }
 };
 

@@ -22,7 +22,6 @@ void Node::Impl::on(const DialFailed &failed)
         if (failed.reason == DialFailed::Reason::Refused && !m_node.links.isLinked(key->id)) {
             m_node.detector.refused(key->id, m_now.monoMs);
             m_catchUp.markGone(key->id);
-            m_requests.memberStopped(key->id);
         }
         return;
     }

@@ -11,9 +11,6 @@ Effects Node::Impl::handle(Event event, Time now)
 {
     constexpr qint64 kPauseMs = 1000;
     followWallClock(now);
-    if (now.monoMs - m_now.monoMs > ClusterView::kAwayMs && m_node.readiness == Readiness::Ready &&
-        m_node.members.memberCount() > 1)
-        m_node.gap.open(Gap::Cause::Away, now.monoMs);
     if (now.monoMs - m_now.monoMs > kPauseMs) {
         m_requests.wokeUp(now.monoMs);
         m_health.wokeUp(now.monoMs);
@@ -28,7 +25,12 @@ Effects Node::Impl::handle(Event event, Time now)
 /// Ends each turn: changes are sent to the other nodes, saved and shown.
 void Node::Impl::finish()
 {
+    m_leases.follow(turn());
+    const Leases::News news = m_leases.takeNews();
+    if (news.exclusions)
+        m_requests.exclusionsChanged(turn());
     m_requests.proceed(turn());
+    m_isSyncUrgent |= m_requests.waits().takeNews() || news.neededComparisons;
     if (m_dissemination.hasChanges()) {
         m_isViewDirty = true;
         m_node.saver.membersChanged(m_now.monoMs);
@@ -37,14 +39,23 @@ void Node::Impl::finish()
     if (std::exchange(m_isSyncUrgent, false))
         beginSync();
     saveState();
-    const std::pair gap(m_node.gap.lacksWrites(m_now.monoMs), m_node.gap.isUnclear(m_now.monoMs));
-    m_isViewDirty |= std::exchange(m_shownGap, gap) != gap;
+    if (news.lease) {
+        m_out.push_back(LeaseChanged{});
+        followBehind();
+    }
     if (m_purger.takeNews() || m_isViewDirty) {
         m_isViewDirty = false;
         m_viewMs = m_now.monoMs;
         tellProblems();
         m_out.push_back(ViewChanged{});
     }
+}
+
+/// A lease also ends without any event.
+void Node::Impl::followBehind()
+{
+    const bool isBehind = m_leases.isBehind(m_now.monoMs);
+    m_isViewDirty |= std::exchange(m_isShownBehind, isBehind) != isBehind;
 }
 
 void Node::Impl::on(const Received &received)
@@ -62,14 +73,12 @@ void Node::Impl::on(const Received &received)
         return refuse(link, Refusal::Reason::Protocol, "a message came before the greeting");
     if (!isGreeting) {
         m_node.detector.heard(link.theirs->node, m_now.monoMs);
-        if (link.isSilent(m_now.monoMs))
-            link.resumedMs = m_now.monoMs;
         link.heardMs = m_now.monoMs;
     }
     dispatch(link, received.message);
 }
 
-/// The messages of membership and repair. ClientRequests::receive() has those of reads and writes.
+/// The messages of membership, leases and repair. ClientRequests::receive() has the others.
 void Node::Impl::dispatch(Link &link, const Message &message)
 {
     const auto toComparison = [&](const auto &reply) {
@@ -91,11 +100,12 @@ void Node::Impl::dispatch(Link &link, const Message &message)
         [&](const RevokedTokensKept &kept) { m_revocations.receive(link.theirs->node, kept); },
         [&](const Layout &layout) { adoptLayout(layout); },
 
+        // Leases
+        [&](const LeaseRequest &request) { m_leases.receive(link, request, turn()); },
+        [&](const LeaseStatus &status) { m_leases.receive(link, status, turn()); },
         // Repair
         [&](const PushAck &ack) {
             m_handoff.acknowledged(link.theirs->node, ack, turn());
-            if (link.isToldBehind && !m_handoff.mayLackWrites(link.theirs->node))
-                m_node.links.beatAt(link, m_now.monoMs); // The peer may answer reads again.
             answerRoots(link.id);
             toComparison(ack);
         },
@@ -126,6 +136,7 @@ void Node::Impl::adoptLayout(const Layout &layout)
 {
     const quint64 before = m_node.placement.hash();
     m_isViewDirty |= m_mover.adopt(layout, turn());
+    m_leases.follow(turn());
     if (m_node.placement.hash() != before)
         m_requests.layoutChanged(turn());
 }
@@ -146,7 +157,13 @@ void Node::Impl::on(const Tick &tick)
     proceedFounding();
     dialDue();
     m_mover.tick(turn());
-    m_requests.expire(turn()); // It can find a slow member, which the heartbeats have to tell.
+    const auto lacksWrites = [this](NodeId member) {
+        return m_handoff.hasHints(member) ||
+               m_handoff.lagMs(member, m_now.monoMs) >= Leases::kRenewMs;
+    };
+    m_leases.tick(tick, lacksWrites, turn());
+    followBehind();
+    m_requests.expire(turn());
     sendHeartbeats();
     m_dissemination.tick(turn());
     for (const NodeId peer : m_handoff.tick(turn()))

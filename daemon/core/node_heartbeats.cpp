@@ -30,14 +30,16 @@ std::optional<qint64> roundTripOf(const Heartbeat &heartbeat, qint64 nowMs)
 
 void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
 {
-    m_isViewDirty |= link.last.isReceiverBehind != heartbeat.isReceiverBehind ||
-                     link.last.problems != heartbeat.problems ||
-                     link.last.caughtUp != heartbeat.caughtUp;
+    m_isViewDirty |=
+        link.last.problems != heartbeat.problems || link.last.caughtUp != heartbeat.caughtUp;
     const auto offsetMs =
         link.last.sequence != 0 ? std::optional(link.clockOffsetMs) : std::nullopt;
+    m_isSyncUrgent |= heartbeat.caughtUp && !link.last.caughtUp;
     link.last = heartbeat;
-    if ((heartbeat.problems & kIsStopping) != 0)
+    if ((heartbeat.problems & kIsStopping) != 0) {
+        m_leases.peerStops(link.theirs->node, turn());
         m_requests.peerStops(link, turn());
+    }
     if ((heartbeat.problems & kAddressFails) != 0 && m_address.tryOtherIpVersion(link, turn()))
         updateSelf();
     if (!m_node.links.isStranger(link.theirs->node))
@@ -139,11 +141,9 @@ void Node::Impl::sendHeartbeats()
         beat.echoHeldMs = m_now.monoMs - link->peerSentAtMs;
         beat.intervalMs = static_cast<quint32>(intervalMs);
         beat.treeHash = treeHashOf(roots, sharedWith(*link));
-        beat.isReceiverBehind = link->isToldBehind = m_handoff.mayLackWrites(link->theirs->node);
         beat.lastForwarded = link->lastForwarded;
         beat.problems = m_node.problems | (m_node.isStopping ? kIsStopping : 0) |
                         (m_health.addressFault(link->theirs->node).isEmpty() ? 0 : kAddressFails);
-        beat.hasHints = m_handoff.hasHints(link->theirs->node);
         beat.replaceable = m_replacement.replaceableBy(link->theirs->node, m_now);
         send(link->id, beat);
     }
@@ -152,6 +152,8 @@ void Node::Impl::sendHeartbeats()
 void Node::Impl::on(const Stopping &)
 {
     m_node.isStopping = true;
+    m_leases.follow(turn());
+    m_out.push_back(LeaseChanged{}); // Before the peers hear of it.
     if (m_node.members.hasMetOthers())
         m_node.saver.edit(); // Stores the last changes of the members.
     m_node.links.beatToAll(m_now.monoMs);

@@ -30,6 +30,7 @@ public:
     Effects start(Time now, quint64 newestClock);
     Effects handle(Event event, Time now);
     [[nodiscard]] ClusterView view() const;
+    [[nodiscard]] const ReadLease &lease() const { return m_leases.lease(); }
     [[nodiscard]] Readiness readiness() const { return m_node.readiness; }
     [[nodiscard]] std::optional<MemberState> stateOf(NodeId id) const;
     [[nodiscard]] const Links &links() const { return m_node.links; }
@@ -89,6 +90,7 @@ private:
     void dispatch(Link &link, const Message &message);
     void adoptLayout(const Layout &layout);
     void finish();
+    void followBehind();
 
     // node_readiness.cpp
     void updateReadiness();
@@ -124,6 +126,7 @@ private:
     void dropLink(LinkId id, Redial redial = Redial::Soon, const QByteArray &fault = {});
     void forgetLink(LinkId id, Redial redial, const QByteArray &fault);
     void dropAllLinks();
+    [[nodiscard]] bool isLinkedWithMajority() const;
     void closeIdle();
     [[nodiscard]] qint64 idleAfterMs(const Link &link) const;
 
@@ -178,7 +181,8 @@ private:
     void answerRoots(LinkId link);
     void scheduleSync(NodeId peer, qint64 delayMs);
     void scheduleCatchUp();
-    void scheduleGap();
+    [[nodiscard]] std::optional<quint64> neededComparison(NodeId peer);
+    void scheduleNeeded();
     void beginSync();
     void finishSync();
 
@@ -193,16 +197,17 @@ private:
     Liveness m_liveness{m_node};           ///< Finds members that are down.
     Replacement m_replacement{m_node};     ///< Lets a new node replace a lost machine.
     Revocations m_revocations{m_node};     ///< Spreads the revoked tokens.
-    CatchUp m_catchUp{m_node};             ///< Decides when this node may answer reads.
+    CatchUp m_catchUp{m_node};             ///< Decides when this node serves.
     ClusterMemory m_clusterMemory{m_node}; ///< Refuses values when a member is full.
     HintedHandoff m_handoff{m_node};       ///< Sends members the writes that they missed.
     AntiEntropy m_sync{m_node};            ///< Repairs the rest by comparing hash trees.
     SyncResponder m_responder{m_node};
-    ClientRequests m_requests{m_node, m_clusterMemory, m_handoff};
+    Leases m_leases{m_node}; ///< Decides when this node may read alone.
+    ClientRequests m_requests{m_node, m_clusterMemory, m_handoff, m_leases};
     Purger m_purger{m_node, m_requests, m_sync};
     Mover m_mover{m_node, m_requests, m_sync};
     Departure m_departure{m_node, m_requests, m_sync};
-    Health m_health{m_node, m_requests, m_founding};
+    Health m_health{m_node, m_requests, m_leases, m_founding};
 
     /// Requests for a comparison that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;
@@ -221,7 +226,7 @@ private:
     /// The last members that have left since the start, so that an operator sees them go.
     std::deque<MemberView> m_left = {};
     bool m_isViewDirty = false;
-    std::pair<bool, bool> m_shownGap = {}; ///< What the view knows of the gap, see finish().
+    bool m_isShownBehind = false;
     qint64 m_viewMs = 0;
 };
 

@@ -72,6 +72,8 @@ void Node::Impl::on(const LinkOverflowed &overflowed)
     if (at == m_node.links.all().end() || !at->second.isEstablished)
         return;
     const NodeId peer = at->second.theirs->node;
+    if (overflowed.isOver)
+        return m_handoff.drained(peer);
     m_handoff.overflowed(peer, m_now.monoMs);
     scheduleSync(peer, AntiEntropy::kSoonMs);
 }
@@ -236,19 +238,13 @@ void Node::Impl::establish(Link &link)
     DYNAKV_INVARIANT(m_node.state.clusterId != 0 && !m_node.state.isOut());
     const NodeId peer = link.theirs->node;
     const bool isStranger = m_node.members.find(peer) == nullptr;
-    if (m_node.readiness == Readiness::Ready && !isStranger) {
-        if (!m_node.gap.reachesMajority())
-            m_node.dialer.hurry(m_now.monoMs); // The other members are probably back too.
-        m_node.gap.linking(m_now.monoMs);
-    }
+    if (m_node.readiness == Readiness::Ready && !isStranger && !isLinkedWithMajority())
+        m_node.dialer.hurry(m_now.monoMs); // The other members are probably back too.
     m_node.links.establish(link, isStranger, m_now.monoMs);
     m_mover.introduce(link.id, turn());
     m_catchUp.markBack(peer);
-    if (const auto known = m_node.history.find(peer); known != m_node.history.end()) {
+    if (const auto known = m_node.history.find(peer); known != m_node.history.end())
         known->second.answeredAt = {}; // It may be behind a firewall by now.
-        if (known->second.bootId != link.theirs->bootId)
-            m_node.gap.sawRestart(m_now.monoMs);
-    }
     m_founding.forgetForeign();
     if (m_founding.foreignJoin())
         m_node.dialer.hurry(m_now.monoMs); // The peer may have come over from the other cluster.
@@ -258,10 +254,7 @@ void Node::Impl::establish(Link &link)
     m_node.detector.heard(peer, m_now.monoMs);
     m_node.links.beatAt(link, m_now.monoMs);
     m_dissemination.introduce(link, turn());
-    // Tell the peer that it is behind before the replay begins. On a line that loses large packets,
-    // the replay blocks all later messages.
-    if (m_handoff.mayLackWrites(peer))
-        sendHeartbeats();
+    m_leases.linked(link, turn());
     m_handoff.linked(peer, link.id, turn());
     m_revocations.introduce(link.id, turn());
     // Both nodes plan a comparison: at once if they lack something. Else the one with the smaller
@@ -310,14 +303,14 @@ void Node::Impl::forgetLink(LinkId id, Redial redial, const QByteArray &fault)
     if (link->heardMs != 0 && m_node.members.find(peer) != nullptr) {
         m_node.history[peer].contactMs = link->heardMs;
         m_node.history[peer].zone = link->theirs->zone;
-        m_node.history[peer].bootId = link->theirs->bootId;
     }
     if (!m_node.links.isLinked(peer))
         m_sync.cancel(peer); // The next link with that peer plans a new one.
     m_waitingRoots.erase(id);
     m_node.dialer.outdate();
-    if (redial != Redial::Later && !m_node.gap.reachesMajority())
+    if (redial != Redial::Later && !isLinkedWithMajority())
         m_node.dialer.hurry(m_now.monoMs); // A name that led to a linked node may lead further now.
+    m_leases.linkLost(peer, turn());
     m_requests.linkLost(*link, turn());
     m_responder.dropRequests(id);
     m_handoff.linkLost(peer);
@@ -330,6 +323,12 @@ void Node::Impl::dropAllLinks()
 {
     while (!m_node.links.all().empty())
         dropLink(m_node.links.all().begin()->first);
+}
+
+bool Node::Impl::isLinkedWithMajority() const
+{
+    const std::size_t linked = m_node.links.byPeer().size() - m_node.links.strangerCount();
+    return static_cast<int>(linked) + 1 >= majorityOf(m_node.members.memberCount());
 }
 
 /// Closes the links on which nothing comes any more. A new link shows whether the peer is there.

@@ -24,20 +24,25 @@ void Node::Impl::scheduleCatchUp()
     }
 }
 
-/// A node with a gap compares with each member that has some of its partitions.
-void Node::Impl::scheduleGap()
+/// Returns the id from which on a lease or a request needs a comparison with \a peer.
+std::optional<quint64> Node::Impl::neededComparison(NodeId peer)
 {
-    if (m_node.readiness != Readiness::Ready || !m_node.gap.isOpen())
+    return std::max(m_leases.neededComparison(peer), m_requests.waits().neededComparison(peer));
+}
+
+/// Plans each such comparison once. If it fails, finishSync() plans the next attempt.
+void Node::Impl::scheduleNeeded()
+{
+    if (m_node.readiness != Readiness::Ready)
         return;
-    const PartitionSet own = m_node.placement.partitionsOf(m_node.state.node, Role::Incoming);
     for (const auto &[peer, link] : m_node.links.byPeer()) {
-        const auto dueMs = m_node.gap.dueMs(*link);
-        if (!dueMs || m_sync.isRunningWith(peer))
-            continue;
-        if ((own & m_node.placement.partitionsOf(peer, Role::Incoming)).none())
-            m_node.gap.visited(peer, m_node.ids);
-        else
-            scheduleSync(peer, std::max<qint64>(*dueMs - m_now.monoMs, 0));
+        const bool isUnderWay = m_sync.isPlanned(peer) || m_sync.isRunningWith(peer);
+        if (link->unstoredId != 0 && !isUnderWay)
+            scheduleSync(peer, AntiEntropy::kPeriodMs); // Room does not appear at once.
+        const auto id = neededComparison(peer);
+        if (id && link->last.caughtUp && m_leases.isReachable(peer, m_now.monoMs) &&
+            (std::exchange(link->plannedId, *id) != *id || !isUnderWay))
+            scheduleSync(peer, 0);
     }
 }
 
@@ -61,21 +66,20 @@ void Node::Impl::beginSync()
         scheduleSync(m_purger.watermark().longestAgo(peers), 0);
     }
     scheduleCatchUp();
-    scheduleGap();
+    scheduleNeeded();
     const auto due = m_sync.takeDue(m_now.monoMs);
     if (!due)
         return;
     const NodeId peer = *due;
     Link *const link = m_node.links.to(peer);
-    // After a replay there is less to compare. But a node that is behind must not wait for that.
+    // After a replay there is less to compare. But reads must not wait for that.
     const bool isReplaying = m_handoff.isReplaying(peer, m_now.monoMs);
-    if (isReplaying && !(link && m_node.gap.dueMs(*link) && m_node.gap.isFetching(m_now.monoMs)))
+    const bool isForReads = link != nullptr && neededComparison(peer);
+    if (isReplaying && !isForReads)
         return scheduleSync(peer, kTickMs);
     // On a slow disk, the records of one comparison after the other would pile up in memory.
-    if (m_sync.isStoring() && m_node.readiness != Readiness::Leaving) {
-        m_node.gap.fetching(peer, m_now.monoMs);
+    if (m_sync.isStoring() && m_node.readiness != Readiness::Leaving)
         return scheduleSync(peer, AntiEntropy::kSoonMs);
-    }
     // A failing disk refuses all fetched records, so quick repeats would only fill the network.
     if (!m_node.disk.broken().isEmpty() && m_node.readiness != Readiness::Leaving &&
         m_now.monoMs < m_syncPausedUntilMs)
@@ -95,6 +99,7 @@ void Node::Impl::beginSync()
     link->comparedMs = m_now.monoMs;
     SyncSession::Terms terms = m_purger.syncTerms(m_now);
     terms.mustGive = terms.isRepairing || m_node.isGivingAway || m_mover.isGivingTo(peer);
+    terms.isForReads = isForReads;
     terms.onlyFetches = isReplaying && !terms.mustGive;
     m_sync.begin(*link, terms, turn());
 }
@@ -112,13 +117,11 @@ void Node::Impl::finishSync()
     if (session.state() != SyncSession::State::Failed && session.theirs().caughtUp && isWhole)
         m_departure.comparedWith(peer);
     m_mover.compared(*result, turn());
-    if (session.hasVisitedAll())
-        m_node.gap.visited(peer, result->beganId);
     if (session.state() == SyncSession::State::Full) {
         if (m_node.readiness != Readiness::Leaving)
             m_purger.purgeEarly(turn());
         // A full node must serve after a restart: deletes, purging and moves make room only then.
-        // Its gap says that it lacks writes.
+        // It gets no lease while it lacks writes.
         if (m_node.state.isSound() && (session.hasVisitedAll() || !session.theirs().caughtUp)) {
             m_catchUp.compared(peer, session.theirs().caughtUp);
             updateReadiness();
@@ -127,10 +130,13 @@ void Node::Impl::finishSync()
     }
     if (session.state() != SyncSession::State::Complete) {
         info("comparing with " + toHex16(peer) + " broke off; it is tried again");
-        m_node.gap.pause(m_now.monoMs + AntiEntropy::kSoonMs);
         m_syncPausedUntilMs = m_now.monoMs + AntiEntropy::kPeriodMs;
         return scheduleSync(peer, AntiEntropy::kSoonMs);
     }
+    if (session.theirs().caughtUp)
+        m_leases.compared(peer, result->beganId);
+    if (Link &link = *m_node.links.to(peer); link.unstoredId <= result->beganId)
+        link.unstoredId = 0;
     m_purger.compared(peer, session, m_now);
     if (totals.fetched + totals.pushed > 0)
         info("compared with " + toHex16(peer) + ": fetched " + QByteArray::number(totals.fetched) +
@@ -146,7 +152,7 @@ void Node::Impl::finishSync()
     m_catchUp.compared(peer, session.theirs().caughtUp);
     updateReadiness();
     m_isSyncUrgent =
-        m_node.readiness != Readiness::Ready || m_mover.isComparing() || m_node.gap.isOpen();
+        m_node.readiness != Readiness::Ready || m_mover.isComparing() || session.terms().isForReads;
 }
 
 /// A peer begins a comparison. First it gets the writes that it missed, as far as this node knows
@@ -165,9 +171,12 @@ void Node::Impl::answerRoots(LinkId link)
     if (waiting == m_waitingRoots.end() ||
         m_handoff.isReplaying(m_node.links.at(link).theirs->node, m_now.monoMs))
         return;
+    // A voter that got its partitions lately has no watermark yet, but lacks the purged keys too.
+    Holdings holdings = m_purger.holdings();
+    holdings.watermark = std::max(holdings.watermark, m_purger.watermark().heardWatermark());
     send(link, RootsReply{waiting->second.id, m_node.records.treeRoots(),
-                          m_node.readiness == Readiness::Ready, m_purger.promise(m_now),
-                          m_purger.holdings(), m_node.state.mayLack, m_node.promises.greatest()});
+                          m_node.readiness == Readiness::Ready, m_purger.promise(m_now), holdings,
+                          m_node.state.mayLack, m_node.promises.greatest()});
     m_waitingRoots.erase(waiting);
 }
 

@@ -215,6 +215,7 @@ struct ReadOutcome
     /// Whether no later strong request can find an older record. A value that is settled counts as
     /// live, even if its expiry time passes before the client has it.
     bool isSettled = false;
+    bool isStale = false; ///< Neither a majority nor a member with a lease has answered.
     bool operator==(const ReadOutcome &) const = default;
 };
 
@@ -241,7 +242,6 @@ struct ListingRequest
     ListQuery query = {};
     bool hasValues = false; ///< Whether values are wanted, up to limits::kValuePageBytesMax.
     int timeoutMs = 3000;
-    bool acceptsGaps = false; ///< A page that may lack keys is better than none.
     bool operator==(const ListingRequest &) const = default;
 };
 
@@ -249,13 +249,13 @@ struct ListingOutcome
 {
     std::optional<ListedPage> page = {}; ///< From a member that is caught up.
     QByteArray detail = {};              ///< Why there is no page.
-    bool mayHaveGaps = false; ///< Members that are behind have listed, or none for some keys.
-    int withoutMajority = 0;  ///< MajorityLister: partitions that no majority has listed.
-    int unread = 0;           ///< Those of them that no member has listed.
+    bool isStale = false;                ///< A member has listed that may lack acknowledged writes.
+    int withoutMajority = 0; ///< MajorityLister: partitions that no majority has listed.
+    int unread = 0;          ///< Those of them that no member has listed.
     bool operator==(const ListingOutcome &) const = default;
 };
 
-/// Waits for the writes because of which this node is behind now, see MissingWrites.
+/// Waits until this node has all acknowledged writes of its partitions, see WriteWaits.
 struct WaitForWrites
 {
     using Outcome = bool; ///< Whether it has them.

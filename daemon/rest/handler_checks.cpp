@@ -57,14 +57,16 @@ QByteArray allowedKeysText(const security::Rights &rights, bool isWrite)
     return "The token allows " + verb + " only keys that begin with " + shown.join(" or ") + ".";
 }
 
-bool mayBeBehind(const ApiContext &context)
+bool isCurrent(const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();
-    const core::Time made = view->clock.measured;
-    // After a pause of the process, this thread can run before the node notices the pause.
-    const bool wasPaused = made != core::Time{} && view->members.size() > 1 &&
-                           context.wallMs() - view->clock.at(made) > core::ClusterView::kAwayMs;
-    return view->isBehind || view->mayBeBehind || wasPaused;
+    return view->lease.covers(view->placement.readable, context.coordinator.monoMs());
+}
+
+void markStale(HttpReply &reply, bool isStale)
+{
+    if (isStale)
+        reply.headers.emplace_back("DynaKV-Stale", "true");
 }
 
 bool missesChanges(const core::ClusterView &view)
@@ -87,14 +89,14 @@ Answer whenCurrent(const ApiContext &context, std::function<Answer()> then)
             return *std::move(refused);
         return hasAll ? then() : behindReply();
     };
-    if (!mayBeBehind(context))
+    if (isCurrent(context))
         return answer(true);
     return Pending<core::WaitForWrites>{{}, std::move(answer)};
 }
 
 HttpReply behindReply()
 {
-    return unavailableReply("catching_up", "This node lacks recent writes; ask another node.");
+    return unavailableReply("catching_up", "This node may lack recent writes; ask another node.");
 }
 
 HttpReply notReadyReply(const core::ClusterView &view, const QJsonObject &extra)

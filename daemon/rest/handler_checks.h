@@ -18,8 +18,10 @@ std::optional<HttpReply> refusedBody(const HttpRequest &request);
 /// change if \a isWrite.
 QByteArray allowedKeysText(const security::Rights &rights, bool isWrite);
 
-/// Whether this node is behind, or has just come back and does not know it yet.
-bool mayBeBehind(const ApiContext &context);
+/// Whether this node has the lease of each partition that it can read alone.
+bool isCurrent(const ApiContext &context);
+/// Tells the client if \a reply may lack acknowledged writes.
+void markStale(HttpReply &reply, bool isStale);
 /// Whether this node lacks writes of others and cannot store them. Its watches would stay silent.
 bool missesChanges(const core::ClusterView &view);
 /// Returns what `GET /v1/cluster` answers.
@@ -27,8 +29,8 @@ base::api::ClusterStatus statusOf(const core::ClusterView &view, const ApiContex
 
 /// Returns 503 while this node has not caught up with the others.
 std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context);
-/// Calls \a then. A node that is behind first waits for its missing writes. Answers 503 if they do
-/// not come, or if this node has not caught up.
+/// Calls \a then. A node without a lease first compares with a majority. Answers 503 if that fails,
+/// or if this node has not caught up.
 Answer whenCurrent(const ApiContext &context, std::function<Answer()> then);
 /// Returns 503 for a node that lacks recent writes.
 HttpReply behindReply();

@@ -214,7 +214,7 @@ Call::Verdict Call::takeAnswer(Exchange &exchange)
     exchange.ttlSeconds = response.field("dynakv-ttl").toLongLong();
     exchange.requestId = response.field("x-request-id");
     exchange.durability = response.field("dynakv-durability");
-    exchange.isCutOff = response.field("dynakv-cut-off") == "true";
+    exchange.isStale = response.field("dynakv-stale") == "true";
     if (exchange.status < 300) {
         const bool isPoor = m_request.isPoor && m_request.isPoor(exchange);
         return isPoor ? Verdict::Lasting : Verdict::Final;

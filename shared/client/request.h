@@ -60,7 +60,7 @@ struct Exchange
     qint64 ttlSeconds = 0;      ///< The `DynaKV-TTL` header; 0 if there is none.
     QByteArray requestId = {};  ///< The `X-Request-Id` header, which every node sends.
     QByteArray durability = {}; ///< The `DynaKV-Durability` header.
-    bool isCutOff = false;      ///< The `DynaKV-Cut-Off` header of a listing.
+    bool isStale = false;       ///< The `DynaKV-Stale` header: acknowledged writes may be missing.
     Failure failure = {};
     base::Endpoint node = {};
     int latencyMs = 0;
@@ -68,10 +68,10 @@ struct Exchange
     std::vector<std::pair<base::Endpoint, QByteArray>> failed = {};
 };
 
-/// For Request::isPoor: the node is cut off, so its listing may lack keys.
-inline bool isFromCutOffNode(const Exchange &exchange)
+/// For Request::isPoor: another node may have a better answer.
+inline bool isStaleAnswer(const Exchange &exchange)
 {
-    return exchange.isCutOff;
+    return exchange.isStale;
 }
 
 inline constexpr qsizetype kSmallAnswerMax = qsizetype{64} << 10;

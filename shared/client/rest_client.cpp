@@ -108,16 +108,20 @@ void RestClient::ask(Request request, QObject *context, std::function<void(const
     request.isOneRound |= m_isOneRound && request.member.isEmpty();
     const bool isStream = request.sink && context;
     const bool isForAny = request.nodes.empty();
+    const bool readsKeys = request.method == Method::Get && (request.target.startsWith("/key") ||
+                                                             request.target.startsWith("/v1/keys"));
     auto route = isForAny ? m_nodes.route() : request.nodes;
     auto *call = new Call(m_pool, std::move(request), std::move(route), m_deadlineMs, this);
     connect(call, &Call::waiting, this, &RestClient::waiting);
     if (isStream)
         connect(context, &QObject::destroyed, call, &Call::endStream);
-    call->start([this, isForAny, context = QPointer<QObject>(context),
+    call->start([this, isForAny, readsKeys, context = QPointer<QObject>(context),
                  done = std::move(done)](const Exchange &exchange) {
         const QPointer<RestClient> alive(this);
         if (isForAny)
             updateNodeInUse(exchange);
+        if (alive && readsKeys && (exchange.isStale || exchange.status == 200))
+            Q_EMIT keysRead(exchange.isStale);
         if (alive && context)
             done(exchange);
     });
@@ -192,7 +196,7 @@ void RestClient::valuesOfMajority(const ListQuery &query, bool avoidsGaps, QObje
 {
     send<ValuePage>({.target = listTarget(query) + "&values=true&majority=true",
                      .answerBytesMax = kValuesAnswerMax,
-                     .isPoor = avoidsGaps ? isFromCutOffNode : nullptr},
+                     .isPoor = avoidsGaps ? isStaleAnswer : nullptr},
                     context, std::move(done), readValuePage);
 }
 

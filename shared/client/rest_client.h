@@ -105,6 +105,8 @@ public:
 Q_SIGNALS:
     /// Emitted when all nodes have failed, and a request waits for its next round.
     void waiting(const QByteArray &why);
+    /// Emitted for each answer to a read or a list. \a isStale: see Exchange.
+    void keysRead(bool isStale);
     /// Emitted when use() has chosen another node.
     void nodeChosen();
     /// Emitted when \a to became the node in use. \a reason says why \a from failed, for people.

@@ -33,8 +33,8 @@ class ScriptedNode(http.server.BaseHTTPRequestHandler):
         text = json.dumps(body).encode()
         self.send_response(status)
         self.send_header("Content-Length", len(text))
-        if self.server.is_cut_off and self.path.startswith("/v1/keys"):
-            self.send_header("DynaKV-Cut-Off", "true")
+        if self.server.is_cut_off and self.path.startswith(("/v1/keys", "/key")):
+            self.send_header("DynaKV-Stale", "true")
         self.end_headers()
         self.wfile.write(text)
 
@@ -307,7 +307,13 @@ class ClientTests:
         self.connect(url_of(cut_off), url_of(whole))
         self.assertEqual(self.call("count"), 1)
         self.connect(url_of(cut_off), timeout=3)
-        self.assertEqual([self.call("count"), self.call("count", acceptCutOff=True)], ["cut_off", 0])
+        self.assertEqual([self.call("count"), self.call("count", acceptStale=True)], ["stale", 0])
+
+    def test_read_returns_the_stale_mark(self):
+        server = self.connect_to_script()
+        self.assertIs(self.call("isStale", "k"), False)
+        server.is_cut_off = True
+        self.assertIs(self.call("isStale", "k"), True)
 
     # Locks.
 

@@ -156,10 +156,10 @@ void TestLoadBalancer::listHasAllKeysOrWarns()
     for (int first = 0; first < kBalancedNodes; ++first) {
         const ExitResult balanced = run("list after", first);
         QVERIFY(balanced.out == "after-the-cut\n" ||
-                (first == 0 && balanced.err.contains("cut off")));
+                (first == 0 && balanced.err.contains("stale")));
     }
     const LocalNetwork::OnMachine cutOff(m_cluster->network(), 0);
-    QVERIFY(test::runClient({QStringLiteral("list")}, m_directory.path()).err.contains("cut off"));
+    QVERIFY(test::runClient({QStringLiteral("list")}, m_directory.path()).err.contains("stale"));
 }
 
 void TestLoadBalancer::importReachesTheMajorityOrWarns()

@@ -34,7 +34,7 @@ FakeNode::Handler cutOffNode(const QByteArray &body)
         return request.target == "/v1/cluster"
                    ? test::nodeWith(status)(request)
                    : nodeAnswer(200, body,
-                                "DynaKV-Cut-Off: true\r\n"
+                                "DynaKV-Stale: true\r\n"
                                 "DynaKV-Durability: sync; replicas=1/3\r\n");
     };
 }
@@ -134,10 +134,10 @@ void TestOtherNodes::deletionAvoidsNodeThatIsCutOff()
     const FakeNode cutOff([&status](const FakeRequest &request) {
         return request.target == "/v1/cluster"
                    ? test::nodeWith(status)(request)
-                   : nodeAnswer(200, R"({"count":0})", "DynaKV-Cut-Off: true\r\n");
+                   : nodeAnswer(200, R"({"count":0})", "DynaKV-Stale: true\r\n");
     });
     const QByteArray line = "delete --prefix a --dry-run --node " + cutOff.endpoint().toString();
-    QVERIFY(test::runWithFakes(line, m_directory.path()).err.contains("cut off"));
+    QVERIFY(test::runWithFakes(line, m_directory.path()).err.contains("stale"));
     status.members.push_back({.address = healthy.endpoint().toString()});
     const auto result = test::runWithFakes(line, m_directory.path());
     QCOMPARE(result.out, "7 keys with the prefix a\n");

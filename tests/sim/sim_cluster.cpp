@@ -318,7 +318,7 @@ size_t SimCluster::list(int node, const core::ListingRequest &request)
 
 size_t SimCluster::plainRead(int node, const QByteArray &key)
 {
-    if (!m_nodes[at(node)].published.readsAlone(key))
+    if (!readsAlone(node, key))
         return read(node, {key});
     m_reads.push_back({true, {.record = records(node).find(key)}});
     return m_reads.size() - 1;
@@ -327,13 +327,11 @@ size_t SimCluster::plainRead(int node, const QByteArray &key)
 size_t SimCluster::plainList(int node, const QByteArray &prefix)
 {
     const core::ClusterView &view = m_nodes[at(node)].published;
-    const bool isMarked = view.isCutOff();
     const core::ListQuery query{.prefix = prefix, .wallMs = wallMs(node)};
-    if (view.listsAlone())
+    if (isRunning(node) && view.listsAlone(monoMs(node)))
         m_listingResults.push_back({true, {records(node).list(query, true)}});
     else
         list(node, {query, true});
-    m_listingResults.back().isMarked = isMarked;
     return m_listingResults.size() - 1;
 }
 
@@ -470,6 +468,8 @@ void SimCluster::applyEffects(Machine &machine, core::Effects effects)
             note(QByteArray::number(machine.index) + ": " + log->text);
         } else if (std::holds_alternative<core::ViewChanged>(effect)) {
             isViewNew = true;
+        } else if (std::holds_alternative<core::LeaseChanged>(effect)) {
+            machine.published.lease = machine.node->lease();
         }
     }
     if (m_publishesViews && isViewNew)

@@ -58,7 +58,6 @@ struct ListingResult
 {
     bool isAnswered = false;
     core::ListingOutcome outcome = {};
-    bool isMarked = false; ///< The answer warns that it may lack writes.
 };
 
 /// A whole cluster in one thread and in virtual time. Real core::Nodes run on a simulated network,
@@ -217,8 +216,12 @@ public:
     /// Sends a read to a node and returns the number to pass to readResult().
     size_t read(int node, const core::ReadRequest &request);
     [[nodiscard]] const ReadResult &readResult(size_t read) const { return m_reads[read]; }
-    /// Each node keeps its last published view, as the REST layer does. The next two need that.
+    /// Each node keeps its last published view, as the REST layer does. The next three need that.
     void publishViews() { m_publishesViews = true; }
+    [[nodiscard]] bool readsAlone(int node, const QByteArray &key) const
+    {
+        return isRunning(node) && m_nodes[at(node)].published.readsAlone(key, monoMs(node));
+    }
     /// Like read(), but from the node's table if its view allows that.
     size_t plainRead(int node, const QByteArray &key);
     /// The same for list(). The page has values.
@@ -240,6 +243,7 @@ public:
 
     [[nodiscard]] qint64 nowMs() const { return m_nowMs; }
     [[nodiscard]] qint64 wallMs(int node) const { return timeAt(m_nodes[at(node)]).wallMs; }
+    [[nodiscard]] qint64 monoMs(int node) const { return timeAt(m_nodes[at(node)]).monoMs; }
     [[nodiscard]] int count() const { return static_cast<int>(m_nodes.size()); }
     [[nodiscard]] bool isRunning(int node) const;
     [[nodiscard]] core::Readiness readiness(int node) const

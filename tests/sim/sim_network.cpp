@@ -179,8 +179,14 @@ bool SimCluster::dropsMessage(Machine &machine, core::LinkId link, size_t wire,
     const Machine &receiver = m_nodes[at(on.end[far])];
     const bool isFull = on.stalled[far].size() > kWaitingMax ||
                         (receiver.isPaused && receiver.heldBack.size() > kWaitingMax);
+    const auto report = [&](bool isOver) {
+        schedule(0, [this, node = machine.index, boot = machine.boot, link, isOver] {
+            deliver(node, boot, core::LinkOverflowed{link, isOver});
+        });
+    };
     if (!isFull) {
-        on.isOverflowing[far] = false;
+        if (std::exchange(on.isOverflowing[far], false))
+            report(true);
         return false;
     }
     if (core::laneOf(message) != core::Lane::Data)
@@ -188,9 +194,7 @@ bool SimCluster::dropsMessage(Machine &machine, core::LinkId link, size_t wire,
     if (std::holds_alternative<core::Push>(message) &&
         !std::exchange(on.isOverflowing[far], true)) {
         ++m_overflows;
-        schedule(0, [this, node = machine.index, boot = machine.boot, link] {
-            deliver(node, boot, core::LinkOverflowed{link});
-        });
+        report(false);
     }
     return true;
 }

@@ -188,7 +188,7 @@ void TestConditionalWrites::homeLearnsVersionFromMajority()
     const int writer = (home + 1) % kNodes;
     cluster.setCut(writer, home, true);
     const size_t first = cluster.put(writer, "k", "1", kQuorum);
-    QVERIFY(cluster.runUntil(200, [&] { return cluster.result(first).isAnswered; }));
+    QVERIFY(cluster.runUntil(1200, [&] { return cluster.result(first).isAnswered; }));
     QVERIFY(!cluster.records(home).find("k"));
     const WriteOutcome late = outcomeOf(cluster, cluster.write(home, creating("k", "2")));
     QCOMPARE(late.status, WriteStatus::ConditionFailed);
@@ -204,17 +204,20 @@ void TestConditionalWrites::writePassesBrokenConnection()
     const int asked = (home + 1) % kNodes;
     cluster.setCutBothWays(asked, home, true);
     cluster.run(3000); // The third member passes the first writes on, and then becomes the home.
+    int stalls = 0;
     for (int i = 0; i < 20; ++i) {
         const QByteArray key = keyOf(i);
         const qint64 beganMs = cluster.nowMs();
         const WriteOutcome first = outcomeAtOnce(cluster, cluster.write(asked, creating(key, "1")));
-        QCOMPARE_LT(cluster.nowMs() - beganMs, 100); // It waits for no comparison.
+        stalls += cluster.nowMs() - beganMs >= 100 ? 1 : 0;
+        QCOMPARE_LE(stalls, 2); // Each end of the connection has to lose its lease.
         QCOMPARE(first.status, WriteStatus::Done);
-        QCOMPARE(cluster.records(asked).find(key)->version, first.version);
+        QCOMPARE(readOutcomeOf(cluster, cluster.read(asked, {key})).record.value().version,
+                 first.version);
         const WriteOutcome second =
             outcomeAtOnce(cluster, cluster.write(asked, replacing(key, first.version, "2")));
         QCOMPARE(second.status, WriteStatus::Done);
-        QCOMPARE(cluster.records(asked).find(key)->value, QByteArray("2"));
+        QCOMPARE(readOutcomeOf(cluster, cluster.read(asked, {key})).record.value().value, "2");
         QCOMPARE(statusOf(cluster, cluster.write(asked, creating(key, "3"))),
                  WriteStatus::ConditionFailed);
         cluster.run(500);

@@ -602,6 +602,7 @@ void TestLinearizable::readsOfNewMembersWriteNothing()
     cluster.start(cluster.addNode({0}));
     cluster.start(cluster.addNode({0}));
     QVERIFY(converges(cluster));
+    cluster.run(1000);
     QCOMPARE(readAt(cluster, 1), "v");
     QCOMPARE(cluster.records(1).find("k")->version, version);
     // Without the first member, the record is taken over once.

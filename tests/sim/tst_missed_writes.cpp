@@ -76,15 +76,9 @@ private Q_SLOTS:
     void restartedNodeGetsHintedWrites();
     void isolatedNodeGetsHintedWrites();
     void bothSidesOfCutExchangeMissedWrites();
-    void returningNodeListsNothingBeforeItHasCompared_data();
-    void returningNodeListsNothingBeforeItHasCompared();
     void returningNodeDialsAllWithoutGossip();
     void allLinksFollowTheFirstOne();
-    void listAvoidsNodesWhoseLinksAreComingBack();
-    void listWaitsForLinksAfterEvenSplit();
-    void listOfSmallSideIsCompleteOrResetsWatches_data();
-    void listOfSmallSideIsCompleteOrResetsWatches();
-    void listOfPeerResetsWatchesOnlyAfterSilence();
+    void listOfPeerResetsWatches();
     void writerIsCurrentDuringItsOwnReplay();
     void restartedNodeWithFullDiskGivesItsWrites();
     void fullDiskGetsFewValuesAgain();
@@ -171,50 +165,6 @@ void TestMissedWrites::bothSidesOfCutExchangeMissedWrites()
     }
 }
 
-void TestMissedWrites::returningNodeListsNothingBeforeItHasCompared_data()
-{
-    QTest::addColumn<QByteArray>("writer");
-    QTest::newRow("the writer restarts") << QByteArray("restarts");
-    QTest::newRow("the writer is down") << QByteArray("is down");
-    QTest::newRow("nothing was missed") << QByteArray();
-}
-
-/// The returning node replays its own hints slowly. So the others are behind, and ask it for lists.
-void TestMissedWrites::returningNodeListsNothingBeforeItHasCompared()
-{
-    QFETCH(const QByteArray, writer);
-    SimCluster cluster(9);
-    QVERIFY(cluster.form(3));
-    isolate(cluster, 2);
-    cluster.run(30'000);
-    for (int i = 0; i < 2000; ++i)
-        cluster.put(2, keyOf(i), "1", kDefaultWriteConcern);
-    if (!writer.isEmpty()) {
-        QVERIFY(succeeds(cluster, cluster.put(0, "majority", "1", kDefaultWriteConcern)));
-        cluster.run(1000);
-        cluster.crash(0);
-    }
-    if (writer == "restarts")
-        cluster.start(0);
-    cluster.run(30'000);
-    cluster.setDelay([](int from, int, const Message &message) {
-        if (from == 2 && std::holds_alternative<LeavesRequest>(message))
-            return 2000; // Its comparison waits behind the replay.
-        return from == 2 && std::holds_alternative<Push>(message) ? 1000 : 0;
-    });
-    isolate(cluster, 2, false);
-    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.view(1).isBehind; }));
-    int failed = 0;
-    for (int step = 0; step < 60; ++step) {
-        const size_t listing = cluster.list(1, {{.prefix = "majority"}, false, 1000});
-        cluster.run(1100);
-        const auto &page = cluster.listingResult(listing).outcome.page;
-        QVERIFY(!page || writer.isEmpty() || page->listing.keys.size() == 1);
-        failed += page ? 0 : 1;
-    }
-    QCOMPARE_LE(failed, writer.isEmpty() ? 1 : 30);
-}
-
 /// Gossip about the return would cause the dials too, so it comes late here.
 void TestMissedWrites::returningNodeDialsAllWithoutGossip()
 {
@@ -236,8 +186,7 @@ void TestMissedWrites::returningNodeDialsAllWithoutGossip()
     QCOMPARE_GE(quick, 30); // Measured: 35, and 24 with the usual pauses between dials.
 }
 
-/// Until all links are back, nodes cannot know which writes they lack. The first link has to make
-/// both returning nodes dial.
+/// The first link has to make both returning nodes dial.
 void TestMissedWrites::allLinksFollowTheFirstOne()
 {
     int quick = 0;
@@ -263,132 +212,24 @@ void TestMissedWrites::allLinksFollowTheFirstOne()
     QCOMPARE_GE(quick, 22); // A dial that began during the cut has to time out first.
 }
 
-/// Two of five nodes return, and at first they reach only one other node.
-void TestMissedWrites::listAvoidsNodesWhoseLinksAreComingBack()
+/// The peers list for node 0, and may lack keys for which its watches have had their events.
+void TestMissedWrites::listOfPeerResetsWatches()
 {
-    for (const int asking : {1, 2}) {
-        split::Split cluster;
-        QVERIFY(cluster.begin(5));
-        isolate(cluster, 3);
-        isolate(cluster, 4);
-        cluster.setCutBothWays(3, 4, false);
-        cluster.run(10'000);
-        const int stored = cluster.fill(300);
-        QVERIFY(stored > 200);
-        cluster.run(10'000);
-        cluster.setCutBothWays(asking, 3, false);
-        cluster.setCutBothWays(asking, 4, false);
-        for (int step = 0; step < 60; ++step) {
-            const size_t listing = cluster.list(asking, {{.limit = 1000}, false, 1000});
-            cluster.run(200);
-            const auto &page = cluster.listingResult(listing).outcome.page;
-            QVERIFY(page);
-            QCOMPARE(std::ssize(page->listing.keys), stored);
-        }
-    }
-}
-
-/// No side had a majority, so no copy can be asked first. Node 1 gets its links last.
-void TestMissedWrites::listWaitsForLinksAfterEvenSplit()
-{
-    for (quint64 seed = 1; seed <= 5; ++seed) {
-        split::Split cluster(seed);
-        QVERIFY(cluster.begin(4));
-        const auto setCut = [&cluster](int node, bool isCut) {
-            cluster.setCutBothWays(node, 2, isCut);
-            cluster.setCutBothWays(node, 3, isCut);
-        };
-        setCut(0, true);
-        setCut(1, true);
-        cluster.run(10'000);
-        QCOMPARE(cluster.fill(300), 300);
-        cluster.run(5000);
-        setCut(0, false);
-        QVERIFY(cluster.runUntil(30'000, [&] { return cluster.isLinkedWithAll(0); }));
-        std::vector<size_t> listings;
-        for (int step = 0; step < 40; ++step) {
-            setCut(1, step < 4);
-            listings.push_back(cluster.list(0, {{.limit = 1000}}));
-            cluster.run(25);
-        }
-        cluster.run(3000);
-        for (const size_t listing : listings) {
-            const auto &page = cluster.listingResult(listing).outcome.page;
-            QVERIFY(page);
-            QCOMPARE(std::ssize(page->listing.keys), 300);
-        }
-    }
-}
-
-void TestMissedWrites::listOfSmallSideIsCompleteOrResetsWatches_data()
-{
-    QTest::addColumn<bool>("isWriterLate");
-    QTest::newRow("the writer follows at once") << false;
-    QTest::newRow("the writer follows late") << true;
-}
-
-/// Nodes 3 and 4 have writes that the majority lacks. Node 4 returns before the writer does.
-void TestMissedWrites::listOfSmallSideIsCompleteOrResetsWatches()
-{
-    QFETCH(const bool, isWriterLate);
     split::Split cluster;
-    QVERIFY(cluster.begin(5));
-    isolate(cluster, 3);
-    isolate(cluster, 4);
-    cluster.setCutBothWays(3, 4, false);
-    cluster.run(10'000);
-    const int stored = cluster.fill(300, "v", 3);
+    QVERIFY(cluster.begin(4));
     cluster.run(5000);
-    cluster.setCutBothWays(4, 0, false);
-    cluster.setCutBothWays(4, 1, false);
-    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.aliveSeenBy(4).size() > 2; }));
-    cluster.run(50);
-    QSet<QByteArray> withoutEvent; // Node 4 has these keys already, so no event will name them.
-    for (int i = 0; i < 300; ++i) {
-        if (cluster.records(4).find(keyOf(i)))
-            withoutEvent += keyOf(i);
-    }
-    const size_t listing = cluster.list(4, {{.limit = 1000}});
-    cluster.run(isWriterLate ? 3000 : 0);
-    QCOMPARE(cluster.view(4).watchResets, 0); // Another list would be short too.
-    cluster.healAll();
-    QVERIFY(converges(cluster, 15'000));
-    cluster.run(4000);
-    const auto &page = cluster.listingResult(listing).outcome.page;
-    QVERIFY(page);
-    if (isWriterLate) {
-        QCOMPARE_LT(std::ssize(page->listing.keys), stored);
-        QCOMPARE(cluster.view(4).watchResets, 1);
-    } else {
-        // Whether the list is complete depends on which link returns first.
-        for (const ListedKey &listed : page->listing.keys)
-            withoutEvent -= listed.key;
-        QVERIFY(withoutEvent.isEmpty() || cluster.view(4).watchResets == 1);
-    }
-    QCOMPARE(cluster.view(0).watchResets, 0);
+    QVERIFY(cluster.pageAt(0, {.limit = 1000}).page);
+    cluster.setSyncMs(0, 5000);
+    QVERIFY(cluster.fill(100, "v", 1) > 0);
+    QVERIFY(cluster.runUntil(3000, [&] { return cluster.view(0).isBehind; }));
+    QVERIFY(cluster.pageAt(0, {.limit = 1000}).page);
+    QCOMPARE(cluster.view(0).watchResets, 0U); // The next list would be no better.
+    cluster.setSyncMs(0, 0);
+    cluster.run(15'000);
+    QCOMPARE(cluster.view(0).watchResets, 1U);
 }
 
-/// Node 0 is behind, so its peers list for it. The cut is too short to close a link.
-void TestMissedWrites::listOfPeerResetsWatchesOnlyAfterSilence()
-{
-    for (const bool isCut : {false, true}) {
-        split::Split cluster;
-        QVERIFY(cluster.begin(4));
-        cluster.run(30'000);
-        cluster.setCutBothWays(0, 3, isCut);
-        cluster.run(2200);
-        cluster.healAll();
-        cluster.setSyncMs(0, 5000);
-        QVERIFY(cluster.fill(100, "v", 1) > 0);
-        QVERIFY(cluster.runUntil(3000, [&] { return cluster.view(0).isBehind; }));
-        QVERIFY(cluster.pageAt(0, {.limit = 1000}).page);
-        cluster.setSyncMs(0, 0);
-        cluster.run(15'000);
-        QCOMPARE(cluster.view(0).watchResets, isCut ? 1U : 0U);
-    }
-}
-
-/// A member is down, so the writer has to compare. It must not wait for its slow replay first.
+/// The writer has to compare for its lease. It must not wait for its slow replay first.
 void TestMissedWrites::writerIsCurrentDuringItsOwnReplay()
 {
     HintingCluster cluster(9);
@@ -403,7 +244,7 @@ void TestMissedWrites::writerIsCurrentDuringItsOwnReplay()
         return from == 0 && std::holds_alternative<Push>(message) ? 1000 : 0;
     });
     isolate(cluster, 1, false);
-    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.view(0).isBehind; }));
+    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.isLinkedWithAll(0); }));
     QVERIFY(cluster.runUntil(1500, [&] { return !cluster.view(0).isBehind; }));
     QVERIFY(cluster.hints(0, 1) > 0);
     QVERIFY(cluster.runUntil(60'000, [&] { return cluster.records(1).recordCount() == 2000; }));

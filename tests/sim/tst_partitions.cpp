@@ -75,14 +75,16 @@ private Q_SLOTS:
         cluster.setCutBothWays(0, 1, true);
         cluster.setCutBothWays(2, 3, isSecondBroken);
         cluster.run(3000); // Later, the homes avoid the broken connections.
+        int stalls = 0;    // Each end of a broken connection has to lose its lease.
         for (int i = 0; i < 200; ++i) {
             const WriteRequest create{
                 .key = keyOf(i), .value = "v", .condition = {.ifNoneMatch = VersionSet{true, {}}}};
             const qint64 beganMs = cluster.nowMs();
             QCOMPARE(outcomeAtOnce(cluster, cluster.write(i % 5, create)).status,
                      WriteStatus::Done);
-            QCOMPARE_LT(cluster.nowMs() - beganMs, 500);
+            stalls += cluster.nowMs() - beganMs >= 500 ? 1 : 0;
         }
+        QCOMPARE_LE(stalls, isSecondBroken ? 4 : 2);
     }
 
     void readOfForeignKeyTakesOneRoundTrip()
@@ -266,8 +268,7 @@ private Q_SLOTS:
             QCOMPARE(cluster.pageAt(node, {.limit = 1000}).page.value().listing.keys.size(), 100U);
     }
 
-    /// Deleting by prefix is how an operator makes room on full disks.
-    void deletionListsAtMembersThatAreBehindOrLeavesGaps()
+    void fullMembersStillList()
     {
         Split cluster;
         QVERIFY(cluster.begin(6));
@@ -275,25 +276,19 @@ private Q_SLOTS:
         const int outsider = cluster.having(Role::None, keyOf(0)).front();
         const std::vector<int> voters = cluster.having(Role::Reader, keyOf(0));
         const auto listed = [&] {
-            const std::size_t listing =
-                cluster.list(outsider, {{.limit = 1000}, false, 3000, true});
+            const std::size_t listing = cluster.list(outsider, {{.limit = 1000}, false, 3000});
             cluster.run(3500);
             return cluster.listingResult(listing).outcome;
         };
-        QVERIFY(!listed().mayHaveGaps);
+        QVERIFY(!listed().isStale);
         for (const int voter : voters)
             cluster.setDiskFull(voter, true);
         cluster.fill(kKeys, "new", outsider);
         cluster.run(1000);
-        QVERIFY(!cluster.pageAt(outsider, {}).page);
-        QVERIFY(listed().mayHaveGaps);
         QCOMPARE(std::ssize(listed().page.value().listing.keys), kKeys);
         for (const int voter : voters)
             cluster.crash(voter);
-        const ListingOutcome rest = listed();
-        QVERIFY(rest.mayHaveGaps);
-        const auto count = std::ssize(rest.page.value().listing.keys);
-        QVERIFY(count > kKeys / 2 && count < kKeys);
+        QVERIFY(!listed().page);
     }
 
     /// A deletion by prefix lists at other members, whose clocks can be ahead.

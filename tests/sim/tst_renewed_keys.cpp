@@ -93,7 +93,8 @@ void TestRenewedKeys::groupDeletesTheRenewedKeyAgain()
     // Only the acknowledgements tell node 0 of the renewal.
     cluster.setDelay([](int, int to, const Message &message) {
         const bool isLost = to == 0 && (std::holds_alternative<CopyRequest>(message) ||
-                                        std::holds_alternative<Push>(message));
+                                        std::holds_alternative<Push>(message) ||
+                                        std::holds_alternative<RootsReply>(message));
         return isLost ? std::nullopt : std::optional(0);
     });
     WriteRequest renewal = renewalOf("renewed");

@@ -23,43 +23,25 @@ struct Busy : Split
             run(100);
         }
     }
-    [[nodiscard]] bool areAllBehind(int first = 0) const
-    {
-        for (int node = first; node < count(); ++node) {
-            if (!view(node).isBehind)
-                return false;
-        }
-        return true;
-    }
     /// Lists at \a node while the writes go on. Returns what is wrong with the page, if it has to
-    /// contain all writes that the nodes from \a firstWriter on have acknowledged.
-    QByteArray faultOfList(int node, bool acceptsGaps = false, int firstWriter = 0)
+    /// contain all writes that a majority has acknowledged.
+    QByteArray faultOfList(int node)
     {
         std::set<QByteArray> missing;
         for (const WriteResult &each : allWrites()) {
-            if (each.outcome.status == WriteStatus::Done && each.node >= firstWriter)
+            if (each.outcome.status == WriteStatus::Done && each.outcome.acked >= 2)
                 missing.insert(each.key);
         }
-        const size_t listing = list(node, {.query = {.limit = 1000}, .acceptsGaps = acceptsGaps});
+        const size_t listing = list(node, {.query = {.limit = 1000}});
         while (!listingResult(listing).isAnswered)
             work(100);
         const ListingOutcome &outcome = listingResult(listing).outcome;
-        if (!outcome.page || outcome.mayHaveGaps)
-            return outcome.page ? "gaps" : "no page";
+        if (!outcome.page || outcome.isStale)
+            return outcome.page ? "stale" : "no page";
         for (const ListedKey &row : outcome.page->listing.keys)
             missing.erase(row.key);
         return missing.empty() ? QByteArray() : "it lacks " + *missing.begin();
     }
-    /// Loses all messages for which \a isLost is true, except heartbeats.
-    void lose(const std::function<bool(int from, int to)> &isLost)
-    {
-        setDelay([isLost](int from, int to, const Message &message) {
-            return isLost(from, to) && !std::holds_alternative<Heartbeat>(message)
-                       ? std::nullopt
-                       : std::optional(0);
-        });
-    }
-
     /// Delays all messages from and to node 0.
     void setRoundTrip(int ms)
     {
@@ -71,7 +53,7 @@ struct Busy : Split
 
 } // namespace
 
-/// Lists while all members are behind.
+/// Lists while disks or lines are slow.
 class TestSlowClusters : public QObject
 {
     Q_OBJECT
@@ -113,8 +95,7 @@ private Q_SLOTS:
             cluster.setSyncMs(node, node == 0 ? 600 : 300);
         cluster.work(4000);
         for (int i = 0; i < 30; ++i) {
-            QVERIFY(cluster.areAllBehind());
-            QCOMPARE(cluster.faultOfList(i % nodes, i % 2 == 0), "");
+            QCOMPARE(cluster.faultOfList(i % nodes), "");
         }
         QCOMPARE(cluster.violation(), "");
     }
@@ -125,30 +106,14 @@ private Q_SLOTS:
         Busy cluster;
         QVERIFY(cluster.begin(3));
         cluster.setDelay([](int from, int to, const Message &message) {
-            const bool isBehindPushes = std::holds_alternative<Push>(message) ||
-                                        std::holds_alternative<FlushReply>(message);
+            const bool isBehindPushes = std::holds_alternative<Push>(message);
             return std::holds_alternative<PushAck>(message) && from != 0 ? 400
                    : isBehindPushes && to == 0                           ? 450
                                                                          : 0;
         });
         cluster.work(4000);
         for (int i = 0; i < 20; ++i) {
-            QVERIFY(cluster.areAllBehind());
             QCOMPARE(cluster.faultOfList(0), "");
-        }
-    }
-
-    /// A satellite link has this round trip.
-    void farMemberStopsNoDeletion()
-    {
-        Busy cluster;
-        QVERIFY(cluster.begin(3));
-        cluster.setRoundTrip(600);
-        cluster.work(4000);
-        for (int i = 0; i < 12; ++i) {
-            QVERIFY(cluster.areAllBehind());
-            QVERIFY(cluster.waitsForWrites(i % 3));
-            QCOMPARE(cluster.faultOfList(i % 3, true), "");
         }
     }
 
@@ -192,57 +157,6 @@ private Q_SLOTS:
         QCOMPARE(shown(), "0-1 0-2 1-0 2-0");
         workWith(0, 12'000);
         QCOMPARE(shown(), "");
-    }
-
-    /// Node 0 misses the acknowledgements, so it calls the healthy members behind.
-    void memberWithBadLineStopsNoLists()
-    {
-        Busy cluster;
-        QVERIFY(cluster.begin(3));
-        cluster.lose([](int, int to) { return to == 0; });
-        cluster.work(2000);
-        QVERIFY(cluster.areAllBehind());
-        QCOMPARE(cluster.faultOfList(1, false, 1), "");
-        QCOMPARE(cluster.faultOfList(2, false, 1), "");
-        QCOMPARE(cluster.faultOfList(1, true), "gaps"); // A deletion has to say so.
-        QCOMPARE(cluster.faultOfList(0), "no page");
-    }
-
-    /// The new process has no hints, so its reply says nothing about the missing writes.
-    void restartedPeerDoesNotVouchForOldWrites()
-    {
-        Busy cluster;
-        QVERIFY(cluster.begin(2));
-        cluster.setDelay([](int from, int, const Message &message) {
-            const bool isLost = std::holds_alternative<Push>(message) ||
-                                (from == 1 && std::holds_alternative<RootsRequest>(message)) ||
-                                std::holds_alternative<LeavesReply>(message);
-            return isLost ? std::nullopt : std::optional(0);
-        });
-        QVERIFY(succeeds(cluster, cluster.put(0, "k", "v", kDefaultWriteConcern)));
-        QVERIFY(cluster.view(1).isBehind);
-        cluster.powerOff(0);
-        cluster.start(0);
-        cluster.run(3000);
-        QVERIFY(cluster.isLinkedWithAll(1) && !cluster.records(1).find("k"));
-        QCOMPARE(cluster.faultOfList(1, true), "gaps");
-    }
-
-    void listsFailWhileWritesAreNotOnTheirWay()
-    {
-        Busy cluster;
-        QVERIFY(cluster.begin(3));
-        cluster.setDelay([](int, int, const Message &message) {
-            const bool bringsRecords = std::holds_alternative<Push>(message) ||
-                                       std::holds_alternative<RootsRequest>(message);
-            return bringsRecords ? std::nullopt : std::optional(0);
-        });
-        cluster.work(1000);
-        for (int node = 0; node < 3; ++node) // Now there are hints for the pushes.
-            cluster.resetLinks(node, (node + 1) % 3);
-        cluster.run(12'000);
-        QVERIFY(cluster.areAllBehind());
-        QCOMPARE(cluster.faultOfList(1), "no page");
     }
 };
 

@@ -143,10 +143,12 @@ void TestUpdates::lateUpdateWaitsForNextRound()
 {
     SimCluster &cluster = *m_cluster;
     cluster.setDelay([this](int, int to, const Message &message) -> std::optional<int> {
-        if (to == m_home && std::holds_alternative<Push>(message))
+        if (to == m_home &&
+            (std::holds_alternative<Push>(message) || std::holds_alternative<RootsReply>(message)))
             return std::nullopt;
         return to == m_home && std::holds_alternative<CopyReply>(message) ? 300 : 0;
     });
+    QVERIFY(succeeds(cluster, cluster.put(m_other, "ends the lease of the home", "1", kQuorum)));
     cluster.write(m_home, additionOf("k"));
     cluster.run(50);
     const WriteGroup put{{{.key = "k", .value = "100", .concern = kQuorum}}};

@@ -79,15 +79,15 @@ ExitCode deleteGroup(Session &session, const DeleteOptions &options)
     client::Request dryRun = wanted;
     addParameter(dryRun.target, "dry_run", "true");
     dryRun.isDryRun = true;
-    dryRun.isPoor = client::isFromCutOffNode; // That node would count and delete too few keys.
+    dryRun.isPoor = client::isStaleAnswer; // That node would count and delete too few keys.
     const Exchange status = session.askCluster();
     if (status.status == 0)
         return fail(status);
     const Exchange counted = session.ask(dryRun);
     if (!isDone(counted))
         return fail(counted);
-    if (counted.isCutOff)
-        warnOfCutOffNode();
+    if (counted.isStale)
+        warnOfStaleAnswer();
     const QJsonObject count = objectIn(counted);
     const QByteArray keys = (count[QLatin1String("estimated")].toBool() ? "about " : "") +
                             countText(count[QLatin1String("count")].toInteger(), "key");

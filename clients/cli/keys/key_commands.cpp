@@ -34,7 +34,11 @@ ExitCode runGet(Session &session, const GetOptions &options)
     QByteArray target = client::keyTarget(options.key);
     addParameter(target, "meta", "true");
     addParameter(target, "r", options.replicas);
-    const Exchange exchange = session.ask(request(Method::Get, target));
+    client::Request read = request(Method::Get, target);
+    read.isPoor = client::isStaleAnswer;
+    const Exchange exchange = session.ask(read);
+    if (exchange.isStale)
+        warnOfStaleAnswer();
     if (!isDone(exchange))
         return fail(exchange);
     QByteArray text = exchange.body + '\n';

@@ -116,12 +116,12 @@ ExitCode runList(Session &session, const ListOptions &options)
         addParameter(target, "from", options.from);
         addParameter(target, "search", options.search);
         addParameter(target, "after", after);
-        const Exchange exchange = session.ask(
-            {.target = target, .isPoor = hasWarned ? nullptr : client::isFromCutOffNode});
+        const Exchange exchange =
+            session.ask({.target = target, .isPoor = hasWarned ? nullptr : client::isStaleAnswer});
         if (!isDone(exchange))
             return fail(exchange);
-        if (exchange.isCutOff && !std::exchange(hasWarned, true))
-            warnOfCutOffNode();
+        if (exchange.isStale && !std::exchange(hasWarned, true))
+            warnOfStaleAnswer();
         auto page = options.isJson ? jsonPage(exchange) : textPage(exchange, options);
         if (!page)
             return failToRead(exchange, page.error());

@@ -151,7 +151,7 @@ bool Importer::mayRestore()
         return true;
     QByteArray target = "/v1/keys?limit=1";
     addParameter(target, "prefix", options().prefix);
-    const Exchange listed = m_session.ask({.target = target, .isPoor = client::isFromCutOffNode});
+    const Exchange listed = m_session.ask({.target = target, .isPoor = client::isStaleAnswer});
     if (!succeeded(listed))
         return false;
     if (objectIn(listed)[u"keys"].toArray().isEmpty())

@@ -8,7 +8,7 @@ namespace dynakv::core {
 
 void Link::noteRoundTrip(qint64 ms, qint64 gapMs)
 {
-    constexpr qint64 kSlowRttMs = 500; // Then lists take the peer for silent, see MissingWrites.
+    constexpr qint64 kSlowRttMs = 500; // A grant would end before the next one arrives.
     constexpr qint64 kGapMsMax = 2500; // One heartbeat after a pause says little about the line.
     constexpr qint64 kSlowMsMax = 15'000;
     rttMs = static_cast<double>(ms);
@@ -78,6 +78,17 @@ std::vector<LinkId> Links::established() const
     for (const auto &[peer, link] : m_byPeer)
         links.push_back(link->id);
     return links;
+}
+
+void Links::noteUnstored(LinkId link, quint64 id)
+{
+    if (const auto at = m_links.find(link); at != m_links.end())
+        at->second.unstoredId = id;
+}
+
+bool Links::needsRoom() const
+{
+    return std::ranges::any_of(m_byPeer, [](auto &each) { return each.second->unstoredId != 0; });
 }
 
 std::optional<qint64> Links::strangerSinceMs(NodeId peer) const

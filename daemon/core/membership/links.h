@@ -46,20 +46,18 @@ struct Link
     quint64 sequence = 0; ///< Of the last heartbeat sent.
     qint64 heartbeatDueMs = 0;
     bool isSeldom = false;     ///< The last heartbeat sent announced a long interval.
-    bool isToldBehind = false; ///< The last heartbeat told the peer that it lacks writes.
     Heartbeat last = {};       ///< The last one received. Its sequence is 0 before the first.
     quint64 lastForwarded = 0; ///< See Heartbeat.
     qint64 peerSentMs = 0;     ///< The peer's time in that heartbeat, which the next one echoes.
     qint64 peerSentAtMs = 0;   ///< When that heartbeat arrived.
     qint64 heardMs = 0;        ///< When the last message arrived.
-    qint64 resumedMs = 0;      ///< When the first message arrived, or the first after a silence.
     qint64 clockOffsetMs = 0;  ///< The peer's wall clock minus this node's, about.
     static constexpr qint64 kClockErrorUnknownMs = 1'000'000;
     /// By how much clockOffsetMs can be wrong: half a round trip.
     qint64 clockErrorMs = kClockErrorUnknownMs;
     qint64 clockNotedMs = 0; ///< When it was measured.
     std::optional<double> rttMs = {};
-    qint64 slowRttMs = 0; ///< The last round trip that was too long for lists.
+    qint64 slowRttMs = 0; ///< The last round trip that was too long for a lease.
     qint64 slowMs = 0;    ///< Grows with the time of such round trips, and shrinks with the others.
     /// Heartbeats in a row with another table hash. A difference from before the link counts at the
     /// first one.
@@ -67,12 +65,11 @@ struct Link
     int treeMismatches = 0;                ///< Heartbeats in a row with another tree hash.
     std::optional<qint64> comparedMs = {}; ///< When either node last began a comparison.
     std::optional<Rival> rival = {};
+    /// NodeContext::ids when this node last failed to store a record of the peer. 0: it has not,
+    /// or a later comparison was complete.
+    quint64 unstoredId = 0;
+    quint64 plannedId = 0; ///< The last comparison that a lease or a request has needed.
 
-    /// Whether messages are overdue, as in a cut or while one of the two nodes is paused.
-    [[nodiscard]] bool isSilent(qint64 nowMs) const
-    {
-        return heardMs == 0 || nowMs - heardMs > qint64{last.intervalMs} + 1500;
-    }
     /// Whether the round trips have often been too long lately, for ten seconds in all.
     [[nodiscard]] bool isSlow() const { return slowMs >= 10'000; }
     /// Takes the round trip of a heartbeat that has arrived \a gapMs after the one before.
@@ -107,6 +104,10 @@ public:
     /// Returns null if there is no established link with \a peer.
     [[nodiscard]] Link *to(NodeId peer) const;
     [[nodiscard]] std::vector<LinkId> established() const;
+    /// See Link::unstoredId. Ignores a link that is closed.
+    void noteUnstored(LinkId link, quint64 id);
+    /// Whether this node lacks records of a peer because it could not store them.
+    [[nodiscard]] bool needsRoom() const;
 
     /// @name Strangers: linked peers that are not in the member table
     /// @{

@@ -24,11 +24,11 @@ namespace dynakv::core {
 /// | serves           | Ready      | Alive       | Sound    | yes  | yes  | yes   | yes    |
 /// | has restarted    | CatchingUp | Joining     | Sound    | yes  | yes  |       |        |
 /// | may lack records | CatchingUp | Joining     | Lacking  | yes  |      |       |        |
-/// | hands over       | Leaving    | Leaving     | Sound    | yes  | yes  | yes   |        |
+/// | hands over       | Leaving    | Leaving     | Sound    | yes  | yes  |       |        |
 ///
 /// - *in N*: quorums are made of these members, see isReplica().
 /// - *acks*: its copy of a write counts towards `w`, see isCounted().
-/// - *reads*: it answers from its own table, unless it is behind (ClusterView::isBehind).
+/// - *reads*: it answers from its own table, while it has a lease, see Leases.
 /// - *writes*: it coordinates the writes of its clients, unless Health finds a full disk or the
 ///   like. A member that joins or catches up forwards them.
 ///

@@ -35,6 +35,7 @@ public:
     {
         return hasLayout() ? m_firstEqual[slotOf(key).partition] : 0;
     }
+    [[nodiscard]] quint8 groupOf(quint8 partition) const { return m_firstEqual[partition]; }
     [[nodiscard]] Role roleOf(quint8 partition, NodeId id) const
     {
         return hasLayout() ? m_layout.groups[partition].roleOf(id) : Role::Reader;

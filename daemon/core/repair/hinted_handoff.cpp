@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/repair/hinted_handoff.h"
 
-#include "daemon/core/replication/replicator.h"
-
 #include <algorithm>
 #include <utility>
 
@@ -125,18 +123,11 @@ void HintedHandoff::acknowledged(NodeId peer, const PushAck &ack, const Turn &tu
         if (ack.isStored) {
             m_counts.replayed += std::ssize(batch.keys);
             settle(member, batch);
-            // A quick answer shows that the send queue is short again.
-            link.isLossy &= turn.now.monoMs - batch.atMs >= Replicator::kKeepUpMs;
         } else {
             link.pausedUntilMs = turn.now.monoMs + kPauseMs;
         }
         proceed(member, turn);
     }
-}
-
-void HintedHandoff::tookTooLong(NodeId peer, qint64 nowMs)
-{
-    edit(peer).link.lateMs = nowMs;
 }
 
 void HintedHandoff::overflowed(NodeId peer, qint64 nowMs)
@@ -203,10 +194,6 @@ std::vector<NodeId> HintedHandoff::tick(const Turn &turn)
     std::vector<NodeId> toCompare;
     for (auto &[id, member] : m_members) {
         OnLink &link = member.link;
-        if (link.lateMs && link.lagMs(nowMs) >= Replicator::kKeepUpMs)
-            link.lateMs = nowMs;
-        if (link.lateMs && nowMs - *link.lateMs >= kKeptUpMs)
-            link.lateMs.reset();
         if (link.batch.number != 0 && nowMs > link.repeatMs)
             link.batch = {}; // The batch or its answer was dropped.
         proceed(member, turn);
@@ -219,8 +206,7 @@ std::vector<NodeId> HintedHandoff::tick(const Turn &turn)
             member.lacksSinceMs = 0;
         else if (member.lacksSinceMs == 0)
             member.lacksSinceMs = nowMs;
-        m_isIdle &= !member.lacks() && !member.awaitsComparison() && link.batch.number == 0 &&
-                    !link.isLossy && !link.lateMs;
+        m_isIdle &= !member.lacks() && !member.awaitsComparison() && link.batch.number == 0;
     }
     return toCompare;
 }
@@ -231,12 +217,8 @@ void HintedHandoff::proceed(Member &member, const Turn &turn)
 {
     OnLink &link = member.link;
     if (link.id == 0 || link.batch.number != 0 || link.resume != 0 ||
-        turn.now.monoMs < link.pausedUntilMs)
+        turn.now.monoMs < link.pausedUntilMs || member.hints.empty())
         return;
-    if (member.hints.empty()) {
-        link.isLossy = false;
-        return;
-    }
     link.resume = ++m_node.ids;
     turn.out.push_back(Resume{link.resume});
 }

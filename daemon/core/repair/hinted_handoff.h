@@ -36,10 +36,8 @@ public:
     static constexpr qint64 kPauseMs = 10'000;  ///< Pause after the member had no room.
     static constexpr qint64 kStallMs = 500;     ///< Pause after the link's send queue was full.
     static constexpr qint64 kReplayFirstMsMax = 5000; ///< Longest wait of a comparison.
-    /// A slow member has to keep up this long until writes wait for it again.
-    static constexpr qint64 kKeptUpMs = 3000;
-    static constexpr qint64 kBadLagMs = 1000;   ///< From this lag on, a line counts as bad.
-    static constexpr qint64 kLatelyMs = 10'000; ///< For how long it counts as bad then.
+    static constexpr qint64 kBadLagMs = 1000;         ///< From this lag on, a line counts as bad.
+    static constexpr qint64 kLatelyMs = 10'000;       ///< For how long it counts as bad then.
 
     /// The writes of this node that a member has not confirmed.
     struct Backlog
@@ -57,10 +55,9 @@ public:
     /// Follows a push. Its \a number is greater than that of the push before.
     void pushed(NodeId peer, quint64 number, std::vector<QByteArray> keys, qint64 nowMs);
     void acknowledged(NodeId peer, const PushAck &ack, const Turn &turn);
-    /// Marks \a peer as slow, so that writes do not wait for it.
-    void tookTooLong(NodeId peer, qint64 nowMs);
-    /// The link's send queue was full: some pushes were dropped, and more may be.
+    /// The link's send queue was full: some pushes were dropped, and more may be until drained().
     void overflowed(NodeId peer, qint64 nowMs);
+    void drained(NodeId peer) { edit(peer).link.isLossy = false; }
     void linked(NodeId peer, LinkId link, const Turn &turn);
     /// See Tick::busyLinks.
     void linkWasBusy(LinkId link);
@@ -75,11 +72,8 @@ public:
     /// Sends the next batch. Returns false if \a event is not for a replay.
     bool resumed(const Resumed &event, const Turn &turn);
 
-    [[nodiscard]] bool isSlow(NodeId peer) const { return at(peer).link.lateMs.has_value(); }
     /// Whether \a peer lacks writes of this node that are not on their way.
     [[nodiscard]] bool hasHints(NodeId peer) const { return at(peer).lacks(); }
-    /// Whether \a peer may lack writes of this node.
-    [[nodiscard]] bool mayLackWrites(NodeId peer) const { return isSlow(peer) || hasHints(peer); }
     /// Whether a comparison with \a peer should wait, since it would soon find less to repair.
     [[nodiscard]] bool isReplaying(NodeId peer, qint64 nowMs) const;
     /// Whether \a peer lags by kBadLagMs, or has acknowledged a push that late within the last
@@ -109,9 +103,8 @@ private:
         LinkId id = 0;                ///< 0: the member has no link.
         std::deque<Sent> pushes = {}; ///< From the oldest one that is not stored.
         std::size_t pushedKeys = 0;
-        std::optional<qint64> lateMs = {}; ///< When a slow member was last late.
-        bool isLossy = false;              ///< The send queue may drop pushes.
-        qint64 laggingUntilMs = 0;         ///< See lagsLately().
+        bool isLossy = false;      ///< The send queue may drop pushes.
+        qint64 laggingUntilMs = 0; ///< See lagsLately().
         qint64 replaySinceMs = 0;
         qint64 pausedUntilMs = 0;
         qint64 compareMs = 0; ///< When the next comparison may be asked for.

@@ -68,6 +68,8 @@ public:
     /// Returns the watermark that this node may use now: the one that it finds itself, or that
     /// another member has found, but never above holdsUpTo(). 0: none.
     [[nodiscard]] quint64 agreed() const;
+    /// Returns the greatest watermark that another member has told.
+    [[nodiscard]] quint64 heardWatermark() const { return m_watermark; }
     /// Returns up to where all other members hold everything, as they said last.
     [[nodiscard]] quint64 othersUpTo() const;
     /// Returns up to where \a member holds everything, as it said last.

@@ -21,11 +21,6 @@ void SyncSession::handle(const RootsReply &reply, const Turn &turn)
     m_progress = {m_beganMs};
     m_theirs = reply;
     m_theirWatermark = reply.holdings.watermark;
-    // A voter that got its partitions lately has no watermark yet, but lacks the purged keys too.
-    for (const auto &[peer, link] : m_node.links.byPeer()) {
-        if (m_node.placement.hasLayout() && !m_node.links.isStranger(peer))
-            m_theirWatermark = std::max(m_theirWatermark, link->last.holdings.watermark);
-    }
     if (m_terms.needsPromise && reply.promise == 0)
         return fail();
     const TreeRoots mine = m_node.records.treeRoots();
@@ -311,19 +306,18 @@ void SyncSession::store(Partitions::iterator at, std::vector<Record> records, co
         record.isCopy = true; // These do not pass the Acceptor.
     if (const auto unfit = m_node.ownMemory.dropUnfit(records); unfit > 0) {
         m_totals.refused += static_cast<qint64>(unfit);
-        noteUnstored(at->first, turn);
+        noteUnstored(at->first);
     }
     m_totals.fetched += std::ssize(records);
-    m_node.noteMissed(m_terms.peer, records, turn);
     at->second.isFetched = true;
     append(at->second, std::move(records), turn);
     proceed(at, turn);
 }
 
-void SyncSession::noteUnstored(quint8 number, const Turn &turn)
+void SyncSession::noteUnstored(quint8 number)
 {
     if (m_node.placement.ownRole(number) != Role::Learner) // A learner answers no reads.
-        m_node.gap.open(Gap::Cause::Unstored, turn.now.monoMs);
+        m_node.links.noteUnstored(m_link, m_node.ids);
 }
 
 void SyncSession::append(Partition &partition, std::vector<Record> records, const Turn &turn)
@@ -340,7 +334,7 @@ bool SyncSession::committed(const Committed &event, const Turn &turn)
     if (at == m_open.end())
         return false;
     if (event.result != Committed::Result::Done && at->second.isFetched)
-        noteUnstored(at->first, turn);
+        noteUnstored(at->first);
     const bool isFull = event.result == Committed::Result::NoSpace;
     const bool isLearner = m_node.placement.ownRole(at->first) == Role::Learner;
     if (isFull && at->second.isFetched && !isLearner) {
@@ -380,7 +374,7 @@ void SyncSession::give(Partition &partition, const Turn &turn)
         const auto isValue = [this](const QByteArray &key) { return m_node.records.hasValue(key); };
         m_totals.declined += static_cast<qint64>(std::erase_if(partition.given, isValue));
     }
-    Push push{.restores = m_node.refusedUpTo(partition.number) != 0, .wasMissed = true};
+    Push push{.restores = m_node.refusedUpTo(partition.number) != 0};
     qsizetype bytes = 0;
     while (!partition.given.empty() && bytes < kPushBytesTarget &&
            push.records.size() < kPieceRecords) {
@@ -420,16 +414,7 @@ void SyncSession::handle(const PushAck &ack, const Turn &turn)
 void SyncSession::tick(const Turn &turn)
 {
     const qint64 nowMs = turn.now.monoMs;
-    const auto awaitsRecords = [](const auto &each) {
-        const Partition &partition = each.second;
-        return partition.step == Step::Fetch ||
-               (partition.step == Step::Stamps && partition.isEmptyHere) ||
-               (partition.step == Step::Append && partition.isFetched);
-    };
-    if (std::ranges::any_of(m_open, awaitsRecords))
-        m_node.gap.fetching(m_terms.peer, nowMs);
-    const bool isWaitedFor = m_node.readiness == Readiness::CatchingUp ||
-                             (m_node.readiness == Readiness::Ready && m_node.gap.isOpen());
+    const bool isWaitedFor = m_node.readiness == Readiness::CatchingUp || m_terms.isForReads;
     m_terms.onlyFetches |=
         isWaitedFor && !m_terms.mustGive && m_rootsRequest == 0 && nowMs - m_beganMs > kGivingMsMax;
     const auto awaitsAck = [](const auto &each) { return each.second.step == Step::Push; };

@@ -29,7 +29,7 @@ public:
     static constexpr qint64 kReplyMsMax = 10'000; ///< It fails after this time without progress.
     /// Extra time while the link is busy: enough for 16 MiB at 150 kbit/s.
     static constexpr qint64 kBusyMsMax = 900'000;
-    /// A node that catches up or has a gap only needs to fetch, unless Terms::mustGive is set.
+    /// A node that catches up or lacks a lease only needs to fetch, unless Terms::mustGive is set.
     /// After this time it postpones the records that it has not given yet. So a slow peer does not
     /// hold it up.
     static constexpr qint64 kGivingMsMax = 3000;
@@ -54,6 +54,7 @@ public:
         NodeId peer = 0;
         /// A repair, a move or a departure waits until the peer has its records.
         bool mustGive = false;
+        bool isForReads = false;  ///< A lease or a request waits until this node has the records.
         bool onlyFetches = false; ///< The peer gets the records of this node later, or as hints.
     };
     struct Totals
@@ -132,7 +133,7 @@ private:
     void fetch(Partition &partition, const Turn &turn);
     void takeBrought(Partitions::iterator at, const Turn &turn);
     void store(Partitions::iterator at, std::vector<Record> records, const Turn &turn);
-    void noteUnstored(quint8 number, const Turn &turn);
+    void noteUnstored(quint8 number);
     [[nodiscard]] bool takesNewKeys() const;
     [[nodiscard]] bool isNews(quint8 number, const Record &record) const;
     void give(Partition &partition, const Turn &turn);

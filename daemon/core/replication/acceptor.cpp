@@ -53,8 +53,6 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
         if (held ? *held < stampOf(record) : !isPurgedEarly)
             newer.emplace_back(record).isCopy = !isAccepted;
     }
-    if (push.wasMissed)
-        m_node.noteMissed(m_node.links.at(link).theirs->node, newer, turn);
     constexpr qsizetype kSmallBytes = qsizetype{64} << 10;
     const qsizetype bytesMax =
         kSlowBytes + (waitingBytesOf(newer) < kSmallBytes ? kSlowBytes / 3 : 0);
@@ -66,11 +64,8 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
     if (isDiskBehind)
         newer.clear();
     if (m_node.ownMemory.dropUnfit(newer) > 0)
-        m_node.gap.open(Gap::Cause::Unstored, turn.now.monoMs);
-    if (newer.size() < offered) {
-        m_lackingMs = turn.now.monoMs;
-        ack.isStored = false;
-    }
+        m_node.links.noteUnstored(link, m_node.ids);
+    ack.isStored &= newer.size() == offered;
     if (newer.empty())
         return send(link, ack, turn);
     for (const Record &record : newer)
@@ -89,20 +84,18 @@ bool Acceptor::accepts(const QByteArray &key, const Version &version) const
     return held && held->version == version && !held->isCopy;
 }
 
-std::optional<std::vector<Record>> Acceptor::committed(const Committed &event, const Turn &turn)
+bool Acceptor::committed(const Committed &event, const Turn &turn)
 {
     const bool isDone = event.result == Committed::Result::Done;
     if (isDone && event.ticket >= m_lastWish)
         m_heldAtLeast = event.durability;
     const auto received = m_received.extract(event.ticket);
     if (!received)
-        return std::nullopt;
+        return false;
     Received &push = received.mapped();
     m_receivedBytes -= push.bytes;
-    if (!isDone) {
-        m_lackingMs = turn.now.monoMs;
-        m_node.gap.open(Gap::Cause::Unstored, turn.now.monoMs);
-    }
+    if (!isDone && push.link)
+        m_node.links.noteUnstored(*push.link, m_node.ids);
     push.ack.isStored &= isDone;
     push.ack.durability = event.durability;
     push.ack.replicas = static_cast<quint32>(turn.replicas);
@@ -110,7 +103,7 @@ std::optional<std::vector<Record>> Acceptor::committed(const Committed &event, c
         send(*push.link, push.ack, turn);
     for (const Record &record : push.records)
         leave(record, turn);
-    return std::move(push.records);
+    return true;
 }
 
 std::optional<CopyReply> Acceptor::ask(LinkId link, const CopyRequest &request, const Turn &turn)

@@ -37,8 +37,8 @@ public:
     std::optional<CopyReply> ask(LinkId link, const CopyRequest &request, const Turn &turn);
     /// Takes the replies that were sent to kOwnLink.
     std::vector<Message> takeOwnReplies() { return std::exchange(m_ownReplies, {}); }
-    /// To be called for every Append. Returns the records if it was the Append of a push.
-    std::optional<std::vector<Record>> committed(const Committed &event, const Turn &turn);
+    /// To be called for every Append. Returns whether it was the Append of a push.
+    bool committed(const Committed &event, const Turn &turn);
     /// Sends the promises that waited for the node's state. Drops those that waited too long.
     void sendPromises(const Turn &turn);
     void linkLost(LinkId link);
@@ -58,14 +58,6 @@ public:
 
     /// Counts the purged records that peers have pushed, see PersistedState::refusedUpTo().
     [[nodiscard]] qint64 refusedCount() const { return m_refusedCount; }
-    /// Returns whether this node could not store a pushed record within the last kLackingMs. After
-    /// that its peers and its Gap say whether it lacks some. Also true if one has waited so long
-    /// for the disk: then this node may no longer read what its peers say.
-    [[nodiscard]] bool lacksPushed(qint64 nowMs) const
-    {
-        return (m_lackingMs && nowMs - *m_lackingMs < kLackingMs) ||
-               diskWaitMs(nowMs) >= kLackingMs;
-    }
     /// Returns for how long the oldest push has waited for the disk. 0: none does.
     [[nodiscard]] qint64 diskWaitMs(qint64 nowMs) const
     {
@@ -105,7 +97,6 @@ private:
         qint64 sinceMs = 0;
     };
 
-    static constexpr qint64 kLackingMs = 5000;
     static constexpr std::size_t kPromisedMax = 50'000;
 
     CopyReply replyTo(const CopyRequest &request, const Turn &turn);
@@ -122,7 +113,6 @@ private:
     Durability m_heldAtLeast = Durability::Sync;
     Ticket m_lastWish = 0; ///< The last Append with its own durability.
     qint64 m_refusedCount = 0;
-    std::optional<qint64> m_lackingMs = {}; ///< When a pushed record was last not stored.
 };
 
 } // namespace dynakv::core

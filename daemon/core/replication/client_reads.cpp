@@ -79,22 +79,14 @@ void ClientRequests::ask(ReadJob read, const Turn &turn)
 
 void ClientRequests::ask(ReadJob read, quint8 partition, const Turn &turn)
 {
-    const Placement &placement = m_node.placement;
     std::vector<LinkId> links;
     for (const Link *const link : linksOf(partition, turn.now.monoMs)) {
         const bool needsNoRecord = read.what.key.isEmpty(); // See ClockRound.
         if (countsForReads(*link) || (needsNoRecord && isSound(link->theirs->node)))
             links.push_back(link->id);
     }
-    // For a majority, this node counts even if it is behind: it has what it has acknowledged.
-    const int replicas = placement.replicasOf(partition, turn.replicas);
-    const bool isMajority =
-        placement.requiredOf(read.what.concern, replicas) >= majorityOf(replicas);
-    const Role role = placement.ownRole(partition);
-    const bool countsItself =
-        m_node.readiness == Readiness::Ready && role >= Role::Incoming &&
-        (isMajority || (role == Role::Reader && !m_missingWrites.needsOthers(turn.now.monoMs)) ||
-         (role != Role::Reader && links.empty()));
+    const bool countsItself = m_node.readiness == Readiness::Ready &&
+                              m_node.placement.ownRole(partition) >= Role::Incoming;
     m_reader.read(std::move(read), links, countsItself, turn, partition);
 }
 
@@ -171,17 +163,11 @@ void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &tu
 {
     if (listing.what.query.hasDead)
         return listFromMajority(listing, turn);
-    // Wait for the other links: until then, peers do not know that they are behind. Keep enough
-    // time for the listing itself.
-    if (m_node.placement.hasLayout() && m_node.gap.awaitsLinks(turn.now.monoMs) &&
-        listing.what.timeoutMs > base::limits::kRequestTimeoutMsDefault / 2)
-        return m_heldListings.push_back(listing);
     std::deque<LinkId> links;
-    if (m_node.readiness == Readiness::Ready &&
-        (m_node.placement.hasLayout() || isBehind(turn.now.monoMs)))
+    if (m_node.readiness == Readiness::Ready)
         links.push_back(kOwnLink);
     for (const Link *const link : servingLinks()) {
-        if (link->sequence != 0) // The peer notices its gap only after the first heartbeat.
+        if (m_leases.isReachable(link->theirs->node, turn.now.monoMs))
             links.push_back(link->id);
     }
     m_listings.list(listing, std::move(links), turn);
@@ -210,23 +196,6 @@ bool ClientRequests::isCaughtUp(const Link &link) const
     const MemberRecord *const member = m_node.members.find(link.theirs->node);
     const bool isAlive = member != nullptr && member->state == MemberState::Alive;
     return link.last.caughtUp || (link.last.sequence != 0 && isAlive);
-}
-
-/// On a line that loses large packets, each link opens, stalls at the first record, and is closed.
-bool ClientRequests::failsReads(qint64 nowMs) const
-{
-    constexpr qint64 kSteadyMs = 10'000;
-    const auto answers = [this, nowMs](const auto &each) {
-        const Link &link = *each.second;
-        const bool hasDelivered =
-            m_missingWrites.wasLost(each.first, nowMs) && !link.last.isReceiverBehind;
-        const bool isSteady =
-            !m_missingWrites.wasAnyLost(nowMs) || link.heardMs - link.openedMs >= kSteadyMs;
-        const bool isInTime = link.rttMs.value_or(0) < base::limits::kRequestTimeoutMsDefault;
-        return isCaughtUp(link) && isInTime && (isSteady || hasDelivered);
-    };
-    return m_missingWrites.needsOthers(nowMs) &&
-           std::ranges::none_of(m_node.links.byPeer(), answers);
 }
 
 } // namespace dynakv::core

@@ -7,10 +7,11 @@
 namespace dynakv::core {
 
 ClientRequests::ClientRequests(NodeContext &node, const ClusterMemory &clusterMemory,
-                               HintedHandoff &handoff)
+                               HintedHandoff &handoff, Leases &leases)
     : Part(node)
     , m_clusterMemory(clusterMemory)
     , m_handoff(handoff)
+    , m_leases(leases)
     , m_judge(node, m_replicator, [this](auto &write, bool keepsValue, auto &turn) {
         return refusalToPropose(write, keepsValue, turn);
     })
@@ -39,8 +40,8 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
         },
         [&](const CopyRequest &request) {
             if (auto reply = m_acceptor.ask(link.id, request, turn)) {
-                reply->isBehind = isBehind(turn.now.monoMs) ||
-                                  m_node.placement.ownRole(request.key) != Role::Reader;
+                reply->hasLease =
+                    m_leases.lease().covers(slotOf(request.key).partition, turn.now.monoMs);
                 turn.send(link.id, *reply);
             }
         },
@@ -54,10 +55,6 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
                 m_node.clock.observe(record.version.clock, turn.now);
             m_reader.answered(link.id, reply, turn);
         },
-        [&](const FlushRequest &request) {
-            turn.send(link.id, FlushReply{request.id, m_handoff.hasHints(link.theirs->node)});
-        },
-        [&](const FlushReply &reply) { m_missingWrites.answered(link.id, reply); },
         [&](const ListRequest &request) {
             if (request.query.hasDead)
                 m_majority.serve(link.id, request, turn);
@@ -90,8 +87,10 @@ void ClientRequests::proceed(const Turn &turn)
             question->what.ballot = m_replicator.newBallot(turn.now);
             const auto then = [this, round = each, id = question->request](const Found &found,
                                                                            const Turn &later) {
+                if (found.outcome.status != ReadOutcome::Status::Done)
+                    releaseDefaultWrites(*round, false, later);
                 for (Job<WriteGroup> &group : round->answered(id, found.outcome, later))
-                    coordinate(std::move(group), later);
+                    coordinate(std::move(group), true, later);
             };
             ask({question->what, then}, partition, turn);
         }
@@ -104,7 +103,7 @@ void ClientRequests::proceed(const Turn &turn)
         }
         hasMore = m_reader.deliver(turn) || !replies.empty();
     }
-    m_missingWrites.proceed(turn);
+    m_waits.proceed(turn);
 }
 
 void ClientRequests::layoutChanged(const Turn &turn)
@@ -127,19 +126,12 @@ void ClientRequests::layoutChanged(const Turn &turn)
 void ClientRequests::expire(const Turn &turn)
 {
     const qint64 nowMs = turn.now.monoMs;
-    if (m_replicator.hasWrites()) {
-        for (const auto &[peer, link] : m_node.links.byPeer()) {
-            if (!m_node.detector.isOnTime(peer, nowMs))
-                m_replicator.stopWaitingFor(link->id, turn);
-        }
-        for (const LinkId link : m_replicator.expire(turn)) {
-            m_handoff.tookTooLong(m_node.links.at(link).theirs->node, nowMs);
-            m_node.links.beatAt(m_node.links.at(link), nowMs); // The member has to know at once.
-        }
-    }
+    m_replicator.expire(turn);
     m_node.promises.tick(nowMs);
     m_acceptor.sendPromises(turn);
     std::erase_if(m_clockRounds, [&](const auto &each) {
+        if (!m_leases.reachesMajority(each.first, nowMs) || each.second->hasLateDefaultWrite(nowMs))
+            releaseDefaultWrites(*each.second, false, turn);
         each.second->expire(turn);
         return each.second->isIdle(nowMs);
     });
@@ -149,15 +141,10 @@ void ClientRequests::expire(const Turn &turn)
     m_reader.expire(turn);
     m_listings.expire(turn);
     m_majority.expire(turn);
-    for (Asked<ListingRequest> &listing : std::exchange(m_heldListings, {})) {
-        listing.what.timeoutMs -= kTickMs;
-        handle(listing, turn);
-    }
 }
 
 void ClientRequests::linkLost(const Link &lost, const Turn &turn)
 {
-    m_missingWrites.linkLost(lost, turn.now.monoMs);
     const LinkId link = lost.id;
     m_acceptor.linkLost(link);
     m_replicator.linkLost(link, turn);

@@ -4,7 +4,6 @@
 #include "daemon/core/repair/hinted_handoff.h"
 #include "daemon/core/replication/clock_round.h"
 #include "daemon/core/replication/cluster_memory.h"
-#include "daemon/core/replication/missing_writes.h"
 #include "daemon/core/replication/forwarder.h"
 #include "daemon/core/replication/listing_reader.h"
 #include "daemon/core/replication/majority_lister.h"
@@ -28,7 +27,8 @@ namespace dynakv::core {
 class ClientRequests final : Part
 {
 public:
-    ClientRequests(NodeContext &node, const ClusterMemory &clusterMemory, HintedHandoff &handoff);
+    ClientRequests(NodeContext &node, const ClusterMemory &clusterMemory, HintedHandoff &handoff,
+                   Leases &leases);
 
     void handle(Asked<WriteRequest> &asked, const Turn &turn);
     void handle(Asked<WriteGroup> &group, const Turn &turn);
@@ -37,8 +37,8 @@ public:
     void handle(const Asked<ListingRequest> &listing, const Turn &turn);
     void handle(const Asked<WaitForWrites> &asked, const Turn &turn)
     {
-        m_missingWrites.wait(Demand::All, asked.what.timeoutMs,
-                             answerTo<WaitForWrites>(asked.request), turn);
+        m_waits.wait(m_node.placement.partitionsOf(m_node.state.node, Role::Reader),
+                     asked.what.timeoutMs, answerTo<WaitForWrites>(asked.request), turn);
     }
     void handle(const Asked<ReplicaQuestion> &asked, const Turn &turn)
     {
@@ -64,6 +64,7 @@ public:
 
     /// Returns false if \a committed does not answer an Append of a write.
     bool committed(const Committed &committed, const Turn &turn);
+    void exclusionsChanged(const Turn &turn) { m_replicator.exclusionsChanged(turn); }
     void stateSaved(const Turn &turn) { m_acceptor.sendPromises(turn); }
     /// Passes questions and answers between its parts. To be called at the end of each turn.
     void proceed(const Turn &turn);
@@ -74,7 +75,6 @@ public:
     void peerStops(const Link &link, const Turn &turn);
     /// Whether a write of another member is under way here.
     [[nodiscard]] bool hasWritesOfPeers() const { return m_forwarder.hasIncoming(); }
-    void memberStopped(NodeId member) { m_missingWrites.memberStopped(member); }
 
     /// This node was paused. Writes that came meanwhile may be old: their clients may have given up
     /// and written something else. So writes are refused for half a second.
@@ -95,14 +95,7 @@ public:
     [[nodiscard]] qint64 diskWaitMs(qint64 nowMs) const { return m_replicator.diskWaitMs(nowMs); }
     [[nodiscard]] qint64 refusedRecords() const { return m_acceptor.refusedCount(); }
     [[nodiscard]] quint64 watchResets() const { return m_listings.watchResets(); }
-    [[nodiscard]] bool isBehind(qint64 nowMs) const { return m_missingWrites.isBehind(nowMs); }
-    /// Whether each new link to \a peer breaks before it has brought the writes of that peer.
-    [[nodiscard]] bool keepsLosing(NodeId peer, qint64 nowMs) const
-    {
-        return m_missingWrites.keepsLosing(peer, nowMs);
-    }
-    /// Whether this node is behind and has no steady link to a member that could answer for it.
-    [[nodiscard]] bool failsReads(qint64 nowMs) const;
+    [[nodiscard]] WriteWaits &waits() { return m_waits; }
     /// Returns the link to the member that takes the writes of this node's clients while this node
     /// joins or catches up. Null: there is none, or none is needed.
     [[nodiscard]] const Link *standIn(qint64 nowMs, LinkId except = kOwnLink) const;
@@ -133,8 +126,9 @@ private:
     [[nodiscard]] bool mayJudge(quint8 partition, NodeId member) const;
     void distribute(Job<WriteGroup> group, Origin origin, const Turn &turn);
     void write(Job<WriteGroup> group, const Turn &turn);
-    void coordinate(Job<WriteGroup> group, const Turn &turn);
-    [[nodiscard]] bool followsUpdates(const WriteRequest &write) const;
+    void releaseDefaultWrites(ClockRound &round, bool hasClocks, const Turn &turn);
+    void coordinate(Job<WriteGroup> group, bool hasClocks, const Turn &turn);
+    [[nodiscard]] bool followsUpdates(const WriteRequest &write, const Turn &turn) const;
     void followUpdates(Job<WriteGroup> job, const Turn &turn);
     void settleOutbid(Replicator::Outbid outbid, const Turn &turn);
     void judge(Job<WriteGroup> write, bool mayReturn, const Turn &turn);
@@ -162,7 +156,7 @@ private:
                                                               bool isConditional, bool keepsValue,
                                                               const Turn &turn) const;
 
-    [[nodiscard]] std::vector<Recipient> recipients(quint8 partition, qint64 nowMs) const;
+    [[nodiscard]] std::vector<Recipient> recipients(quint8 partition) const;
     [[nodiscard]] std::vector<NodeId> absentMembers(quint8 partition) const;
     [[nodiscard]] bool isSound(NodeId id) const;
     [[nodiscard]] bool isCaughtUp(const Link &link) const;
@@ -171,17 +165,17 @@ private:
 
     const ClusterMemory &m_clusterMemory;
     HintedHandoff &m_handoff;
+    Leases &m_leases;
     Acceptor m_acceptor{m_node};
-    Replicator m_replicator{m_node, m_acceptor};
+    Replicator m_replicator{m_node, m_acceptor, m_leases};
     std::map<quint8, std::shared_ptr<ClockRound>> m_clockRounds; ///< By Placement::groupOf().
     Forwarder m_forwarder{m_node};
     UpdateJudge m_judge;
     ReplicaInquiry m_inquiry{m_node};
-    QuorumReader m_reader{m_node, m_acceptor};
-    MissingWrites m_missingWrites{m_node, m_acceptor};
-    ListingReader m_listings{m_node, m_missingWrites};
+    QuorumReader m_reader{m_node, m_acceptor, m_leases};
+    WriteWaits m_waits{m_node, m_leases};
+    ListingReader m_listings{m_node, m_leases, m_waits};
     MajorityLister m_majority{m_node};
-    std::vector<Asked<ListingRequest>> m_heldListings = {}; ///< Tried again at each tick.
     qint64 m_awakeMs = 0; ///< When writes are accepted again after a pause.
 };
 

@@ -90,7 +90,7 @@ void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
 }
 
 /// A write passes four functions. route() chooses between this node and a stand-in. distribute()
-/// sends updates to their homes. write() lets strong writes wait for the clocks of a
+/// sends updates to their homes. write() lets writes wait for the clocks of a
 /// majority. coordinate() refuses the write, or passes it to the Replicator.
 void ClientRequests::route(Job<WriteGroup> group, Origin origin, const Turn &turn)
 {
@@ -181,7 +181,7 @@ void ClientRequests::distribute(Job<WriteGroup> group, Origin origin, const Turn
         const bool mayReturn = first.origin || (isSingle && !first.isForHome);
         if (name < kFirstGroup)
             judge(std::move(part), mayReturn, turn);
-        else if (isSingle && origin != Origin::Batch && followsUpdates(first))
+        else if (isSingle && origin != Origin::Batch && followsUpdates(first, turn))
             followUpdates(std::move(part), turn);
         else
             write(std::move(part), turn);
@@ -338,7 +338,7 @@ std::vector<const Link *> ClientRequests::linksOf(quint8 partition, qint64 nowMs
             ranked.append(
                 {!m_node.detector.isOnTime(voter, nowMs), group.roleOf(voter) != Role::Reader,
                  (link->last.problems & kRefusesWrites) != 0,
-                 (link->last.problems & kSlow) != 0 || m_handoff.isSlow(voter) ||
+                 (link->last.problems & kSlow) != 0 || m_leases.isBlamed(voter) ||
                      hasBadLine(voter, nowMs),
                  brokenEnds.count(voter), std::floor(link->rttMs.value_or(0) / kNearMs), i, link});
         }

@@ -18,9 +18,12 @@ int homeTimeoutOf(qint64 leftMs)
 
 } // namespace
 
-bool ClientRequests::followsUpdates(const WriteRequest &write) const
+/// A write that is not strong gets its version here, so it needs a lease. See write().
+bool ClientRequests::followsUpdates(const WriteRequest &write, const Turn &turn) const
 {
-    return write.concern != WriteConcern{} && !write.asOfClock && m_node.promises.has(write.key);
+    return write.concern != WriteConcern{} && !write.asOfClock && m_node.promises.has(write.key) &&
+           (isStrong(write.concern, turn.replicas) ||
+            m_leases.lease().covers(slotOf(write.key).partition, turn.now.monoMs));
 }
 
 /// Sends a single plain write to the home of its key. If the home refuses, this node writes it. If

@@ -10,48 +10,61 @@
 /// The writes that this node coordinates: who takes part, and what is refused.
 namespace dynakv::core {
 
-/// A strong write first waits for the clocks of a majority, see proceed().
+/// A write needs the clocks of all acknowledged writes, or an earlier write could beat it. Under a
+/// lease this node's table has them. Other writes wait for the clocks of a majority, see proceed().
 void ClientRequests::write(Job<WriteGroup> group, const Turn &turn)
 {
     const WriteRequest &first = group.what.writes.front();
-    if (turn.replicas > 1 && isStrong(first.concern, turn.replicas) && !first.asOfClock &&
-        !refusalOf(first, false, turn)) {
-        auto &round = m_clockRounds[m_node.placement.groupOf(first.key)];
+    const qint64 nowMs = turn.now.monoMs;
+    const quint8 partition = m_node.placement.groupOf(first.key);
+    const bool hasLease = m_leases.lease().covers(partition, nowMs);
+    const bool asksForClocks = isStrong(first.concern, turn.replicas)
+                                   ? m_leases.votersOf(partition).size() > 1
+                                   : first.concern == kDefaultWriteConcern && !hasLease &&
+                                         m_leases.reachesMajority(partition, nowMs);
+    if (asksForClocks && !first.asOfClock && !refusalOf(first, false, turn)) {
+        auto &round = m_clockRounds[partition];
         if (!round)
             round = std::make_shared<ClockRound>();
-        return round->add(std::move(group), turn.now.monoMs);
+        return round->add(std::move(group), nowMs);
     }
-    coordinate(std::move(group), turn);
+    // Two writes of a batch for one key must keep their order.
+    if (const auto round = m_clockRounds.find(partition);
+        round != m_clockRounds.end() && first.concern == kDefaultWriteConcern)
+        releaseDefaultWrites(*round->second, hasLease, turn);
+    const bool hasClocks = hasLease || first.asOfClock;
+    coordinate(std::move(group), hasClocks, turn);
 }
 
-void ClientRequests::coordinate(Job<WriteGroup> group, const Turn &turn)
+void ClientRequests::releaseDefaultWrites(ClockRound &round, bool hasClocks, const Turn &turn)
+{
+    for (Job<WriteGroup> &group : round.takeDefaultWrites(turn.now.monoMs))
+        coordinate(std::move(group), hasClocks, turn);
+}
+
+void ClientRequests::coordinate(Job<WriteGroup> group, bool hasClocks, const Turn &turn)
 {
     if (const auto refused = refusalOf(group.what.writes.front(), false, turn))
         return group.answer(std::vector(group.what.writes.size(), *refused), turn);
     const auto refusal = [&](const WriteRequest &each) {
         return refusalForSpace(each, false, false, turn);
     };
-    m_replicator.write(std::move(group), refusal, turn);
+    m_replicator.write(std::move(group), hasClocks, refusal, turn);
 }
 
 /// Acknowledges the push of a peer, or pushes the write of a client to the other members.
 bool ClientRequests::committed(const Committed &committed, const Turn &turn)
 {
-    const bool isDone = committed.result == Committed::Result::Done;
-    if (const auto pushed = m_acceptor.committed(committed, turn)) {
+    if (m_acceptor.committed(committed, turn)) {
         if (committed.result == Committed::Result::NoSpace)
             m_node.disk.refusedCopies(turn.now.monoMs);
-        for (const Record &record : *pushed) {
-            if (isDone)
-                m_forwarder.stored(record, turn);
-        }
         return true;
     }
     const auto *const written = m_replicator.coordinatedAs(committed.ticket);
     const quint8 group = written != nullptr ? m_node.placement.groupOf(written->front().key) : 0;
-    if (written != nullptr && isDone)
+    if (written != nullptr && committed.result == Committed::Result::Done)
         m_handoff.missed(absentMembers(group), *written);
-    auto pushes = m_replicator.committed(committed, recipients(group, turn.now.monoMs), turn);
+    auto pushes = m_replicator.committed(committed, recipients(group), turn);
     if (!pushes)
         return false;
     for (SentPush &push : *pushes)
@@ -61,22 +74,13 @@ bool ClientRequests::committed(const Committed &committed, const Turn &turn)
 }
 
 /// Returns the members that a write is pushed to.
-std::vector<Recipient> ClientRequests::recipients(quint8 partition, qint64 nowMs) const
+std::vector<Recipient> ClientRequests::recipients(quint8 partition) const
 {
-    using Pace = Recipient::Pace;
     std::vector<Recipient> recipients;
     recipients.reserve(kCopiesDefault);
     for (const auto &[peer, link] : m_node.links.byPeer()) {
-        if (m_node.placement.roleOf(partition, peer) == Role::None)
-            continue;
-        // A member that is catching up reads from others, so that writes need not wait for it.
-        const bool isPrompt = isCaughtUp(*link) && !m_handoff.isSlow(peer);
-        const bool isHeard = m_node.detector.isOnTime(peer, nowMs);
-        recipients.push_back({link->id,
-                              !isHeard   ? Pace::Silent
-                              : isPrompt ? Pace::Prompt
-                                         : Pace::Slow,
-                              peer});
+        if (m_node.placement.roleOf(partition, peer) != Role::None)
+            recipients.push_back({link->id, peer});
     }
     return recipients;
 }

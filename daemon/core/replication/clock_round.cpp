@@ -20,6 +20,12 @@ void ClockRound::Waiting::refuse(const QByteArray &why, const Turn &turn) const
     answer(std::vector(what.writes.size(), noMajority(why, turn)), turn);
 }
 
+Job<WriteGroup> ClockRound::Waiting::take(qint64 nowMs)
+{
+    what.writes.front().timeoutMs = static_cast<int>(std::max<qint64>(deadlineMs - nowMs, 1));
+    return {std::move(what), std::move(answer)};
+}
+
 void ClockRound::add(Job<WriteGroup> group, qint64 nowMs)
 {
     const int timeoutMs = group.what.writes.front().timeoutMs;
@@ -49,8 +55,7 @@ std::vector<Job<WriteGroup>> ClockRound::answered(RequestId question, const Read
         if (outcome.status == ReadOutcome::Status::Done) {
             if (each.question > question || leftMs <= 0)
                 return false;
-            ready.emplace_back(std::move(each)).what.writes.front().timeoutMs =
-                static_cast<int>(leftMs);
+            ready.push_back(each.take(turn.now.monoMs));
             return true;
         }
         if (each.question == question)
@@ -63,11 +68,28 @@ std::vector<Job<WriteGroup>> ClockRound::answered(RequestId question, const Read
 std::vector<Job<WriteGroup>> ClockRound::takeAll(qint64 nowMs)
 {
     std::vector<Job<WriteGroup>> all;
-    for (Waiting &each : std::exchange(m_waiting, {})) {
-        const auto leftMs = static_cast<int>(std::max<qint64>(each.deadlineMs - nowMs, 1));
-        all.emplace_back(std::move(each)).what.writes.front().timeoutMs = leftMs;
-    }
+    for (Waiting &each : std::exchange(m_waiting, {}))
+        all.push_back(each.take(nowMs));
     return all;
+}
+
+std::vector<Job<WriteGroup>> ClockRound::takeDefaultWrites(qint64 nowMs)
+{
+    std::vector<Job<WriteGroup>> taken;
+    std::erase_if(m_waiting, [&](Waiting &each) {
+        if (!each.isDefault())
+            return false;
+        taken.push_back(each.take(nowMs));
+        return true;
+    });
+    return taken;
+}
+
+bool ClockRound::hasLateDefaultWrite(qint64 nowMs) const
+{
+    return std::ranges::any_of(m_waiting, [nowMs](const Waiting &each) {
+        return each.isDefault() && each.deadlineMs - nowMs < each.what.writes.front().timeoutMs / 2;
+    });
 }
 
 void ClockRound::expire(const Turn &turn)

@@ -7,10 +7,10 @@
 
 namespace dynakv::core {
 
-/// Holds strong plain writes until a majority has told its clock. The version of such
-/// a write is then above that of every strong request that ended before it began, however wrong the
-/// wall clocks are. One question serves all writes of a group that wait. The driver limits their
-/// number.
+/// Holds plain writes until a majority has told its clock: strong ones, and those without `w` while
+/// this node has no lease. The version of such a write is then above that of every write that a
+/// majority had acknowledged before, however wrong the wall clocks are. One question serves all
+/// writes of a group that wait. The driver limits their number.
 class ClockRound
 {
 public:
@@ -21,6 +21,10 @@ public:
     /// Refuses them if the question has failed.
     std::vector<Job<WriteGroup>> answered(RequestId question, const ReadOutcome &outcome,
                                           const Turn &turn);
+    /// Takes out the writes without `w`, in their order. Those go on without the clocks too.
+    std::vector<Job<WriteGroup>> takeDefaultWrites(qint64 nowMs);
+    /// Whether one of those has used up half of its time.
+    [[nodiscard]] bool hasLateDefaultWrite(qint64 nowMs) const;
     /// Refuses the writes whose time is up.
     void expire(const Turn &turn);
     /// Takes out all writes, in their order, each with the time it has left.
@@ -33,6 +37,12 @@ private:
         qint64 deadlineMs = 0;
         RequestId question = 0; ///< The first one that begins after the write arrived.
 
+        [[nodiscard]] bool isDefault() const
+        {
+            return what.writes.front().concern == kDefaultWriteConcern;
+        }
+        /// Takes out the writes, with the time that they have left.
+        Job<WriteGroup> take(qint64 nowMs);
         void refuse(const QByteArray &why, const Turn &turn) const;
     };
 

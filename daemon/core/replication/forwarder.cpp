@@ -4,7 +4,6 @@
 namespace dynakv::core {
 namespace {
 
-using Kind = WriteConcern::Kind;
 using Status = WriteOutcome::Status;
 
 /// Limit for the writes of peers. Each counts with kOverheadBytes more, which limits their number.
@@ -20,26 +19,14 @@ constexpr const char *kPeerStops =
 void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool mayReturn,
                         const Turn &turn)
 {
-    WriteRequest &first = group.what.writes.front();
+    const WriteRequest &first = group.what.writes.front();
     const qint64 deadlineMs = turn.now.monoMs + first.timeoutMs + kReturnMs;
-    constexpr quint32 kCannotStore = bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken);
-    const bool canStore =
-        (m_node.problems & kCannotStore) == 0 &&
-        m_node.ownMemory.usedPermille() <=
-            (home != kNoHome ? OwnMemory::kLimitPermille : OwnMemory::kFullPermille);
-    // Reachable can replace Quorum only for an update, which needs a majority anyway.
-    Kind &kind = first.concern.kind;
-    const bool mayWaitForAll = kind == Kind::Reachable || (kind == Kind::Quorum && home != kNoHome);
-    const bool needsCopy = canStore || !mayWaitForAll;
-    if (!needsCopy || (mayWaitForAll && m_node.disk.lags()))
-        kind = Kind::Reachable;
     turn.send(link,
               ForwardedWrite{++m_node.ids, group.what.writes, home, m_node.clock.at(turn.now)},
               first.timeoutMs);
     m_outgoing.emplace(
         m_node.ids,
-        Outgoing{
-            {std::move(group), home, turn.now.monoMs}, link, deadlineMs, mayReturn, needsCopy});
+        Outgoing{{std::move(group), home, turn.now.monoMs}, link, deadlineMs, mayReturn});
 }
 
 std::optional<Forwarder::Forwarded> Forwarder::receive(LinkId link, const ForwardedOutcome &told,
@@ -57,43 +44,8 @@ std::optional<Forwarder::Forwarded> Forwarder::receive(LinkId link, const Forwar
     leftMs = static_cast<int>(group.deadlineMs - kReturnMs - turn.now.monoMs);
     if (isRefusal(group.outcomes.front().status) && group.mayReturn && leftMs > 0)
         return group;
-    awaitCopies(std::move(group), turn);
+    group.answer(std::move(group.outcomes), turn);
     return std::nullopt;
-}
-
-/// Returns the last key whose write is done, but cannot be read here yet, or null.
-const QByteArray *Forwarder::missingKey(const Outgoing &group) const
-{
-    // Do not wait for a slow disk once this node is behind: other members answer its reads then.
-    const auto link = m_node.links.all().find(group.link);
-    if (m_node.disk.lags() && link != m_node.links.all().end() &&
-        link->second.last.isReceiverBehind)
-        return nullptr;
-    for (std::size_t i = group.outcomes.size(); group.needsCopy && i-- > 0;) {
-        const QByteArray &key = group.what.writes[i].key;
-        if (group.outcomes[i].status == Status::Done &&
-            m_node.placement.ownRole(key) == Role::Reader &&
-            m_node.records.stateOf(key, 0).version < group.outcomes[i].version)
-            return &key;
-    }
-    return nullptr;
-}
-
-void Forwarder::awaitCopies(Outgoing group, const Turn &turn)
-{
-    if (const QByteArray *const key = missingKey(group))
-        m_done.emplace(QByteArray(*key), std::move(group));
-    else
-        group.answer(std::move(group.outcomes), turn);
-}
-
-void Forwarder::stored(const Record &record, const Turn &turn)
-{
-    std::vector<Outgoing> waiting;
-    while (auto next = m_done.extract(record.key))
-        waiting.push_back(std::move(next.mapped()));
-    for (Outgoing &group : waiting)
-        awaitCopies(std::move(group), turn);
 }
 
 std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedWrite &sent,
@@ -146,7 +98,6 @@ std::vector<ForwardedOutcome> Forwarder::refusalsOf(const Link &link) const
     return refusals;
 }
 
-/// A write that is done stays done. Its record can still arrive from another member.
 void Forwarder::linkLost(LinkId link, const Turn &turn)
 {
     giveUp([link](const Outgoing &write) { return write.link == link; }, "was lost on the way",
@@ -158,12 +109,6 @@ void Forwarder::expire(const Turn &turn)
     const auto isLate = [&turn](const Outgoing &write) {
         return turn.now.monoMs >= write.deadlineMs;
     };
-    std::erase_if(m_done, [&, this](const auto &each) {
-        const bool isOver = isLate(each.second) || missingKey(each.second) == nullptr;
-        if (isOver)
-            each.second.answer(each.second.outcomes, turn);
-        return isOver;
-    });
     giveUp(isLate, "did not answer in time", turn);
 }
 

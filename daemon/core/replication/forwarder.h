@@ -13,11 +13,6 @@ namespace dynakv::core {
 /// have the key, sends all writes to a voter that serves, its *stand-in*. This class handles both
 /// ends.
 ///
-/// A client must find its write at the node that answered it. So the answer waits until this node
-/// has the record too, if it answers reads of that key, or until the time-out. If this node cannot
-/// store it, a write with the default concern waits for all reachable members instead: they answer
-/// the reads of this node.
-///
 /// A node that does not hear the home sends the write to another member that does. That one passes
 /// on the write, the record and the outcome.
 class Forwarder : Part
@@ -39,9 +34,6 @@ public:
     /// Takes the outcomes of such writes. If the write was refused and \a mayReturn was set,
     /// returns it with the time it has left, so that it can be tried at another node.
     std::optional<Forwarded> receive(LinkId link, const ForwardedOutcome &told, const Turn &turn);
-    /// A record was stored here. An answer may have waited for it.
-    void stored(const Record &record, const Turn &turn);
-
     /// Returns a peer's writes, whose outcomes go back to it. Refuses them if there are too many.
     std::optional<Job<WriteGroup>> accept(LinkId link, const ForwardedWrite &sent,
                                           const Turn &turn);
@@ -61,16 +53,12 @@ private:
         LinkId link = 0;
         qint64 deadlineMs = 0;
         bool mayReturn = false;
-        bool needsCopy = true;
     };
 
-    [[nodiscard]] const QByteArray *missingKey(const Outgoing &group) const;
-    void awaitCopies(Outgoing group, const Turn &turn);
     void giveUp(const std::function<bool(const Outgoing &)> &isLost, const QByteArray &why,
                 const Turn &turn);
 
     std::map<quint64, Outgoing> m_outgoing;
-    std::multimap<QByteArray, Outgoing> m_done; ///< By the key whose record they wait for.
     qsizetype m_incomingBytes = 0;
 };
 

@@ -8,8 +8,6 @@ namespace dynakv::core {
 namespace {
 
 constexpr const char *kOverloaded = "overloaded: too much is being listed";
-constexpr qint64 kUnsettledMs = 20'000; ///< For so long after a cut, members may still lack writes.
-constexpr qint64 kResetMsMax = 20'000;  ///< Longest delay of a reset while this node is behind.
 
 } // namespace
 
@@ -46,25 +44,27 @@ void ListingReader::beginWaiting(const Turn &turn)
     }
 }
 
-/// A page from a node that lacks writes would leave out keys without a warning.
 void ListingReader::serve(LinkId link, ListRequest request, const Turn &turn)
 {
-    const Demand demand = request.demand;
-    auto then = [this, link, request = std::move(request)](bool hasWrites,
+    const qint64 waitMs = request.waitMs;
+    const PartitionSet partitions = request.query.partitions;
+    auto then = [this, link, request = std::move(request)](bool mayList,
                                                            const Turn &later) mutable {
         request.query.wallMs = later.wallMs();
         if (link != kOwnLink && !m_node.links.all().contains(link))
             return;
         // The partitions may have moved away during the wait.
-        if (hasWrites && (request.demand == Demand::Current ||
-                          (request.query.partitions & ~partitionsAt(kOwnLink)).none()))
+        const bool hasPartitions = m_node.readiness == Readiness::Ready &&
+                                   (request.query.partitions & ~partitionsAt(kOwnLink)).none();
+        if ((mayList || request.waitMs < 0) && hasPartitions)
             later.out.push_back(AnswerListing{link, std::move(request)});
         else if (link == kOwnLink)
             answered(link, {request.id}, later);
         else
             later.send(link, ListReply{request.id});
     };
-    m_missingWrites.wait(demand, base::limits::kRequestTimeoutMsDefault, std::move(then), turn);
+    m_waits.wait(partitions, std::clamp<qint64>(waitMs, 0, base::limits::kRequestTimeoutMsMax),
+                 std::move(then), turn);
 }
 
 std::vector<Asked<ListingRequest>> ListingReader::takeAll(qint64 nowMs)
@@ -89,9 +89,7 @@ void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *
                         const Turn &turn)
 {
     const qint64 leftMs = at->deadlineMs - turn.now.monoMs;
-    const bool isLastChance =
-        at->links.size() == 1 &&
-        (at->refused.empty() || (at->demand != Demand::Current && !at->what.acceptsGaps));
+    const bool isLastChance = at->links.size() == 1 && (at->isStale || at->refused.empty());
     const qint64 dueMs = turn.now.monoMs + (isLastChance ? leftMs : (leftMs + 1) / 2);
     const auto sharing =
         std::ranges::count_if(m_listings, [](const Open &each) { return each.what.hasValues; });
@@ -102,14 +100,22 @@ void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *
             const std::size_t count = (partitionsAt(link) & wanted).count();
             return std::pair(link == kOwnLink && count > 0, count);
         });
-        ListRequest request{++m_node.ids, at->what.query, at->what.hasValues, at->demand};
+        ListRequest request{++m_node.ids, at->what.query, at->what.hasValues};
+        if (!at->isStale)
+            request.waitMs = leftMs / 3;
         request.pageBytesMax = pageBytes;
         PartitionSet &part = request.query.partitions;
         part = best == at->links.end() ? PartitionSet() : partitionsAt(*best) & wanted;
-        if (part.none() || leftMs <= 0)
-            return askForLess(at, wanted, fault, turn);
+        if (part.none() && leftMs > 0 && !std::exchange(at->isStale, true)) {
+            at->links.insert(at->links.end(), at->refused.begin(), at->refused.end());
+            return ask(at, wanted, fault, turn);
+        }
+        if (part.none() || leftMs <= 0) {
+            at->pages.clear();
+            return finish(at, fault, turn);
+        }
         wanted &= ~part;
-        at->questions[request.id] = {*best, part, dueMs, at->demand};
+        at->questions[request.id] = {*best, part, dueMs, at->isStale};
         if (*best == kOwnLink)
             serve(kOwnLink, std::move(request), turn);
         else
@@ -117,36 +123,10 @@ void ListingReader::ask(Listings::iterator at, PartitionSet wanted, const char *
     } while (wanted.any());
 }
 
-/// Asks again with the next weaker demand. After the weakest one, a listing that accepts gaps
-/// leaves out the partitions that still remain. Other listings fail.
-void ListingReader::askForLess(Listings::iterator at, PartitionSet wanted, const char *fault,
-                               const Turn &turn)
-{
-    if (at->demand == Demand::Current) {
-        at->demand = at->what.acceptsGaps ? Demand::All : Demand::Heard;
-        const std::deque<LinkId> refused = std::exchange(at->refused, {});
-        at->links.insert(at->links.end(), refused.begin(), refused.end());
-    } else if (at->demand == Demand::All) {
-        at->demand = Demand::None;
-        at->links = {kOwnLink};
-        for (const auto &[peer, link] : m_node.links.byPeer()) {
-            if (m_node.detector.isOnTime(peer, turn.now.monoMs))
-                at->links.push_back(link->id);
-        }
-    } else {
-        if (!at->what.acceptsGaps)
-            at->pages.clear();
-        if (!at->what.acceptsGaps || at->questions.empty())
-            finish(at, fault, turn);
-        return;
-    }
-    ask(at, wanted, fault, turn);
-}
-
 /// Answers the client with the pages, or with \a fault if there are none.
 void ListingReader::finish(Listings::iterator at, const char *fault, const Turn &turn)
 {
-    ListingOutcome outcome{.mayHaveGaps = at->demand == Demand::None};
+    ListingOutcome outcome{.isStale = at->isStale};
     if (at->pages.empty())
         outcome.detail = fault;
     else if (at->pages.size() == 1)
@@ -180,26 +160,14 @@ void ListingReader::answered(LinkId link, const ListReply &reply, const Turn &tu
         m_weightOfValues =
             std::min(2 + static_cast<std::size_t>(bytes / kBytesPerWeight), kListingsMax / 2);
     }
-    if (link != kOwnLink && !at->what.acceptsGaps)
-        listedByPeer(at->questions.at(reply.id).partitions, turn.now.monoMs);
+    // The peer may lack writes that this node has. No event of this node would bring those.
+    m_needsReset |= link != kOwnLink && m_node.readiness == Readiness::Ready &&
+                    (at->questions.at(reply.id).partitions & partitionsAt(kOwnLink)).any();
     at->questions.erase(reply.id);
     at->pages.push_back(reply.page);
     if (at->questions.empty())
         finish(at, "", turn);
     beginWaiting(turn);
-}
-
-/// After a cut or a pause, the peer may lack keys of this node without knowing it. A watch at this
-/// node would never bring those keys, so it needs a reset.
-void ListingReader::listedByPeer(const PartitionSet &partitions, qint64 nowMs)
-{
-    const auto isUnsettled = [nowMs](const auto &each) {
-        return each.second->isSilent(nowMs) || nowMs - each.second->resumedMs < kUnsettledMs;
-    };
-    if (!m_doubtMs && m_node.readiness == Readiness::Ready &&
-        (partitions & partitionsAt(kOwnLink)).any() &&
-        std::ranges::any_of(m_node.links.byPeer(), isUnsettled))
-        m_doubtMs = nowMs;
 }
 
 void ListingReader::linkLost(LinkId link, const Turn &turn)
@@ -214,15 +182,10 @@ void ListingReader::linkLost(LinkId link, const Turn &turn)
 
 void ListingReader::expire(const Turn &turn)
 {
-    // Clients list again after a reset. So it waits until this node can use its own table, or for
-    // kResetMsMax. While links keep breaking, each new list would only cause the next reset.
+    // Clients list again after a reset. So it waits until this node can use its own table.
     const qint64 nowMs = turn.now.monoMs;
-    const auto isCurrent = [&] {
-        return !m_missingWrites.isBehind(nowMs) && !m_node.gap.isReturning(nowMs);
-    };
-    if (m_doubtMs && !m_missingWrites.wasAnyLost(nowMs) &&
-        (isCurrent() || nowMs - *m_doubtMs >= kResetMsMax)) {
-        m_doubtMs.reset();
+    if (m_needsReset && !m_leases.isBehind(nowMs)) {
+        m_needsReset = false;
         ++m_watchResets;
     }
     passOn([nowMs](quint64, const Question &question) { return nowMs >= question.dueMs; },
@@ -239,7 +202,7 @@ void ListingReader::passOn(const std::function<bool(quint64, const Question &)> 
         std::erase_if(at->questions, [&](const auto &each) {
             if (!isOver(each.first, each.second))
                 return false;
-            if (each.second.demand == at->demand) // Otherwise the member gets the weaker demand.
+            if (each.second.isStale == at->isStale) // Otherwise the member is asked for less.
                 std::erase(at->links, each.second.link);
             wanted |= each.second.partitions;
             return true;

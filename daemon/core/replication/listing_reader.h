@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/replication/missing_writes.h"
+#include "daemon/core/replication/write_waits.h"
 
 #include <deque>
 #include <list>
@@ -15,8 +15,8 @@ namespace dynakv::core {
 /// that cannot be an answer (isAnswerTo()), others are asked for its partitions. Nothing of a page
 /// is stored.
 ///
-/// Members that are behind refuse at first. If no others remain, they are asked again with a weaker
-/// Demand.
+/// A member lists only if it has all acknowledged writes, see WriteWaits. If none has, the members
+/// are asked again for what they have, and the listing is *stale*.
 class ListingReader : Part
 {
 public:
@@ -29,9 +29,10 @@ public:
     /// once more for each such amount in the first value of the last page.
     static constexpr qsizetype kBytesPerWeight = qsizetype{256} << 10;
 
-    ListingReader(NodeContext &node, MissingWrites &missingWrites)
+    ListingReader(NodeContext &node, const Leases &leases, WriteWaits &waits)
         : Part(node)
-        , m_missingWrites(missingWrites)
+        , m_leases(leases)
+        , m_waits(waits)
     {
     }
 
@@ -54,7 +55,7 @@ private:
         LinkId link = 0;
         PartitionSet partitions = {};
         qint64 dueMs = 0; ///< When other members are asked.
-        Demand demand = Demand::Current;
+        bool isStale = false;
     };
     struct Open : Asked<ListingRequest>
     {
@@ -62,8 +63,8 @@ private:
         qint64 deadlineMs = 0;                      ///< When the client gets an error.
         std::map<quint64, Question> questions = {}; ///< By the id of their messages.
         std::vector<ListedPage> pages = {};
-        std::deque<LinkId> refused = {}; ///< To the members that could not meet the demand.
-        Demand demand = Demand::Current;
+        std::deque<LinkId> refused = {}; ///< To the members that may lack writes.
+        bool isStale = false;
         bool hasBegun = false;
 
         /// With less than half of its time, a listing would probably cause work and then fail.
@@ -77,16 +78,14 @@ private:
     [[nodiscard]] PartitionSet partitionsAt(LinkId link) const;
     void beginWaiting(const Turn &turn);
     void ask(Listings::iterator at, PartitionSet wanted, const char *fault, const Turn &turn);
-    void askForLess(Listings::iterator at, PartitionSet wanted, const char *fault,
-                    const Turn &turn);
-    void listedByPeer(const PartitionSet &partitions, qint64 nowMs);
     void finish(Listings::iterator at, const char *fault, const Turn &turn);
     void passOn(const std::function<bool(quint64, const Question &)> &isOver, const char *fault,
                 const Turn &turn);
 
-    MissingWrites &m_missingWrites;
+    const Leases &m_leases;
+    WriteWaits &m_waits;
     Listings m_listings = {};
-    std::optional<qint64> m_doubtMs = {}; ///< Since when the watches need a reset.
+    bool m_needsReset = false; ///< Of the watches.
     quint64 m_watchResets = 0;
     std::size_t m_weightOfValues = 16; ///< High until a page has shown how large values are.
 };

@@ -28,10 +28,12 @@ void QuorumReader::read(ReadJob read, const std::vector<LinkId> &links, bool isR
               partition};
     open.outcome.replicas = placement.replicasOf(partition, turn.replicas);
     open.outcome.required = placement.requiredOf(read.what.concern, open.outcome.replicas);
-    if (const auto reply = isReady ? m_acceptor.ask(kOwnLink, request, turn) : std::nullopt)
+    if (auto reply = isReady ? m_acceptor.ask(kOwnLink, request, turn) : std::nullopt) {
+        reply->hasLease = m_leases.lease().covers(partition, turn.now.monoMs);
         open.answers[kOwnLink] = {*reply};
-    else if (isReady)
+    } else if (isReady) {
         open.awaited.insert(kOwnLink);
+    }
     request.wantsRecord = placement.ownRole(partition) != Role::Reader;
     const bool asksOne =
         request.wantsRecord && read.what.concern == ReadConcern() && !read.what.atLeast;
@@ -82,7 +84,6 @@ std::optional<Record> QuorumReader::ownRecord(const QByteArray &key) const
 
 void QuorumReader::answered(LinkId link, const CopyReply &reply, const Turn &turn)
 {
-    m_stalled.erase(link);
     const auto at = m_reads.find(reply.id);
     if (at == m_reads.end() || at->second.awaited.erase(link) == 0)
         return;
@@ -150,7 +151,6 @@ void QuorumReader::beginAgain(Reads::iterator at, const Turn &turn)
 
 void QuorumReader::linkLost(LinkId link, const Turn &turn)
 {
-    m_stalled.erase(link);
     for (auto it = m_reads.begin(); it != m_reads.end();) {
         const auto at = it++;
         Open &open = at->second;
@@ -177,8 +177,7 @@ void QuorumReader::expire(const Turn &turn)
                 at->second.answers.erase(at->second.fetch->link);
                 endFetch(at->second);
                 proceed(at, turn);
-            } else if (turn.now.monoMs - at->second.beganMs >= kStalledMs) {
-                m_stalled.insert(at->second.awaited.begin(), at->second.awaited.end());
+            } else {
                 proceed(at, turn);
             }
             continue;
@@ -186,10 +185,8 @@ void QuorumReader::expire(const Turn &turn)
         const Open &open = at->second;
         const bool isTooOld =
             !open.fetch && !open.chosen && open.outcome.acked >= open.outcome.required;
-        const bool areAllBehind = open.outcome.acked == 0 && !open.answers.empty();
         fail(at, isTooOld ? ReadOutcome::Status::TooOld : ReadOutcome::Status::TooFewReplicas,
-             areAllBehind ? "only replicas that lack writes answered in time"
-                          : "too few replicas answered in time");
+             "too few replicas answered in time");
     }
 }
 
@@ -218,6 +215,17 @@ bool QuorumReader::reaches(const Stamp &newest, const Version &version) const
            std::ranges::any_of(m_node.links.byPeer(), hasPurged);
 }
 
+/// Returns whether a read that could be answered should wait for more members. It does so for those
+/// that are reachable, and for half of its time.
+bool QuorumReader::mayHearMore(const Open &open, qint64 nowMs) const
+{
+    const auto isReachable = [&](LinkId link) {
+        return link == kOwnLink || m_leases.isReachable(m_node.links.at(link).theirs->node, nowMs);
+    };
+    return nowMs - open.beganMs < open.deadlineMs - nowMs &&
+           (!open.spares.empty() || std::ranges::any_of(open.awaited, isReachable));
+}
+
 /// Takes the next step if there is one: answers the client, fetches the record, or gives up.
 void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
 {
@@ -225,18 +233,16 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
     if (open.chosen)
         return settle(at, turn);
     const auto &atLeast = open.read.atLeast;
-    const bool isAnyCurrent =
-        std::ranges::any_of(open.answers, [](const auto &each) { return !each.second.isBehind; });
-    if (!isAnyCurrent && open.awaited.empty())
-        askSpares(at, turn);
     // Any majority has all writes that a majority has acknowledged.
-    const bool isMajority = open.outcome.required >= majorityOf(open.outcome.replicas);
-    const auto isStalled = [this](LinkId link) { return m_stalled.contains(link); };
-    const bool isComplete = isAnyCurrent || isMajority ||
-                            (open.spares.empty() && std::ranges::all_of(open.awaited, isStalled));
-    open.outcome.acked = isComplete ? static_cast<int>(open.answers.size()) : 0;
-    if (open.fetch)
+    const bool isCurrent =
+        std::ssize(open.answers) >= majorityOf(open.outcome.replicas) ||
+        std::ranges::any_of(open.answers, [](const auto &each) { return each.second.hasLease; });
+    if (!isCurrent && open.awaited.empty())
+        askSpares(at, turn);
+    open.outcome.acked = static_cast<int>(open.answers.size());
+    if (open.fetch || (!isCurrent && mayHearMore(open, turn.now.monoMs)))
         return;
+    open.outcome.isStale = !isCurrent;
     const auto newest = std::max_element(
         open.answers.begin(), open.answers.end(),
         [](const auto &a, const auto &b) { return a.second.copy.stamp < b.second.copy.stamp; });
@@ -256,7 +262,7 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
     }
     if (open.read.announced && newest->second.copy.stamp.version < *open.read.announced) {
         askSpares(at, turn);
-        if (!std::ranges::all_of(open.awaited, isStalled))
+        if (mayHearMore(open, turn.now.monoMs))
             return;
     }
     auto own = ownRecord(open.read.key);
@@ -334,8 +340,8 @@ void QuorumReader::settle(Reads::iterator at, const Turn &turn)
         isRepairing |= answer.repair == Repair::Sent;
     }
     // A member that has not answered yet may be gone, so it gets only a short time.
-    const bool mayHearMore = !open.awaited.empty() && turn.now.monoMs - open.beganMs < kTickMs;
-    if (!isUnsettled || !(isRepairing || mayHearMore))
+    const bool isFresh = !open.awaited.empty() && turn.now.monoMs - open.beganMs < kTickMs;
+    if (!isUnsettled || !(isRepairing || isFresh))
         finish(at);
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/replication/acceptor.h"
+#include "daemon/core/replication/leases.h"
 
 #include <map>
 #include <optional>
@@ -30,22 +31,20 @@ using ReadJob = Job<ReadRequest, Found>;
 /// (Attiya, Bar-Noy and Dolev 1995), or every member holds it and stores nothing else.
 ///
 /// Only members that hold everything they have acknowledged count. So a majority that was written
-/// and one that is read have a member in common. Members that lack writes of others, for example
-/// because their disks are full, are not enough: the read waits for one that keeps up, or for all
-/// that can be asked. A member that has not answered for kStalledMs is not waited for.
+/// and one that is read have a member in common. A plain read needs a majority too, or one
+/// member with a lease. If the members that can answer are too few for that, it is *stale*.
 ///
 /// A node without the partition asks the first member for the record itself. If one answer is
-/// enough, it asks the others only when that member fails, is behind or is slow.
+/// enough, it asks the others only when that member fails, has no lease or is slow.
 ///
 /// The driver limits the number of reads, this class the bytes that are fetched at a time.
 class QuorumReader : Part
 {
 public:
-    static constexpr qint64 kStalledMs = 1000;
-
-    QuorumReader(NodeContext &node, Acceptor &acceptor)
+    QuorumReader(NodeContext &node, Acceptor &acceptor, const Leases &leases)
         : Part(node)
         , m_acceptor(acceptor)
+        , m_leases(leases)
     {
     }
 
@@ -96,6 +95,7 @@ private:
     void updateReplicas(Open &open, quint32 told) const;
     [[nodiscard]] std::optional<Record> ownRecord(const QByteArray &key) const;
     [[nodiscard]] bool reaches(const Stamp &newest, const Version &version) const;
+    [[nodiscard]] bool mayHearMore(const Open &open, qint64 nowMs) const;
     void proceed(Reads::iterator at, const Turn &turn);
     static bool isLate(Open &open, qint64 nowMs);
     void fetch(Reads::iterator at, LinkId from, const Turn &turn);
@@ -106,8 +106,8 @@ private:
     void fail(Reads::iterator at, ReadOutcome::Status status, const char *detail);
 
     Acceptor &m_acceptor;
-    Reads m_reads = {};              ///< By the id of their messages.
-    std::set<LinkId> m_stalled = {}; ///< Until their next answer.
+    const Leases &m_leases;
+    Reads m_reads = {}; ///< By the id of their messages.
     qint64 m_fetchBytes = 0;
     std::vector<Open> m_ended = {};
 };

@@ -8,8 +8,6 @@
 namespace dynakv::core {
 namespace {
 
-using Pace = Recipient::Pace;
-
 /// Splits \a records into pushes. Returns the end of each.
 std::vector<std::size_t> pushEnds(const std::vector<Record> &records)
 {
@@ -52,10 +50,12 @@ WriteRequest writeOf(const Record &record, const Turn &turn)
 
 } // namespace
 
-void Replicator::write(Job<WriteGroup> group, const Refusal &refusal, const Turn &turn)
+void Replicator::write(Job<WriteGroup> group, bool hasClocks, const Refusal &refusal,
+                       const Turn &turn)
 {
     std::vector<WriteRequest> &writes = group.what.writes;
     Pending pending = begin(std::move(group.answer), writes.front(), turn);
+    pending.hasClocks = hasClocks;
     pending.records.reserve(writes.size());
     pending.outcomes.reserve(writes.size());
     for (WriteRequest &write : writes) {
@@ -197,7 +197,6 @@ std::optional<std::vector<SentPush>> Replicator::committed(const Committed &even
         m_pending.erase(write);
     } else {
         pending.state = State::Spreading;
-        pending.sinceMs = turn.now.monoMs;
         pending.holders.append(m_node.state.node);
         pending.shared.durability = event.durability;
         proceed(write, turn);
@@ -230,7 +229,6 @@ std::vector<SentPush> Replicator::push(Writes::iterator write,
                 m_awaited.emplace(id, Awaited{to.link, write->first, count - records.size()});
                 Share &share = pending.shares[to.link];
                 ++share.pushes;
-                share.pace = to.pace;
                 share.member = to.member;
             }
             turn.send(to.link, Push{id, records},
@@ -261,28 +259,38 @@ void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, con
         if (index < pending.records.size() - firstRecord)
             pending.outbidAt[firstRecord + index].insert(share.member);
     }
+    if (ack.isStored && --share.pushes > 0)
+        return;
     if (ack.isStored && isSound) {
-        if (--share.pushes > 0)
-            return;
         pending.holders.append(share.member);
         pending.shared.durability = std::min(pending.shared.durability, share.durability);
+    } else if (ack.isStored) {
+        pending.unsound.append(share.member);
     }
     pending.shares.erase(at);
     proceed(write, turn);
 }
 
-/// A write without `w` waits up to kKeepUpMs for all prompt members. After that it waits only for a
-/// second copy, as long as a member that is heard can still store one. A write that is outbid
-/// waits in the same way, because it may still get its majority.
-bool Replicator::waitsForReachable(const Pending &pending) const
+Replicator::Members Replicator::lackingVoters(const Pending &pending) const
 {
-    const auto isAwaited = [&](const auto &each) {
-        const Share &share = each.second;
-        return m_node.placement.isVoter(pending.partition, share.member) &&
-               ((pending.state == State::Spreading && share.pace == Pace::Prompt) ||
-                (pending.shared.acked == 1 && share.pace != Pace::Silent));
+    Members lacking;
+    for (const NodeId voter : m_leases.votersOf(pending.partition)) {
+        if (!pending.holders.contains(voter) && !pending.unsound.contains(voter))
+            lacking.append(voter);
+    }
+    return lacking;
+}
+
+/// Returns whether waiting can still bring a copy, or make a majority count.
+bool Replicator::hasHope(const Pending &pending, qint64 nowMs) const
+{
+    const auto isThere = [&](NodeId member) {
+        return m_node.placement.isVoter(pending.partition, member) &&
+               m_leases.isReachable(member, nowMs);
     };
-    return std::ranges::any_of(pending.shares, isAwaited);
+    return std::ranges::any_of(pending.shares,
+                               [&](const auto &each) { return isThere(each.second.member); }) ||
+           std::ranges::count_if(pending.holders, isThere) >= majorityOf(pending.shared.replicas);
 }
 
 /// Returns how many voters hold the write and are not in \a outbidAt.
@@ -298,19 +306,35 @@ void Replicator::proceed(Writes::iterator write, const Turn &turn)
 {
     Pending &pending = write->second;
     updateReplicas(pending, turn.replicas);
-    const bool isDue = turn.now.monoMs >= pending.deadlineMs;
-    const int acked = pending.shared.acked = acceptedBy(pending, {});
-    int accepted = acked;
+    const qint64 nowMs = turn.now.monoMs;
+    const bool isDue = nowMs >= pending.deadlineMs;
+    const int majority = majorityOf(pending.shared.replicas);
+    const int held = acceptedBy(pending, {});
+    int accepted = held;
     for (const auto &[record, members] : pending.outbidAt)
         accepted = std::min(accepted, acceptedBy(pending, members));
-    const int majority = majorityOf(pending.shared.replicas);
-    const bool isOutbid = acked >= majority && accepted < majority;
+    const bool isOutbid = held >= majority && accepted < majority;
+
+    const Members lacking = lackingVoters(pending);
+    const auto counts = [&](NodeId holder) {
+        return m_node.placement.isVoter(pending.partition, holder) &&
+               m_leases.excludes(holder, lacking);
+    };
+    const bool isCounted = std::ranges::count_if(pending.holders, counts) >= majority;
+    if (held >= majority && !isCounted) {
+        pending.majorityMs = pending.majorityMs.value_or(nowMs);
+        if (isDue || nowMs - *pending.majorityMs >= Leases::kRenewMs)
+            m_leases.callLate(lacking, turn);
+    }
+    pending.shared.acked = isCounted && pending.hasClocks ? held : std::min(held, majority - 1);
+
     const int missing = pending.isProposal ? majority - accepted
-                        : pending.isStrong ? majority - acked
+                        : pending.isStrong ? majority - held
                                            : 0;
-    if (missing <= 0 && acked >= pending.shared.required) {
-        if (!isDue && (isOutbid || pending.concern.kind == WriteConcern::Kind::Reachable) &&
-            waitsForReachable(pending))
+    const int required = pending.shared.required;
+    if (missing <= 0 && held >= required && (isCounted || required < majority)) {
+        if (!isCounted && !isDue && pending.concern.kind == WriteConcern::Kind::Reachable &&
+            hasHope(pending, nowMs))
             return;
         if (isOutbid)
             handOver(pending, turn);
@@ -371,14 +395,11 @@ void Replicator::answer(Pending &pending, WriteOutcome::Status status, const QBy
     pending.answer(takeOutcomes(pending, status, detail), turn);
 }
 
-void Replicator::stopWaitingFor(LinkId link, const Turn &turn)
+void Replicator::exclusionsChanged(const Turn &turn)
 {
     for (auto it = m_pending.begin(); it != m_pending.end();) {
-        const auto write = it++;
-        if (const auto at = write->second.shares.find(link); at != write->second.shares.end()) {
-            at->second.pace = Pace::Silent;
+        if (const auto write = it++; write->second.state == State::Spreading)
             proceed(write, turn);
-        }
     }
 }
 
@@ -390,9 +411,8 @@ void Replicator::linkLost(LinkId link, const Turn &turn)
     }
 }
 
-std::set<LinkId> Replicator::expire(const Turn &turn)
+void Replicator::expire(const Turn &turn)
 {
-    std::set<LinkId> slow;
     for (auto it = m_pending.begin(); it != m_pending.end();) {
         const auto write = it++;
         Pending &pending = write->second;
@@ -401,18 +421,9 @@ std::set<LinkId> Replicator::expire(const Turn &turn)
             answer(pending, WriteOutcome::Status::TooFewReplicas,
                    "the disk of this node did not take it in time", turn);
         }
-        if (pending.state == State::Spreading && turn.now.monoMs - pending.sinceMs >= kKeepUpMs) {
-            pending.state = State::Late;
-            for (const auto &[link, share] : pending.shares) {
-                if (share.pace == Pace::Prompt &&
-                    pending.concern.kind == WriteConcern::Kind::Reachable)
-                    slow.insert(link);
-            }
-        }
-        if (pending.state >= State::Spreading)
+        if (pending.state == State::Spreading)
             proceed(write, turn);
     }
-    return slow;
 }
 
 quint64 Replicator::promise(quint64 wanted, qint64 nowMs)
@@ -425,7 +436,7 @@ quint64 Replicator::promise(quint64 wanted, qint64 nowMs)
         below(m_asOfUntilMs.begin()->first);
     below(m_acceptor.oldestPushed());
     for (const auto &[ticket, pending] : m_pending) {
-        if (pending.state >= State::Spreading)
+        if (pending.state == State::Spreading)
             continue; // It is in the table.
         for (const Record &record : pending.records)
             below(record.version.clock);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/replication/acceptor.h"
+#include "daemon/core/replication/leases.h"
 
 #include <QVarLengthArray>
 
@@ -16,14 +17,7 @@ namespace dynakv::core {
 /// A member that writes are pushed to.
 struct Recipient
 {
-    /// Whether a write that wants every reachable member waits for this one.
-    enum class Pace : quint8 {
-        Silent, ///< Not heard lately: no.
-        Slow,   ///< It does not keep up: only while no other member has the write.
-        Prompt, ///< Yes. After kKeepUpMs it is treated as Slow.
-    };
     LinkId link = 0;
-    Pace pace = Pace::Prompt;
     NodeId member = 0;
 };
 
@@ -45,11 +39,13 @@ struct SentPush
 ///          error <-- disk fails - Storing -- time-out: "unknown" --> Abandoned
 ///                                  | stored here: push                  | stored here: push
 ///                                  v                                    v
-///                              Spreading -- kKeepUpMs --> Late         end
-///                                  |                       |
-///                                  +-----------+-----------+
-///                                              v
+///                              Spreading                               end
+///                                  |
+///                                  v
 ///                   "done" if enough members hold it, "unknown" if they cannot in time
+///
+/// An answer names a majority only if no member with a lease lacks the write: the copies of a
+/// majority must *count*, see Leases. A write without `w` waits for that as long as it can happen.
 ///
 /// If a majority holds a plain write, but promises keep it from accepting it, an update may undo
 /// the write. Then it is not answered here, see takeOutbid().
@@ -61,21 +57,20 @@ struct SentPush
 class Replicator : Part
 {
 public:
-    /// A member that takes longer to store a write does not keep up.
-    static constexpr qint64 kKeepUpMs = 250;
-
-    Replicator(NodeContext &node, Acceptor &acceptor)
+    Replicator(NodeContext &node, Acceptor &acceptor, Leases &leases)
         : Part(node)
         , m_acceptor(acceptor)
+        , m_leases(leases)
     {
     }
 
     /// Stamps plain writes, and appends them together. A single write is a group of
     /// one. All must have one Placement::groupOf(). The caller has checked that this node may
     /// coordinate them. \a refusal is called right
-    /// before a write is stamped. A refused write does not stop the others.
+    /// before a write is stamped. A refused write does not stop the others. \a hasClocks: this node
+    /// has seen the clock of each acknowledged write. Otherwise the answer names no majority.
     using Refusal = std::function<std::optional<WriteOutcome>(const WriteRequest &)>;
-    void write(Job<WriteGroup> group, const Refusal &refusal, const Turn &turn);
+    void write(Job<WriteGroup> group, bool hasClocks, const Refusal &refusal, const Turn &turn);
     /// Returns a version above all that this node has seen.
     Version newBallot(Time now) { return {m_node.clock.next(now, 0), m_node.config.bootId}; }
     /// The same for a write of \a key.
@@ -94,11 +89,11 @@ public:
 
     /// A member answers a push. \a isSound: whether it counts, see Standing.
     void acknowledged(LinkId link, const PushAck &ack, bool isSound, const Turn &turn);
-    /// The member on \a link is silent. Writes no longer wait for it.
-    void stopWaitingFor(LinkId link, const Turn &turn);
     void linkLost(LinkId link, const Turn &turn);
-    /// Answers the writes whose time is up. Returns the links whose members did not keep up.
-    std::set<LinkId> expire(const Turn &turn);
+    /// Answers the writes that have waited for an exclusion.
+    void exclusionsChanged(const Turn &turn);
+    /// Answers the writes whose time is up, and calls the members late that keep writes waiting.
+    void expire(const Turn &turn);
 
     /// A group that is stored, but with plain writes that the homes of their keys have to decide.
     struct Outbid
@@ -128,14 +123,13 @@ private:
         Storing,   ///< It waits for this node's disk.
         Abandoned, ///< The same, but the client has been answered.
         Spreading, ///< It waits for other members.
-        Late,      ///< The same, but no longer for every reachable member.
     };
+    using Members = QVarLengthArray<NodeId, 4>;
     /// A peer that has not acknowledged all pushes of a write yet.
     struct Share
     {
         std::size_t pushes = 0;
         Durability durability = Durability::Sync; ///< The weakest one of its acknowledgements.
-        Recipient::Pace pace = Recipient::Pace::Silent;
         NodeId member = 0;
     };
     /// One write, or a group of them: appended, acknowledged and answered as one.
@@ -147,15 +141,18 @@ private:
         std::optional<quint64> asOfClock = {};
         bool isStrong = false;   ///< A majority has to store it.
         bool isProposal = false; ///< A majority has to accept it.
+        bool hasClocks = true;
         State state = State::Storing;
-        qint64 sinceMs = 0; ///< When it began to wait for the disk, or for other members.
+        qint64 sinceMs = 0;                    ///< When it began to wait for the disk.
+        std::optional<qint64> majorityMs = {}; ///< When a majority had stored it.
         qint64 deadlineMs = 0;
         std::vector<Record> records = {};
         /// Version and existence of each write; one that was refused has its whole outcome.
         std::vector<WriteOutcome> outcomes = {};
         WriteOutcome shared = {}; ///< The other fields, which are the same for all writes.
         quint8 partition = 0;     ///< Of the first write.
-        QVarLengthArray<NodeId, 4> holders = {}; ///< The members that have stored it.
+        Members holders = {};     ///< The sound members that have stored it.
+        Members unsound = {};     ///< The other members that have.
         std::map<LinkId, Share> shares = {};
         std::pair<quint64, quint64> pushIds = {}; ///< Above the first, up to the second.
         /// The members that do not accept a record, by its index in `records`.
@@ -179,7 +176,8 @@ private:
     std::vector<SentPush> push(Writes::iterator write, const std::vector<Recipient> &recipients,
                                const Turn &turn);
     void updateReplicas(Pending &pending, int members) const;
-    [[nodiscard]] bool waitsForReachable(const Pending &pending) const;
+    [[nodiscard]] Members lackingVoters(const Pending &pending) const;
+    [[nodiscard]] bool hasHope(const Pending &pending, qint64 nowMs) const;
     [[nodiscard]] int acceptedBy(const Pending &pending, const std::set<NodeId> &outbidAt) const;
     void proceed(Writes::iterator write, const Turn &turn);
     void handOver(Pending &pending, const Turn &turn);
@@ -189,6 +187,7 @@ private:
                        const Turn &turn);
 
     Acceptor &m_acceptor;
+    Leases &m_leases;
     Writes m_pending;
     std::vector<Outbid> m_outbid;
     std::map<quint64, Awaited> m_awaited;    ///< Pushes that a write waits for.

@@ -52,7 +52,7 @@ void UpdateJudge::ask(Queues::iterator at, const Turn &turn)
     // A promise disturbs other writers, and a condition that fails usually needs none. A write
     // that will be refused must not wait for the promise of a failing disk.
     const auto needsBallot = [&, own = m_node.records.find(at->first)](const Update &each) {
-        return UpdateRound::mayChange(each.what, own, turn.wallMs()) &&
+        return (each.what.origin || UpdateRound::mayChange(each.what, own, turn.wallMs())) &&
                !m_refusal(each.what, !each.what.function.isEmpty(), turn);
     };
     if (++queue.rounds > 1 || std::ranges::any_of(queue.waiting, std::cref(needsBallot)))
@@ -118,7 +118,9 @@ bool UpdateJudge::runRound(Queues::iterator at, std::size_t size, const Found &f
     for (; size > 0 && !round.isFull() && (mayPropose || queue.proposed.empty()); --size) {
         Update &update = queue.waiting.front();
         UpdateRound::Step step = round.run(update.what, m_node.config.functions);
-        if (!step.next && found.outcome.isSettled && !round.hasChanged()) {
+        // A plain write is answered only when the members with a lease have it or its successor.
+        const bool mustSpread = update.what.origin && old;
+        if (!step.next && found.outcome.isSettled && !round.hasChanged() && !mustSpread) {
             answerFirst(queue, queue.waiting, withCopies(std::move(step.outcome), settled), turn);
         } else if (oldVersion.clock >= HybridClock::kFollowedMax) {
             answerFirst(

@@ -104,22 +104,24 @@ bool addLines(Batch &batch, QByteArrayView body, qsizetype valueBytesMax,
     return isForbidden;
 }
 
-HttpReply linesReply(const QByteArray &lines)
+HttpReply linesReply(const QByteArray &lines, bool isStale)
 {
-    return {200, kLinesType, lines, {{"Cache-Control", "no-store"}}};
+    HttpReply reply{200, kLinesType, lines, {{"Cache-Control", "no-store"}}};
+    markStale(reply, isStale);
+    return reply;
 }
 
 /// Returns the step after the gets: the writes of \a batch, or its answer if it has no writes.
 Answer writesOf(const std::shared_ptr<Batch> &batch, const core::WriteRequest &options,
-                const ApiContext &context)
+                bool isStale, const ApiContext &context)
 {
     if (!batch->hasWrites())
-        return linesReply(batch->answer({}, core::Readiness::Ready));
+        return linesReply(batch->answer({}, core::Readiness::Ready), isStale);
     return Pending<core::WriteGroup>{
         {batch->takeWrites(options, context.settings.valueBytesMax)},
-        [batch, &coordinator = context.coordinator](const auto &outcomes) {
+        [batch, isStale, &coordinator = context.coordinator](const auto &outcomes) {
             HttpReply reply =
-                linesReply(batch->answer(outcomes, coordinator.clusterView()->readiness));
+                linesReply(batch->answer(outcomes, coordinator.clusterView()->readiness), isStale);
             if (const auto held = weakest(outcomes))
                 addDurability(reply, *held);
             return reply;
@@ -321,8 +323,9 @@ static Answer runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConc
                        const core::WriteRequest &options, const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();
+    const qint64 monoMs = context.coordinator.monoMs();
     const auto asksOthers = [&](const QByteArray &key) {
-        return !view->readsAlone(key) || concern != core::ReadConcern{};
+        return !view->readsAlone(key, monoMs) || concern != core::ReadConcern{};
     };
     core::ReadGroup reads = batch->reads();
     const auto isTooOldHere = [&](const auto &least) {
@@ -338,7 +341,8 @@ static Answer runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConc
         const auto then = [batch, options, &context](const core::ReadGroup::Outcome &outcomes) {
             auto next = outcomes.begin();
             batch->readAll([&next](const QByteArray &) { return *next++; }, context.wallMs());
-            return writesOf(batch, options, context);
+            return writesOf(batch, options,
+                            std::ranges::any_of(outcomes, &core::ReadOutcome::isStale), context);
         };
         reads.concern = concern;
         reads.timeoutMs = options.timeoutMs;
@@ -352,7 +356,7 @@ static Answer runBatch(const std::shared_ptr<Batch> &batch, const core::ReadConc
         return core::ReadOutcome{.record = std::move(record)};
     };
     batch->readAll(readHere, context.wallMs());
-    return writesOf(batch, options, context);
+    return writesOf(batch, options, false, context);
 }
 
 Answer postBatch(const HttpRequest &request, const Query &query, const ApiContext &context)

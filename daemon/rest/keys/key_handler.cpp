@@ -62,7 +62,9 @@ HttpReply readReply(const HttpRequest &request, KeyViewOptions view,
     case core::ReadOutcome::Status::Done: {
         const bool isLive =
             outcome.record && outcome.record->isLive(outcome.isSettled ? 0 : wallMs);
-        return keyReply(request, isLive ? &*outcome.record : nullptr, view, wallMs);
+        HttpReply reply = keyReply(request, isLive ? &*outcome.record : nullptr, view, wallMs);
+        markStale(reply, outcome.isStale);
+        return reply;
     }
     case core::ReadOutcome::Status::TooFewReplicas:
         // If no replica could be asked, the readiness of this node explains more.
@@ -217,7 +219,8 @@ Answer getKey(const HttpRequest &request, const Query &query, const ApiContext &
     if (!read)
         return problemReply(400, "bad_parameter", read.error().message);
     const auto cluster = context.coordinator.clusterView();
-    if (cluster->readsAlone(*key) && read->request.concern == core::ReadConcern{}) {
+    if (cluster->readsAlone(*key, context.coordinator.monoMs()) &&
+        read->request.concern == core::ReadConcern{}) {
         auto record = context.table.find(*key);
         const auto &atLeast = read->request.atLeast;
         if (!atLeast || (record && record->version >= *atLeast))

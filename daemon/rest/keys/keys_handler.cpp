@@ -32,7 +32,7 @@ struct ListRequest
     table::ListQuery list = {};
     bool hasValues = false;
     QByteArray search = {};
-    bool isCutOff = false; ///< This node may lack recent writes.
+    bool isStale = false; ///< The page may lack acknowledged writes.
     QByteArray coverage =
         {}; ///< With `majority`: the members of the answer that say what it lacks.
 };
@@ -112,8 +112,7 @@ HttpReply pageReply(const ListRequest &asked, const table::Listing &listing,
         asked.coverage + ",\"total_estimate\":" + QByteArray::number(listing.totalEstimate) + '}';
     HttpReply reply = jsonReply(body);
     reply.headers.emplace_back("DynaKV-Event-Id", eventId.toText());
-    if (asked.isCutOff)
-        reply.headers.emplace_back("DynaKV-Cut-Off", "true");
+    markStale(reply, asked.isStale);
     if (!next.isEmpty())
         reply.headers.emplace_back("Link", linkToNext(asked, next));
     return reply;
@@ -162,7 +161,7 @@ Answer listFromMajority(const ListRequest &asked, const table::ListQuery &list,
         if (!outcome.page)
             return unavailableReply("overload", outcome.detail);
         ListRequest listed = asked;
-        listed.isCutOff = outcome.withoutMajority > 0;
+        listed.isStale = outcome.withoutMajority > 0;
         listed.coverage =
             ",\"partitions_without_majority\":" + QByteArray::number(outcome.withoutMajority) +
             ",\"partitions_unread\":" + QByteArray::number(outcome.unread);
@@ -187,26 +186,23 @@ base::Result<QByteArray> prefixFrom(const Query &query)
     return prefix;
 }
 
-HttpReply countReply(const table::Listing &listing, bool mayHaveGaps)
+HttpReply countReply(const table::Listing &listing, bool isStale)
 {
     const auto listed = static_cast<qint64>(listing.keys.size());
     QByteArray body = "{\"count\":";
-    if (listing.hasMore || mayHaveGaps)
+    if (listing.hasMore || isStale)
         body += QByteArray::number(listing.hasMore ? std::max(listed + 1, listing.totalEstimate)
                                                    : listed) +
                 ",\"estimated\":true}";
     else
         body += QByteArray::number(listed) + '}';
     HttpReply reply = jsonReply(body);
-    if (mayHaveGaps)
-        reply.headers.emplace_back("DynaKV-Cut-Off", "true");
+    markStale(reply, isStale);
     return reply;
 }
 
-HttpReply deletedReply(qint64 deleted, bool wasBehind)
+HttpReply deletedReply(qint64 deleted)
 {
-    if (wasBehind)
-        return http::unknownOutcomeReply("catching_up", kKeysMayRemain);
     return jsonReply("{\"deleted\":" + QByteArray::number(deleted) + '}');
 }
 
@@ -228,7 +224,7 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
     }
     rest.deleted = std::ssize(outcomes); // A node that is behind may not know that they existed.
     if (!hasMore) {
-        HttpReply reply = deletedReply(rest.deleted, rest.wasBehind);
+        HttpReply reply = deletedReply(rest.deleted);
         addDurability(reply, *held);
         return reply;
     }
@@ -260,7 +256,7 @@ Answer firstStep(const table::Listing &listing, PrefixDeletions::Order order,
                  const ApiContext &context)
 {
     if (listing.keys.empty())
-        return deletedReply(0, order.wasBehind);
+        return deletedReply(0);
     Pending<core::WriteGroup> group;
     group.request.writes.reserve(listing.keys.size());
     for (const table::ListedKey &listed : listing.keys)
@@ -287,7 +283,6 @@ Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &contex
     const auto view = context.coordinator.clusterView();
     const bool hasLayout = !view->placement.groups.isEmpty();
     const EventId eventId = idBeforeListing(context.table, *view);
-    asked->isCutOff = view->isCutOff();
     list.wallMs = context.wallMs();
     if (const auto after = query.value("after")) {
         const auto cursor = PageCursor::fromText(*after, identityOf(list));
@@ -300,7 +295,7 @@ Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &contex
     }
     if (list.hasDead)
         return listFromMajority(*asked, list, eventId, context);
-    if (!view->listsAlone()) {
+    if (!view->listsAlone(context.coordinator.monoMs())) {
         return Pending<core::ListingRequest>{
             {list, asked->hasValues, base::limits::kRequestTimeoutMsDefault},
             [asked = *asked, hasLayout, eventId, &context](const core::ListingOutcome &outcome) {
@@ -309,7 +304,9 @@ Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &contex
                 // Without a layout, the id is that of the one member that has listed. A watch on
                 // this node starts with a `reset` then.
                 const EventId theirs = {outcome.page->boot, outcome.page->seq};
-                return listedReply(asked, *outcome.page, hasLayout ? eventId : theirs);
+                ListRequest listed = asked;
+                listed.isStale = outcome.isStale;
+                return listedReply(listed, *outcome.page, hasLayout ? eventId : theirs);
             }};
     }
     ReadLive readLive;
@@ -390,37 +387,26 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
     // Refuse before other members delete their keys, so that the client can try another node.
     if (const auto *fault = diskFaultFor(options, *view); fault && !*isDryRun)
         return unavailableReply("not_ready", fault->text + "; nothing was changed");
-    const PrefixDeletions::Order order{.prefix = *prefix,
-                                       .options = options,
-                                       .token = request.rights->id,
-                                       .wasBehind = view->isCutOff()};
+    const PrefixDeletions::Order order{
+        .prefix = *prefix, .options = options, .token = request.rights->id};
     const auto then = [&context, order, isDryRun = *isDryRun](const table::Listing &listing,
-                                                              bool mayHaveGaps) -> Answer {
-        PrefixDeletions::Order found = order;
-        found.wasBehind |= mayHaveGaps;
+                                                              bool isStale) -> Answer {
         if (isDryRun)
-            return countReply(listing, found.wasBehind);
-        return firstStep(listing, found, context);
+            return countReply(listing, isStale);
+        if (isStale)
+            return unavailableReply("too_few_replicas",
+                                    kKeysUnknown + QByteArray("; nothing was changed"));
+        return firstStep(listing, order, context);
     };
     const table::ListQuery list{
         .prefix = *prefix, .limit = base::limits::kPageKeysMax, .wallMs = context.wallMs()};
-    // Only this node's table is sure to have its own latest writes, so it comes first.
-    const auto listKeys = [&context, then, list,
-                           timeoutMs = options.timeoutMs](bool hasAll) -> Answer {
-        // A partition may have moved away during the wait.
-        if (hasAll && context.coordinator.clusterView()->placement.readable.all())
-            return then(context.table.list(list), false);
-        return Pending<core::ListingRequest>{
-            {list, false, timeoutMs, true}, [&context, then](const core::ListingOutcome &outcome) {
-                return outcome.page ? then(outcome.page->listing, outcome.mayHaveGaps)
-                                    : notListedReply(outcome, *context.coordinator.clusterView());
-            }};
-    };
-    if (!view->placement.readable.all() || !mayBeBehind(context))
-        return listKeys(view->placement.readable.all());
-    core::WaitForWrites wait;
-    wait.timeoutMs = std::min(wait.timeoutMs, options.timeoutMs);
-    return Pending<core::WaitForWrites>{wait, listKeys};
+    if (view->listsAlone(context.coordinator.monoMs()))
+        return then(context.table.list(list), false);
+    return Pending<core::ListingRequest>{
+        {list, false, options.timeoutMs}, [&context, then](const core::ListingOutcome &outcome) {
+            return outcome.page ? then(outcome.page->listing, outcome.isStale)
+                                : notListedReply(outcome, *context.coordinator.clusterView());
+        }};
 }
 
 } // namespace dynakv::rest

@@ -105,7 +105,6 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
         job.hasGivenUp = true;
         return why + "; repeat the request";
     };
-    bool mayHaveGaps = order.wasBehind;
     for (bool hasMore = true; hasMore;) {
         if (core::isRevoked(m_coordinator.clusterView()->revokedTokens, order.token))
             return "the token was revoked";
@@ -115,9 +114,10 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
         const core::ListingOutcome found = list(query, order.options.timeoutMs);
         if (!found.page)
             return failure(found.detail);
+        if (found.isStale)
+            return failure(kKeysUnknown);
         const table::Listing &page = found.page->listing;
         hasMore = page.hasMore;
-        mayHaveGaps |= found.mayHaveGaps;
         std::vector<core::WriteRequest> group;
         for (const table::ListedKey &listed : page.keys) {
             query.after = listed.key;
@@ -137,17 +137,15 @@ QByteArray PrefixDeletions::carryOut(const Order &order, PrefixDeletion &job)
         job.recordsExpected = std::max(job.recordsExpected, job.records);
         publish(job);
     }
-    job.hasGivenUp = mayHaveGaps;
-    return mayHaveGaps ? kKeysMayRemain : "";
+    return {};
 }
 
 /// Partitions may move away while a job runs, so each page looks where the keys are.
 core::ListingOutcome PrefixDeletions::list(const core::ListQuery &query, int timeoutMs)
 {
-    if (const auto view = m_coordinator.clusterView();
-        view->placement.readable.all() && !view->isBehind)
+    if (m_coordinator.clusterView()->listsAlone(m_coordinator.monoMs()))
         return {core::ListedPage{m_table.list(query)}};
-    return submitAndWait(core::ListingRequest{query, false, timeoutMs, true})
+    return submitAndWait(core::ListingRequest{query, false, timeoutMs})
         .value_or(core::ListingOutcome{{}, kNodeStopped});
 }
 

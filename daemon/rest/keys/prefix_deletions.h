@@ -27,10 +27,9 @@ struct PrefixDeletion : base::Job
     bool hasGivenUp = false;
 };
 
-/// A node that is behind still deletes the keys that it has: its disk may be full.
-inline constexpr char kKeysMayRemain[] =
-    "some keys may remain, because a node is behind or too few members are reached; repeat "
-    "the request at another node, or when the members are back";
+/// Why a deletion stops at a stale list.
+inline constexpr char kKeysUnknown[] = "no member is sure to know all keys with this prefix; start "
+                                       "or connect the members that `dynakv status` names";
 
 /// Deletes all keys of a prefix, a thousand at a time, one prefix after the other. Each tombstone
 /// has the clock of the request. So a value that was written after the request wins, even if the
@@ -48,7 +47,6 @@ public:
         qint64 deleted = 0;              ///< Deleted by the request itself.
         qint64 expected = 0;             ///< All keys to delete.
         quint64 token = 0;               ///< Token of the client; 0: none that can be revoked.
-        bool wasBehind = false;          ///< This node lacked writes when the request came.
     };
 
     /// \a table and \a coordinator must outlive the object.

@@ -249,8 +249,7 @@ void addMembers(MetricsText &text, const core::ClusterView &view)
     using core::MemberView;
     text.gauge("ready", "1 while this node has joined, has caught up and is not stopping.",
                view.readiness == core::Readiness::Ready ? 1 : 0);
-    text.gauge("behind",
-               "1 while this node may lack recent writes, and lets others answer its reads.",
+    text.gauge("behind", "1 while this node has no lease, and asks other members for its reads.",
                view.isBehind ? 1 : 0);
     text.gauge("takes_writes", "0 while this node refuses values or all writes.",
                view.takesWrites() ? 1 : 0);

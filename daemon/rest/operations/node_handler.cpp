@@ -213,7 +213,7 @@ Answer getReadiness(const HttpRequest &request, const Query &query, const ApiCon
         return *std::move(refused);
     // A client without a token must not cause messages between the nodes.
     if (!request.rights)
-        return context.coordinator.clusterView()->isBehind ? behindReply() : reply();
+        return rest::isCurrent(context) ? reply() : behindReply();
     return whenCurrent(context, [=] { return refusedIfCutOff().value_or(reply()); });
 }
 

@@ -345,7 +345,8 @@ std::shared_ptr<const WatchHub::Part> WatchHub::partFor(const Watcher &watcher)
         ++part->changes;
         const bool hasValue = filter.hasValues && change.kind == table::ChangeKind::Put &&
                               change.valueBytes <= kWatchValueBytesMax;
-        if (hasValue && (change.isForeign || (view && !view->readsAlone(change.key)))) {
+        if (hasValue && (change.isForeign ||
+                         (view && !view->placement.readable[core::slotOf(change.key).partition]))) {
             readValue(part, idAt(seq), change);
             bytes += change.key.size() + change.valueBytes;
         } else {

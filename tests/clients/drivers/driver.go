@@ -59,6 +59,9 @@ func main() {
 		case "get":
 			entry, failure := client.Get(ctx, call.Key, dynakv.Options{R: "quorum"})
 			result, err = []any{entry.Value, entry.Version}, failure
+		case "isStale":
+			entry, failure := client.Get(ctx, call.Key, dynakv.Options{})
+			result, err = entry.Stale, failure
 		case "errorText":
 			if _, failure := client.Get(ctx, call.Key, call.Options); failure != nil {
 				result = failure.Error()

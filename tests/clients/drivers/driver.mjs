@@ -22,6 +22,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   const { op, key, value, ...options } = JSON.parse(line);
   const operations = {
     get: () => client.get(key, { r: "quorum" }).then((entry) => entry && [entry.value, entry.version]),
+    isStale: async () => (await client.get(key)).stale ?? false,
     errorText: () => client.get(key).catch(String),
     put: () => client.put(key, value, options),
     refuseLossy: async () => {

@@ -256,14 +256,12 @@ core::Message RandomMessages::message(std::size_t index)
                                static_cast<quint32>(number()),
                                number(),
                                {number(), number(), number()},
-                               coin(),
                                static_cast<quint32>(number()),
                                number(),
                                static_cast<quint32>(number()),
                                number(),
                                coin(),
                                signedNumber(),
-                               coin(),
                                coin(),
                                coin(),
                                number(),
@@ -275,7 +273,7 @@ core::Message RandomMessages::message(std::size_t index)
     case 5:
         return core::ProbeReply{number(), any() | 1, coin()};
     case 6:
-        return core::Push{number(), records, coin(), coin()};
+        return core::Push{number(), records, coin()};
     case 7:
         return core::PushAck{number(),
                              coin(),
@@ -339,7 +337,7 @@ core::Message RandomMessages::message(std::size_t index)
         request.hasValues = coin();
         request.query.hasDead = coin();
         request.pageBytesMax = m_random.bounded(100'000);
-        request.demand = static_cast<core::Demand>(m_random.bounded(4));
+        request.waitMs = m_random.bounded(-1, 3000);
         request.query.partitions = leafSet();
         return request;
     }
@@ -355,9 +353,11 @@ core::Message RandomMessages::message(std::size_t index)
         return core::ChangesRequest{number(),  number(), number(), static_cast<qint64>(number()),
                                     leafSet(), coin()};
     case 27:
-        return core::FlushRequest{number()};
+        return core::LeaseRequest{static_cast<qint64>(number())};
     case 28:
-        return core::FlushReply{number(), coin()};
+        return core::LeaseStatus{static_cast<qint64>(number()),
+                                 std::vector<core::NodeId>(m_random.bounded(3U), number() | 1),
+                                 std::vector<core::NodeId>(m_random.bounded(3U), number() | 1)};
     default: {
         core::ChangesReply reply{
             number(), static_cast<qint64>(number() >> 1), number() | 1, number(), {}, coin(),

@@ -36,7 +36,8 @@ public:
                                       nullptr);
         connect(link.get(), &Link::received, this,
                 [this](const core::Message &message) { received.push_back(message); });
-        connect(link.get(), &Link::overflowed, this, [this] { ++overflows; });
+        connect(link.get(), &Link::overflowed, this,
+                [this](bool isOver) { ++(isOver ? drains : overflows); });
         connect(link.get(), &Link::closed, this, [this](const QByteArray &fault) {
             ++closes;
             lastFault = fault;
@@ -55,6 +56,7 @@ public:
     std::unique_ptr<Link> link;
     std::vector<core::Message> received;
     int overflows = 0;
+    int drains = 0;
     int closes = 0;
     QByteArray lastFault;
 
@@ -172,6 +174,7 @@ void TestLink::overflowIsReportedAgainAfterQueueDrained()
         for (quint64 i = 0; i < 1400; ++i)
             pair.link->send(pushOf(i, 64 << 10));
         QCOMPARE(pair.overflows, round);
+        QCOMPARE(pair.drains, round - 1);
         pair.peer->setReading(true);
         QTRY_VERIFY_WITH_TIMEOUT(pair.link->waitingBytes() == 0, 10'000);
     }
@@ -184,7 +187,7 @@ void TestLink::burstAboveSendQueueArrivesInOrder()
     std::vector<core::Message> burst;
     for (quint64 i = 0; i < 5; ++i) {
         burst.emplace_back(pushOf(i, qsizetype{3} << 20));
-        burst.emplace_back(core::FlushReply{i}); // It would fit into the send queue at once.
+        burst.emplace_back(core::PushAck{i}); // It would fit into the send queue at once.
     }
     for (const core::Message &message : burst)
         pair.link->send(message);

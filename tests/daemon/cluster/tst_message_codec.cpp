@@ -132,12 +132,12 @@ void TestMessageCodec::heartbeatMatchesGoldenBytes()
     beat.slow = {5};
     beat.requestsPerSecond = 2;
     beat.meanLatencyUs = 3;
-    QCOMPARE(encodeMessage(beat).toHex(), "000000780300b820"
+    QCOMPARE(encodeMessage(beat).toHex(), "000000730300b81e"
                                           "0107021b0123456789abcdef031bfffffffffffffffe"
                                           "041b0000018bcfe56800051913880600072008030919012c0af5"
                                           "0b1903b70cf50d1901f40e1b11223344556677890f0710081109"
-                                          "12f413190384"
-                                          "14071504160017f41818201819f4181af4181bf4181c00181d80"
+                                          "13190384"
+                                          "14071504160017f4181820181af4181bf4181c00181d80"
                                           "181e8105181f02182003");
 }
 
@@ -164,7 +164,7 @@ void TestMessageCodec::listMessagesMatchGoldenBytes()
     QCOMPARE(encodeMessage(request).toHex(), "000000471e00ac0107"
                                              "0242702f03412f0440"
                                              "0543702f61061864070108f4095820" +
-                                                 QByteArray(64, 'f') + "0a000b1a000800000cf4");
+                                                 QByteArray(64, 'f') + "0a200b1a000800000cf4");
     core::ListReply reply{7, true};
     reply.page.listing.keys = {{"p/b", {0x11, 0xa1}, 5, 0, 6}};
     reply.page.listing.prefixes = {{"p/c/", 3, true}};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/replication/leases.h"
 #include "tests/support/map_records.h"
 
 namespace dynakv::testing {
@@ -18,10 +18,28 @@ struct ContextBench
         core::Link &link = node.links.open({id}, 0);
         link.theirs = core::Hello{.node = peer};
         node.links.establish(link, false, 0);
+        core::Effects unused;
+        leases.linked(link, {{}, unused});
+    }
+
+    /// Makes \a voters the members of the cluster, and the voters of each partition.
+    void setVoters(std::vector<core::NodeId> voters)
+    {
+        std::ranges::sort(voters);
+        for (const core::NodeId id : voters)
+            node.members.merge({id});
+        core::Layout layout{.step = node.placement.layout().step + 1};
+        layout.groups.fill({voters}, core::kPartitionCount);
+        layout.copies = static_cast<int>(voters.size());
+        layout.copiesClock = layout.step;
+        node.placement.merge(layout);
+        core::Effects unused;
+        leases.follow({{}, unused});
     }
 
     MapRecords records = {};
     core::NodeContext node;
+    core::Leases leases{node};
 };
 
 } // namespace dynakv::testing

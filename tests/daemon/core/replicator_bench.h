@@ -20,9 +20,9 @@ using Status = WriteOutcome::Status;
 struct ReplicatorBench : ContextBench
 {
     Acceptor acceptor{node};
-    Replicator replicator{node, acceptor};
+    Replicator replicator{node, acceptor, leases};
     Time now{1000, kWallMs};
-    std::vector<Recipient> links = {};
+    std::vector<LinkId> links = {}; ///< Each leads to the member with the same number.
     std::map<Ticket, std::vector<Record>> appends = {};
     std::map<Ticket, std::optional<Durability>> requestedDurability = {};
     std::vector<Answered<WriteRequest>> replies = {};
@@ -98,16 +98,27 @@ struct ReplicatorBench : ContextBench
                     replies.push_back({request, outcomes.front()});
                 }};
     }
+    /// The voters are this node, the members at `links`, and members without a link.
+    void setMembers(int members)
+    {
+        std::vector<NodeId> voters{kSelf};
+        voters.insert(voters.end(), links.begin(), links.end());
+        while (std::ssize(voters) < members)
+            voters.push_back(100 + voters.size());
+        voters.resize(static_cast<size_t>(replicas = members));
+        setVoters(voters);
+    }
+
     Ticket begin(const Job<WriteGroup> &group, int members, const QByteArray &refused)
     {
-        replicas = members;
+        setMembers(members);
         const Ticket ticket = node.ids + 1;
         const auto refusal = [&refused](const WriteRequest &write) -> std::optional<WriteOutcome> {
             if (write.key != refused)
                 return std::nullopt;
             return WriteOutcome{.status = Status::NoSpace, .detail = "full"};
         };
-        run([&](const Turn &turn) { replicator.write(group, refusal, turn); });
+        run([&](const Turn &turn) { replicator.write(group, true, refusal, turn); });
         return node.ids = ticket;
     }
     Ticket put(const QByteArray &key, WriteConcern concern = {}, int members = 1)
@@ -130,7 +141,10 @@ struct ReplicatorBench : ContextBench
         }
         QVERIFY(run([&](const Turn &turn) {
             const Committed event{ticket, result, durability, "reason"};
-            return acceptor.committed(event, turn) || replicator.committed(event, links, turn);
+            std::vector<Recipient> recipients;
+            for (const LinkId link : links)
+                recipients.push_back({link, link});
+            return acceptor.committed(event, turn) || replicator.committed(event, recipients, turn);
         }));
     }
     void commit(Ticket ticket, Durability durability)
@@ -158,17 +172,28 @@ struct ReplicatorBench : ContextBench
     {
         run([&](const Turn &turn) { replicator.acknowledged(link, ack, isSound, turn); });
     }
+    /// This node and all members at `links` exclude \a members.
+    void exclude(const std::vector<NodeId> &members)
+    {
+        run([&](const Turn &turn) {
+            for (const LinkId link : links) {
+                addLink(link, link);
+                leases.receive(node.links.at(link), LeaseStatus{0, members, members}, turn);
+            }
+            replicator.exclusionsChanged(turn);
+        });
+    }
+
     void loseLink(LinkId link)
     {
         acceptor.linkLost(link);
         run([&](const Turn &turn) { replicator.linkLost(link, turn); });
     }
-    std::set<LinkId> expire(qint64 afterMs)
+    void expire(qint64 afterMs)
     {
         Effects out;
-        auto slow = replicator.expire({{now.monoMs + afterMs, now.wallMs + afterMs}, out});
+        replicator.expire({{now.monoMs + afterMs, now.wallMs + afterMs}, out});
         take(std::move(out));
-        return slow;
     }
     /// Returns the answer to a client's write, in the order of the answers.
     [[nodiscard]] const WriteOutcome &outcome(size_t reply = 0) const

@@ -118,7 +118,7 @@ private Q_SLOTS:
     void comparisonWaitsForReplay();
     void comparisonWaitsOnlyForAWhile();
     void pushesBeyondTheLimitsBecomeHints();
-    void memberWithDroppedHintsIsBehindUntilCompared();
+    void droppedHintsCountUntilComparison();
     void overflowEndsWhileWritesGoOn();
     void nothingIsRepeatedWhileTheLinkIsBusy();
 };
@@ -358,6 +358,7 @@ void TestHints::overflowTurnsPushesIntoHints()
     QVERIFY(replayed.id > after.id && replayed.id > before.id);
     QCOMPARE(replayed.records.at(0).key, "before");
     node.acknowledge(replayed);
+    node.feed(LinkOverflowed{node.peer.link, true});
     node.write("later");
     QCOMPARE(node.row(20).hintsPending, 0);
 }
@@ -405,8 +406,7 @@ void TestHints::pushesBeyondTheLimitsBecomeHints()
     QCOMPARE(bench.hints.backlogOf(kPeer, 0).pushes, qint64{Hints::kPushesMax});
 }
 
-/// Otherwise the member would answer reads with old values.
-void TestHints::memberWithDroppedHintsIsBehindUntilCompared()
+void TestHints::droppedHintsCountUntilComparison()
 {
     Bench bench;
     for (int i = 0; i <= static_cast<int>(Hints::kHintsMax); ++i)
@@ -416,9 +416,9 @@ void TestHints::memberWithDroppedHintsIsBehindUntilCompared()
     QCOMPARE(bench.waiting(), (Waiting{0, true}));
     QCOMPARE(bench.hints.tick({{1}, bench.out}), std::vector{kPeer});
     QVERIFY(bench.hints.tick({{2}, bench.out}).empty());
-    QVERIFY(bench.hints.mayLackWrites(kPeer));
+    QVERIFY(bench.hints.hasHints(kPeer));
     bench.hints.compared(kPeer, 2, bench.node.ids, true);
-    QVERIFY(!bench.hints.mayLackWrites(kPeer));
+    QVERIFY(!bench.hints.hasHints(kPeer));
 }
 
 void TestHints::overflowEndsWhileWritesGoOn()
@@ -431,9 +431,10 @@ void TestHints::overflowEndsWhileWritesGoOn()
     const Push batch = bench.pushes().at(0);
     const Push during = bench.push({"b"});
     bench.acknowledge(batch);
+    bench.hints.drained(kPeer);
     bench.push({"c"});
     bench.acknowledge(during);
-    QVERIFY(!bench.hints.mayLackWrites(kPeer));
+    QVERIFY(!bench.hints.hasHints(kPeer));
 }
 
 /// On a slow line, repeats would fill the line, and no answer would ever come in time.

@@ -55,9 +55,8 @@ struct Bench : testing::ContextBench
     }
     [[nodiscard]] auto outcome() const { return testing::outcomeIn<ListingRequest>(out, 7); }
 
-    Acceptor acceptor{node};
-    MissingWrites missingWrites{node, acceptor};
-    ListingReader reader{node, missingWrites};
+    WriteWaits waits{node, leases};
+    ListingReader reader{node, leases, waits};
     Effects out;
 };
 

@@ -87,9 +87,7 @@ void TestNode::onlyCaughtUpMembersAreAskedForListings()
     for (const Bench::Peer &peer : peers)
         QVERIFY(bench.sentOn<ListRequest>(peer.link).empty());
     bench.beatCaughtUp(peers[2]);
-    list(2); // This node has not sent a heartbeat yet.
-    bench.tick();
-    list(3);
+    list(2);
     QCOMPARE(bench.sentOn<ListRequest>(peers[2].link).size(), 1U);
     QVERIFY(bench.sentOn<ListRequest>(peers[0].link).empty());
     QVERIFY(bench.sentOn<ListRequest>(peers[1].link).empty());

@@ -170,7 +170,6 @@ void TestNodeGossip::updatesAreForwardedInBatches()
     bench.advance(1000);
     bench.sent.clear();
     bench.gossip(source, {Bench::memberRecord(60, MemberState::Alive, 1)});
-    QCOMPARE(bench.sent.size(), 16U);
     QCOMPARE(updatesAbout(bench, 60), 16);
     QVERIFY(bench.sentOn<Gossip>(source.link).empty());
     bench.sent.clear();

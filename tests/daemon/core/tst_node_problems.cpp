@@ -84,12 +84,12 @@ private Q_SLOTS:
     void problemsOfMembersAreShown();
     void peersAreToldAtOnce();
     void ownCertificateNeedsAttention();
-    void nodeWithoutSteadyLinkSaysThatReadsFail();
+    void nodeWithoutLeaseNeedsAttention();
     void ownProblemIsNotShownForMemberWithoutLink();
     void hangingDiskIsShownWithoutOwnClients();
     void hangingSaveOfTheStateIsShown();
     void failingSaveOfTheStateIsShownUntilItWorks();
-    void fullLineFailsReadsButIsNoClockOffset();
+    void fullLineIsNoClockOffset();
     void clockThatDiffersFromMostIsNamed();
     void wrongClockIsStillNamedWhenVoteIsSplit();
     void tooFewMembersForTheDefaultsAreShown();
@@ -346,21 +346,12 @@ void TestNodeProblems::problemsOfMembersAreShown_data()
     row("connections", Kind::ConnectionsFull, "--max-connections", told(Kind::ConnectionsFull));
     row("pausing", Kind::Pausing, "swaps", told(Kind::Pausing));
     row("not joined", Kind::NotJoined, "another cluster", told(Kind::NotJoined));
-    row("no reads", Kind::Behind, "cannot answer reads", told(Kind::Behind));
+    row("no lease", Kind::Behind, "asks other members for each read", told(Kind::Behind));
     row("clock wrong", Kind::ClockWrong, "refuses writes", told(Kind::ClockWrong));
     row("cut off from another member", Kind::ConnectionBroken, "does not reach all members",
         told(Kind::ConnectionBroken));
     row("cut off from this node", Kind::ConnectionBroken, "cannot be reached from 10.0.0.10:6660",
         [](Cluster &cluster) { cluster.isCutOff = true; });
-    row("its links keep breaking", Kind::ConnectionBroken, "keeps losing its connection",
-        [](Cluster &cluster) {
-            cluster.beats[1].isReceiverBehind = true;
-            for (int link = 0; link < 2; ++link) {
-                cluster.pass(500);
-                cluster.bench.feed(LinkClosed{cluster.peers[1].link});
-                cluster.peers[1] = cluster.bench.join(21);
-            }
-        });
     row("memory nearly full", Kind::MemoryNearlyFull, "uses 91 % of its memory",
         [](Cluster &cluster) { cluster.beats[1].memoryUsedPermille = 905; });
     row("disk nearly full", Kind::DiskNearlyFull, "uses 91 % of its disk",
@@ -427,28 +418,16 @@ void TestNodeProblems::ownCertificateNeedsAttention()
     QVERIFY(cluster.problemsOf(kSelf).empty());
 }
 
-/// That happens on a line that loses large packets.
-void TestNodeProblems::nodeWithoutSteadyLinkSaysThatReadsFail()
+void TestNodeProblems::nodeWithoutLeaseNeedsAttention()
 {
     Cluster cluster;
-    const auto failsReads = [&cluster] {
-        return cluster.bench.node->view().readRefusal() != nullptr;
-    };
-    const auto reconnect = [&cluster](std::size_t peer) {
-        cluster.bench.feed(LinkClosed{cluster.peers[peer].link});
-        cluster.peers[peer] = cluster.bench.join(20 + peer);
-        cluster.pass(500);
-    };
-    cluster.beats[0].isReceiverBehind = true;
-    cluster.pass(10'000);
-    QVERIFY(!failsReads());
-    reconnect(0);
-    QVERIFY(!failsReads()); // The other member answers.
-    reconnect(1);
-    QVERIFY(failsReads());
-    cluster.beats[0].isReceiverBehind = false;
-    cluster.pass(kTickMs);
-    QVERIFY(!failsReads());
+    for (int step = 0; step < 60; ++step) {
+        QVERIFY(step > 45 || cluster.problemsOf(kSelf).empty());
+        for (const Bench::Peer &peer : cluster.peers)
+            cluster.bench.receive(peer, LeaseStatus{.excluded = {kSelf}});
+        cluster.pass(200);
+    }
+    QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::Behind});
 }
 
 void TestNodeProblems::ownProblemIsNotShownForMemberWithoutLink()
@@ -479,7 +458,6 @@ void TestNodeProblems::hangingDiskIsShownWithoutOwnClients()
                           Push{1, {testing::record("k", {quint64{testing::kWallMs} << 16, 20})}});
     cluster.pass(6000);
     QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::FileBroken});
-    QVERIFY(cluster.bench.node->view().isBehind);
 }
 
 void TestNodeProblems::hangingSaveOfTheStateIsShown()
@@ -505,7 +483,7 @@ void TestNodeProblems::failingSaveOfTheStateIsShownUntilItWorks()
     QVERIFY(cluster.problemsOf(kSelf).empty());
 }
 
-void TestNodeProblems::fullLineFailsReadsButIsNoClockOffset()
+void TestNodeProblems::fullLineIsNoClockOffset()
 {
     Cluster cluster;
     cluster.pass(8000);
@@ -513,11 +491,9 @@ void TestNodeProblems::fullLineFailsReadsButIsNoClockOffset()
     Heartbeat late = cluster.beats[0]; // It was on its way for 8 seconds.
     late.wallMs -= 8000;
     late.echoMs = bench.now.monoMs - 8000;
-    late.isReceiverBehind = true;
     for (const Bench::Peer &peer : cluster.peers)
         bench.receive(peer, late);
-    QCOMPARE(cluster.problemsOf(kSelf), std::vector{Kind::Behind});
-    QVERIFY(cluster.problemsOf(20).empty());
+    QVERIFY(cluster.problemsOf(kSelf).empty() && cluster.problemsOf(20).empty());
 }
 
 void TestNodeProblems::clockThatDiffersFromMostIsNamed()

@@ -29,8 +29,11 @@ struct Bench : testing::ContextBench
 {
     Bench()
     {
-        for (NodeId id = 1; id <= 3; ++id)
-            node.members.merge({id});
+        setVoters({1, 2, 3});
+        for (const NodeId id : {2U, 3U}) {
+            addLink(id, id);
+            node.detector.heard(id, 5000);
+        }
     }
     ReadJob jobOf(const ReadRequest &read)
     {
@@ -54,7 +57,7 @@ struct Bench : testing::ContextBench
         quint64 id = 0;
         for (const auto &[to, request] : sent<CopyRequest>())
             id = to == link ? request.id : id;
-        reader.answered(link, CopyReply{id, copy, replicas, behind == link, 0, true}, {{}, out});
+        reader.answered(link, CopyReply{id, copy, replicas, behind != link, 0, true}, {{}, out});
     }
     void deliver(LinkId link, const std::vector<Record> &given)
     {
@@ -78,9 +81,9 @@ struct Bench : testing::ContextBench
     }
 
     quint32 replicas = 3;
-    LinkId behind = 0; ///< The member that says that it lacks writes.
+    LinkId behind = 0; ///< The member that has no lease.
     Acceptor acceptor{node};
-    QuorumReader reader{node, acceptor};
+    QuorumReader reader{node, acceptor, leases};
     Effects out;
 };
 
@@ -123,17 +126,6 @@ private Q_SLOTS:
         bench.reader.expire({{99'999}, bench.out});
         QCOMPARE(bench.sent<FetchRequest>().size(), 0U);
         QVERIFY(bench.outcome());
-    }
-
-    void newMembersRaiseTheQuorum()
-    {
-        Bench bench;
-        bench.read(kQuorum);
-        bench.replicas = 5;
-        bench.answer(3, {});
-        QVERIFY(!bench.outcome());
-        bench.answer(2, {});
-        QCOMPARE(*bench.outcome(), (ReadOutcome{Status::Done, {}, 3, 3, 5, {}, true}));
     }
 
     void newestRecordIsFetchedAndRepairsOthers()
@@ -272,25 +264,14 @@ private Q_SLOTS:
         QVERIFY(!single.outcome()->record);
     }
 
-    /// The member has a write that cannot pass its line, so all other members are behind.
-    void stalledMemberDelaysOnlyOneRead()
+    void readIsStaleAfterHalfOfItsTime()
     {
         Bench bench;
-        bench.behind = 2;
-        const auto read = [&bench] {
-            bench.out.clear();
-            bench.reader.read(bench.jobOf({"k", {}, {}, 3000}), {2, 3}, false,
-                              {{5000}, bench.out, 3});
-            bench.answer(2, {});
-            return bench.outcome().has_value();
-        };
-        QVERIFY(!read());
-        bench.reader.expire({{5000 + QuorumReader::kStalledMs}, bench.out});
-        QVERIFY(bench.outcome());
-        QCOMPARE(bench.outcome()->status, Status::Done);
-        QVERIFY(read());
-        bench.answer(3, {});
-        QVERIFY(!read());
+        bench.read({});
+        bench.reader.expire({{5499}, bench.out});
+        QVERIFY(!bench.outcome());
+        bench.reader.expire({{5500}, bench.out});
+        QVERIFY(bench.outcome()->status == Status::Done && bench.outcome()->isStale);
     }
 
     /// For example because its disk is full, as that of this node.
@@ -305,14 +286,6 @@ private Q_SLOTS:
         bench.deliver(3, {recordOf(20)});
         QCOMPARE(bench.outcome()->record, std::optional(recordOf(20)));
 
-        Bench silent;
-        silent.behind = 2;
-        silent.read({}, {}, false);
-        silent.answer(2, copyOf(recordOf(10)));
-        silent.reader.expire({{6000}, silent.out});
-        QCOMPARE(silent.outcome()->status, Status::TooFewReplicas);
-        QVERIFY(silent.outcome()->detail.contains("lack writes"));
-
         // Nobody else can be asked.
         Bench alone;
         alone.behind = 2;
@@ -320,6 +293,7 @@ private Q_SLOTS:
         alone.answer(2, copyOf(recordOf(10)));
         alone.deliver(2, {recordOf(10)});
         QCOMPARE(alone.outcome()->record, std::optional(recordOf(10)));
+        QVERIFY(alone.outcome()->isStale && !bench.outcome()->isStale);
     }
 
     void tooFewReplicasAreReportedAtOnce()

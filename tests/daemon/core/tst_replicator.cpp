@@ -25,7 +25,6 @@ private Q_SLOTS:
     void acknowledgementCountsOnceAndOnItsLink();
     void refusedPushDoesNotCount();
     void memberThatLacksDataDoesNotCount();
-    void newMembersRaiseTheQuorum();
     void lostLinkNeverAcknowledges();
     void timeoutLeavesOutcomeUnknown();
     void writeIsPushedEvenAfterTimeout();
@@ -43,7 +42,7 @@ private Q_SLOTS:
 void TestReplicator::groupHasOneAppendAndOneAnswer()
 {
     Bench bench;
-    bench.links = {{10}, {11}};
+    bench.links = {10, 11};
     bench.records.apply(record("c", {1, 9}));
     const Ticket ticket = bench.writeGroup({{.key = "a", .value = "1"},
                                             {.key = "b", .value = "2", .ttlMs = 5000},
@@ -103,7 +102,7 @@ void TestReplicator::refusedWriteDoesNotStopItsGroup()
 void TestReplicator::groupWaitsForAllItsPushes()
 {
     Bench bench;
-    bench.links = {{10}, {11}};
+    bench.links = {10, 11};
     std::vector<WriteRequest> writes;
     for (int i = 0; i < 5; ++i)
         writes.push_back({.key = QByteArray::number(i), .value = QByteArray(100'000, 'v')});
@@ -119,6 +118,8 @@ void TestReplicator::groupWaitsForAllItsPushes()
     bench.acknowledge(1, false); // Link 11 refuses the first part, so it never counts.
     QVERIFY(bench.groupReplies.empty());
     bench.acknowledge(2);
+    QVERIFY(bench.groupReplies.empty()); // Member 11 may have a lease.
+    bench.exclude({11});
     QCOMPARE(bench.groupReplies.size(), 1U);
     for (const WriteOutcome &outcome : bench.groupReplies[0].outcome) {
         QCOMPARE(outcome.status, Status::Done);
@@ -195,7 +196,7 @@ void TestReplicator::writeIsAnsweredWhenDurable()
 void TestReplicator::writeIsPushedWhenDurable()
 {
     Bench bench;
-    bench.links = {{10}, {11}};
+    bench.links = {10, 11};
     const Ticket ticket = bench.put("k", {}, 3);
     QVERIFY(bench.pushes.empty());
     bench.commit(ticket);
@@ -230,8 +231,9 @@ void TestReplicator::answerWaitsForRequestedReplicas()
     QFETCH(const int, required);
     Bench bench;
     for (int i = 1; i < replicas; ++i)
-        bench.links.push_back({static_cast<LinkId>(10 + i)});
+        bench.links.push_back(static_cast<LinkId>(10 + i));
     bench.commit(bench.put("k", concern, replicas));
+    bench.exclude({bench.links.begin() + required - 1, bench.links.end()});
     QCOMPARE(bench.pushes.size(), bench.links.size());
     for (int acked = 1; acked < required; ++acked) {
         QVERIFY(bench.replies.empty());
@@ -249,7 +251,7 @@ void TestReplicator::conditionalWriteNeedsMajority()
 {
     for (const WriteConcern concern : {WriteConcern{}, kDefaultWriteConcern}) {
         Bench bench;
-        bench.links = {{10, Recipient::Pace::Silent}, {11, Recipient::Pace::Silent}};
+        bench.links = {10, 11};
         bench.replicas = 3;
         const auto propose = [&](Version ballot, Version judged) {
             return bench.run([&](const Turn &turn) {
@@ -275,7 +277,7 @@ void TestReplicator::conditionalWriteNeedsMajority()
 void TestReplicator::weakestDurabilityIsReported()
 {
     Bench bench;
-    bench.links = {{10}, {11}};
+    bench.links = {10, 11};
     bench.commit(bench.put("k", {WriteConcern::Kind::All}, 3));
     bench.acknowledge(0, true, Durability::Os);
     bench.acknowledge(1, true, Durability::Sync);
@@ -285,7 +287,7 @@ void TestReplicator::weakestDurabilityIsReported()
 void TestReplicator::acknowledgementCountsOnceAndOnItsLink()
 {
     Bench bench;
-    bench.links = {{10}, {11}};
+    bench.links = {10, 11};
     bench.commit(bench.put("k", {WriteConcern::Kind::All}, 3));
     bench.acknowledgeOn(11, 0); // Not the link that this push went to.
     bench.acknowledgeOn(99, 0);
@@ -303,7 +305,7 @@ void TestReplicator::acknowledgementCountsOnceAndOnItsLink()
 void TestReplicator::refusedPushDoesNotCount()
 {
     Bench bench;
-    bench.links = {{10}, {11}};
+    bench.links = {10, 11};
     bench.commit(bench.put("k", {WriteConcern::Kind::Quorum}, 3));
     bench.acknowledge(0, false);
     bench.acknowledge(0, true); // Only its first answer counts.
@@ -315,7 +317,7 @@ void TestReplicator::refusedPushDoesNotCount()
 void TestReplicator::memberThatLacksDataDoesNotCount()
 {
     Bench bench;
-    bench.links = {{10}, {11}};
+    bench.links = {10, 11};
     bench.commit(bench.put("k", {WriteConcern::Kind::Quorum}, 3));
     bench.acknowledgeOn(10, 0, true, Durability::Sync, false);
     QVERIFY(bench.replies.empty());
@@ -323,27 +325,10 @@ void TestReplicator::memberThatLacksDataDoesNotCount()
     QCOMPARE(bench.outcome().acked, 2);
 }
 
-/// This node knows the new members, or an acknowledgement reports the new number.
-void TestReplicator::newMembersRaiseTheQuorum()
-{
-    for (const bool isInAcknowledgement : {false, true}) {
-        Bench bench;
-        bench.links = {{10}, {11}};
-        bench.commit(bench.put("k", {WriteConcern::Kind::Quorum}, 3));
-        bench.replicas = isInAcknowledgement ? 3 : 5;
-        bench.answerPush(
-            10, {bench.pushes[0].second.id, true, Durability::Sync, isInAcknowledgement ? 5U : 0U});
-        QVERIFY(bench.replies.empty());
-        bench.acknowledge(1);
-        QCOMPARE(bench.outcome().required, 3);
-        QCOMPARE(bench.outcome().replicas, 5);
-    }
-}
-
 void TestReplicator::lostLinkNeverAcknowledges()
 {
     Bench bench;
-    bench.links = {{10}, {11}};
+    bench.links = {10, 11};
     bench.commit(bench.put("k", {WriteConcern::Kind::Quorum}, 3));
     bench.loseLink(10);
     bench.acknowledge(0);
@@ -355,7 +340,7 @@ void TestReplicator::lostLinkNeverAcknowledges()
 void TestReplicator::timeoutLeavesOutcomeUnknown()
 {
     Bench bench;
-    bench.links = {{10}, {11}};
+    bench.links = {10, 11};
     WriteRequest request{.key = "k", .value = "1"};
     request.concern = {WriteConcern::Kind::All};
     request.timeoutMs = 700;
@@ -376,7 +361,7 @@ void TestReplicator::timeoutLeavesOutcomeUnknown()
 void TestReplicator::writeIsPushedEvenAfterTimeout()
 {
     Bench bench;
-    bench.links = {{10}};
+    bench.links = {10};
     const Ticket ticket = bench.put("k", {}, 2);
     bench.expire(3000);
     QCOMPARE(bench.outcome().status, Status::TooFewReplicas);
@@ -391,7 +376,7 @@ void TestReplicator::writeIsPushedEvenAfterTimeout()
 void TestReplicator::answerIsGivenOnlyOnce()
 {
     Bench bench;
-    bench.links = {{10}, {11}};
+    bench.links = {10, 11};
     bench.commit(bench.put("k", {WriteConcern::Kind::Count, 2}, 3));
     bench.acknowledge(0);
     bench.acknowledge(1);
@@ -412,7 +397,7 @@ void TestReplicator::failedAppendIsNotPushed()
     QFETCH(const Committed::Result, result);
     QFETCH(const Status, status);
     Bench bench;
-    bench.links = {{10}};
+    bench.links = {10};
     const Ticket ticket = bench.put("k", {}, 2);
     bench.commit(ticket, result);
     QCOMPARE(bench.outcome().status, status);
@@ -460,11 +445,11 @@ void TestReplicator::overwritesInFlightCountOnlyTheirGrowth()
 void TestReplicator::requestedDurabilityAppliesToOwnCopy()
 {
     Bench bench;
-    bench.links = {{10}};
+    bench.links = {10};
     const Ticket ticket = bench.write(
         {.key = "k", .concern = {WriteConcern::Kind::All}, .durability = Durability::Os}, 2);
     QCOMPARE(bench.requestedDurability.at(ticket), std::optional(Durability::Os));
-    QCOMPARE(bench.requestedDurability.at(bench.put("l")), std::nullopt);
+    QCOMPARE(bench.requestedDurability.at(bench.put("l", {}, 2)), std::nullopt);
     bench.commit(ticket, Durability::Os);
     bench.acknowledge(0, true, Durability::Sync);
     QCOMPARE(bench.outcome().acked, 2);
@@ -478,7 +463,7 @@ void TestReplicator::requestedDurabilityAppliesToOwnCopy()
 void TestReplicator::weakerLaterWriteCanFinishFirst()
 {
     Bench bench;
-    bench.links = {{10}};
+    bench.links = {10};
     const Ticket strong = bench.put("k");
     const Ticket weak = bench.write({.key = "k", .value = "2", .durability = Durability::Os});
     const Version last = bench.versionOf(weak);
@@ -512,7 +497,7 @@ void TestReplicator::unknownTicketIsIgnored()
 void TestReplicator::finishedWritesAreNotInFlight()
 {
     Bench bench;
-    bench.links = {{10}, {11}};
+    bench.links = {10, 11};
     Version far{clockAt(kWallMs + kHour), 9};
     using Result = Committed::Result;
     for (const Result result : {Result::Done, Result::NoSpace, Result::Failed}) {

@@ -76,7 +76,7 @@ core::ReadOutcome FakeCoordinator::answerTo(const core::ReadRequest &request)
     if (m_fixedRead)
         return *m_fixedRead;
     if (m_view.readiness == core::Readiness::Ready)
-        return {.record = m_table->find(request.key), .acked = 1};
+        return {.record = m_table->find(request.key), .acked = 1, .isStale = isStale()};
     return {.status = core::ReadOutcome::Status::TooFewReplicas};
 }
 
@@ -94,9 +94,7 @@ core::ListingOutcome FakeCoordinator::answerTo(const core::ListingRequest &reque
     if (m_fixedListing)
         return *m_fixedListing;
     if (m_view.readiness == core::Readiness::Ready)
-        return {.page = core::ListedPage{m_table->list(request.query)},
-                .mayHaveGaps =
-                    request.acceptsGaps && m_view.isBehind && m_view.placement.readable.all()};
+        return {.page = core::ListedPage{m_table->list(request.query)}, .isStale = isStale()};
     return {{}, "no other member is reachable"};
 }
 
@@ -127,7 +125,11 @@ void FakeCoordinator::setReplicas(std::vector<core::ReplicaView> replicas)
 std::shared_ptr<const core::ClusterView> FakeCoordinator::clusterView() const
 {
     const std::lock_guard lock(m_mutex);
-    return std::make_shared<const core::ClusterView>(m_view);
+    const auto view = std::make_shared<core::ClusterView>(m_view);
+    const bool hasLease = view->readiness == core::Readiness::Ready && !view->isBehind;
+    for (std::size_t i = 0; i < view->lease.untilMs.size(); ++i)
+        view->lease.untilMs[i] = hasLease && view->placement.readable[i] ? kLeaseEndMs : 0;
+    return view;
 }
 
 void FakeCoordinator::setReadiness(core::Readiness readiness)
@@ -147,12 +149,6 @@ void FakeCoordinator::setBehind(bool getsWrites)
     const std::lock_guard lock(m_mutex);
     m_getsWrites = getsWrites;
     m_view.isBehind = true;
-}
-
-void FakeCoordinator::setViewTime(core::Time made)
-{
-    const std::lock_guard lock(m_mutex);
-    m_view.clock.measured = made;
 }
 
 void FakeCoordinator::setStandIn()

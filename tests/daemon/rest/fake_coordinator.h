@@ -4,6 +4,7 @@
 #include "daemon/core/coordinator.h"
 #include "daemon/table/table.h"
 
+#include <atomic>
 #include <condition_variable>
 #include <deque>
 #include <map>
@@ -23,15 +24,16 @@ public:
     ~FakeCoordinator() override;
 
     [[nodiscard]] std::shared_ptr<const core::ClusterView> clusterView() const override;
+    [[nodiscard]] qint64 monoMs() const override { return m_monoMs; }
 
     void setReadiness(core::Readiness readiness);
     void setMembers(std::vector<core::MemberView> members);
     void setLayout(core::PlacementView placement);
-    /// \a getsWrites: whether waiting for the missing writes helps.
+    /// Ends the lease. \a getsWrites: whether a majority answers.
     void setBehind(bool getsWrites = false);
     void setStandIn();
-    /// Says when the node has made its view.
-    void setViewTime(core::Time made);
+    /// Lets the lease end without a new view, as after a pause of the process.
+    void outliveLease() { m_monoMs = kLeaseEndMs; }
     /// Gives the cluster a layout in which this node has no partition. From now on, requests use
     /// the table of the \a others.
     void moveKeysTo(table::Table &others, int copiesUp = 3);
@@ -51,6 +53,8 @@ public:
     [[nodiscard]] core::WriteRequest lastRequest() const;
 
 private:
+    static constexpr qint64 kLeaseEndMs = 1000;
+
     struct Writes
     {
         std::vector<core::WriteRequest> requests;
@@ -73,6 +77,7 @@ private:
     bool answerTo(const core::WaitForWrites &wait);
     core::OperatorOutcome answerTo(const core::OperatorRequest &request);
 
+    [[nodiscard]] bool isStale() const { return m_view.isBehind && !m_getsWrites; }
     void run();
     core::WriteOutcome apply(const core::WriteRequest &request);
 
@@ -87,6 +92,7 @@ private:
     std::optional<core::ReadOutcome> m_fixedRead = {};
     std::optional<core::ListingOutcome> m_fixedListing = {};
     core::WriteRequest m_last = {};
+    std::atomic<qint64> m_monoMs = 0;
     int m_submitted = 0;
     bool m_getsWrites = false;
     bool m_isHeld = false;

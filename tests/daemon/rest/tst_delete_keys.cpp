@@ -92,17 +92,14 @@ private Q_SLOTS:
         QCOMPARE(liveKeys(), 0);
     }
 
-    void nodeThatIsBehindSaysThatKeysMayRemain()
+    void staleListDeletesNothing()
     {
         fill("a", 3);
-        fill("b", 1001);
-        m_api->coordinator.setBehind(); // So are the others.
-        for (const char *query : {"?prefix=a", "?prefix=none"})
-            QVERIFY(remove(query).body.contains(R"("outcome":"unknown")"));
-        QCOMPARE(remove("?prefix=b").status, 202);
-        QTRY_COMPARE(job("d1").value(QLatin1String("state")).toString(), QStringLiteral("failed"));
-        QVERIFY(job("d1").value(QLatin1String("gave_up")).toBool());
-        QCOMPARE(liveKeys(), 0);
+        m_api->coordinator.setBehind();
+        const HttpReply refused = remove("?prefix=a");
+        QVERIFY(refused.status == 503 && refused.body.contains("nothing was changed"));
+        QCOMPARE(headerOf(remove("?prefix=a&dry_run=true"), "DynaKV-Stale"), "true");
+        QCOMPARE(liveKeys(), 3);
     }
 
     void nodeThatIsBehindDeletesKeysThatItLacks()
@@ -113,51 +110,12 @@ private Q_SLOTS:
         QVERIFY(m_api->table.find("a"));
     }
 
-    void slowNodeWaitsForItsMissingWrites()
+    void nodeThatWasPausedAsksOthers()
     {
-        fill("a", 2);
-        m_api->coordinator.setBehind();
-        const Answer waiting =
+        m_api->coordinator.outliveLease();
+        const Answer answer =
             route(test::requestFor(Method::Delete, "/v1/keys?prefix=a"), m_api->context);
-        store("a late");
-        const Answer next = std::get<Pending<core::WaitForWrites>>(waiting).toReply(true);
-        const auto &group = std::get<Pending<core::WriteGroup>>(next);
-        QCOMPARE(group.toReply(write(group)).body, "{\"deleted\":3}");
-    }
-
-    void nodeThatWasPausedWaitsToo()
-    {
-        m_api->coordinator.setMembers(std::vector<core::MemberView>(3));
-        for (const qint64 ageMs : {1000, 8000}) {
-            m_api->coordinator.setViewTime({.monoMs = 1, .wallMs = kNowMs - ageMs});
-            const Answer answer =
-                route(test::requestFor(Method::Delete, "/v1/keys?prefix=a"), m_api->context);
-            QCOMPARE(std::holds_alternative<Pending<core::WaitForWrites>>(answer), ageMs == 8000);
-        }
-    }
-
-    void nodeWithBrokenConnectionSaysThatKeysMayRemain()
-    {
-        core::MemberView peer{.rttMs = 1, .problems = {{core::ProblemKind::ConnectionBroken}}};
-        m_api->coordinator.setMembers({peer}); // It does not reach a third member.
-        QCOMPARE(remove("?prefix=a").status, 200);
-        peer.rttMs.reset();
-        m_api->coordinator.setMembers({peer});
-        fill("a", 3);
-        QVERIFY(remove("?prefix=a").body.contains(R"("outcome":"unknown")"));
-        QCOMPARE(liveKeys(), 0);
-    }
-
-    void nodeWithoutMajoritySaysThatKeysMayRemain()
-    {
-        const core::MemberView down{.state = core::MemberState::Down};
-        m_api->coordinator.setMembers({{}, {}, down});
-        QCOMPARE(remove("?prefix=a").status, 200);
-        m_api->coordinator.setMembers({{}, down, down});
-        QCOMPARE(remove("?prefix=a&w=quorum").status, 503);
-        fill("a", 3);
-        QVERIFY(remove("?prefix=a").body.contains(R"("outcome":"unknown")"));
-        QCOMPARE(liveKeys(), 0);
+        QVERIFY(std::holds_alternative<Pending<core::ListingRequest>>(answer));
     }
 
     void nodeWithFailingDiskDeletesNothing()

@@ -78,7 +78,7 @@ private Q_SLOTS:
     {
         fill("a", 2500);
         fill("b", 3);
-        m_node->coordinator.setBehind(); // Other members list, so no key remains.
+        m_node->coordinator.setBehind(true);
         QCOMPARE(ask("DELETE /v1/keys?prefix=b&dry_run=true").body, "{\"count\":3}");
         QCOMPARE(ask("DELETE /v1/keys?prefix=b").body, "{\"deleted\":3}");
         QCOMPARE(ask("DELETE /v1/keys?prefix=a").status, 202);
@@ -101,14 +101,20 @@ private Q_SLOTS:
         QCOMPARE(ask("DELETE /v1/keys?prefix=a&dry_run=true").status, 503);
     }
 
-    void deletionWithGapsSaysThatKeysMayRemain()
+    void staleAnswersHaveTheMark()
     {
         fill("a", 3);
         m_node->coordinator.answerListingsWith({core::ListedPage{m_others->list({})}, {}, true});
         QCOMPARE(ask("DELETE /v1/keys?prefix=a&dry_run=true").body,
                  "{\"count\":3,\"estimated\":true}");
-        QVERIFY(ask("DELETE /v1/keys?prefix=a").body.contains("some keys may remain"));
-        QCOMPARE(m_others->liveCount(), 0);
+        QCOMPARE(ask("DELETE /v1/keys?prefix=a").status, 503);
+        QCOMPARE(m_others->liveCount(), 3);
+        const auto isMarked = [](const auto &reply) {
+            return reply.header("dynakv-stale") == "true";
+        };
+        QVERIFY(isMarked(ask("GET /v1/keys")) && !isMarked(ask("GET /key/missing")));
+        m_node->coordinator.answerReadsWith({.isStale = true});
+        QVERIFY(isMarked(ask("GET /key/missing")));
     }
 
     void deletionReportsItsWorstKey()
@@ -119,17 +125,6 @@ private Q_SLOTS:
         fill("b", 3);
         m_node->coordinator.answerWith("b0", {.status = core::WriteOutcome::Status::NotReady});
         QVERIFY(ask("DELETE /v1/keys?prefix=b").body.contains("\"outcome\":\"unknown\""));
-    }
-
-    void deletionNeedsMostCopiesOfEachKey()
-    {
-        std::vector<core::MemberView> members(6);
-        members[0].state = members[1].state = core::MemberState::Down;
-        m_node->coordinator.setMembers(members);
-        m_node->coordinator.moveKeysTo(*m_others, 2);
-        QCOMPARE(ask("DELETE /v1/keys?prefix=a").status, 200);
-        m_node->coordinator.moveKeysTo(*m_others, 1);
-        QVERIFY(ask("DELETE /v1/keys?prefix=a").body.contains("\"outcome\":\"unknown\""));
     }
 
     void watchReadsValuesAtOtherMembers()

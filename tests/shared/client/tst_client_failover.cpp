@@ -162,14 +162,14 @@ void ClientFailoverTest::memberIsReachedThroughLoadBalancer()
 void ClientFailoverTest::poorAnswerIsTheLastResort()
 {
     const FakeNode cutOff([](const FakeRequest &) {
-        return FakeNode::response(200, "{}", "DynaKV-Cut-Off: true\r\n");
+        return FakeNode::response(200, "{}", "DynaKV-Stale: true\r\n");
     });
     m_client = clientOf({cutOff.endpoint(), m_cluster->endpoint(0)});
-    const Request listing{.target = "/v1/keys", .isPoor = isFromCutOffNode};
+    const Request listing{.target = "/v1/keys", .isPoor = isStaleAnswer};
     QCOMPARE(ask(listing).node, m_cluster->endpoint(0));
     m_cluster->kill(0);
     const Exchange poor = ask(listing);
-    QVERIFY(poor.status == 200 && poor.isCutOff && poor.failure.message.isEmpty());
+    QVERIFY(poor.status == 200 && poor.isStale && poor.failure.message.isEmpty());
 }
 
 void ClientFailoverTest::deadNodeCausesFailover()
