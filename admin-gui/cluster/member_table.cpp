@@ -92,7 +92,7 @@ void MemberTable::refresh()
     const base::api::ClusterStatus &status = m_session.status();
     const QScopedValueRollback updating(m_isUpdating, true);
     m_model.setMembers(status.members, status.timeMs);
-    m_table->setColumnHidden(MemberModel::PartitionsColumn, !status.placement.hasLayout());
+    m_table->setColumnHidden(MemberModel::PartitionsColumn, !status.isSpread());
     m_table->setColumnHidden(MemberModel::ZoneColumn,
                              std::ranges::all_of(m_model.members(), &QByteArray::isEmpty,
                                                  &base::api::MemberStatus::zone));

@@ -248,9 +248,9 @@ bool KeyDocument::mayRetry() const
 {
     const auto &members = m_session.status().members;
     const auto down = std::ranges::count(members, "down", &base::api::MemberStatus::state);
-    // With a layout, the window does not know which members have the key.
+    // If the keys are spread, the window does not know which members have the key.
     return !m_patience.hasExpired() &&
-           (m_session.status().placement.hasLayout() || 2 * down < countAll(members));
+           (m_session.status().isSpread() || 2 * down < countAll(members));
 }
 
 void KeyDocument::replaceSoon(const Value &value, const QByteArray &version, const Failure &failure)

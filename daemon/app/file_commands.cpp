@@ -306,6 +306,8 @@ void warnIfRecovered(const QString &path, const storage::Metas &metas)
 
 core::PartitionSet partitionsIn(const core::PersistedState &state)
 {
+    if (state.layout.groups.isEmpty())
+        return ~core::PartitionSet(); // The state was lost, or the file was never in a cluster.
     return core::Placement(state.node, core::kCopiesDefault, state.layout)
         .partitionsOf(state.node, core::Role::Incoming);
 }

@@ -67,10 +67,14 @@ base::Result<core::PartitionSet> addState(States &states, const storage::Metas &
     return state->isOut() ? ~core::PartitionSet() : partitionsIn(*state);
 }
 
-/// Returns whether the cluster of \a state has a layout, or is about to get one.
+/// Returns whether the cluster of \a state is so large that a member may lack some partitions.
 bool isPartitioned(const core::PersistedState &state)
 {
-    return !state.layout.groups.isEmpty() || std::ssize(state.members) > core::kCopiesDefault;
+    const auto isSmall = [&state](const core::Group &group) {
+        return group.isVoter(state.node) && std::ssize(group.voters) <= core::kCopiesDefault;
+    };
+    return std::ssize(state.members) > core::kCopiesDefault ||
+           !std::ranges::all_of(state.layout.groups, isSmall);
 }
 
 transfer::ExportRecord recordOf(const core::Record &record)

@@ -18,14 +18,19 @@ void ChangeFollower::setView(const core::ClusterView &view)
         m_caughtUpNs.reset();
     else if (!m_caughtUpNs)
         m_caughtUpNs = table::steadyNs();
+    // A node with all keys has nothing to follow. Neither has one without a layout.
+    const bool follows = view.placement.step > 0 && !view.placement.hasAllKeys();
     m_members.clear();
     for (const core::MemberView &member : view.members) {
-        if (!view.placement.groups.isEmpty() && !member.isSelf &&
-            member.state != core::MemberState::Left)
+        if (follows && !member.isSelf && member.state != core::MemberState::Left)
             m_members[member.id] = member.state;
     }
-    if (view.placement.groups != m_groups)
-        setGroups(view.placement.groups);
+    // The table has all changes now, but the ring may lack the last ones of the others.
+    if (!follows && !m_groups.isEmpty())
+        addGap(std::max<quint64>(m_table.newestClock(), 1));
+    if (const core::Groups groups = follows ? view.placement.groups : core::Groups();
+        groups != m_groups)
+        setGroups(groups);
 }
 
 void ChangeFollower::setGroups(const core::Groups &groups)
@@ -121,9 +126,11 @@ void ChangeFollower::interrupt(Stream &stream)
         addGap();
 }
 
-void ChangeFollower::addGap()
+/// \a clock: the missing changes are not newer. 0: that is not known.
+void ChangeFollower::addGap(quint64 clock)
 {
-    m_table.addChanges({{.kind = table::ChangeKind::Gap, .isForeign = true}});
+    m_table.addChanges(
+        {{.kind = table::ChangeKind::Gap, .version = {clock, 0}, .isForeign = true}});
 }
 
 void ChangeFollower::receive(core::NodeId member, const core::ChangesReply &reply)

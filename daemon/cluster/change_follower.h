@@ -16,10 +16,10 @@ class Table;
 
 namespace dynakv::cluster {
 
-/// Brings the changes of other members into this node's ring, while clients watch a cluster with a
-/// layout. It reads the rings of all members and drops duplicates. So one member may restart, or
-/// give a partition away, without a hand-over. If no member has all changes of a partition any
-/// more, it adds a ChangeKind::Gap. See docs/decisions/0010-watching.md.
+/// Brings the changes of other members into this node's ring, while clients watch a node that
+/// lacks some partitions. It reads the rings of all members and drops duplicates. So one member may
+/// restart, or give a partition away, without a hand-over. If no member has all changes of a
+/// partition any more, it adds a ChangeKind::Gap. See docs/decisions/0010-watching.md.
 ///
 /// Times are those of table::steadyNs(). Thread: the node thread.
 class ChangeFollower
@@ -71,7 +71,7 @@ private:
     void ask(core::NodeId member, Stream &stream, bool mayWait);
     void askAll();
     void interrupt(Stream &stream);
-    void addGap();
+    void addGap(quint64 clock = 0);
     bool isNew(const table::KeyChange &change, quint64 stream);
     /// Moves m_coveredNs forward. Returns the partitions for which that is not possible any more.
     core::PartitionSet cover();

@@ -261,7 +261,8 @@ Fault take(Input &in, std::optional<quint64> &clock)
 
 // Numbers are big endian. First come the number of ids (u16) and the ids (u64). Each group then has
 // the number of its voters, the voters, the incoming and the outgoing member, all as u16. A member
-// is given by its index among the ids. The first id is 0, for no member.
+// is given by its index among the ids. The first id is 0, for no member. The last group
+// stands for all further partitions, so that the state of a small cluster stays small.
 void put(Output &out, const core::Groups &groups)
 {
     if (groups.isEmpty())
@@ -275,7 +276,10 @@ void put(Output &out, const core::Groups &groups)
             ids.push_back(id);
         numbers.push_back(at->second);
     };
-    for (const core::Group &group : groups) {
+    qsizetype count = groups.size();
+    while (count > 1 && groups[count - 1] == groups[count - 2])
+        --count;
+    for (const core::Group &group : groups.first(count)) {
         numbers.push_back(static_cast<quint16>(group.voters.size()));
         std::ranges::for_each(group.voters, add);
         add(group.incoming);
@@ -315,6 +319,10 @@ Fault take(Input &in, core::Groups &groups)
         return isValid ? ids[index] : 0;
     };
     while (isValid && groups.size() < core::kPartitionCount) {
+        if (rest.isEmpty() && !groups.isEmpty()) {
+            groups.resize(core::kPartitionCount, core::Group(groups.back()));
+            break;
+        }
         core::Group &group = groups.emplace_back();
         core::NodeId last = 0;
         for (int left = next(quint16{0}); isValid && left > 0; --left) {

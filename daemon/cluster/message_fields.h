@@ -145,7 +145,6 @@ void describe(Of<core::PushAck> auto &m, auto &&visit)
     visit(1, m.id);
     visit(2, m.isStored);
     visit(3, AtMost{m.durability, core::Durability::Sync});
-    visit(4, m.replicas);
     visit(5, List{m.outbid, core::kPushRecordsMax});
 }
 
@@ -285,7 +284,6 @@ void describe(Of<core::CopyReply> auto &m, auto &&visit)
     visit(7, m.copy.expiresAtMs);
     visit(8, m.copy.valueBytes);
     visit(9, m.copy.updatedAtMs);
-    visit(10, m.replicas);
     visit(11, m.hasLease);
     visit(12, m.clock);
     visit(13, m.isAccepted);

@@ -272,7 +272,7 @@ void NodeService::submitNextPart(const std::shared_ptr<GroupInParts> &parts, qin
     };
     const auto view = clusterView();
     const bool isReady = view->readiness == core::Readiness::Ready;
-    const bool forwards = !isReady || !view->placement.readable.all();
+    const bool forwards = !isReady || !view->placement.hasAllKeys();
     GroupInParts::Part part = parts->takePart();
     Call<core::WriteGroup> call{{std::move(part.writes)}};
     int &timeoutMs = call.request.writes.front().timeoutMs;

@@ -84,13 +84,13 @@ qsizetype ClusterView::copies() const
 {
     const qsizetype present =
         std::ssize(members) - std::ranges::count(members, MemberState::Left, &MemberView::state);
-    return placement.groups.isEmpty() ? present : std::min<qsizetype>(present, placement.copies);
+    return std::min<qsizetype>(present, placement.copies);
 }
 
 const Problem *ClusterView::writeRefusal() const
 {
     // A load balancer would take out all nodes. That is better only if most values are refused.
-    const bool isMostlyFull = placement.groups.isEmpty() || placement.full > kPartitionCount / 2;
+    const bool isMostlyFull = placement.full > kPartitionCount / 2;
     for (const MemberView &member : members) {
         for (const Problem &problem : member.problems) {
             const bool isOwn = problem.stopsWrites || problem.kind == ProblemKind::DiskFull ||

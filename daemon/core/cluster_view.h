@@ -155,12 +155,14 @@ struct PlacementView
 
     int copies = kCopiesDefault; ///< As wanted. A smaller cluster has one copy on each member.
     quint64 step = 0;            ///< See Layout.
-    Groups groups = {};          ///< Empty: every member has every key.
+    Groups groups = {};
     PartitionSet readable = ~PartitionSet(); ///< This node can have a lease for these.
     int moving = 0;                          ///< Number of partitions.
     int full = 0;                            ///< Partitions with a voter whose memory is full.
     int copiesUp = 1;              ///< This node reaches at least so many voters of each partition.
     std::optional<Room> room = {}; ///< Nothing if a member has no memory limit.
+    /// Whether this node has every key, and gets every write. Lists and watches are simpler then.
+    [[nodiscard]] bool hasAllKeys() const { return readable.all(); }
     bool operator==(const PlacementView &) const = default;
 };
 

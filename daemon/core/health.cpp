@@ -200,7 +200,7 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
         addProblemsOfPeer(member, row, now);
     const qint64 memory = row.memoryUsedPermille.value_or(0);
     const qint64 disk = row.diskUsedPermille.value_or(0);
-    if (memory > OwnMemory::kFullPermille && isReplica(member))
+    if (memory > OwnMemory::kFullPermille && m_node.placement.isVoter(member.id))
         addProblem(row, ProblemKind::MemoryFull,
                    "uses " + percentText(memory) + " of its memory limit, so " +
                        fullMemoryText(row));
@@ -220,24 +220,17 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
 QByteArray Health::fullMemoryText(const MemberView &row) const
 {
     constexpr qint64 kNoRoomPermille = OwnMemory::kReservePermille - 10;
-    const bool hasLayout = m_node.placement.hasLayout();
-    const QByteArray effect =
-        hasLayout ? "values of its partitions are refused; " : "all nodes refuse values; ";
+    const QByteArray effect = "values of its partitions are refused; ";
     const bool hasManyDeleted = m_node.records.liveCount() < m_node.records.recordCount() * 9 / 10;
-    const auto hasNoRoom = [](const auto &each) {
-        return each.second->last.memoryUsedPermille >= kNoRoomPermille;
-    };
-    const auto withoutRoom = std::ranges::count_if(m_node.links.byPeer(), hasNoRoom) +
-                             (m_node.ownMemory.usedPermille() >= kNoRoomPermille ? 1 : 0);
-    const bool mayPurgeEarly = !hasLayout && !row.mayLack && withoutRoom <= 1;
-    if (hasManyDeleted && row.memoryUsedPermille >= kNoRoomPermille && !mayPurgeEarly) {
+    if (hasManyDeleted && row.memoryUsedPermille >= kNoRoomPermille) {
         return effect + "restart it with a larger --max-memory. Many deleted keys take memory, and "
                         "they are purged only after it has stored all of them";
     }
     return effect +
-           (hasLayout ? QByteArray("add a machine, delete keys, or raise --max-memory")
-                      : "delete keys, raise --max-memory, or grow to more than " +
-                            QByteArray::number(m_node.placement.copies()) + " machines") +
+           (m_node.members.replicaCount() >= m_node.placement.copies()
+                ? QByteArray("add a machine, delete keys, or raise --max-memory")
+                : "delete keys, raise --max-memory, or grow to more than " +
+                      QByteArray::number(m_node.placement.copies()) + " machines") +
            (hasManyDeleted ? ". Many deleted keys still take memory. They are purged within "
                              "minutes if all members are up"
                            : "");
@@ -279,24 +272,8 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
     if (m_leases.lackingMs(now.monoMs) >= kPushLagMs)
         addProblem(row, ProblemKind::Behind, kNoLease);
     addLackOfDisks(row, now);
-    if (m_node.placement.hasLayout()) {
-        addMissingCopies(row);
-        return addProblemsOfGroups(row, now);
-    }
-    const int replicas = m_node.members.replicaCount();
-    const int reached = m_requests.reachableMembers(now.monoMs);
-    const bool stopsWrites = reached < requiredOf(m_node.config.writeConcern, replicas);
-    const bool stopsReads = reached < requiredOf(m_node.config.readConcern, replicas);
-    if (!stopsWrites && !stopsReads && reached >= majorityOf(replicas))
-        return;
-    const char *const effect = stopsReads    ? "too few for --read-replicas"
-                               : stopsWrites ? "too few for --write-replicas"
-                                             : "so it refuses conditional writes and w=quorum";
-    row.problems.push_back({ProblemKind::NoMajority,
-                            row.address + " reaches only " + QByteArray::number(reached) + " of " +
-                                QByteArray::number(replicas) + " members, itself included, " +
-                                effect,
-                            stopsWrites, stopsReads});
+    addMissingCopies(row);
+    addProblemsOfGroups(row, now);
 }
 
 void Health::addLackOfDisks(MemberView &row, Time now) const
@@ -307,16 +284,14 @@ void Health::addLackOfDisks(MemberView &row, Time now) const
     if (std::ranges::none_of(m_node.links.byPeer(), refuses))
         return;
     const Placement &placement = m_node.placement;
-    const int groups = placement.hasLayout() ? kPartitionCount : 1;
     int noMajority = 0;
     int noWrites = 0;
-    for (int i = 0; i < groups; ++i) {
-        const auto group = static_cast<quint8>(i);
-        const int replicas = placement.replicasOf(group, m_node.members.replicaCount());
+    for (const auto &[group, partitions] : placement.groups()) {
+        const int replicas = placement.replicasOf(group);
         const int reached = m_requests.reachableVoters(group, now.monoMs);
         const int withRoom = m_requests.votersWithout(kRefusesCopies, group, now.monoMs);
-        const auto lacks = [&](int needed) {
-            return withRoom < needed && needed <= reached ? 1 : 0;
+        const auto lacks = [&, count = partitions](int needed) {
+            return withRoom < needed && needed <= reached ? count : 0;
         };
         noMajority += lacks(majorityOf(replicas));
         noWrites += lacks(placement.requiredOf(m_node.config.writeConcern, replicas));
@@ -326,7 +301,7 @@ void Health::addLackOfDisks(MemberView &row, Time now) const
     addProblem(row, ProblemKind::TooFewDisks,
                QByteArray("finds too few members whose disks take values, for ") +
                    (noWrites > 0 ? "--write-replicas" : "conditional writes and w=quorum"));
-    row.problems.back().stopsWrites = noWrites > groups / 2;
+    row.problems.back().stopsWrites = noWrites > kPartitionCount / 2;
 }
 
 void Health::addMissingCopies(MemberView &row) const
@@ -354,13 +329,16 @@ void Health::addProblemsOfGroups(MemberView &row, Time now) const
     int noCopy = 0;
     int noWrites = 0;
     int noReads = 0;
-    for (int i = 0; i < kPartitionCount; ++i) {
-        const int replicas = placement.replicasOf(static_cast<quint8>(i), 0);
-        const int reached = m_requests.reachableVoters(static_cast<quint8>(i), now.monoMs);
-        noMajority += reached < majorityOf(replicas) ? 1 : 0;
-        noCopy += reached == 0 ? 1 : 0;
-        noWrites += reached < placement.requiredOf(m_node.config.writeConcern, replicas) ? 1 : 0;
-        noReads += reached < placement.requiredOf(m_node.config.readConcern, replicas) ? 1 : 0;
+    int replicas = 0;
+    int reached = 0;
+    for (const auto &[group, count] : placement.groups()) {
+        replicas = placement.replicasOf(group);
+        reached = m_requests.reachableVoters(group, now.monoMs);
+        noMajority += reached < majorityOf(replicas) ? count : 0;
+        noCopy += reached == 0 ? count : 0;
+        noWrites +=
+            reached < placement.requiredOf(m_node.config.writeConcern, replicas) ? count : 0;
+        noReads += reached < placement.requiredOf(m_node.config.readConcern, replicas) ? count : 0;
     }
     const int failing = std::max({noMajority, noWrites, noReads});
     if (failing == 0)
@@ -368,8 +346,14 @@ void Health::addProblemsOfGroups(MemberView &row, Time now) const
     const char *const effect = noReads > noCopy    ? "--read-replicas"
                                : noWrites > noCopy ? "--write-replicas"
                                                    : "conditional writes and w=quorum";
-    QByteArray text = row.address + " reaches too few members for " + effect + " in " +
-                      QByteArray::number(failing) + " of 256 partitions";
+    QByteArray text = row.address;
+    if (placement.groups().size() == 1) {
+        text += " reaches only " + QByteArray::number(reached) + " of " +
+                QByteArray::number(replicas) + " members with the keys, too few for " + effect;
+    } else {
+        text += QByteArray(" reaches too few members for ") + effect + " in " +
+                QByteArray::number(failing) + " of 256 partitions";
+    }
     if (noCopy > 0)
         text += ", and no copy of " + QByteArray::number(noCopy);
     row.problems.push_back({ProblemKind::NoMajority, text, noWrites > kPartitionCount / 2,

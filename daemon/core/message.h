@@ -152,14 +152,11 @@ struct Push
     bool restores = false;
     bool operator==(const Push &) const = default;
 };
-/// Limit for the N that a peer tells.
-inline constexpr quint32 kReplicasMax = base::limits::kMembersMax;
 struct PushAck
 {
     quint64 id = 0;
     bool isStored = false;
     Durability durability = Durability::Sync;
-    quint32 replicas = 0; ///< N as the sender knows it.
     std::vector<quint64> outbid =
         {}; ///< Indexes of the records that are not accepted, see Acceptor.
     bool operator==(const PushAck &) const = default;
@@ -247,7 +244,6 @@ struct CopyReply
 {
     quint64 id = 0;
     ReplicaCopy copy = {};
-    quint32 replicas = 0;    ///< See PushAck.
     bool hasLease = false;   ///< The sender may read the key alone, see Leases.
     quint64 clock = 0;       ///< Not below any record or promise of the sender.
     bool isAccepted = false; ///< The record counts towards a majority, see Acceptor.

@@ -170,6 +170,8 @@ void Node::Impl::foundCluster(quint64 clusterId)
     DYNAKV_INVARIANT(m_node.state.clusterId == 0);
     m_node.saver.edit().clusterId = clusterId;
     m_node.saver.edit().caughtUpOnce = true;
+    const Group alone{{m_node.state.node}};
+    adoptLayout({1, 0, m_node.state.node, Groups(kPartitionCount, alone)});
     m_isFounding = true;
     m_node.dialer.outdate();
     m_node.dialer.hurry(m_now.monoMs); // The other founders come when they hear of it.
@@ -208,10 +210,14 @@ std::optional<MemberState> Node::Impl::stateOf(NodeId id) const
 
 ClusterView Node::Impl::view() const
 {
-    ClusterView view{
-        m_node.state.clusterId, m_node.state.node, m_node.readiness, m_node.detail, {}};
+    ClusterView view{m_node.state.clusterId, m_node.state.node, readiness(), m_node.detail, {}};
+    const bool awaitsPlaces = view.readiness != m_node.readiness;
+    if (awaitsPlaces)
+        view.detail = m_node.ownMemory.usedPermille() > OwnMemory::kFullPermille
+                          ? "joining: its memory is full, so restart it with a larger --max-memory"
+                          : "joining: taking over its share of the keys";
     view.needsEmptyFile = m_identity == Identity::GivenUp;
-    view.hasStandIn = m_requests.standIn(m_now.monoMs) != nullptr;
+    view.hasStandIn = awaitsPlaces || m_requests.standIn(m_now.monoMs) != nullptr;
     const Time now = commonTime();
     const qint64 runsMs = m_now.monoMs - m_started.monoMs - m_node.config.purgeDelayMs;
     const std::set<NodeId> purgeHolders = m_purger.watermark().holders(

@@ -55,8 +55,8 @@ struct NodeConfig
 ///   Dissemination. It stays a member until an operator has it forgotten, or an empty node with
 ///   its address or name takes its place. After a restart it first
 ///   catches up: CatchUp. Until then it lets other members answer reads and coordinate writes.
-/// - **A cluster with more members than copies** has a Layout, which says who has each partition:
-///   Placement. Other members forward the requests for it. Mover changes the layout.
+/// - **The Layout** says which members have each partition: Placement.
+///   Other members forward the requests for it. Mover changes the layout.
 /// - **A deleted key** leaves a tombstone, which is purged once no member can bring the value back:
 ///   PurgeWatermark.
 ///
@@ -74,7 +74,7 @@ struct NodeConfig
 /// - **stand-in**: the member that coordinates the writes of a node that does not serve yet.
 /// - **update**: a write that depends on the old value, by a condition or a function.
 /// - **home** of a key: the member that judges its updates.
-/// - **standing**: whether a member belongs to N, and whether it is *sound*, so that its answers
+/// - **standing**: whether a member has joined, and whether it is *sound*, so that its answers
 /// count.
 /// - **strong**: an update, or a request for a majority. These are linearizable.
 /// - **ballot**: the version that a round of updates will get. Members promise it, as in Paxos.

@@ -56,7 +56,6 @@ struct NodeContext
     ClockVote clockVote{links};
     Dialer dialer = {};
     Placement placement{state.node, config.copies, state.layout};
-    PurgeBound purgedEarly = {}; ///< See Purger::purgeEarly(). Clock 0: nothing.
 
     /// See PersistedState::refusedUpTo(). A node that gets \a partition still needs its old
     /// records.

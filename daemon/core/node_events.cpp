@@ -25,6 +25,13 @@ Effects Node::Impl::handle(Event event, Time now)
 /// Ends each turn: changes are sent to the other nodes, saved and shown.
 void Node::Impl::finish()
 {
+    // Without this, each layout would take several ticks, and a new cluster some seconds.
+    if (std::exchange(m_isMoveDue, false)) {
+        m_mover.tick(turn());
+        followPlaces();
+        sendHeartbeats();
+        m_isSyncUrgent = true;
+    }
     m_leases.follow(turn());
     const Leases::News news = m_leases.takeNews();
     if (news.exclusions)
@@ -137,8 +144,10 @@ void Node::Impl::adoptLayout(const Layout &layout)
     const quint64 before = m_node.placement.hash();
     m_isViewDirty |= m_mover.adopt(layout, turn());
     m_leases.follow(turn());
-    if (m_node.placement.hash() != before)
-        m_requests.layoutChanged(turn());
+    if (m_node.placement.hash() == before)
+        return;
+    m_requests.layoutChanged(turn());
+    m_isMoveDue = true;
 }
 
 void Node::Impl::on(const Tick &tick)
@@ -157,6 +166,7 @@ void Node::Impl::on(const Tick &tick)
     proceedFounding();
     dialDue();
     m_mover.tick(turn());
+    followPlaces();
     const auto lacksWrites = [this](NodeId member) {
         return m_handoff.hasHints(member) ||
                m_handoff.lagMs(member, m_now.monoMs) >= Leases::kRenewMs;
@@ -229,6 +239,7 @@ void Node::Impl::on(const StateSaved &saved)
         return;
     m_isViewDirty |= (m_node.problems & bitOf(ProblemKind::FileBroken)) != 0;
     adoptLayout(m_node.saver.stored().layout); // This node may have written it.
+    m_isMoveDue |= m_mover.confirmed() == 0;
     m_purger.saved(turn());
     m_requests.stateSaved(turn());
     m_isFounding = m_isFounding && m_node.saver.stored().clusterId != m_node.state.clusterId;

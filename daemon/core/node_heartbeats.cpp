@@ -35,6 +35,7 @@ void Node::Impl::applyHeartbeat(Link &link, const Heartbeat &heartbeat)
     const auto offsetMs =
         link.last.sequence != 0 ? std::optional(link.clockOffsetMs) : std::nullopt;
     m_isSyncUrgent |= heartbeat.caughtUp && !link.last.caughtUp;
+    m_isMoveDue |= heartbeat.confirmed != link.last.confirmed;
     link.last = heartbeat;
     if ((heartbeat.problems & kIsStopping) != 0) {
         m_leases.peerStops(link.theirs->node, turn());
@@ -81,10 +82,9 @@ PartitionSet Node::Impl::sharedWith(const Link &link) const
 void Node::Impl::compareTrees(Link &link, const Heartbeat &heartbeat)
 {
     constexpr int kMismatchesMax = 3; // Fewer can be a write in flight.
-    // A rare heartbeat says little: much may have been written since the one before. But in a
-    // large cluster with a layout, few monitors share partitions with this node.
+    // In a large cluster, the members that share partitions with this node send rare heartbeats.
     const bool isFrequent = heartbeat.intervalMs <= kHeartbeatMs;
-    if (heartbeat.treeHash == 0 || !(isFrequent || m_node.placement.hasLayout()))
+    if (heartbeat.treeHash == 0)
         return;
     const bool areCaughtUp = heartbeat.caughtUp && m_node.readiness == Readiness::Ready;
     if (!areCaughtUp ||

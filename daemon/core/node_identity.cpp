@@ -124,7 +124,7 @@ void Node::Impl::updateAboutSelf(const MemberRecord &update)
         self.generation = state.generation;
         m_node.members.setSelf(self);
     }
-    if (hasJoined(update) && update.run != m_node.config.bootId && !m_node.state.caughtUpOnce)
+    if (isReplica(update) && update.run != m_node.config.bootId && !m_node.state.caughtUpOnce)
         repairAsMember();
     if (m_node.members.refute(update) || isUnknownRun) {
         m_dissemination.setSource({}); // The sender must hear the refutation too.

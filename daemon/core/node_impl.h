@@ -31,7 +31,12 @@ public:
     Effects handle(Event event, Time now);
     [[nodiscard]] ClusterView view() const;
     [[nodiscard]] const ReadLease &lease() const { return m_leases.lease(); }
-    [[nodiscard]] Readiness readiness() const { return m_node.readiness; }
+    /// For clients and other members, a node that waits for its first places is still joining.
+    [[nodiscard]] Readiness readiness() const
+    {
+        return m_node.readiness == Readiness::Ready && m_awaitsPlaces ? Readiness::Joining
+                                                                      : m_node.readiness;
+    }
     [[nodiscard]] std::optional<MemberState> stateOf(NodeId id) const;
     [[nodiscard]] const Links &links() const { return m_node.links; }
     [[nodiscard]] const PersistedState &persistedState() const { return m_node.state; }
@@ -55,12 +60,7 @@ private:
     void info(QByteArray text) { turn().info(std::move(text)); }
     void warn(QByteArray text) { turn().warn(std::move(text)); }
     void send(LinkId link, Message message) { turn().send(link, std::move(message)); }
-    [[nodiscard]] Turn turn()
-    {
-        const int members = m_node.members.replicaCount();
-        const int copies = m_node.placement.hasLayout() ? m_node.placement.copies() : members;
-        return {m_now, m_out, std::min(members, copies), m_node.clockVote.correctionMs()};
-    }
+    [[nodiscard]] Turn turn() { return {m_now, m_out, m_node.clockVote.correctionMs()}; }
     /// Returns the number of members for ClockVote. The only member confirms its own clock once
     /// that is steady.
     [[nodiscard]] int clockVoters() const
@@ -95,6 +95,7 @@ private:
     // node_readiness.cpp
     void updateReadiness();
     void updateJoining();
+    void followPlaces();
     [[nodiscard]] QByteArray awaitedName() const;
     void updateRepair();
     void logDamage();
@@ -206,12 +207,13 @@ private:
     ClientRequests m_requests{m_node, m_clusterMemory, m_handoff, m_leases};
     Purger m_purger{m_node, m_requests, m_sync};
     Mover m_mover{m_node, m_requests, m_sync};
-    Departure m_departure{m_node, m_requests, m_sync};
+    Departure m_departure{m_node, m_requests};
     Health m_health{m_node, m_requests, m_leases, m_founding};
 
     /// Requests for a comparison that wait until the peer has got its missed writes.
     std::map<LinkId, RootsRequest> m_waitingRoots;
     qint64 m_syncPausedUntilMs = 0; ///< While the disk fails, no comparison begins before.
+    bool m_isMoveDue = false;       ///< At the end of this turn the Mover takes its next step.
     bool m_isSyncUrgent = false;    ///< At the end of this turn the next comparison begins.
     Identity m_identity = Identity::Settled;
     quint64 m_chosenCluster = 0; ///< See Founding::clusterToJoin().
@@ -221,8 +223,8 @@ private:
     base::Endpoint m_homeAddress = {}; ///< Where this node may forget failed attempts to join.
     base::Endpoint m_firstName = {};   ///< Its name before the first change. Empty: no change.
     QByteArray m_joinRefusal = {};     ///< Why its own cluster does not let this node in.
-    bool m_isAnnounced = false;        ///< As a new member that belongs to N from now on.
-    bool m_isFounding = false;         ///< This node made its cluster id, which is not stored yet.
+    bool m_awaitsPlaces = true; ///< Until Mover::awaitsPlaces() is false once, see readiness().
+    bool m_isFounding = false;  ///< This node made its cluster id, which is not stored yet.
     /// The last members that have left since the start, so that an operator sees them go.
     std::deque<MemberView> m_left = {};
     bool m_isViewDirty = false;

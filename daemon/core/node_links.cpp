@@ -190,7 +190,7 @@ void Node::Impl::greetedBy(Link &link, const Hello &hello)
 
 void Node::Impl::refusedBy(Link &link, const Refusal &refusal)
 {
-    if (refusal.reason != Refusal::Reason::Forgotten || !m_departure.isHandingOver())
+    if (refusal.reason != Refusal::Reason::Forgotten || !m_departure.hasHandedOver())
         warn("refused by " + link.peerHost + ": " + refusal.text);
     const bool isOwnCluster = link.theirs && link.theirs->clusterId == m_node.state.clusterId;
     if (refusal.reason == Refusal::Reason::Forgotten && isOwnCluster)

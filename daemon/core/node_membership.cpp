@@ -49,6 +49,7 @@ void Node::Impl::applyUpdate(const MemberRecord &update)
     m_node.links.markMember(update.id);
     if (isRosterChange)
         m_node.saver.edit();
+    m_isMoveDue |= isRosterChange;
     // Only the member itself says so: it was there a moment ago.
     if (update.state == MemberState::Alive || update.state == MemberState::Joining)
         m_node.detector.vouched(update.id, m_now.monoMs);
@@ -88,6 +89,7 @@ void Node::Impl::applyForgetting(NodeId id)
         refuse(*link, Refusal::Reason::Forgotten,
                "this cluster was told to forget node " + toHex16(id));
     m_node.history.erase(id);
+    m_isMoveDue = true;
 }
 
 /// Each start with an empty directory leaves a member behind, for example if a volume is missing.
@@ -110,12 +112,11 @@ void Node::Impl::updateSelf()
 {
     MemberRecord self = m_node.members.self();
     const MemberRecord before = self;
-    const MemberState state = m_node.readiness == Readiness::Ready     ? MemberState::Alive
+    const MemberState state = readiness() == Readiness::Ready          ? MemberState::Alive
                               : m_node.readiness == Readiness::Leaving ? MemberState::Leaving
                                                                        : MemberState::Joining;
     const Standing standing = m_node.state.isSound()      ? Standing::Sound
                               : m_node.state.caughtUpOnce ? Standing::Lacking
-                              : m_isAnnounced             ? Standing::Entering
                                                           : Standing::New;
     const base::Endpoint api{m_address.host(), m_node.config.api.port};
     const base::Endpoint cluster{m_address.host(), m_node.config.cluster.port};

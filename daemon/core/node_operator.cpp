@@ -8,7 +8,7 @@ namespace dynakv::core {
 namespace {
 
 constexpr const char *kLeaving = "leaving: an operator asked this node to leave its cluster; it "
-                                 "hands over what it holds and takes no writes";
+                                 "has handed over its data and takes no writes";
 
 } // namespace
 
@@ -44,8 +44,8 @@ OperatorOutcome Node::Impl::forget(const OperatorRequest &request)
     int joined = 0;
     int staying = 0;
     for (const auto &[id, member] : m_node.members.all()) {
-        joined += hasJoined(member) ? 1 : 0;
-        staying += hasJoined(member) && !wouldForget(request.member, member) ? 1 : 0;
+        joined += isReplica(member) ? 1 : 0;
+        staying += isReplica(member) && !wouldForget(request.member, member) ? 1 : 0;
     }
     const bool isOrphaned = joined > 0 && staying == 0;
     const QByteArray loss =
@@ -176,10 +176,7 @@ void Node::Impl::beginLeave(RequestId request)
         return turn().answer<OperatorRequest>(request, {OperatorOutcome::Status::Conflict, why});
     m_departure.begin(request, m_now.monoMs);
     info("leaving the cluster: it hands over what it holds");
-    if (m_departure.isHandingOver())
-        setReadiness(Readiness::Leaving, kLeaving);
-    else
-        m_mover.setGivingAway(true, m_now.monoMs);
+    m_mover.setGivingAway(true, m_now.monoMs);
 }
 
 QByteArray Node::Impl::whyNotLeave() const
@@ -195,25 +192,16 @@ QByteArray Node::Impl::whyNotLeave() const
     };
     if (m_node.members.memberCount() <= 1)
         return "this node is the only member: nobody could take its data over; stop it";
-    // Without a layout, all disks fill together. So a full member may leave beside another one.
-    const bool makesWay = !m_node.placement.hasLayout() && (m_node.problems & diskFaults) != 0;
-    if (!makesWay && std::ranges::any_of(m_node.links.byPeer(), cannotStore))
+    if (std::ranges::any_of(m_node.links.byPeer(), cannotStore))
         return "another member has a full or failing disk, and could not take its data over: "
                "`dynakv status` names the member to mend first";
-    const int replicas = m_node.members.replicaCount();
-    const int reached = m_requests.reachableMembers(m_now.monoMs);
-    if (!m_node.placement.hasLayout()) {
-        if (reached >= majorityOf(replicas) && reached - 1 < majorityOf(replicas - 1))
-            return "without this node, the members that it reaches would be no majority: `dynakv "
-                   "status` names the member to start, connect or forget";
-    } else if (reached < replicas) {
+    if (m_requests.reachableMembers(m_now.monoMs) < m_node.members.replicaCount())
         return "partitions move only while all members are up and reach each other: `dynakv "
                "status` names the member to start, connect or forget";
-    } else if (std::ranges::none_of(m_node.links.byPeer(), stays)) {
+    if (std::ranges::none_of(m_node.links.byPeer(), stays))
         return "all other members are leaving: nobody could take its data over";
-    } else if (!Room(m_node).fits(m_node.placement.copies(), m_node.state.node)) {
+    if (!Room(m_node).fits(m_node.placement.copies(), m_node.state.node))
         return "the other members have too little memory or disk for its data: add a machine first";
-    }
     return {};
 }
 

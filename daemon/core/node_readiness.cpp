@@ -51,7 +51,7 @@ void Node::Impl::updateReadiness()
     m_isLost = isLost;
     if (m_isLost)
         return setReadiness(Readiness::CatchingUp, kLostToOtherCluster);
-    if (m_departure.isHandingOver() ||
+    if (m_departure.hasHandedOver() ||
         (m_node.readiness == Readiness::Ready && m_node.state.isSound()))
         return;
     if (m_node.saver.storedRevision() == 0) {
@@ -73,59 +73,43 @@ void Node::Impl::updateReadiness()
     setReadiness(Readiness::CatchingUp, "returned: comparing its data with the other members");
 }
 
-/// A new member first copies what every majority holds. Then it announces that it belongs to N, and
-/// compares once more: in between, smaller majorities may have taken writes without it.
+/// A new member has nothing to copy yet: the layouts give it its places. One comparison tells it
+/// the clocks and promises of the cluster. A node that replaces a lost member has to wait.
 void Node::Impl::updateJoining()
 {
+    const auto wait = [this](const QByteArray &why) { setReadiness(Readiness::Joining, why); };
     if (!m_joinRefusal.isEmpty() && !m_node.members.hasMetOthers())
-        return setReadiness(Readiness::Joining, "cannot join: " + m_joinRefusal);
-    // If this node replaces one of two members, the other one has all that is left.
-    const bool replacesOneOfTwo =
-        m_node.members.self().standing == Standing::New && m_node.members.replicaCount() == 2 &&
-        m_catchUp.hasAskedAllThatAreUp() &&
-        m_replacement.replacedMember(m_now.monoMs - m_started.monoMs, m_now) != nullptr;
-    if (replacesOneOfTwo || m_catchUp.holdsWhatMajoritiesHold()) {
-        if (m_node.members.self().standing == Standing::Entering)
-            return setReadiness(Readiness::Ready, {}); // The second round has ended.
-        // The first round has ended. A node that replaces a lost member may have to wait.
-        if (const QByteArray name = awaitedName(); !name.isEmpty()) {
-            return setReadiness(Readiness::Joining, "joining: waiting a minute for an answer at " +
-                                                        name + ", the name of a lost member");
-        }
-        if (const MemberRecord *const lost =
-                m_replacement.replacedMember(m_now.monoMs - m_started.monoMs, m_now)) {
-            const QByteArray name =
-                "node " + toHex16(lost->id) + ", which had this " +
-                (lost->cluster == m_node.members.self().cluster ? "address" : "name");
-            if (!m_catchUp.hasAskedAllThatAreUp() || !m_replacement.mayReplace(*lost, m_now)) {
-                return setReadiness(Readiness::Joining,
-                                    "joining: it replaces " + name +
-                                        ", when that one has been down for a minute" +
-                                        (m_node.placement.hasLayout()
-                                             ? " and most copies of its keys are up. If these are "
-                                               "lost too, use `dynakv forget --force`"
-                                             : ""));
-            }
-            info("it replaces " + name);
-            applyForgetting(lost->id); // The others learn both changes from one message.
-        } else if (!m_node.placement.hasLayout() &&
-                   m_node.members.replicaCount() >= m_node.placement.copies()) {
-            return setReadiness(
-                Readiness::Joining,
-                "joining: it gets its share of the keys when all members serve. "
-                "`dynakv status` names those that do not. Start, repair or forget them");
-        }
-        m_sync.abandon(); // It began before the announcement.
-        m_isAnnounced = true;
-        m_catchUp.startOver();
-        updateSelf(); // Gossips Standing::Entering. The second round of comparisons begins.
+        return wait("cannot join: " + m_joinRefusal);
+    if (!m_catchUp.hasAskedAny())
+        return wait("joining: waiting for a member that serves" + m_catchUp.missingMembers());
+    if (const QByteArray name = awaitedName(); !name.isEmpty())
+        return wait("joining: waiting a minute for an answer at " + name +
+                    ", the name of a lost member");
+    if (const MemberRecord *const lost =
+            m_replacement.replacedMember(m_now.monoMs - m_started.monoMs, m_now)) {
+        const QByteArray name =
+            "node " + toHex16(lost->id) + ", which had this " +
+            (lost->cluster == m_node.members.self().cluster ? "address" : "name");
+        if (!m_catchUp.hasAskedAllThatAreUp() || !m_replacement.mayReplace(*lost, m_now))
+            return wait("joining: it replaces " + name +
+                        ", when that one has been down for a minute and most copies of its keys "
+                        "are up. If these are lost too, use `dynakv forget --force`");
+        info("it replaces " + name);
+        applyForgetting(lost->id); // The others learn both changes from one message.
     }
-    const bool isFull = m_node.ownMemory.usedPermille() > OwnMemory::kFullPermille;
-    setReadiness(
-        Readiness::Joining,
-        "joining: taking over the cluster's data" +
-            (isFull ? QByteArray("; its memory is full, so restart it with a larger --max-memory")
-                    : m_catchUp.missingMembers()));
+    setReadiness(Readiness::Ready, {});
+}
+
+/// Ends the wait for the first places. A node that has served once goes on serving.
+void Node::Impl::followPlaces()
+{
+    if (!m_awaitsPlaces || m_node.readiness != Readiness::Ready || m_mover.awaitsPlaces())
+        return;
+    m_awaitsPlaces = false;
+    m_isViewDirty = true;
+    info("ready: " + QByteArray::number(m_node.records.recordCount()) + " records, cluster " +
+         toHex16(m_node.state.clusterId));
+    updateSelf();
 }
 
 /// Returns the name of a lost member that may soon lead to this node, which then replaces it. The
@@ -183,13 +167,13 @@ void Node::Impl::setReadiness(Readiness readiness, const QByteArray &detail)
     if (readiness == Readiness::Left)
         warn(detail);
     if (readiness == Readiness::Ready) {
-        info("ready: " + QByteArray::number(m_node.records.recordCount()) + " records, cluster " +
-             toHex16(m_node.state.clusterId));
+        m_isMoveDue = true;
         PersistedState &state = m_node.saver.edit();
         state.caughtUpOnce = true;
         state.mayLack = false;
     }
     updateSelf();
+    followPlaces();
 }
 
 } // namespace dynakv::core

@@ -30,7 +30,8 @@ std::optional<quint64> Node::Impl::neededComparison(NodeId peer)
     return std::max(m_leases.neededComparison(peer), m_requests.waits().neededComparison(peer));
 }
 
-/// Plans each such comparison once. If it fails, finishSync() plans the next attempt.
+/// Plans each comparison that reads or moves need, once. If it fails, finishSync() plans the next
+/// attempt.
 void Node::Impl::scheduleNeeded()
 {
     if (m_node.readiness != Readiness::Ready)
@@ -39,7 +40,7 @@ void Node::Impl::scheduleNeeded()
         const bool isUnderWay = m_sync.isPlanned(peer) || m_sync.isRunningWith(peer);
         if (link->unstoredId != 0 && !isUnderWay)
             scheduleSync(peer, AntiEntropy::kPeriodMs); // Room does not appear at once.
-        const auto id = neededComparison(peer);
+        const auto id = std::max(neededComparison(peer), m_mover.neededComparison(peer));
         if (id && link->last.caughtUp && m_leases.isReachable(peer, m_now.monoMs) &&
             (std::exchange(link->plannedId, *id) != *id || !isUnderWay))
             scheduleSync(peer, 0);
@@ -78,11 +79,10 @@ void Node::Impl::beginSync()
     if (isReplaying && !isForReads)
         return scheduleSync(peer, kTickMs);
     // On a slow disk, the records of one comparison after the other would pile up in memory.
-    if (m_sync.isStoring() && m_node.readiness != Readiness::Leaving)
+    if (m_sync.isStoring())
         return scheduleSync(peer, AntiEntropy::kSoonMs);
     // A failing disk refuses all fetched records, so quick repeats would only fill the network.
-    if (!m_node.disk.broken().isEmpty() && m_node.readiness != Readiness::Leaving &&
-        m_now.monoMs < m_syncPausedUntilMs)
+    if (!m_node.disk.broken().isEmpty() && m_now.monoMs < m_syncPausedUntilMs)
         return scheduleSync(peer, AntiEntropy::kSoonMs);
     if (link == nullptr)
         return; // The next link with that peer plans a new one.
@@ -114,12 +114,9 @@ void Node::Impl::finishSync()
     const SyncSession &session = result->session;
     const SyncSession::Totals &totals = session.totals();
     const bool isWhole = totals.declined == 0;
-    if (session.state() != SyncSession::State::Failed && session.theirs().caughtUp && isWhole)
-        m_departure.comparedWith(peer);
+    m_isMoveDue |= m_mover.isComparing();
     m_mover.compared(*result, turn());
     if (session.state() == SyncSession::State::Full) {
-        if (m_node.readiness != Readiness::Leaving)
-            m_purger.purgeEarly(turn());
         // A full node must serve after a restart: deletes, purging and moves make room only then.
         // It gets no lease while it lacks writes.
         if (m_node.state.isSound() && (session.hasVisitedAll() || !session.theirs().caughtUp)) {

@@ -13,7 +13,6 @@ struct Turn
 {
     Time now = {};
     Effects &out;
-    int replicas = 1;             ///< N of a key that does not move, see Placement::replicasOf().
     qint64 clockCorrectionMs = 0; ///< See ClockVote.
 
     /// Returns the time by which values expire, so that they do so on all members at once.

@@ -36,8 +36,8 @@ std::vector<base::Endpoint> addressesOf(const base::api::ClusterStatus &status,
 bool isCutOff(const base::api::ClusterStatus &status)
 {
     const auto showsCut = [&status](const base::api::MemberStatus &member) {
-        // With a layout, the node lets other members list, and these may be cut off.
-        const bool matters = !member.rttMs || status.placement.hasLayout();
+        // If the keys are spread, the node lets other members list, and these may be cut off.
+        const bool matters = !member.rttMs || status.isSpread();
         return matters && member.has(member.isSelf ? "no_majority" : "connection_broken");
     };
     return std::ranges::any_of(status.members, showsCut);

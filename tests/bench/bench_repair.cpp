@@ -76,9 +76,10 @@ struct Comparison
 {
     table::Table &mine;
     table::Table &theirs;
-    core::NodeContext node{{}, mine, core::StateSaver({})};
+    core::NodeContext node{
+        {}, mine, core::StateSaver({.node = 1, .layout = {1, 0, 1, core::Groups(256, {{1, 2}})}})};
     std::set<core::Ticket> tickets = {};
-    core::SyncSession session{node, 1, {}, tickets};
+    core::SyncSession session{node, 1, {.peer = 2}, tickets};
     std::deque<core::Effect> waiting = {};
     qint64 bytes = 0;
     qint64 messages = 0;

@@ -56,7 +56,7 @@ private:
     std::unique_ptr<Cluster> m_cluster;
 };
 
-/// Gives the third node too little memory for the data of the others, so that it never catches up.
+/// Gives the third node too little memory for its first partition, so that it never gets a vote.
 void TestFencedNode::initTestCase()
 {
     m_cluster = std::make_unique<Cluster>(3);
@@ -69,6 +69,8 @@ void TestFencedNode::initTestCase()
             m_cluster->rest(i % 2).put("/key/" + targetOf(i), "{\"value\":[" + value + "]}").status,
             200);
     }
+    // This key is in partition 0, which a new member gets first.
+    QVERIFY(m_cluster->rest(0).putValue("large1134", '"' + QByteArray(1'040'000, 'v') + '"'));
     QCOMPARE(m_cluster->rest(0).put("/key/gone", R"({"value":1})").status, 200);
     QCOMPARE(m_cluster->rest(1).del("/key/gone").status, 200);
     QVERIFY(m_cluster->waitForValue("gone", {}));
@@ -189,7 +191,8 @@ void TestFencedNode::withoutMembersReadsAreRefused()
          {"/key/gone", "/key/never", "/v1/keys", "/v1/keys?values=true"}) {
         const HttpAnswer answer = ask(kFenced, "GET", target);
         QCOMPARE(answer.status, 503);
-        QCOMPARE(codeOf(answer), QByteArray("joining"));
+        // It stops waiting for its places when it notices that the members are down.
+        QVERIFY(codeOf(answer) == "joining" || codeOf(answer) == "too_few_replicas");
         QVERIFY(answer.headers.contains("retry-after"));
     }
     QCOMPARE(ask(kFenced, "GET", "/key/" + targetOf(0)).status, 503);

@@ -65,7 +65,8 @@ void TestGrowingCluster::copiesAndZonesDecideThePlaces()
     }
 
     QCOMPARE(run("copies all").code, 0);
-    QVERIFY(shows("All keys are on all 4 nodes.", "has 256 of 256 partitions."));
+    QCOMPARE(run("put k v").code, 0);
+    QVERIFY(shows("on all 4 nodes.", "4 of 4 up"));
     QCOMPARE(run("copies").out, "The cluster keeps each key on all nodes.\n");
 }
 

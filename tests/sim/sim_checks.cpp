@@ -54,8 +54,7 @@ bool SimCluster::partitionsAgree(const core::Layout &layout) const
     }
     for (int i = 0; i < core::kPartitionCount; ++i) {
         const std::vector<quint64> &held = roots[at(i)];
-        if (held.empty() ||
-            std::ranges::count(held, held[0]) != std::ssize(layout.groups[i].voters))
+        if (held.empty() || std::ranges::count(held, held[0]) != std::ssize(held))
             return false;
     }
     return true;

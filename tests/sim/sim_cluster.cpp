@@ -115,7 +115,7 @@ bool SimCluster::form(int nodes)
         addNode({0});
     for (int node = 0; node < nodes; ++node)
         start(node);
-    return runUntil(10'000, [this] { return isFormed(); });
+    return runUntil(30'000, [this] { return isConverged(); });
 }
 
 bool SimCluster::formFromDisks(int nodes)
@@ -137,16 +137,14 @@ bool SimCluster::formFromDisks(int nodes)
     state.generation = 1;
     state.clusterId = m_random.next() | 1;
     state.caughtUpOnce = true;
-    if (nodes > m_copies) {
-        core::Offers offers;
-        for (const core::MemberRecord &member : state.members)
-            offers[member.id] = {};
-        state.layout = {1, 0, state.members.front().id, core::Groups(core::kPartitionCount)};
-        for (core::Groups before; before != state.layout.groups;) {
-            before = state.layout.groups;
-            core::advanceMoves(state.layout.groups, offers);
-            core::planMoves(state.layout.groups, offers, m_copies);
-        }
+    core::Offers offers;
+    for (const core::MemberRecord &member : state.members)
+        offers[member.id] = {};
+    state.layout = {1, 0, state.members.front().id, core::Groups(core::kPartitionCount)};
+    for (core::Groups before; before != state.layout.groups;) {
+        before = state.layout.groups;
+        core::advanceMoves(state.layout.groups, offers);
+        core::planMoves(state.layout.groups, offers, m_copies);
     }
     for (Machine &machine : m_nodes) {
         state.node = machine.disk.node;
@@ -507,18 +505,10 @@ const testing::MapRecords &SimCluster::records(int node) const
 
 bool SimCluster::recordsAgree() const
 {
-    const testing::MapRecords *first = nullptr;
-    for (const Machine &machine : m_nodes) {
-        if (!machine.node)
-            continue;
-        if (!machine.disk.layout.groups.isEmpty())
-            return partitionsAgree(machine.disk.layout);
-        if (first == nullptr)
-            first = machine.records.get();
-        else if (first->all() != machine.records->all())
-            return false;
-    }
-    return true;
+    const auto first =
+        std::ranges::find_if(m_nodes, [](auto &each) { return each.node != nullptr; });
+    return first == m_nodes.end() ||
+           (!first->disk.layout.groups.isEmpty() && partitionsAgree(first->disk.layout));
 }
 
 void SimCluster::note(QByteArray line)

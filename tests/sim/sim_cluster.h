@@ -267,8 +267,8 @@ public:
     [[nodiscard]] bool membershipsAgree() const;
     /// Returns whether they are ready and see each other.
     [[nodiscard]] bool isFormed() const { return allReady() && membershipsAgree(); }
-    /// Returns whether they hold the same records. With a layout: whether nothing moves, and each
-    /// record is on exactly the voters of its partition.
+    /// Returns whether they hold the same records. That is so if nothing moves, and each
+    /// record is on exactly the running voters of its partition.
     [[nodiscard]] bool recordsAgree() const;
     /// Returns whether they are ready, see each other and hold the same records.
     [[nodiscard]] bool isConverged() const { return isFormed() && recordsAgree(); }
@@ -288,7 +288,7 @@ public:
     [[nodiscard]] int falseDowns() const { return m_falseDowns; }
     /// Applies to nodes that are added afterwards.
     void setPurgeDelay(qint64 ms) { m_purgeDelayMs = ms; }
-    /// Without this, every member has every key.
+    /// Without this, up to seven members have every key.
     void setCopies(int copies) { m_copies = copies; }
     void setPromiseMs(qint64 ms) { m_promiseMs = ms; }
     void watchDowns() { m_watchesDowns = true; }
@@ -420,7 +420,7 @@ private:
     Codec m_codec = {};
     Delay m_delay = {};
     qint64 m_promiseMs = core::NodeConfig().promiseMs;
-    int m_copies = base::limits::kMembersMax;
+    int m_copies = 7;
     int m_overflows = 0;
     bool m_keepsJournals = true;
     std::vector<WriteResult> m_writeResults;

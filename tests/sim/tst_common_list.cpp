@@ -67,6 +67,7 @@ void TestCommonList::nodesFoundOneCluster()
     QFETCH(int, nodes);
     for (quint64 seed = 0; seed < 20; ++seed) {
         SimCluster cluster(seed);
+        cluster.setCopies(3);
         addNodes(cluster, nodes);
         for (int node = 0; node < nodes; ++node) {
             cluster.start(node);

@@ -68,10 +68,10 @@ void TestForget::newMemberCopiesFromBothThatRemain()
     const int added = cluster.addNode({0});
     cluster.start(added);
     cluster.run(30'000);
-    QCOMPARE(cluster.readiness(added), Readiness::Joining);
-    QVERIFY(cluster.view(added).detail.contains("Start the others"));
+    const ReadOutcome outcome = readOutcomeOf(cluster, cluster.read(added, {"k", kQuorum}));
+    QCOMPARE(outcome.status, ReadStatus::TooFewReplicas);
     cluster.start(1);
-    QVERIFY(cluster.runUntil(30'000, [&] { return isReady(cluster, added); }));
+    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.view(added).placement.hasAllKeys(); }));
     QCOMPARE(valueOn(cluster, added, "k"), "1");
 }
 

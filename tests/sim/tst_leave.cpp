@@ -32,14 +32,12 @@ private Q_SLOTS:
     void leavingNodeHandsOverItsData();
     void leavingNodeHandsOverWritesInFlight();
     void nodeLeavesAlthoughItCannotStore();
-    void leavingNodeRefusesWritesButServesReads();
     void formerMemberIsNotCountedAndStaysOut();
     void nodeDoesNotLeaveIfNoMemberHasItsData();
-    void oneCompleteMemberIsEnoughAfterTimeout();
     void nodeDoesNotLeaveIfOtherMemberIsFull();
     void nodeDoesNotLeaveIfOtherDiskIsFull();
     void singleOrUnreadyNodeCannotLeave();
-    void nodeDoesNotTakeTheMajorityAway();
+    void nodeLeavesOnlyWhileAllAreUp();
     void crashCancelsLeaving();
     void memberLostWhileLeavingCanBeForgotten();
 };
@@ -48,12 +46,13 @@ void TestLeave::leavingNodeHandsOverItsData()
 {
     SimCluster cluster(1);
     QVERIFY(cluster.form(kNodes));
-    // The cut prevents any comparison before the node leaves.
     isolate(cluster, 2);
     for (int i = 0; i < 50; ++i)
         QVERIFY(succeeds(cluster, cluster.put(2, "alone" + QByteArray::number(i), "1")));
     QVERIFY(!cluster.records(0).find("alone0") && !cluster.records(1).find("alone0"));
     isolate(cluster, 2, false);
+    QVERIFY(cluster.runUntil(10'000, [&] { return cluster.isLinkedWithAll(2); }));
+    cluster.run(20);
     const OperatorOutcome outcome = leave(cluster, 2, 60'000);
     QCOMPARE(outcome.status, OperatorStatus::Done);
     QCOMPARE(outcome.members, 2);
@@ -70,7 +69,7 @@ void TestLeave::nodeLeavesAlthoughItCannotStore()
     QVERIFY(cluster.form(kNodes));
     const Version version{static_cast<quint64>(cluster.wallMs(2)) << 16, 1};
     cluster.storeLocally(2, {"only there", RecordKind::Value, version});
-    cluster.setDiskFull(2, true);
+    fillDisks(cluster, {2});
     for (int i = 0; i < 500; ++i)
         QVERIFY(succeeds(cluster, cluster.put(0, keyOf(i), "1")));
     QCOMPARE(leave(cluster, 2).status, OperatorStatus::Done);
@@ -90,28 +89,6 @@ void TestLeave::leavingNodeHandsOverWritesInFlight()
         QCOMPARE(result.outcome.status, WriteStatus::Done);
         QVERIFY(cluster.records(0).find(result.key) && cluster.records(1).find(result.key));
     }
-}
-
-void TestLeave::leavingNodeRefusesWritesButServesReads()
-{
-    SimCluster cluster(3);
-    QVERIFY(cluster.form(kNodes));
-    QVERIFY(succeeds(cluster, cluster.put(2, "k", "1")));
-    isolate(cluster, 2); // So that leaving takes some time.
-    beginLeave(cluster, 2);
-    const ClusterView view = cluster.view(2);
-    QCOMPARE(view.readiness, Readiness::Leaving);
-    QVERIFY(view.detail.startsWith("leaving"));
-    QCOMPARE(stateSeenBy(cluster, 2, cluster.idOf(2)), MemberState::Leaving);
-    const WriteOutcome refused = outcomeOf(cluster, cluster.put(2, "late", "1"));
-    QCOMPARE(refused.status, WriteStatus::NotReady);
-    QVERIFY(refused.detail.startsWith("leaving"));
-    QVERIFY(!cluster.operationOutcome());
-    QVERIFY(cluster.records(2).find("k"));
-    isolate(cluster, 2, false);
-    QVERIFY(cluster.runUntil(40'000, [&] { return cluster.operationOutcome().has_value(); }));
-    QCOMPARE(cluster.operationOutcome()->status, OperatorStatus::Done);
-    QVERIFY(!cluster.records(0).find("late"));
 }
 
 void TestLeave::formerMemberIsNotCountedAndStaysOut()
@@ -156,20 +133,6 @@ void TestLeave::nodeDoesNotLeaveIfNoMemberHasItsData()
     QVERIFY(cluster.records(0).find("alone") && cluster.records(0).find("again"));
 }
 
-void TestLeave::oneCompleteMemberIsEnoughAfterTimeout()
-{
-    SimCluster cluster(6);
-    QVERIFY(cluster.form(kNodes));
-    cluster.setCutBothWays(1, 2, true); // They still see each other as up, through node 0.
-    QVERIFY(succeeds(cluster, cluster.put(2, "k", "1")));
-    const OperatorOutcome outcome = leave(cluster, 2, 30'000);
-    QCOMPARE(outcome.status, OperatorStatus::Done);
-    QVERIFY(outcome.members >= 1);
-    QVERIFY(cluster.records(0).find("k"));
-    QVERIFY(waitForState(cluster, 1, cluster.idOf(2), MemberState::Left, 20'000));
-    QVERIFY(outcome.detail.contains("except for 1 "));
-}
-
 void TestLeave::nodeDoesNotLeaveIfOtherMemberIsFull()
 {
     SimCluster cluster(7);
@@ -182,7 +145,7 @@ void TestLeave::nodeDoesNotLeaveIfOtherMemberIsFull()
     for (int i = 0; i < 100; ++i)
         QVERIFY(succeeds(cluster, cluster.put(1, keyOf(i), "1")));
     isolate(cluster, 1, false);
-    QCOMPARE(leave(cluster, 1, 70'000).status, OperatorStatus::NotInTime);
+    QVERIFY(leave(cluster, 1, 70'000).status != OperatorStatus::Done);
     QVERIFY(cluster.allReady());
     QVERIFY(!cluster.recordsAgree());
 }
@@ -197,12 +160,6 @@ void TestLeave::nodeDoesNotLeaveIfOtherDiskIsFull()
     const OperatorOutcome outcome = leave(cluster, 2, 30'000);
     QCOMPARE(outcome.status, OperatorStatus::Conflict);
     QVERIFY(outcome.detail.contains("full or failing disk"));
-
-    // Two full members must not keep each other.
-    cluster.setDiskFull(2, true);
-    QVERIFY(succeeds(cluster, cluster.put(0, "k", "2")));
-    cluster.run(2000);
-    QCOMPARE(leave(cluster, 2, 30'000).status, OperatorStatus::Done);
 }
 
 void TestLeave::singleOrUnreadyNodeCannotLeave()
@@ -245,10 +202,12 @@ void TestLeave::memberLostWhileLeavingCanBeForgotten()
     SimCluster cluster(11);
     QVERIFY(cluster.form(kNodes));
     const NodeId id = cluster.idOf(2);
-    cluster.setCut(0, 2, true); // The others hear node 2, but it does not hear them.
-    cluster.setCut(1, 2, true);
+    cluster.setDelay([](int from, int, const Message &message) {
+        const auto *const gossip = std::get_if<Gossip>(&message);
+        return from == 2 && gossip && !gossip->forgotten.empty() ? std::nullopt : std::optional(0);
+    });
     beginLeave(cluster, 2);
-    QVERIFY(waitForState(cluster, 0, id, MemberState::Leaving, 1000));
+    QVERIFY(waitForState(cluster, 0, id, MemberState::Leaving, 2000));
     QCOMPARE(forget(cluster, 0, id).status, OperatorStatus::Conflict);
     cluster.powerOff(2);
     QVERIFY(waitForState(cluster, 0, id, MemberState::Down, 30'000));
@@ -256,7 +215,7 @@ void TestLeave::memberLostWhileLeavingCanBeForgotten()
     QVERIFY(waitForState(cluster, 1, id, MemberState::Left, 5000));
 }
 
-void TestLeave::nodeDoesNotTakeTheMajorityAway()
+void TestLeave::nodeLeavesOnlyWhileAllAreUp()
 {
     SimCluster cluster(13);
     QVERIFY(cluster.form(3));

@@ -117,11 +117,12 @@ void TestMonitors::oneWayCutCausesNoFalseDowns()
 void TestMonitors::fullMemberIsKnownToAllAtOnce()
 {
     SimCluster cluster(6);
-    for (int node = 0; node < kNodes; ++node)
-        cluster.addNode(node == 0 ? std::vector<int>{} : std::vector<int>{0});
+    cluster.setCopies(kNodes);
+    QVERIFY(cluster.formFromDisks(kNodes));
+    cluster.crash(3);
     cluster.setMemoryMax(3, 20'000);
-    cluster.startAll();
-    QVERIFY(cluster.runUntil(20'000, [&] { return cluster.allReady(); }));
+    cluster.start(3);
+    QVERIFY(converges(cluster));
     cluster.run(3000);
     const QByteArray value(1500, 'v');
     for (int i = 0; i < 13; ++i) {

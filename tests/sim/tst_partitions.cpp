@@ -11,12 +11,61 @@ class TestPartitions : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
-    void fourthMemberBringsTheFirstLayout()
+    /// Otherwise three ready nodes could acknowledge a write with one copy.
+    void newMemberIsReadyOnlyWhenItVotes()
+    {
+        for (quint64 seed = 1; seed <= 20; ++seed) {
+            SimCluster cluster(seed);
+            QVERIFY(cluster.form(1));
+            cluster.start(cluster.addNode({0}));
+            cluster.start(cluster.addNode({0}));
+            const qint64 beganMs = cluster.nowMs();
+            while (!cluster.allReady() && cluster.aliveSeenBy(0).size() < 3) {
+                QCOMPARE_LT(cluster.nowMs() - beganMs, 1500);
+                cluster.run(1);
+            }
+            QCOMPARE(outcomeOf(cluster, cluster.put(0, "k", "v", kDefaultWriteConcern)).replicas,
+                     3);
+        }
+    }
+
+    /// Only a confirmed layout changes a quorum. So two sides of a cut cannot both grant a lock.
+    void forgettingDuringCutLeavesOneMajority()
+    {
+        SimCluster cluster(1);
+        QVERIFY(cluster.form(5));
+        cluster.crash(4);
+        for (const int one : {0, 1}) {
+            for (const int other : {2, 3})
+                cluster.setCutBothWays(one, other, true);
+        }
+        cluster.run(15'000);
+        QCOMPARE(forget(cluster, 0, cluster.idOf(4)).status, OperatorStatus::Done);
+        QCOMPARE(forget(cluster, 0, cluster.idOf(3)).status, OperatorStatus::Done);
+        cluster.run(5000);
+        QCOMPARE(statusOf(cluster, cluster.put(0, "k", "v", kQuorum)), WriteStatus::NotReady);
+    }
+
+    void lastOfThreeGoesOnWithFullDisk()
+    {
+        SimCluster cluster(1);
+        QVERIFY(cluster.form(3));
+        QVERIFY(succeeds(cluster, cluster.put(0, "k", "v", kAll)));
+        fillDisks(cluster, {0});
+        cluster.crash(1);
+        cluster.crash(2);
+        QVERIFY(cluster.runUntil(15'000, [&] { return areStoppedNodesDown(cluster); }));
+        QCOMPARE(forget(cluster, 0, kAllDown).status, OperatorStatus::Done);
+        cluster.run(1000);
+        const WriteOutcome removal = outcomeOf(cluster, cluster.remove(0, "k", kQuorum));
+        QVERIFY(removal.status == WriteStatus::Done && removal.replicas == 1);
+    }
+
+    void fourthMemberGetsItsShare()
     {
         Split cluster;
         QVERIFY(cluster.begin(3));
         QCOMPARE(cluster.fill(), kKeys);
-        QCOMPARE(cluster.sent<Layout>(), 0);
         cluster.join();
         QVERIFY(becomesBalanced(cluster));
         QCOMPARE(cluster.placesOf(3), 192);
@@ -498,14 +547,14 @@ private Q_SLOTS:
             QCOMPARE(cluster.records(node).liveCount(), 0);
     }
 
-    void fourthMemberWaitsForMemberThatIsDown()
+    void newMemberForwardsWhileAnotherIsDown()
     {
         Split cluster;
         QVERIFY(cluster.begin(3));
         cluster.crash(2);
         const int added = cluster.join();
         cluster.run(20'000);
-        QVERIFY(cluster.view(added).detail.contains("when all members serve"));
+        QVERIFY(isReady(cluster, added) && cluster.placesOf(added) == 0);
         QVERIFY(succeeds(cluster, cluster.put(added, "k", "v", kQuorum)));
         QCOMPARE(cluster.valueAt(added, "k"), "v");
         cluster.start(2);

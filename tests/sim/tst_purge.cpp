@@ -86,9 +86,8 @@ private Q_SLOTS:
     void absentMemberDelaysPurge();
     void forgottenMemberDoesNotDelayPurge();
     void isolatedMemberGetsMissedDelete();
-    void smallMemberCatchesUpWithMoreDeletesThanFit_data();
-    void smallMemberCatchesUpWithMoreDeletesThanFit();
-    void smallMemberKeepsTombstonesWhileAnotherIsAway();
+    void memberWithMoreDeletesThanFitNeedsMemory_data();
+    void memberWithMoreDeletesThanFitNeedsMemory();
     void newMemberDelaysPurge();
     void lostDeleteIsRepeated();
     void readOfPurgedVersionIsAnswered();
@@ -185,14 +184,14 @@ void TestPurge::isolatedMemberGetsMissedDelete()
     QVERIFY(isPurged(cluster, "k"));
 }
 
-void TestPurge::smallMemberCatchesUpWithMoreDeletesThanFit_data()
+void TestPurge::memberWithMoreDeletesThanFitNeedsMemory_data()
 {
     QTest::addColumn<bool>("restarts");
     QTest::newRow("cut") << false;
     QTest::newRow("restart") << true;
 }
 
-void TestPurge::smallMemberCatchesUpWithMoreDeletesThanFit()
+void TestPurge::memberWithMoreDeletesThanFitNeedsMemory()
 {
     QFETCH(const bool, restarts);
     SimCluster cluster(12);
@@ -208,36 +207,20 @@ void TestPurge::smallMemberCatchesUpWithMoreDeletesThanFit()
     cluster.run(10'000);
     cluster.healAll();
     cluster.startAll();
-    qint64 peakBytes = 0;
-    QVERIFY(cluster.runUntil(120'000, [&] {
-        peakBytes = std::max(peakBytes, cluster.records(2).memoryBytes());
-        return cluster.isConverged() && cluster.records(2).recordCount() == 40;
-    }));
-    QCOMPARE_GT(peakBytes, 50'000);
-    QCOMPARE_LE(peakBytes, 75'000); // The tombstones need three times as much.
+    cluster.run(60'000);
+    QCOMPARE_LE(cluster.records(2).memoryBytes(),
+                75'000); // The tombstones need three times as much.
+    QVERIFY(
+        cluster.view(2).ownProblem(ProblemKind::MemoryFull)->text.contains("larger --max-memory"));
+    cluster.crash(2);
+    cluster.setMemoryMax(2, 0);
+    cluster.start(2);
+    QVERIFY(cluster.runUntil(
+        120'000, [&] { return cluster.isConverged() && cluster.records(2).recordCount() == 40; }));
     QVERIFY(isPurged(cluster, "deleted"));
     cluster.run(2000);
     QVERIFY(put(cluster, 2, "new", kAll));
     QCOMPARE(cluster.violation(), "");
-}
-
-void TestPurge::smallMemberKeepsTombstonesWhileAnotherIsAway()
-{
-    SimCluster cluster(13);
-    formWithSmallMember(cluster);
-    QVERIFY(put(cluster, 0, "deleted", kAll));
-    cluster.crash(1); // It keeps the value.
-    QVERIFY(remove(cluster, 0, "deleted", kQuorum));
-    isolate(cluster, 2);
-    for (int i = 0; i < 400; ++i)
-        QVERIFY(remove(cluster, 0, longKey(i), {}));
-    cluster.run(10'000);
-    cluster.healAll();
-    cluster.run(60'000);
-    QVERIFY(cluster.records(2).find("deleted"));
-    cluster.start(1);
-    QVERIFY(cluster.runUntil(120'000, [&] { return cluster.recordsAgree(); }));
-    QVERIFY(isPurged(cluster, "deleted"));
 }
 
 void TestPurge::newMemberDelaysPurge()

@@ -21,7 +21,6 @@ constexpr int kRounds = 6;
 constexpr int kOperations = 120; ///< Writes in each round. Then the faults end for a while.
 constexpr int kKeys = 40;
 constexpr quint64 kRealPartsEvery = 5; ///< One seed in five uses the daemon's own table and file.
-constexpr quint64 kSmallEvery = 2;     ///< In these seeds, one member cannot hold all tombstones.
 constexpr int kDisksLost = 2;          ///< A quorum of five survives the loss of two.
 
 struct Counts
@@ -36,7 +35,6 @@ class Run
 public:
     Run(quint64 seed, Counts &counts)
         : m_hasRealParts(seed % kRealPartsEvery == 0)
-        , m_hasSmallMember(!m_hasRealParts && seed % kSmallEvery == 0)
         , m_cluster(seed)
         , m_counts(counts)
     {
@@ -59,7 +57,6 @@ private:
     [[nodiscard]] QByteArray describe(int node, const WriteResult &result) const;
 
     bool m_hasRealParts;
-    bool m_hasSmallMember;
     SimCluster m_cluster;
     Counts &m_counts;
     int m_number = 0;
@@ -75,14 +72,12 @@ bool Run::form()
         if (m_hasRealParts)
             m_cluster.setStore(node, std::make_unique<RealStore>());
     }
-    if (m_hasSmallMember)
-        m_cluster.setMemoryMax(1, 30'000);
     m_cluster.startAll();
     if (m_hasRealParts) {
         useRealWire(m_cluster);
         ++m_counts.faults["the daemon's table, file and frames"];
     }
-    return m_cluster.runUntil(10'000, [this] { return m_cluster.isFormed(); });
+    return converges(m_cluster);
 }
 
 void Run::operate()
@@ -101,8 +96,6 @@ void Run::operate()
     else if (kind == 2)
         write.ttlMs = static_cast<qint64>(random.below(10'000)) + 1;
     m_cluster.write(node, write);
-    if (m_hasSmallMember)
-        m_cluster.remove(node, QByteArray(500, 'j') + QByteArray::number(m_number), kQuorum);
 }
 
 void Run::injectFault()
@@ -169,7 +162,6 @@ void Run::loseData()
     const int node = isPutBack ? m_snapshot->first : randomNode();
     if (m_cluster.isRunning(node))
         m_cluster.crash(node);
-    m_cluster.setMemoryMax(node, 0); // A repair needs room for all tombstones.
     if (isPutBack) {
         m_cluster.restoreDisk(node, m_snapshot->second);
         m_snapshot.reset();
@@ -226,7 +218,6 @@ void Run::replace()
     m_snapshot.reset(); // It may belong to the forgotten member.
     forget(m_cluster, asked, id);
     m_cluster.wipe(node);
-    m_cluster.setMemoryMax(node, 0);
     m_cluster.setJoin(node, {asked});
     m_cluster.start(node);
     ++m_counts.faults["replaced"];

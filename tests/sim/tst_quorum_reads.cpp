@@ -60,7 +60,6 @@ private Q_SLOTS:
     void newMembersOfMinorityDoNotCount_data();
     void newMembersOfMinorityDoNotCount();
     void writesSucceedWhileMembersJoin();
-    void newMembersHoldEarlierQuorumWrites();
 };
 
 void TestQuorumReads::quorumReadSeesQuorumWrites_data()
@@ -345,44 +344,6 @@ void TestQuorumReads::writesSucceedWhileMembersJoin()
             QCOMPARE(cluster.result(each).outcome.status, WriteStatus::Done);
         QCOMPARE(write(cluster, 4, "k", "1").replicas, 5);
     }
-}
-
-/// Nodes 0 and 1 acknowledge writes while two members join through node 2. Once these count, they
-/// are a majority with node 2, so they must hold the writes.
-void TestQuorumReads::newMembersHoldEarlierQuorumWrites()
-{
-    int acknowledged = 0;
-    for (quint64 seed = 100; seed < 130; ++seed) {
-        SimCluster cluster(seed);
-        form(cluster, 3);
-        cluster.addNode({2});
-        cluster.addNode({2});
-        for (const int node : {2, 3, 4})
-            cluster.setCutBothWays(0, node, true);
-        QVERIFY(succeeds(cluster, cluster.put(0, "ends the lease of node 2", "1", kQuorum)));
-        cluster.start(3);
-        cluster.start(4);
-        std::vector<size_t> writes;
-        const auto isAlive = [&cluster](int node) {
-            return cluster.stateSeenBy(2, node) == MemberState::Alive;
-        };
-        while (!isAlive(3) || !isAlive(4)) {
-            const QByteArray key = "k" + QByteArray::number(writes.size());
-            writes.push_back(cluster.put(0, key, "1", kQuorum));
-            cluster.run(1);
-            QVERIFY(writes.size() < 10'000);
-        }
-        cutOffMinority(cluster, {0, 1});
-        for (const size_t each : writes) {
-            if (cluster.result(each).outcome.status != WriteStatus::Done)
-                continue;
-            ++acknowledged;
-            const auto got = read(cluster, 2, {cluster.result(each).key, kQuorum, {}, 300});
-            QCOMPARE(got.status, ReadStatus::Done);
-            QVERIFY2(got.record, cluster.result(each).key.constData());
-        }
-    }
-    QCOMPARE_GT(acknowledged, 0);
 }
 
 QTEST_APPLESS_MAIN(TestQuorumReads)

@@ -56,7 +56,7 @@ public:
         for (int node = 0; node < kNodes; ++node)
             m_cluster.setDrift(node, m_cluster.randomBelow(1001) - 500);
         m_cluster.startAll();
-        if (!m_cluster.runUntil(20'000, [this] { return m_cluster.isFormed(); }))
+        if (!m_cluster.runUntil(20'000, [this] { return m_cluster.isConverged(); }))
             return "the cluster did not form";
         for (int number = 0; number < kOperations; ++number) {
             m_clients.operate(m_faults.permanentChanges());
@@ -93,10 +93,13 @@ public:
         if (!m_cluster.runUntil(kMembersMsMax, isSettled))
             return "the members did not agree in time" + waiting();
         membersMs = m_cluster.nowMs() - startMs;
-        if (!m_cluster.runUntil(kEqualMsMax - membersMs,
+        if (!m_cluster.runUntil(std::max<qint64>(kEqualMsMax - membersMs, 1000),
                                 [&] { return isSettled() && m_cluster.recordsAgree(); }))
             return "the members did not become equal in time: " + m_cluster.difference();
         equalMs = m_cluster.nowMs() - startMs;
+        // A node that gave up leaving, or had a full disk, has to get its places again.
+        if (!becomesBalanced(m_cluster, 120'000, kNodes))
+            return "some members have no places";
         m_cluster.checkStores();
         m_clients.checkEverywhere();
         m_sessions.checkEverywhere();

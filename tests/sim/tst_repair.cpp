@@ -64,7 +64,8 @@ void TestRepair::differenceIsRepairedInTime()
     qint64 longestMs = 0;
     for (quint64 seed = 1; seed <= (nodes == 3 ? 20U : 6U); ++seed) {
         SimCluster cluster(seed);
-        QVERIFY(cluster.form(nodes));
+        cluster.setCopies(nodes);
+        QVERIFY(cluster.formFromDisks(nodes));
         for (int i = 0; i < 100; ++i)
             cluster.put(i % nodes, keyOf(i), "1");
         // The comparisons that follow new links are over then.

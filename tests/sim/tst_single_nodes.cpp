@@ -123,7 +123,8 @@ void TestSingleNodes::nodeWithMostKeysKeepsItsCluster()
         if (!isFormed)
             printEnd(cluster.log());
         QVERIFY2(isFormed, QByteArray::number(seed).constData());
-        QCOMPARE(valueOn(cluster, count - 1, "lock"), "held");
+        QCOMPARE(readOutcomeOf(cluster, cluster.read(count - 1, {"lock"})).record.value().value,
+                 "held");
     }
 }
 

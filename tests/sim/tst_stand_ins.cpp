@@ -141,8 +141,8 @@ void TestStandIns::laterWriteWinsAtAnotherStandIn()
         return std::holds_alternative<Heartbeat>(message) ||
                (to != kJoiner && std::holds_alternative<Push>(message));
     };
-    QVERIFY(succeeds(cluster, cluster.put(kJoiner, "probe", "0")));
-    const int standIn = cluster.holderOf("probe");
+    QVERIFY(succeeds(cluster, cluster.put(kJoiner, "k", "0")));
+    const int standIn = cluster.holderOf("k");
     cluster.setWallOffset(standIn, 50'000);
     const WriteOutcome first = outcomeAtOnce(cluster, cluster.put(kJoiner, "k", "1"));
     cluster.crash(standIn);

@@ -166,9 +166,11 @@ void TestTruncatedFiles::truncatedNewMembersStillJoin()
         cluster.addNode({0});
         cluster.start(node);
     }
-    QVERIFY(cluster.runUntil(5000, [&cluster] {
-        return cluster.records(1).recordCount() > 500 && cluster.records(2).recordCount() > 500;
-    }));
+    for (int ms = 0; cluster.records(1).recordCount() + cluster.records(2).recordCount() < 1000;
+         ++ms) {
+        QVERIFY(ms < 5000);
+        cluster.run(1);
+    }
     for (const int node : {1, 2}) {
         QVERIFY(!isReady(cluster, node));
         cluster.crash(node);

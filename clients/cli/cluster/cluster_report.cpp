@@ -55,7 +55,7 @@ QByteArray lineOf(const QByteArray &title, const QByteArray &text)
 
 QByteArray layoutLines(const ClusterStatus &status)
 {
-    if (!status.placement.hasLayout())
+    if (!status.isSpread())
         return {};
     std::vector<Row> rows{{"         NODE", "PARTITIONS", "ZONE"}};
     for (const MemberStatus &member : status.members) {
@@ -91,7 +91,7 @@ QByteArray overview(const ClusterStatus &status)
         if (member.isSelf && member.keys && member.bytes)
             data = countText(*member.keys, "key") + ", " + sizeText(*member.bytes);
     }
-    if (const auto &placement = status.placement; placement.hasLayout())
+    if (const auto &placement = status.placement; status.isSpread())
         data = "about " + countText(placement.keys, "key") + ", " + sizeText(placement.bytes);
     const std::vector<MemberProblem> problems = problemsOf(status);
     QByteArray text = "cluster  " +

@@ -186,10 +186,9 @@ ExitCode runLeave(Session &session, const LeaveOptions &options)
                          "only for a while, stop dynakvd instead.",
                      "--yes"))
         return ExitCode::Usage;
-    if (status->placement.step > 0)
-        printNote("asking " + node +
-                  " to move its partitions to the other members; this can take minutes, and Ctrl-C "
-                  "does not stop it");
+    printNote("asking " + node +
+              " to move its partitions to the other members; this can take minutes, and Ctrl-C "
+              "does not stop it");
     return awaitLeave(session, options.node, id, node);
 }
 

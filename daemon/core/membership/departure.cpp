@@ -8,10 +8,8 @@ namespace dynakv::core {
 
 namespace {
 
-/// After this time it is enough if one member has everything.
-constexpr qint64 kLeavePatienceMs = 10'000;
-/// After this time a node that could hand over nothing stays in the cluster.
-constexpr qint64 kLeaveMsMax = 60'000;
+/// Longest wait of the operator's request, and for a member to confirm the announcement.
+constexpr qint64 kPatienceMs = 50'000;
 constexpr qint64 kRefusalMs = 2000; ///< Wait for a member to confirm each announcement.
 /// Delay before giving up when all members leave, so that every member notices.
 constexpr qint64 kAllLeaveMs = 2000;
@@ -53,7 +51,7 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
             return giveUp("this node stays, because no partition moves while it cannot write to "
                           "its disk. Repair the disk, or stop the node and run `dynakv forget`",
                           turn);
-        if (m_leave->request && tookMs >= kLeaveMsMax - kLeavePatienceMs) {
+        if (m_leave->request && tookMs >= kPatienceMs) {
             turn.answer<OperatorRequest>(
                 *std::exchange(m_leave->request, {}),
                 {OperatorOutcome::Status::NotInTime,
@@ -74,31 +72,10 @@ Departure::Step Departure::tick(bool isEmpty, const Turn &turn)
     if (m_leave->announcedMs) {
         if (turn.now.monoMs - *m_leave->announcedMs < kRefusalMs)
             return Step::None;
-        m_leave->isUnconfirmed = tookMs >= kLeaveMsMax - kLeavePatienceMs;
+        m_leave->isUnconfirmed = tookMs >= kPatienceMs;
         return m_leave->isUnconfirmed ? Step::Left : announce();
     }
-    if (tookMs >= kLeaveMsMax) {
-        end({OperatorOutcome::Status::NotInTime,
-             "this node stays, because it could not hand over its data in time; `dynakv status` "
-             "shows the problems of all members"},
-            turn);
-        turn.warn("no member took over the data in time: this node stays");
-        return Step::GaveUp;
-    }
-    if (!m_leave->isDrained) {
-        // Only clients' writes matter. Peers may never stop pushing theirs.
-        if (m_requests.hasWrites())
-            return Step::None;
-        m_leave->isDrained = true;
-        m_sync.abandon(); // It may have missed what was written since it began.
-    }
-    if (!m_leave->handedTo.empty() && (isHandedToAll() || tookMs >= kLeavePatienceMs))
-        return announce();
-    for (const auto &[peer, link] : m_node.links.byPeer()) {
-        if (link->last.caughtUp && !m_leave->handedTo.contains(peer) && !m_sync.isRunningWith(peer))
-            m_sync.plan(peer, turn.now.monoMs);
-    }
-    return Step::None;
+    return m_requests.hasWrites() ? Step::None : announce();
 }
 
 Departure::Step Departure::giveUp(const QByteArray &why, const Turn &turn)
@@ -117,21 +94,6 @@ bool Departure::areAllLeaving() const
     });
 }
 
-/// Members that are down get the data from the others later.
-bool Departure::isHandedToAll() const
-{
-    return std::ranges::all_of(m_node.members.all(), [this](const auto &each) {
-        return each.first == m_node.members.self().id || m_leave->handedTo.contains(each.first) ||
-               !isUp(each.second);
-    });
-}
-
-void Departure::comparedWith(NodeId peer)
-{
-    if (m_leave && m_leave->isDrained)
-        m_leave->handedTo.insert(peer);
-}
-
 void Departure::forgotten(const Turn &turn)
 {
     if (!m_leave)
@@ -140,22 +102,14 @@ void Departure::forgotten(const Turn &turn)
         return end({OperatorOutcome::Status::Conflict,
                     "the cluster has forgotten this node before it had handed over its data"},
                    turn);
-    const auto lacking = std::ranges::count_if(m_node.members.all(), [this](const auto &each) {
-        return each.first != m_node.state.node && isReplica(each.second) &&
-               !m_leave->handedTo.contains(each.first);
-    });
     QByteArray detail = "the other nodes have all of its data";
-    if (lacking > 0 && !m_node.placement.hasLayout()) {
-        detail += ", except for " + QByteArray::number(lacking) +
-                  " that could not take it yet; see `dynakv status`";
-    }
     if (m_leave->isUnconfirmed)
         detail += ". No member has confirmed the leave. If the others show this node as down, run "
                   "`dynakv forget` there";
     end({OperatorOutcome::Status::Done,
          detail + ". Stop it now. To use its data directory for a new node, run `dynakvd "
                   "set-aside` there",
-         static_cast<int>(m_leave->handedTo.size())},
+         m_node.members.replicaCount() - 1},
         turn);
 }
 

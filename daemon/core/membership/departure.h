@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/repair/anti_entropy.h"
 #include "daemon/core/replication/client_requests.h"
 
 #include <optional>
@@ -9,32 +8,25 @@
 
 namespace dynakv::core {
 
-/// Hands this node's data over when an operator asks it to leave. The node takes no writes, and
-/// compares its table with the members that stay. It never comes back under its id.
-///
-/// With a layout, the node first goes on serving until the Mover has given all its places away.
+/// Takes this node out of its cluster when an operator asks for that. The node serves until the
+/// Mover has given all its places away. Then it takes no more writes, and asks the members to
+/// forget it. It never comes back under its id.
 class Departure : Observer
 {
 public:
-    Departure(const NodeContext &node, const ClientRequests &requests, AntiEntropy &sync)
+    Departure(const NodeContext &node, const ClientRequests &requests)
         : Observer(node)
         , m_requests(requests)
-        , m_sync(sync)
     {
     }
 
     [[nodiscard]] bool isRunning() const { return m_leave.has_value(); }
     /// Whether it leaves and no longer waits for the Mover.
-    [[nodiscard]] bool isHandingOver() const { return m_leave && !m_leave->hasPlaces; }
+    [[nodiscard]] bool hasHandedOver() const { return m_leave && !m_leave->hasPlaces; }
     /// Begins to leave. \a request is answered at the end, or after a minute if places still move.
-    void begin(RequestId request, qint64 nowMs)
-    {
-        m_leave = Leave{request, nowMs, m_node.placement.hasLayout()};
-    }
+    void begin(RequestId request, qint64 nowMs) { m_leave = Leave{request, nowMs, true}; }
     /// Lets \a request wait for the end, if the earlier one has been answered. Returns true then.
     bool attach(RequestId request, qint64 nowMs);
-    /// Notes that \a peer, which is caught up, has taken all records in a comparison.
-    void comparedWith(NodeId peer);
     enum class Step : quint8 { None, Emptied, Left, GaveUp };
     /// Takes the next step, at each tick. \a isEmpty: see Mover::isEmpty().
     [[nodiscard]] Step tick(bool isEmpty, const Turn &turn);
@@ -49,8 +41,6 @@ private:
         std::optional<RequestId> request = {};
         qint64 startMs = 0;
         bool hasPlaces = false;
-        bool isDrained = false;         ///< No client's write is under way any more.
-        std::set<NodeId> handedTo = {}; ///< Members that hold everything this node held then.
         std::optional<qint64> announcedMs = {};  ///< When it told the others to forget it.
         std::optional<qint64> allLeaveMs = {};   ///< When it saw that all members are leaving.
         std::optional<qint64> diskWorkedMs = {}; ///< When the disk last took writes.
@@ -59,10 +49,8 @@ private:
 
     Step giveUp(const QByteArray &why, const Turn &turn);
     [[nodiscard]] bool areAllLeaving() const;
-    [[nodiscard]] bool isHandedToAll() const;
 
     const ClientRequests &m_requests;
-    AntiEntropy &m_sync;
     std::optional<Leave> m_leave = {};
 };
 

@@ -68,7 +68,7 @@ struct Link
     /// NodeContext::ids when this node last failed to store a record of the peer. 0: it has not,
     /// or a later comparison was complete.
     quint64 unstoredId = 0;
-    quint64 plannedId = 0; ///< The last comparison that a lease or a request has needed.
+    quint64 plannedId = 0; ///< The last comparison that reads or moves have needed.
 
     /// Whether the round trips have often been too long lately, for ten seconds in all.
     [[nodiscard]] bool isSlow() const { return slowMs >= 10'000; }

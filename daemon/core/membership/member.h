@@ -12,34 +12,34 @@
 
 namespace dynakv::core {
 
-/// Whether a member counts for quorums. Each member says it of itself.
+/// Whether a member can be trusted with a vote. Each member says it of itself.
 ///
 /// The table shows the life of a member. Readiness is the node's own view. The others learn
 /// MemberState and Standing by gossip.
 ///
-/// | the member       | Readiness  | MemberState | Standing | in N | acks | reads | writes |
+/// | the member       | Readiness  | MemberState | Standing | plan | acks | reads | writes |
 /// |------------------|------------|-------------|----------|------|------|-------|--------|
-/// | copies the data  | Joining    | Joining     | New      |      |      |       |        |
-/// | compares again   | Joining    | Joining     | Entering | yes  |      |       |        |
+/// | asks to join     | Joining    | Joining     | New      |      |      |       |        |
+/// | gets its places  | Joining    | Joining     | Sound    | yes  | yes  |       |        |
 /// | serves           | Ready      | Alive       | Sound    | yes  | yes  | yes   | yes    |
 /// | has restarted    | CatchingUp | Joining     | Sound    | yes  | yes  |       |        |
 /// | may lack records | CatchingUp | Joining     | Lacking  | yes  |      |       |        |
-/// | hands over       | Leaving    | Leaving     | Sound    | yes  | yes  |       |        |
+/// | has handed over  | Leaving    | Leaving     | Sound    | yes  | yes  |       |        |
 ///
-/// - *in N*: quorums are made of these members, see isReplica().
+/// - *plan*: it confirms layouts and can get places, see isReplica(). Only the layout says who
+/// votes.
 /// - *acks*: its copy of a write counts towards `w`, see isCounted().
 /// - *reads*: it answers from its own table, while it has a lease, see Leases.
 /// - *writes*: it coordinates the writes of its clients, unless Health finds a full disk or the
 ///   like. A member that joins or catches up forwards them.
 ///
 /// Other members call a silent member Suspect or Down. That changes none of the four columns.
-/// A member is New or Entering until PersistedState::caughtUpOnce is set, and Lacking while
+/// A member is New until PersistedState::caughtUpOnce is set, and Lacking while
 /// PersistedState::mayLack is set.
 enum class Standing : quint8 {
-    Sound = 0,    ///< It holds every write that it has acknowledged. It counts.
-    Lacking = 1,  ///< It may have lost some. It belongs to N, but its answers do not count.
-    Entering = 2, ///< A new member that belongs to N now. Its answers do not count yet.
-    New = 3,      ///< A new member that still copies the cluster's data. It does not belong to N.
+    Sound = 0,   ///< It holds every write that it has acknowledged. It counts.
+    Lacking = 1, ///< It may have lost some. It keeps its places, but its answers do not count.
+    New = 2,     ///< It has not been compared yet, or waits to replace a member. It has no places.
 };
 
 /// What the cluster knows of one node. Nodes send these records to each other and store them. Only
@@ -62,20 +62,15 @@ struct MemberRecord
     bool operator==(const MemberRecord &) const = default;
 };
 
-/// Returns whether \a member belongs to N.
+/// Returns whether \a member has joined, so that it takes part in layouts.
 inline bool isReplica(const MemberRecord &member)
 {
     return member.standing != Standing::New;
 }
-/// Returns whether \a member has finished joining.
-inline bool hasJoined(const MemberRecord &member)
-{
-    return isReplica(member) && member.standing != Standing::Entering;
-}
 /// Returns whether a write that \a member has acknowledged counts.
 inline bool isCounted(const MemberRecord &member)
 {
-    return isReplica(member) && member.standing == Standing::Sound;
+    return member.standing == Standing::Sound;
 }
 /// Returns whether \a member serves, or did so a moment ago.
 inline bool isUp(const MemberRecord &member)

@@ -46,7 +46,7 @@ public:
     [[nodiscard]] std::vector<MemberRecord> records() const;
     /// Returns the number of members, with those that are down.
     [[nodiscard]] int memberCount() const { return static_cast<int>(m_members.size()); }
-    /// Returns N, the number of members that quorums are made of: those that are not new.
+    /// Returns the number of members that are not new.
     [[nodiscard]] int replicaCount() const { return m_replicas; }
     /// Equal tables have equal hashes.
     [[nodiscard]] quint64 hash() const { return m_hash; }

@@ -54,7 +54,7 @@ struct Layout
     quint64 step = 0;     ///< Counts the layouts that were written after all members had confirmed.
     quint64 revision = 0; ///< Counts the layouts since then. These only change learners.
     NodeId writer = 0;
-    Groups groups = {}; ///< Empty: there is no layout yet, and every member has every key.
+    Groups groups = {}; ///< Empty: only the number of copies is known.
     /// How many copies an operator wants of each key, and the clock of that command. 0: not set.
     int copies = 0;
     quint64 copiesClock = 0;

@@ -13,8 +13,7 @@ bool LayoutWriter::isOnDuty() const
     const auto isUpBefore = [this](const auto &each) {
         return isBefore(each.second) && isUp(each.second);
     };
-    return (m_node.placement.hasLayout() || needsLayout()) &&
-           m_node.state.layout.number() == m_node.placement.layout().number() &&
+    return m_node.state.layout.number() == m_node.placement.layout().number() &&
            std::ranges::none_of(m_node.members.all(), isUpBefore);
 }
 
@@ -52,12 +51,6 @@ void LayoutWriter::write(quint64 epoch, bool haveAllConfirmed, qint64 nowMs)
     Layout next = placement.layout();
     next.writer = m_node.state.node;
     if (isAgreed) {
-        if (!placement.hasLayout()) {
-            Group all;
-            for (const auto &[id, offer] : offered)
-                all.voters.push_back(id);
-            next.groups.fill(all, kPartitionCount);
-        }
         advanceMoves(next.groups, offered);
         planMoves(next.groups, offered, placement.copies());
         ++next.step;
@@ -73,17 +66,6 @@ void LayoutWriter::write(quint64 epoch, bool haveAllConfirmed, qint64 nowMs)
 bool LayoutWriter::isBefore(const MemberRecord &member) const
 {
     return member.id < m_node.state.node && isReplica(member);
-}
-
-/// A new node waits for the first layout instead of becoming one more member with all keys.
-bool LayoutWriter::needsLayout() const
-{
-    const auto isNew = [this](const auto &each) {
-        const MemberRecord *const member = m_node.members.find(each.first);
-        return member != nullptr && member->standing == Standing::New;
-    };
-    const int spare = m_node.members.replicaCount() - m_node.placement.copies();
-    return spare > 0 || (spare == 0 && std::ranges::any_of(m_node.links.byPeer(), isNew));
 }
 
 /// A layout can arrive before the gossip about its members. They must not be taken for lost.

@@ -21,7 +21,7 @@ class LayoutWriter : Part
 public:
     using Part::Part;
 
-    /// Whether this node is the smallest member that is up, and the cluster needs layouts.
+    /// Whether this node is the smallest member that is up.
     [[nodiscard]] bool isOnDuty() const;
     /// Writes a layout, if the last one can be improved. \a epoch: see Mover.
     void write(quint64 epoch, bool haveAllConfirmed, qint64 nowMs);
@@ -35,7 +35,6 @@ private:
     };
 
     [[nodiscard]] bool isBefore(const MemberRecord &member) const;
-    [[nodiscard]] bool needsLayout() const;
     [[nodiscard]] bool knowsAllOf(const Groups &groups) const;
     [[nodiscard]] Offers offers() const;
     void limitPlaces(Offers &offers, qint64 nowMs);

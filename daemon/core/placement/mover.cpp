@@ -11,7 +11,7 @@ namespace dynakv::core {
 
 void Mover::introduce(LinkId link, const Turn &turn) const
 {
-    if (m_node.placement.layout() != Layout())
+    if (m_node.placement.layout().step > 0)
         turn.send(link, m_node.placement.layout());
 }
 
@@ -62,11 +62,9 @@ void Mover::tick(const Turn &turn)
         m_decliners.clear();
         return;
     }
-    if (m_node.placement.hasLayout()) {
-        followEpoch();
-        confirm(turn);
-        dropNext(turn);
-    }
+    followEpoch();
+    confirm(turn);
+    dropNext(turn);
     if (!m_writer.isOnDuty())
         return;
     const auto hasDone = [this](const auto &each) { return hasConfirmed(each.second); };
@@ -91,14 +89,6 @@ void Mover::confirm(const Turn &turn)
         std::erase_if(m_partners, [this](NodeId id) {
             return id == m_node.state.node || m_node.members.hasLeft(id);
         });
-        for (const NodeId partner : m_partners)
-            m_sync.cancel(partner); // It may be planned for much later.
-    }
-    for (const NodeId partner : m_partners) {
-        const Link *const link = m_node.links.to(partner);
-        if (link && link->last.caughtUp && !m_sync.isPlanned(partner) &&
-            !m_sync.isRunningWith(partner))
-            m_sync.plan(partner, nowMs);
     }
     if (!hasGivenEnough() || m_node.saver.stored().layout.number() < placement.layout().number())
         return;
@@ -211,18 +201,29 @@ bool Mover::committed(const Committed &event, const Turn &turn)
     return true;
 }
 
-/// The first layout has the same voters as the cluster without one. So it needs no comparisons.
 bool Mover::hasConfirmed(const MemberRecord &member) const
 {
     const Link *const link = m_node.links.to(member.id);
-    if (m_node.placement.hasLayout()) {
-        return !isReplica(member) ||
-               (link != nullptr ? link->last.confirmed == m_epoch
-                                : member.id == m_node.state.node && m_isConfirmed);
-    }
-    const bool serves = member.id == m_node.state.node || (link && link->last.caughtUp);
     return !isReplica(member) ||
-           (serves && isCounted(member) && member.state == MemberState::Alive);
+           (link != nullptr ? link->last.confirmed == m_epoch
+                            : member.id == m_node.state.node && m_isConfirmed);
+}
+
+bool Mover::awaitsPlaces() const
+{
+    const Placement &placement = m_node.placement;
+    const int wanted = std::min(placement.copies(), m_node.members.replicaCount());
+    const auto isThin = [&](const auto &each) {
+        return std::ranges::count_if(placement.votersOf(each.first), [&](NodeId id) {
+                   return id != m_node.state.node && !m_node.members.hasLeft(id);
+               }) < wanted;
+    };
+    const auto isDown = [](const auto &each) {
+        return isReplica(each.second) && each.second.state == MemberState::Down;
+    };
+    return placement.partitionsOf(m_node.state.node, Role::Reader).none() &&
+           std::ranges::any_of(placement.groups(), isThin) &&
+           std::ranges::none_of(m_node.members.all(), isDown);
 }
 
 OperatorOutcome Mover::setCopies(int copies, const Turn &turn)
@@ -274,7 +275,7 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
                    : link     ? link->theirs->zone
                               : m_node.history[row.id].zone;
         row.isGivingAway = row.isSelf ? m_node.isGivingAway : link && link->last.isGivingAway;
-        row.holdsMovesBack = placement.hasLayout() && !hasConfirmed(member);
+        row.holdsMovesBack = !hasConfirmed(member);
         if (row.memoryUsedPermille > qint64{OwnMemory::kFullPermille})
             full |= places;
     }
@@ -287,10 +288,8 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
     shown.full = static_cast<int>(full.count());
     shown.moving = static_cast<int>(std::ranges::count_if(shown.groups, &Group::isMoving));
     shown.copiesUp = std::numeric_limits<int>::max();
-    for (int i = 0; i < (placement.hasLayout() ? kPartitionCount : 1); ++i) {
-        shown.copiesUp =
-            std::min(shown.copiesUp, m_requests.reachableVoters(static_cast<quint8>(i), nowMs));
-    }
+    for (const auto &[group, partitions] : placement.groups())
+        shown.copiesUp = std::min(shown.copiesUp, m_requests.reachableVoters(group, nowMs));
     if (!m_node.state.isOut())
         shown.room = Room(m_node).summary(shown.copies);
 }

@@ -47,6 +47,14 @@ public:
     [[nodiscard]] bool isComparing() const { return m_partners.size() > m_decliners.size(); }
     /// Whether a confirmation waits until \a peer has the records of this node.
     [[nodiscard]] bool isGivingTo(NodeId peer) const { return m_partners.contains(peer); }
+    /// Returns the id from which on a comparison with \a peer counts, if one is needed.
+    [[nodiscard]] std::optional<quint64> neededComparison(NodeId peer) const
+    {
+        return isGivingTo(peer) ? m_drainedId : std::nullopt;
+    }
+    /// Whether this node is new to keys that lack copies, and can get them because no member is
+    /// down. If it were ready, three ready nodes could acknowledge a write with one copy.
+    [[nodiscard]] bool awaitsPlaces() const;
     /// Whether this node has no place and no record any more.
     [[nodiscard]] bool isEmpty() const;
     /// Fills in ClusterView::placement, and the fields of the members that belong to it.

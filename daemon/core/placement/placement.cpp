@@ -9,28 +9,34 @@ Placement::Placement(NodeId self, int copies, const Layout &layout)
     : m_self(self)
     , m_copies(copies)
 {
-    merge(layout);
+    m_layout.groups.resize(kPartitionCount);
+    m_layout.merge(layout);
+    index();
 }
 
 bool Placement::merge(const Layout &layout)
 {
     if (!m_layout.merge(layout))
         return false;
-    if (!hasLayout())
-        return true;
+    index();
+    return true;
+}
+
+void Placement::index()
+{
     const Groups &groups = m_layout.groups;
     m_hash = hashBytes(toHex16(m_layout.step) + toHex16(m_layout.revision), m_layout.writer) | 1;
     m_isMoving = std::ranges::any_of(groups, &Group::isMoving);
     m_partitions.clear();
-    for (std::size_t i = 0; i < m_firstEqual.size(); ++i)
+    m_groups.clear();
+    for (std::size_t i = 0; i < m_firstEqual.size(); ++i) {
         m_firstEqual[i] = static_cast<quint8>(groups.indexOf(groups[static_cast<qsizetype>(i)]));
-    return true;
+        ++m_groups[m_firstEqual[i]];
+    }
 }
 
 PartitionSet Placement::partitionsOf(NodeId id, Role least) const
 {
-    if (!hasLayout())
-        return ~PartitionSet();
     const auto [at, isNew] = m_partitions.try_emplace({id, least});
     for (std::size_t i = 0; isNew && i < at->second.size(); ++i)
         at->second[i] = roleOf(static_cast<quint8>(i), id) >= least;
@@ -48,15 +54,14 @@ PartitionSet Placement::leftovers(const RecordSource &records) const
     return foreign;
 }
 
-int Placement::replicasOf(quint8 partition, int members) const
+int Placement::replicasOf(quint8 partition) const
 {
-    return hasLayout() ? std::max(1, static_cast<int>(m_layout.groups[partition].voters.size()))
-                       : members;
+    return std::max(1, static_cast<int>(votersOf(partition).size()));
 }
 
 bool Placement::isStrong(const WriteConcern &concern, int replicas) const
 {
-    return core::isStrong(concern, hasLayout() ? std::min(replicas, copies()) : replicas);
+    return core::isStrong(concern, std::min(replicas, copies()));
 }
 
 int Placement::requiredOf(const WriteConcern &concern, int replicas) const

@@ -59,42 +59,23 @@ bool CatchUp::hasAskedAny() const
 {
     const auto groups = othersByGroup([this](NodeId id) { return m_caughtUp.contains(id); });
     const auto isAsked = [](const Others &others) { return others.among > 0; };
-    return !m_caughtUp.empty() &&
-           (!m_node.placement.hasLayout() || std::ranges::all_of(groups, isAsked));
+    return !m_caughtUp.empty() && std::ranges::all_of(groups, isAsked);
 }
 
 /// Counts the members for which \a isAmong is true, in each group whose keys this node has.
 std::vector<CatchUp::Others>
 CatchUp::othersByGroup(const std::function<bool(NodeId)> &isAmong) const
 {
-    const Placement &placement = m_node.placement;
-    const PartitionSet votes = placement.partitionsOf(m_node.state.node, Role::Incoming);
-    const PartitionSet own = placement.hasLayout() ? votes : PartitionSet(1);
-    const auto count = [&](const MemberRecord &member, Others &others) {
-        // An entering member without a link may count by now.
-        const bool mayHaveCounted =
-            member.standing == Standing::Sound || member.standing == Standing::Lacking ||
-            (member.standing == Standing::Entering && !m_node.links.isLinked(member.id));
-        if (member.id == m_node.state.node || !mayHaveCounted)
-            return;
-        ++others.all;
-        others.among += isAmong(member.id) ? 1 : 0;
-    };
     std::vector<Others> groups;
-    for (std::size_t i = 0; i < own.size(); ++i) {
-        if (!own[i])
+    for (const auto &[group, partitions] : m_node.placement.groups()) {
+        if (!m_node.placement.isVoter(group, m_node.state.node))
             continue;
         Others others;
-        // Unless it is new, this node was in those majorities too.
-        others.isWithSelf = votes[i] && (m_node.state.caughtUpOnce || m_node.state.mayLack);
-        if (!placement.hasLayout()) {
-            for (const auto &[id, member] : m_node.members.all())
-                count(member, others);
-            return {others};
-        }
-        for (const NodeId voter : placement.layout().groups[static_cast<qsizetype>(i)].voters) {
-            if (const MemberRecord *const member = m_node.members.find(voter))
-                count(*member, others);
+        for (const NodeId voter : m_node.placement.votersOf(group)) {
+            if (voter != m_node.state.node && m_node.members.find(voter) != nullptr) {
+                ++others.all;
+                others.among += isAmong(voter) ? 1 : 0;
+            }
         }
         if (others.all > 0)
             groups.push_back(others);
@@ -106,16 +87,11 @@ CatchUp::othersByGroup(const std::function<bool(NodeId)> &isAmong) const
 /// is true. A node without partitions needs any one member.
 bool CatchUp::isPartOfEveryMajority(const std::function<bool(NodeId)> &isAmong) const
 {
-    // For example, 2 of 3 members hold a write. So a new node needs more than 1 of them. A damaged
-    // member needs both others, because only 1 of them may hold the write.
-    // If a group has shrunk or grown, only half of it may hold a write: 1 of 2, or 2 of 4.
-    const bool mayHaveChanged = m_node.placement.hasLayout() || !m_node.members.forgotten().empty();
-    const auto isCovered = [mayHaveChanged](const Others &others) {
-        const int self = others.isWithSelf ? 1 : 0;
-        const int size = others.all + self;
-        const int holders =
-            std::max((mayHaveChanged ? (size + 1) / 2 : majorityOf(size)) - self, 1);
-        return others.among > std::max(others.all - holders, 0);
+    // For example, 2 of 3 members hold a write. A damaged member needs both others, because only 1
+    // of them may hold it. If a group has shrunk or grown, only half of it may: 1 of 2, or 2 of 4.
+    const auto isCovered = [](const Others &others) {
+        const int otherHolders = std::max(others.all / 2, 1);
+        return others.among > others.all - otherHolders;
     };
     return std::ranges::any_of(m_node.members.all(),
                                [&](const auto &each) { return isAmong(each.first); }) &&

@@ -10,12 +10,10 @@ namespace dynakv::core {
 
 /// Tells whether this node holds enough to answer from its own table.
 ///
-/// A node that restarts lacks what was written while it was away. A new node lacks everything, and
-/// one whose file was damaged may lack any record. Each compares its table with other members:
-/// - after a restart, with one member that was caught up;
-/// - a new or damaged node, with so many that every possible majority contains one of them.
-///
-/// With a layout, this holds for each partition that the node has.
+/// A node that restarts lacks what was written while it was away, and one whose file was damaged
+/// may lack any record. Each compares its partitions with other voters:
+/// - after a restart, with one that was caught up;
+/// - after damage, with so many that every possible majority contains one of them.
 class CatchUp : Observer
 {
 public:
@@ -64,7 +62,6 @@ private:
     {
         int all = 0;
         int among = 0;
-        bool isWithSelf = false; ///< This node may have too.
     };
     [[nodiscard]] std::vector<Others>
     othersByGroup(const std::function<bool(NodeId)> &isAmong) const;

@@ -70,14 +70,11 @@ void PurgeWatermark::findWatermark()
         m_watermark = std::max(m_watermark, told.watermark);
 }
 
-void PurgeWatermark::compared(NodeId peer, quint64 members, quint64 mine, quint64 theirs,
-                              const Holdings &told)
+void PurgeWatermark::compared(NodeId peer, quint64 members, quint64 mine, quint64 theirs)
 {
     if (members != m_membersHash)
         return;
     m_agreed.reset();
-    if (told.members == m_membersHash && m_layout == 0)
-        m_holdsUpTo = std::max(m_holdsUpTo, told.upTo);
     quint64 &upTo = m_comparedUpTo[peer];
     upTo = std::max(upTo, std::min(mine, theirs));
     quint64 least = mine;

@@ -18,8 +18,7 @@ namespace dynakv::core {
 ///    will make no others.
 /// 2. After a complete comparison, two members hold the same records up to the smaller of their two
 ///    promises. A member that has compared itself with all others *holds everything* up to the
-///    smallest of all promises. A member that then compares itself with this one also holds
-///    everything up to there.
+///    smallest of all promises.
 /// 3. When every member holds everything up to a clock, members that are down included, that clock
 ///    is the watermark.
 ///
@@ -27,8 +26,8 @@ namespace dynakv::core {
 /// node that is no member any more, and is refused.
 ///
 /// All of this is true only for one set of members and one layout. When either changes it starts
-/// again, and what a peer says about another one is ignored. With a layout, "everything" means the
-/// member's own partitions, and each member has to compare itself with all others.
+/// again, and what a peer says about another one is ignored. "Everything" means the member's
+/// own partitions.
 class PurgeWatermark
 {
 public:
@@ -47,7 +46,7 @@ public:
 
     /// A comparison with \a peer is complete, and this node has left no record out. \a mine and
     /// \a theirs are the promises, \a members is membersHash() from when it began.
-    void compared(NodeId peer, quint64 members, quint64 mine, quint64 theirs, const Holdings &told);
+    void compared(NodeId peer, quint64 members, quint64 mine, quint64 theirs);
     /// Takes this node's own promise. A node without other members needs nothing else.
     void promised(quint64 mine);
     /// Takes what \a peer says in its heartbeats.

@@ -25,12 +25,6 @@ void Purger::raiseFloor(Time now)
     m_node.saver.edit().clockFloor = floor;
 }
 
-void Purger::reset()
-{
-    m_purging.reset();
-    m_node.purgedEarly = {};
-}
-
 void Purger::beginSave()
 {
     PersistedState &state = m_node.saver.editLazily();
@@ -47,11 +41,11 @@ void Purger::saved(const Turn &turn)
 void Purger::compared(NodeId peer, const SyncSession &session, Time now)
 {
     // Learners and members with leftovers can lack deletes. So purging waits until the moves end.
-    if ((session.totals().declined == 0 || isAwaitedBy(peer)) && !m_node.placement.isMoving() &&
+    if (session.totals().declined == 0 && !m_node.placement.isMoving() &&
         m_node.placement.leftovers(m_node.records).none()) {
         m_purging.follow(m_node.members, m_node.placement.hash());
         m_purging.compared(peer, session.terms().membersHash, session.terms().promise,
-                           session.theirs().promise, session.theirs().holdings);
+                           session.theirs().promise);
     }
     if (!m_node.state.isSound()) {
         // No watermark that was agreed on without this node is above what any member promises now.
@@ -59,28 +53,6 @@ void Purger::compared(NodeId peer, const SyncSession &session, Time now)
         state.heldUpTo = std::max(state.heldUpTo, session.theirs().promise);
         m_node.clock.observe(session.theirs().promise, now);
     }
-}
-
-/// Whether \a peer may wait for this node to hold everything, so that it can purge early.
-bool Purger::isAwaitedBy(NodeId peer) const
-{
-    const Link *const link = m_node.links.to(peer);
-    return !m_node.placement.hasLayout() && m_node.state.isSound() && link && link->last.caughtUp &&
-           (link->last.memoryUsedPermille >= OwnMemory::kFullPermille ||
-            (link->last.problems & bitOf(ProblemKind::DiskFull)) != 0);
-}
-
-void Purger::purgeEarly(const Turn &turn)
-{
-    if (m_node.placement.hasLayout() || !m_node.state.isSound())
-        return;
-    m_purging.follow(m_node.members, m_node.placement.hash());
-    // The promise is below the records on their way to the table. One may be a deleted value.
-    const quint64 upTo = std::min(m_purging.othersUpTo(), promise(turn.now));
-    if (upTo <= m_node.state.watermark || upTo < m_node.purgedEarly.clock)
-        return;
-    m_node.purgedEarly = {upTo, expiredUpToMs(upTo, turn.now)};
-    turn.out.push_back(Purge{m_node.purgedEarly});
 }
 
 Holdings Purger::holdings()
@@ -196,8 +168,6 @@ void Purger::purge(quint64 watermark, const Turn &turn)
 {
     const PurgeBound upTo{std::max(watermark, m_purged.clock),
                           expiredUpToMs(m_node.state.watermark, turn.now)};
-    if (upTo.clock >= m_node.purgedEarly.clock || m_node.placement.hasLayout())
-        m_node.purgedEarly = {};
     // A bound that is too high would make the next start purge live values.
     StateSaver &saver = m_node.saver;
     (upTo.expiredMs < m_node.state.expiredMs ? saver.edit() : saver.editLazily()).expiredMs =
@@ -206,7 +176,7 @@ void Purger::purge(quint64 watermark, const Turn &turn)
         return;
     m_purged = upTo;
     m_hasNews = true;
-    turn.out.push_back(Purge{m_node.purgedEarly.clock != 0 ? m_node.purgedEarly : upTo});
+    turn.out.push_back(Purge{upTo});
 }
 
 bool Purger::isClockSteady(Time now) const

@@ -29,7 +29,7 @@ public:
     void raiseFloor(Time now);
     void tick(const Turn &turn);
     /// Forgets every comparison, since this node may lack records.
-    void reset();
+    void reset() { m_purging.reset(); }
     /// The step does not count for purging until the purge delay is over, because it may be wrong.
     void clockJumpedAhead(qint64 stepMs, qint64 nowMs) { m_steps.emplace_back(nowMs, stepMs); }
     /// Whether this node has run for the purge delay, and its wall clock has not jumped ahead in
@@ -42,10 +42,6 @@ public:
     void heard(NodeId peer, const Holdings &told) { m_purging.heard(peer, told); }
     /// Takes a complete comparison.
     void compared(NodeId peer, const SyncSession &session, Time now);
-    /// Makes room after a comparison that did not fit. A small member may never hold all tombstones
-    /// at once. So it purges, and no longer stores, those that all other members hold. Those
-    /// members cannot send the deleted values any more. They purge after this node has caught up.
-    void purgeEarly(const Turn &turn);
     [[nodiscard]] Holdings holdings();
     [[nodiscard]] quint64 promise(Time now);
     [[nodiscard]] SyncSession::Terms syncTerms(Time now);
@@ -60,7 +56,6 @@ public:
     bool takeNews() { return std::exchange(m_hasNews, false); }
 
 private:
-    [[nodiscard]] bool isAwaitedBy(NodeId peer) const;
     [[nodiscard]] quint64 purgeStep() const;
     void purge(quint64 watermark, const Turn &turn);
     void deleteExpired(const Turn &turn);

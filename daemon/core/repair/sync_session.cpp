@@ -197,8 +197,7 @@ void SyncSession::sortOwn(Partition &partition, const KeyStamp &my, bool isUnkno
         const Group &group = m_node.placement.layout().groups[partition.number];
         return group.incoming == m_terms.peer && group.voters.size() == 1;
     };
-    const bool isOld = isUnknownThere && clock <= m_theirWatermark &&
-                       !(m_node.placement.hasLayout() && isOnlyVoter());
+    const bool isOld = isUnknownThere && clock <= m_theirWatermark && !isOnlyVoter();
     const Role role = m_node.placement.ownRole(partition.number);
     const bool mayLackDelete = role != Role::None && (m_terms.isRepairing || role < Role::Outgoing);
     if (mayLackDelete && isOld && hasAllThere)
@@ -289,18 +288,14 @@ void SyncSession::takeBrought(Partitions::iterator at, const Turn &turn)
 bool SyncSession::isNews(quint8 number, const Record &record) const
 {
     const auto held = m_node.records.stampOf(record.key);
-    return held ? *held < stampOf(record)
-                : record.version.clock > m_node.refusedUpTo(number) &&
-                      !isPurgeable(record, m_node.purgedEarly);
+    return held ? *held < stampOf(record) : record.version.clock > m_node.refusedUpTo(number);
 }
 
 void SyncSession::store(Partitions::iterator at, std::vector<Record> records, const Turn &turn)
 {
-    // A node that leaves stores nothing, so that a failing disk does not keep it from leaving.
     // A learner leaves the reserve to the partitions for which it counts.
-    if (m_node.readiness == Readiness::Leaving ||
-        (m_node.placement.ownRole(at->first) == Role::Learner &&
-         m_node.ownMemory.usedPermille() > OwnMemory::kFullPermille))
+    if (m_node.placement.ownRole(at->first) == Role::Learner &&
+        m_node.ownMemory.usedPermille() > OwnMemory::kFullPermille)
         m_totals.refused += std::ssize(std::exchange(records, {}));
     for (Record &record : records)
         record.isCopy = true; // These do not pass the Acceptor.
@@ -382,8 +377,7 @@ void SyncSession::give(Partition &partition, const Turn &turn)
         // The peer has purged these already, and this node does so soon.
         // A move must not wait until this node trusts its clock enough to purge expired values.
         if (record && !isPurgedThere(*record) &&
-            !(m_node.placement.hasLayout() &&
-              isPurgeable(*record, {m_theirWatermark, turn.wallMs()}))) {
+            !isPurgeable(*record, {m_theirWatermark, turn.wallMs()})) {
             bytes += record->key.size() + record->value.size();
             push.records.push_back(std::move(*record));
         }

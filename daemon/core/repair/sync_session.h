@@ -18,7 +18,7 @@ namespace dynakv::core {
 /// that are newer here. If this node has no records in a leaf, the peer sends records instead of
 /// stamps.
 ///
-/// With a layout, only partitions are compared for which the peer is a voter. If this node has no
+/// Only partitions are compared for which the peer is a voter. If this node has no
 /// role for one, it only gives. A new layout ends the session.
 ///
 /// Memory is limited on both sides: at most kPartitionsAtOnce partitions are compared at a time,
@@ -38,7 +38,7 @@ public:
     enum class State : quint8 {
         Running,
         Complete,
-        Full, ///< Ended, but this node lacks records: it has no room for them, or it leaves.
+        Full, ///< Ended, but this node lacks records: it has no room for them.
         Failed,
     };
     /// What this node's state means for the comparison.
@@ -52,7 +52,7 @@ public:
         /// It needs the peer's promise, to know above which clock it has to stamp.
         bool needsPromise = false;
         NodeId peer = 0;
-        /// A repair, a move or a departure waits until the peer has its records.
+        /// A repair or a move waits until the peer has its records.
         bool mustGive = false;
         bool isForReads = false;  ///< A lease or a request waits until this node has the records.
         bool onlyFetches = false; ///< The peer gets the records of this node later, or as hints.

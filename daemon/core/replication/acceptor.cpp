@@ -21,7 +21,6 @@ qsizetype waitingBytesOf(const std::vector<Record> &records)
 void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
 {
     PushAck ack{push.id, true, std::min(m_node.config.durability, m_heldAtLeast)};
-    ack.replicas = static_cast<quint32>(turn.replicas);
     std::vector<Record> newer;
     const auto markOutbid = [&](const Record &record) {
         if (ack.outbid.size() < kPushRecordsMax)
@@ -36,12 +35,7 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
         }
         const auto held = m_node.records.stampOf(record.key);
         const bool isRestored = push.restores && record.isLive(turn.wallMs());
-        // A tombstone below the early purge counts as stored. An unknown value there is refused,
-        // because it may be a late copy of a deleted one.
-        const bool isPurgedEarly = !held && isPurgeable(record, m_node.purgedEarly);
-        const quint64 refusedUpTo =
-            std::max(m_node.refusedUpTo(group), isPurgedEarly ? 0 : m_node.purgedEarly.clock);
-        if (!isRestored && !held && record.version.clock <= refusedUpTo) {
+        if (!isRestored && !held && record.version.clock <= m_node.refusedUpTo(group)) {
             m_refusedCount += link == kOwnLink ? 0 : 1;
             ack.isStored = false;
             continue;
@@ -50,7 +44,7 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
         const bool isOther = held && held->version == record.version && stampOf(record) < *held;
         if (!isAccepted || isOther)
             markOutbid(record);
-        if (held ? *held < stampOf(record) : !isPurgedEarly)
+        if (!held || *held < stampOf(record))
             newer.emplace_back(record).isCopy = !isAccepted;
     }
     constexpr qsizetype kSmallBytes = qsizetype{64} << 10;
@@ -98,7 +92,6 @@ bool Acceptor::committed(const Committed &event, const Turn &turn)
         m_node.links.noteUnstored(*push.link, m_node.ids);
     push.ack.isStored &= isDone;
     push.ack.durability = event.durability;
-    push.ack.replicas = static_cast<quint32>(turn.replicas);
     if (push.link)
         send(*push.link, push.ack, turn);
     for (const Record &record : push.records)
@@ -122,7 +115,7 @@ std::optional<CopyReply> Acceptor::ask(LinkId link, const CopyRequest &request, 
 CopyReply Acceptor::replyTo(const CopyRequest &request, const Turn &turn)
 {
     const auto record = m_node.records.find(request.key);
-    CopyReply reply{request.id, copyOf(record), static_cast<quint32>(turn.replicas)};
+    CopyReply reply{request.id, copyOf(record)};
     m_node.clock.observe(m_node.records.newestClock(), turn.now);
     m_node.clock.observe(reply.copy.stamp.version.clock, turn.now);
     reply.clock = m_node.clock.at(turn.now);
@@ -138,7 +131,7 @@ bool Acceptor::sendIfStored(const Promised &promised, const Turn &turn)
 {
     const CopyRequest &request = promised.request;
     // The promise of a single node matters only as long as its process runs.
-    if (turn.replicas > 1 || promised.link != kOwnLink) {
+    if (m_node.members.memberCount() > 1 || promised.link != kOwnLink) {
         m_node.promises.makeDurable(*request.ballot);
         if (!m_node.promises.isDurable(*request.ballot))
             return false;

@@ -82,7 +82,7 @@ void ClientRequests::ask(ReadJob read, quint8 partition, const Turn &turn)
     std::vector<LinkId> links;
     for (const Link *const link : linksOf(partition, turn.now.monoMs)) {
         const bool needsNoRecord = read.what.key.isEmpty(); // See ClockRound.
-        if (countsForReads(*link) || (needsNoRecord && isSound(link->theirs->node)))
+        if (isCaughtUp(*link) || (needsNoRecord && isSound(link->theirs->node)))
             links.push_back(link->id);
     }
     const bool countsItself = m_node.readiness == Readiness::Ready &&
@@ -138,7 +138,7 @@ void ClientRequests::listFromMajority(const Asked<ListingRequest> &listing, cons
     if (m_node.readiness == Readiness::Ready)
         links.push_back(kOwnLink);
     for (const auto &[peer, link] : m_node.links.byPeer()) {
-        if (countsForReads(*link))
+        if (isCaughtUp(*link))
             links.push_back(link->id);
     }
     std::ranges::sort(links, {}, [&](LinkId id) {
@@ -148,15 +148,6 @@ void ClientRequests::listFromMajority(const Asked<ListingRequest> &listing, cons
                           id);
     });
     m_majority.list(listing, links, turn);
-}
-
-/// Returns whether the member at \a link holds all that it has acknowledged.
-bool ClientRequests::countsForReads(const Link &link) const
-{
-    // A member that leaves may be the only one with the latest write.
-    const MemberRecord *const member = m_node.members.find(link.theirs->node);
-    return isCaughtUp(link) ||
-           (member != nullptr && member->state == MemberState::Leaving && isCounted(*member));
 }
 
 void ClientRequests::handle(const Asked<ListingRequest> &listing, const Turn &turn)

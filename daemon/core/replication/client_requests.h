@@ -83,8 +83,7 @@ public:
     /// Whether a write of a client is under way.
     [[nodiscard]] bool hasWrites() const
     {
-        return m_replicator.hasWrites() ||
-               (m_node.placement.hasLayout() && m_forwarder.hasWrites());
+        return m_replicator.hasWrites() || m_forwarder.hasWrites();
     }
     /// Whether a write or push whose Append had a ticket up to \a last is under way.
     [[nodiscard]] bool hasWritesUpTo(Ticket last) const
@@ -98,7 +97,7 @@ public:
     [[nodiscard]] WriteWaits &waits() { return m_waits; }
     /// Returns the link to the member that takes the writes of this node's clients while this node
     /// joins or catches up. Null: there is none, or none is needed.
-    [[nodiscard]] const Link *standIn(qint64 nowMs, LinkId except = kOwnLink) const;
+    [[nodiscard]] const Link *standIn(qint64 nowMs) const;
     /// Returns why this node's clock is too wrong for writes. Empty: it is not.
     [[nodiscard]] QByteArray clockFault() const;
     /// Returns how many members that count can store a write now, this node included.
@@ -141,6 +140,10 @@ private:
     void settleAt(NodeId home, Job<ReadRequest>::Answer answer, Found found, const Turn &turn);
     [[nodiscard]] std::vector<const Link *> servingLinks() const;
     [[nodiscard]] std::vector<const Link *> linksOf(quint8 partition, qint64 nowMs) const;
+    [[nodiscard]] bool isStrong(const WriteRequest &write) const
+    {
+        return m_node.placement.isStrong(write.concern, m_node.placement.replicasOf(write.key));
+    }
     [[nodiscard]] static bool isJudged(const WriteRequest &write);
     [[nodiscard]] NodeId homeOf(QByteArrayView key, qint64 nowMs) const;
     [[nodiscard]] bool hasBadLine(NodeId member, qint64 nowMs) const;
@@ -160,7 +163,6 @@ private:
     [[nodiscard]] std::vector<NodeId> absentMembers(quint8 partition) const;
     [[nodiscard]] bool isSound(NodeId id) const;
     [[nodiscard]] bool isCaughtUp(const Link &link) const;
-    [[nodiscard]] bool countsForReads(const Link &link) const;
     void listFromMajority(const Asked<ListingRequest> &listing, const Turn &turn);
 
     const ClusterMemory &m_clusterMemory;

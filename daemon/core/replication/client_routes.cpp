@@ -136,8 +136,6 @@ const Link *ClientRequests::standInFor(const WriteRequest &write, bool isForward
     const bool isReady = m_node.readiness == Readiness::Ready;
     if ((isReady && role == Role::Reader) || (isForwarded && role >= Role::Incoming))
         return nullptr;
-    if (!placement.hasLayout())
-        return standIn(nowMs, except);
     if (isReady ? nowMs < m_awakeMs || (m_node.problems & bitOf(ProblemKind::ClockWrong)) != 0
                 : standIn(nowMs) == nullptr)
         return nullptr;
@@ -152,14 +150,14 @@ const Link *ClientRequests::standInFor(const WriteRequest &write, bool isForward
     return best;
 }
 
-const Link *ClientRequests::standIn(qint64 nowMs, LinkId except) const
+const Link *ClientRequests::standIn(qint64 nowMs) const
 {
     const bool isComing =
         m_node.readiness == Readiness::Joining || m_node.readiness == Readiness::CatchingUp;
     if (!isComing || nowMs < m_awakeMs || (m_node.problems & kRefusesWrites) != 0)
         return nullptr;
     for (const Link *const link : servingLinks()) {
-        if (link->id != except && m_node.detector.isOnTime(link->theirs->node, nowMs))
+        if (m_node.detector.isOnTime(link->theirs->node, nowMs))
             return link;
     }
     return nullptr;
@@ -316,18 +314,13 @@ bool ClientRequests::hasBadLine(NodeId member, qint64 nowMs) const
            (contactMs && nowMs - *contactMs < HintedHandoff::kLatelyMs);
 }
 
-/// Returns the links to the voters of \a partition. With a layout, the best one for a request
-/// comes first. Members that are about equally near share the partitions.
+/// Returns the links to the voters of \a partition. The best one for a request comes first.
+/// Members that are about equally near share the partitions.
 std::vector<const Link *> ClientRequests::linksOf(quint8 partition, qint64 nowMs) const
 {
     constexpr double kNearMs = 5;
     std::vector<const Link *> links;
     links.reserve(kCopiesDefault);
-    if (!m_node.placement.hasLayout()) {
-        for (const auto &[peer, link] : m_node.links.byPeer())
-            links.push_back(link);
-        return links;
-    }
     const Group &group = m_node.placement.layout().groups[partition];
     const auto brokenEnds = brokenEndsOf(m_node, partition);
     using Rank = std::tuple<bool, bool, bool, bool, std::size_t, double, std::size_t, const Link *>;

@@ -22,7 +22,7 @@ int homeTimeoutOf(qint64 leftMs)
 bool ClientRequests::followsUpdates(const WriteRequest &write, const Turn &turn) const
 {
     return write.concern != WriteConcern{} && !write.asOfClock && m_node.promises.has(write.key) &&
-           (isStrong(write.concern, turn.replicas) ||
+           (isStrong(write) ||
             m_leases.lease().covers(slotOf(write.key).partition, turn.now.monoMs));
 }
 
@@ -35,7 +35,7 @@ void ClientRequests::followUpdates(Job<WriteGroup> job, const Turn &turn)
     update.timeoutMs = homeTimeoutOf(update.timeoutMs);
     // With this version, a write that reaches its home late cannot replace a later one. A strong
     // write would need the clocks of a majority for it.
-    if (!isStrong(update.concern, turn.replicas))
+    if (!isStrong(update))
         update.origin = m_replicator.newVersion(update.key, turn.now);
     const auto then = [this, job = std::move(job), update, deadlineMs](WriteOutcome outcome,
                                                                        const Turn &later) mutable {

@@ -18,14 +18,14 @@ void ClientRequests::write(Job<WriteGroup> group, const Turn &turn)
     const qint64 nowMs = turn.now.monoMs;
     const quint8 partition = m_node.placement.groupOf(first.key);
     const bool hasLease = m_leases.lease().covers(partition, nowMs);
-    const bool asksForClocks = isStrong(first.concern, turn.replicas)
-                                   ? m_leases.votersOf(partition).size() > 1
+    const bool asksForClocks = isStrong(first)
+                                   ? m_node.placement.votersOf(partition).size() > 1
                                    : first.concern == kDefaultWriteConcern && !hasLease &&
                                          m_leases.reachesMajority(partition, nowMs);
     if (asksForClocks && !first.asOfClock && !refusalOf(first, false, turn)) {
         auto &round = m_clockRounds[partition];
         if (!round)
-            round = std::make_shared<ClockRound>();
+            round = std::make_shared<ClockRound>(m_node.placement.replicasOf(partition));
         return round->add(std::move(group), nowMs);
     }
     // Two writes of a batch for one key must keep their order.
@@ -114,14 +114,12 @@ int ClientRequests::reachableMembers(qint64 nowMs) const
 
 int ClientRequests::reachableVoters(quint8 partition, qint64 nowMs) const
 {
-    if (!m_node.placement.hasLayout())
-        return reachableMembers(nowMs);
     const auto isReachable = [this, nowMs](NodeId id) {
         return id == m_node.state.node ||
                (m_node.links.isLinked(id) && isSound(id) && m_node.detector.isOnTime(id, nowMs));
     };
     return static_cast<int>(
-        std::ranges::count_if(m_node.placement.layout().groups[partition].voters, isReachable));
+        std::ranges::count_if(m_node.placement.votersOf(partition), isReachable));
 }
 
 int ClientRequests::votersWithout(quint32 problems, quint8 partition, qint64 nowMs) const
@@ -157,7 +155,7 @@ std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
 {
     const Placement &placement = m_node.placement;
     const quint8 group = placement.groupOf(write.key);
-    const int replicas = placement.replicasOf(group, turn.replicas);
+    const int replicas = placement.replicasOf(group);
     const int required = requiredFor(write, isConditional, replicas);
     const auto refusal = [&](const QByteArray &detail,
                              WriteOutcome::Status status = WriteOutcome::Status::NotReady) {
@@ -185,8 +183,7 @@ std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
     if (isConditional && !mayJudge(group, m_node.state.node))
         return refusal("this key is moving to another member; nothing was changed, try again");
     if (required > replicas) {
-        return refusal((placement.hasLayout() ? "this key is on only " : "the cluster has only ") +
-                       base::api::countText(replicas, "member"));
+        return refusal("this key is on only " + base::api::countText(replicas, "member"));
     }
     const int reached = required > 1 ? reachableVoters(group, turn.now.monoMs) : 1;
     if (required <= reached)
@@ -225,11 +222,11 @@ std::optional<WriteOutcome> ClientRequests::refusalForSpace(const WriteRequest &
 {
     if (auto reason = keepsValue ? std::nullopt : m_clusterMemory.refusalOf(write)) {
         return WriteOutcome{.status = WriteOutcome::Status::NoSpace,
-                            .replicas = turn.replicas,
+                            .replicas = m_node.placement.replicasOf(write.key),
                             .detail = *std::move(reason)};
     }
     const quint8 group = m_node.placement.groupOf(write.key);
-    const int replicas = m_node.placement.replicasOf(group, turn.replicas);
+    const int replicas = m_node.placement.replicasOf(group);
     const int required = requiredFor(write, isConditional, replicas);
     // Deletes make room on a full disk, and renewals keep locks. Both are worth a try.
     const quint32 obstacle = keepsValue || write.kind == RecordKind::Tombstone

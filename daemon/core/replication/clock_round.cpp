@@ -6,18 +6,18 @@
 
 namespace dynakv::core {
 
-WriteOutcome noMajority(const QByteArray &why, const Turn &turn)
+WriteOutcome noMajority(const QByteArray &why, int replicas)
 {
     return {.status = WriteOutcome::Status::NotReady,
-            .required = majorityOf(turn.replicas),
-            .replicas = turn.replicas,
+            .required = majorityOf(replicas),
+            .replicas = replicas,
             .detail = "this request needs a majority of the members, but " + why +
                       "; nothing was changed"};
 }
 
-void ClockRound::Waiting::refuse(const QByteArray &why, const Turn &turn) const
+void ClockRound::refuse(const Waiting &waiting, const QByteArray &why, const Turn &turn) const
 {
-    answer(std::vector(what.writes.size(), noMajority(why, turn)), turn);
+    waiting.answer(std::vector(waiting.what.writes.size(), noMajority(why, m_replicas)), turn);
 }
 
 Job<WriteGroup> ClockRound::Waiting::take(qint64 nowMs)
@@ -59,7 +59,7 @@ std::vector<Job<WriteGroup>> ClockRound::answered(RequestId question, const Read
             return true;
         }
         if (each.question == question)
-            each.refuse(outcome.detail, turn);
+            refuse(each, outcome.detail, turn);
         return each.question == question;
     });
     return ready;
@@ -94,10 +94,10 @@ bool ClockRound::hasLateDefaultWrite(qint64 nowMs) const
 
 void ClockRound::expire(const Turn &turn)
 {
-    std::erase_if(m_waiting, [&turn](const Waiting &each) {
+    std::erase_if(m_waiting, [&](const Waiting &each) {
         if (turn.now.monoMs < each.deadlineMs)
             return false;
-        each.refuse("too few replicas answered in time", turn);
+        refuse(each, "too few replicas answered in time", turn);
         return true;
     });
 }

@@ -14,6 +14,12 @@ namespace dynakv::core {
 class ClockRound
 {
 public:
+    /// \a replicas: N of its group. A new layout ends the round.
+    explicit ClockRound(int replicas)
+        : m_replicas(replicas)
+    {
+    }
+
     void add(Job<WriteGroup> group, qint64 nowMs);
     /// Returns the question that has to be asked now, if any, with a number of this class.
     std::optional<Asked<ReadRequest>> takeQuestion(qint64 nowMs);
@@ -43,9 +49,11 @@ private:
         }
         /// Takes out the writes, with the time that they have left.
         Job<WriteGroup> take(qint64 nowMs);
-        void refuse(const QByteArray &why, const Turn &turn) const;
     };
 
+    void refuse(const Waiting &waiting, const QByteArray &why, const Turn &turn) const;
+
+    int m_replicas;
     std::deque<Waiting> m_waiting;
     RequestId m_asked = 0;
     qint64 m_nextMs = 0; ///< When the next question may begin.
@@ -53,6 +61,6 @@ private:
 };
 
 /// Returns the outcome of a write for which no majority could be asked. \a why is for people.
-WriteOutcome noMajority(const QByteArray &why, const Turn &turn);
+WriteOutcome noMajority(const QByteArray &why, int replicas);
 
 } // namespace dynakv::core

@@ -24,8 +24,9 @@ std::optional<QByteArray> ClusterMemory::fullMember(quint32 permille,
         if (used <= permille || !link.isEstablished)
             continue;
         const MemberRecord *member = m_node.members.find(link.theirs->node);
-        if (member != nullptr && member->state < MemberState::Down && isReplica(*member) &&
-            (!partition || m_node.placement.isVoter(*partition, member->id)))
+        if (member != nullptr && member->state < MemberState::Down &&
+            (partition ? m_node.placement.isVoter(*partition, member->id)
+                       : m_node.placement.isVoter(member->id)))
             return text("member " + toHex16(member->id) + " at " + member->api.toString(), used);
     }
     return std::nullopt;

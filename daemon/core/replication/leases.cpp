@@ -21,20 +21,15 @@ void Leases::follow(const Turn &turn)
 {
     const std::pair state(m_node.readiness == Readiness::Ready && m_node.state.isSound(),
                           m_node.isStopping);
-    const quint64 followed = m_node.placement.hash() ^ m_node.members.hash();
+    const quint64 followed = m_node.placement.hash();
     if (state == m_state && followed == m_followed)
         return;
     m_state = state;
     m_followed = followed;
-    m_replicas.clear();
-    for (const auto &[id, member] : m_node.members.all()) {
-        if (isReplica(member))
-            m_replicas.push_back(id);
-    }
     std::set<NodeId> partners;
     quint64 votersHash = 0;
     for (int i = 0; i < kPartitionCount; ++i) {
-        const std::vector<NodeId> &voters = votersOf(static_cast<quint8>(i));
+        const std::vector<NodeId> &voters = m_node.placement.votersOf(static_cast<quint8>(i));
         if (!isAmong(voters, m_node.state.node))
             continue;
         for (const NodeId voter : voters)
@@ -99,13 +94,11 @@ void Leases::tick(const Tick &tick, const std::function<bool(NodeId)> &lacksWrit
     });
     review(turn);
 
-    bool isLacking = false;
-    for (int i = 0; i < kPartitionCount && !isLacking && m_state.first; ++i) {
-        const auto partition = static_cast<quint8>(i);
-        isLacking = m_node.placement.groupOf(partition) == partition &&
-                    m_node.placement.ownRole(partition) == Role::Reader &&
-                    !m_lease.covers(partition, nowMs) && reachesMajority(partition, nowMs);
-    }
+    const bool isLacking =
+        m_state.first && std::ranges::any_of(m_node.placement.groups(), [&](const auto &each) {
+            return m_node.placement.ownRole(each.first) == Role::Reader &&
+                   !m_lease.covers(each.first, nowMs) && reachesMajority(each.first, nowMs);
+        });
     m_lackingMs = isLacking ? std::optional(m_lackingMs.value_or(nowMs)) : std::nullopt;
 }
 
@@ -175,7 +168,7 @@ qint64 Leases::leaseEndOf(quint8 partition) const
 {
     if (m_node.placement.ownRole(partition) != Role::Reader)
         return 0;
-    const std::vector<NodeId> &voters = votersOf(partition);
+    const std::vector<NodeId> &voters = m_node.placement.votersOf(partition);
     QVarLengthArray<qint64, 8> endsMs{ReadLease::kForever}; // This node's own grant.
     for (const NodeId voter : voters) {
         const auto at = m_peers.find(voter);
@@ -279,15 +272,9 @@ bool Leases::isReachable(NodeId member, qint64 nowMs) const
 
 bool Leases::reachesMajority(quint8 partition, qint64 nowMs) const
 {
-    const std::vector<NodeId> &voters = votersOf(partition);
+    const std::vector<NodeId> &voters = m_node.placement.votersOf(partition);
     return std::ranges::count_if(voters, [&](NodeId id) { return isReachable(id, nowMs); }) >=
            majorityOf(static_cast<int>(voters.size()));
-}
-
-const std::vector<NodeId> &Leases::votersOf(quint8 partition) const
-{
-    const Placement &placement = m_node.placement;
-    return placement.hasLayout() ? placement.layout().groups[partition].voters : m_replicas;
 }
 
 } // namespace dynakv::core

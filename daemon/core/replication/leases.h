@@ -82,7 +82,6 @@ public:
     /// partners send them. For other members, the failure detector decides.
     [[nodiscard]] bool isReachable(NodeId member, qint64 nowMs) const;
     [[nodiscard]] bool reachesMajority(quint8 partition, qint64 nowMs) const;
-    [[nodiscard]] const std::vector<NodeId> &votersOf(quint8 partition) const;
     /// @}
 
     /// What has changed.
@@ -116,10 +115,9 @@ private:
 
     qint64 m_startMs = 0;
     qint64 m_ticks = 0;
-    quint64 m_followed = 0;             ///< Hash of the layout and the member table.
+    quint64 m_followed = 0;             ///< Placement::hash().
     quint64 m_votersHash = 0;           ///< Hash of the voters of this node's partitions.
     std::pair<bool, bool> m_state = {}; ///< Whether this node serves, and whether it stops.
-    std::vector<NodeId> m_replicas = {};
     std::set<NodeId> m_partners = {};
     std::map<NodeId, Peer> m_peers = {};
 

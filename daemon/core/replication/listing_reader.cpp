@@ -22,9 +22,7 @@ void ListingReader::list(const Asked<ListingRequest> &listing, std::deque<LinkId
 void ListingReader::beginWaiting(const Turn &turn)
 {
     const char *const fault =
-        m_node.placement.hasLayout()
-            ? "for some keys there is no connection with a member that has them and is caught up"
-            : "there is no connection with a member that is caught up";
+        "for some keys there is no connection with a member that has them and is caught up";
     std::size_t running = 0;
     std::size_t weight = 0; // Of those with values.
     for (auto it = m_listings.begin(); it != m_listings.end() && running < kListingsMax;) {

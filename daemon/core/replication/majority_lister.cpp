@@ -77,8 +77,8 @@ void MajorityLister::proceed(Listings::iterator at, const Turn &turn)
 {
     constexpr int kSpareRows = 16; // Keys are not spread quite evenly.
     const auto lacksMajority = [&](std::size_t partition) {
-        return at->asked[partition] < majorityOf(m_node.placement.replicasOf(
-                                          static_cast<quint8>(partition), turn.replicas));
+        return at->asked[partition] <
+               majorityOf(m_node.placement.replicasOf(static_cast<quint8>(partition)));
     };
     for (Source &source : at->sources) {
         ListQuery query = at->what.query;

@@ -23,10 +23,9 @@ void QuorumReader::read(ReadJob read, const std::vector<LinkId> &links, bool isR
     CopyRequest request{++m_node.ids, read.what.key, read.what.ballot};
     Open open{{read.what, turn.now.monoMs + read.what.timeoutMs},
               std::move(read.answer),
-              placement.replicasOf(partition, m_node.members.memberCount()),
               turn.now.monoMs,
               partition};
-    open.outcome.replicas = placement.replicasOf(partition, turn.replicas);
+    open.outcome.replicas = placement.replicasOf(partition);
     open.outcome.required = placement.requiredOf(read.what.concern, open.outcome.replicas);
     if (auto reply = isReady ? m_acceptor.ask(kOwnLink, request, turn) : std::nullopt) {
         reply->hasLease = m_leases.lease().covers(partition, turn.now.monoMs);
@@ -68,14 +67,6 @@ std::vector<ReadJob> QuorumReader::takeAll(qint64 nowMs)
     return reads;
 }
 
-/// Without a layout, a peer may know new members that this node does not know yet.
-void QuorumReader::updateReplicas(Open &open, quint32 told) const
-{
-    int &replicas = open.outcome.replicas;
-    if (!m_node.placement.hasLayout())
-        replicas = std::max(replicas, static_cast<int>(std::min(told, kReplicasMax)));
-}
-
 /// Only the records of a voter can be trusted.
 std::optional<Record> QuorumReader::ownRecord(const QByteArray &key) const
 {
@@ -87,9 +78,6 @@ void QuorumReader::answered(LinkId link, const CopyReply &reply, const Turn &tur
     const auto at = m_reads.find(reply.id);
     if (at == m_reads.end() || at->second.awaited.erase(link) == 0)
         return;
-    ReadOutcome &outcome = at->second.outcome;
-    updateReplicas(at->second, reply.replicas);
-    outcome.required = m_node.placement.requiredOf(at->second.read.concern, outcome.replicas);
     Answer &answer = at->second.answers[link] = {reply};
     if (!reply.copy.isHeld)
         answer.copy = {};
@@ -102,7 +90,6 @@ void QuorumReader::answered(LinkId link, const PushAck &ack, const Turn &turn)
     if (at == m_reads.end() || !at->second.answers.contains(link) ||
         at->second.answers[link].repair != Repair::Sent)
         return;
-    updateReplicas(at->second, ack.replicas);
     at->second.answers[link].repair =
         ack.isStored && ack.outbid.empty() ? Repair::Accepted : Repair::Refused;
     proceed(at, turn);
@@ -144,9 +131,7 @@ void QuorumReader::beginAgain(Reads::iterator at, const Turn &turn)
     links.insert(links.end(), open.spares.begin(), open.spares.end());
     const bool isReady = std::erase(links, kOwnLink) > 0;
     open.read.timeoutMs = static_cast<int>(open.deadlineMs - turn.now.monoMs);
-    Turn same = turn;
-    same.replicas = std::max(turn.replicas, open.outcome.replicas);
-    read({std::move(open.read), std::move(open.answer)}, links, isReady, same, open.partition);
+    read({std::move(open.read), std::move(open.answer)}, links, isReady, turn, open.partition);
 }
 
 void QuorumReader::linkLost(LinkId link, const Turn &turn)
@@ -254,9 +239,7 @@ void QuorumReader::proceed(Reads::iterator at, const Turn &turn)
             return;
         if (!areEnough)
             return fail(at, ReadOutcome::Status::TooFewReplicas,
-                        m_node.placement.hasLayout()
-                            ? "too few of the members that have this key can be asked"
-                            : "too few replicas can be asked");
+                        "too few of the members that have this key can be asked");
         return fail(at, ReadOutcome::Status::TooOld,
                     "no replica that can be asked has that version");
     }
@@ -320,7 +303,7 @@ void QuorumReader::settle(Reads::iterator at, const Turn &turn)
     }
     const int majority = majorityOf(outcome.replicas);
     const bool mustSettle = m_node.placement.isStrong(open.read.concern, outcome.replicas);
-    const bool isEverywhere = equal >= std::max(open.members, outcome.replicas);
+    const bool isEverywhere = equal >= outcome.replicas;
     outcome.isSettled = mustSettle && (!outcome.record || accepted >= majority || isEverywhere);
     open.isPromised = promised >= majority && chosen.version < open.read.ballot;
     if (open.isPromised || !outcome.record)

@@ -79,7 +79,6 @@ private:
     struct Open : Found
     {
         ReadJob::Answer answer = {};
-        int members = 0; ///< The size of the cluster, with members that do not belong to N yet.
         qint64 beganMs = 0;
         quint8 partition = 0;
         std::set<LinkId> awaited = {}; ///< Asked for their version.
@@ -92,7 +91,6 @@ private:
 
     void askSpares(Reads::iterator at, const Turn &turn);
     void beginAgain(Reads::iterator at, const Turn &turn);
-    void updateReplicas(Open &open, quint32 told) const;
     [[nodiscard]] std::optional<Record> ownRecord(const QByteArray &key) const;
     [[nodiscard]] bool reaches(const Stamp &newest, const Version &version) const;
     [[nodiscard]] bool mayHearMore(const Open &open, qint64 nowMs) const;

@@ -82,7 +82,7 @@ bool Replicator::propose(const Job<WriteGroup> &write, Record record, const Vers
         return false;
     Pending pending = begin(write.answer, write.what.writes.front(), turn);
     pending.isStrong = pending.isProposal = true;
-    updateReplicas(pending, turn.replicas);
+    updateReplicas(pending);
     pending.outcomes.push_back({.version = record.version});
     // A small value that is stored again may use the disk reserve, so that locks stay held.
     constexpr qsizetype kSmallBytes = 4096;
@@ -95,22 +95,22 @@ bool Replicator::propose(const Job<WriteGroup> &write, Record record, const Vers
 Replicator::Pending Replicator::begin(Job<WriteGroup>::Answer answer, const WriteRequest &first,
                                       const Turn &turn) const
 {
-    Pending pending{std::move(answer), first.concern, first.durability, first.asOfClock,
-                    isStrong(first.concern, turn.replicas) && !first.asOfClock};
+    Pending pending{
+        std::move(answer), first.concern, first.durability, first.asOfClock,
+        m_node.placement.isStrong(first.concern, m_node.placement.replicasOf(first.key)) &&
+            !first.asOfClock};
     pending.partition = slotOf(first.key).partition;
     pending.sinceMs = turn.now.monoMs;
     pending.deadlineMs = turn.now.monoMs + first.timeoutMs;
-    updateReplicas(pending, turn.replicas);
+    updateReplicas(pending);
     return pending;
 }
 
-/// N of a write follows the layout. Without one it rises to \a members, if the cluster has grown
-/// since the write began. A majority needs more members then.
-void Replicator::updateReplicas(Pending &pending, int members) const
+/// N of a write follows the layout.
+void Replicator::updateReplicas(Pending &pending) const
 {
     WriteOutcome &shared = pending.shared;
-    shared.replicas =
-        m_node.placement.replicasOf(pending.partition, std::max(shared.replicas, members));
+    shared.replicas = m_node.placement.replicasOf(pending.partition);
     shared.required = std::max(requiredOf(pending.concern, shared.replicas),
                                pending.isStrong ? majorityOf(shared.replicas) : 1);
 }
@@ -249,7 +249,6 @@ void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, con
     Pending &pending = write->second;
     const std::size_t firstRecord = it->second.firstRecord;
     m_awaited.erase(it);
-    updateReplicas(pending, static_cast<int>(std::min(ack.replicas, kReplicasMax)));
     const auto at = pending.shares.find(link);
     if (at == pending.shares.end())
         return;
@@ -274,7 +273,7 @@ void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, con
 Replicator::Members Replicator::lackingVoters(const Pending &pending) const
 {
     Members lacking;
-    for (const NodeId voter : m_leases.votersOf(pending.partition)) {
+    for (const NodeId voter : m_node.placement.votersOf(pending.partition)) {
         if (!pending.holders.contains(voter) && !pending.unsound.contains(voter))
             lacking.append(voter);
     }
@@ -305,7 +304,7 @@ int Replicator::acceptedBy(const Pending &pending, const std::set<NodeId> &outbi
 void Replicator::proceed(Writes::iterator write, const Turn &turn)
 {
     Pending &pending = write->second;
-    updateReplicas(pending, turn.replicas);
+    updateReplicas(pending);
     const qint64 nowMs = turn.now.monoMs;
     const bool isDue = nowMs >= pending.deadlineMs;
     const int majority = majorityOf(pending.shared.replicas);

@@ -175,7 +175,7 @@ private:
     void append(Pending pending, bool mayUseReserve, const Turn &turn);
     std::vector<SentPush> push(Writes::iterator write, const std::vector<Recipient> &recipients,
                                const Turn &turn);
-    void updateReplicas(Pending &pending, int members) const;
+    void updateReplicas(Pending &pending) const;
     [[nodiscard]] Members lackingVoters(const Pending &pending) const;
     [[nodiscard]] bool hasHope(const Pending &pending, qint64 nowMs) const;
     [[nodiscard]] int acceptedBy(const Pending &pending, const std::set<NodeId> &outbidAt) const;

@@ -28,7 +28,8 @@ void UpdateJudge::add(Job<WriteRequest> update, const Turn &turn)
 {
     // A purged record no longer tells whether this write has taken effect.
     if (update.what.origin && update.what.origin->clock <= m_node.state.watermark)
-        return update.answer(noMajority(kUndecided, turn), turn);
+        return update.answer(noMajority(kUndecided, m_node.placement.replicasOf(update.what.key)),
+                             turn);
     const auto [at, isNew] = m_queues.try_emplace(update.what.key);
     const qint64 deadlineMs = turn.now.monoMs + update.what.timeoutMs;
     at->second.waiting.push_back({std::move(update), deadlineMs, m_lastId});
@@ -76,7 +77,8 @@ void UpdateJudge::decide(Queues::iterator at, RequestId question, const Found &f
         if (turn.now.monoMs >= found.deadlineMs &&
             queue.waiting.front().deadlineMs > found.deadlineMs)
             break; // It has more time than the update for which the question was asked.
-        answerFirst(queue, queue.waiting, noMajority(found.outcome.detail, turn), turn);
+        answerFirst(queue, queue.waiting, noMajority(found.outcome.detail, found.outcome.replicas),
+                    turn);
     }
     ask(at, turn);
 }
@@ -129,7 +131,7 @@ bool UpdateJudge::runRound(Queues::iterator at, std::size_t size, const Found &f
                  .detail = "this key was written by a broken clock; write it without a condition"},
                 turn);
         } else if (turn.now.monoMs >= update.deadlineMs) {
-            answerFirst(queue, queue.waiting, noMajority(kUndecided, turn), turn);
+            answerFirst(queue, queue.waiting, noMajority(kUndecided, found.outcome.replicas), turn);
         } else if (auto refused =
                        step.next ? refusalToStore(update.what, *step.next, step.keepsValue, turn)
                                  : std::nullopt) {
@@ -178,7 +180,7 @@ std::optional<WriteOutcome> UpdateJudge::refusalToStore(WriteRequest write, cons
     if (std::vector kept{next}; m_node.ownMemory.dropUnfit(kept) == 0)
         return std::nullopt;
     return WriteOutcome{.status = Status::NoSpace,
-                        .replicas = turn.replicas,
+                        .replicas = m_node.placement.replicasOf(next.key),
                         .detail = "a majority must store this key first, and the memory of a "
                                   "member is full (--max-memory); delete keys, or raise it"};
 }
@@ -219,7 +221,7 @@ void UpdateJudge::finishRound(Queues::iterator at, const WriteOutcome &stored, c
         answerFirst(queue, queue.proposed,
                     isDone            ? withCopies(std::move(update.outcome), stored)
                     : update.isChange ? stored
-                                      : noMajority(stored.detail, turn),
+                                      : noMajority(stored.detail, stored.replicas),
                     turn);
     }
     ask(at, turn);
@@ -243,11 +245,7 @@ void UpdateJudge::putBack(Queue &queue)
 
 void UpdateJudge::tick(const Turn &turn)
 {
-    const WriteOutcome unknown{.status = Status::TooFewReplicas,
-                               .required = majorityOf(turn.replicas),
-                               .replicas = turn.replicas,
-                               .detail = "too few replicas answered in time"};
-    std::vector<std::pair<Job<WriteRequest>::Answer, bool>> late; // And whether it was proposed.
+    std::vector<std::pair<Job<WriteRequest>::Answer, WriteOutcome>> late;
     for (auto it = m_queues.begin(); it != m_queues.end();) {
         const auto at = it++;
         Queue &queue = at->second;
@@ -255,15 +253,21 @@ void UpdateJudge::tick(const Turn &turn)
             std::erase_if(*updates, [&](const Update &each) {
                 if (turn.now.monoMs < each.deadlineMs)
                     return false;
-                late.emplace_back(each.answer, each.isChange && updates == &queue.proposed);
+                WriteOutcome outcome =
+                    noMajority(kUndecided, m_node.placement.replicasOf(at->first));
+                if (each.isChange && updates == &queue.proposed) {
+                    outcome.status = Status::TooFewReplicas;
+                    outcome.detail = "too few replicas answered in time";
+                }
+                late.emplace_back(each.answer, std::move(outcome));
                 return true;
             });
         }
         if (queue.isInBackoff)
             ask(at, turn);
     }
-    for (const auto &[answer, isProposed] : late)
-        answer(isProposed ? unknown : noMajority(kUndecided, turn), turn);
+    for (const auto &[answer, outcome] : late)
+        answer(outcome, turn);
 }
 
 } // namespace dynakv::core

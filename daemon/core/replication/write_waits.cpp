@@ -38,7 +38,7 @@ std::optional<bool> WriteWaits::resultOf(Wait &wait, qint64 nowMs) const
         const quint8 group = placement.groupOf(static_cast<quint8>(i));
         if (!wait.partitions[i] || checked[group])
             continue;
-        const std::vector<NodeId> &voters = m_leases.votersOf(group);
+        const std::vector<NodeId> &voters = m_node.placement.votersOf(group);
         if (m_leases.lease().covers(group, nowMs) ||
             std::ranges::count_if(voters, hasGiven) >= majorityOf(static_cast<int>(voters.size())))
             wait.partitions.reset(i);

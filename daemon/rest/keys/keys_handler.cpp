@@ -228,11 +228,10 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
         addDurability(reply, *held);
         return reply;
     }
-    // With a layout, several members have made the versions. Each knows the clocks of its own keys.
-    const bool hasLayout = !context.coordinator.clusterView()->placement.groups.isEmpty();
-    const auto newest = hasLayout
-                            ? std::ranges::max_element(outcomes, {}, &core::WriteOutcome::version)
-                            : outcomes.begin();
+    // Several members may have made the versions. Each knows the clocks of its own keys.
+    const auto newest = context.coordinator.clusterView()->placement.hasAllKeys()
+                            ? outcomes.begin()
+                            : std::ranges::max_element(outcomes, {}, &core::WriteOutcome::version);
     rest.options.asOfClock = newest->version.clock;
     if (const auto job = context.deletions.begin(rest))
         return acceptedReply(toJson(*job), context);
@@ -246,7 +245,7 @@ HttpReply firstStepReply(const std::vector<core::WriteOutcome> &outcomes,
 const core::Problem *diskFaultFor(const core::WriteRequest &options, const core::ClusterView &view)
 {
     const core::Problem *const slow = view.ownProblem(core::ProblemKind::DiskSlow);
-    const bool isTooSlow = slow && slow->stopsWrites && !view.placement.groups.isEmpty() &&
+    const bool isTooSlow = slow && slow->stopsWrites && !view.placement.hasAllKeys() &&
                            options.timeoutMs <= base::limits::kRequestTimeoutMsDefault;
     return isTooSlow ? slow : view.ownProblem(core::ProblemKind::FileBroken);
 }
@@ -281,7 +280,7 @@ Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &contex
         list.limit = base::limits::kPageKeysMax;
     // Taken before the clock and the listing, so that every later change has a later event id.
     const auto view = context.coordinator.clusterView();
-    const bool hasLayout = !view->placement.groups.isEmpty();
+    const bool hasAllKeys = view->placement.hasAllKeys();
     const EventId eventId = idBeforeListing(context.table, *view);
     list.wallMs = context.wallMs();
     if (const auto after = query.value("after")) {
@@ -298,15 +297,15 @@ Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &contex
     if (!view->listsAlone(context.coordinator.monoMs())) {
         return Pending<core::ListingRequest>{
             {list, asked->hasValues, base::limits::kRequestTimeoutMsDefault},
-            [asked = *asked, hasLayout, eventId, &context](const core::ListingOutcome &outcome) {
+            [asked = *asked, hasAllKeys, eventId, &context](const core::ListingOutcome &outcome) {
                 if (!outcome.page)
                     return notListedReply(outcome, *context.coordinator.clusterView());
-                // Without a layout, the id is that of the one member that has listed. A watch on
-                // this node starts with a `reset` then.
+                // If this node has all keys, the id is that of the one member that has listed. A
+                // watch on this node starts with a `reset` then.
                 const EventId theirs = {outcome.page->boot, outcome.page->seq};
                 ListRequest listed = asked;
                 listed.isStale = outcome.isStale;
-                return listedReply(listed, *outcome.page, hasLayout ? eventId : theirs);
+                return listedReply(listed, *outcome.page, hasAllKeys ? theirs : eventId);
             }};
     }
     ReadLive readLive;
@@ -357,7 +356,7 @@ Answer getWatch(const HttpRequest &request, const Query &query, const ApiContext
         request.lastEventId ? request.lastEventId : query.value("after");
     if (after && *after == "list") { // The client lists next.
         after.reset();
-        if (!view->placement.groups.isEmpty())
+        if (!view->placement.hasAllKeys())
             after = idBeforeListing(context.table, *view).toText();
     }
     return PendingWatch{prefix, *hasValues, after, static_cast<int>(*heartbeatSeconds) * 1000,

@@ -81,7 +81,7 @@ void estimateTotals(base::api::ClusterStatus &status)
     double bytes = 0;
     double partitions = 0;
     for (const base::api::MemberStatus &member : status.members) {
-        const bool counts = status.placement.hasLayout() ? member.partitions > 0 : member.isSelf;
+        const bool counts = status.isSpread() ? member.partitions > 0 : member.isSelf;
         if (!counts || !member.keys || !member.bytes)
             continue;
         keys += static_cast<double>(*member.keys);

@@ -119,7 +119,7 @@ void appendComment(QByteArray &text)
 
 EventId idBeforeListing(const table::Table &table, const core::ClusterView &view)
 {
-    if (view.placement.groups.isEmpty())
+    if (view.placement.hasAllKeys())
         return {table.boot(), table.changes().lastSeq(), view.heldUpTo};
     // The member that lists may get a write later than the one that reports it first. If it lags
     // longer than this, cluster::ChangeFollower repeats the event when that member has the write.

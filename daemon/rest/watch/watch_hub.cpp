@@ -116,7 +116,7 @@ void WatchHub::begin(Watcher &watcher, const PendingWatch &request)
     const quint64 boot = m_context.table.boot();
     const auto id = after ? EventId::fromText(*after) : std::nullopt;
     const quint64 last = m_changes.lastSeq();
-    const bool isOfOtherNode = id && id->boot != boot && id->clock != 0 && !m_hasLayout;
+    const bool isOfOtherNode = id && id->boot != boot && id->clock != 0 && !m_followsOthers;
     table::WatchDemand &demand = m_context.table.watchDemand();
     const qint64 nowNs = table::steadyNs();
     const bool isFollowed = demand.begin(id && id->boot == boot ? id->sinceNs : nowNs, nowNs);
@@ -139,7 +139,7 @@ void WatchHub::begin(Watcher &watcher, const PendingWatch &request)
         watcher.filter.seenClock = seenClock;
         watcher.filter.seenSeq = last;
     }
-    if (!m_changes.holdsAllAfter(watcher.cursor.seq) || (m_hasLayout && !isFollowed))
+    if (!m_changes.holdsAllAfter(watcher.cursor.seq) || (m_followsOthers && !isFollowed))
         return reset(watcher.greeting, watcher, "too_old");
     watcher.sentSeq = watcher.cursor.seq;
     appendBookmark(watcher.greeting, idAt(watcher.sentSeq));
@@ -158,8 +158,9 @@ void WatchHub::updateHeld()
 {
     constexpr std::size_t kHeldMax = 256;
     const auto view = m_context.coordinator.clusterView();
-    m_hasLayout = !view->placement.groups.isEmpty();
-    const quint64 clock = m_hasLayout ? 0 : view->heldUpTo; // It covers only its own partitions.
+    m_followsOthers = !view->placement.hasAllKeys();
+    const quint64 clock =
+        m_followsOthers ? 0 : view->heldUpTo; // It covers only its own partitions.
     if (!m_held.empty() && clock < m_held.back().clock)
         m_held.clear(); // The members have changed, and a new one may bring older records.
     if (clock == 0 || (!m_held.empty() && clock == m_held.back().clock))
@@ -174,7 +175,7 @@ EventId WatchHub::idAt(quint64 seq) const
 {
     const auto later = std::ranges::upper_bound(m_held, seq, {}, &Held::seq);
     const quint64 clock = later == m_held.begin() ? 0 : std::prev(later)->clock;
-    return {m_context.table.boot(), seq, clock, m_hasLayout ? m_sinceNs : 0};
+    return {m_context.table.boot(), seq, clock, m_followsOthers ? m_sinceNs : 0};
 }
 
 void WatchHub::enqueue(Watcher &watcher)
@@ -327,13 +328,13 @@ std::shared_ptr<const WatchHub::Part> WatchHub::partFor(const Watcher &watcher)
         return nullptr;
     const qint64 wallMs = m_context.wallMs();
     const auto view =
-        filter.hasValues && m_hasLayout ? m_context.coordinator.clusterView() : nullptr;
+        filter.hasValues && m_followsOthers ? m_context.coordinator.clusterView() : nullptr;
     const auto part =
         std::make_shared<Part>(Part{filter, watcher.cursor.seq, {}, 0, 0, watcher.cursor});
     qsizetype bytes = 0;
     const auto add = [&](quint64 seq, const table::KeyChange &change) {
         const bool isSeen = seq <= filter.seenSeq && change.clock() <= filter.seenClock;
-        part->hasGap = change.kind == table::ChangeKind::Gap;
+        part->hasGap = change.kind == table::ChangeKind::Gap && (!isSeen || change.clock() == 0);
         if (!part->hasGap && (isSeen || !change.key.startsWith(filter.prefix)))
             return true;
         part->lastSent = seq;

@@ -116,7 +116,7 @@ private:
     bool m_isArmed = false;                       ///< The ring will wake us.
     std::shared_ptr<const Part> m_part = {};      ///< The last one that was made.
     int m_reads = 0;                              ///< Of all parts.
-    bool m_hasLayout = false;
+    bool m_followsOthers = false;
     qint64 m_sinceNs = 0;         ///< See EventId.
     std::deque<Held> m_held = {}; ///< The latest ones, the oldest first.
 };

@@ -208,6 +208,18 @@ bool MemberStatus::has(const char *code) const
     return std::ranges::count(problems, code, &MemberProblem::code) > 0;
 }
 
+bool ClusterStatus::isSpread() const
+{
+    const auto lacksSome = [](const MemberStatus &each) {
+        return each.state != "left" && each.partitions < kPartitions &&
+               (each.partitions > 0 || each.state == "alive" || each.state == "suspect");
+    };
+    const auto holders =
+        std::ranges::count_if(members, [](auto &each) { return each.partitions > 0; });
+    return placement.step > 0 &&
+           (holders > placement.copies || std::ranges::any_of(members, lacksSome));
+}
+
 MemberStatus ClusterStatus::self() const
 {
     const auto found = std::ranges::find_if(members, &MemberStatus::isSelf);

@@ -91,15 +91,14 @@ struct PlacementStatus
     };
 
     qint64 copies = 0;   ///< Of each key, as wanted. A smaller cluster has one on each member.
-    qint64 step = 0;     ///< Counts the layouts. 0: there is none, and every member has every key.
+    qint64 step = 0;     ///< Counts the layouts. 0: the node has none yet.
     qint64 moving = 0;   ///< Number of partitions.
     qint64 full = 0;     ///< Partitions that refuse values, because the memory of a member is full.
     qint64 copiesUp = 0; ///< The answering node reaches at least so many copies of each key.
-    qint64 keys = 0;     ///< Of the whole cluster. With a layout, this is an estimate.
+    qint64 keys = 0;     ///< Of the whole cluster. An estimate if the keys are spread.
     qint64 bytes = 0;    ///< Size of these keys and their values.
     std::optional<Room> room = {}; ///< Empty if a member has no memory limit.
 
-    [[nodiscard]] bool hasLayout() const { return step > 0; }
     bool operator==(const PlacementStatus &) const = default;
 };
 
@@ -117,11 +116,13 @@ struct ClusterStatus
     /// Tombstones and expired records up to this time are purged (Unix ms); empty if none are yet.
     std::optional<qint64> purgedUpToMs = {};
     PlacementStatus placement = {};
-    /// Only with `?placement`. It has kPartitions entries, or none without a layout.
+    /// Only with `?placement`. It has kPartitions entries.
     std::optional<QList<GroupStatus>> groups = {};
 
     /// Returns the entry of the answering node. It is empty if the answer has none.
     [[nodiscard]] MemberStatus self() const;
+    /// Whether a member that has joined lacks some partitions, or is about to.
+    [[nodiscard]] bool isSpread() const;
     bool operator==(const ClusterStatus &) const = default;
 };
 

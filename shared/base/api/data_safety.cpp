@@ -147,7 +147,7 @@ DataSafety safetyWithLayout(const ClusterStatus &status, const MemberStatus &sel
 /// Says what is not placed as it should be, although nothing moves and all members are up.
 QByteArray unplacedText(const ClusterStatus &status)
 {
-    if (!status.placement.hasLayout())
+    if (!status.isSpread())
         return {};
     qint64 places = 0;
     for (const MemberStatus &member : status.members)
@@ -196,7 +196,7 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
     const auto self = std::ranges::find(status.members, true, &MemberStatus::isSelf);
     if (status.state != "ready" || self == status.members.end() || !self->keys)
         return {DataSafety::Level::Unknown, "The node in use is not ready.", {status.detail}, {}};
-    if (status.placement.hasLayout() && countNodes(status) > 1)
+    if (status.isSpread() && countNodes(status) > 1)
         return safetyWithLayout(status, *self);
     const auto hasMore = [&self](const MemberStatus &peer) {
         return isFullAndDiffers(*self, peer);
@@ -264,10 +264,10 @@ QByteArray whyCopiesAreMissing(const ClusterStatus &status)
             text += reason == kOneMachine ? QByteArray() : ' ' + reason;
         return text;
     }
-    // A node that has just stopped counts as alive for some seconds. With a layout, the count of
-    // copies has left it out already.
+    // A node that has just stopped counts as alive for some seconds. If the keys are spread, the
+    // count of copies has left it out already.
     const QByteArray silent = addressesOf(status, [&status](const MemberStatus &each) {
-        return !status.placement.hasLayout() && !each.isSelf && each.state != "left" &&
+        return !status.isSpread() && !each.isSelf && each.state != "left" &&
                (each.state != "alive" || !each.rttMs);
     });
     return silent.isEmpty() ? silent : "There is no answer from " + silent + '.';
@@ -292,7 +292,7 @@ QByteArray roomText(const ClusterStatus &status)
                           ? QByteArray("A member has no room for more data.")
                           : "The data uses " + QByteArray::number(std::ceil(100 * share), 'f', 0) +
                                 " % of " + sizeText(placement.room->maxBytes) + '.';
-    if (placement.hasLayout() && placement.full > 0)
+    if (status.isSpread() && placement.full > 0)
         return text + " No values fit into " + QByteArray::number(placement.full) +
                " of 256 partitions. Add a node.";
     if (countNodes(status) <= placement.copies)
@@ -306,7 +306,7 @@ QByteArray roomText(const ClusterStatus &status)
 
 QByteArray layoutText(const ClusterStatus &status)
 {
-    if (!status.placement.hasLayout())
+    if (!status.isSpread())
         return {};
     qint64 least = kPartitions;
     qint64 most = 0;

@@ -65,7 +65,7 @@ core::MemberRecord RandomMessages::member()
     member.cluster = {host(), static_cast<quint16>(number())};
     member.programVersion = "0.1." + QByteArray::number(m_random.bounded(100));
     member.run = number();
-    member.standing = static_cast<core::Standing>(m_random.bounded(4));
+    member.standing = static_cast<core::Standing>(m_random.bounded(3));
     member.name = {host(), static_cast<quint16>(number())};
     return member;
 }
@@ -278,7 +278,6 @@ core::Message RandomMessages::message(std::size_t index)
         return core::PushAck{number(),
                              coin(),
                              static_cast<core::Durability>(m_random.bounded(4)),
-                             static_cast<quint32>(number()),
                              {number(), number()}};
     case 8:
         return core::RootsRequest{number()};
@@ -314,7 +313,6 @@ core::Message RandomMessages::message(std::size_t index)
                                 static_cast<core::RecordKind>(m_random.bounded(2)),
                                 signedNumber(),
                                 signedNumber()},
-                               static_cast<quint32>(number()),
                                coin(),
                                number(),
                                coin(),

@@ -37,7 +37,9 @@ public:
         for (core::NodeId id = 1; id <= 4; ++id)
             view.members.push_back({.id = id});
         view.watchResets = watchResets;
+        view.placement.step = 1;
         view.placement.groups.fill(group, core::kPartitionCount);
+        view.placement.readable.reset();
         m_follower.setView(view);
     }
     void watch() { QVERIFY(table.watchDemand().begin(table::steadyNs(), table::steadyNs())); }

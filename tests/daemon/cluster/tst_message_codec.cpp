@@ -147,11 +147,10 @@ void TestMessageCodec::copyMessagesMatchGoldenBytes()
                                                                  "02436b6579034004f4");
     const core::ReplicaCopy copy{
         true, {{0x11, 0xa1}, 0x0123456789abcdef}, core::RecordKind::Tombstone, 0, 5, 9};
-    QCOMPARE(encodeMessage(core::CopyReply{7, copy, 3}).toHex(),
-             "0000002c1b00b0010702f5031104"
-             "18a1051b0123456789abcdef"
-             "060107000805"
-             "09090a030bf40c000df40ef40ff41040");
+    QCOMPARE(encodeMessage(core::CopyReply{7, copy}).toHex(), "0000002a1b00af010702f5031104"
+                                                              "18a1051b0123456789abcdef"
+                                                              "060107000805"
+                                                              "09090bf40c000df40ef40ff41040");
 }
 
 void TestMessageCodec::listMessagesMatchGoldenBytes()
@@ -313,7 +312,8 @@ void TestMessageCodec::invalidFieldsAreRefused_data()
         const QByteArray ids = "0003" + QByteArray(31, '0') + '5' + QByteArray(15, '0') + '6';
         row(name, core::Layout(), 4, QByteArray::fromHex(ids + QByteArray(group).repeated(groups)));
     };
-    layoutRow("255 groups", "0002 0001 0002 0000 0000", 255);
+    layoutRow("no group", "", 0);
+    layoutRow("half a group", "0002 0001", 1);
     layoutRow("257 groups", "0002 0001 0002 0000 0000", 257);
     layoutRow("voters out of order", "0002 0002 0001 0000 0000");
     layoutRow("voter twice", "0002 0001 0001 0000 0000");

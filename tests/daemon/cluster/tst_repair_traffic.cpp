@@ -59,9 +59,9 @@ void deliver(const Message &message, SyncSession &session, Effects &out)
 /// differ.
 qint64 trafficOfSync(table::Table &mine, table::Table &theirs)
 {
-    NodeContext node{{}, mine, StateSaver({})};
+    NodeContext node{{}, mine, StateSaver({.node = 1, .layout = {1, 0, 1, Groups(256, {{1, 2}})}})};
     std::set<Ticket> tickets;
-    SyncSession session(node, 1, {}, tickets);
+    SyncSession session(node, 1, {.peer = 2}, tickets);
     qint64 bytes = 0;
     Effects first;
     session.start({{}, first});

@@ -12,6 +12,7 @@ struct ContextBench
     explicit ContextBench(core::NodeId self = 1, core::NodeConfig config = {})
         : node{std::move(config), records, core::StateSaver({.node = self, .caughtUpOnce = true})}
     {
+        setVoters({self});
     }
     void addLink(core::NodeId peer, core::LinkId id)
     {

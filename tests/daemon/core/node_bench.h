@@ -141,11 +141,18 @@ struct NodeBench
         greet(peer);
         return peer;
     }
-    /// Connects member \a id of this node's cluster, which is known to be alive.
+    /// Connects member \a id of this node's cluster, which is known to be alive, and makes it a
+    /// voter.
     Peer join(core::NodeId id)
     {
         const Peer peer = connect(id, 3, clusterId());
         gossip(peer, {memberRecord(id, core::MemberState::Alive)});
+        core::Layout layout = node->persistedState().layout;
+        if (!layout.groups.isEmpty() && !layout.groups.front().isVoter(id)) {
+            std::vector<core::NodeId> voters = layout.groups.front().voters;
+            voters.insert(std::ranges::lower_bound(voters, id), id);
+            receive(peer, layoutOf(layout.step + 1, voters));
+        }
         return peer;
     }
     void gossip(const Peer &peer, const std::vector<core::MemberRecord> &members)
@@ -190,6 +197,21 @@ struct NodeBench
         state.members = {memberRecord(kSelf, core::MemberState::Alive)};
         for (core::NodeId id = 20; id < 20 + static_cast<core::NodeId>(others); ++id)
             state.members.push_back(memberRecord(id, core::MemberState::Alive));
+        std::vector<core::NodeId> voters;
+        for (const core::MemberRecord &member : state.members)
+            voters.push_back(member.id);
+        state.layout = layoutOf(1, voters);
+    }
+
+    /// Returns a layout in which the \a voters have every key.
+    static core::Layout layoutOf(quint64 step, const std::vector<core::NodeId> &voters)
+    {
+        return {step,
+                0,
+                voters.front(),
+                core::Groups(core::kPartitionCount, {voters}),
+                std::max(static_cast<int>(voters.size()), core::kCopiesDefault),
+                step};
     }
     /// Answers all comparison requests to \a peer, as if it held exactly what this node holds.
     void answerComparisons(Peer &peer, bool isCaughtUp)

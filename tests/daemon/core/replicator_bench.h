@@ -31,7 +31,6 @@ struct ReplicatorBench : ContextBench
     std::vector<std::pair<LinkId, PushAck>> acks = {};
     std::vector<CopyReply> copyReplies = {};
     RequestId lastRequest = 0;
-    int replicas = 1;
 
     explicit ReplicatorBench(qint64 memoryBytesMax = 0)
         : ContextBench(kSelf,
@@ -65,7 +64,7 @@ struct ReplicatorBench : ContextBench
     auto run(Call call)
     {
         Effects out;
-        const Turn turn{now, out, replicas};
+        const Turn turn{now, out};
         if constexpr (std::is_void_v<decltype(call(turn))>) {
             call(turn);
             take(std::move(out));
@@ -105,7 +104,7 @@ struct ReplicatorBench : ContextBench
         voters.insert(voters.end(), links.begin(), links.end());
         while (std::ssize(voters) < members)
             voters.push_back(100 + voters.size());
-        voters.resize(static_cast<size_t>(replicas = members));
+        voters.resize(static_cast<size_t>(members));
         setVoters(voters);
     }
 

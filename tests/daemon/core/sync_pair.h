@@ -44,12 +44,19 @@ struct SyncPair : ContextBench
     /// Can change an answer of the peer, or drop it by returning false.
     std::function<bool(Message &)> tamper = {};
 
-    explicit SyncPair(qint64 memoryBytesMax = 0, const SyncSession::Terms &terms = {})
+    explicit SyncPair(qint64 memoryBytesMax = 0, SyncSession::Terms terms = {})
         : ContextBench(1, {.memoryBytesMax = memoryBytesMax, .bootId = 9})
-        , session(node, kLink, terms, tickets)
+        , session(node, kLink, withPeer(terms), tickets)
     {
+        setVoters({1, 2});
         mine.setTreeKey(kCluster);
         theirs.setTreeKey(kCluster);
+    }
+
+    static SyncSession::Terms withPeer(SyncSession::Terms &terms)
+    {
+        terms.peer = 2;
+        return terms;
     }
 
     static bool isPush(const Effect &effect)

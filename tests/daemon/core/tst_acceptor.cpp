@@ -12,7 +12,6 @@ class TestAcceptor : public QObject
 
 private Q_SLOTS:
     void purgedRecordIsRefused();
-    void earlyPurgeRefusesValuesAndAcknowledgesDeletes();
     void liveValueOfAComparisonIsStoredAgain();
     void promiseIsBelowRecordsInFlight();
     void deleteAsOfClockLimitsPromises();
@@ -49,17 +48,6 @@ void TestAcceptor::purgedRecordIsRefused()
     bench.node.saver.edit().mayLack = true;
     QCOMPARE(bench.appends[bench.receive(1, {9, {record("unknown", {100, 9})}})].size(),
              std::size_t{1});
-}
-
-void TestAcceptor::earlyPurgeRefusesValuesAndAcknowledgesDeletes()
-{
-    Bench bench;
-    bench.node.purgedEarly = {100};
-    bench.receive(1, {7, {record("late", {100, 9})}});
-    QVERIFY(!bench.acks.at(0).second.isStored);
-    bench.receive(1, {8, {record("deleted", {100, 9}, {}, RecordKind::Tombstone)}});
-    QVERIFY(bench.acks.at(1).second.isStored);
-    QVERIFY(bench.appends.empty());
 }
 
 /// The sender holds everything, and still has the value. So it was not deleted.
@@ -151,7 +139,7 @@ void TestAcceptor::receivedRecordIsStoredIfNewer()
     QCOMPARE(bench.acks.size(), 1U);
     QCOMPARE(bench.acks[0].first, LinkId{10});
     QVERIFY(bench.acks[0].second ==
-            (PushAck{77, true, Durability::Sync, 1, std::vector<quint64>(isOutbid ? 1 : 0)}));
+            (PushAck{77, true, Durability::Sync, std::vector<quint64>(isOutbid ? 1 : 0)}));
 }
 
 void TestAcceptor::pushStoresOnlyNewerRecords()

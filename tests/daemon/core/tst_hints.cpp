@@ -42,6 +42,7 @@ struct Bench : testing::ContextBench
     {
         for (NodeId id = 1; id <= 6; ++id)
             node.members.merge(NodeBench::memberRecord(id, MemberState::Alive));
+        setVoters({1, 2, 3, 4, 5, 6});
     }
     void tick(qint64 nowMs) { hints.tick({{nowMs}, out}); }
     void leave(NodeId id)

@@ -72,7 +72,7 @@ class TestNodeProblems : public QObject
 
 private Q_SLOTS:
     void reasonIsShownWhileNodeDoesNotServe();
-    void membersThatWaitForEachOtherNeedMoreMemory();
+    void memberWithoutRoomForDeletesNeedsMoreMemory();
     void hangingDiskIsShown();
     void diskThatIsTooSlowStopsWrites();
     void diskIsProbedOnlyIfWritesSync();
@@ -272,17 +272,17 @@ void TestNodeProblems::reasonIsShownWhileNodeDoesNotServe()
     QVERIFY(bench.row(testing::kSelf).problems.at(2).text.contains("Many deleted keys"));
 }
 
-void TestNodeProblems::membersThatWaitForEachOtherNeedMoreMemory()
+void TestNodeProblems::memberWithoutRoomForDeletesNeedsMoreMemory()
 {
     Cluster cluster;
     for (const char *key : {"a", "b"})
         cluster.bench.records.apply({.key = key, .kind = RecordKind::Tombstone, .version = {2, 1}});
-    for (const bool areBothFull : {false, true}) {
-        cluster.beats[areBothFull ? 1 : 0].memoryUsedPermille = 1100;
+    for (const bool hasNoRoom : {false, true}) {
+        cluster.beats[0].memoryUsedPermille = hasNoRoom ? 1100 : 960;
         cluster.pass(2000);
         const QByteArray text = cluster.bench.row(20).problems.at(0).text;
-        QCOMPARE(text.contains("purged within minutes"), !areBothFull);
-        QCOMPARE(text.contains("restart it with a larger --max-memory"), areBothFull);
+        QCOMPARE(text.contains("purged within minutes"), !hasNoRoom);
+        QCOMPARE(text.contains("restart it with a larger --max-memory"), hasNoRoom);
     }
 }
 

@@ -17,9 +17,9 @@ struct Bench
     PurgeWatermark watermark{kSelf};
 
     explicit Bench(const std::set<NodeId> &members = {1, 2, 3}) { watermark.setMembers(members); }
-    void compare(NodeId peer, quint64 mine, quint64 theirs, const Holdings &told = {})
+    void compare(NodeId peer, quint64 mine, quint64 theirs)
     {
-        watermark.compared(peer, watermark.membersHash(), mine, theirs, told);
+        watermark.compared(peer, watermark.membersHash(), mine, theirs);
     }
     void hear(NodeId peer, quint64 upTo, quint64 purged = 0)
     {
@@ -39,7 +39,6 @@ class TestPurgeWatermark : public QObject
     Q_OBJECT
 private Q_SLOTS:
     void comparingWithEveryMemberGivesHoldings();
-    void completePeerGivesItsHoldings();
     void memberChangeResetsHoldings();
     void onlyStoredHoldingsAreReported();
     void watermarkIsSmallestHolding();
@@ -63,15 +62,6 @@ void TestPurgeWatermark::comparingWithEveryMemberGivesHoldings()
     QCOMPARE(bench.watermark.holdsUpTo(), 110ULL);
 }
 
-void TestPurgeWatermark::completePeerGivesItsHoldings()
-{
-    Bench bench;
-    bench.compare(2, 100, 90, {80, bench.watermark.membersHash(), 0});
-    QCOMPARE(bench.watermark.holdsUpTo(), 80ULL);
-    bench.compare(2, 100, 90, {85, bench.watermark.membersHash() + 1, 0});
-    QCOMPARE(bench.watermark.holdsUpTo(), 80ULL);
-}
-
 void TestPurgeWatermark::memberChangeResetsHoldings()
 {
     Bench bench;
@@ -84,9 +74,9 @@ void TestPurgeWatermark::memberChangeResetsHoldings()
     QVERIFY(bench.watermark.membersHash() != before);
     QCOMPARE(bench.watermark.holdsUpTo(), 0ULL);
     // Comparisons that began before the change.
-    bench.watermark.compared(4, before, 200, 200, {200, before, 0});
-    bench.watermark.compared(2, before, 200, 200, {});
-    bench.watermark.compared(3, before, 200, 200, {});
+    bench.watermark.compared(4, before, 200, 200);
+    bench.watermark.compared(2, before, 200, 200);
+    bench.watermark.compared(3, before, 200, 200);
     QCOMPARE(bench.watermark.holdsUpTo(), 0ULL);
     bench.watermark.setMembers({1, 2, 3});
     QCOMPARE(bench.watermark.membersHash(), before);

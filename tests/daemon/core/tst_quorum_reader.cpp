@@ -44,7 +44,7 @@ struct Bench : testing::ContextBench
     void read(ReadConcern concern, std::optional<Version> atLeast = {}, bool isReady = true,
               const std::vector<LinkId> &links = {2, 3})
     {
-        reader.read(jobOf({"k", concern, atLeast, 1000}), links, isReady, {{5000}, out, 3});
+        reader.read(jobOf({"k", concern, atLeast, 1000}), links, isReady, {{5000}, out});
     }
     template <typename T>
     [[nodiscard]] auto sent() const
@@ -57,7 +57,7 @@ struct Bench : testing::ContextBench
         quint64 id = 0;
         for (const auto &[to, request] : sent<CopyRequest>())
             id = to == link ? request.id : id;
-        reader.answered(link, CopyReply{id, copy, replicas, behind != link, 0, true}, {{}, out});
+        reader.answered(link, CopyReply{id, copy, behind != link, 0, true}, {{}, out});
     }
     void deliver(LinkId link, const std::vector<Record> &given)
     {
@@ -80,7 +80,6 @@ struct Bench : testing::ContextBench
         return testing::outcomeIn<ReadRequest>(out, 7);
     }
 
-    quint32 replicas = 3;
     LinkId behind = 0; ///< The member that has no lease.
     Acceptor acceptor{node};
     QuorumReader reader{node, acceptor, leases};
@@ -103,7 +102,7 @@ private Q_SLOTS:
         for (const Status expected : {Status::Done, Status::NotReady}) {
             Bench bench;
             bench.records.apply(large);
-            bench.reader.read(bench.jobOf(read), {2, 3}, true, {{5000}, bench.out, 3});
+            bench.reader.read(bench.jobOf(read), {2, 3}, true, {{5000}, bench.out});
             bench.answer(3, copyOf(large));
             QCOMPARE(bench.outcome()->status, expected);
         }
@@ -171,7 +170,7 @@ private Q_SLOTS:
         for (const bool isHolderLost : {false, true}) {
             Bench bench;
             const ReadRequest read{.key = "k", .announced = recordOf(20).version};
-            bench.reader.read(bench.jobOf(read), {2, 3}, false, {{5000}, bench.out, 3});
+            bench.reader.read(bench.jobOf(read), {2, 3}, false, {{5000}, bench.out});
             bench.answer(2, copyOf(recordOf(10)));
             QVERIFY(bench.sent<FetchRequest>().empty());
             isHolderLost ? bench.reader.linkLost(3, {{}, bench.out})
@@ -390,7 +389,7 @@ private Q_SLOTS:
         for (RequestId request = 1; request <= 10; ++request) {
             bench.out.clear();
             bench.reader.read(bench.jobOf({"k", kQuorum, {}, 1000}), {2}, true,
-                              {{5000}, bench.out, 3});
+                              {{5000}, bench.out});
             bench.answer(2, large);
             refused += bench.outcome() && bench.outcome()->status == Status::NotReady ? 1 : 0;
         }

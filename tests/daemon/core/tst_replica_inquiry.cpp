@@ -27,6 +27,7 @@ struct Bench : testing::ContextBench
         node.members.setSelf(memberOf(kSelf));
         node.members.merge(memberOf(20));
         node.members.merge(memberOf(30));
+        setVoters({kSelf, 20, 30});
         addLink(20, 2);
         addLink(30, 3);
     }

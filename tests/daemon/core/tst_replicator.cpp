@@ -252,7 +252,7 @@ void TestReplicator::conditionalWriteNeedsMajority()
     for (const WriteConcern concern : {WriteConcern{}, kDefaultWriteConcern}) {
         Bench bench;
         bench.links = {10, 11};
-        bench.replicas = 3;
+        bench.setMembers(3);
         const auto propose = [&](Version ballot, Version judged) {
             return bench.run([&](const Turn &turn) {
                 return bench.replicator.propose(bench.jobOf({.concern = concern}),
@@ -267,6 +267,7 @@ void TestReplicator::conditionalWriteNeedsMajority()
         QVERIFY(!propose({9, 1}, {4, 4})); // A newer record has arrived.
         QVERIFY(propose({9, 1}, {5, 5}));
         bench.commit(bench.node.ids);
+        bench.exclude({11});
         QVERIFY(bench.replies.empty());
         bench.acknowledge(0);
         QCOMPARE(bench.outcome().status, Status::Done);

@@ -344,7 +344,7 @@ void TestSyncSession::appendIsOpenUntilItEnds()
 {
     SyncPair pair;
     pair.theirs.apply(record("wanted", {2, 1}));
-    pair.addLink(4, kLink);
+    pair.addLink(2, kLink);
     AntiEntropy sync(pair.node);
     Effects out;
     const Turn turn{{}, out};

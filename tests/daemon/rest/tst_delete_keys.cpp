@@ -133,7 +133,7 @@ private Q_SLOTS:
     {
         fill("a", 3);
         core::PlacementView placement;
-        placement.groups.resize(core::kPartitionCount);
+        placement.readable.reset(0);
         m_api->coordinator.setLayout(placement);
         m_api->coordinator.setMembers(
             {{.isSelf = true, .problems = {{core::ProblemKind::DiskSlow, "slow", true}}}});

@@ -477,14 +477,17 @@ void TestWatch::slowReaderGetsMissedChanges()
     // Twice the size of the change ring, and more than the buffers on the way.
     const QByteArray tail(1000, 'k');
     const quint64 count = 2 * table::ChangeRing::kBytesMax / 1024;
-    for (quint64 i = 1; i <= count; ++i)
-        node.put(QByteArray::number(i) + tail, "1");
-    node.put("last", "1");
-    auto news = quick.next();
-    while (news && news->name == "bookmark") // Changes of other keys cause bookmarks.
-        news = quick.next();
-    QVERIFY(news);
-    QCOMPARE(news->key(), "last");
+    for (quint64 i = 1; i <= count + 1; ++i) {
+        // The quick client is asked now and then, so that it never falls behind the ring.
+        const bool isForQuick = i % 10'000 == 0 || i > count;
+        node.put(isForQuick ? QByteArray("last") : QByteArray::number(i) + tail, "1");
+        if (!isForQuick)
+            continue;
+        auto news = quick.next();
+        while (news && news->name == "bookmark") // Changes of other keys cause bookmarks.
+            news = quick.next();
+        QVERIFY(news && news->key() == "last");
+    }
     const quint64 last = count + 1;
 
     slow.socket().setReadBufferSize(0);
