@@ -77,6 +77,15 @@ without_final_newline() {
     done
 }
 
+# Prints the includes by which a folder of core uses one above it, or the node itself.
+includes_that_run_upwards() {
+    local folder below=
+    for folder in data state membership replication repair placement; do
+        below+="${below:+|}$folder"
+        search_outside '#include "daemon/' "#include \"daemon/core/($below)/" "daemon/core/$folder/*"
+    done
+}
+
 # A mutant stops applying when the code around it changes. Nobody runs all mutants for every change, so
 # this check finds out early.
 mutants_that_do_not_apply() {
@@ -111,6 +120,7 @@ rule "core reads no clock and no random source: callers pass them as arguments" 
         'daemon/core/*.h' 'daemon/core/*.cpp')"
 rule "core does not iterate in an order that differs between runs" \
     "$(search '#include <(QHash|QSet|unordered_map|unordered_set)>' 'daemon/core/*.h' 'daemon/core/*.cpp')"
+rule "a folder of core includes only the folders below it" "$(includes_that_run_upwards)"
 rule "the desktop application and the shared libraries do not include the daemon" \
     "$(search '#include "daemon/' 'admin-gui/*.h' 'admin-gui/*.cpp' 'shared/*.h' 'shared/*.cpp')"
 rule "the daemon and the shared libraries do not include the desktop application" \

@@ -3,7 +3,7 @@
 
 #include "daemon/app/usage.h"
 #include "daemon/cluster/persisted_state_codec.h"
-#include "daemon/core/placement/placement.h"
+#include "daemon/core/state/placement.h"
 #include "daemon/storage/recovery/rescue.h"
 #include "daemon/storage/storage_worker.h"
 #include "shared/base/api/amount_text.h"

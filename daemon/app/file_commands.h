@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/app/options.h"
-#include "daemon/core/membership/member.h"
+#include "daemon/core/data/member.h"
 #include "daemon/storage/commit.h"
 #include "shared/base/result.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/coordinator.h"
-#include "daemon/core/membership/member.h"
+#include "daemon/core/data/member.h"
 #include "shared/base/result.h"
 #include "shared/base/task_thread.h"
 

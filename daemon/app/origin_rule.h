@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/app/start_failure.h"
-#include "daemon/core/membership/member.h"
+#include "daemon/core/data/member.h"
 #include "daemon/storage/commit.h"
 
 #include <optional>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/member.h"
-#include "daemon/core/requests.h"
+#include "daemon/core/data/member.h"
+#include "daemon/core/data/requests.h"
 #include "shared/base/limits.h"
 #include "shared/base/result.h"
 

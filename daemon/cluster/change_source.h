@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/event.h"
+#include "daemon/core/data/event.h"
 #include "daemon/table/change_ring.h"
 
 #include <functional>

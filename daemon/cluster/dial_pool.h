@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/effect.h"
-#include "daemon/core/event.h"
+#include "daemon/core/data/effect.h"
+#include "daemon/core/data/event.h"
 #include "shared/net/name_lookup.h"
 
 #include <deque>

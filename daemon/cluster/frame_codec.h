@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/message.h"
+#include "daemon/core/data/message.h"
 #include "shared/base/result.h"
 
 #include <QByteArray>

@@ -5,7 +5,7 @@
 #include "daemon/cluster/frame_codec.h"
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/send_queue.h"
-#include "daemon/core/event.h"
+#include "daemon/core/data/event.h"
 
 #include <QObject>
 #include <QTimer>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/cluster/cbor_fields.h"
-#include "daemon/core/message.h"
+#include "daemon/core/data/message.h"
 #include "shared/base/limits.h"
 
 /// The keys and limits of all message fields (docs/formats/cluster_wire.md).

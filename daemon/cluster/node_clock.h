@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/time.h"
+#include "daemon/core/data/time.h"
 #include "shared/base/monotonic_clock.h"
 
 #include <chrono>

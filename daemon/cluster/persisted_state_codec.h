@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/member.h"
+#include "daemon/core/data/member.h"
 #include "daemon/storage/commit.h"
 #include "daemon/table/table.h"
 #include "shared/base/result.h"

@@ -3,8 +3,8 @@
 
 #include "daemon/cluster/backlog.h"
 #include "daemon/cluster/dial_pool.h"
-#include "daemon/core/cluster_counts.h"
-#include "daemon/core/event.h"
+#include "daemon/core/data/cluster_counts.h"
+#include "daemon/core/data/event.h"
 #include "shared/base/log_throttle.h"
 #include "shared/base/result.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/requests.h"
+#include "daemon/core/data/requests.h"
 
 #include <functional>
 #include <memory>

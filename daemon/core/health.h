@@ -11,12 +11,12 @@ namespace dynakv::core {
 
 /// Decides what needs an operator's attention. `/readyz`, the metrics, `dynakv status` and DynaKV
 /// Admin all show this verdict. It only reads the other parts of the node.
-class Health : Observer
+class Health : Part
 {
 public:
     Health(const NodeContext &node, const ClientRequests &requests, const Leases &leases,
            const Founding &founding)
-        : Observer(node)
+        : Part(node)
         , m_requests(requests)
         , m_leases(leases)
         , m_founding(founding)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/node.h"
 
+#include "daemon/core/data/invariant.h"
 #include "daemon/core/membership/admission.h"
-#include "daemon/core/invariant.h"
 #include "daemon/core/node_impl.h"
 
 #include <algorithm>

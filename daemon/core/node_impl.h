@@ -2,12 +2,13 @@
 #pragma once
 
 #include "daemon/core/health.h"
-#include "daemon/core/membership/departure.h"
 #include "daemon/core/membership/dissemination.h"
 #include "daemon/core/membership/founding.h"
 #include "daemon/core/membership/own_address.h"
 #include "daemon/core/membership/replacement.h"
 #include "daemon/core/membership/revocations.h"
+#include "daemon/core/node.h"
+#include "daemon/core/placement/departure.h"
 #include "daemon/core/placement/mover.h"
 #include "daemon/core/repair/catch_up.h"
 #include "daemon/core/repair/purger.h"
@@ -110,6 +111,7 @@ private:
     [[nodiscard]] OperatorOutcome forgetAllDown();
     void beginLeave(RequestId request);
     [[nodiscard]] QByteArray whyNotLeave() const;
+    void setGivingAway(bool isGivingAway);
     void proceedLeaving();
     void becomeForgotten();
 
@@ -192,21 +194,25 @@ private:
     Time m_started;
     Effects m_out;
 
-    Founding m_founding{m_node};           ///< Decides who founds the cluster.
-    OwnAddress m_address{m_node};          ///< Finds the address of this node.
-    Dissemination m_dissemination{m_node}; ///< Spreads the member table.
-    Liveness m_liveness{m_node};           ///< Finds members that are down.
-    Replacement m_replacement{m_node};     ///< Lets a new node replace a lost machine.
-    Revocations m_revocations{m_node};     ///< Spreads the revoked tokens.
-    CatchUp m_catchUp{m_node};             ///< Decides when this node serves.
-    ClusterMemory m_clusterMemory{m_node}; ///< Refuses values when a member is full.
-    HintedHandoff m_handoff{m_node};       ///< Sends members the writes that they missed.
-    AntiEntropy m_sync{m_node};            ///< Repairs the rest by comparing hash trees.
+    Founding m_founding{m_node};                          ///< Decides who founds the cluster.
+    OwnAddress m_address{m_node};                         ///< Finds the address of this node.
+    Dissemination m_dissemination{m_node, m_node.random}; ///< Spreads the member table.
+    Liveness m_liveness{m_node, m_node.detector};         ///< Finds members that are down.
+    Replacement m_replacement{m_node};               ///< Lets a new node replace a lost machine.
+    Revocations m_revocations{m_node, m_node.saver}; ///< Spreads the revoked tokens.
+    CatchUp m_catchUp{m_node};                       ///< Decides when this node serves.
+    ClusterMemory m_clusterMemory{m_node};           ///< Refuses values when a member is full.
+    HintedHandoff m_handoff{m_node};                 ///< Sends members the writes that they missed.
+    AntiEntropy m_sync{m_node, m_node.links,
+                       m_node.random}; ///< Repairs the rest by comparing hash trees.
     SyncResponder m_responder{m_node};
     Leases m_leases{m_node}; ///< Decides when this node may read alone.
-    ClientRequests m_requests{m_node, m_clusterMemory, m_handoff, m_leases};
-    Purger m_purger{m_node, m_requests, m_sync};
-    Mover m_mover{m_node, m_requests, m_sync};
+    ClientRequests m_requests{m_node,           m_node.clock,    m_node.links,
+                              m_node.ownMemory, m_node.promises, m_node.disk,
+                              m_clusterMemory,  m_handoff,       m_leases};
+    Purger m_purger{m_node, m_node.clock, m_node.saver, m_requests, m_sync};
+    Mover m_mover{m_node,       m_node.placement, m_node.saver, m_node.clock,
+                  m_node.links, m_requests,       m_sync};
     Departure m_departure{m_node, m_requests};
     Health m_health{m_node, m_requests, m_leases, m_founding};
 

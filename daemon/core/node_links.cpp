@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/invariant.h"
+#include "daemon/core/data/invariant.h"
 #include "daemon/core/membership/admission.h"
 #include "daemon/core/node_impl.h"
 

@@ -176,7 +176,13 @@ void Node::Impl::beginLeave(RequestId request)
         return turn().answer<OperatorRequest>(request, {OperatorOutcome::Status::Conflict, why});
     m_departure.begin(request, m_now.monoMs);
     info("leaving the cluster: it hands over what it holds");
-    m_mover.setGivingAway(true, m_now.monoMs);
+    setGivingAway(true);
+}
+
+void Node::Impl::setGivingAway(bool isGivingAway)
+{
+    m_node.isGivingAway = isGivingAway;
+    m_node.links.beatToAll(m_now.monoMs);
 }
 
 QByteArray Node::Impl::whyNotLeave() const
@@ -215,7 +221,7 @@ void Node::Impl::proceedLeaving()
     case Departure::Step::Left:
         return becomeForgotten();
     case Departure::Step::GaveUp:
-        m_mover.setGivingAway(false, m_now.monoMs);
+        setGivingAway(false);
         return setReadiness(Readiness::Ready, {});
     }
 }

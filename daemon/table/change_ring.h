@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/replication/hybrid_clock.h"
-#include "daemon/core/version.h"
+#include "daemon/core/data/hybrid_clock.h"
+#include "daemon/core/data/version.h"
 
 #include <QByteArray>
 

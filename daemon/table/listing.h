@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/listing.h"
+#include "daemon/core/data/listing.h"
 
 /// The types of a listing. Core defines them, because nodes also send listings to each other.
 namespace dynakv::table {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/record_source.h"
+#include "daemon/core/data/record_source.h"
 #include "daemon/table/listing.h"
 #include "daemon/table/packed_record.h"
 #include "daemon/table/shared_mutex.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/table/table.h"
 
-#include "daemon/core/key_hash.h"
+#include "daemon/core/data/key_hash.h"
 #include "daemon/table/listing_merge.h"
 #include "daemon/table/table_impl.h"
 #include "shared/base/limits.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/key_hash.h"
+#include "daemon/core/data/key_hash.h"
 #include "daemon/table/change_ring.h"
 #include "daemon/table/expiry_index.h"
 #include "daemon/table/partition.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/message_codec.h"
-#include "daemon/core/repair/hinted_handoff.h"
 #include "daemon/core/repair/sync_responder.h"
 #include "daemon/core/repair/sync_session.h"
+#include "daemon/core/replication/hinted_handoff.h"
 #include "daemon/table/table.h"
 #include "tests/sim/sim_cluster.h"
 
@@ -79,7 +79,7 @@ struct Comparison
     core::NodeContext node{
         {}, mine, core::StateSaver({.node = 1, .layout = {1, 0, 1, core::Groups(256, {{1, 2}})}})};
     std::set<core::Ticket> tickets = {};
-    core::SyncSession session{node, 1, {.peer = 2}, tickets};
+    core::SyncSession session{node, node.links, 1, {.peer = 2}, tickets};
     std::deque<core::Effect> waiting = {};
     qint64 bytes = 0;
     qint64 messages = 0;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/member.h"
-#include "daemon/core/purge_bound.h"
-#include "daemon/core/random.h"
-#include "daemon/core/record_source.h"
+#include "daemon/core/data/member.h"
+#include "daemon/core/data/purge_bound.h"
+#include "daemon/core/data/random.h"
+#include "daemon/core/data/record_source.h"
 
 #include <map>
 #include <vector>

@@ -2,7 +2,7 @@
 #include "tests/sim/real_wire.h"
 
 #include "daemon/cluster/message_codec.h"
-#include "daemon/core/message.h"
+#include "daemon/core/data/message.h"
 
 namespace dynakv::sim {
 

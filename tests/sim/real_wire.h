@@ -3,7 +3,7 @@
 
 #include "daemon/cluster/frame_codec.h"
 #include "daemon/cluster/send_queue.h"
-#include "daemon/core/random.h"
+#include "daemon/core/data/random.h"
 #include "tests/sim/sim_cluster.h"
 
 #include <map>

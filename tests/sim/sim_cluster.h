@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/data/random.h"
 #include "daemon/core/node.h"
-#include "daemon/core/random.h"
 #include "daemon/updates/functions.h"
 #include "tests/sim/node_store.h"
 #include "tests/support/map_records.h"

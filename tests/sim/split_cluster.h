@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/replication/hybrid_clock.h"
+#include "daemon/core/data/hybrid_clock.h"
 #include "tests/sim/real_wire.h"
 #include "tests/sim/sim_questions.h"
 

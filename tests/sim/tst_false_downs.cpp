@@ -23,9 +23,11 @@ void TestFalseDowns::healthyNodesAreNeverDeclaredDown()
     const int minutes = environmentOr("DYNAKV_SIM_MINUTES", 3);
     SimCluster cluster(static_cast<quint64>(environmentOr("DYNAKV_SIM_FIRST", 1)));
     cluster.disableJournals();
-    QVERIFY(cluster.form(nodes));
+    cluster.setCopies(3);
+    QVERIFY(cluster.formFromDisks(nodes));
     cluster.setLoss(50);
     cluster.watchDowns();
+    cluster.resetSent();
     int pauses = 0;
     const qint64 endMs = cluster.nowMs() + minutes * qint64{60'000};
     while (cluster.nowMs() < endMs) {
@@ -51,7 +53,7 @@ void TestFalseDowns::healthyNodesAreNeverDeclaredDown()
     if (cluster.falseDowns() > 0)
         printEnd(cluster.log());
     QCOMPARE(cluster.falseDowns(), 0);
-    QVERIFY(suspicions > 0); // Otherwise the faults were too mild.
+    QVERIFY(cluster.sent<ProbeRequest>() > 0); // Otherwise the faults were too mild.
     cluster.setLoss(0);
     QVERIFY(cluster.runUntil(5000, [&] { return cluster.membershipsAgree(); }));
 }

@@ -29,6 +29,7 @@ void TestLargeCluster::lostAndReturningNodesAreNoticedInTime()
         updates += gossip ? static_cast<qint64>(gossip->members.size()) : 0;
         return 0;
     });
+    cluster.setCopies(3);
     QVERIFY(cluster.formFromDisks(nodes));
     cluster.run(2000);
     // If each link began with the whole member table, it would be a hundred times as much.

@@ -98,7 +98,8 @@ void TestLoneAccuser::nodeThatHearsNobodyCausesNoFalseDowns()
 {
     QFETCH(const int, nodes);
     SimCluster cluster(1);
-    QVERIFY(cluster.form(nodes));
+    cluster.setCopies(3);
+    QVERIFY(cluster.formFromDisks(nodes));
     cluster.run(20'000);
     cutIncoming(cluster, 1);
     StateWatcher others{cluster, 1};
@@ -134,7 +135,8 @@ void TestLoneAccuser::nodeThatHearsFewCausesNoFalseDowns()
     int accusations = 0;
     for (quint64 seed = 1; seed <= 3; ++seed) {
         SimCluster cluster(seed);
-        QVERIFY(cluster.form(nodes));
+        cluster.setCopies(3);
+        QVERIFY(cluster.formFromDisks(nodes));
         cluster.run(20'000);
         for (int other = 1; other <= 1 + silent; ++other)
             cluster.setCut(other, 0, true);
@@ -156,7 +158,8 @@ void TestLoneAccuser::changingAccusersCauseNoFalseDowns()
     const int nodes = environmentOr("DYNAKV_SIM_NODES", 30);
     const int times = environmentOr("DYNAKV_SIM_TIMES", 10);
     SimCluster cluster(static_cast<quint64>(environmentOr("DYNAKV_SIM_FIRST", 1)));
-    QVERIFY(cluster.form(nodes));
+    cluster.setCopies(3);
+    QVERIFY(cluster.formFromDisks(nodes));
     cluster.setLoss(50);
     StateWatcher others{cluster, 0};
     for (int i = 0; i < times; ++i) {
@@ -179,7 +182,8 @@ void TestLoneAccuser::pausedNodeIsNotDownDespiteFalseReports()
     const int nodes = environmentOr("DYNAKV_SIM_NODES", 30);
     const int times = environmentOr("DYNAKV_SIM_TIMES", 10);
     SimCluster cluster(static_cast<quint64>(environmentOr("DYNAKV_SIM_FIRST", 1)));
-    QVERIFY(cluster.form(nodes));
+    cluster.setCopies(3);
+    QVERIFY(cluster.formFromDisks(nodes));
     StateWatcher others{cluster, 0};
     for (int i = 0; i < times; ++i) {
         const int accuser = cluster.randomBelow(nodes);
@@ -214,7 +218,8 @@ void TestLoneAccuser::lossOfHalfTheNodesIsNoticedInTime()
     qint64 longestMs = 0;
     for (quint64 seed = 1; seed <= 5; ++seed) {
         SimCluster cluster(seed);
-        QVERIFY(cluster.form(nodes));
+        cluster.setCopies(3);
+        QVERIFY(cluster.formFromDisks(nodes));
         cluster.run(20'000 + cluster.randomBelow(500));
         for (int node = 0; node < nodes / 2; ++node)
             cluster.powerOff(node);

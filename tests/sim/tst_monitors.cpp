@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/membership/links.h"
+#include "daemon/core/state/links.h"
 #include "tests/sim/sim_questions.h"
 
 #include <QTest>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/replication/disk_space.h"
+#include "daemon/core/state/disk_space.h"
 #include "tests/sim/real_wire.h"
 #include "tests/sim/sim_questions.h"
 

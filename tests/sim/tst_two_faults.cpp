@@ -108,13 +108,6 @@ private Q_SLOTS:
             }
         }
         QCOMPARE_GT(tried, 300);
-        {
-            std::map<QByteArray, int> m;
-            for (auto &f : failures)
-                ++m[f];
-            for (auto &[f, n] : m)
-                qInfo() << n << f;
-        } // DBG
         QVERIFY2(failures.isEmpty(),
                  QByteArray(QByteArray::number(failures.size()) + " of " +
                             QByteArray::number(tried) + " failed, first " + failures.value(0))

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/listing.h"
-#include "daemon/core/purge_bound.h"
-#include "daemon/core/record_source.h"
+#include "daemon/core/data/listing.h"
+#include "daemon/core/data/purge_bound.h"
+#include "daemon/core/data/record_source.h"
 
 #include <array>
 #include <map>

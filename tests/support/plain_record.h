@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/record.h"
+#include "daemon/core/data/record.h"
 
 namespace dynakv::testing {
 

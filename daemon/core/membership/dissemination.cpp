@@ -31,7 +31,7 @@ void Dissemination::forward(const std::set<NodeId> &changed, const Turn &turn)
     if (m_source)
         std::erase(links, *m_source);
     for (std::size_t i = 0; links.size() > kForwardsMax && i < kForwardsMax; ++i)
-        std::swap(links[i], links[i + m_node.random.below(links.size() - i)]);
+        std::swap(links[i], links[i + m_random.below(links.size() - i)]);
     links.resize(std::min(links.size(), kForwardsMax));
     send(changed, links, turn);
 }

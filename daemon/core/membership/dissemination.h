@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/state/node_context.h"
 
 #include <optional>
 #include <set>
@@ -22,7 +22,11 @@ public:
     static constexpr qint64 kTableRecordsPerSecond = 4000;
     static constexpr qint64 kTablesAheadMs = 250; ///< Burst allowed beyond that limit.
 
-    using Part::Part;
+    Dissemination(const NodeContext &node, Random &random)
+        : Part(node)
+        , m_random(random)
+    {
+    }
 
     /// Until the next call, changes count as told by the peer on \a link; without one as found out
     /// by this node.
@@ -48,6 +52,7 @@ private:
     void send(const std::set<NodeId> &members, const std::vector<LinkId> &links,
               const Turn &turn) const;
 
+    Random &m_random;
     std::optional<LinkId> m_source = {};
     std::set<NodeId> m_changed = {};
     std::set<NodeId> m_kept = {};

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/event.h"
-#include "daemon/core/node_context.h"
+#include "daemon/core/data/event.h"
+#include "daemon/core/state/node_context.h"
 
 #include <QByteArrayList>
 
@@ -33,7 +33,7 @@ namespace dynakv::core {
 ///
 /// Nodes tell each other in each Hello what they propose or have agreed to, and dial again until
 /// they have a cluster.
-class Founding : Observer
+class Founding : Part
 {
 public:
     /// What another node said more than this time ago does not count.
@@ -43,7 +43,7 @@ public:
     /// How often that name is tried at least.
     static constexpr qint64 kDialByNameMs = 1000;
 
-    using Observer::Observer;
+    using Part::Part;
 
     /// Notes how many IP addresses the join address with this index has. They may belong to as many
     /// machines.

@@ -18,7 +18,7 @@ Liveness::Verdict Liveness::judge(const MemberRecord &report, NodeId reporter, q
     const MemberRecord *const known = m_node.members.find(report.id);
     if (!saysGone(report) || known == nullptr || !isNewer(report, *known) ||
         known->state == MemberState::Suspect || !m_node.links.isLinked(report.id) ||
-        m_node.detector.isMissed(report.id, nowMs))
+        m_detector.isMissed(report.id, nowMs))
         return Verdict::Believed;
     const auto at = m_accusations.try_emplace(report.id, Accusation{report, reporter, nowMs}).first;
     Accusation &first = at->second;
@@ -40,7 +40,7 @@ bool Liveness::isContradicted(const MemberRecord &report, qint64 nowMs) const
 {
     const MemberRecord *const known = m_node.members.find(report.id);
     return saysGone(report) && m_node.links.isLinked(report.id) &&
-           m_node.detector.isHeard(report.id, nowMs) && known != nullptr && isNewer(report, *known);
+           m_detector.isHeard(report.id, nowMs) && known != nullptr && isNewer(report, *known);
 }
 
 std::vector<MemberRecord> Liveness::takeOldReports(qint64 nowMs)
@@ -57,7 +57,7 @@ std::vector<MemberRecord> Liveness::takeOldReports(qint64 nowMs)
 
 std::vector<FailureDetector::Finding> Liveness::findings(qint64 nowMs)
 {
-    if (m_judgedTable == m_node.members.hash() && m_node.detector.isCalm(nowMs))
+    if (m_judgedTable == m_node.members.hash() && m_detector.isCalm(nowMs))
         return {};
     m_judgedTable = m_node.members.hash();
     FailureDetector::Members states;
@@ -66,15 +66,15 @@ std::vector<FailureDetector::Finding> Liveness::findings(qint64 nowMs)
         if (id != m_node.state.node)
             states.emplace_back(id, member.state);
     }
-    return m_node.detector.tick(states, nowMs);
+    return m_detector.tick(states, nowMs);
 }
 
 bool Liveness::isTrusted(NodeId id, qint64 nowMs) const
 {
-    if (m_node.detector.isHeard(id, nowMs))
+    if (m_detector.isHeard(id, nowMs))
         return true;
     const MemberRecord *const member = m_node.members.find(id);
-    return member != nullptr && !saysGone(*member) && m_node.detector.isOnTime(id, nowMs);
+    return member != nullptr && !saysGone(*member) && m_detector.isOnTime(id, nowMs);
 }
 
 MemberState shownStateOf(const NodeContext &node, const MemberRecord &member, qint64 nowMs)

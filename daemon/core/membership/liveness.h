@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/state/node_context.h"
 
 namespace dynakv::core {
 
@@ -16,7 +16,11 @@ class Liveness : Part
 public:
     static constexpr qint64 kLoneMs = FailureDetector::kProbeAfterMs;
 
-    using Part::Part;
+    Liveness(const NodeContext &node, FailureDetector &detector)
+        : Part(node)
+        , m_detector(detector)
+    {
+    }
 
     enum class Verdict : quint8 { Believed, Contradicted, Unconfirmed };
     /// Judges a \a report of the member \a reporter.
@@ -40,6 +44,7 @@ private:
 
     [[nodiscard]] bool isContradicted(const MemberRecord &report, qint64 nowMs) const;
 
+    FailureDetector &m_detector;
     std::map<NodeId, Accusation> m_accusations = {}; ///< Unconfirmed reports, by the accused.
     std::optional<quint64> m_judgedTable = {}; ///< Hash of the table that findings() last saw.
 };

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/state/node_context.h"
 
 namespace dynakv::core {
 
 /// Chooses the host at which other machines reach this node. A node that listens on all addresses
 /// and advertises none learns the host from its links. All other nodes keep the configured host.
-class OwnAddress : Observer
+class OwnAddress : Part
 {
 public:
     /// Time before an IPv6 address that has failed is tried again.
     static constexpr qint64 kRetryMs = 300'000;
 
-    using Observer::Observer;
+    using Part::Part;
 
     /// \a knownHost: the host that the other members know from the last run, or empty.
     void start(const QByteArray &knownHost);

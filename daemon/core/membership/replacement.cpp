@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/membership/replacement.h"
 
-#include "daemon/core/placement/planner.h"
-
 #include <algorithm>
 
 namespace dynakv::core {

@@ -9,13 +9,13 @@ namespace dynakv::core {
 ///
 /// A machine was lost with its disk, and an empty node was started at its address or with its name.
 /// The new node replaces the old one, so that the cluster does not grow with each lost disk.
-class Replacement : Observer
+class Replacement : Part
 {
 public:
     /// A member that is down for a shorter time may just be restarting.
     static constexpr qint64 kLostMs = 60'000;
 
-    using Observer::Observer;
+    using Part::Part;
 
     /// Returns the member that \a peer may replace, as far as this node knows, or 0. A new node
     /// does not know for how long others have been down, so it is told.

@@ -24,10 +24,10 @@ bool Revocations::add(const RevokedToken &token, qint64 wallMs)
         if (token.untilSeconds <= known->untilSeconds)
             return false;
         const auto index = known - m_tokens.begin();
-        m_node.saver.edit().revokedTokens[static_cast<std::size_t>(index)] = token;
+        m_saver.edit().revokedTokens[static_cast<std::size_t>(index)] = token;
         return true;
     }
-    auto &list = m_node.saver.edit().revokedTokens;
+    auto &list = m_saver.edit().revokedTokens;
     if (list.size() >= kRevokedTokensMax)
         std::erase_if(list, [wallMs](const RevokedToken &each) { return isOver(each, wallMs); });
     if (list.size() >= kRevokedTokensMax)
@@ -49,7 +49,7 @@ void Revocations::revoke(const Asked<OperatorRequest> &client, const Turn &turn)
     if (isNew)
         turn.info("token " + toHex16(token.id) + " was revoked");
     m_open.push_back(
-        {client.request, ++m_node.ids, m_node.saver.revision(), turn.now.monoMs + kPatienceMs});
+        {client.request, ++m_node.ids, m_saver.revision(), turn.now.monoMs + kPatienceMs});
     sendToAll({m_node.ids, {token}}, 0, turn);
 }
 
@@ -99,7 +99,7 @@ void Revocations::tick(const Turn &turn)
 /// Returns false if it is too early.
 bool Revocations::answer(const Open &open, const Turn &turn)
 {
-    const bool isStored = m_node.saver.storedRevision() >= open.revision;
+    const bool isStored = m_saver.storedRevision() >= open.revision;
     bool isWaiting = !isStored;
     OperatorOutcome outcome;
     outcome.isOnDisk = open.isOnDiskOfPeer || m_node.config.durability != Durability::Memory;

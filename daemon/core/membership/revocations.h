@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/state/node_context.h"
 
 #include <set>
 #include <vector>
@@ -18,7 +18,11 @@ class Revocations : Part
 public:
     static constexpr qint64 kPatienceMs = 1000;
 
-    using Part::Part;
+    Revocations(const NodeContext &node, StateSaver &saver)
+        : Part(node)
+        , m_saver(saver)
+    {
+    }
 
     /// Revokes a token for an operator.
     void revoke(const Asked<OperatorRequest> &client, const Turn &turn);
@@ -46,6 +50,7 @@ private:
     void sendToAll(const RevokedTokens &message, LinkId except, const Turn &turn);
     bool answer(const Open &open, const Turn &turn);
 
+    StateSaver &m_saver;
     const std::vector<RevokedToken> &m_tokens = m_node.state.revokedTokens;
     std::vector<Open> m_open = {};
 };

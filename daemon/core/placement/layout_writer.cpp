@@ -60,7 +60,7 @@ void LayoutWriter::write(quint64 epoch, bool haveAllConfirmed, qint64 nowMs)
         ++next.revision;
     }
     if (next.groups != placement.layout().groups)
-        m_node.saver.edit().layout.merge(next);
+        m_saver.edit().layout.merge(next);
 }
 
 bool LayoutWriter::isBefore(const MemberRecord &member) const

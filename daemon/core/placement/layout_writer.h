@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
 #include "daemon/core/placement/planner.h"
+#include "daemon/core/state/node_context.h"
 
 #include <map>
 
@@ -19,7 +19,11 @@ namespace dynakv::core {
 class LayoutWriter : Part
 {
 public:
-    using Part::Part;
+    LayoutWriter(const NodeContext &node, StateSaver &saver)
+        : Part(node)
+        , m_saver(saver)
+    {
+    }
 
     /// Whether this node is the smallest member that is up.
     [[nodiscard]] bool isOnDuty() const;
@@ -39,6 +43,7 @@ private:
     [[nodiscard]] Offers offers() const;
     void limitPlaces(Offers &offers, qint64 nowMs);
 
+    StateSaver &m_saver;
     std::map<NodeId, Rest> m_fullLearners;
     quint64 m_planned = 0; ///< Hash of the input of the last plan.
 };

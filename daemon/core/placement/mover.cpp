@@ -17,11 +17,11 @@ void Mover::introduce(LinkId link, const Turn &turn) const
 
 bool Mover::adopt(const Layout &layout, const Turn &turn)
 {
-    Placement &placement = m_node.placement;
+    Placement &placement = m_placement;
     const quint64 before = placement.hash();
     if (!placement.merge(layout))
         return false;
-    m_node.saver.edit().layout.merge(layout);
+    m_saver.edit().layout.merge(layout);
     for (const LinkId link : m_node.links.established())
         introduce(link, turn);
     if (placement.hash() == before)
@@ -90,15 +90,15 @@ void Mover::confirm(const Turn &turn)
             return id == m_node.state.node || m_node.members.hasLeft(id);
         });
     }
-    if (!hasGivenEnough() || m_node.saver.stored().layout.number() < placement.layout().number())
+    if (!hasGivenEnough() || m_saver.stored().layout.number() < placement.layout().number())
         return;
     const PartitionSet owed = owedPartitions();
     if (owed != m_node.state.owedPartitions)
-        m_node.saver.edit().owedPartitions = owed;
-    if ((owed & ~m_node.saver.stored().owedPartitions).any())
+        m_saver.edit().owedPartitions = owed;
+    if ((owed & ~m_saver.stored().owedPartitions).any())
         return;
     m_isConfirmed = true;
-    m_node.links.beatToAll(nowMs);
+    m_links.beatToAll(nowMs);
 }
 
 /// Returns the partitions of which this node may still hold the only copy of a record after it has
@@ -231,22 +231,16 @@ OperatorOutcome Mover::setCopies(int copies, const Turn &turn)
     using Status = OperatorOutcome::Status;
     if (m_node.readiness != Readiness::Ready)
         return {Status::Conflict, "this node is not ready: " + m_node.detail};
-    if (m_node.saver.isFailing() || !m_node.disk.broken().isEmpty())
+    if (m_saver.isFailing() || !m_node.disk.broken().isEmpty())
         return {Status::Conflict, "this node cannot write to its data file; ask another member"};
     if (copies > m_node.placement.copies() && !Room(m_node).fits(copies)) {
         return {Status::Conflict,
                 "the members have too little memory or disk for so many copies; add "
                 "machines, or raise --max-memory"};
     }
-    const quint64 clock = m_node.clock.next(turn.now, m_node.placement.layout().copiesClock);
+    const quint64 clock = m_clock.next(turn.now, m_node.placement.layout().copiesClock);
     adopt({.copies = copies, .copiesClock = clock}, turn);
     return {.members = std::min(copies, m_node.members.replicaCount())};
-}
-
-void Mover::setGivingAway(bool isGivingAway, qint64 nowMs)
-{
-    m_node.isGivingAway = isGivingAway;
-    m_node.links.beatToAll(nowMs);
 }
 
 bool Mover::isEmpty() const
@@ -273,7 +267,7 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
         row.places = static_cast<int>(places.count());
         row.zone = row.isSelf ? m_node.config.zone
                    : link     ? link->theirs->zone
-                              : m_node.history[row.id].zone;
+                              : m_node.historyOf(row.id).zone;
         row.isGivingAway = row.isSelf ? m_node.isGivingAway : link && link->last.isGivingAway;
         row.holdsMovesBack = !hasConfirmed(member);
         if (row.memoryUsedPermille > qint64{OwnMemory::kFullPermille})

@@ -22,8 +22,13 @@ namespace dynakv::core {
 class Mover : Part
 {
 public:
-    Mover(NodeContext &node, ClientRequests &requests, AntiEntropy &sync)
+    Mover(const NodeContext &node, Placement &placement, StateSaver &saver, HybridClock &clock,
+          Links &links, ClientRequests &requests, AntiEntropy &sync)
         : Part(node)
+        , m_placement(placement)
+        , m_saver(saver)
+        , m_clock(clock)
+        , m_links(links)
         , m_requests(requests)
         , m_sync(sync)
     {
@@ -38,9 +43,6 @@ public:
     /// Returns false if \a event does not answer the drop of a partition.
     bool committed(const Committed &event, const Turn &turn);
     OperatorOutcome setCopies(int copies, const Turn &turn);
-    /// This node wants to leave, so its places go to the others.
-    void setGivingAway(bool isGivingAway, qint64 nowMs);
-
     /// Returns the value of Heartbeat::confirmed.
     [[nodiscard]] quint64 confirmed() const { return m_isConfirmed ? m_epoch : 0; }
     /// Whether a confirmation waits for comparisons.
@@ -69,9 +71,13 @@ private:
     void dropNext(const Turn &turn);
     [[nodiscard]] bool hasConfirmed(const MemberRecord &member) const;
 
+    Placement &m_placement;
+    StateSaver &m_saver;
+    HybridClock &m_clock;
+    Links &m_links;
     ClientRequests &m_requests;
     AntiEntropy &m_sync;
-    LayoutWriter m_writer{m_node};
+    LayoutWriter m_writer{m_node, m_saver};
     /// What members confirm: a hash of the layout and of the members that belong to N.
     quint64 m_epoch = 0;
     quint64 m_followed = 0;             ///< Hash of the layout and member table that it is from.

@@ -193,17 +193,6 @@ bool Planner::exchange(Group &group, Balance balance)
 
 } // namespace
 
-bool mayLoseWrites(const Group &group, const std::function<bool(NodeId)> &isLost)
-{
-    int voters = 0;
-    int lost = 0;
-    for (const NodeId id : group.voters) {
-        voters += id != group.incoming ? 1 : 0;
-        lost += id != group.incoming && isLost(id) ? 1 : 0;
-    }
-    return 2 * lost > voters;
-}
-
 void advanceMoves(Groups &groups, const Offers &members)
 {
     const auto isGone = [&members](NodeId id) { return !members.contains(id); };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/placement/layout.h"
+#include "daemon/core/data/layout.h"
 
 #include <QByteArray>
 
@@ -25,10 +25,6 @@ struct Offer
     bool needsRoom = false; ///< It lacks writes that it could not store.
 };
 using Offers = std::map<NodeId, Offer>;
-
-/// Returns whether a quorum write can be gone with the members for which \a isLost is true. A voter
-/// that has just come may not have it yet.
-bool mayLoseWrites(const Group &group, const std::function<bool(NodeId)> &isLost);
 
 /// Takes one step in each group that moves: a learner becomes a voter, or the outgoing voter is
 /// removed. Members that are gone are removed too.

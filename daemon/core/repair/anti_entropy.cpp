@@ -13,7 +13,7 @@ bool AntiEntropy::isPeriodic(qint64 nowMs)
 {
     if (nowMs < m_periodicMs)
         return false;
-    m_periodicMs = nowMs + m_node.random.around(kPeriodMs);
+    m_periodicMs = nowMs + m_random.around(kPeriodMs);
     return true;
 }
 
@@ -36,8 +36,11 @@ void AntiEntropy::restart(qint64 nowMs)
 void AntiEntropy::begin(const Link &link, SyncSession::Terms terms, const Turn &turn)
 {
     terms.peer = link.theirs->node;
-    m_running = std::make_unique<Comparison>(Comparison{
-        link.theirs->node, turn.now.monoMs, m_node.ids, {m_node, link.id, terms, m_appends}});
+    m_running =
+        std::make_unique<Comparison>(Comparison{link.theirs->node,
+                                                turn.now.monoMs,
+                                                m_node.ids,
+                                                {m_node, m_links, link.id, terms, m_appends}});
     m_running->session.start(turn);
 }
 

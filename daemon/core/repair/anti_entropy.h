@@ -23,7 +23,12 @@ public:
         SyncSession session;
     };
 
-    using Part::Part;
+    AntiEntropy(const NodeContext &node, Links &links, Random &random)
+        : Part(node)
+        , m_links(links)
+        , m_random(random)
+    {
+    }
 
     void start(qint64 nowMs) { m_periodicMs = nowMs + kPeriodMs; }
     /// Plans a comparison with \a peer, \a dueMs at the latest.
@@ -57,6 +62,8 @@ public:
     [[nodiscard]] const SyncCounts &counts() const { return m_counts; }
 
 private:
+    Links &m_links;
+    Random &m_random;
     std::map<NodeId, qint64> m_dueMs = {};
     qint64 m_periodicMs = 0;
     std::unique_ptr<Comparison> m_running = {};

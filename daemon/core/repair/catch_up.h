@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/state/node_context.h"
 
 #include <functional>
 #include <set>
@@ -14,7 +14,7 @@ namespace dynakv::core {
 /// may lack any record. Each compares its partitions with other voters:
 /// - after a restart, with one that was caught up;
 /// - after damage, with so many that every possible majority contains one of them.
-class CatchUp : Observer
+class CatchUp : Part
 {
 public:
     /// After a restart, other members have this long to appear.
@@ -22,7 +22,7 @@ public:
     /// The same for members whose hosts do not answer at all: their network may still come up.
     static constexpr qint64 kSilentGraceMs = 15'000;
 
-    using Observer::Observer;
+    using Part::Part;
 
     /// A comparison with \a peer is complete. \a isPeerCaughtUp: the peer held everything then.
     void compared(NodeId peer, bool isPeerCaughtUp);

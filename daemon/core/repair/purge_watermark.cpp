@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/repair/purge_watermark.h"
 
-#include "daemon/core/key_hash.h"
+#include "daemon/core/data/key_hash.h"
 
 #include <algorithm>
 #include <limits>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/membership/member_table.h"
-#include "daemon/core/message.h"
+#include "daemon/core/data/message.h"
+#include "daemon/core/state/member_table.h"
 
 #include <map>
 #include <optional>

@@ -17,17 +17,17 @@ void Purger::raiseFloor(Time now)
     if (m_node.clockVote.isOff())
         return;
     const qint64 delayMs = m_node.config.purgeDelayMs;
-    m_node.clock.note(now, delayMs);
-    const quint64 floor = m_node.clock.before(now, delayMs / 2);
+    m_clock.note(now, delayMs);
+    const quint64 floor = m_clock.before(now, delayMs / 2);
     const quint64 step = clockAt(std::max(delayMs / 4, kStepMsMin));
     if (floor < m_node.state.clockFloor + step)
         return;
-    m_node.saver.edit().clockFloor = floor;
+    m_saver.edit().clockFloor = floor;
 }
 
 void Purger::beginSave()
 {
-    PersistedState &state = m_node.saver.editLazily();
+    PersistedState &state = m_saver.editLazily();
     state.heldUpTo = std::max(state.heldUpTo, m_purging.holdsUpTo());
     m_purging.beginSave();
 }
@@ -35,7 +35,7 @@ void Purger::beginSave()
 void Purger::saved(const Turn &turn)
 {
     m_purging.saved();
-    purge(m_node.saver.stored().watermark, turn);
+    purge(m_saver.stored().watermark, turn);
 }
 
 void Purger::compared(NodeId peer, const SyncSession &session, Time now)
@@ -49,9 +49,9 @@ void Purger::compared(NodeId peer, const SyncSession &session, Time now)
     }
     if (!m_node.state.isSound()) {
         // No watermark that was agreed on without this node is above what any member promises now.
-        PersistedState &state = m_node.saver.editLazily();
+        PersistedState &state = m_saver.editLazily();
         state.heldUpTo = std::max(state.heldUpTo, session.theirs().promise);
-        m_node.clock.observe(session.theirs().promise, now);
+        m_clock.observe(session.theirs().promise, now);
     }
 }
 
@@ -69,9 +69,9 @@ quint64 Purger::promise(Time now)
     if (m_sync.isStoring())
         return 0;
     // The floor limits the damage of a wrong wall clock: it does not follow that.
-    const quint64 before = m_node.clock.before(now, m_node.config.purgeDelayMs);
-    const quint64 wanted = std::max<quint64>(1, std::min(before, m_node.saver.stored().clockFloor));
-    m_node.clock.observe(wanted, now);
+    const quint64 before = m_clock.before(now, m_node.config.purgeDelayMs);
+    const quint64 wanted = std::max<quint64>(1, std::min(before, m_saver.stored().clockFloor));
+    m_clock.observe(wanted, now);
     return m_requests.promise(wanted, now.monoMs);
 }
 
@@ -101,10 +101,10 @@ void Purger::tick(const Turn &turn)
     if (m_node.members.memberCount() <= 1)
         m_purging.promised(promise(turn.now));
     if (m_purging.holdsUpTo() >= m_purging.storedUpTo() + purgeStep())
-        m_node.saver.edit(); // The others are told once it is on the disk.
+        m_saver.edit(); // The others are told once it is on the disk.
     const quint64 agreed = m_purging.agreed();
     if (agreed >= m_node.state.watermark + purgeStep())
-        m_node.saver.edit().watermark = agreed;
+        m_saver.edit().watermark = agreed;
     purge(m_purged.clock, turn);
 }
 
@@ -169,7 +169,7 @@ void Purger::purge(quint64 watermark, const Turn &turn)
     const PurgeBound upTo{std::max(watermark, m_purged.clock),
                           expiredUpToMs(m_node.state.watermark, turn.now)};
     // A bound that is too high would make the next start purge live values.
-    StateSaver &saver = m_node.saver;
+    StateSaver &saver = m_saver;
     (upTo.expiredMs < m_node.state.expiredMs ? saver.edit() : saver.editLazily()).expiredMs =
         upTo.expiredMs;
     if (upTo == m_purged)
@@ -235,7 +235,7 @@ qint64 Purger::expiredUpToMs(quint64 watermark, Time now) const
 /// Returns the Unix time at which the hybrid clock was at \a clock, or an earlier one.
 qint64 Purger::wallMsOf(quint64 clock, Time now) const
 {
-    const qint64 aheadMs = static_cast<qint64>(m_node.clock.at(now) >> 16) - now.wallMs;
+    const qint64 aheadMs = static_cast<qint64>(m_clock.at(now) >> 16) - now.wallMs;
     return std::max<qint64>(0, static_cast<qint64>(clock >> 16) - std::max<qint64>(0, aheadMs));
 }
 

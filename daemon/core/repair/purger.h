@@ -17,8 +17,11 @@ namespace dynakv::core {
 class Purger : Part
 {
 public:
-    Purger(NodeContext &node, ClientRequests &requests, const AntiEntropy &sync)
+    Purger(const NodeContext &node, HybridClock &clock, StateSaver &saver, ClientRequests &requests,
+           const AntiEntropy &sync)
         : Part(node)
+        , m_clock(clock)
+        , m_saver(saver)
         , m_requests(requests)
         , m_sync(sync)
     {
@@ -64,6 +67,8 @@ private:
     [[nodiscard]] qint64 expiredUpToMs(quint64 watermark, Time now) const;
     [[nodiscard]] qint64 wallMsOf(quint64 clock, Time now) const;
 
+    HybridClock &m_clock;
+    StateSaver &m_saver;
     ClientRequests &m_requests;
     const AntiEntropy &m_sync;
     PurgeWatermark m_purging{m_node.state.node};

@@ -312,7 +312,7 @@ void SyncSession::store(Partitions::iterator at, std::vector<Record> records, co
 void SyncSession::noteUnstored(quint8 number)
 {
     if (m_node.placement.ownRole(number) != Role::Learner) // A learner answers no reads.
-        m_node.links.noteUnstored(m_link, m_node.ids);
+        m_links.noteUnstored(m_link, m_node.ids);
 }
 
 void SyncSession::append(Partition &partition, std::vector<Record> records, const Turn &turn)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/state/node_context.h"
 
 #include <algorithm>
 #include <deque>
@@ -67,8 +67,10 @@ public:
     };
 
     /// Adds the ticket of each of its Appends to \a appends.
-    SyncSession(NodeContext &node, LinkId link, const Terms &terms, std::set<Ticket> &appends)
+    SyncSession(const NodeContext &node, Links &links, LinkId link, const Terms &terms,
+                std::set<Ticket> &appends)
         : Part(node)
+        , m_links(links)
         , m_link(link)
         , m_terms(terms)
         , m_appends(appends)
@@ -147,6 +149,7 @@ private:
     }
     void fail() { m_state = State::Failed; }
 
+    Links &m_links;
     LinkId m_link;
     Terms m_terms;
     std::set<Ticket> &m_appends;

@@ -27,7 +27,7 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
             ack.outbid.push_back(static_cast<quint64>(&record - push.records.data()));
     };
     for (const Record &record : push.records) {
-        m_node.clock.observe(record.version.clock, turn.now);
+        m_clock.observe(record.version.clock, turn.now);
         const quint8 group = m_node.placement.groupOf(record.key);
         if (m_node.placement.ownRole(group) == Role::None) {
             markOutbid(record); // The sender has an older layout, and gets this node's first.
@@ -57,8 +57,8 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
     const std::size_t offered = newer.size();
     if (isDiskBehind)
         newer.clear();
-    if (m_node.ownMemory.dropUnfit(newer) > 0)
-        m_node.links.noteUnstored(link, m_node.ids);
+    if (m_ownMemory.dropUnfit(newer) > 0)
+        m_links.noteUnstored(link, m_node.ids);
     ack.isStored &= newer.size() == offered;
     if (newer.empty())
         return send(link, ack, turn);
@@ -72,7 +72,7 @@ void Acceptor::receive(LinkId link, const Push &push, const Turn &turn)
 
 bool Acceptor::accepts(const QByteArray &key, const Version &version) const
 {
-    if (m_node.promises.allows(key, version))
+    if (m_promises.allows(key, version))
         return true;
     const auto held = m_node.records.find(key);
     return held && held->version == version && !held->isCopy;
@@ -89,7 +89,7 @@ bool Acceptor::committed(const Committed &event, const Turn &turn)
     Received &push = received.mapped();
     m_receivedBytes -= push.bytes;
     if (!isDone && push.link)
-        m_node.links.noteUnstored(*push.link, m_node.ids);
+        m_links.noteUnstored(*push.link, m_node.ids);
     push.ack.isStored &= isDone;
     push.ack.durability = event.durability;
     if (push.link)
@@ -102,9 +102,9 @@ bool Acceptor::committed(const Committed &event, const Turn &turn)
 std::optional<CopyReply> Acceptor::ask(LinkId link, const CopyRequest &request, const Turn &turn)
 {
     if (request.ballot)
-        m_node.clock.observe(request.ballot->clock, turn.now);
+        m_clock.observe(request.ballot->clock, turn.now);
     if (!request.ballot || request.key.isEmpty() || m_promised.size() >= kPromisedMax ||
-        !m_node.promises.give(request.key, *request.ballot))
+        !m_promises.give(request.key, *request.ballot))
         return replyTo(request, turn);
     Promised promised{link, request, stateOnTheWay(request.key).version, turn.now.monoMs};
     if (!sendIfStored(promised, turn))
@@ -116,11 +116,11 @@ CopyReply Acceptor::replyTo(const CopyRequest &request, const Turn &turn)
 {
     const auto record = m_node.records.find(request.key);
     CopyReply reply{request.id, copyOf(record)};
-    m_node.clock.observe(m_node.records.newestClock(), turn.now);
-    m_node.clock.observe(reply.copy.stamp.version.clock, turn.now);
-    reply.clock = m_node.clock.at(turn.now);
+    m_clock.observe(m_node.records.newestClock(), turn.now);
+    m_clock.observe(reply.copy.stamp.version.clock, turn.now);
+    reply.clock = m_clock.at(turn.now);
     reply.isAccepted =
-        record && (!record->isCopy || m_node.promises.allows(record->key, record->version));
+        record && (!record->isCopy || m_promises.allows(record->key, record->version));
     reply.isStoring = m_inFlight.contains(request.key);
     if (request.wantsRecord && record && record->value.size() <= kQueryValueBytesMax)
         reply.records.push_back(*record);
@@ -132,8 +132,8 @@ bool Acceptor::sendIfStored(const Promised &promised, const Turn &turn)
     const CopyRequest &request = promised.request;
     // The promise of a single node matters only as long as its process runs.
     if (m_node.members.memberCount() > 1 || promised.link != kOwnLink) {
-        m_node.promises.makeDurable(*request.ballot);
-        if (!m_node.promises.isDurable(*request.ballot))
+        m_promises.makeDurable(*request.ballot);
+        if (!m_promises.isDurable(*request.ballot))
             return false;
     }
     if (m_inFlight.contains(request.key) &&
@@ -173,8 +173,8 @@ void Acceptor::linkLost(LinkId link)
 void Acceptor::enter(const Record &record)
 {
     InFlight &flight = m_inFlight[record.key];
-    const qint64 growth = std::max(flight.growthBytes, m_node.ownMemory.growthOf(record));
-    m_node.ownMemory.expect(growth - std::exchange(flight.growthBytes, growth));
+    const qint64 growth = std::max(flight.growthBytes, m_ownMemory.growthOf(record));
+    m_ownMemory.expect(growth - std::exchange(flight.growthBytes, growth));
     ++flight.count;
     if (flight.state.version < record.version) {
         flight.state = {record.version, record.kind == RecordKind::Value};
@@ -185,7 +185,7 @@ void Acceptor::enter(const Record &record)
 void Acceptor::leave(const Record &record, const Turn &turn)
 {
     if (const auto at = m_inFlight.find(record.key); --at->second.count == 0) {
-        m_node.ownMemory.expect(-at->second.growthBytes);
+        m_ownMemory.expect(-at->second.growthBytes);
         m_inFlight.erase(at);
     }
     for (auto [at, end] = m_promised.equal_range(record.key); at != end;)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/state/node_context.h"
 
 #include <map>
 #include <optional>
@@ -27,7 +27,15 @@ public:
     static constexpr qsizetype kSlowBytes = qsizetype{24} << 20;
     static constexpr qint64 kSlowMs = 900;
 
-    using Part::Part;
+    Acceptor(const NodeContext &node, HybridClock &clock, Links &links, OwnMemory &ownMemory,
+             Promises &promises)
+        : Part(node)
+        , m_clock(clock)
+        , m_links(links)
+        , m_ownMemory(ownMemory)
+        , m_promises(promises)
+    {
+    }
 
     /// Stores the pushed records that are newer than the table. If there are none, acknowledges at
     /// once. Records without room are left out, and the push is refused.
@@ -103,6 +111,10 @@ private:
     bool sendIfStored(const Promised &promised, const Turn &turn);
     void send(LinkId link, Message reply, const Turn &turn);
 
+    HybridClock &m_clock;
+    Links &m_links;
+    OwnMemory &m_ownMemory;
+    Promises &m_promises;
     std::map<Ticket, Received> m_received;
     qsizetype m_receivedBytes = 0;
     std::map<QByteArray, InFlight> m_inFlight;

@@ -6,12 +6,19 @@
 /// Passes messages, ticks and lost links to the parts that work on requests.
 namespace dynakv::core {
 
-ClientRequests::ClientRequests(NodeContext &node, const ClusterMemory &clusterMemory,
-                               HintedHandoff &handoff, Leases &leases)
+ClientRequests::ClientRequests(const NodeContext &node, HybridClock &clock, Links &links,
+                               OwnMemory &ownMemory, Promises &promises, DiskSpace &disk,
+                               const ClusterMemory &clusterMemory, HintedHandoff &handoff,
+                               Leases &leases)
     : Part(node)
+    , m_clock(clock)
+    , m_promises(promises)
+    , m_disk(disk)
     , m_clusterMemory(clusterMemory)
     , m_handoff(handoff)
     , m_leases(leases)
+    , m_acceptor(node, clock, links, ownMemory, promises)
+    , m_forwarder(node, clock, links)
     , m_judge(node, m_replicator, [this](auto &write, bool keepsValue, auto &turn) {
         return refusalToPropose(write, keepsValue, turn);
     })
@@ -46,13 +53,13 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
             }
         },
         [&](const CopyReply &reply) {
-            m_node.clock.observe(reply.clock, turn.now);
+            m_clock.observe(reply.clock, turn.now);
             m_inquiry.answered(link.id, reply, turn);
             m_reader.answered(link.id, reply, turn);
         },
         [&](const FetchReply &reply) {
             for (const Record &record : reply.records)
-                m_node.clock.observe(record.version.clock, turn.now);
+                m_clock.observe(record.version.clock, turn.now);
             m_reader.answered(link.id, reply, turn);
         },
         [&](const ListRequest &request) {
@@ -64,7 +71,7 @@ void ClientRequests::receive(const Link &link, const Message &message, const Tur
         [&](const ListReply &reply) {
             // A deletion of the listed keys must get greater versions.
             for (const ListedKey &listed : reply.page.listing.keys)
-                m_node.clock.observe(listed.version.clock, turn.now);
+                m_clock.observe(listed.version.clock, turn.now);
             m_listings.answered(link.id, reply, turn);
             m_majority.answered(link.id, reply, turn);
         },
@@ -127,7 +134,7 @@ void ClientRequests::expire(const Turn &turn)
 {
     const qint64 nowMs = turn.now.monoMs;
     m_replicator.expire(turn);
-    m_node.promises.tick(nowMs);
+    m_promises.tick(nowMs);
     m_acceptor.sendPromises(turn);
     std::erase_if(m_clockRounds, [&](const auto &each) {
         if (!m_leases.reachesMajority(each.first, nowMs) || each.second->hasLateDefaultWrite(nowMs))

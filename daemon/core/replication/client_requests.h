@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/repair/hinted_handoff.h"
 #include "daemon/core/replication/clock_round.h"
 #include "daemon/core/replication/cluster_memory.h"
 #include "daemon/core/replication/forwarder.h"
+#include "daemon/core/replication/hinted_handoff.h"
 #include "daemon/core/replication/listing_reader.h"
 #include "daemon/core/replication/majority_lister.h"
 #include "daemon/core/replication/replica_inquiry.h"
@@ -27,8 +27,9 @@ namespace dynakv::core {
 class ClientRequests final : Part
 {
 public:
-    ClientRequests(NodeContext &node, const ClusterMemory &clusterMemory, HintedHandoff &handoff,
-                   Leases &leases);
+    ClientRequests(const NodeContext &node, HybridClock &clock, Links &links, OwnMemory &ownMemory,
+                   Promises &promises, DiskSpace &disk, const ClusterMemory &clusterMemory,
+                   HintedHandoff &handoff, Leases &leases);
 
     void handle(Asked<WriteRequest> &asked, const Turn &turn);
     void handle(Asked<WriteGroup> &group, const Turn &turn);
@@ -165,13 +166,16 @@ private:
     [[nodiscard]] bool isCaughtUp(const Link &link) const;
     void listFromMajority(const Asked<ListingRequest> &listing, const Turn &turn);
 
+    HybridClock &m_clock;
+    Promises &m_promises;
+    DiskSpace &m_disk;
     const ClusterMemory &m_clusterMemory;
     HintedHandoff &m_handoff;
     Leases &m_leases;
-    Acceptor m_acceptor{m_node};
-    Replicator m_replicator{m_node, m_acceptor, m_leases};
+    Acceptor m_acceptor;
+    Replicator m_replicator{m_node, m_clock, m_acceptor, m_leases};
     std::map<quint8, std::shared_ptr<ClockRound>> m_clockRounds; ///< By Placement::groupOf().
-    Forwarder m_forwarder{m_node};
+    Forwarder m_forwarder;
     UpdateJudge m_judge;
     ReplicaInquiry m_inquiry{m_node};
     QuorumReader m_reader{m_node, m_acceptor, m_leases};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/key_hash.h"
+#include "daemon/core/data/key_hash.h"
 #include "daemon/core/replication/client_requests.h"
 
 #include <algorithm>
@@ -309,7 +309,7 @@ bool ClientRequests::hasBadLine(NodeId member, qint64 nowMs) const
 {
     if (!m_handoff.lagsLately(member, nowMs))
         return false;
-    const auto &contactMs = m_node.history[member].contactMs;
+    const auto &contactMs = m_node.historyOf(member).contactMs;
     return m_node.links.isLinked(member) ||
            (contactMs && nowMs - *contactMs < HintedHandoff::kLatelyMs);
 }
@@ -323,17 +323,17 @@ std::vector<const Link *> ClientRequests::linksOf(quint8 partition, qint64 nowMs
     links.reserve(kCopiesDefault);
     const Group &group = m_node.placement.layout().groups[partition];
     const auto brokenEnds = brokenEndsOf(m_node, partition);
-    using Rank = std::tuple<bool, bool, bool, bool, std::size_t, double, std::size_t, const Link *>;
+    using Rank = std::tuple<bool, bool, bool, std::size_t, bool, double, std::size_t, const Link *>;
     QVarLengthArray<Rank, 8> ranked;
     for (std::size_t i = 0; i < group.voters.size(); ++i) {
         const NodeId voter = group.voters[(partition + i) % group.voters.size()];
         if (const Link *const link = m_node.links.to(voter)) {
-            ranked.append(
-                {!m_node.detector.isOnTime(voter, nowMs), group.roleOf(voter) != Role::Reader,
-                 (link->last.problems & kRefusesWrites) != 0,
-                 (link->last.problems & kSlow) != 0 || m_leases.isBlamed(voter) ||
-                     hasBadLine(voter, nowMs),
-                 brokenEnds.count(voter), std::floor(link->rttMs.value_or(0) / kNearMs), i, link});
+            ranked.append({!m_node.detector.isOnTime(voter, nowMs),
+                           group.roleOf(voter) != Role::Reader,
+                           (link->last.problems & kRefusesWrites) != 0, brokenEnds.count(voter),
+                           (link->last.problems & kSlow) != 0 || m_leases.isBlamed(voter) ||
+                               hasBadLine(voter, nowMs),
+                           std::floor(link->rttMs.value_or(0) / kNearMs), i, link});
         }
     }
     std::ranges::sort(ranked);

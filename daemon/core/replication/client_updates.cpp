@@ -21,7 +21,7 @@ int homeTimeoutOf(qint64 leftMs)
 /// A write that is not strong gets its version here, so it needs a lease. See write().
 bool ClientRequests::followsUpdates(const WriteRequest &write, const Turn &turn) const
 {
-    return write.concern != WriteConcern{} && !write.asOfClock && m_node.promises.has(write.key) &&
+    return write.concern != WriteConcern{} && !write.asOfClock && m_promises.has(write.key) &&
            (isStrong(write) ||
             m_leases.lease().covers(slotOf(write.key).partition, turn.now.monoMs));
 }

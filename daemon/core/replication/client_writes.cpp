@@ -57,7 +57,7 @@ bool ClientRequests::committed(const Committed &committed, const Turn &turn)
 {
     if (m_acceptor.committed(committed, turn)) {
         if (committed.result == Committed::Result::NoSpace)
-            m_node.disk.refusedCopies(turn.now.monoMs);
+            m_disk.refusedCopies(turn.now.monoMs);
         return true;
     }
     const auto *const written = m_replicator.coordinatedAs(committed.ticket);
@@ -170,7 +170,7 @@ std::optional<WriteOutcome> ClientRequests::refusalOf(const WriteRequest &write,
     if ((m_node.problems & bitOf(ProblemKind::FileBroken)) != 0)
         return refusal("the disk of this node fails; nothing was changed");
     // The outcome would be unknown. After a refusal, the client can try a faster member.
-    if (m_node.disk.isTooSlow() &&
+    if (m_disk.isTooSlow() &&
         write.durability.value_or(m_node.config.durability) == Durability::Sync &&
         write.timeoutMs <= base::limits::kRequestTimeoutMsDefault &&
         votersWithout(kDiskLags | kRefusesWrites, group, turn.now.monoMs) > 1)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/turn.h"
+#include "daemon/core/data/turn.h"
 
 #include <deque>
 

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/state/node_context.h"
 
 namespace dynakv::core {
 
 /// Refuses clients' values as soon as the memory of one member is full, if they belong to its
 /// partitions. Each value needs room at every voter. OwnMemory is the part of this node.
-class ClusterMemory : Observer
+class ClusterMemory : Part
 {
 public:
-    using Observer::Observer;
+    using Part::Part;
 
     /// Returns why there is no room for \a write, or nothing. Deleting an existing key is always
     /// possible, since that frees memory.

@@ -21,8 +21,7 @@ void Forwarder::forward(Job<WriteGroup> group, NodeId home, LinkId link, bool ma
 {
     const WriteRequest &first = group.what.writes.front();
     const qint64 deadlineMs = turn.now.monoMs + first.timeoutMs + kReturnMs;
-    turn.send(link,
-              ForwardedWrite{++m_node.ids, group.what.writes, home, m_node.clock.at(turn.now)},
+    turn.send(link, ForwardedWrite{++m_node.ids, group.what.writes, home, m_clock.at(turn.now)},
               first.timeoutMs);
     m_outgoing.emplace(
         m_node.ids,
@@ -39,7 +38,7 @@ std::optional<Forwarder::Forwarded> Forwarder::receive(LinkId link, const Forwar
     Outgoing group = std::move(m_outgoing.extract(it).mapped());
     group.outcomes = told.outcomes;
     for (const WriteOutcome &outcome : told.outcomes)
-        m_node.clock.observe(outcome.version.clock, turn.now);
+        m_clock.observe(outcome.version.clock, turn.now);
     int &leftMs = group.what.writes.front().timeoutMs;
     leftMs = static_cast<int>(group.deadlineMs - kReturnMs - turn.now.monoMs);
     if (isRefusal(group.outcomes.front().status) && group.mayReturn && leftMs > 0)
@@ -66,8 +65,8 @@ std::optional<Job<WriteGroup>> Forwarder::accept(LinkId link, const ForwardedWri
         return std::nullopt;
     }
     m_incomingBytes += bytes;
-    m_node.links.at(link).lastForwarded = sent.id;
-    m_node.clock.observe(sent.clock, turn.now);
+    m_links.at(link).lastForwarded = sent.id;
+    m_clock.observe(sent.clock, turn.now);
     const bool isPassedOn = m_node.links.isLinked(sent.home);
     const auto answer = [=, this, id = sent.id, key = sent.writes.front().key](
                             WriteGroup::Outcome outcomes, const Turn &later) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/state/node_context.h"
 
 #include <map>
 #include <optional>
@@ -26,7 +26,12 @@ public:
         WriteGroup::Outcome outcomes = {};
     };
 
-    using Part::Part;
+    Forwarder(const NodeContext &node, HybridClock &clock, Links &links)
+        : Part(node)
+        , m_clock(clock)
+        , m_links(links)
+    {
+    }
 
     /// Sends an update to \a home over \a link, which leads there or to a member that
     /// passes it on. If \a home is kNoHome, sends any writes to the stand-in on \a link.
@@ -58,6 +63,8 @@ private:
     void giveUp(const std::function<bool(const Outgoing &)> &isLost, const QByteArray &why,
                 const Turn &turn);
 
+    HybridClock &m_clock;
+    Links &m_links;
     std::map<quint64, Outgoing> m_outgoing;
     qsizetype m_incomingBytes = 0;
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/replication/leases.h"
 
-#include "daemon/core/invariant.h"
+#include "daemon/core/data/invariant.h"
 
 #include <QVarLengthArray>
 

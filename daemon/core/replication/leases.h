@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
+#include "daemon/core/state/node_context.h"
 
 #include <map>
 #include <optional>
@@ -26,14 +26,14 @@ namespace dynakv::core {
 /// the write has waited for R, or G had excluded R, and R has compared with G since.
 ///
 /// A *partner* is another voter of a partition of this node. Times are monotonic.
-class Leases : Observer
+class Leases : Part
 {
 public:
     static constexpr qint64 kRenewMs = 200; ///< Between two requests to a partner.
     static constexpr qint64 kLeaseMs = 700; ///< For how long G keeps to a grant.
     static constexpr qint64 kMarginMs = 50; ///< R ends a grant so much earlier: clocks drift.
 
-    using Observer::Observer;
+    using Part::Part;
 
     void start(qint64 nowMs) { m_startMs = nowMs; }
     /// Follows the voters and the readiness of this node. To be called when they may have changed.

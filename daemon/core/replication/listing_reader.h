@@ -29,7 +29,7 @@ public:
     /// once more for each such amount in the first value of the last page.
     static constexpr qsizetype kBytesPerWeight = qsizetype{256} << 10;
 
-    ListingReader(NodeContext &node, const Leases &leases, WriteWaits &waits)
+    ListingReader(const NodeContext &node, const Leases &leases, WriteWaits &waits)
         : Part(node)
         , m_leases(leases)
         , m_waits(waits)

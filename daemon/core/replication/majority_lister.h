@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/node_context.h"
-#include "daemon/core/turn.h"
+#include "daemon/core/data/turn.h"
+#include "daemon/core/state/node_context.h"
 
 #include <list>
 #include <map>

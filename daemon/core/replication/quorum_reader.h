@@ -41,7 +41,7 @@ using ReadJob = Job<ReadRequest, Found>;
 class QuorumReader : Part
 {
 public:
-    QuorumReader(NodeContext &node, Acceptor &acceptor, const Leases &leases)
+    QuorumReader(const NodeContext &node, Acceptor &acceptor, const Leases &leases)
         : Part(node)
         , m_acceptor(acceptor)
         , m_leases(leases)

@@ -69,7 +69,7 @@ void Replicator::write(Job<WriteGroup> group, bool hasClocks, const Refusal &ref
 
 Version Replicator::newVersion(const QByteArray &key, Time now)
 {
-    m_node.clock.observe(m_acceptor.stateOf(key, 0).version.clock, now);
+    m_clock.observe(m_acceptor.stateOf(key, 0).version.clock, now);
     return newBallot(now);
 }
 
@@ -126,7 +126,7 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
     };
     // If the new version is above every record in the table, the key need not be looked up.
     const bool isAboveAll = !isAlone && asked.kind == RecordKind::Value && !asked.asOfClock &&
-                            m_node.records.newestClock() <= m_node.clock.at(now);
+                            m_node.records.newestClock() <= m_clock.at(now);
     const KeyState newest = isAboveAll ? m_acceptor.stateOnTheWay(asked.key)
                                        : m_acceptor.stateOf(asked.key, turn.wallMs());
     // A newer value stays, but not an old one that was only renewed or taken over.
@@ -146,7 +146,7 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
         m_asOfUntilMs[*asOfClock] = now.monoMs + kAsOfMs;
     outcome.existed = newest.isLive;
     outcome.version = {asOfClock ? std::max(*asOfClock, newest.version.clock + 1)
-                                 : m_node.clock.next(now, newest.version.clock),
+                                 : m_clock.next(now, newest.version.clock),
                        m_node.config.bootId};
     Record &record =
         pending.records.emplace_back(recordOf(std::move(asked), outcome.version, turn));

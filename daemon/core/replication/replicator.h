@@ -57,8 +57,9 @@ struct SentPush
 class Replicator : Part
 {
 public:
-    Replicator(NodeContext &node, Acceptor &acceptor, Leases &leases)
+    Replicator(const NodeContext &node, HybridClock &clock, Acceptor &acceptor, Leases &leases)
         : Part(node)
+        , m_clock(clock)
         , m_acceptor(acceptor)
         , m_leases(leases)
     {
@@ -72,7 +73,7 @@ public:
     using Refusal = std::function<std::optional<WriteOutcome>(const WriteRequest &)>;
     void write(Job<WriteGroup> group, bool hasClocks, const Refusal &refusal, const Turn &turn);
     /// Returns a version above all that this node has seen.
-    Version newBallot(Time now) { return {m_node.clock.next(now, 0), m_node.config.bootId}; }
+    Version newBallot(Time now) { return {m_clock.next(now, 0), m_node.config.bootId}; }
     /// The same for a write of \a key.
     Version newVersion(const QByteArray &key, Time now);
     /// Writes \a record, whose version a majority has promised, in place of the version \a judged.
@@ -186,6 +187,7 @@ private:
     static void answer(Pending &pending, WriteOutcome::Status status, const QByteArray &detail,
                        const Turn &turn);
 
+    HybridClock &m_clock;
     Acceptor &m_acceptor;
     Leases &m_leases;
     Writes m_pending;

@@ -24,7 +24,7 @@ namespace dynakv::core {
 ///
 /// Usually one member, the home of the key, does this. Two at once are safe, but outbid each other.
 /// The driver and the Forwarder limit the number of updates.
-class UpdateJudge : Observer
+class UpdateJudge : Part
 {
 public:
     /// Returns why this node cannot coordinate \a write now. \a keepsValue: it needs no more room.
@@ -32,7 +32,7 @@ public:
                                                               bool keepsValue, const Turn &)>;
 
     UpdateJudge(const NodeContext &node, Replicator &replicator, Refusal refusal)
-        : Observer(node)
+        : Part(node)
         , m_replicator(replicator)
         , m_refusal(std::move(refusal))
     {

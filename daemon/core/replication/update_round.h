@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/update.h"
+#include "daemon/core/data/update.h"
 
 namespace dynakv::core {
 

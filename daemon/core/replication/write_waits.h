@@ -11,14 +11,14 @@ namespace dynakv::core {
 /// Lets a request wait until this node's table has each write that a majority had acknowledged
 /// when the request came. That is so under a lease, or after a comparison with a majority of the
 /// voters. Lists need this: they cannot ask a majority for each key.
-class WriteWaits : Observer
+class WriteWaits : Part
 {
 public:
     static constexpr std::size_t kWaitsMax = 256; ///< Further waits fail at once.
     using Done = std::function<void(bool hasWrites, const Turn &)>;
 
     WriteWaits(const NodeContext &node, const Leases &leases)
-        : Observer(node)
+        : Part(node)
         , m_leases(leases)
     {
     }

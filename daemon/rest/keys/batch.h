@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/core/coordinator.h"
-#include "daemon/core/record.h"
+#include "daemon/core/data/record.h"
 #include "daemon/rest/keys/batch_line.h"
 
 #include <QByteArray>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/write_condition.h"
+#include "daemon/core/data/write_condition.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/updates/functions.h"
 

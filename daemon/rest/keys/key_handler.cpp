@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/handlers.h"
 
-#include "daemon/core/key_hash.h"
+#include "daemon/core/data/key_hash.h"
 #include "daemon/rest/handler_checks.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/keys/key_reply.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/keys/list_page.h"
 
-#include "daemon/core/key_hash.h"
+#include "daemon/core/data/key_hash.h"
 #include "daemon/rest/keys/key_reply.h"
 #include "shared/base/api/key_page.h"
 #include "shared/base/limits.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/operations/job_view.h"
 
-#include "daemon/core/version.h"
+#include "daemon/core/data/version.h"
 #include "daemon/rest/http_names.h"
 #include "daemon/rest/keys/prefix_deletions.h"
 #include "daemon/storage/file_keeper.h"

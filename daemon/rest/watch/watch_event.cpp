@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/watch/watch_event.h"
 
-#include "daemon/core/version.h"
+#include "daemon/core/data/version.h"
 #include "daemon/rest/keys/key_reply.h"
 #include "daemon/table/watch_demand.h"
 #include "shared/base/api/timestamp.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/cluster_view.h"
-#include "daemon/core/record.h"
+#include "daemon/core/data/cluster_view.h"
+#include "daemon/core/data/record.h"
 #include "daemon/table/table.h"
 
 #include <QByteArray>

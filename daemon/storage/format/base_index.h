@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/key_hash.h"
+#include "daemon/core/data/key_hash.h"
 #include "daemon/storage/format/frame_codec.h"
 
 #include <array>

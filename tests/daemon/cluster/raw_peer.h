@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/cluster/frame_codec.h"
-#include "daemon/core/message.h"
+#include "daemon/core/data/message.h"
 
 #include <QTcpSocket>
 

@@ -2,7 +2,7 @@
 #include "daemon/cluster/message_codec.h"
 #include "daemon/cluster/node_service.h"
 #include "daemon/cluster/persisted_state_codec.h"
-#include "daemon/core/replication/hybrid_clock.h"
+#include "daemon/core/data/hybrid_clock.h"
 #include "daemon/storage/storage_worker.h"
 #include "daemon/table/table.h"
 #include "tests/daemon/cluster/raw_peer.h"

@@ -61,7 +61,7 @@ qint64 trafficOfSync(table::Table &mine, table::Table &theirs)
 {
     NodeContext node{{}, mine, StateSaver({.node = 1, .layout = {1, 0, 1, Groups(256, {{1, 2}})}})};
     std::set<Ticket> tickets;
-    SyncSession session(node, 1, {.peer = 2}, tickets);
+    SyncSession session(node, node.links, 1, {.peer = 2}, tickets);
     qint64 bytes = 0;
     Effects first;
     session.start({{}, first});

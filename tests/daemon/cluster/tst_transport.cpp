@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/cluster/link_cipher.h"
 #include "daemon/cluster/transport.h"
-#include "daemon/core/effect.h"
+#include "daemon/core/data/effect.h"
 #include "tests/daemon/cluster/raw_peer.h"
 
 #include <QElapsedTimer>

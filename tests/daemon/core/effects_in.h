@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/effect.h"
+#include "daemon/core/data/effect.h"
 
 #include <optional>
 #include <utility>

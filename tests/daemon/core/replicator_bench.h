@@ -19,8 +19,8 @@ using Status = WriteOutcome::Status;
 /// A replicator and its table. The test acts as disk and network.
 struct ReplicatorBench : ContextBench
 {
-    Acceptor acceptor{node};
-    Replicator replicator{node, acceptor, leases};
+    Acceptor acceptor{node, node.clock, node.links, node.ownMemory, node.promises};
+    Replicator replicator{node, node.clock, acceptor, leases};
     Time now{1000, kWallMs};
     std::vector<LinkId> links = {}; ///< Each leads to the member with the same number.
     std::map<Ticket, std::vector<Record>> appends = {};

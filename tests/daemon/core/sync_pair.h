@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/core/random.h"
+#include "daemon/core/data/random.h"
 #include "daemon/core/repair/sync_responder.h"
 #include "daemon/core/repair/sync_session.h"
 #include "tests/daemon/core/context_bench.h"
@@ -46,7 +46,7 @@ struct SyncPair : ContextBench
 
     explicit SyncPair(qint64 memoryBytesMax = 0, SyncSession::Terms terms = {})
         : ContextBench(1, {.memoryBytesMax = memoryBytesMax, .bootId = 9})
-        , session(node, kLink, withPeer(terms), tickets)
+        , session(node, node.links, kLink, withPeer(terms), tickets)
     {
         setVoters({1, 2});
         mine.setTreeKey(kCluster);

@@ -28,7 +28,7 @@ struct Accusations : dynakv::testing::ContextBench
         return liveness.judge(report, accuser, nowMs) == Liveness::Verdict::Unconfirmed;
     }
 
-    Liveness liveness{node};
+    Liveness liveness{node, node.detector};
 };
 
 } // namespace

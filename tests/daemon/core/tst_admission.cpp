@@ -2,7 +2,7 @@
 #include "daemon/core/membership/admission.h"
 #include "daemon/core/membership/founding.h"
 #include "tests/daemon/core/context_bench.h"
-#include "daemon/core/random.h"
+#include "daemon/core/data/random.h"
 
 #include <QTest>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/membership/dialer.h"
+#include "daemon/core/state/dialer.h"
 
 #include <QTest>
 

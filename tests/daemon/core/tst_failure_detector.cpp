@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/membership/failure_detector.h"
-#include "daemon/core/random.h"
+#include "daemon/core/data/random.h"
+#include "daemon/core/state/failure_detector.h"
 
 #include <QTest>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/random.h"
-#include "daemon/core/replication/hybrid_clock.h"
+#include "daemon/core/data/hybrid_clock.h"
+#include "daemon/core/data/random.h"
 
 #include <QTest>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/membership/member_table.h"
-#include "daemon/core/random.h"
+#include "daemon/core/data/random.h"
+#include "daemon/core/state/member_table.h"
 
 #include <QTest>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/replication/hybrid_clock.h"
+#include "daemon/core/data/hybrid_clock.h"
 #include "tests/daemon/core/node_bench.h"
 
 #include <QTest>

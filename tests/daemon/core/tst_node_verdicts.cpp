@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/membership/failure_detector.h"
+#include "daemon/core/state/failure_detector.h"
 #include "tests/daemon/core/node_bench.h"
 
 #include <QTest>

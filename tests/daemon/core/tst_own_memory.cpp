@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/replication/own_memory.h"
+#include "daemon/core/state/own_memory.h"
 #include "tests/support/map_records.h"
 #include "tests/support/plain_record.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/purge_bound.h"
+#include "daemon/core/data/purge_bound.h"
 #include "daemon/core/repair/purge_watermark.h"
 
 #include <QTest>

@@ -81,7 +81,7 @@ struct Bench : testing::ContextBench
     }
 
     LinkId behind = 0; ///< The member that has no lease.
-    Acceptor acceptor{node};
+    Acceptor acceptor{node, node.clock, node.links, node.ownMemory, node.promises};
     QuorumReader reader{node, acceptor, leases};
     Effects out;
 };

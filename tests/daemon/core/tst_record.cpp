@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/key_hash.h"
-#include "daemon/core/record.h"
+#include "daemon/core/data/key_hash.h"
+#include "daemon/core/data/record.h"
 
 #include <QtEndian>
 #include <QTest>

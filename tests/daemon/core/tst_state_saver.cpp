@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/state_saver.h"
+#include "daemon/core/state/state_saver.h"
 
 #include <QTest>
 

@@ -345,7 +345,7 @@ void TestSyncSession::appendIsOpenUntilItEnds()
     SyncPair pair;
     pair.theirs.apply(record("wanted", {2, 1}));
     pair.addLink(2, kLink);
-    AntiEntropy sync(pair.node);
+    AntiEntropy sync(pair.node, pair.node.links, pair.node.random);
     Effects out;
     const Turn turn{{}, out};
     sync.begin(pair.node.links.at(kLink), {}, turn);

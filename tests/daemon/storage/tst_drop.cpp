@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/key_hash.h"
+#include "daemon/core/data/key_hash.h"
 #include "daemon/storage/recovery/merged_files.h"
 #include "daemon/storage/recovery/rescue.h"
 #include "daemon/storage/storage_engine.h"

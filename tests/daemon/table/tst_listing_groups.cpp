@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "daemon/core/key_hash.h"
+#include "daemon/core/data/key_hash.h"
 #include "daemon/table/table.h"
 
 #include <QTest>

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/core/data/message.h"
+
+#include <array>
+
+namespace dynakv::core {
+
+Message::Message() = default;
+Message::Message(const Message &other) = default;
+Message::Message(Message &&other) noexcept = default;
+Message &Message::operator=(const Message &other) = default;
+Message &Message::operator=(Message &&other) noexcept = default;
+Message::~Message() = default;
+
+bool Message::operator==(const Message &other) const
+{
+    return static_cast<const AnyMessage &>(*this) == static_cast<const AnyMessage &>(other);
+}
+
+const char *kindName(std::size_t index)
+{
+    static constexpr std::array names{"hello",
+                                      "refusal",
+                                      "heartbeat",
+                                      "gossip",
+                                      "probe_request",
+                                      "probe_reply",
+                                      "push",
+                                      "push_ack",
+                                      "roots_request",
+                                      "roots_reply",
+                                      "leaves_request",
+                                      "leaves_reply",
+                                      "stamps_request",
+                                      "stamps_reply",
+                                      "fetch_request",
+                                      "fetch_reply",
+                                      "copy_request",
+                                      "copy_reply",
+                                      "forwarded_write",
+                                      "forwarded_outcome",
+                                      "list_request",
+                                      "list_reply",
+                                      "revoked_tokens",
+                                      "revoked_tokens_kept",
+                                      "layout",
+                                      "changes_request",
+                                      "changes_reply",
+                                      "lease_request",
+                                      "lease_status"};
+    static_assert(names.size() == kMessageKinds);
+    return names.at(index);
+}
+
+namespace {
+
+/// Whether \a message is a small part of a client's read.
+bool isQuery(const Message &message)
+{
+    if (const auto *const question = std::get_if<FetchRequest>(&message))
+        return question->keys.size() == 1;
+    if (const auto *const answer = std::get_if<FetchReply>(&message))
+        return answer->answeredKeys == 1 &&
+               (answer->records.empty() ||
+                answer->records.front().value.size() <= kQueryValueBytesMax);
+    return std::holds_alternative<CopyRequest>(message) ||
+           std::holds_alternative<CopyReply>(message);
+}
+
+} // namespace
+
+Lane laneOf(const Message &message)
+{
+    const bool isControl =
+        std::holds_alternative<Hello>(message) || std::holds_alternative<Refusal>(message) ||
+        std::holds_alternative<Heartbeat>(message) || std::holds_alternative<Gossip>(message) ||
+        std::holds_alternative<ProbeRequest>(message) ||
+        std::holds_alternative<ProbeReply>(message) ||
+        std::holds_alternative<RevokedTokens>(message) ||
+        std::holds_alternative<RevokedTokensKept>(message) ||
+        std::holds_alternative<Layout>(message) || std::holds_alternative<LeaseRequest>(message) ||
+        std::holds_alternative<LeaseStatus>(message);
+    return isControl ? Lane::Control : isQuery(message) ? Lane::Query : Lane::Data;
+}
+
+} // namespace dynakv::core

@@ -1,0 +1,412 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/data/listing.h"
+#include "daemon/core/data/member.h"
+#include "daemon/core/data/record.h"
+#include "daemon/core/data/record_source.h"
+#include "daemon/core/data/requests.h"
+#include "shared/base/limits.h"
+
+#include <variant>
+#include <vector>
+
+/// The messages of the cluster protocol. daemon/cluster/message_codec.h encodes them.
+namespace dynakv::core {
+
+/// Nodes with different numbers refuse each other. A receiver skips unknown fields and messages.
+/// But a missing field is an error, so a field that is added after a release must be made optional.
+inline constexpr quint16 kProtocol = 1;
+/// Limit for Hello::linked and the lists of Heartbeat.
+inline constexpr std::size_t kLinkedMax = 256;
+
+/// The first message on a link, in both directions. Nothing else is accepted before it.
+struct Hello
+{
+    quint16 protocol = kProtocol;
+    quint64 clusterId = 0; ///< 0: the sender has no cluster, or has not decided to keep it.
+    NodeId node = 0;
+    quint64 generation = 0;
+    quint64 bootId = 0; ///< Random for each process, to tell apart two with the same node id.
+    QByteArray advertisedHost = {}; ///< Empty: the address that the socket shows.
+    quint16 apiPort = 0;
+    quint16 clusterPort = 0;
+    bool hasMembers = false; ///< Its cluster has or has had another member.
+    /// The keys of a node that has run alone. -1: the sender is new, or has had other members.
+    qint64 keysAlone = -1;
+    QByteArray programVersion = {};
+    /// The cluster that the sender, which is empty, joins on this link. 0: it has not chosen one.
+    quint64 joins = 0;
+    quint64 founders = 0;   ///< With which nodes the sender would found a cluster, see Founding.
+    bool hasAgreed = false; ///< It has stored that, and never agrees to other founders.
+    /// The member that the sender has dialled, which it has no link with. 0: it looks for any node,
+    /// or was dialled itself.
+    NodeId wanted = 0;
+    qint64 memoryBytesMax = 0; ///< See NodeConfig.
+    QByteArray zone = {};      ///< See NodeConfig.
+    /// Members that have opened a link to the sender. Only if it has dialled a join
+    /// address, which can lead to one of them. See settleDuplicate().
+    std::vector<NodeId> linked = {};
+    /// See PersistedState::runs. Empty: the file was damaged, so it may have lost some.
+    std::vector<quint64> runs = {};
+    bool isRefused = false; ///< See PersistedState::isRefused.
+
+    bool operator==(const Hello &) const = default;
+};
+
+/// Tells the peer why this node closes the link. The peer logs it.
+struct Refusal
+{
+    enum class Reason : quint8 {
+        Protocol,
+        ForeignCluster,
+        Contradiction, ///< The receiver's data file is outdated, or a copy.
+        Forgotten,
+    };
+    Reason reason = Reason::Protocol;
+    QByteArray text = {};
+
+    bool operator==(const Refusal &) const = default;
+};
+
+/// What a node says about purging, see PurgeWatermark.
+struct Holdings
+{
+    quint64 upTo = 0;      ///< It holds every record of all members up to this clock. 0: not known.
+    quint64 members = 0;   ///< Hash of the ids of those members.
+    quint64 watermark = 0; ///< It has purged deleted keys up to this clock.
+    bool operator==(const Holdings &) const = default;
+};
+
+/// Shows that the sender is alive, and what its peers need to know of it all the time.
+struct Heartbeat
+{
+    quint64 sequence = 0;
+    quint64 tableHash = 0; ///< Hash of the member table. If it differs, the tables are exchanged.
+    quint64 clock = 0;
+    qint64 wallMs = 0;
+    qint64 sentMs = 0;     ///< The sender's monotonic clock. The peer returns it as `echoMs`.
+    qint64 echoMs = 0;     ///< The last `sentMs` of the receiver, 0: none.
+    qint64 echoHeldMs = 0; ///< Time since that one arrived.
+    qint64 keys = 0;
+    qint64 bytes = 0;
+    bool caughtUp = false;
+    quint32 memoryUsedPermille = 0; ///< Of the sender's memory limit. 0: it has none.
+    bool mayLack = false;           ///< The sender may have lost records, and is being repaired.
+    quint32 intervalMs = 0;         ///< Time until the next heartbeat.
+    /// See treeHashOf(), for the partitions that both nodes have. If it differs, the records are
+    /// compared. 0: none.
+    quint64 treeHash = 0;
+    Holdings holdings = {};
+    quint32 diskUsedPermille = 0; ///< Of the sender's disk. 0: not known.
+    /// The member that was at the receiver's address and has been down for a minute. The receiver
+    /// is new and may replace it. 0: none.
+    NodeId replaceable = 0;
+    quint32 problems = 0;  ///< What is wrong with the sender, see ProblemKind.
+    quint64 confirmed = 0; ///< Hash of the layout and members that it confirms, see Mover. 0: none.
+    bool isGivingAway = false;     ///< It wants to leave, and takes no places.
+    qint64 diskRoomBytes = -1;     ///< See DiskUse::roomBytes.
+    bool isClockConfirmed = false; ///< See ClockVote.
+    bool isClockSteady = false;    ///< See Purger::isClockSteady().
+    /// The id of the last ForwardedWrite that it has taken on this link. With kIsStopping, it takes
+    /// no later one.
+    quint64 lastForwarded = 0;
+    std::vector<NodeId> unreached = {}; ///< See Health::unreachedMembers().
+    std::vector<NodeId> slow = {};      ///< See ClientRequests::slowMembers().
+    quint32 requestsPerSecond = 0;      ///< See ApiState.
+    quint32 meanLatencyUs = 0;
+    bool operator==(const Heartbeat &) const = default;
+};
+
+/// Records of the member table.
+struct Gossip
+{
+    std::vector<MemberRecord> members = {};
+    bool isWholeTable = false;
+    std::vector<NodeId> forgotten = {}; ///< See MemberTable::forgotten().
+    bool operator==(const Gossip &) const = default;
+};
+
+/// Asks whether the receiver hears the subject, which is silent here.
+struct ProbeRequest
+{
+    quint64 id = 0;
+    NodeId subject = 0;
+    bool operator==(const ProbeRequest &) const = default;
+};
+struct ProbeReply
+{
+    quint64 id = 0;
+    NodeId subject = 0;
+    bool isHeard = false;
+    bool operator==(const ProbeReply &) const = default;
+};
+
+/// Records that the receiver has to store. It answers when they are durable there.
+struct Push
+{
+    quint64 id = 0;
+    std::vector<Record> records = {};
+    /// From a comparison. The sender holds everything, so these keys were not deleted: values that
+    /// the receiver has purged are stored again.
+    bool restores = false;
+    bool operator==(const Push &) const = default;
+};
+struct PushAck
+{
+    quint64 id = 0;
+    bool isStored = false;
+    Durability durability = Durability::Sync;
+    std::vector<quint64> outbid =
+        {}; ///< Indexes of the records that are not accepted, see Acceptor.
+    bool operator==(const PushAck &) const = default;
+};
+
+/// Anti-entropy: one node asks for the roots of the peer's hash trees, then for leaves and stamps.
+/// It fetches the records that are newer there and pushes those that are newer here. The peer keeps
+/// no state.
+struct RootsRequest
+{
+    quint64 id = 0;
+    bool operator==(const RootsRequest &) const = default;
+};
+struct RootsReply
+{
+    quint64 id = 0;
+    TreeRoots roots = {};
+    bool caughtUp = false;
+    quint64 promise = 0; ///< See PurgeWatermark.
+    Holdings holdings = {};
+    bool mayLack = false;        ///< As in Heartbeat.
+    Version greatestBallot = {}; ///< See Promises::inherit().
+    bool operator==(const RootsReply &) const = default;
+};
+struct LeavesRequest
+{
+    quint64 id = 0;
+    quint8 partition = 0;
+    bool operator==(const LeavesRequest &) const = default;
+};
+struct LeavesReply
+{
+    quint64 id = 0;
+    quint8 partition = 0;
+    TreeLeaves leaves = {};
+    bool operator==(const LeavesReply &) const = default;
+};
+struct StampsRequest
+{
+    quint64 id = 0;
+    quint8 partition = 0;
+    LeafSet leaves = {};
+    QByteArray after = {};
+    bool lacksAll = false; ///< It has no records in these leaves: send them instead of stamps.
+    bool operator==(const StampsRequest &) const = default;
+};
+struct StampsReply
+{
+    quint64 id = 0;
+    quint8 partition = 0;
+    std::vector<KeyStamp> stamps = {};
+    QByteArray reached = {}; ///< The reply is complete up to this key. Empty: to the end.
+    quint64 watermark = 0;   ///< Deleted keys up to this clock may be missing: they were purged.
+    /// Sent instead of stamps if the request has `lacksAll`.
+    std::vector<Record> records = {};
+    bool operator==(const StampsReply &) const = default;
+};
+struct FetchRequest
+{
+    quint64 id = 0;
+    std::vector<QByteArray> keys = {};
+    bool onlyTombstones = false; ///< The sender has no room for values.
+    bool operator==(const FetchRequest &) const = default;
+};
+struct FetchReply
+{
+    quint64 id = 0;
+    std::vector<Record> records = {}; ///< A key that is not held has none.
+    quint32 answeredKeys = 0; ///< The first so many keys are answered. Ask again for the rest.
+    bool operator==(const FetchReply &) const = default;
+};
+
+/// Asks which version of a key the receiver holds, for a read of several replicas or for an
+/// operator.
+struct CopyRequest
+{
+    quint64 id = 0;
+    QByteArray key = {}; ///< Empty: the sender wants only the clock, see ClockRound.
+    /// The receiver moves its clock past this version, and promises it for the key.
+    std::optional<Version> ballot = {};
+    bool wantsRecord = false; ///< The sender does not have the partition. This saves a fetch.
+    bool operator==(const CopyRequest &) const = default;
+};
+struct CopyReply
+{
+    quint64 id = 0;
+    ReplicaCopy copy = {};
+    bool hasLease = false;   ///< The sender may read the key alone, see Leases.
+    quint64 clock = 0;       ///< Not below any record or promise of the sender.
+    bool isAccepted = false; ///< The record counts towards a majority, see Acceptor.
+    bool isStoring = false;  ///< A record of the key is on its way to the sender's disk.
+    bool isPromised = false; ///< The sender has promised the ballot.
+    /// The record, if it was wanted and its value has at most kQueryValueBytesMax.
+    std::vector<Record> records = {};
+    bool operator==(const CopyReply &) const = default;
+};
+
+/// The receiver of a ForwardedWrite handles the writes as those of its own clients.
+inline constexpr NodeId kNoHome = 0;
+/// Writes of a client that the sender does not coordinate itself, see Forwarder.
+struct ForwardedWrite
+{
+    quint64 id = 0;
+    std::vector<WriteRequest> writes = {}; ///< As in WriteGroup.
+    /// The home of a single update. Another member passes the write on to it.
+    NodeId home = kNoHome;
+    quint64 clock = 0; ///< The new versions have to be above it.
+    bool operator==(const ForwardedWrite &) const = default;
+};
+struct ForwardedOutcome
+{
+    quint64 id = 0;
+    std::vector<WriteOutcome> outcomes = {}; ///< In the order of the writes.
+    bool operator==(const ForwardedOutcome &) const = default;
+};
+
+/// Asks a voter for a grant, see Leases.
+struct LeaseRequest
+{
+    qint64 sentMs = 0; ///< The sender's monotonic clock.
+    bool operator==(const LeaseRequest &) const = default;
+};
+/// Answers a LeaseRequest. Also sent when a set changes.
+struct LeaseStatus
+{
+    qint64 grantedMs = 0;              ///< LeaseRequest::sentMs. 0: no grant.
+    std::vector<NodeId> late = {};     ///< The members that lack writes of the sender.
+    std::vector<NodeId> excluded = {}; ///< The members that have no grant of the sender.
+    bool operator==(const LeaseStatus &) const = default;
+};
+
+/// Asks for a page of keys, since the sender is not caught up or lacks these partitions.
+struct ListRequest
+{
+    quint64 id = 0;
+    ListQuery query = {}; ///< Its wall time is not sent. The receiver uses its own.
+    bool hasValues = false;
+    /// How long a receiver without a lease may compare with a majority, before it refuses.
+    /// Negative: it lists what it has.
+    qint64 waitMs = -1;
+    /// A page with values ends at this size, but has room for one value.
+    qsizetype pageBytesMax = base::limits::kValuePageBytesMax;
+    bool operator==(const ListRequest &) const = default;
+};
+struct ListReply
+{
+    quint64 id = 0;
+    bool isAnswered = false; ///< False: the receiver may lack writes, or is overloaded.
+    ListedPage page = {};
+    bool operator==(const ListReply &) const = default;
+};
+
+/// Entries of the list of revoked tokens, see Revocations.
+struct RevokedTokens
+{
+    quint64 id = 0;
+    std::vector<RevokedToken> tokens = {};
+    bool operator==(const RevokedTokens &) const = default;
+};
+/// The receiver refuses these tokens from now on.
+struct RevokedTokensKept
+{
+    quint64 id = 0;
+    bool hasDisk = true; ///< The sender still knows the tokens after a restart.
+    bool operator==(const RevokedTokensKept &) const = default;
+};
+
+/// Asks for the changes of the receiver's table, for clients that watch. The driver handles this
+/// message and its reply, see cluster::ChangeFollower.
+struct ChangesRequest
+{
+    quint64 id = 0;
+    quint64 run = 0; ///< With `seq`, the position of the last reply. 0: there was none.
+    quint64 seq = 0;
+    /// Without a position: the time to begin at, by the receiver's clock. 0: only tell that clock.
+    qint64 sinceNs = 0;
+    PartitionSet partitions = {};
+    bool mayWait = false; ///< The receiver may wait for a change before it answers.
+    bool operator==(const ChangesRequest &) const = default;
+};
+/// See table::KeyChange.
+struct ChangedKey
+{
+    QByteArray key = {};
+    Version version = {};
+    quint8 kind = 0;
+    quint32 valueBytes = 0;
+    quint32 laterS = 0;
+    quint32 aheadS = 0;
+    bool operator==(const ChangedKey &) const = default;
+};
+inline constexpr int kChangesMax = 1024;
+struct ChangesReply
+{
+    quint64 id = 0;
+    qint64 nowNs = 0; ///< The sender's monotonic clock.
+    quint64 run = 0;  ///< Random, and new each time that the sender has caught up.
+    quint64 seq = 0;
+    std::vector<ChangedKey> changes = {};
+    bool hasMore = false;
+    bool isLost = false; ///< Changes before `seq` are not known any more.
+    bool operator==(const ChangesReply &) const = default;
+};
+
+using AnyMessage =
+    std::variant<Hello, Refusal, Heartbeat, Gossip, ProbeRequest, ProbeReply, Push, PushAck,
+                 RootsRequest, RootsReply, LeavesRequest, LeavesReply, StampsRequest, StampsReply,
+                 FetchRequest, FetchReply, CopyRequest, CopyReply, ForwardedWrite, ForwardedOutcome,
+                 ListRequest, ListReply, RevokedTokens, RevokedTokensKept, Layout, ChangesRequest,
+                 ChangesReply, LeaseRequest, LeaseStatus>;
+
+inline constexpr std::size_t kMessageKinds = std::variant_size_v<AnyMessage>;
+
+/// One message between two nodes. Copying, moving and comparing are compiled in message.cpp alone:
+/// the variant is large, and most files only pass messages on.
+struct Message : AnyMessage
+{
+    using AnyMessage::AnyMessage;
+    Message();
+    Message(const Message &other);
+    Message(Message &&other) noexcept;
+    Message &operator=(const Message &other);
+    Message &operator=(Message &&other) noexcept;
+    ~Message();
+    bool operator==(const Message &other) const;
+    /// Qt asks whether a type of a signal is ordered; the one of the variant does not compile.
+    bool operator<(const Message &other) const = delete;
+};
+
+/// Returns the name of a kind of message, by its index in the variant, in snake_case.
+const char *kindName(std::size_t index);
+
+/// Send queue of a message. Control messages never wait behind data. Neither do queries, small
+/// questions and answers that a client's read waits for, unless there are very many.
+enum class Lane : quint8 { Control, Query, Data };
+Lane laneOf(const Message &message);
+inline constexpr qsizetype kQueryValueBytesMax = 16 * 1024;
+
+/// Largest encoded message: one value of 16 MiB and its frame.
+inline constexpr qsizetype kFrameBytesMax = qsizetype{20} << 20;
+inline constexpr qsizetype kPushBytesTarget = qsizetype{256}
+                                              << 10; ///< A push ends above this size.
+inline constexpr int kPushRecordsMax = 1024;
+/// Records in one message of a comparison or a replay. Small, so that other work does not wait
+/// long.
+inline constexpr int kPieceRecords = 128;
+inline constexpr int kStampsMax = 4096;
+/// Records that one turn may visit in a partition. That takes far less than a millisecond.
+inline constexpr int kVisitsMax = 512;
+static_assert(kVisitsMax <= kStampsMax);
+inline constexpr int kFetchKeysMax = 1024;
+
+} // namespace dynakv::core

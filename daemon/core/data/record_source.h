@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/data/key_hash.h"
+#include "daemon/core/data/record.h"
+
+#include <array>
+#include <bitset>
+#include <optional>
+#include <vector>
+
+namespace dynakv::core {
+
+using TreeRoots = std::array<quint64, kPartitionCount>;
+using TreeLeaves = std::array<quint64, kLeafCount>;
+using LeafSet = std::bitset<kLeafCount>;
+
+/// Returns one hash for \a partitions of a table. Equal records give equal hashes. Never 0.
+inline quint64 treeHashOf(const TreeRoots &roots, const PartitionSet &partitions = ~PartitionSet())
+{
+    quint64 hash = 0;
+    for (std::size_t i = 0; i < roots.size(); ++i)
+        hash ^= partitions[i] ? roots[i] : 0;
+    return hash | 1;
+}
+
+struct KeyStamp
+{
+    QByteArray key = {};
+    Stamp stamp = {};
+    bool operator==(const KeyStamp &) const = default;
+};
+
+/// One step of a walk through a partition.
+struct StampSlice
+{
+    std::vector<KeyStamp> stamps = {};
+    QByteArray reached = {}; ///< The last key visited. Empty: the walk is complete.
+};
+
+/// The same with whole records.
+struct RecordSlice
+{
+    std::vector<Record> records = {};
+    QByteArray reached = {};
+};
+
+/// Limits for one step of a walk, so that other work does not wait long.
+struct SliceBounds
+{
+    int visits = 0; ///< Records looked at. All three limits are at least 1.
+    std::size_t records = 0;
+    qsizetype bytes = 0; ///< Keys and values. The last record may exceed it.
+};
+
+/// The table as core sees it. Implemented by table::Table and by tests. It contains tombstones and
+/// expired records too; Record::isLive() tells them apart.
+class RecordSource
+{
+public:
+    virtual ~RecordSource() = default;
+
+    [[nodiscard]] virtual std::optional<Record> find(QByteArrayView key) const = 0;
+    [[nodiscard]] virtual std::optional<Stamp> stampOf(QByteArrayView key) const = 0;
+    /// Cheap, whatever the size of the value.
+    [[nodiscard]] virtual KeyState stateOf(QByteArrayView key, qint64 wallMs) const = 0;
+    /// Returns whether the record of \a key is a value, expired or not.
+    [[nodiscard]] bool hasValue(QByteArrayView key) const { return stateOf(key, 0).isLive; }
+    /// Returns for each partition the XOR of treeElement() of its records.
+    [[nodiscard]] virtual TreeRoots treeRoots() const = 0;
+    [[nodiscard]] virtual TreeLeaves treeLeaves(quint8 partition) const = 0;
+    /// Looks at the next \a visits records of \a partition behind the key \a after (empty: from the
+    /// first), in key order. Returns the stamps of those whose leaf is in \a leaves.
+    [[nodiscard]] virtual StampSlice stamps(quint8 partition, const LeafSet &leaves,
+                                            QByteArrayView after, int visits) const = 0;
+    /// Returns the records of the same walk, until one of \a bounds is reached.
+    [[nodiscard]] virtual RecordSlice records(quint8 partition, const LeafSet &leaves,
+                                              QByteArrayView after,
+                                              const SliceBounds &bounds) const = 0;
+    /// Returns the greatest clock of all records, except those that are just being applied.
+    [[nodiscard]] virtual quint64 newestClock() const = 0;
+    /// Returns the number of records, tombstones included.
+    [[nodiscard]] virtual qint64 recordCount() const = 0;
+    /// Returns the number of keys: records without tombstones, and without values that had expired
+    /// a moment ago.
+    [[nodiscard]] virtual qint64 liveCount() const = 0;
+    /// Returns the bytes of all keys and values.
+    [[nodiscard]] virtual qint64 byteCount() const = 0;
+    /// Returns how much memory the table uses, about. The node's memory limit is compared with it.
+    [[nodiscard]] virtual qint64 memoryBytes() const = 0;
+};
+
+} // namespace dynakv::core

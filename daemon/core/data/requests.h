@@ -1,0 +1,321 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/data/cluster_view.h"
+#include "daemon/core/data/listing.h"
+#include "daemon/core/data/record.h"
+#include "daemon/core/data/request_memory.h"
+#include "daemon/core/data/write_condition.h"
+
+#include <map>
+#include <optional>
+#include <variant>
+#include <vector>
+
+/// What a client can ask of a node, and the outcomes.
+namespace dynakv::core {
+
+/// When a write counts as durable at a node. Sorted, the weakest first.
+enum class Durability : quint8 {
+    Memory = 0,   ///< At once. A restart loses it.
+    Os = 1,       ///< After write(2). It survives kill -9, but not a power cut.
+    Interval = 2, ///< After write(2). The file is synced every second.
+    Sync = 3,     ///< After the disk has it.
+};
+QByteArray toText(Durability durability);
+std::optional<Durability> parseDurability(QByteArrayView text);
+
+/// How many replicas must hold a write, durably, before it is answered.
+struct WriteConcern
+{
+    enum class Kind : quint8 {
+        Count,
+        Quorum,
+        All,
+        Reachable, ///< Every member that this node reaches and that keeps up.
+    };
+    Kind kind = Kind::Count;
+    int count = 1;
+    bool operator==(const WriteConcern &) const = default;
+};
+/// Concern of a write without `w`.
+inline constexpr WriteConcern kDefaultWriteConcern{WriteConcern::Kind::Reachable};
+/// Returns how many of \a replicas have to hold the write. For Reachable that is the minimum, 1.
+int requiredOf(const WriteConcern &concern, int replicas);
+inline int majorityOf(int replicas)
+{
+    return replicas / 2 + 1;
+}
+/// Returns whether \a concern asks for a majority or more. Such requests are linearizable.
+bool isStrong(const WriteConcern &concern, int replicas);
+/// How many replicas are asked for what they hold before a read is answered.
+using ReadConcern = WriteConcern;
+/// Read `quorum`, `all` or a number from 1. A write also accepts `reachable`.
+std::optional<WriteConcern> parseWriteConcern(QByteArrayView text);
+std::optional<ReadConcern> parseReadConcern(QByteArrayView text);
+
+/// A client's write. The REST layer has checked its limits. A put or delete without a condition is
+/// a *plain write*. All others are *updates*: the home of the key decides them, see UpdateJudge.
+struct WriteRequest
+{
+    using Outcome = struct WriteOutcome;
+    QByteArray key = {};
+    RecordKind kind = RecordKind::Value;
+    QByteArray value = {};
+    QByteArray contentType = {};
+    std::optional<qint64> ttlMs = {};
+    WriteConcern concern = {};
+    WriteCondition condition = {};
+    /// Whether any write of its batch on this key is an update. Then all of them go to the home.
+    bool isForHome = false;
+    /// Durability at the coordinator, if it differs from that node's mode. The other members use
+    /// their own mode.
+    std::optional<Durability> durability = {};
+    int timeoutMs = 3000;
+    /// Name of the UpdateFunction that computes the new value. Empty: this is a put or delete.
+    QByteArray function = {};
+    std::vector<qint64> arguments = {}; ///< For that function. At most kArgumentsMax.
+    /// Clock to use instead of a new one, for deletions by prefix. Only a value with an older tag
+    /// is replaced. Otherwise nothing is written, and the outcome has no version.
+    std::optional<quint64> asOfClock = {};
+    /// The version that a plain write has got before it went to its home. The home writes it only
+    /// if it is above originOf() the current record. Not for clients.
+    std::optional<Version> origin = {};
+    bool wantsRecord = false; ///< See WriteOutcome::records. Not for clients.
+    qint64 expiresAtMs = 0;   ///< For a put without `ttlMs`: Unix ms. 0: never.
+
+    /// Returns when the value expires if it is written at \a wallMs. 0: never.
+    [[nodiscard]] qint64 expiryAt(qint64 wallMs) const
+    {
+        return ttlMs ? wallMs + *ttlMs : expiresAtMs;
+    }
+    [[nodiscard]] bool isUpdate() const { return !function.isEmpty() || !condition.isEmpty(); }
+    bool operator==(const WriteRequest &) const = default;
+};
+
+inline constexpr std::size_t kArgumentsMax = 8;
+inline constexpr qsizetype kFunctionBytesMax = 32;
+
+/// Writes that are stored with one append, and sent to each peer in one message, or in a few if
+/// there are more than kGroupWritesMax. Not atomic: each has its own outcome. Those of one key
+/// keep their order. Concern, durability and time-out are those of the first one. There must be at
+/// least one.
+struct WriteGroup
+{
+    using Outcome = std::vector<WriteOutcome>; ///< In the order of the writes.
+    std::vector<WriteRequest> writes = {};
+};
+
+/// Limits for a group of writes in one turn: their number, and their bytes of keys and values. A
+/// single write may have more bytes.
+inline constexpr std::size_t kGroupWritesMax = 1000;
+inline constexpr qsizetype kGroupBytesMax = qsizetype{1} << 20;
+
+struct WriteOutcome
+{
+    enum class Status : quint8 {
+        Done,            ///< Durable on `acked` replicas, at least `required`.
+        TooFewReplicas,  ///< Only `acked` replicas had it in time. It may still spread: unknown.
+        NotReady,        ///< This node cannot coordinate the write now. Nothing was changed.
+        ClockOff,        ///< This node's clock is wrong. Nothing was changed.
+        NoSpace,         ///< Disk or memory is full. Nothing was changed.
+        Failed,          ///< The file could not be written.
+        ConditionFailed, ///< `version` and `existed` describe the current value. Nothing was
+                         ///< changed.
+        Rejected,        ///< By its UpdateFunction. Nothing was changed.
+    };
+    Status status = Status::Done;
+    Version version = {};
+    /// Whether the key had a value before. For a value in a group this is only known if another
+    /// write of the key was under way: looking it up would take too long.
+    bool existed = false;
+    Durability durability = Durability::Sync;
+    int acked = 0;
+    int required = 1;
+    int replicas = 1; ///< N, see Placement::replicasOf().
+    QByteArray detail = {};
+    std::optional<Version> tag = {};  ///< If set, clients get it instead of `version`, see tagOf().
+    QByteArray reply = {};            ///< From the UpdateFunction. Core does not read it.
+    std::vector<Record> records = {}; ///< With `wantsRecord`: the record that the update found.
+    bool operator==(const WriteOutcome &) const = default;
+};
+/// Returns the name in snake_case.
+QByteArray toText(WriteOutcome::Status status);
+/// Returns whether a node has refused the write and changed nothing, so that another one may try.
+inline bool isRefusal(WriteOutcome::Status status)
+{
+    using Status = WriteOutcome::Status;
+    return status == Status::NotReady || status == Status::NoSpace || status == Status::ClockOff;
+}
+
+/// The record that one node holds for a key.
+struct ReplicaCopy
+{
+    bool isHeld = false; ///< True for a tombstone too. If false, the other fields mean nothing.
+    Stamp stamp = {};
+    RecordKind kind = RecordKind::Value;
+    qint64 expiresAtMs = 0; ///< Unix ms, 0: never.
+    qint64 valueBytes = 0;
+    qint64 updatedAtMs = 0; ///< Unix ms.
+    bool operator==(const ReplicaCopy &) const = default;
+};
+
+/// One member's answer to a ReplicaQuestion.
+struct ReplicaView
+{
+    NodeId id = 0;
+    QByteArray address = {}; ///< API address.
+    MemberState state = MemberState::Alive;
+    bool isSelf = false;
+    QByteArray detail = {};               ///< Why there is no answer.
+    std::optional<ReplicaCopy> copy = {}; ///< The answer.
+    bool operator==(const ReplicaView &) const = default;
+};
+
+/// Asks every member for its copy of a key. Answered after \a timeoutMs at the latest.
+struct ReplicaQuestion
+{
+    using Outcome = std::vector<ReplicaView>; ///< One for each member. Empty if this node refuses.
+    QByteArray key = {};
+    int timeoutMs = 3000;
+    bool operator==(const ReplicaQuestion &) const = default;
+};
+
+/// A read that must not be answered from this node's table alone: it asks for several replicas, or
+/// this node is not caught up, or it may lack a version that the client has seen.
+struct ReadRequest
+{
+    using Outcome = struct ReadOutcome;
+    QByteArray key = {};
+    ReadConcern concern = {};
+    std::optional<Version> atLeast = {}; ///< An older record is no answer.
+    int timeoutMs = 3000;
+    std::optional<Version> ballot = {};         ///< See CopyRequest. Not for clients.
+    std::shared_ptr<RequestMemory> memory = {}; ///< Counts the value. Null: there is no limit.
+    /// The version that this node has told its watches. An older record is the answer only if no
+    /// member with that version answers.
+    std::optional<Version> announced = {};
+    bool operator==(const ReadRequest &) const = default;
+};
+
+struct ReadOutcome
+{
+    enum class Status : quint8 {
+        Done,           ///< `record` is the newest of `acked` replicas, at least `required`.
+        TooFewReplicas, ///< Only `acked` replicas have answered, or the record did not arrive.
+        TooOld,         ///< No reachable member has a record as new as `atLeast`.
+        NotReady,       ///< This node is stopping or overloaded.
+    };
+    Status status = Status::Done;
+    std::optional<Record> record = {}; ///< It can be a tombstone or expired.
+    int acked = 0;
+    int required = 1;
+    int replicas = 1; ///< N, see Placement::replicasOf().
+    QByteArray detail = {};
+    /// Whether no later strong request can find an older record. A value that is settled counts as
+    /// live, even if its expiry time passes before the client has it.
+    bool isSettled = false;
+    bool isStale = false; ///< Neither a majority nor a member with a lease has answered.
+    bool operator==(const ReadOutcome &) const = default;
+};
+
+/// Reads of several keys, each like a ReadRequest. The remaining keys get NotReady when the time is
+/// up, or when more than limits::kBatchBytesMax were read. There must be at least one key.
+struct ReadGroup
+{
+    using Outcome = std::vector<ReadOutcome>; ///< In the order of the keys.
+    std::vector<QByteArray> keys = {};
+    ReadConcern concern = {};
+    int timeoutMs = 3000;
+    std::shared_ptr<RequestMemory> memory = {};    ///< See ReadRequest.
+    std::map<std::size_t, Version> atLeast = {};   ///< By the index of the key. See ReadRequest.
+    std::map<std::size_t, Version> announced = {}; ///< The same.
+};
+
+/// A page of keys that other members have to list, because this node is not caught up or has only
+/// some partitions.
+struct ListingRequest
+{
+    using Outcome = struct ListingOutcome;
+    /// Its wall time is set by the member that answers. With `hasDead`, a majority is asked for
+    /// keys and values, see MajorityLister. The outcome still has only live keys.
+    ListQuery query = {};
+    bool hasValues = false; ///< Whether values are wanted, up to limits::kValuePageBytesMax.
+    int timeoutMs = 3000;
+    bool operator==(const ListingRequest &) const = default;
+};
+
+struct ListingOutcome
+{
+    std::optional<ListedPage> page = {}; ///< From a member that is caught up.
+    QByteArray detail = {};              ///< Why there is no page.
+    bool isStale = false;                ///< A member has listed that may lack acknowledged writes.
+    int withoutMajority = 0; ///< MajorityLister: partitions that no majority has listed.
+    int unread = 0;          ///< Those of them that no member has listed.
+    bool operator==(const ListingOutcome &) const = default;
+};
+
+/// Waits until this node has all acknowledged writes of its partitions, see WriteWaits.
+struct WaitForWrites
+{
+    using Outcome = bool; ///< Whether it has them.
+    int timeoutMs = 2000;
+};
+
+/// An operator's command to one node. Answered at once, except for Leave and Revoke.
+struct OperatorRequest
+{
+    using Outcome = struct OperatorOutcome;
+    enum class Kind : quint8 {
+        Forget, ///< Removes `member`, which is down, for ever. 0: all members that are down.
+        Repair, ///< Compares the records with those of every linked member now.
+        Leave,  ///< This node hands over its data and leaves for ever.
+        Revoke, ///< All members refuse `token` from now on, see Revocations.
+        Copies, ///< The cluster keeps `copies` copies of each key from now on.
+    };
+    Kind kind = Kind::Repair;
+    NodeId member = 0;
+    RevokedToken token = {};
+    bool isForced = false; ///< Forget: also if this node reaches no majority, or keys are lost.
+    int copies = 0;        ///< From kCopiesMin to limits::kMembersMax.
+    bool operator==(const OperatorRequest &) const = default;
+};
+
+struct OperatorOutcome
+{
+    enum class Status : quint8 { Done, UnknownMember, Conflict, NotInTime };
+    Status status = Status::Done;
+    QByteArray detail = {}; ///< Why it failed, or what it means, for the operator.
+    /// Repair: members that are compared. Leave: members that have all the data. Revoke: members
+    /// that refuse the token. Copies: members that will have each key.
+    int members = 0;
+    std::vector<QByteArray> notReached = {}; ///< Revoke: the API addresses of the others.
+    bool isOnDisk = true; ///< Revoke: one of the members that refuse the token has a data file.
+    /// Forget: when this node last heard the member, Unix ms. Nothing if not since its own start.
+    std::optional<qint64> contactMs = {};
+    /// Forget: when the last complete comparison with the member began. Other members hold all the
+    /// records that it had then.
+    std::optional<qint64> comparedMs = {};
+    int partitionsEqual = 0; ///< Equal partitions at the begin of that comparison, of 256.
+    bool operator==(const OperatorOutcome &) const = default;
+};
+
+/// Every kind of request, each in the form `Form<Request>`. A new operation needs a request with
+/// its Outcome above, a line here, and a handler in core::Node.
+template <template <typename> typename Form, typename... Others>
+using ForEachRequest =
+    std::variant<Others..., Form<WriteRequest>, Form<WriteGroup>, Form<ReadRequest>,
+                 Form<ReadGroup>, Form<ListingRequest>, Form<WaitForWrites>, Form<ReplicaQuestion>,
+                 Form<OperatorRequest>>;
+
+/// Each returns the outcome of a request that this node does not accept now. \a why is for people.
+WriteOutcome refusalOf(const WriteRequest &request, const QByteArray &why);
+std::vector<WriteOutcome> refusalOf(const WriteGroup &group, const QByteArray &why);
+ReadOutcome refusalOf(const ReadRequest &request, const QByteArray &why);
+std::vector<ReadOutcome> refusalOf(const ReadGroup &group, const QByteArray &why);
+ListingOutcome refusalOf(const ListingRequest &request, const QByteArray &why);
+bool refusalOf(const WaitForWrites &request, const QByteArray &why);
+std::vector<ReplicaView> refusalOf(const ReplicaQuestion &question, const QByteArray &why);
+OperatorOutcome refusalOf(const OperatorRequest &request, const QByteArray &why);
+
+} // namespace dynakv::core

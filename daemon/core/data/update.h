@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/data/requests.h"
+
+#include <functional>
+#include <map>
+
+namespace dynakv::core {
+
+/// What an update function does with its key.
+struct Change
+{
+    enum class Kind : quint8 {
+        None,     ///< Nothing. The update is done.
+        Rejected, ///< Nothing. The outcome is WriteOutcome::Status::Rejected.
+        Value,    ///< Stores a value with a new version.
+        Expiry,   ///< Keeps the live value and its tag, and sets `expiresAtMs`.
+        Delete,
+    };
+    Kind kind = Kind::None;
+    QByteArray value = {};       ///< At most limits::kValueBytesMax.
+    QByteArray contentType = {}; ///< See Record.
+    qint64 expiresAtMs = 0;      ///< Unix ms, 0: never.
+    QByteArray reply = {};       ///< See WriteOutcome. At most limits::kValueBytesMax.
+    QByteArray detail = {};      ///< Why the update is rejected, for people.
+};
+
+/// Computes the change that \a write makes. \a live is the current value, or null if there is none.
+/// \a wallMs is the Unix time of the round.
+///
+/// It runs on the node thread at the home of the key, after the condition of \a write was checked.
+/// It must have no side effects, because the home may discard its result and call it again. \a
+/// write can come from another node, so the function has to check its arguments.
+using UpdateFunction =
+    std::function<Change(const WriteRequest &write, const Record *live, qint64 wallMs)>;
+/// By WriteRequest::function. All members must have the same functions.
+using UpdateFunctions = std::map<QByteArray, UpdateFunction>;
+
+} // namespace dynakv::core

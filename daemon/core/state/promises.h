@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/state/state_saver.h"
+
+#include <map>
+
+namespace dynakv::core {
+
+/// The ballots that this node has promised, by key (Lamport, "Paxos Made Simple", phase 1).
+///
+/// Promises are only in memory, but none is ever broken. Old ones are merged into the *floor*, a
+/// promise for all keys. The disk has a *limit* above all promises, which is the floor after a
+/// restart.
+class Promises
+{
+public:
+    static constexpr std::size_t kRecentMax = 50'000; ///< With more, they are merged earlier.
+    static constexpr qint64 kLimitAheadMs = 1000;
+
+    /// Keeps each promise apart from the floor for \a keepMs or up to twice as long.
+    Promises(StateSaver &saver, qint64 keepMs)
+        : m_saver(saver)
+        , m_keepMs(keepMs)
+        , m_floor{saver.state().ballotLimit, 0}
+        , m_greatest(m_floor)
+    {
+    }
+
+    /// Returns whether no promise for \a key is above \a version. Always false at a new or damaged
+    /// node, which does not know its promises yet.
+    [[nodiscard]] bool allows(QByteArrayView key, const Version &version) const;
+    /// Returns whether \a key has a promise of its own, which means that it had an update lately.
+    [[nodiscard]] bool has(QByteArrayView key) const { return promiseOf(key) != Version{}; }
+    /// Promises \a ballot, or returns false. Tell other nodes only when isDurable().
+    bool give(QByteArrayView key, const Version &ballot);
+    /// Stores a limit above \a ballot, early enough that a steady load never waits for it.
+    void makeDurable(const Version &ballot);
+    [[nodiscard]] bool isDurable(const Version &ballot) const
+    {
+        return ballot.clock < m_saver.stored().ballotLimit;
+    }
+    [[nodiscard]] Version greatest() const { return m_greatest; }
+    /// Takes greatest() of a member that this node copies from. A new or damaged node makes it its
+    /// floor, since it takes the place of nodes that made promises.
+    void inherit(const Version &ballot);
+    void tick(qint64 nowMs);
+
+private:
+    [[nodiscard]] Version promiseOf(QByteArrayView key) const;
+    void mergeOld();
+
+    StateSaver &m_saver;
+    qint64 m_keepMs;
+    qint64 m_mergedMs = 0;
+    Version m_floor;
+    Version m_greatest;
+    /// By the hash of the key. Keys with the same hash share a promise, which is safe.
+    std::map<quint64, Version> m_recent, m_old;
+};
+
+} // namespace dynakv::core
