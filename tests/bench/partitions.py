@@ -5,6 +5,7 @@
 room     values until the first `503 full`: six nodes of 256 MiB against one
 reads    GET through a node without the key against one with it, and reads that miss a write
 writes   writes per second: six nodes against three
+leases   three nodes: the share of local reads, and the longest write when a node dies or stops
 grow     from 3 to 6 and back to 4 nodes under 5,000 writes a second
 same     three nodes against those of the program given with --before (not run by default)
 faults   kills, pauses and lost disks at random moments of moves (not run by default, 20 minutes)
@@ -93,6 +94,11 @@ class Node:
         body = self.ask("POST", "/v1/batch" + query, "".join(json.dumps(line) + "\n" for line in lines))[1]
         return [json.loads(line) for line in body.splitlines()]
 
+    def sent(self, kind):
+        """Returns how many messages of this kind the node has sent to its peers."""
+        name = f'dynakv_cluster_messages_total{{type="{kind}",direction="sent"}} '
+        return int(float(self.ask("GET", "/metrics")[1].decode().split(name)[1].split()[0]))
+
     def cpu_seconds(self):
         fields = Path(f"/proc/{self.process.pid}/stat").read_text().split()
         return (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
@@ -170,9 +176,9 @@ class Cluster:
         print(f"  {lost} of {len(keys)} acknowledged writes are lost; {listed} keys, 3 copies each, places {self.places()}")
 
 
-def wrk(node, connections, path, *arguments):
-    return subprocess.Popen(["wrk", "-t1", f"-c{connections}", "-d2s", "-s", LUA, f"http://127.0.0.1:{node.port}{path}",
-                             "--", *arguments], stdout=subprocess.PIPE, text=True)
+def wrk(node, connections, path, *arguments, seconds=2):
+    return subprocess.Popen(["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "-s", LUA,
+                             f"http://127.0.0.1:{node.port}{path}", "--", *arguments], stdout=subprocess.PIPE, text=True)
 
 
 def result_of(run):
@@ -231,6 +237,48 @@ def writes(program, options):
     print("  writes per second, to one of two clusters of three:", spread([2 * run[0][0] / run[1][0] for run in runs]))
     print("  by the CPU time of the busiest node:", spread([2 * run[0][1] / run[1][1] for run in runs]))
     print("  the same, to three nodes that have this machine alone:", spread([run[0][1] / run[2][1] for run in runs]))
+
+
+def leases(program, options):
+    with Cluster(program, 3) as cluster:
+        cluster.nodes[0].ask("PUT", "/key/bench", json.dumps({"value": VALUE}))
+        read_beside(cluster, "no writes")
+        peak = read_beside(cluster, "peak", "put")
+        pause_ms = 1000 * 3 * 64 / (0.8 * peak)
+        for _ in range(3):  # The answers take time too, so the pause is corrected after each run.
+            rate = read_beside(cluster, "paced", "paced-put", str(round(pause_ms)))
+            print(f"    that is {100 * rate / peak:.0f} % of the peak")
+            pause_ms = max(1, pause_ms + 1000 * 3 * 64 * (1 / (0.8 * peak) - 1 / rate))
+    for name, end in (("is killed", signal.SIGKILL), ("freezes", signal.SIGSTOP), ("stops", signal.SIGTERM)):
+        runs = [longest_writes(program, end) for _ in range(options.pairs)]
+        print(f"  a node {name}: longest write in ms {spread([run[0] for run in runs])},",
+              f"second longest {spread([run[1] for run in runs])}")
+
+
+def read_beside(cluster, name, *writing):
+    """Reads at each node for 20 s beside the writes. Prints the share of local reads, and returns the write rate."""
+    before = sum(node.sent("copy_request") for node in cluster.nodes)
+    writers = [wrk(node, 64, "", *writing, seconds=20) for node in cluster.nodes if writing]
+    readers = [wrk(node, 4, "/key/bench", "paced", "2", seconds=20) for node in cluster.nodes]
+    count = 20 * sum(result_of(run)[0] for run in readers)
+    rate = sum(result_of(run)[0] for run in writers)
+    # A read that is not local sends at least one such request. So does a write without a lease.
+    asked = sum(node.sent("copy_request") for node in cluster.nodes) - before
+    print(f"  {name}, {rate:.0f} writes/s: at least {100 - 100 * asked / count:.3f} % of {count:.0f} reads were local")
+    return rate
+
+
+def longest_writes(program, end):
+    """One client writes new keys, and another node gets the signal `end`. Returns the times in ms, longest first."""
+    with Cluster(program, 3) as cluster:
+        writer, victim = random.sample(cluster.nodes, 2)
+        threading.Timer(random.uniform(1, 1.2), victim.process.send_signal, [end]).start()
+        times, until = [], time.monotonic() + 7
+        while (began := time.monotonic()) < until:
+            if writer.ask("PUT", f"/key/k{len(times)}", '{"value":1}')[0] != 200:
+                raise RuntimeError("a write failed")
+            times.append(1000 * (time.monotonic() - began))
+    return sorted(times, reverse=True)
 
 
 def same(program, options):
@@ -369,7 +417,7 @@ def strike(cluster, node):
 
 
 def main():
-    parts = {part.__name__: part for part in (room, reads, writes, grow, same, faults)}
+    parts = {part.__name__: part for part in (room, reads, writes, leases, grow, same, faults)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("dynakvd", type=Path)
     parser.add_argument("parts", nargs="*", default=list(parts)[:-2])

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checks that real nodes are linearizable while a minority is killed, cut off, paused or wiped.
+Plain reads and lists must have each acknowledged write, or the mark `DynaKV-Stale`.
 
 Needs Linux, iproute2 and the right to make namespaces. Keeps the logs and histories of a failed run.
 """
@@ -19,8 +20,10 @@ from pathlib import Path
 from checker import ABSENT, check_examples
 from clients import COUNTERS, Client, Request, random_request, violation
 from hosts import Host, enter_namespaces, wait_until
+from plain import PlainClients
 
 CLIENTS = 8
+PLAIN_CLIENTS = 4
 BURST_S = 0.2  # All clients begin a burst at the same moment, so even few requests overlap.
 KEY_S = 1.5  # Time until the clients go on to a new key.
 SHORT_FAULTS = [Host.kill, Host.pause, Host.cut, Host.cut_partly]
@@ -33,6 +36,7 @@ class Run:
         self.healthy = list(hosts)
         self.healthy_lock = threading.Lock()
         self.history = []
+        self.plain = PlainClients(hosts)
         self.faults = []
         self.start = time.monotonic()
         self.is_over = threading.Event()
@@ -72,8 +76,9 @@ class Run:
 
     def run(self, seconds):
         minority = (len(self.hosts) - 1) // 2
-        with ThreadPoolExecutor(CLIENTS + minority) as pool:
+        with ThreadPoolExecutor(CLIENTS + PLAIN_CLIENTS + minority) as pool:
             tasks = [pool.submit(self.send_requests) for _ in range(CLIENTS)]
+            tasks += [pool.submit(self.plain.run, self.is_over) for _ in range(PLAIN_CLIENTS)]
             # Only one thread wipes, because members must change one at a time.
             tasks.append(pool.submit(self.strike, SHORT_FAULTS * 3 + WIPES))
             tasks += [pool.submit(self.strike, SHORT_FAULTS) for _ in range(minority - 1)]
@@ -100,7 +105,8 @@ class Run:
         for request in self.history:
             by_key[request.key].append(request)
         violations = list(filter(None, map(violation, by_key.values())))
-        problems = list(violations)
+        problems = violations + self.plain.problems()
+        print("plain requests:", dict(self.plain.counts))
         print("faults:", dict(Counter(name for name, _ in self.faults)))
         for method in ("GET", "PUT", "DELETE", "PATCH", "POST"):
             outcomes = Counter(request.outcome for request in self.history if request.method == method)
