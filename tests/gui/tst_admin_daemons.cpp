@@ -63,6 +63,7 @@ private Q_SLOTS:
     void clusterPageShowsLayout();
     void unsavedTextSurvivesNodeFailures();
     void hangingNodeIsReplacedByAnother();
+    void staleKeysAreMarkedUntilMajorityReturns();
     void otherClusterAtKnownAddressIsNotUsed();
     void actionsWithoutRightsAreDisabled();
     void outageIsShownWithTheSecret();
@@ -352,6 +353,20 @@ void AdminDaemonsTest::hangingNodeIsReplacedByAnother()
     QTRY_COMPARE_WITH_TIMEOUT(m_cluster->rest(1).value("a"), QByteArray("2"), kWaitMs);
     m_cluster->node(0).resume();
     QVERIFY(m_cluster->waitForValue("a", "2"));
+}
+
+void AdminDaemonsTest::staleKeysAreMarkedUntilMajorityReturns()
+{
+    write("a", "1");
+    connectWindow();
+    QVERIFY(m_driver->open("a"));
+    const auto &notice = m_driver->find<QWidget>("staleNotice");
+    m_cluster->node(1).killHard();
+    m_cluster->node(2).killHard();
+    VERIFY_SOON(notice.isVisible());
+    QVERIFY(m_driver->waitForValue("1"));
+    QVERIFY(m_cluster->node(1).restart());
+    VERIFY_SOON(!notice.isVisible());
 }
 
 void AdminDaemonsTest::actionsWithoutRightsAreDisabled()
