@@ -217,13 +217,14 @@ std::optional<StartFailure> DaemonApp::startNode()
     const bool hasFile = m_options.durability != core::Durability::Memory;
     if (hasFile)
         addRevokedTokens(m_options.dataDir, m_state);
+    m_isImporting = hasFile && hasFilesToImport(m_options.dataDir);
     config.state = m_state;
     for (const security::ClusterSecret &secret : m_secrets)
         config.linkKeys += secret.derive("link psk v1", cluster::kLinkKeyBytes);
     config.apiState = [this] {
         return core::ApiState{m_certificate ? m_certificate->expiryWarning() : QByteArray(),
                               base::monotonicMs() < m_apiFullUntilMs, m_requestsPerSecond,
-                              m_meanLatencyUs};
+                              m_meanLatencyUs, m_isImporting};
     };
     config.backlogPool.bytesMax = std::min(config.backlogPool.bytesMax, m_bufferBytesMax);
     config.node.api = m_listen;
@@ -252,7 +253,7 @@ std::optional<StartFailure> DaemonApp::startNode()
                       : StartFailure{ExitCode::Unavailable, started.error().message};
     }
     if (hasFile)
-        m_import = std::make_unique<KeyImport>(m_options.dataDir, *m_node);
+        m_import = std::make_unique<KeyImport>(m_options.dataDir, *m_node, m_isImporting);
     return updateNotes();
 }
 

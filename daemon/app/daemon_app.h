@@ -67,6 +67,7 @@ private:
     Options m_options;
     security::ClusterSecrets m_secrets;
     std::shared_ptr<http::CertificateFiles> m_certificate; ///< See --tls-cert.
+    std::atomic<bool> m_isImporting = false;               ///< See KeyImport.
     std::atomic<qint64> m_apiFullUntilMs = 0;              ///< See core::ApiState::wasFull.
     std::atomic<quint32> m_requestsPerSecond = 0;
     std::atomic<quint32> m_meanLatencyUs = 0;

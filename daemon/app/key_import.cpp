@@ -84,11 +84,21 @@ void addRevokedTokens(const QString &directory, core::PersistedState &state)
     }
 }
 
-KeyImport::KeyImport(const QString &directory, core::Coordinator &node)
+bool hasFilesToImport(const QString &directory)
+{
+    return !filesToImport(directory).isEmpty();
+}
+
+KeyImport::KeyImport(const QString &directory, core::Coordinator &node,
+                     std::atomic<bool> &isPending)
     : m_node(node)
 {
     for (const QString &path : filesToImport(directory)) {
-        if (!m_thread.post([this, path] { importFile(path); }))
+        const auto task = [this, path, directory, &isPending] {
+            importFile(path);
+            isPending = hasFilesToImport(directory);
+        };
+        if (!m_thread.post(task))
             qCWarning(lcImport, "cannot start a thread to import %s", qUtf8Printable(path));
     }
 }

@@ -8,6 +8,7 @@
 
 #include <QStringList>
 
+#include <atomic>
 #include <condition_variable>
 #include <mutex>
 
@@ -23,6 +24,9 @@ base::Result<QString> setAsideForImport(const QString &directory);
 /// refused before the first request.
 void addRevokedTokens(const QString &directory, core::PersistedState &state);
 
+/// Returns whether \a directory has a file `import-*.db`.
+bool hasFilesToImport(const QString &directory);
+
 /// Imports the files `import-*.db` of a directory, as soon as the node is ready. A key that has a
 /// value in the cluster keeps that value. The log names the result.
 ///
@@ -33,8 +37,8 @@ void addRevokedTokens(const QString &directory, core::PersistedState &state);
 class KeyImport
 {
 public:
-    /// \a node must outlive the import.
-    KeyImport(const QString &directory, core::Coordinator &node);
+    /// Clears \a isPending when no file is left. That flag and \a node must outlive the import.
+    KeyImport(const QString &directory, core::Coordinator &node, std::atomic<bool> &isPending);
     /// Interrupts the import. Stop the node first, so that no write waits for its time-out.
     ~KeyImport();
     Q_DISABLE_COPY_MOVE(KeyImport)

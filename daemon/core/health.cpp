@@ -23,6 +23,8 @@ constexpr const char *kConnectionsFull =
 constexpr const char *kWrongAddress =
     "is not reached at this address by all members; check its --advertise, the address that it "
     "listens on, and the firewalls of all members";
+constexpr const char *kImporting = "is still importing the keys that it had when it ran alone; if "
+                                   "this lasts, its log says why";
 constexpr std::size_t kPausesMin = 3;
 constexpr qint64 kPausesWithinMs = 60'000;
 constexpr const char *kNoLease = "may lack recent writes, so it asks other members for each read";
@@ -137,6 +139,7 @@ quint32 Health::ownProblems(Time now) const
            bitIf(!m_node.disk.whyNotCompacted().isEmpty(), ProblemKind::CompactionFailed) |
            bitIf(!m_api.certificateWarning.isEmpty(), ProblemKind::CertificateExpiring) |
            bitIf(m_api.wasFull, ProblemKind::ConnectionsFull) |
+           bitIf(m_api.isImporting, ProblemKind::Importing) |
            bitIf(isPausing(now), ProblemKind::Pausing) |
            bitIf(m_node.readiness == Readiness::Ready && m_founding.foreignJoin(),
                  ProblemKind::NotJoined) |
@@ -185,9 +188,11 @@ void Health::addProblems(const MemberRecord &member, const ClusterView &view, Me
                     (!other.name.isEmpty() && other.name == member.name));
         };
         QByteArray advice;
+        const bool hasMajority =
+            m_requests.reachableMembers(now.monoMs) >= majorityOf(m_node.members.replicaCount());
         if (downMs >= kLostMs)
             advice = "; if it will not come back, run: dynakv forget " + row.address;
-        else if (std::ranges::any_of(m_node.members.all(), replaces))
+        else if (hasMajority && std::ranges::any_of(m_node.members.all(), replaces))
             advice = "; a new node runs there, and takes its place after a minute";
         return addProblem(row, ProblemKind::Down,
                           "has been down for " + durationText(downMs) +
@@ -257,6 +262,8 @@ void Health::addOwnProblems(bool isReady, MemberView &row, Time now) const
                    "has a --tls-cert that " + m_api.certificateWarning);
     if (m_api.wasFull)
         addProblem(row, ProblemKind::ConnectionsFull, kConnectionsFull);
+    if (m_api.isImporting)
+        addProblem(row, ProblemKind::Importing, kImporting);
     if (isPausing(now))
         addProblem(row, ProblemKind::Pausing, kPausing);
     if (hasWrongAddress())
@@ -379,6 +386,7 @@ void Health::addProblemsOfPeer(const MemberRecord &member, MemberView &row, Time
     addTold(ProblemKind::CompactionFailed, kNotCompacted);
     addTold(ProblemKind::CertificateExpiring, "has a --tls-cert that has expired or soon will");
     addTold(ProblemKind::ConnectionsFull, kConnectionsFull);
+    addTold(ProblemKind::Importing, kImporting);
     addTold(ProblemKind::Pausing, kPausing);
     if (const QByteArray fault = addressFault(member.id); link != nullptr && !fault.isEmpty())
         addProblem(row, ProblemKind::WrongAddress,

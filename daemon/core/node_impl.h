@@ -48,10 +48,12 @@ private:
     enum class Identity : quint8 {
         Settled,
         Undecided, ///< It asks its join addresses, and shows neither its cluster nor its id.
-        /// Another node has named its cluster. So its file has lost that member, or is the image of
-        /// that of a member. It shows its id to find out.
+        /// Another node claims to be in this node's cluster. Either this file has lost a member, or
+        /// it is a copy of a member's file. The node shows its id, so that the other one can tell.
         OnTrial,
-        GivenUp, ///< See ClusterView::needsEmptyFile.
+        /// It has chosen another cluster. Its driver sets the file aside and starts an empty node,
+        /// see ClusterView::needsEmptyFile.
+        GivenUp,
     };
 
     // node.cpp

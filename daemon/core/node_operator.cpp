@@ -191,6 +191,9 @@ QByteArray Node::Impl::whyNotLeave() const
         return "this node is leaving already";
     if (m_node.readiness != Readiness::Ready)
         return "a node that is not ready has nothing to hand over: " + m_node.detail;
+    if (m_health.apiState().isImporting)
+        return "this node is still importing the keys that it had when it ran alone; wait with "
+               "`dynakv status --wait 5m`";
     const auto stays = [](const auto &each) { return !each.second->last.isGivingAway; };
     const quint32 diskFaults = bitOf(ProblemKind::DiskFull) | bitOf(ProblemKind::FileBroken);
     const auto cannotStore = [diskFaults](const auto &each) {

@@ -163,7 +163,8 @@ void RestClient::askStatus(QObject *context, std::function<void(const Exchange &
         // A node that has left knows nothing of the others.
         if (const auto status = readCluster(exchange); status && status->state != "left") {
             m_nodes.setMembers(addressesOf(*status, exchange.node));
-            if (m_cluster.isEmpty())
+            // A node that has run alone gives up its cluster when it joins another one.
+            if (m_cluster.isEmpty() && status->state != "joining")
                 m_cluster = status->clusterId;
         }
         done(exchange);

@@ -64,9 +64,9 @@ public:
     /// Sends any request. \a done gets the answer as it is; answer_reader.h can read it.
     /// A request with a sink ends when \a context is deleted.
     void ask(Request request, QObject *context, std::function<void(const Exchange &)> done);
-    /// Asks for `/v1/cluster`, and learns the members. The first answer with a cluster id also
-    /// works like setCluster(), unless that was called. It passes over a node that has left its
-    /// cluster, and with \a prefersCurrent also over one that is not isCurrent().
+    /// Asks for `/v1/cluster`, and learns the members. The first answer of a node that has joined
+    /// also works like setCluster(), unless that was called. It passes over a node that has left
+    /// its cluster, and with \a prefersCurrent also over one that is not isCurrent().
     void askStatus(QObject *context, std::function<void(const Exchange &)> done,
                    bool prefersCurrent = false);
     /// Works like askStatus(), and reads the answer.

@@ -37,6 +37,7 @@ private Q_SLOTS:
     void firstNodeKeepsClusterIdAfterRestart();
     void joinIsRetriedUntilMemberAnswers();
     void singleNodeKeepsItsDataWhenJoining();
+    void unfinishedImportHoldsBackStopAndLeave();
     void memberOfLargerClusterCannotJoinAnother();
     void wildcardListenerHasReachableAddress();
     void wildcardListenerSwitchesToExternalAddress();
@@ -175,6 +176,7 @@ void TestBecomingACluster::singleNodeKeepsItsDataWhenJoining()
     QVERIFY(cluster.waitForValue("mine", "2"));
     QTRY_VERIFY_WITH_TIMEOUT(cluster.node(2).log().contains("2 added, 1 existed"), 30'000);
     QVERIFY(cluster.node(2).log().contains("skipped theirs"));
+    QTRY_COMPARE_WITH_TIMEOUT(cluster.rest(0).get("/readyz?copies").status, 200, 60'000);
     QVERIFY(cluster.waitForValue("theirs", "1"));
     QVERIFY(cluster.rest(0).get("/key/session?r=quorum").headers.contains("dynakv-ttl"));
     const QDir directory(cluster.node(2).dataDirectory());
@@ -188,6 +190,28 @@ void TestBecomingACluster::singleNodeKeepsItsDataWhenJoining()
                           directory.filePath(QStringLiteral("import-1.db"))));
     QVERIFY(cluster.node(2).restart());
     QVERIFY(cluster.waitForValue("mine", "2"));
+}
+
+void TestBecomingACluster::unfinishedImportHoldsBackStopAndLeave()
+{
+    Cluster cluster(3);
+    QVERIFY(cluster.start());
+    // The import of a file that cannot be read never ends.
+    QFile file(QDir(cluster.node(2).dataDirectory()).filePath(QStringLiteral("import-1.db")));
+    QCOMPARE(cluster.node(2).terminate(), 0);
+    QVERIFY(file.open(QIODevice::WriteOnly) && file.write("damaged") > 0);
+    file.close();
+    QVERIFY(cluster.node(2).restart() && cluster.waitForAll());
+    for (const int node : {0, 2})
+        QTRY_VERIFY_WITH_TIMEOUT(
+            cluster.rest(node).get("/readyz?copies").body.contains("The import of"), 30'000);
+    const QByteArray leave = "/v1/admin/leave?node=" + cluster.rest(2).nodeId();
+    const auto refused = cluster.rest(2).begin("POST", leave).finish();
+    QVERIFY2(refused.status == 409 && refused.body.contains("importing"), refused.body.constData());
+
+    QCOMPARE(cluster.node(2).terminate(), 0);
+    QVERIFY(file.remove() && cluster.node(2).restart());
+    QTRY_COMPARE_WITH_TIMEOUT(cluster.rest(0).get("/readyz?copies").status, 200, 60'000);
 }
 
 void TestBecomingACluster::memberOfLargerClusterCannotJoinAnother()

@@ -39,7 +39,7 @@ void TestReplacedMachine::emptyNodeReplacesLostOne()
     QTRY_VERIFY_WITH_TIMEOUT(status("1s").out.contains("takes its place"), 30'000);
     const test::ExitResult early = status("1s");
     QCOMPARE(early.code, 1);
-    QVERIFY2(!early.out.contains("Start it again"), early.out.constData());
+    QVERIFY2(!early.out.contains("start it again"), early.out.constData());
     QCOMPARE(cluster.rest(0).get("/readyz?copies").status, 503);
 
     const auto forget = [&] {

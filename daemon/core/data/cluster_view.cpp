@@ -50,7 +50,8 @@ QByteArray toText(ProblemKind kind)
                                       "not_joined",
                                       "wrong_address",
                                       "too_few_disks",
-                                      "connection_slow"};
+                                      "connection_slow",
+                                      "importing"};
     static_assert(names.size() == kProblemKinds);
     return names.at(static_cast<std::size_t>(kind));
 }

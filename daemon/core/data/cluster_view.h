@@ -53,8 +53,9 @@ enum class ProblemKind : quint8 {
     WrongAddress,    ///< Its address leads to another member, or nowhere.
     TooFewDisks,     ///< It reaches a majority, but too few of their disks take values.
     ConnectionSlow,  ///< Its round trip to this node is too long for lists.
+    Importing,       ///< It has run alone, and the cluster still lacks some of those keys.
 };
-inline constexpr std::size_t kProblemKinds = 24;
+inline constexpr std::size_t kProblemKinds = 25;
 /// Returns the bit in Heartbeat::problems.
 constexpr quint32 bitOf(ProblemKind kind)
 {

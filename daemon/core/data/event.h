@@ -36,6 +36,7 @@ struct ApiState
     bool wasFull = false;               ///< It could not accept new clients lately.
     quint32 requestsPerSecond = 0; ///< Requests for single keys and batches in the last second.
     quint32 meanLatencyUs = 0;     ///< Their mean time until the answer.
+    bool isImporting = false;      ///< See ProblemKind::Importing.
 };
 
 /// Comes every kTickMs, or later if the driver was busy.

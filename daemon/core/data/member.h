@@ -33,6 +33,9 @@ namespace dynakv::core {
 /// - *writes*: it coordinates the writes of its clients, unless Health finds a full disk or the
 ///   like. A member that joins or catches up forwards them.
 ///
+/// Readiness is that of the ClusterView. A node that gets its places is Ready within the core
+/// already, because it has to take part in the moves.
+///
 /// Other members call a silent member Suspect or Down. That changes none of the four columns.
 /// A member is New until PersistedState::caughtUpOnce is set, and Lacking while
 /// PersistedState::mayLack is set.

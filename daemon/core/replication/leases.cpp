@@ -19,12 +19,12 @@ bool isAmong(const std::vector<NodeId> &ids, NodeId id)
 
 void Leases::follow(const Turn &turn)
 {
-    const std::pair state(m_node.readiness == Readiness::Ready && m_node.state.isSound(),
-                          m_node.isStopping);
+    const bool serves = m_node.readiness == Readiness::Ready && m_node.state.isSound();
     const quint64 followed = m_node.placement.hash();
-    if (state == m_state && followed == m_followed)
+    if (serves == m_serves && m_node.isStopping == m_isStopping && followed == m_followed)
         return;
-    m_state = state;
+    m_serves = serves;
+    m_isStopping = m_node.isStopping;
     m_followed = followed;
     std::set<NodeId> partners;
     quint64 votersHash = 0;
@@ -95,7 +95,7 @@ void Leases::tick(const Tick &tick, const std::function<bool(NodeId)> &lacksWrit
     review(turn);
 
     const bool isLacking =
-        m_state.first && std::ranges::any_of(m_node.placement.groups(), [&](const auto &each) {
+        m_serves && std::ranges::any_of(m_node.placement.groups(), [&](const auto &each) {
             return m_node.placement.ownRole(each.first) == Role::Reader &&
                    !m_lease.covers(each.first, nowMs) && reachesMajority(each.first, nowMs);
         });
@@ -154,7 +154,7 @@ bool Leases::isExcludedBy(const Peer &peer) const
 void Leases::updateLease()
 {
     ReadLease lease;
-    for (std::size_t i = 0; i < lease.untilMs.size() && m_state.first; ++i) {
+    for (std::size_t i = 0; i < lease.untilMs.size() && m_serves; ++i) {
         const quint8 group = m_node.placement.groupOf(static_cast<quint8>(i));
         lease.untilMs[i] = group == i ? leaseEndOf(group) : lease.untilMs[group];
     }

@@ -20,6 +20,7 @@ namespace dynakv::core {
 /// 4. **Compare.** After an exclusion, a new link or new voters, G's grants count only when R has
 ///    compared its table with G.
 /// 5. **Late.** A coordinator calls R late if R lacks a write that a majority has stored.
+/// 6. and 7. say what a node does without a lease, see QuorumReader and ClientRequests::write().
 /// 8. **Stop.** A node that stops ends its lease, and its peers exclude it at once.
 ///
 /// The majority that counted a write and the majority that granted a lease share a voter G. Either
@@ -29,7 +30,7 @@ namespace dynakv::core {
 class Leases : Part
 {
 public:
-    static constexpr qint64 kRenewMs = 200; ///< Between two requests to a partner.
+    static constexpr qint64 kRenewMs = 200; ///< Between two requests. Also the wait of rule 5.
     static constexpr qint64 kLeaseMs = 700; ///< For how long G keeps to a grant.
     static constexpr qint64 kMarginMs = 50; ///< R ends a grant so much earlier: clocks drift.
 
@@ -104,6 +105,7 @@ private:
         std::optional<LeaseStatus> status = {}; ///< The last one.
         qint64 grantUntilMs = 0;                ///< Its grant for this node.
         quint64 neededId = 0;                   ///< A comparison counts if it began here or later.
+        /// When the last complete comparison began. If there was none, it is less than any id.
         std::optional<quint64> comparedId = {};
     };
 
@@ -115,9 +117,10 @@ private:
 
     qint64 m_startMs = 0;
     qint64 m_ticks = 0;
-    quint64 m_followed = 0;             ///< Placement::hash().
-    quint64 m_votersHash = 0;           ///< Hash of the voters of this node's partitions.
-    std::pair<bool, bool> m_state = {}; ///< Whether this node serves, and whether it stops.
+    quint64 m_followed = 0;   ///< Placement::hash().
+    quint64 m_votersHash = 0; ///< Hash of the voters of this node's partitions.
+    bool m_serves = false;    ///< This node is ready and sound.
+    bool m_isStopping = false;
     std::set<NodeId> m_partners = {};
     std::map<NodeId, Peer> m_peers = {};
 

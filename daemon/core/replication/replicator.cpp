@@ -308,31 +308,34 @@ void Replicator::proceed(Writes::iterator write, const Turn &turn)
     const qint64 nowMs = turn.now.monoMs;
     const bool isDue = nowMs >= pending.deadlineMs;
     const int majority = majorityOf(pending.shared.replicas);
-    const int held = acceptedBy(pending, {});
-    int accepted = held;
+    const int held = acceptedBy(pending, {}); // The voters that have stored the write.
+    int accepted = held; // Those of them that have not promised a later ballot.
     for (const auto &[record, members] : pending.outbidAt)
         accepted = std::min(accepted, acceptedBy(pending, members));
     const bool isOutbid = held >= majority && accepted < majority;
 
+    // Rules 2 and 5 of Leases: a copy counts only if each voter without the write is excluded.
     const Members lacking = lackingVoters(pending);
     const auto counts = [&](NodeId holder) {
         return m_node.placement.isVoter(pending.partition, holder) &&
                m_leases.excludes(holder, lacking);
     };
-    const bool isCounted = std::ranges::count_if(pending.holders, counts) >= majority;
-    if (held >= majority && !isCounted) {
+    const bool majorityCounts = std::ranges::count_if(pending.holders, counts) >= majority;
+    if (held >= majority && !majorityCounts) {
         pending.majorityMs = pending.majorityMs.value_or(nowMs);
         if (isDue || nowMs - *pending.majorityMs >= Leases::kRenewMs)
             m_leases.callLate(lacking, turn);
     }
-    pending.shared.acked = isCounted && pending.hasClocks ? held : std::min(held, majority - 1);
+    // Rules 2 and 7: only a write that every later read will see may name a majority.
+    pending.shared.acked =
+        majorityCounts && pending.hasClocks ? held : std::min(held, majority - 1);
 
     const int missing = pending.isProposal ? majority - accepted
                         : pending.isStrong ? majority - held
                                            : 0;
     const int required = pending.shared.required;
-    if (missing <= 0 && held >= required && (isCounted || required < majority)) {
-        if (!isCounted && !isDue && pending.concern.kind == WriteConcern::Kind::Reachable &&
+    if (missing <= 0 && held >= required && (majorityCounts || required < majority)) {
+        if (!majorityCounts && !isDue && pending.concern.kind == WriteConcern::Kind::Reachable &&
             hasHope(pending, nowMs))
             return;
         if (isOutbid)

@@ -51,10 +51,13 @@ bool isFullAndDiffers(const MemberStatus &member, const MemberStatus &peer)
 QByteArray whyIncomplete(const ClusterStatus &status, const MemberStatus &member,
                          bool hasLackedRoom)
 {
+    if (isBeingReplaced(status, member) && status.self().has("no_majority"))
+        return "was lost. Without a majority, the new node at its address takes its place only "
+               "after `dynakv forget down --force`.";
     if (isBeingReplaced(status, member))
         return "was lost. The new node at its address takes its place after a minute.";
     if (member.state == "down")
-        return "is down. Start it again; it then catches up by itself.";
+        return "is down. If its process has ended, start it again; it then catches up by itself.";
     if (isUnreached(member))
         return "cannot be checked from the node in use. Ask a node that reaches it.";
     if (missesWrites(member))
@@ -196,6 +199,13 @@ DataSafety dataSafetyOf(const ClusterStatus &status)
     const auto self = std::ranges::find(status.members, true, &MemberStatus::isSelf);
     if (status.state != "ready" || self == status.members.end() || !self->keys)
         return {DataSafety::Level::Unknown, "The node in use is not ready.", {status.detail}, {}};
+    const QByteArray importing =
+        addressesOf(status, [](const MemberStatus &each) { return each.has("importing"); });
+    if (!importing.isEmpty())
+        return {DataSafety::Level::AtRisk,
+                "Some keys are not in the cluster yet.",
+                {"The import of " + importing + " has not ended."},
+                {}};
     if (status.isSpread() && countNodes(status) > 1)
         return safetyWithLayout(status, *self);
     const auto hasMore = [&self](const MemberStatus &peer) {

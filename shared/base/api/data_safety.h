@@ -34,7 +34,7 @@ bool isBeingReplaced(const ClusterStatus &status, const MemberStatus &lost);
 /// Says how much memory the data uses, and whether a lost machine would leave enough. Empty if a
 /// member has no memory limit.
 QByteArray roomText(const ClusterStatus &status);
-/// Says how the partitions are spread over nodes and zones. Empty without a layout.
+/// Says how the partitions are spread over nodes and zones. Empty if each node has all keys.
 QByteArray layoutText(const ClusterStatus &status);
 /// Says how many partitions are moving, and which nodes hold that up. Can be empty.
 QByteArray movesText(const ClusterStatus &status);
