@@ -188,8 +188,11 @@ void RandomClients::checkRecord(const core::Record &record)
         const std::vector<size_t> &deletes = m_deletes[record.key];
         const bool isKnown = std::any_of(deletes.begin(), deletes.end(), [&](size_t each) {
             const WriteResult &result = m_cluster.result(each);
+            // An update with an unknown outcome names the ballot of its round, not its own tag.
+            const bool isOfRound = result.outcome.status == WriteStatus::TooFewReplicas &&
+                                   result.outcome.version.clock == tagOf(record).clock;
             return !isRefused(result) &&
-                   (!result.isAnswered || result.outcome.version == tagOf(record) ||
+                   (!result.isAnswered || result.outcome.version == tagOf(record) || isOfRound ||
                     result.outcome.version == core::Version{});
         });
         if (!isKnown)

@@ -158,7 +158,10 @@ void RandomFaults::copyDirectory(int node)
     if (!m_cluster.runUntil(20'000, isCalm))
         return;
     m_cluster.run(kLateMessageMs);
-    if (!isCalm())
+    // After many lost packets, a link can stall for longer than that.
+    const auto copies = m_cluster.remove(node, "heard by all", kAll);
+    m_cluster.runUntil(kLateMessageMs, [&] { return m_cluster.result(copies).isAnswered; });
+    if (m_cluster.result(copies).outcome.status != WriteStatus::Done || !isCalm())
         return;
     const int copy = m_nodes;
     if (m_cluster.count() == copy)
