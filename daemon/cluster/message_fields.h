@@ -165,6 +165,7 @@ void describe(Of<core::RootsReply> auto &m, auto &&visit)
     visit(8, m.mayLack);
     visit(9, m.greatestBallot.clock);
     visit(10, m.greatestBallot.writer);
+    visit(11, m.heldUpTo);
 }
 
 void describe(Of<core::LeavesRequest> auto &m, auto &&visit)

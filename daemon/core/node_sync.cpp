@@ -173,7 +173,7 @@ void Node::Impl::answerRoots(LinkId link)
     holdings.watermark = std::max(holdings.watermark, m_purger.watermark().heardWatermark());
     send(link, RootsReply{waiting->second.id, m_node.records.treeRoots(),
                           m_node.readiness == Readiness::Ready, m_purger.promise(m_now), holdings,
-                          m_node.state.mayLack, m_node.promises.greatest()});
+                          m_node.state.mayLack, m_node.promises.greatest(), m_node.state.heldUpTo});
     m_waitingRoots.erase(waiting);
 }
 

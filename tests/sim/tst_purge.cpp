@@ -89,6 +89,7 @@ private Q_SLOTS:
     void memberWithMoreDeletesThanFitNeedsMemory_data();
     void memberWithMoreDeletesThanFitNeedsMemory();
     void newMemberDelaysPurge();
+    void nodeJoinsThroughNewMember();
     void lostDeleteIsRepeated();
     void readOfPurgedVersionIsAnswered();
     void purgedKeyCanBeWrittenAgain();
@@ -243,6 +244,27 @@ void TestPurge::newMemberDelaysPurge()
 }
 
 /// A node loses the end of its file, with a delete that all others have already purged.
+/// The new member has purged nothing yet, but the older ones have.
+void TestPurge::nodeJoinsThroughNewMember()
+{
+    SimCluster cluster(1);
+    form(cluster);
+    QVERIFY(succeeds(cluster, cluster.remove(0, "gone", kAll)));
+    QVERIFY(cluster.runUntil(300'000, [&] { return cluster.purged() == 3; }));
+    const int first = cluster.addNode({0});
+    cluster.start(first);
+    QVERIFY(becomesReady(cluster, first));
+
+    // The next node is compared with the new member before it meets the others.
+    const int second = cluster.addNode({first});
+    for (int old = 0; old < first; ++old)
+        cluster.setCutBothWays(old, second, true);
+    cluster.start(second);
+    QVERIFY(cluster.runUntil(30'000, [&] { return cluster.diskState(second).caughtUpOnce; }));
+    cluster.healAll();
+    QVERIFY(converges(cluster));
+}
+
 void TestPurge::lostDeleteIsRepeated()
 {
     SimCluster cluster(8);

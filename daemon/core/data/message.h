@@ -179,6 +179,7 @@ struct RootsReply
     Holdings holdings = {};
     bool mayLack = false;        ///< As in Heartbeat.
     Version greatestBallot = {}; ///< See Promises::inherit().
+    quint64 heldUpTo = 0;        ///< See PersistedState. No member has a greater watermark.
     bool operator==(const RootsReply &) const = default;
 };
 struct LeavesRequest

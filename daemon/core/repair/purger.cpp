@@ -48,10 +48,12 @@ void Purger::compared(NodeId peer, const SyncSession &session, Time now)
                            session.theirs().promise);
     }
     if (!m_node.state.isSound()) {
-        // No watermark that was agreed on without this node is above what any member promises now.
+        // No watermark that was agreed on without this node is above this clock. The promise alone
+        // is not enough: that of a member that has just joined is still below all others.
+        const quint64 upTo = std::max(session.theirs().promise, session.theirs().heldUpTo);
         PersistedState &state = m_saver.editLazily();
-        state.heldUpTo = std::max(state.heldUpTo, session.theirs().promise);
-        m_clock.observe(session.theirs().promise, now);
+        state.heldUpTo = std::max(state.heldUpTo, upTo);
+        m_clock.observe(upTo, now);
     }
 }
 

@@ -288,7 +288,8 @@ core::Message RandomMessages::message(std::size_t index)
                                 number(),
                                 {number(), number(), number()},
                                 coin(),
-                                {number(), number()}};
+                                {number(), number()},
+                                number()};
     case 10:
         return core::LeavesRequest{number(), partition};
     case 11:
