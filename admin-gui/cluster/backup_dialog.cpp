@@ -41,7 +41,7 @@ void BackupDialog::finish(const transfer::ExportTrailer &trailer, const QString 
     if (const QByteArray lack = toText(trailer.coverage); !lack.isEmpty())
         m_warnings += lack;
     QString text = tr("Keys in %1: %2. The command “dynakv restore” loads them into a cluster.")
-                       .arg(QDir::toNativeSeparators(path), displayCount(trailer.count));
+                       .arg(QDir::toNativeSeparators(path), displayCount(m_exporter.records()));
     for (const QByteArray &warning : m_warnings)
         text += QLatin1String("\n\n") + displaySentence(warning);
     showText(parentWidget(),

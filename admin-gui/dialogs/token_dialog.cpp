@@ -8,6 +8,7 @@
 #include "shared/base/file_system.h"
 
 #include <QFormLayout>
+#include <QHeaderView>
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QLabel>
@@ -62,14 +63,16 @@ TokenDialog::TokenDialog(Session &session, const QString &accessFile, QWidget *p
     : QDialog(parent)
     , m_session(session)
     , m_setting(QString::fromUtf8("tokens/" + session.status().clusterId.toPercentEncoding()))
-    , m_list(newList(
-          "tokenList",
-          {tr("Token"), tr("May read"), tr("May write"), tr("Valid until"), tr("For this key")},
-          this))
+    , m_list(newList("tokenList",
+                     {tr("Token"), tr("May read"), tr("May write"), tr("Valid until"),
+                      tr("For this key"), tr("Name")},
+                     this))
     , m_key(newField("tokenKey", tr("Type a key to see what each token may do with it"), this))
 {
     setAttribute(Qt::WA_DeleteOnClose);
     setWindowTitle(tr("Tokens"));
+    m_list->header()->moveSection(m_list->columnCount() - 1, 0);
+    m_list->header()->setDefaultSectionSize(130);
     const auto button = [this](const char *name, const QString &text, bool isEnabled, auto run) {
         auto *made = named(new QPushButton(text, this), name);
         made->setAutoDefault(false);
@@ -107,16 +110,23 @@ void TokenDialog::createToken(const security::ClusterSecrets &secrets)
     auto *form = new QFormLayout(new QWidget);
     QLineEdit *read = newField("tokenRead", tr("config/, flags/ or * for all keys"), nullptr);
     QLineEdit *write = newField("tokenWrite", read->placeholderText(), nullptr);
+    QLineEdit *name =
+        newField("tokenName", tr("Who uses it; by default the name of the file"), nullptr);
     auto *days = new QSpinBox;
     days->setRange(1, 3650);
     days->setValue(90);
     form->addRow(tr("May &read"), read);
     form->addRow(tr("May &write"), write);
     form->addRow(tr("&Days valid"), days);
+    form->addRow(tr("&Name"), name);
     form->parentWidget()->setFocusProxy(read);
     const auto check = [=](const Question::Verdict &verdict) {
         const bool isEmpty = prefixesIn(read).empty() && prefixesIn(write).empty();
-        verdict(isEmpty ? tr("Type a prefix to read or to write.") : QString());
+        const bool isNameBad =
+            !name->text().isEmpty() && !security::isTokenName(name->text().toUtf8());
+        verdict(isEmpty     ? tr("Type a prefix to read or to write.")
+                : isNameBad ? tr("A name has at most 32 bytes.")
+                            : QString());
     };
     const Question question{Tone::Accent,
                             tr("Create a token"),
@@ -125,13 +135,17 @@ void TokenDialog::createToken(const security::ClusterSecrets &secrets)
                             form->parentWidget(),
                             check};
     confirm(this, question, [=, this] {
-        const security::Rights rights{.id = QRandomGenerator::system()->generate64() | 1,
-                                      .readPrefixes = prefixesIn(read),
-                                      .writePrefixes = prefixesIn(write),
-                                      .untilSeconds = m_session.status().timeMs / 1000 +
-                                                      days->value() * qint64(86'400)};
+        const security::Rights typed{.id = QRandomGenerator::system()->generate64() | 1,
+                                     .readPrefixes = prefixesIn(read),
+                                     .writePrefixes = prefixesIn(write),
+                                     .untilSeconds = m_session.status().timeMs / 1000 +
+                                                     days->value() * qint64(86'400),
+                                     .name = name->text().toUtf8()};
         askForFile(
             this, tr("Access file"), QStringLiteral("new.access"), [=, this](const QString &path) {
+                security::Rights rights = typed;
+                if (rights.name.isEmpty())
+                    rights.name = security::tokenNameFor(path);
                 const QByteArray text = client::accessText(secrets, issueToken(secrets[0], rights),
                                                            m_session.client()->nodes().all());
                 if (const auto saved = base::writeFile(base::realFileSystem(), path, text); !saved)
@@ -200,7 +214,8 @@ void TokenDialog::refresh()
                     m_list, {id, rights ? displayPrefixes(rights->readPrefixes) : QString(),
                              rights ? displayPrefixes(rights->writePrefixes) : QString(),
                              rights ? displayTime(rights->untilSeconds * 1000) : tr("Revoked"),
-                             key.isEmpty() ? QString() : may});
+                             key.isEmpty() ? QString() : may,
+                             rights ? displayKey(rights->name) : QString()});
             }
         });
 }

@@ -2,12 +2,15 @@
 #include "admin-gui/session/sample_cluster.h"
 
 #include "admin-gui/models/display_text.h"
+#include "shared/client/history.h"
 #include "admin-gui/models/member_model.h"
 
 #include <QCoreApplication>
 #include <QFile>
 #include <QStandardPaths>
 #include <QTcpServer>
+
+#include <array>
 
 namespace dynakv::admin {
 namespace {
@@ -20,6 +23,7 @@ constexpr quint16 kLastPort = 17660;
 constexpr char kSamples[] = R"({"op":"put","key":"config/app.yaml","value":)"
                             R"("# Edit me, and press Ctrl+S.\nname: shop\nworkers: 4\n)"
                             R"(database:\n  host: db.example.org\n  tls: true\n"}
+{"op":"put","key":"config/limits","value":{"uploads_per_day":50,"max_file_mib":25}}
 {"op":"put","key":"config/limits","value":{"uploads_per_day":100,"max_file_mib":25}}
 {"op":"put","key":"counters/visits","value":1042}
 {"op":"put","key":"flags/dark-mode","value":true}
@@ -167,10 +171,22 @@ void SampleCluster::waitForNodes()
         const qint64 needed = m_hasSamples ? 1 : kFirstNodes;
         if (answer.ok() && answer.value->state == "ready" &&
             countUp(answer.value->members) >= needed)
-            writeSamples();
+            keepHistory();
         else
             m_waitTimer.start();
     });
+}
+
+void SampleCluster::keepHistory(std::size_t index)
+{
+    constexpr std::array prefixes{"config/", "flags/", "greeting", "users/"};
+    if (m_hasSamples || index == prefixes.size())
+        return writeSamples();
+    m_client->ask(client::keepRequest(prefixes[index], 10), m_client.get(),
+                  [=, this, asked = m_client.get()](const client::Exchange &exchange) {
+                      if (asked == m_client.get())
+                          exchange.status == 200 ? keepHistory(index + 1) : m_waitTimer.start();
+                  });
 }
 
 void SampleCluster::writeSamples()

@@ -56,6 +56,8 @@ private:
     QByteArray createNode();
     void handleExit(const QByteArray &address);
     void waitForNodes();
+    /// Turns history on for some samples, and then writes them. \a index: the next prefix.
+    void keepHistory(std::size_t index = 0);
     void writeSamples();
     void clear();
 

@@ -241,9 +241,11 @@ QString Session::accessText() const
     QStringList prefixes;
     for (const QByteArray &prefix : readablePrefixesOf(*m_tokenRights))
         prefixes += displayKey(prefix + '*');
-    return m_tokenRights->isUnlimited ? tr("token for everything")
-           : prefixes.isEmpty()       ? tr("token for monitoring")
-                                      : tr("token for %1").arg(prefixes.join(u", "));
+    const QByteArray &name = m_tokenRights->name;
+    const QString token = name.isEmpty() ? tr("token") : tr("token “%1”").arg(displayKey(name));
+    return m_tokenRights->isUnlimited ? tr("%1 for everything").arg(token)
+           : prefixes.isEmpty()       ? tr("%1 for monitoring").arg(token)
+                                      : tr("%1 for %2").arg(token, prefixes.join(u", "));
 }
 
 } // namespace dynakv::admin

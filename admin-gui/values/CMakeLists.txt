@@ -2,9 +2,8 @@
 dynakv_library(dynakv_admin_values
     SOURCES
         comparison_model.h comparison_model.cpp
+        difference_view.h difference_view.cpp
         json_folds.h json_folds.cpp
-        json_text.h json_text.cpp
-        line_diff.h line_diff.cpp
         syntax.h syntax.cpp
         syntax_colours.h syntax_colours.cpp
         value_binary.h value_cbor.cpp value_message_pack.cpp

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/comparison_model.h"
 
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 
 #include <QHash>
 
@@ -16,7 +16,7 @@ constexpr qsizetype kShownBytesMax = 500;
 /// change the line before it.
 QByteArray laidOut(const QByteArray &json)
 {
-    return prettyJson(json).replace(",\n", "\n");
+    return text::prettyJson(json).replace(",\n", "\n");
 }
 
 QByteArray joined(const QByteArrayList &lines)
@@ -52,14 +52,14 @@ QByteArrayList partsOf(const QByteArray &value)
 
 QByteArray memberName(const QByteArray &member)
 {
-    return member.left(afterString(member, member.indexOf('"')));
+    return member.left(text::afterString(member, member.indexOf('"')));
 }
 
 /// Makes each changed line its own difference, so that changes in neighbouring lines can be merged.
-std::vector<Difference> splitByLine(const std::vector<Difference> &differences)
+std::vector<text::Difference> splitByLine(const std::vector<text::Difference> &differences)
 {
-    std::vector<Difference> split;
-    for (const Difference &each : differences) {
+    std::vector<text::Difference> split;
+    for (const text::Difference &each : differences) {
         if (each.leftCount != each.rightCount) {
             split.push_back(each);
             continue;
@@ -137,9 +137,10 @@ void ComparisonModel::addMembers(const Parts &base, const Parts &theirs, const P
 /// Makes one difference of changes that overlap in \a base. All other changes stay separate.
 void ComparisonModel::addSequence(const Parts &base, const Parts &theirs, const Parts &mine)
 {
-    std::vector<std::pair<Difference, bool>> changes; // True for mine.
+    std::vector<std::pair<text::Difference, bool>> changes; // True for mine.
     for (const bool isMine : {false, true})
-        for (const Difference &each : splitByLine(differencesOf(base, isMine ? mine : theirs)))
+        for (const text::Difference &each :
+             splitByLine(text::differencesOf(base, isMine ? mine : theirs)))
             changes.emplace_back(each, isMine);
     std::ranges::stable_sort(changes, {}, [](const auto &each) {
         return std::pair(each.first.left, each.first.leftCount);
@@ -155,7 +156,7 @@ void ComparisonModel::addSequence(const Parts &base, const Parts &theirs, const 
         const auto theirParts = [&] {
             return theirs.mid(theirBegin, end + theirShift - theirBegin);
         };
-        const auto isSameInsertion = [&](const Difference &each) {
+        const auto isSameInsertion = [&](const text::Difference &each) {
             return each.left == begin && each.leftCount == 0 &&
                    mine.mid(each.right, each.rightCount) == theirParts();
         };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "admin-gui/values/line_diff.h"
+#include "shared/text/line_diff.h"
 
 #include <QAbstractTableModel>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/value_binary.h"
 
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 #include "shared/text/strict_json.h"
 
 #include <QCborStreamReader>
@@ -164,7 +164,7 @@ std::optional<QByteArray> readCbor(const QByteArray &bytes, bool isNamed)
     if (!printer.print() || printer.offset() != value.size() ||
         (!isNamed && !isMarked && !printer.isTreeWithText()))
         return std::nullopt;
-    return prettyJson(printer.text());
+    return text::prettyJson(printer.text());
 }
 
 } // namespace dynakv::admin

@@ -3,8 +3,8 @@
 
 #include "admin-gui/values/json_folds.h"
 #include "admin-gui/values/syntax_colours.h"
-#include "admin-gui/values/json_text.h"
-#include "admin-gui/values/line_diff.h"
+#include "shared/text/json_text.h"
+#include "shared/text/line_diff.h"
 #include "admin-gui/values/value_view.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/text/strict_json.h"
@@ -113,7 +113,7 @@ void ValueEditor::setSyntax(Syntax syntax)
 void ValueEditor::markChangesSince(const QByteArray &before)
 {
     QMap<int, Tone> lines;
-    for (const Difference &each : differencesOf(before.split('\n'), utf8().split('\n')))
+    for (const text::Difference &each : text::differencesOf(before.split('\n'), utf8().split('\n')))
         for (int i = 0; i < each.rightCount && lines.size() < kMarkedLinesMax; ++i)
             lines[static_cast<int>(each.right) + i] = Tone::Warning;
     tintLines(lines);
@@ -235,9 +235,9 @@ void ValueEditor::insertFromMimeData(const QMimeData *source)
     if (!source->hasText())
         return;
     const QByteArray text = source->text().toUtf8();
-    const bool isLong = longestLine(text) > kLineBytesMax && text.size() <= kEditBytesMax;
+    const bool isLong = text::longestLine(text) > kLineBytesMax && text.size() <= kEditBytesMax;
     const bool canLayOut = isLong && isJson() && !text::findJsonFault(text);
-    textCursor().insertText(toEditorText(canLayOut ? prettyJson(text) : text));
+    textCursor().insertText(toEditorText(canLayOut ? text::prettyJson(text) : text));
     ensureCursorVisible();
 }
 

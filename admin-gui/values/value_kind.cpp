@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/value_kind.h"
 
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 #include "admin-gui/values/value_binary.h"
 #include "shared/text/strict_json.h"
 
@@ -35,7 +35,7 @@ Text readJson(const QByteArray &bytes, bool isNamed)
     const bool isTree = start.trimmed().startsWith('{') || start.trimmed().startsWith('[');
     if ((!isTree && !isNamed) || text::findJsonFault(bytes))
         return std::nullopt;
-    return prettyJson(bytes);
+    return text::prettyJson(bytes);
 }
 
 Text readText(const QByteArray &bytes, bool isNamed)

@@ -26,16 +26,16 @@ void setContent(ValueView &view, const ReadValue &content)
 bool isQuickToShow(const QByteArray &text)
 {
     return text.size() <= kLineBytesMax ||
-           (text.size() <= kEditBytesAtOnce && longestLine(text) <= 4096);
+           (text.size() <= kEditBytesAtOnce && text::longestLine(text) <= 4096);
 }
 
 ValueView::Edit editFor(const QByteArray &text, bool onRequest)
 {
     using Edit = ValueView::Edit;
-    return text.size() > kEditBytesMax         ? Edit::TooLarge
-           : longestLine(text) > kLineBytesMax ? Edit::LongText
-           : onRequest || isQuickToShow(text)  ? Edit::Now
-                                               : Edit::OnRequest;
+    return text.size() > kEditBytesMax               ? Edit::TooLarge
+           : text::longestLine(text) > kLineBytesMax ? Edit::LongText
+           : onRequest || isQuickToShow(text)        ? Edit::Now
+                                                     : Edit::OnRequest;
 }
 
 /// A text can be edited only if the editor gives back each of its bytes.
@@ -55,12 +55,12 @@ ValueView viewOfText(const QByteArray &text, bool onRequest, bool isString)
 ValueView viewOfStoredJson(const QByteArray &json, bool onRequest)
 {
     ValueView view;
-    const qsizetype longest = longestLine(json);
+    const qsizetype longest = text::longestLine(json);
     if (longest == json.size() && longest > 2 && (json.startsWith('{') || json.startsWith('[')))
-        view.oneLine = spacesOf(json);
+        view.oneLine = text::spacesOf(json);
     if (longest > kLineBytesMax && !view.oneLine)
-        view.oneLine = JsonSpaces();
-    view.text = view.oneLine ? prettyJson(json) : json;
+        view.oneLine = text::JsonSpaces();
+    view.text = view.oneLine ? text::prettyJson(json) : json;
     view.edit = editFor(view.text, onRequest);
     return view;
 }
@@ -97,7 +97,7 @@ QByteArray ValueView::toStored(const QByteArray &edited) const
 {
     const QByteArray lines = hasCrLf ? QByteArray(edited).replace('\n', "\r\n") : edited;
     return isString  ? dynakv::text::toJsonString(lines)
-           : oneLine ? compactJson(lines, *oneLine)
+           : oneLine ? text::compactJson(lines, *oneLine)
                      : lines;
 }
 

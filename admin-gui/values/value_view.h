@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 #include "admin-gui/values/syntax.h"
 #include "admin-gui/values/value_kind.h"
 #include "admin-gui/values/value_lines.h"
@@ -40,7 +40,7 @@ struct ValueView
     QString packing = {};         ///< The format that was unpacked: `gzip`, `zlib` or empty.
     QString fault = {};           ///< Why the value is not shown in its format, as a sentence.
     /// Set if the value is stored on one line with these spaces, but shown on several lines.
-    std::optional<JsonSpaces> oneLine = {};
+    std::optional<text::JsonSpaces> oneLine = {};
     bool isString = false; ///< The text is stored as a JSON string.
     bool hasCrLf = false;  ///< The lines of the text end as on Windows.
     QByteArray text = {};  ///< The JSON, the text, the image file or the raw bytes.

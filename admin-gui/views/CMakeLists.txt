@@ -6,6 +6,7 @@ dynakv_library(dynakv_admin_views
         connect_page.h connect_page.cpp
         folder_choice.h folder_choice.cpp
         header_bar.h header_bar.cpp
+        history_panel.h history_panel.cpp
         key_actions.h key_actions.cpp
         key_delegate.h key_delegate.cpp
         key_panel.h key_panel.cpp

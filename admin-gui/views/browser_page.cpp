@@ -6,6 +6,7 @@
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/readable_keys.h"
 #include "admin-gui/session/session.h"
+#include "admin-gui/views/history_panel.h"
 #include "admin-gui/views/key_actions.h"
 #include "admin-gui/views/key_panel.h"
 #include "admin-gui/views/value_panel.h"
@@ -25,6 +26,7 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     , m_document(session)
     , m_keys(new KeyPanel(session, this))
     , m_value(new ValuePanel(m_document, this))
+    , m_history(new HistoryPanel(session, this))
     , m_actions(new KeyActions(session, this))
     , m_menu(named(new QMenu(tr("&Selection"), this), "selectionMenu"))
 {
@@ -33,7 +35,10 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
     splitter->setHandleWidth(1);
     splitter->addWidget(m_keys);
     splitter->addWidget(m_value);
-    splitter->setSizes({580, 700});
+    splitter->addWidget(m_history);
+    splitter->setSizes({580, 700, 600});
+    m_history->setMinimumWidth(300);
+    m_history->hide();
     m_keys->setMinimumWidth(300);
     m_value->setMinimumWidth(420);
     auto *stale = named(new Banner(this), "staleNotice");
@@ -72,6 +77,7 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
             showNewKey(newKey);
     });
     buildMenu();
+    connectHistory();
     connect(m_value, &ValuePanel::statusMessage, this, &BrowserPage::statusMessage);
     connect(&m_document, &KeyDocument::saved, m_keys,
             [this](const QByteArray &key) { m_keys->reveal(key); });
@@ -85,6 +91,43 @@ BrowserPage::BrowserPage(Session &session, QWidget *parent)
         if (!m_document.isOpen())
             m_keys->markOpen({});
     });
+}
+
+/// The history follows the open key, or the selected folder. It stays at a key that is deleted.
+void BrowserPage::connectHistory()
+{
+    connect(m_value, &ValuePanel::historyRequested, this, &BrowserPage::toggleHistory);
+    connect(m_history, &HistoryPanel::closeRequested, m_history, &QWidget::hide);
+    connect(m_history, &HistoryPanel::restoreRequested, this, &BrowserPage::restore);
+    connect(m_history, &HistoryPanel::keyRequested, this, &BrowserPage::showKey);
+    connect(m_keys, &KeyPanel::keyChosen, this, [this](const QByteArray &key) {
+        if (key == m_document.key())
+            showHistoryOf(key);
+    });
+    connect(&m_document, &KeyDocument::stateChanged, this, [this] {
+        if (m_document.state() == KeyDocument::State::Loading)
+            showHistoryOf(m_document.key());
+    });
+    connect(m_keys, &KeyPanel::selectionChanged, this, [this] {
+        if (const auto all = m_keys->selection(); all.size() == 1 && all[0].isFolder())
+            m_history->showFolder(all[0].name);
+    });
+    connect(&m_document, &KeyDocument::changed, m_history, &HistoryPanel::reload);
+    connect(&m_document, &KeyDocument::undone, m_history, &HistoryPanel::reload);
+    connect(&m_document, &KeyDocument::outdated, m_history, &HistoryPanel::reload);
+}
+
+void BrowserPage::showHistoryOf(const QByteArray &key)
+{
+    const bool isGrouped = !m_keys->delimiter().isEmpty() && key.contains(m_keys->delimiter());
+    const QByteArray delimiter = isGrouped ? m_keys->delimiter() : "/";
+    const qsizetype at = key.lastIndexOf(delimiter);
+    m_history->showKey(key, at < 0 ? key : key.first(at + delimiter.size()));
+}
+
+void BrowserPage::toggleHistory()
+{
+    m_history->setVisible(m_history->isHidden());
 }
 
 void BrowserPage::buildMenu()
@@ -124,6 +167,10 @@ void BrowserPage::buildMenu()
     m_menu->addSeparator();
     add(tr("&Where is this key?"), Key,
         [this](Ranges all) { Q_EMIT locateRequested(all[0].name); });
+    add(tr("Show &history"), One, [this](Ranges all) {
+        all[0].isFolder() ? m_history->showFolder(all[0].name) : showHistoryOf(all[0].name);
+        m_history->show();
+    });
     add(tr("Show as &list"), Folder, [this](Ranges all) { m_keys->showAsList(all[0].name); });
     add(tr("&New key here…"), Folder | Write, [this](Ranges all) { newKey(all[0].name); });
     add(tr("&Rename…"), One | Write, [this](Ranges all) {
@@ -162,6 +209,7 @@ void BrowserPage::start(const QString &accessFile)
 {
     m_accessFile = accessFile;
     m_keys->start(m_session.status().clusterId);
+    m_history->showAll();
 }
 
 void BrowserPage::stop()
@@ -262,6 +310,7 @@ void BrowserPage::showKey(const QByteArray &key)
 void BrowserPage::refresh()
 {
     m_keys->reload();
+    m_history->reload();
     m_document.check();
     if (m_document.state() == KeyDocument::State::Failed)
         m_document.reload();

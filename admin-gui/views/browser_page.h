@@ -9,12 +9,13 @@ class QMenu;
 
 namespace dynakv::admin {
 
+class HistoryPanel;
 class KeyActions;
 class KeyPanel;
 class Session;
 class ValuePanel;
 
-/// Shows the list of keys and the open value, and connects the two.
+/// Shows the list of keys, the open value and its history, and connects them.
 class BrowserPage final : public QWidget
 {
     Q_OBJECT
@@ -32,6 +33,8 @@ public:
     void newKey(const QByteArray &prefix);
     void importKeys();
     void refresh();
+    /// Shows or hides the history beside the value.
+    void toggleHistory();
     /// Opens \a key, and shows it in the list.
     void showKey(const QByteArray &key);
     /// Shows the present value of \a key beside \a value, and stores that if the user agrees.
@@ -50,6 +53,8 @@ Q_SIGNALS:
 
 private:
     void buildMenu();
+    void connectHistory();
+    void showHistoryOf(const QByteArray &key);
     void showNewKey(const QByteArray &key);
     void openKey(const QByteArray &key);
     /// Sets the change that undo() reverses. If its key is empty, there is nothing to undo.
@@ -63,6 +68,7 @@ private:
     bool m_isUndoing = false;
     KeyPanel *m_keys;
     ValuePanel *m_value;
+    HistoryPanel *m_history;
     KeyActions *m_actions;
     QMenu *m_menu;
     QString m_accessFile;

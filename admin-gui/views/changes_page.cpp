@@ -3,9 +3,7 @@
 
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/session.h"
-#include "admin-gui/values/value_editor.h"
-#include "admin-gui/values/line_diff.h"
-#include "admin-gui/values/value_view.h"
+#include "admin-gui/values/difference_view.h"
 #include "admin-gui/widgets/parts.h"
 #include "shared/base/api/key_text.h"
 #include "shared/base/api/timestamp.h"
@@ -20,19 +18,11 @@
 namespace dynakv::admin {
 
 constexpr int kChangeRowsMax = 500;
-constexpr int kTintedLinesMax = 1000;
-constexpr int kChangeBytesMax = 64 << 10;
 
 static ChangesPage::State stateOf(const client::Value &value)
 {
-    const QString size = ChangesPage::tr("(%1 of data)").arg(displaySize(value.bytes.size()));
-    if (value.bytes.size() > kChangeBytesMax)
-        return {size};
-    if (!value.bytes.isValidUtf8())
-        return {size, value};
-    const auto plain = value.isRaw ? value.bytes : text::fromJsonString(value.bytes);
-    return {QString::fromUtf8(plain ? *plain : prettyJson(value.bytes).left(2 * kChangeBytesMax)),
-            value};
+    const bool isKept = value.bytes.size() <= kComparedBytesMax;
+    return {comparedTextOf(value), isKept ? std::optional(value) : std::nullopt};
 }
 
 ChangesPage::ChangesPage(Session &session, QWidget *parent)
@@ -42,7 +32,7 @@ ChangesPage::ChangesPage(Session &session, QWidget *parent)
     , m_filter(newField("changeFilter", tr("Show only keys that contain…"), this))
     , m_pause(named(new QPushButton(tr("&Pause"), this), "changePause"))
     , m_list(newList("changeList", {tr("Key"), tr("Change"), tr("Time")}, this))
-    , m_difference(named(new ValueEditor(this), "changeDifference"))
+    , m_difference(newDifferenceView("changeDifference", this))
     , m_state(named(newHelpLabel({}, this), "changeState", "muted"))
     , m_open(named(new QPushButton(tr("&Open key"), this), "changeOpen"))
     , m_restoreBefore(
@@ -52,9 +42,6 @@ ChangesPage::ChangesPage(Session &session, QWidget *parent)
     setFocusProxy(m_list);
     m_pause->setCheckable(true);
     m_list->setColumnWidth(1, 90);
-    m_difference->setReadOnly(true);
-    m_difference->setSyntax(Syntax::Plain);
-    m_difference->setAccessibleName(tr("Difference"));
     fillBox(new QVBoxLayout(this), QMargins() + space::kMedium, space::kMedium,
             {fillBox(new QHBoxLayout, {}, space::kSmall, {m_prefix, m_filter, m_pause}),
              {fillBox(new QHBoxLayout, {}, space::kSmall, {{m_list, 1}, {m_difference, 1}}), 1},
@@ -226,29 +213,7 @@ void ChangesPage::showDifference()
     m_open->setEnabled(!change.key.isEmpty());
     m_restoreBefore->setEnabled(mayWrite && change.before.value);
     m_restore->setEnabled(mayWrite && change.after.value);
-    const auto linesIn = [](const State &state) {
-        QByteArrayList lines;
-        if (!state.text.isEmpty())
-            for (const QString &line : state.text.split(u'\n'))
-                lines += "  " + line.left(kLineBytesMax).toUtf8().replace('\r', "");
-        return lines;
-    };
-    const QByteArrayList before = linesIn(change.before);
-    const QByteArrayList after = linesIn(change.after);
-    QByteArrayList lines = after;
-    for (const Difference &each : differencesOf(before, after)) {
-        qsizetype at = each.right + lines.size() - after.size();
-        for (const QByteArray &line : before.mid(each.left, each.leftCount))
-            lines.insert(at++, '-' + line.mid(1));
-        for (qsizetype i = 0; i < each.rightCount; ++i)
-            lines[at + i][0] = '+';
-    }
-    m_difference->setPlainText(toEditorText(lines.join('\n')));
-    QMap<int, Tone> tints;
-    for (int i = 0; i < lines.size() && tints.size() < kTintedLinesMax; ++i)
-        if (!lines[i].startsWith(' '))
-            tints[i] = lines[i].startsWith('+') ? Tone::Good : Tone::Bad;
-    m_difference->tintLines(tints);
+    admin::showDifference(*m_difference, change.before.text, change.after.text);
 }
 
 } // namespace dynakv::admin

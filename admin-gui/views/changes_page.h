@@ -21,7 +21,7 @@ class ValueEditor;
 class Session;
 
 /// Lists the changes under a prefix as they happen, the newest first, each with its difference.
-/// Nodes keep no history, so the page remembers the values that it has seen.
+/// Most keys have no history, so the page remembers the values that it has seen.
 class ChangesPage final : public QWidget
 {
     Q_OBJECT

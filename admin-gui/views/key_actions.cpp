@@ -6,6 +6,7 @@
 #include "admin-gui/session/session.h"
 #include "admin-gui/widgets/expiry_field.h"
 #include "admin-gui/widgets/parts.h"
+#include "shared/base/api/hidden_keys.h"
 #include "shared/client/node_job.h"
 #include "shared/text/strict_json.h"
 #include "shared/transfer/export_file.h"
@@ -61,7 +62,9 @@ KeyJob::Source recordsIn(const QString &path)
         const auto read = file->ok() ? file->value()->next() : file->error();
         if (read && !*read)
             return false;
-        if (const transfer::ExportRecord *each = read ? &**read : nullptr)
+        // Only `dynakv restore` writes the history of a backup.
+        if (const transfer::ExportRecord *each = read ? &**read : nullptr;
+            each && !base::api::isHidden(each->key))
             items.push_back({{.key = each->key, .expiresAtMs = each->expiresAtMs},
                              {each->value,
                               !each->contentType.isEmpty(),

@@ -116,6 +116,8 @@ KeyView *KeyPanel::addView(KeyRows &rows, QAbstractItemView *widget, QHeaderView
     connect(view, &KeyView::copyRequested, this, &KeyPanel::copyRequested);
     connect(widget->selectionModel(), &QItemSelectionModel::selectionChanged, this,
             &KeyPanel::updateState, Qt::QueuedConnection);
+    connect(widget->selectionModel(), &QItemSelectionModel::selectionChanged, this,
+            &KeyPanel::selectionChanged, Qt::QueuedConnection);
     widget->setContextMenuPolicy(Qt::CustomContextMenu);
     connect(widget, &QWidget::customContextMenuRequested, this, [this, widget](const QPoint &at) {
         Q_EMIT menuRequested(widget->viewport()->mapToGlobal(at));

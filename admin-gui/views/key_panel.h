@@ -54,6 +54,7 @@ public:
 
 Q_SIGNALS:
     void keyChosen(const QByteArray &key);
+    void selectionChanged();
     /// The user wants to create a key that begins with \a prefix.
     void newKeyRequested(const QByteArray &prefix);
     void deleteRequested();

@@ -139,6 +139,8 @@ void MainWindow::buildMenus()
               [&value] { value.find(-1); });
     addAction(view, "folders", tr("F&olders or list"), QKeySequence(tr("Ctrl+Shift+L")), keysPage,
               [&keys] { keys.switchView(); });
+    addAction(view, "history", tr("H&istory"), QKeySequence(tr("Ctrl+Shift+H")), keysPage,
+              [this] { m_browser->toggleHistory(); });
     QAction *refresh =
         addAction(view, "refresh", tr("&Refresh"), QKeySequence::Refresh, cluster, [this] {
             m_session.pollNow();

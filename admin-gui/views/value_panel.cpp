@@ -4,7 +4,7 @@
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/session/heap.h"
 #include "admin-gui/values/value_editor.h"
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 #include "admin-gui/values/value_display.h"
 #include "admin-gui/values/value_find_bar.h"
 #include "admin-gui/values/value_kind_button.h"
@@ -100,6 +100,8 @@ QWidget *ValuePanel::newHeader()
         add("stringButton", "edit", tr("Edit the string at the cursor as text (Ctrl+E)"));
     stringTool->setText(tr("String"));
     m_find = add("findButton", "search", tr("Find in the value (F3, or Ctrl+F in it)"));
+    auto *history = add("historyButton", "history", tr("History (Ctrl+Shift+H)"));
+    connect(history, &QToolButton::clicked, this, &ValuePanel::historyRequested);
     auto *locate = add("locateButton", "locate", tr("Where is this key?"));
     connect(locate, &QToolButton::clicked, this, &ValuePanel::locateRequested);
     m_toFile = add("toFileButton", "download", tr("Save the stored value to a file"));
@@ -118,7 +120,8 @@ QWidget *ValuePanel::newHeader()
     fillBox(new QVBoxLayout(header), {space::kLarge, space::kMedium, space::kMedium, space::kSmall},
             space::kTiny,
             {fillBox(new QHBoxLayout, {}, space::kSmall,
-                     {m_key, m_modified, spring(1), m_find, locate, m_toFile, fromFile, remove}),
+                     {m_key, m_modified, spring(1), m_find, history, locate, m_toFile, fromFile,
+                      remove}),
              fillBox(new QHBoxLayout, {}, space::kSmall,
                      {m_kind, BoxPart(m_facts, 1), formatTool, minifyTool, stringTool})});
     return header;
@@ -356,14 +359,14 @@ bool ValuePanel::isModified() const
 void ValuePanel::format()
 {
     if (canReformat())
-        replaceLayout(prettyJson(m_editor->utf8()));
+        replaceLayout(text::prettyJson(m_editor->utf8()));
 }
 
 void ValuePanel::minify()
 {
     if (!canReformat())
         return;
-    const QByteArray compact = compactJson(m_editor->utf8());
+    const QByteArray compact = text::compactJson(m_editor->utf8());
     if (compact.size() > kLineBytesMax)
         return m_notice->showMessage(Tone::Warning,
                                      tr("The value would be a line of %1, too long to edit.")

@@ -65,6 +65,8 @@ Q_SIGNALS:
     void statusMessage(const QString &text);
     /// The user asks which nodes have the open key.
     void locateRequested();
+    /// The user wants to show or hide the history.
+    void historyRequested();
 
 protected:
     void resizeEvent(QResizeEvent *event) override;

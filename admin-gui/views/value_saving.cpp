@@ -5,7 +5,7 @@
 #include "admin-gui/dialogs/question_dialog.h"
 #include "admin-gui/models/display_text.h"
 #include "admin-gui/values/value_editor.h"
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 #include "admin-gui/values/value_display.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/parts.h"
@@ -220,9 +220,11 @@ void ValuePanel::compare(const QString &title, const QString &text, const client
         if (isNewer)
             m_document.markAsSeen(theirs, expiry);
         const bool isOneLine = !isText && !mine.contains('\n');
-        if (isText || compactJson(merged) != compactJson(mine))
+        if (isText || text::compactJson(merged) != text::compactJson(mine))
             m_editor->replaceText(toEditorText(
-                isOneLine ? compactJson(merged, spacesOf(mine).value_or(JsonSpaces())) : merged));
+                isOneLine
+                    ? text::compactJson(merged, text::spacesOf(mine).value_or(text::JsonSpaces()))
+                    : merged));
         m_editor->document()->setModified(true);
         save();
     });
@@ -263,7 +265,7 @@ void ValuePanel::editString()
     const qsizetype lineEnd = cursor.block().position() + cursor.block().length();
     cursor.clearSelection();
     for (qsizetype at = 0, end = 0; (at = latin.indexOf('"', end)) >= 0;) {
-        end = afterString(latin, at);
+        end = text::afterString(latin, at);
         const bool isAtCursor =
             at < lineEnd && end >= from && !latin.mid(end, 9).trimmed().startsWith(':');
         if (isAtCursor || (!cursor.hasSelection() && latin.mid(at, end - at).contains("\\n"))) {

@@ -23,7 +23,9 @@ dynakv_library(dynakv_cli
         cluster/secret_commands.cpp
         cluster/use_command.cpp
         keys/delete_command.cpp
+        keys/history_commands.cpp
         keys/key_commands.cpp
+        keys/key_history.h keys/key_history.cpp
         keys/key_options.h keys/key_options.cpp
         keys/list_command.cpp
         keys/update_commands.cpp

@@ -40,18 +40,20 @@ struct Command
 /// Returns all commands, in the order of the help.
 std::vector<Command> allCommands();
 
-Command getCommand();    // key_commands.cpp
-Command putCommand();    // key_commands.cpp
-Command deleteCommand(); // delete_command.cpp
-Command editCommand();   // key_commands.cpp
-Command addCommand();    // update_commands.cpp
-Command mergeCommand();  // update_commands.cpp
-Command listCommand();   // list_command.cpp
-Command watchCommand();  // watch_command.cpp
-Command lockCommand();   // lock_commands.cpp
-Command leaderCommand(); // lock_commands.cpp
-Command exportCommand(); // export_command.cpp
-Command importCommand(); // import_command.cpp
+Command getCommand();     // key_commands.cpp
+Command putCommand();     // key_commands.cpp
+Command deleteCommand();  // delete_command.cpp
+Command editCommand();    // key_commands.cpp
+Command addCommand();     // update_commands.cpp
+Command mergeCommand();   // update_commands.cpp
+Command historyCommand(); // history_commands.cpp
+Command revertCommand();  // history_commands.cpp
+Command listCommand();    // list_command.cpp
+Command watchCommand();   // watch_command.cpp
+Command lockCommand();    // lock_commands.cpp
+Command leaderCommand();  // lock_commands.cpp
+Command exportCommand();  // export_command.cpp
+Command importCommand();  // import_command.cpp
 
 Command statusCommand();   // cluster_commands.cpp
 Command membersCommand();  // cluster_commands.cpp

@@ -13,13 +13,14 @@ namespace dynakv::cli {
 
 std::vector<Command> allCommands()
 {
-    return {
-        getCommand(),      putCommand(),    deleteCommand(),  editCommand(),      addCommand(),
-        mergeCommand(),    listCommand(),   watchCommand(),   lockCommand(),      leaderCommand(),
-        exportCommand(),   importCommand(), statusCommand(),  membersCommand(),   replicasCommand(),
-        healthCommand(),   backupCommand(), restoreCommand(), repairCommand(),    compactCommand(),
-        logLevelCommand(), copiesCommand(), leaveCommand(),   forgetCommand(),    secretCommand(),
-        tokenCommand(),    revokeCommand(), useCommand(),     completionCommand()};
+    return {getCommand(),      putCommand(),     deleteCommand(),    editCommand(),
+            addCommand(),      mergeCommand(),   listCommand(),      watchCommand(),
+            historyCommand(),  revertCommand(),  lockCommand(),      leaderCommand(),
+            exportCommand(),   importCommand(),  statusCommand(),    membersCommand(),
+            replicasCommand(), healthCommand(),  backupCommand(),    restoreCommand(),
+            repairCommand(),   compactCommand(), logLevelCommand(),  copiesCommand(),
+            leaveCommand(),    forgetCommand(),  secretCommand(),    tokenCommand(),
+            revokeCommand(),   useCommand(),     completionCommand()};
 }
 
 namespace {

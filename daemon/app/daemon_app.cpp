@@ -361,8 +361,8 @@ void DaemonApp::logStart() const
            DYNAKV_VERSION, m_secrets.empty() ? "http" : "https", m_listen.toString().constData(),
            base::Endpoint{m_listen.host, m_node->clusterPort()}.toString().constData(),
            core::toHex16(m_state.node).constData(),
-           base::api::countText(stats.records - stats.tombstones, "key").constData(),
-           file.constData(), core::toText(m_options.durability).constData(),
+           base::api::countText(stats.keys(), "key").constData(), file.constData(),
+           core::toText(m_options.durability).constData(),
            m_memoryBytesMax == 0 ? "none" : sizeText(m_memoryBytesMax).constData());
     for (const QByteArray &remark : m_options.remarks)
         qCWarning(lcApp, "%s", remark.constData());

@@ -247,7 +247,10 @@ int verifyBackup(const FileOptions &options)
     } else {
         add("cluster", plan->header.clusterId);
         add("started", base::api::toTimestamp(plan->header.startedMs));
-        add("content", countText(plan->records, "key"));
+        add("content", countText(plan->records - plan->entries, "key") +
+                           (plan->entries > 0 ? " and " + countText(plan->entries, "version") +
+                                                    " of their history"
+                                              : QByteArray()));
         if (const QByteArray lack = toText(plan->coverage); !lack.isEmpty())
             add("warning", lack);
     }

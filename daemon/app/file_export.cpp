@@ -5,6 +5,7 @@
 #include "daemon/cluster/persisted_state_codec.h"
 #include "daemon/storage/recovery/merged_files.h"
 #include "shared/base/api/amount_text.h"
+#include "shared/base/api/hidden_keys.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/console/exit_code.h"
 #include "shared/transfer/export_file.h"
@@ -101,7 +102,7 @@ base::Result<transfer::ExportTrailer> write(storage::MergedFiles &merged, const 
     qsizetype bytes = 0;
     qint64 expired = 0;
     const auto written = merged.read([&](const core::Record &record) -> base::Result<void> {
-        if (!record.key.startsWith(options.prefix))
+        if (!record.key.startsWith(options.prefix) || base::api::isHidden(record.key))
             return {};
         expired += record.isExpired(wallMs) ? 1 : 0;
         if (!record.isLive(wallMs))

@@ -173,12 +173,13 @@ base::Result<void> KeyImport::write(std::vector<core::WriteRequest> writes, Coun
         std::vector<core::WriteRequest> open;
         QByteArray why;
         for (std::size_t i = 0; i < writes.size(); ++i) {
+            const bool isKey = !core::isHidden(writes[i].key);
             if (outcomes[i].status == Status::Done) {
-                ++counts.added;
+                counts.added += isKey ? 1 : 0;
             } else if (outcomes[i].status != Status::ConditionFailed) {
                 why = outcomes[i].detail;
                 open.push_back(std::move(writes[i]));
-            } else if (++counts.existing <= kNamedMax) {
+            } else if (isKey && ++counts.existing <= kNamedMax) {
                 qCInfo(lcImport, "skipped %s: the cluster has a value for it",
                        writes[i].key.toPercentEncoding("/:").constData());
             }

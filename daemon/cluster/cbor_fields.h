@@ -328,6 +328,13 @@ void describe(Of<core::MemberRecord> auto &member, auto &&visit)
 
 void put(Output &out, const core::Groups &groups);
 Fault take(Input &in, core::Groups &groups);
+void describe(Of<core::HistoryRule> auto &rule, auto &&visit)
+{
+    visit(1, Bytes{rule.prefix, base::limits::kHistoryPrefixBytesMax});
+    visit(2, AtMost{rule.keep, base::limits::kHistoryKeepMax});
+    visit(3, rule.clock);
+}
+
 /// A layout is a message, and a part of the stored state. Its keys follow \a lastKey.
 void describeLayout(Of<core::Layout> auto &layout, auto &&visit, int lastKey)
 {
@@ -337,6 +344,7 @@ void describeLayout(Of<core::Layout> auto &layout, auto &&visit, int lastKey)
     visit(lastKey + 4, layout.groups);
     visit(lastKey + 5, AtMost{layout.copies, base::limits::kMembersMax});
     visit(lastKey + 6, layout.copiesClock);
+    visit(lastKey + 7, List{layout.history, base::limits::kHistoryRulesMax});
 }
 
 void describe(Of<core::RevokedToken> auto &token, auto &&visit)

@@ -234,6 +234,8 @@ void describe(Of<core::WriteRequest> auto &write, auto &&visit)
     visit(16, write.origin);
     visit(17, write.wantsRecord);
     visit(18, AtMost{write.expiresAtMs, std::numeric_limits<qint64>::max()});
+    visit(19, write.author.token);
+    visit(20, Bytes{write.author.name, base::limits::kTokenNameBytesMax, textFault});
 }
 
 void describe(Of<core::ForwardedWrite> auto &m, auto &&visit)
@@ -307,6 +309,7 @@ void describe(Of<core::ListRequest> auto &m, auto &&visit)
     visit(10, m.waitMs);
     visit(11, AtMost{m.pageBytesMax, base::limits::kValuePageBytesMax});
     visit(12, m.query.hasDead);
+    visit(13, m.query.hasHidden);
 }
 
 void describe(Of<core::ListReply> auto &m, auto &&visit)

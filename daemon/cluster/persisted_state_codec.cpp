@@ -26,11 +26,11 @@ void describe(Of<core::PersistedState> auto &state, auto &&visit)
     visit(14, List{state.revokedTokens, core::kRevokedTokensMax});
     visit(15, state.ballotLimit);
     describeLayout(state.layout, visit, 15);
-    visit(22, state.expiredMs);
     visit(23, state.clockMark.clock);
     visit(24, state.clockMark.wallMs);
     visit(25, state.owedPartitions);
     visit(26, List{state.forgotten, core::kForgottenMax});
+    visit(27, state.expiredMs);
 }
 
 } // namespace dynakv::cluster::cbor

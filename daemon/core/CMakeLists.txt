@@ -7,6 +7,7 @@ dynakv_library(dynakv_core
         data/cluster_view.h data/cluster_view.cpp
         data/effect.h data/effect.cpp
         data/event.h
+        data/history.h data/history.cpp
         data/hybrid_clock.h data/hybrid_clock.cpp
         data/invariant.h
         data/key_hash.h data/key_hash.cpp
@@ -57,6 +58,7 @@ dynakv_library(dynakv_core
         replication/cluster_memory.h replication/cluster_memory.cpp
         replication/forwarder.h replication/forwarder.cpp
         replication/hinted_handoff.h replication/hinted_handoff.cpp
+        replication/history_writer.h replication/history_writer.cpp
         replication/leases.h replication/leases.cpp
         replication/listing_reader.h replication/listing_reader.cpp
         replication/majority_lister.h replication/majority_lister.cpp

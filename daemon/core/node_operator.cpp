@@ -32,6 +32,9 @@ void Node::Impl::on(Asked<OperatorRequest> &client)
     case OperatorRequest::Kind::Copies:
         m_isViewDirty = true;
         return answer(m_mover.setCopies(client.what.copies, turn()));
+    case OperatorRequest::Kind::History:
+        m_isViewDirty = true;
+        return answer(m_mover.setHistory(client.what.history, turn()));
     }
 }
 

@@ -14,10 +14,13 @@ constexpr qint64 kMinuteMs = 60'000;
 constexpr qsizetype kAddressesMax = 20;
 constexpr qsizetype kQueryBytesMax = 256;
 
-QByteArray nameOf(const QHostAddress &client, quint64 token)
+QByteArray nameOf(const QHostAddress &client, const security::Rights *token)
 {
     const QByteArray address = client.toString().toUtf8();
-    return token == 0 ? address : address + " with token " + security::tokenIdText(token);
+    if (token == nullptr || token->id == 0)
+        return address;
+    return address + " with token " + security::tokenIdText(token->id) +
+           (token->name.isEmpty() ? QByteArray() : " (" + token->name + ')');
 }
 
 } // namespace
@@ -30,12 +33,14 @@ AuditLog::~AuditLog()
 QByteArray AuditLog::lineFor(const QByteArray &path, const HttpRequest &request,
                              const QHostAddress &client)
 {
-    const QByteArray line = nameOf(client, request.rights ? request.rights->id : 0) + ": " +
+    const QByteArray line = nameOf(client, request.rights.get()) + ": " +
                             toText(request.method).toByteArray() + ' ' + path;
     QByteArray query;
     for (const QByteArray &part : request.query.split('&')) { // Without empty parts.
+        const QByteArray name = part.left(part.indexOf('=') + 1);
+        const bool isKey = name == "k64=" || name == "key=" || name == "after=";
         if (!part.isEmpty())
-            query += (query.isEmpty() ? "?" : "&") + (part.startsWith("k64=") ? "k64={key}" : part);
+            query += (query.isEmpty() ? "?" : "&") + (isKey ? name + "{key}" : part);
     }
     // A client may have sent the token itself instead of its id.
     const bool isSafe =
@@ -53,7 +58,8 @@ void AuditLog::interrupted(const QByteArray &line)
     qCInfo(lcAudit, "%s: the node stopped before it had the result", line.constData());
 }
 
-void AuditLog::refused(const QHostAddress &client, quint64 token, int status, qint64 nowMs)
+void AuditLog::refused(const QHostAddress &client, const security::Rights *token, int status,
+                       qint64 nowMs)
 {
     tick(nowMs);
     if (m_refused.isEmpty())

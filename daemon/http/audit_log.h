@@ -28,7 +28,8 @@ public:
 
     /// Logs that a client had no valid token, or that its token does not allow the request. Logs
     /// the first time in a minute at once, and the others as a sum.
-    void refused(const QHostAddress &client, quint64 token, int status, qint64 nowMs);
+    void refused(const QHostAddress &client, const security::Rights *token, int status,
+                 qint64 nowMs);
     /// Logs the sums when the minute is over.
     void tick(qint64 nowMs);
 

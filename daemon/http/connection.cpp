@@ -257,6 +257,8 @@ void Connection::deliver(HttpRequest &request)
         m_client.isAbandoned(m_door.config().abandonedMs))
         return refuse(kAbandoned);
     const quint64 token = request.rights ? request.rights->id : 0;
+    if (token != (m_rights ? m_rights->id : 0))
+        m_rights = request.rights;
     if (token != m_token && !countFor(token))
         return refuse(kTokenBusy);
     m_phase = Phase::Answering;
@@ -362,7 +364,7 @@ void Connection::refuse(const Refusal &refusal)
         m_strangerSinceMs = m_door.nowMs(); // Its token was valid before.
     }
     if (refusal.isForToken && refusal.status != 401) // queueReply() logs each 401.
-        m_door.audit().refused(peerAddress(), m_token, refusal.status, m_door.nowMs());
+        m_door.audit().refused(peerAddress(), m_rights.get(), refusal.status, m_door.nowMs());
     m_client.setOthersFirst(!m_isKnown);
     queueReply(replyFor(refusal), id, closes);
     closes ? linger() : expectRequest();
@@ -372,7 +374,7 @@ void Connection::refuse(const Refusal &refusal)
 void Connection::queueReply(const HttpReply &reply, QByteArrayView requestId, bool closes)
 {
     if (reply.status == 401 || reply.status == 403)
-        m_door.audit().refused(peerAddress(), m_token, reply.status, m_door.nowMs());
+        m_door.audit().refused(peerAddress(), m_rights.get(), reply.status, m_door.nowMs());
     const Exchange &exchange = m_reader.exchange();
     QByteArray &wire = m_client.unsent();
     const qsizetype before = wire.size();

@@ -132,11 +132,12 @@ private:
     qint64 m_strangerSinceMs = 0; ///< Since when it could have become known, but is not.
     int m_firstTurns = 0;         ///< How often this node has read from it, up to kFirstTurns.
     quint64 m_token = 0;          ///< Id of the client's token. 0: it has none that can be revoked.
-    bool m_isSurplus = false;     ///< Half of all connections had that token already.
-    qint64 m_tokenEndsMs = 0;     ///< When that token expires. A stream ends then.
-    qint64 m_timedBody = 0;       ///< Body bytes that m_deadlineMs already takes into account.
-    qsizetype m_accountedBody = 0;         ///< Body bytes that the door has counted.
-    HttpRequest *m_untaken = nullptr;      ///< The request, until the handler takes it.
+    std::shared_ptr<const security::Rights> m_rights; ///< Of that token, for the audit log.
+    bool m_isSurplus = false;         ///< Half of all connections had that token already.
+    qint64 m_tokenEndsMs = 0;         ///< When that token expires. A stream ends then.
+    qint64 m_timedBody = 0;           ///< Body bytes that m_deadlineMs already takes into account.
+    qsizetype m_accountedBody = 0;    ///< Body bytes that the door has counted.
+    HttpRequest *m_untaken = nullptr; ///< The request, until the handler takes it.
     std::optional<HttpReply> m_reply = {}; ///< The answer, until it can be sent.
     std::unique_ptr<BodyStream> m_stream = {};
     qsizetype m_accountedUnsent = 0; ///< Unsent bytes that the door has counted.

@@ -13,6 +13,7 @@ dynakv_library(dynakv_rest
         router.h router.cpp
         keys/batch.h keys/batch.cpp
         keys/batch_line.h keys/batch_line.cpp
+        keys/history_handler.cpp
         keys/key_handler.cpp
         keys/key_reply.h keys/key_reply.cpp
         keys/key_search.h keys/key_search.cpp

@@ -74,7 +74,7 @@ void ApiService::serve(const Route *route)
         trace.audit = http::AuditLog::lineFor(route->loggedPath(request->path), *request,
                                               client->peerAddress());
     if (made.hasForbiddenLines)
-        m_door.audit().refused(client->peerAddress(), request->rights->id, 403, m_door.nowMs());
+        m_door.audit().refused(client->peerAddress(), request->rights.get(), 403, m_door.nowMs());
     carryOut(std::move(made), client, trace);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/rest/handler_checks.h"
 
+#include "daemon/core/data/hybrid_clock.h"
 #include "daemon/rest/http_names.h"
 #include "shared/base/api/key_text.h"
 
@@ -57,6 +58,28 @@ QByteArray allowedKeysText(const security::Rights &rights, bool isWrite)
     return "The token allows " + verb + " only keys that begin with " + shown.join(" or ") + ".";
 }
 
+std::optional<Failure> historyFaultOf(const QByteArray &key, KeyUse use,
+                                      const security::Rights &rights, const ApiContext &context)
+{
+    if (core::isHidden(key)) {
+        // The clocks of all nodes follow the version of an entry, so it must leave them room.
+        const auto entry = core::HistoryEntry::fromRecordKey(key);
+        if (use != KeyUse::Put || !entry ||
+            entry->version.clock > core::HybridClock::kFollowedMax / 2 ||
+            !(entry->author.name.isEmpty() || security::isTokenName(entry->author.name)))
+            return Failure{
+                400, "bad_key",
+                "Keys that begin with the byte 255 and 'dynakv/' belong to the history."};
+        if (!rights.isUnlimited)
+            return Failure{403, "forbidden", "Only an unlimited token can restore the history."};
+    } else if (key.size() > base::limits::kHistoryKeyBytesMax &&
+               (use == KeyUse::Put || use == KeyUse::Change) &&
+               core::keepOf(context.coordinator.clusterView()->history, key) > 0) {
+        return Failure{400, "bad_key", "A key with a history has at most 950 bytes."};
+    }
+    return std::nullopt;
+}
+
 bool isCurrent(const ApiContext &context)
 {
     const auto view = context.coordinator.clusterView();
@@ -92,6 +115,15 @@ Answer whenCurrent(const ApiContext &context, std::function<Answer()> then)
     if (isCurrent(context))
         return answer(true);
     return Pending<core::WaitForWrites>{{}, std::move(answer)};
+}
+
+HttpReply notListedReply(const core::ListingOutcome &outcome, const core::ClusterView &cluster)
+{
+    if (cluster.readiness == core::Readiness::Ready)
+        return unavailableReply(cluster.placement.copiesUp == 0 ? "too_few_replicas" : "overload",
+                                outcome.detail);
+    return unavailableReply(readinessCode(cluster.readiness),
+                            readinessDetail(cluster) + "; " + outcome.detail);
 }
 
 HttpReply behindReply()

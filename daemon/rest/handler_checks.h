@@ -18,6 +18,18 @@ std::optional<HttpReply> refusedBody(const HttpRequest &request);
 /// change if \a isWrite.
 QByteArray allowedKeysText(const security::Rights &rights, bool isWrite);
 
+/// What a request does with its key.
+enum class KeyUse : quint8 {
+    Read,
+    Put,    ///< Stores a value without an expiry.
+    Change, ///< Any other write that can store a value.
+    Delete,
+};
+/// Returns why the history forbids this \a use of \a key, if it does. The only use of a hidden key
+/// is to put an entry with an unlimited token, as a restore does.
+std::optional<Failure> historyFaultOf(const QByteArray &key, KeyUse use,
+                                      const security::Rights &rights, const ApiContext &context);
+
 /// Whether this node has the lease of each partition that it can read alone.
 bool isCurrent(const ApiContext &context);
 /// Tells the client if \a reply may lack acknowledged writes.
@@ -32,6 +44,8 @@ std::optional<HttpReply> refusedUntilCaughtUp(const ApiContext &context);
 /// Calls \a then. A node without a lease first compares with a majority. Answers 503 if that fails,
 /// or if this node has not caught up.
 Answer whenCurrent(const ApiContext &context, std::function<Answer()> then);
+/// Returns 503 for a listing without a page.
+HttpReply notListedReply(const core::ListingOutcome &outcome, const core::ClusterView &cluster);
 /// Returns 503 for a node that lacks recent writes.
 HttpReply behindReply();
 /// Returns 503 with the readiness of this node.

@@ -25,6 +25,12 @@ Handler deleteKeys; ///< Deletes the first thousand keys of a prefix at once, th
 Handler postBatch;  ///< Lines of puts, gets and deletes, answered line by line.
 Handler getWatch;   ///< The changes of this node as server-sent events.
 
+// The history of keys.
+Handler getHistory;    ///< The versions of a key, or of all keys of a prefix, page by page.
+Handler deleteHistory; ///< Erases one page of them, except those of the current values.
+Handler getHistoryRules;
+Handler postHistoryRule; ///< Sets how many versions the keys of a prefix keep.
+
 // The cluster.
 Handler getMembership; ///< The API addresses of the alive and suspect members, sorted bytewise.
 Handler getCluster;    ///< Every known member as this node sees it.

@@ -190,9 +190,10 @@ base::Result<int> timeoutMsOf(const Query &query)
     return static_cast<int>(*timeoutMs);
 }
 
-std::optional<HttpReply> readWriteOptions(const Query &query, const ApiContext &context,
-                                          core::WriteRequest &write)
+std::optional<HttpReply> readWriteOptions(const HttpRequest &request, const Query &query,
+                                          const ApiContext &context, core::WriteRequest &write)
 {
+    write.author = {request.rights->id, request.rights->name};
     write.concern = context.settings.writeConcern;
     if (const auto text = query.value("w")) {
         const auto concern =

@@ -29,8 +29,8 @@ inline constexpr const char *kWeakMatch =
 base::Result<core::ReadConcern> readConcernOf(const Query &query, const ApiContext &context);
 base::Result<int> timeoutMsOf(const Query &query);
 /// Reads `w`, `durability` and `timeout` into \a write.
-std::optional<HttpReply> readWriteOptions(const Query &query, const ApiContext &context,
-                                          core::WriteRequest &write);
+std::optional<HttpReply> readWriteOptions(const HttpRequest &request, const Query &query,
+                                          const ApiContext &context, core::WriteRequest &write);
 
 /// Reads value, content type and time to live from a PUT into \a write. The body is raw bytes with
 /// `application/octet-stream` or `?raw`, and JSON otherwise.

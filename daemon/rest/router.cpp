@@ -19,8 +19,11 @@ constexpr ParameterNames kPatchNames{"k64", "w", "durability", "timeout", "ttl",
 constexpr ParameterNames kPostNames{"k64", "add",        "min",     "max", "ttl",
                                     "w",   "durability", "timeout", "node"};
 constexpr ParameterNames kDeleteNames{"k64", "w", "durability", "timeout", "node"};
-constexpr ParameterNames kListNames{"prefix",  "delimiter", "from",   "after",    "limit",
-                                    "reverse", "values",    "search", "majority", "node"};
+constexpr ParameterNames kListNames{"prefix",   "delimiter", "from",   "after",
+                                    "limit",    "reverse",   "values", "search",
+                                    "majority", "history",   "node"};
+constexpr ParameterNames kHistoryNames{"key", "prefix", "values", "limit", "after", "node"};
+constexpr ParameterNames kEraseNames{"key", "prefix", "after", "w", "timeout", "node"};
 constexpr ParameterNames kDeleteAllNames{"prefix",     "all",     "dry_run", "w",
                                          "durability", "timeout", "node"};
 
@@ -57,6 +60,10 @@ constexpr std::array kRoutes{
           getWatch,
           Need::ReadPrefix,
           {"prefix", "values", "after", "since", "heartbeat", "node"}},
+    Route{Method::Get, "/v1/history", getHistory, Need::AnyToken, kHistoryNames},
+    Route{Method::Delete, "/v1/history", deleteHistory, Need::Everything, kEraseNames},
+    Route{Method::Get, "/v1/admin/history", getHistoryRules, Need::Everything, {"node"}},
+    Route{Method::Post, "/v1/admin/history", postHistoryRule, Need::Everything, {"prefix", "keep"}},
     Route{Method::Get, "/v1/stats", getStats, Need::Monitoring},
     Route{Method::Get, "/v1/key-replicas/{key}", getKeyReplicas, Need::ReadKey, {"timeout"}},
     Route{Method::Get, "/v1/key-replicas", getKeyReplicas, Need::ReadKey, {"k64", "timeout"}},

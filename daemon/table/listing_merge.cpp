@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/table/listing_merge.h"
 
+#include "daemon/core/data/history.h"
+
 #include <utility>
 
 namespace dynakv::table {
@@ -42,6 +44,12 @@ void ListingCursor::fetchSlice()
             m_isAtEnd = true;
             return;
         }
+        if (!m_query->hasHidden && core::isHidden(record->key())) {
+            skip(base::api::kHiddenPrefix);
+            last = nullptr;
+            scan.seek(m_bound);
+            continue;
+        }
         const bool isLive = m_query->hasDead || record->isLive(m_query->wallMs);
         const qsizetype groupBytes = isLive ? m_query->groupBytesOf(record->key()) : 0;
         if (groupBytes == 0) {
@@ -74,6 +82,12 @@ void ListingCursor::addGroup(QByteArrayView prefix)
 {
     m_rows.push_back({m_bytes.size(), prefix.size(), true});
     m_bytes.insert(m_bytes.end(), prefix.begin(), prefix.end());
+    skip(prefix);
+}
+
+/// Moves the bound past all keys that begin with \a prefix.
+void ListingCursor::skip(QByteArrayView prefix)
+{
     if (m_query->order == Order::Ascending) {
         m_bound = {endOfPrefix(prefix.toByteArray()), false};
         m_isAtEnd = m_bound.key.isEmpty();

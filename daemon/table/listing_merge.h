@@ -49,6 +49,7 @@ private:
     void fetchSlice();
     void addKey(const PackedRecord &record);
     void addGroup(QByteArrayView prefix);
+    void skip(QByteArrayView prefix);
 
     const Partition *m_partition = nullptr;
     const ListQuery *m_query = nullptr;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/table/partition.h"
 
+#include "daemon/core/data/history.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -221,7 +223,7 @@ qint64 Partition::count(QByteArrayView first, QByteArrayView end, qint64 max,
             if (at == stop)
                 return count;
             last = at->record;
-            count += !liveAtMs || last->isLive(*liveAtMs) ? 1 : 0;
+            count += !liveAtMs || (last->isLive(*liveAtMs) && !core::isHidden(last->key())) ? 1 : 0;
         }
         bound = {last->key().toByteArray(), true};
     }

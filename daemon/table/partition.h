@@ -90,7 +90,7 @@ public:
     Walk visitSlice(Bound &bound, const Visitor &visit) const;
     /// Returns the number of records from \a first up to but not including \a end. An empty \a end
     /// means no limit. Stops counting at about \a max. With \a liveAtMs, counts only records that
-    /// are neither deleted nor expired at that time.
+    /// are not hidden, and neither deleted nor expired at that time.
     [[nodiscard]] qint64 count(QByteArrayView first, QByteArrayView end, qint64 max,
                                std::optional<qint64> liveAtMs = {}) const;
 

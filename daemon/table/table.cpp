@@ -80,6 +80,8 @@ void Table::Impl::addToStats(const core::RecordView &record, const Change &chang
     } else if (record.kind == core::RecordKind::Tombstone) {
         tombstones += 1;
         dead.add(change.record);
+    } else if (core::isHidden(record.key)) {
+        entries += 1;
     }
     if (change.replaced)
         removeFromStats(*change.replaced);
@@ -97,13 +99,16 @@ void Table::Impl::removeFromStats(const PackedRecord &record)
         expiries.remove(Expiry::of(record.expiresAtMs(), &record));
     else if (isTombstone)
         tombstones -= 1;
+    else if (core::isHidden(record.key()))
+        entries -= 1;
     if (isTombstone || record.expiresAtMs() != 0)
         dead.remove(&record);
 }
 
 qint64 Table::Impl::estimate(const ListQuery &query)
 {
-    const qint64 live = qMax<qint64>(0, records - tombstones - expiries.expiredAt(query.wallMs));
+    const qint64 live =
+        qMax<qint64>(0, records - tombstones - entries - expiries.expiredAt(query.wallMs));
     if (query.prefix.isEmpty() && query.partitions.all())
         return live;
     if (query.prefix.isEmpty()) {
@@ -151,7 +156,7 @@ Applied Table::apply(const core::RecordView &record)
     m_impl->addToStats(record, change);
     if (record.version.clock > m_impl->newestClock)
         m_impl->newestClock = record.version.clock;
-    if (m_impl->boot != 0 && !m_impl->isUnreported[slot.partition]) {
+    if (m_impl->boot != 0 && !m_impl->isUnreported[slot.partition] && !core::isHidden(record.key)) {
         const bool isDelete = record.kind == core::RecordKind::Tombstone;
         const auto laterS = static_cast<quint32>(
             tagOf(record) == record.version ? 0
@@ -239,6 +244,19 @@ core::RecordSlice Table::records(quint8 partition, const core::LeafSet &leaves,
     return slice;
 }
 
+void Table::visitPrefix(quint8 partition, const QByteArray &prefix, Order order, int visits,
+                        const core::KeyVisitor &visit) const
+{
+    const Bound start = *ListQuery{.prefix = prefix, .order = order}.start();
+    for (Partition::Scan scan(m_impl->partitions[partition], start, order); visits-- > 0;
+         scan.advance()) {
+        const PackedRecord *const record = scan.record();
+        if (!record || !record->key().startsWith(prefix))
+            return;
+        visit(record->key(), record->kind() == core::RecordKind::Value);
+    }
+}
+
 qint64 Table::recordCount() const
 {
     return m_impl->records;
@@ -246,7 +264,8 @@ qint64 Table::recordCount() const
 
 qint64 Table::liveCount() const
 {
-    return qMax<qint64>(0, m_impl->records - m_impl->tombstones - m_impl->expiries.expired());
+    return qMax<qint64>(0, m_impl->records - m_impl->tombstones - m_impl->entries -
+                               m_impl->expiries.expired());
 }
 
 qint64 Table::byteCount() const
@@ -302,8 +321,8 @@ Listing Table::list(const ListQuery &asked) const
 
 TableStats Table::stats() const
 {
-    return {m_impl->records, m_impl->tombstones, m_impl->bytes, m_impl->memoryBytes(),
-            m_impl->purged};
+    return {m_impl->records,       m_impl->tombstones, m_impl->bytes,
+            m_impl->memoryBytes(), m_impl->purged,     m_impl->entries};
 }
 
 quint64 Table::newestClock() const

@@ -32,6 +32,10 @@ struct TableStats
     qint64 bytes = 0;       ///< Keys and values of all records.
     qint64 memoryBytes = 0; ///< Memory that the table uses, or needs to delete its values.
     qint64 purged = 0;      ///< Records removed by purge() so far.
+    qint64 entries = 0;     ///< History entries among the records, without their tombstones.
+
+    /// Returns the number of keys with a value, which may have expired.
+    [[nodiscard]] qint64 keys() const { return records - tombstones - entries; }
     bool operator==(const TableStats &) const = default;
 };
 
@@ -67,6 +71,8 @@ public:
                                             const core::SliceBounds &bounds) const override;
     [[nodiscard]] core::StampSlice stamps(quint8 partition, const core::LeafSet &leaves,
                                           QByteArrayView after, int visits) const override;
+    void visitPrefix(quint8 partition, const QByteArray &prefix, Order order, int visits,
+                     const core::KeyVisitor &visit) const override;
     [[nodiscard]] qint64 recordCount() const override;
     [[nodiscard]] qint64 liveCount() const override;
     [[nodiscard]] qint64 byteCount() const override;

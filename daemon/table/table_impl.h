@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/data/history.h"
 #include "daemon/core/data/key_hash.h"
 #include "daemon/table/change_ring.h"
 #include "daemon/table/expiry_index.h"
@@ -82,6 +83,7 @@ struct Table::Impl
     std::atomic<quint64> boot = 0; ///< 0 until startChanges().
     std::atomic<qint64> records = 0;
     std::atomic<qint64> tombstones = 0;
+    std::atomic<qint64> entries = 0; ///< See TableStats.
     std::atomic<qint64> bytes = 0;
     std::atomic<qint64> purged = 0;
     std::atomic<quint64> newestClock = 0;

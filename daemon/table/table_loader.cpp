@@ -34,6 +34,8 @@ bool TableLoader::append(const core::RecordView &record)
         m_expiries.push_back(Expiry::of(record.expiresAtMs, held));
     else if (record.kind == core::RecordKind::Tombstone)
         m_deleted.push_back(held);
+    else if (core::isHidden(record.key))
+        ++m_stats.entries;
     return true;
 }
 
@@ -55,6 +57,7 @@ void TableLoader::finish()
     const TableStats stats = std::exchange(m_stats, {});
     m_table.records += stats.records;
     m_table.tombstones += static_cast<qint64>(m_deleted.size());
+    m_table.entries += stats.entries;
     m_table.bytes += stats.bytes;
     m_table.deadBytes += std::exchange(m_deadBytes, 0);
     if (m_newestClock > m_table.newestClock)

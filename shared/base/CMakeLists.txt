@@ -21,6 +21,7 @@ dynakv_library(dynakv_base
         accept_errors.h
         request_scope.h
         api/amount_text.h api/amount_text.cpp
+        api/hidden_keys.h
         api/json_reader.h api/json_reader.cpp
         api/key_text.h api/key_text.cpp
         api/timestamp.h api/timestamp.cpp

@@ -21,6 +21,13 @@ inline constexpr int kBatchLinesMax = 10'000;
 inline constexpr qsizetype kBatchBytesMax = qsizetype{16} << 20;
 inline constexpr qint64 kTtlMsMin = 1000;
 inline constexpr qint64 kTtlMsMax = qint64{10} * 365 * 86'400 * 1000;
+/// The key of a history entry is 74 bytes longer than the key that it belongs to.
+inline constexpr qsizetype kHistoryKeyBytesMax = 950;
+inline constexpr int kHistoryKeepMax = 100;
+/// Limits for the prefixes that have a history setting: their number, and the size of each.
+inline constexpr std::size_t kHistoryRulesMax = 256;
+inline constexpr qsizetype kHistoryPrefixBytesMax = 255;
+inline constexpr qsizetype kTokenNameBytesMax = 32;
 inline constexpr int kMembersMax = 1024;
 inline constexpr int kZoneBytesMax = 64;
 inline constexpr int kRequestTimeoutMsDefault = 3000;

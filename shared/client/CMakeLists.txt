@@ -9,6 +9,7 @@ dynakv_library(dynakv_client
         dial.h dial.cpp
         event_reader.h event_reader.cpp
         exporter.h exporter.cpp
+        history.h history.cpp
         node_job.h node_job.cpp
         node_list.h node_list.cpp
         request.h request.cpp

@@ -79,7 +79,8 @@ struct ListQuery
     /// Groups keys like files in folders: keys that are equal up to the first delimiter after the
     /// prefix become one entry of KeyPage::prefixes. Empty: no groups.
     QByteArray delimiter = {};
-    QByteArray search = {}; ///< Only keys that contain this text. Pages may be empty then.
+    QByteArray search = {};  ///< Only keys that contain this text. Pages may be empty then.
+    bool hasHistory = false; ///< For a backup: the records of history entries are listed too.
 };
 
 struct ListedValue

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/answer_reader.h"
 
+#include "shared/base/api/key_text.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/base/limits.h"
 #include "shared/text/strict_json.h"
 
+#include <QJsonArray>
 #include <QJsonDocument>
 
 #include <algorithm>
@@ -124,6 +126,59 @@ base::Result<ValuePage> readValuePage(const Exchange &exchange)
         result.keys.push_back({std::move(page->keys[i]), std::move(*value)});
     }
     return result;
+}
+
+base::Result<HistoryPage> readHistoryPage(const Exchange &exchange)
+{
+    const auto members = text::parseJsonObject(exchange.body, 3);
+    const text::JsonMember *const rows = members ? text::findMember(*members, "entries") : nullptr;
+    if (!rows)
+        return unexpectedAnswer("a history");
+    const QJsonDocument document =
+        QJsonDocument::fromJson(withoutValues(exchange.body, rows->parts));
+    const QJsonArray objects = document[u"entries"].toArray();
+    if (objects.size() != std::ssize(rows->parts))
+        return unexpectedAnswer("a history");
+    HistoryPage page{document[u"keep"].toInt(), {}, document[u"next"].toString().toUtf8()};
+    for (const text::JsonMember &row : rows->parts) {
+        const QJsonObject object = objects[std::ssize(page.entries)].toObject();
+        const auto textOf = [&](const char *name) { return text::stringMember(row.parts, name); };
+        const auto key = base::api::takeKey(object);
+        const auto time = base::api::timestampFromText(textOf("updated_at"));
+        if (!key || !time)
+            return unexpectedAnswer("a history");
+        HistoryEntry entry{*key,
+                           textOf("version"),
+                           *time,
+                           object[u"deleted"].toBool(),
+                           textOf("token"),
+                           textOf("name"),
+                           {},
+                           row.text.toByteArray()};
+        if (object.contains(u"value")) {
+            auto value = valueFrom(row.parts);
+            if (!value)
+                return value.error();
+            entry.value = *std::move(value);
+        }
+        page.entries.push_back(std::move(entry));
+    }
+    return page;
+}
+
+base::Result<std::map<QByteArray, qint64>> readHistoryRules(const Exchange &exchange)
+{
+    const QJsonValue prefixes = objectOf(exchange).value(u"prefixes");
+    if (!prefixes.isArray())
+        return unexpectedAnswer("a list of prefixes");
+    std::map<QByteArray, qint64> rules;
+    for (const QJsonValue &rule : prefixes.toArray()) {
+        const auto prefix = base::api::takeBytes(rule.toObject(), QLatin1String("prefix"));
+        if (!prefix)
+            return prefix.error();
+        rules[*prefix] = rule[u"keep"].toInteger();
+    }
+    return rules;
 }
 
 base::Result<Receipt> readReceipt(const Exchange &exchange)

@@ -4,8 +4,10 @@
 #include "shared/base/api/cluster_status.h"
 #include "shared/base/result.h"
 #include "shared/client/answer.h"
+#include "shared/client/history.h"
 #include "shared/client/request.h"
 
+#include <map>
 #include <vector>
 
 /// Converts successful responses to values, or to errors if they do not follow the API.
@@ -15,6 +17,9 @@ base::Result<base::api::ClusterStatus> readCluster(const Exchange &exchange);
 base::Result<base::api::KeyPage> readPage(const Exchange &exchange);
 base::Result<Value> readValue(const Exchange &exchange);
 base::Result<ValuePage> readValuePage(const Exchange &exchange);
+base::Result<HistoryPage> readHistoryPage(const Exchange &exchange);
+/// Returns for each prefix how many versions it keeps, from `GET /v1/admin/history`.
+base::Result<std::map<QByteArray, qint64>> readHistoryRules(const Exchange &exchange);
 base::Result<Receipt> readReceipt(const Exchange &exchange);
 base::Result<std::vector<LineAnswer>> readLines(const Exchange &exchange);
 

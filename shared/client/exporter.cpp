@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/client/exporter.h"
 
+#include "shared/base/api/hidden_keys.h"
 #include "shared/base/api/timestamp.h"
+#include "shared/client/answer_reader.h"
 
 #include <QDateTime>
 #include <QJsonArray>
@@ -16,7 +18,9 @@ Exporter::Exporter(RestClient &client, Options options)
     : m_client(client)
     , m_options(std::move(options))
     , m_file(base::realFileSystem(), m_options.path)
-    , m_query{.prefix = m_options.prefix, .limit = base::limits::kPageKeysMax}
+    , m_query{.prefix = m_options.prefix,
+              .limit = base::limits::kPageKeysMax,
+              .hasHistory = m_options.isBackup}
 {
 }
 
@@ -69,6 +73,22 @@ void Exporter::addRevokedTokens(transfer::ExportHeader header)
                 base::api::timestampFromText(token[u"expires_at"].toString().toUtf8());
             header.revokedTokens[token[u"id"].toString().toUtf8()] = until ? *until / 1000 : 0;
         }
+        addHistoryRules(header);
+    });
+}
+
+void Exporter::addHistoryRules(transfer::ExportHeader header)
+{
+    const Request request{.target = "/v1/admin/history"};
+    m_client.ask(request, this, [this, header](const Exchange &exchange) mutable {
+        const auto rules = readHistoryRules(exchange);
+        if (exchange.status != 200 || !rules) {
+            Q_EMIT requestFailed(exchange.status != 200
+                                     ? exchange.failure
+                                     : Failure{FailureKind::BadAnswer, rules.error().message});
+            return;
+        }
+        header.history = *rules;
         open(header);
     });
 }
@@ -119,10 +139,11 @@ base::Result<void> Exporter::write(const ValuePage &page)
                                      entry.updatedAtMs, entry.expiresAtMs});
             !added)
             return added;
+        m_entries += base::api::isHidden(entry.key) ? 1 : 0;
     }
     if (auto flushed = m_file.flush(); !flushed)
         return flushed;
-    Q_EMIT progressed(m_file.records(), std::max(m_total, m_file.records()));
+    Q_EMIT progressed(records(), std::max(m_total, records()));
     if (!page.next.isEmpty())
         return {};
     const auto trailer = m_file.finish(m_coverage);

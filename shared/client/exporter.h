@@ -23,7 +23,8 @@ public:
         QString path = {}; ///< Empty: standard output.
         QByteArray prefix = {};
         bool resumes = false;
-        /// The file gets the settings and the revoked tokens too. An unfinished one is removed.
+        /// The file gets the settings, the revoked tokens and the history too. An unfinished one
+        /// is removed.
         bool isBackup = false;
     };
 
@@ -33,7 +34,9 @@ public:
     /// Ends with exactly one of finished(), requestFailed() and fileFailed().
     void start();
     /// Returns the number of keys in the file so far.
-    [[nodiscard]] qint64 records() const { return m_file.records(); }
+    [[nodiscard]] qint64 records() const { return m_file.records() - m_entries; }
+    /// Returns the number of history entries in it.
+    [[nodiscard]] qint64 entries() const { return m_entries; }
     /// Returns whether the file has been opened.
     [[nodiscard]] bool hasBegun() const { return m_hasBegun; }
 
@@ -48,6 +51,7 @@ Q_SIGNALS:
 private:
     void begin(const base::api::ClusterStatus &status);
     void addRevokedTokens(transfer::ExportHeader header);
+    void addHistoryRules(transfer::ExportHeader header);
     void open(const transfer::ExportHeader &header);
     void requestPage();
     base::Result<void> write(const ValuePage &page);
@@ -58,6 +62,7 @@ private:
     ListQuery m_query = {};
     transfer::Coverage m_coverage = {};
     qint64 m_total = 0;
+    qint64 m_entries = 0;
     bool m_avoidsGaps = true; ///< Until no node has had a majority.
     bool m_hasBegun = false;
     bool m_isOver = false;

@@ -55,6 +55,7 @@ QByteArray listTarget(const ListQuery &query)
     addParameter(target, "after", query.after);
     addParameter(target, "delimiter", query.delimiter);
     addParameter(target, "search", query.search);
+    addParameter(target, "history", query.hasHistory ? "true" : "");
     return target;
 }
 

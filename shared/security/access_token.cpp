@@ -2,6 +2,9 @@
 #include "shared/security/access_token.h"
 
 #include "shared/base/api/key_text.h"
+#include "shared/base/limits.h"
+
+#include <QFileInfo>
 
 #include <algorithm>
 
@@ -50,6 +53,8 @@ QByteArray toFields(const Rights &rights)
         text += "&a";
     if (rights.canMonitor)
         text += "&m";
+    if (!rights.name.isEmpty())
+        text += "&n" + base::api::toTargetSegment(rights.name);
     for (const QByteArray &prefix : rights.readPrefixes)
         text += "&r" + base::api::toTargetSegment(prefix);
     for (const QByteArray &prefix : rights.writePrefixes)
@@ -71,6 +76,8 @@ std::shared_ptr<const Rights> fromFields(const QByteArray &text)
             rights->isUnlimited = true;
         else if (field.startsWith('m'))
             rights->canMonitor = true;
+        else if (field.startsWith('n'))
+            rights->name = QByteArray::fromPercentEncoding(value);
         else if (field.startsWith('r'))
             rights->readPrefixes.push_back(QByteArray::fromPercentEncoding(value));
         else if (field.startsWith('w'))
@@ -78,7 +85,7 @@ std::shared_ptr<const Rights> fromFields(const QByteArray &text)
         else
             return nullptr;
     }
-    return rights;
+    return rights->name.isEmpty() || isTokenName(rights->name) ? rights : nullptr;
 }
 
 bool beginsWithOneOf(QByteArrayView text, const std::vector<QByteArray> &prefixes)
@@ -130,6 +137,19 @@ QByteArray issueToken(const ClusterSecret &secret, const Rights &rights)
     return kTokenPrefix.toByteArray() + fields + '.' + signatureOf(fields, signingKey(secret));
 }
 
+bool isTokenName(const QByteArray &name)
+{
+    return !name.isEmpty() && name.size() <= base::limits::kTokenNameBytesMax &&
+           base::api::isPlainText(name) &&
+           std::ranges::all_of(QString::fromUtf8(name), [](QChar each) { return each.isPrint(); });
+}
+
+QByteArray tokenNameFor(const QString &file)
+{
+    const QByteArray name = QFileInfo(file).completeBaseName().toUtf8();
+    return isTokenName(name) ? name : QByteArray();
+}
+
 QByteArray tokenIdText(quint64 id)
 {
     return QByteArray::number(id, 16).rightJustified(16, '0');
@@ -174,7 +194,7 @@ std::shared_ptr<const Rights> TokenVerifier::signedRights(QByteArrayView token) 
     const qsizetype dot = content.indexOf('.');
     for (const Keys &keys : m_keys) {
         if (isSame(token, keys.rootToken))
-            return unlimitedRights();
+            return std::make_shared<Rights>(Rights{.isUnlimited = true, .name = kSecretName});
         if (dot >= 0 &&
             isSame(content.sliced(dot + 1), signatureOf(content.first(dot), keys.signing)))
             return readToken(token);

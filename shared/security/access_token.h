@@ -11,6 +11,8 @@
 
 namespace dynakv::security {
 
+inline constexpr char kSecretName[] = "secret";
+
 /// What a client may do.
 struct Rights
 {
@@ -20,6 +22,8 @@ struct Rights
     std::vector<QByteArray> readPrefixes = {};  ///< An empty prefix means all keys.
     std::vector<QByteArray> writePrefixes = {}; ///< These may also be read.
     qint64 untilSeconds = 0;                    ///< Unix time. Only for tokens from issueToken().
+    /// For the history and the audit log, see isTokenName(). The secret itself has kSecretName.
+    QByteArray name = {};
 
     /// Whether the client may read the key \a prefix, and all keys that begin with it.
     [[nodiscard]] bool mayRead(QByteArrayView prefix) const;
@@ -38,6 +42,12 @@ Rights readOnly(const Rights &rights);
 /// Returns a token with these \a rights, signed with a key from \a secret. It contains the rights,
 /// so no node has to store it.
 QByteArray issueToken(const ClusterSecret &secret, const Rights &rights);
+
+/// Returns whether \a name is UTF-8 of 1 to limits::kTokenNameBytesMax bytes, with only printable
+/// characters.
+bool isTokenName(const QByteArray &name);
+/// Returns the name that a token gets from its \a file if the user gives none. Can be empty.
+QByteArray tokenNameFor(const QString &file);
 
 /// Returns the id of a token as people see it.
 QByteArray tokenIdText(quint64 id);

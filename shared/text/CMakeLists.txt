@@ -1,11 +1,14 @@
 find_path(RAPIDJSON_INCLUDE_DIR rapidjson/reader.h REQUIRED)
 
-# Strict readers for texts from outside: JSON, numbers, header fields and chunked bodies.
+# Strict readers for texts from outside: JSON, numbers, header fields and chunked bodies. Also the
+# layout of JSON, and the differences between texts.
 dynakv_library(dynakv_text
     SOURCES
         chunked_decoder.h chunked_decoder.cpp
         field_text.h field_text.cpp
         json_fault.h json_fault.cpp
+        json_text.h json_text.cpp
+        line_diff.h line_diff.cpp
         merge_patch.h merge_patch.cpp
         name_scopes.h
         strict_json.h strict_json.cpp json_string.cpp

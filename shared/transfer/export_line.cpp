@@ -123,6 +123,20 @@ void readSettings(MemberReader &reader, ExportHeader &header)
     }
 }
 
+void readHistory(MemberReader &reader, ExportHeader &header)
+{
+    const auto rules = text::parseJsonObject(reader.source("history"));
+    if (!rules)
+        return reader.fail("its member 'history' is not an object");
+    for (const JsonMember &rule : *rules) {
+        const auto prefix = base::api::percentDecoded(rule.name);
+        const auto keep = text::decimalFrom(rule.text);
+        if (!prefix || !keep)
+            return reader.fail("its member 'history' needs a number for each prefix");
+        header.history[*prefix] = *keep;
+    }
+}
+
 ExportLine readHeader(MemberReader &reader)
 {
     const qint64 form = reader.number("dynakv_export");
@@ -137,8 +151,10 @@ ExportLine readHeader(MemberReader &reader)
     header.startedMs = reader.timestamp("started");
     if (reader.has("copies") || reader.has("revoked_tokens"))
         readSettings(reader, header);
+    if (reader.has("history"))
+        readHistory(reader, header);
     reader.allowOnly({"dynakv_export", "cluster_id", "node", "prefix", "prefix_b64", "started",
-                      "copies", "revoked_tokens"});
+                      "copies", "revoked_tokens", "history"});
     if (header.prefix.size() > limits::kKeyBytesMax)
         reader.fail("its prefix has more than 1024 bytes");
     return header;
@@ -260,6 +276,11 @@ QByteArray textOf(const ExportHeader &header)
     if (header.copies != 0)
         line += ",\"copies\":" + QByteArray::number(header.copies) + ",\"revoked_tokens\":{" +
                 tokens.join(',') + '}';
+    QByteArrayList rules;
+    for (const auto &[prefix, keep] : header.history)
+        rules += '"' + prefix.toPercentEncoding("/:") + "\":" + QByteArray::number(keep);
+    if (!rules.isEmpty())
+        line += ",\"history\":{" + rules.join(',') + '}';
     return line + "}\n";
 }
 

@@ -27,6 +27,7 @@ struct ExportHeader
     qint64 copies = 0;    ///< Of each key in the cluster. 0 unless this is a backup.
     /// Only in a backup: the id of each revoked token, and when the token expires in Unix seconds.
     std::map<QByteArray, qint64> revokedTokens = {};
+    std::map<QByteArray, qint64> history = {}; ///< Only in a backup: versions to keep, by prefix.
     bool operator==(const ExportHeader &) const = default;
 };
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/transfer/import_source.h"
 
+#include "shared/base/api/hidden_keys.h"
+
 #include "shared/text/strict_json.h"
 
 #include <QFileInfo>
@@ -164,6 +166,7 @@ Result<ImportPlan> planImport(ImportSource &source)
             plan.damage = record.error();
         if (!record || !*record)
             break;
+        plan.entries += base::api::isHidden((*record)->key) ? 1 : 0;
     }
     plan.records = source.records();
     plan.sha256 = source.sha256();

@@ -60,6 +60,7 @@ private:
 struct ImportPlan
 {
     qint64 records = 0;                     ///< Intact records, up to the first error.
+    qint64 entries = 0;                     ///< Those of them that are history entries.
     QByteArray sha256 = {};                 ///< Of these records.
     std::optional<base::Error> damage = {}; ///< The first error, if there is one.
     ExportHeader header = {};               ///< Only of an export.

@@ -6,6 +6,7 @@ room     values until the first `503 full`: six nodes of 256 MiB against one
 reads    GET through a node without the key against one with it, and reads that miss a write
 writes   writes per second: six nodes against three
 leases   three nodes: the share of local reads, and the longest write when a node dies or stops
+history  three nodes: PUT with history against without, and the memory of one busy key
 grow     from 3 to 6 and back to 4 nodes under 5,000 writes a second
 same     three nodes against those of the program given with --before (not run by default)
 faults   kills, pauses and lost disks at random moments of moves (not run by default, 20 minutes)
@@ -281,6 +282,33 @@ def longest_writes(program, end):
     return sorted(times, reverse=True)
 
 
+def history(program, options):
+    ratios = []
+    for pair in range(options.pairs):
+        rates = {}
+        for keep in (0, 10)[::1 if pair % 2 else -1]:
+            with Cluster(program, 3) as cluster:
+                node = cluster.nodes[0]
+                node.ask("POST", f"/v1/admin/history?prefix=key-&keep={keep}")
+                # The keys get full histories first, so that each measured write also removes an entry.
+                for _ in range(10):
+                    node.batch({"op": "put", "key": f"key-{i:012}", "value": VALUE} for i in range(1, 10001))
+                rates[keep] = result_of(wrk(node, 32, "", "put", seconds=4))[0]
+        ratios.append(rates[10] / rates[0])
+    print("  PUT with --keep 10, against without history:", spread(ratios))
+    with Cluster(program, 3, "--purge-after-s", "5") as cluster:
+        node, written = cluster.nodes[0], 0
+        node.ask("POST", "/v1/admin/history?prefix=key&keep=10")
+        for count in (11, 100_000):
+            while written < count:
+                lines = [{"op": "put", "key": "key", "value": VALUE}] * min(100, count - written)
+                written += sum(line["status"] == 200 for line in random.choice(cluster.nodes).batch(lines))
+            wait_until(lambda: node.json("/v1/stats")["tombstones"] == 0, "the tombstones are purged")
+            stats = node.json("/v1/stats")
+            print(f"  one key after {count} writes and a purge: {stats['bytes']} bytes of keys and values,",
+                  f"{stats['memory_bytes']} bytes in the whole table")
+
+
 def same(program, options):
     programs = [program, options.before.resolve()]
     ratios = []
@@ -417,7 +445,7 @@ def strike(cluster, node):
 
 
 def main():
-    parts = {part.__name__: part for part in (room, reads, writes, leases, grow, same, faults)}
+    parts = {part.__name__: part for part in (room, reads, writes, leases, history, grow, same, faults)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("dynakvd", type=Path)
     parser.add_argument("parts", nargs="*", default=list(parts)[:-2])

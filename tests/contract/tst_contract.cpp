@@ -32,6 +32,7 @@ const QSet<QByteArray> &untestedAnswers()
     static const QSet<QByteArray> all{
         "compact 503",        // A full disk (see tst_full_disk).
         "forgetMember 503",   // Thousands of waiting requests.
+        "setHistory 409",     // A node that is not ready, or has 256 prefixes.
         "repair 503",         // Thousands of waiting requests.
         "getKeyReplicas 503", // A node that is stopping.
         "getKeyReplicasByBase64 503",
@@ -490,6 +491,20 @@ void TestContract::operationsPass()
     expect(400, "POST", "/v1/admin/log-level?level=loud");
     expect(200, "POST", "/v1/admin/repair");
     expect(200, "POST", "/v1/admin/copies?count=3");
+    expect(200, "POST", "/v1/admin/history?prefix=kept&keep=3");
+    expect(400, "POST", "/v1/admin/history?prefix=kept&keep=101");
+    expect(200, "GET", "/v1/admin/history");
+    expect(200, "PUT", "/key/kept", kJson, R"({"value":1})");
+    expect(200, "DELETE", "/key/kept");
+    expect(200, "GET", "/v1/history?key=kept&values=true");
+    expect(200, "GET", "/v1/history?prefix=k&limit=1");
+    expect(200, "DELETE", "/v1/history?key=kept");
+    expect(400, "GET", "/v1/admin/history?keep=1");
+    expect(409, "GET", "/v1/admin/history?node=00000000000000a1");
+    for (const char *method : {"GET", "DELETE"}) {
+        expect(400, method, "/v1/history?key=a&prefix=a");
+        expect(409, method, "/v1/history?key=kept&node=00000000000000a1");
+    }
     expect(200, "GET", "/v1/cluster?placement=true");
     expect(404, "POST", "/v1/admin/forget?member=00000000000000a1");
     expect(400, "POST", "/v1/admin/forget?member=me");
@@ -628,6 +643,10 @@ void TestContract::nodeLeavesCluster()
     expect(200, "POST", leave);
     expect(503, "POST", leave);
     expect(503, "POST", "/v1/admin/copies?count=3");
+    expect(503, "POST", "/v1/admin/history?prefix=kept&keep=3");
+    expect(503, "GET", "/v1/admin/history");
+    expect(503, "GET", "/v1/history?key=kept");
+    expect(503, "DELETE", "/v1/history?key=kept");
     expect(503, "POST", "/v1/admin/revoke?token=5f0c2a9be4d17733");
     expect(503, "GET", "/v1/keys?majority=true");
     m_proxy = m_main.get();

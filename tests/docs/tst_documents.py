@@ -23,6 +23,7 @@ PAGES = {
     "README.md": {},
     "docs/tutorial.md": {},
     "docs/recipes.md": {"": "open_node"},
+    "docs/history.md": {"": "open_node"},
     "docs/rest-api.md": {"": "open_node; echo picture >logo.png"},
     "docs/locks.md": {
         "./migrate.sh": "open_node; ln -s /bin/true migrate.sh; ln -s /bin/true send.sh",

@@ -77,6 +77,7 @@ public:
         if (!m_driver.clickInFolders("flags:") || !m_driver.clickInFolders("app.yaml"))
             return false;
         save("yaml");
+        saveHistory();
         m_driver.clickInFolders("user:1:profile");
         saveCommand("rename");
         saveCommand("tokens");
@@ -138,6 +139,25 @@ private:
         save("delete-folder");
         m_driver.answer(1);
         m_driver.clickInFolders("orders:");
+    }
+
+    void saveHistory()
+    {
+        m_driver.press("historyButton");
+        save("history-off");
+        m_cluster.rest(0).begin("POST", "/v1/admin/history?prefix=&keep=10").finish();
+        for (const QByteArray &change : {QByteArray("8\\n"), QByteArray("80\\n")})
+            put("app.yaml", R"("# The shop.\nname: shop\nworkers: )" + change +
+                                R"(database:\n  host: \"db.example.org\"\n  tls: true\n)"
+                                R"(  pool: [2, 16]\nbanner: |\n  Free shipping: today only\n")");
+        put("flags:old", "true");
+        m_cluster.rest(0).del("/key/flags:old");
+        put("flags:dark-mode", "false");
+        QTest::qWait(1000);
+        save("history");
+        m_driver.clickInFolders("flags:");
+        save("history-folder");
+        m_driver.press("historyClose");
     }
 
     void saveChanges()

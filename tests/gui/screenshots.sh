@@ -20,6 +20,6 @@ for scale in 1 2; do
         "$1/tests/gui/cluster_screenshots" "$2" $nodes
     done
 done
-for pair in yaml:value conflict:conflict changes:changes 6-nodes-node-down:cluster; do
+for pair in yaml:value history:history conflict:conflict changes:changes 6-nodes-node-down:cluster; do
     cp "$2/light-1x-${pair%:*}.png" "$(dirname "$0")/../../docs/pictures/admin-${pair#*:}.png"
 done

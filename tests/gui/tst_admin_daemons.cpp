@@ -21,6 +21,7 @@
 #include <QTest>
 #include <QToolButton>
 #include <QTreeView>
+#include <QTreeWidget>
 
 using namespace dynakv::admin;
 using namespace dynakv::test;
@@ -65,6 +66,8 @@ private Q_SLOTS:
     void hangingNodeIsReplacedByAnother();
     void staleKeysAreMarkedUntilMajorityReturns();
     void otherClusterAtKnownAddressIsNotUsed();
+    void historyIsTurnedOnAndRestores();
+    void folderShowsItsDeletedKeys();
     void actionsWithoutRightsAreDisabled();
     void outageIsShownWithTheSecret();
     void renewedAccessFileIsUsed();
@@ -367,6 +370,56 @@ void AdminDaemonsTest::staleKeysAreMarkedUntilMajorityReturns()
     QVERIFY(m_driver->waitForValue("1"));
     QVERIFY(m_cluster->node(1).restart());
     VERIFY_SOON(!notice.isVisible());
+}
+
+void AdminDaemonsTest::historyIsTurnedOnAndRestores()
+{
+    write("config/tax", "19");
+    connectWindow();
+    QVERIFY(m_driver->open("config/tax"));
+    m_driver->press("historyButton");
+    const auto &turnOn = m_driver->find<QPushButton>("historyTurnOn");
+    VERIFY_SOON(turnOn.isVisible());
+    QCOMPARE(turnOn.text(), u"Turn on for config/*");
+    m_driver->press("historyTurnOn");
+    VERIFY_SOON(label("historyState").startsWith("The last 10 versions are kept."));
+
+    m_driver->type(QStringLiteral("190"));
+    m_driver->shortcut(Qt::Key_S);
+    auto &list = m_driver->find<QTreeWidget>("historyList");
+    const auto &difference = m_driver->find<ValueEditor>("historyDifference");
+    COMPARE_SOON(list.topLevelItemCount(), 2);
+    COMPARE_SOON(difference.utf8(), "- 19\n+ 190");
+    list.setCurrentItem(list.topLevelItem(1));
+    COMPARE_SOON(difference.utf8(), "+ 19");
+    m_driver->press("historyRestore");
+    confirm("Restore");
+    QVERIFY(m_cluster->waitForValue("config/tax", "19"));
+    COMPARE_SOON(list.topLevelItemCount(), 3);
+    QVERIFY(m_driver->waitForValue("19"));
+}
+
+void AdminDaemonsTest::folderShowsItsDeletedKeys()
+{
+    QCOMPARE(rest().begin("POST", "/v1/admin/history?prefix=&keep=5").finish().status, 200);
+    for (const char *key : {"a/gone", "a/stays", "b/other"})
+        write(key, "1");
+    QCOMPARE(rest().del("/key/a/gone").status, 200);
+    m_driver->press("foldersButton");
+    connectWindow();
+    m_driver->shortcut(Qt::Key_H, Qt::ControlModifier | Qt::ShiftModifier);
+    const auto &list = m_driver->find<QTreeWidget>("historyList");
+    COMPARE_SOON(list.topLevelItemCount(), 4);
+    QVERIFY(m_driver->clickInFolders("a/"));
+    COMPARE_SOON(list.topLevelItemCount(), 3);
+    m_driver->find<QCheckBox>("historyOnlyDeleted").click();
+    QCOMPARE(list.topLevelItemCount(), 1);
+    QCOMPARE(list.topLevelItem(0)->text(0), u"gone");
+    VERIFY_SOON(m_driver->find<QPushButton>("historyRestore").isEnabled());
+    m_driver->press("historyRestore");
+    confirm("Restore");
+    QVERIFY(m_cluster->waitForValue("a/gone", "1"));
+    COMPARE_SOON(list.topLevelItemCount(), 0);
 }
 
 void AdminDaemonsTest::actionsWithoutRightsAreDisabled()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/comparison_model.h"
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 #include "shared/text/strict_json.h"
 
 #include <QAbstractItemModelTester>
@@ -14,11 +14,11 @@ namespace {
 
 /// Replaces the lines of \a left that are in \a differences by those of \a right.
 QByteArrayList applied(const QByteArrayList &left, const QByteArrayList &right,
-                       const std::vector<Difference> &differences)
+                       const std::vector<dynakv::text::Difference> &differences)
 {
     QByteArrayList result;
     qsizetype at = 0;
-    for (const Difference &each : differences) {
+    for (const dynakv::text::Difference &each : differences) {
         result += left.mid(at, each.left - at);
         result += right.mid(each.right, each.rightCount);
         at = each.left + each.leftCount;
@@ -26,10 +26,10 @@ QByteArrayList applied(const QByteArrayList &left, const QByteArrayList &right,
     return result + left.mid(at);
 }
 
-qsizetype changedLines(const std::vector<Difference> &differences)
+qsizetype changedLines(const std::vector<dynakv::text::Difference> &differences)
 {
     qsizetype lines = 0;
-    for (const Difference &each : differences)
+    for (const dynakv::text::Difference &each : differences)
         lines += each.leftCount + each.rightCount;
     return lines;
 }
@@ -73,7 +73,7 @@ void ComparisonModelTest::differencesAreMinimalAndCorrect()
             lines.append(QByteArray(1, c));
         return lines;
     };
-    const auto differences = differencesOf(linesOf(left), linesOf(right));
+    const auto differences = dynakv::text::differencesOf(linesOf(left), linesOf(right));
     QTEST(int(changedLines(differences)), "changes");
     QCOMPARE(applied(linesOf(left), linesOf(right), differences), linesOf(right));
 }
@@ -90,7 +90,7 @@ void ComparisonModelTest::differencesOfRandomTextsAreCorrect()
     for (int i = 0; i < 2000; ++i) {
         const QByteArrayList left = text();
         const QByteArrayList right = text();
-        const auto differences = differencesOf(left, right);
+        const auto differences = dynakv::text::differencesOf(left, right);
         QCOMPARE(applied(left, right, differences), right);
         // There is at least one common line between two differences.
         for (std::size_t each = 1; each < differences.size(); ++each)
@@ -107,8 +107,8 @@ void ComparisonModelTest::textsWithoutCommonLinesGiveOneDifference()
         left.append(QByteArray::number(i));
         right.append('x' + QByteArray::number(i));
     }
-    const std::vector<Difference> expected{{1, 100'000, 1, 100'000}};
-    QCOMPARE(differencesOf(left, right), expected);
+    const std::vector<dynakv::text::Difference> expected{{1, 100'000, 1, 100'000}};
+    QCOMPARE(dynakv::text::differencesOf(left, right), expected);
 }
 
 void ComparisonModelTest::changesOfBothSidesAreMerged()
@@ -123,7 +123,7 @@ void ComparisonModelTest::changesOfBothSidesAreMerged()
     QCOMPARE(model.chosen(0), Side::Theirs);
     QCOMPARE(model.chosen(1), Side::Mine);
     QVERIFY(dynakv::text::isJsonValue(model.result()));
-    QCOMPARE(compactJson(model.result()),
+    QCOMPARE(dynakv::text::compactJson(model.result()),
              R"({"name":"Ada L.","born":1815,"x":{"a":[1,2],"b":"{"},"tags":[],"new":1})");
 }
 
@@ -133,7 +133,7 @@ void ComparisonModelTest::changesInNeighbouringLinesAreMerged()
                                 R"({"host":"new","port":1,"x":0})",
                                 R"({"host":"old","port":5,"x":0})");
     QCOMPARE(model.differenceCount(), 2);
-    QCOMPARE(compactJson(model.result()), R"({"host":"new","port":5,"x":0})");
+    QCOMPARE(dynakv::text::compactJson(model.result()), R"({"host":"new","port":5,"x":0})");
 }
 
 void ComparisonModelTest::sideCanBeChosenForEachDifference()
@@ -142,12 +142,12 @@ void ComparisonModelTest::sideCanBeChosenForEachDifference()
     const QByteArray mine = R"({"a":10,"b":2,"c":30,"d":40})";
     ComparisonModel model(R"({"a":0,"b":2,"c":0})", theirs, mine);
     QCOMPARE(model.differenceCount(), 3);
-    QCOMPARE(compactJson(model.result()), mine);
+    QCOMPARE(dynakv::text::compactJson(model.result()), mine);
     model.choose(0, Side::Theirs);
-    QCOMPARE(compactJson(model.result()), R"({"a":1,"b":2,"c":30,"d":40})");
+    QCOMPARE(dynakv::text::compactJson(model.result()), R"({"a":1,"b":2,"c":30,"d":40})");
     model.choose(1, Side::Theirs);
     model.choose(2, Side::Theirs);
-    QCOMPARE(compactJson(model.result()), theirs);
+    QCOMPARE(dynakv::text::compactJson(model.result()), theirs);
     const int row = model.rowOf(1);
     QCOMPARE(model.index(row, 0).data().toString().trimmed(), QStringLiteral("\"c\": 3"));
     QCOMPARE(model.index(row, 1).data().toString().trimmed(), QStringLiteral("\"c\": 30"));
@@ -158,7 +158,7 @@ void ComparisonModelTest::sideCanBeChosenForEachDifference()
 void ComparisonModelTest::mergeKeepsWhatOnlyOneSideChanged()
 {
     const auto merged = [](const char *base, const char *theirs, const char *mine) {
-        return compactJson(ComparisonModel(base, theirs, mine).result());
+        return dynakv::text::compactJson(ComparisonModel(base, theirs, mine).result());
     };
     QCOMPARE(merged(R"({"a":1,"b":2})", R"({"b":3,"a":1})", R"({"a":4,"b":2})"),
              R"({"a":4,"b":3})");

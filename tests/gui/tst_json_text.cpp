@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 
 #include <QTest>
 
@@ -34,26 +34,26 @@ void JsonTextTest::layoutChangesOnlyWhitespace()
 {
     QFETCH(QByteArray, compact);
     QFETCH(QByteArray, pretty);
-    QCOMPARE(prettyJson(compact), pretty);
-    QCOMPARE(prettyJson(pretty), pretty);
-    QCOMPARE(compactJson(pretty), compact);
-    QCOMPARE(compactJson(compact), compact);
+    QCOMPARE(dynakv::text::prettyJson(compact), pretty);
+    QCOMPARE(dynakv::text::prettyJson(pretty), pretty);
+    QCOMPARE(dynakv::text::compactJson(pretty), compact);
+    QCOMPARE(dynakv::text::compactJson(compact), compact);
 }
 
 void JsonTextTest::indentationOfDeepNestingIsLimited()
 {
     // Without a limit for the indentation, these 200 KB would become 20 GB.
     const QByteArray deep = QByteArray(100'000, '[') + QByteArray(100'000, ']');
-    QVERIFY(prettyJson(deep).size() < deep.size() * 70);
-    QCOMPARE(compactJson(prettyJson(deep)), deep);
+    QVERIFY(dynakv::text::prettyJson(deep).size() < deep.size() * 70);
+    QCOMPARE(dynakv::text::compactJson(dynakv::text::prettyJson(deep)), deep);
 }
 
 void JsonTextTest::longestLineIsMeasured()
 {
-    QCOMPARE(longestLine(""), 0);
-    QCOMPARE(longestLine("abc"), 3);
-    QCOMPARE(longestLine("a\nabcd\nab"), 4);
-    QCOMPARE(longestLine("a\nabcd"), 4);
+    QCOMPARE(dynakv::text::longestLine(""), 0);
+    QCOMPARE(dynakv::text::longestLine("abc"), 3);
+    QCOMPARE(dynakv::text::longestLine("a\nabcd\nab"), 4);
+    QCOMPARE(dynakv::text::longestLine("a\nabcd"), 4);
 }
 
 QTEST_APPLESS_MAIN(JsonTextTest)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/value_editor.h"
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 #include "admin-gui/values/value_image.h"
 #include "admin-gui/values/value_kind_button.h"
 #include "admin-gui/values/value_viewer.h"
@@ -319,7 +319,7 @@ void ValueDisplayTest::formatSavesIndentedText()
     m_driver->press("formatButton");
     QVERIFY(m_driver->window().isWindowModified());
     m_driver->shortcut(Qt::Key_S);
-    QTRY_COMPARE(m_cluster->find("k")->bytes, prettyJson(text));
+    QTRY_COMPARE(m_cluster->find("k")->bytes, dynakv::text::prettyJson(text));
 }
 
 QList<int> ValueDisplayTest::visibleLines()

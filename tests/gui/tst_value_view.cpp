@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 #include "admin-gui/values/value_view.h"
 
 #include <QTest>
@@ -86,7 +86,7 @@ void ValueViewTest::editorGetsNoOverlongLine()
     QFETCH(bool, isRaw);
     for (const bool whole : {false, true}) {
         const ValueView view = viewOf({bytes, isRaw, {}, {}}, whole);
-        QVERIFY(!view.isEditable() || longestLine(view.text) <= kLineBytesMax);
+        QVERIFY(!view.isEditable() || dynakv::text::longestLine(view.text) <= kLineBytesMax);
     }
 }
 

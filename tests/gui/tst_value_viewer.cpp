@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "admin-gui/values/value_editor.h"
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 #include "admin-gui/values/value_viewer.h"
 #include "tests/gui/window_test.h"
 
@@ -62,7 +62,7 @@ void ValueViewerTest::megabyteOnOneLineOpensQuickly()
         QVERIFY(m_driver->notice().contains(QLatin1String("read only")));
         QVERIFY(!m_driver->editor().isVisible());
         const QByteArray shown = m_driver->copyReadOnlyValue().toUtf8();
-        QCOMPARE(compactJson(shown), m_cluster->find(key)->bytes);
+        QCOMPARE(dynakv::text::compactJson(shown), m_cluster->find(key)->bytes);
     }
 }
 

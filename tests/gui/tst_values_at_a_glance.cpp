@@ -170,7 +170,7 @@ void ValuesAtAGlanceTest::tokenWithTwoPrefixesHasARoot()
     command("Disconnect");
     const auto saved =
         m_driver->window().findChildren<QPushButton *>(QStringLiteral("savedConnection"));
-    QVERIFY(saved.at(0)->text().endsWith(u"token for app/a/*, app/c/*, config/*, flags/*"));
+    QVERIFY(saved.at(0)->text().endsWith(u"token “two” for app/a/*, app/c/*, config/*, flags/*"));
     QVERIFY(saved.at(1)->text().endsWith(u"secret"));
 }
 

@@ -7,7 +7,7 @@
 #include "admin-gui/models/key_model.h"
 #include "admin-gui/models/member_model.h"
 #include "admin-gui/values/value_editor.h"
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 #include "admin-gui/values/value_viewer.h"
 #include "admin-gui/widgets/banner.h"
 #include "admin-gui/widgets/text_label.h"
@@ -142,7 +142,9 @@ bool WindowDriver::open(const QByteArray &key)
 bool WindowDriver::waitForValue(const QByteArray &json)
 {
     return QTest::qWaitFor(
-        [&] { return editor().utf8() == json || editor().utf8() == prettyJson(json); },
+        [&] {
+            return editor().utf8() == json || editor().utf8() == dynakv::text::prettyJson(json);
+        },
         kPatienceMs);
 }
 

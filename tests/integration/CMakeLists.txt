@@ -1,7 +1,7 @@
 set(tests
     tst_backup_restore tst_batch_cluster tst_becoming_a_cluster tst_behind_proxies
     tst_client_histories tst_cluster_secret tst_counters tst_ctrl_c tst_curl tst_damaged_file tst_dead_nodes
-    tst_everyday_tasks tst_fenced_node tst_growing_cluster
+    tst_everyday_tasks tst_fenced_node tst_growing_cluster tst_key_history
     tst_forgotten_node tst_full_disk tst_full_nodes tst_host_names tst_key_ranges tst_kill_loop
     tst_keys_of_others tst_load_balancer tst_locks tst_membership tst_names_in_commands
     tst_operations tst_other_nodes tst_protocol_versions tst_purge_cluster tst_quick_start tst_replaced_machine

@@ -491,7 +491,7 @@ void TestClusterSecret::forbiddenLineOfBatchIsAudited()
     const RestProbe limited(cluster.node(0).address(), file.readLine().trimmed().split(' ').last());
     QCOMPARE(limited.batch(R"({"op":"get","key":"b"})").status, 200);
     QVERIFY(test::waitUntil(
-        [&] { return cluster.node(0).log().contains(id + " was refused: 403"); }, 60'000));
+        [&] { return cluster.node(0).log().contains(id + " (batch) was refused: 403"); }, 60'000));
 }
 
 void TestClusterSecret::strangerLearnsNoClusterId()

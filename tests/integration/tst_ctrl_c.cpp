@@ -38,6 +38,8 @@ void TestCtrlC::interruptedBackupLeavesNoFile()
     const test::FakeNode silent([](const test::FakeRequest &request) {
         if (request.target == "/v1/revoked-tokens")
             return nodeAnswer(200, "{}");
+        if (request.target == "/v1/admin/history")
+            return nodeAnswer(200, R"({"prefixes":[]})");
         return request.target.startsWith("/v1/keys")
                    ? QByteArray()
                    : test::nodeWith({.clusterId = "00000000000000c1", .state = "ready"})(request);

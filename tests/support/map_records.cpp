@@ -14,7 +14,7 @@ void MapRecords::count(const core::Record &record, int sign)
         m_clocks.insert(record.version.clock);
     else
         m_clocks.erase(m_clocks.find(record.version.clock));
-    const bool isValue = record.kind == core::RecordKind::Value;
+    const bool isValue = record.kind == core::RecordKind::Value && !core::isHidden(record.key);
     if (isValue && record.expiresAtMs != 0 && sign > 0)
         m_expiries.insert(record.expiresAtMs);
     else if (isValue && record.expiresAtMs != 0)
@@ -59,6 +59,19 @@ void MapRecords::drop(quint8 partition)
 {
     for (const QByteArray &key : std::exchange(m_keys[partition], {}))
         count(m_records.extract(key).mapped(), -1);
+}
+
+void MapRecords::visitPrefix(quint8 partition, const QByteArray &prefix, core::Order order,
+                             int visits, const core::KeyVisitor &visit) const
+{
+    QByteArrayList found;
+    const std::set<QByteArray> &keys = m_keys[partition];
+    for (auto at = keys.lower_bound(prefix); at != keys.end() && at->startsWith(prefix); ++at)
+        found += *at;
+    if (order == core::Order::Descending)
+        std::reverse(found.begin(), found.end());
+    for (const QByteArray &key : found.mid(0, visits))
+        visit(key, m_records.at(key).kind == core::RecordKind::Value);
 }
 
 qint64 MapRecords::liveCount() const
@@ -108,7 +121,8 @@ core::ListedPage MapRecords::list(const core::ListQuery &query, bool hasValues) 
                             (query.after && !isBefore(*query.after, key)) ||
                             (!groupBehind.isEmpty() && groupOf(key) == groupBehind);
         if ((query.hasDead || record.isLive(query.wallMs)) && key.startsWith(query.prefix) &&
-            !isPast && query.partitions[core::slotOf(key).partition])
+            (query.hasHidden || !core::isHidden(key)) && !isPast &&
+            query.partitions[core::slotOf(key).partition])
             shown.push_back(&record);
     }
     if (!isUpwards)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/data/history.h"
 #include "daemon/core/data/listing.h"
 #include "daemon/core/data/purge_bound.h"
 #include "daemon/core/data/record_source.h"
@@ -46,6 +47,8 @@ public:
     [[nodiscard]] core::RecordSlice records(quint8 partition, const core::LeafSet &leaves,
                                             QByteArrayView after,
                                             const core::SliceBounds &bounds) const override;
+    void visitPrefix(quint8 partition, const QByteArray &prefix, core::Order order, int visits,
+                     const core::KeyVisitor &visit) const override;
     /// Returns how many records stamps() and records() have visited so far.
     [[nodiscard]] qint64 visited() const { return m_visited; }
     [[nodiscard]] quint64 newestClock() const override;

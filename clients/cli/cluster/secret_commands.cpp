@@ -66,6 +66,13 @@ struct TokenOptions
     qint64 seconds = 90 * 86'400;
 };
 
+base::Result<QByteArray> parseTokenName(const QByteArray &text)
+{
+    if (!security::isTokenName(text))
+        return {base::ErrorCode::Invalid, "a name is a printable text of at most 32 bytes"};
+    return text;
+}
+
 /// Returns a function for a switch that allows all keys.
 Option::Store intoAllKeys(std::vector<QByteArray> &prefixes)
 {
@@ -125,6 +132,8 @@ ExitCode runToken(Session &session, TokenOptions options)
     security::Rights &rights = options.rights;
     rights.isUnlimited =
         !rights.canMonitor && rights.readPrefixes.empty() && rights.writePrefixes.empty();
+    if (rights.name.isEmpty())
+        rights.name = security::tokenNameFor(options.file);
     rights.id = QRandomGenerator::system()->generate64() | 1;
     const auto [nodes, nowMs] = factsOf(session);
     rights.untilSeconds = nowMs / 1000 + options.seconds;
@@ -136,8 +145,9 @@ ExitCode runToken(Session &session, TokenOptions options)
         printNote("the file will name only loopback addresses, such as " +
                   nodes.front().toString() + "; on other machines, use it with --node ADDRESS");
     return save(options.file, client::accessText(secrets, token, nodes),
-                "The token " + security::tokenIdText(rights.id) + " is valid until " +
-                    base::api::toTimestamp(rights.untilSeconds * 1000) +
+                "The token " + security::tokenIdText(rights.id) +
+                    (rights.name.isEmpty() ? QByteArray() : " (" + rights.name + ')') +
+                    " is valid until " + base::api::toTimestamp(rights.untilSeconds * 1000) +
                     ". Use it with:\n  dynakv --access-file " + file + " status\n  curl --cacert " +
                     file + " -H @" + file + " https://NODE/key/KEY");
 }
@@ -286,6 +296,9 @@ Command tokenCommand()
                      .help = "allow reading and changing all keys"},
                     toggle("monitor", rights.canMonitor,
                            "allow reading metrics, statistics and the list of jobs"),
+                    option("name", "NAME", into(rights.name, parseTokenName),
+                           "who uses it, for the history and the audit log (default: the name of "
+                           "FILE without its extension)"),
                     option("expires", "TIME", into(options->seconds, parseDuration),
                            "how long the token is valid (default: 90d)")},
         .examples = {{"token ci.access --read config/ --write config/ci/",

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/command.h"
+#include "clients/cli/keys/key_history.h"
 #include "clients/cli/keys/key_options.h"
 #include "clients/cli/keys/value_text.h"
 #include "clients/cli/output.h"
@@ -26,8 +27,32 @@ struct GetOptions
     QByteArray key = {};
     QString output = {};
     QByteArray replicas = {};
+    std::optional<Moment> at = {};
     bool isJson = false;
 };
+
+ExitCode writeOut(QByteArray text, const GetOptions &options)
+{
+    if (!options.output.isEmpty()) {
+        const auto saved = base::writeFile(base::realFileSystem(), options.output, text);
+        if (saved)
+            return ExitCode::Done;
+        return fail(saved.error());
+    }
+    // Scripts get exactly the value. A person's next prompt shall begin on a line of its own.
+    if (console::isTerminal(stdout) && !text.endsWith('\n'))
+        text += '\n';
+    return print(text);
+}
+
+ExitCode getEarlier(Session &session, const GetOptions &options)
+{
+    const auto found = entryAt(session, options.key, *options.at);
+    if (const auto *const code = std::get_if<ExitCode>(&found))
+        return *code;
+    const auto &entry = std::get<client::HistoryEntry>(found);
+    return writeOut(options.isJson ? entry.json + '\n' : plainBytes(*entry.value), options);
+}
 
 ExitCode runGet(Session &session, const GetOptions &options)
 {
@@ -39,25 +64,18 @@ ExitCode runGet(Session &session, const GetOptions &options)
     const Exchange exchange = session.ask(read);
     if (exchange.isStale)
         warnOfStaleAnswer();
+    if (exchange.status == 404 && options.at)
+        return getEarlier(session, options);
     if (!isDone(exchange))
         return fail(exchange);
-    QByteArray text = exchange.body + '\n';
-    if (!options.isJson) {
-        const auto value = client::readValue(exchange);
-        if (!value)
-            return failToRead(exchange, value.error());
-        text = plainBytes(*value);
-    }
-    if (!options.output.isEmpty()) {
-        const auto saved = base::writeFile(base::realFileSystem(), options.output, text);
-        if (saved)
-            return ExitCode::Done;
-        return fail(saved.error());
-    }
-    // Scripts get exactly the value. A person's next prompt shall begin on a line of its own.
-    if (console::isTerminal(stdout) && !text.endsWith('\n'))
-        text += '\n';
-    return print(text);
+    const auto value = client::readValue(exchange);
+    if (!value)
+        return failToRead(exchange, value.error());
+    // A value that has not changed since needs no history.
+    if (const auto &at = options.at; at && (at->version.isEmpty() ? value->updatedAtMs > at->unixMs
+                                                                  : value->version != at->version))
+        return getEarlier(session, options);
+    return writeOut(options.isJson ? exchange.body + '\n' : plainBytes(*value), options);
 }
 
 struct PutOptions
@@ -238,6 +256,10 @@ Command getCommand()
         .options = {keyOption(options->key),
                     option("output", "FILE", into(options->output, console::parseOutput),
                            "write the value to FILE"),
+                    option(
+                        "at", "TIME", into(options->at, parseMoment),
+                        "print an earlier value from the history: that of 15m, 1h or 7d ago, of a "
+                        "date such as '2027-01-31 14:30', or of a version"),
                     option("read-replicas", "N", into(options->replicas, asBytes),
                            "ask N nodes and print the newest value: quorum, all or a number "
                            "(default: --read-replicas of the node). With quorum, the value is "
@@ -245,6 +267,7 @@ Command getCommand()
                     toggle("json", options->isJson, "print the value with its version and times")},
         .examples = {{"get greeting", "print the value"},
                      {"get photos/1 --output 1.jpg", "save it to a file"},
+                     {"get config/shop --at 1h", "print the value of an hour ago"},
                      {"get greeting --json", "print version, size and times too"}},
         .synonyms = {"read", "show", "cat", "fetch"},
         .run = [options](Session &session) { return runGet(session, *options); }};

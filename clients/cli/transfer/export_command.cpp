@@ -46,7 +46,10 @@ ExportCommand::ExportCommand(const Session &session, const TransferOptions &opti
 
 void ExportCommand::finish(const transfer::ExportTrailer &trailer)
 {
-    const QByteArray amount = countText(trailer.count, "key") + " in " +
+    const qint64 entries = m_exporter.entries();
+    const QByteArray history =
+        entries > 0 ? " and " + countText(entries, "version") + " of their history" : QByteArray();
+    const QByteArray amount = countText(m_exporter.records(), "key") + history + " in " +
                               QByteArray::number(static_cast<double>(elapsedMs()) / 1000, 'f', 1) +
                               " s";
     QByteArray line = options().isBackup ? "saved " + amount
@@ -94,8 +97,8 @@ Command backupCommand()
             .summary = "save the whole cluster to one file",
             .details = "The file has every write that a majority acknowledged before the backup "
                        "began, the number\n"
-                       "of copies, and the revoked tokens. `dynakvd verify` checks it, `dynakv "
-                       "restore` loads it.",
+                       "of copies, the revoked tokens and the history. `dynakvd verify` checks it, "
+                       "`dynakv restore`\nloads it.",
             .options = {{.name = "file",
                          .form = Option::Word,
                          .store = into(options->file, console::parseOutput),

@@ -6,6 +6,7 @@
 #include "clients/cli/output.h"
 #include "clients/cli/transfer/import_writer.h"
 #include "clients/cli/transfer/transfer_command.h"
+#include "shared/base/api/hidden_keys.h"
 #include "shared/client/answer_reader.h"
 #include "shared/client/exporter.h"
 #include "shared/console/terminal.h"
@@ -76,6 +77,8 @@ private:
     /// Returns \a text with the name of the file in front.
     [[nodiscard]] QByteArray withFileName(const QByteArray &text) const;
     [[nodiscard]] QByteArray verb() const { return options().isBackup ? "restored" : "imported"; }
+    [[nodiscard]] bool writesHistory() const;
+    [[nodiscard]] bool isWanted(const QByteArray &key) const;
     bool check();
     bool mayRestore();
     bool restoreSettings(const base::api::ClusterStatus &status);
@@ -114,6 +117,20 @@ Importer::Importer(Session &session, const TransferOptions &options)
 QByteArray Importer::withFileName(const QByteArray &text) const
 {
     return (isStream() ? QByteArray("standard input") : options().file.toUtf8()) + ": " + text;
+}
+
+bool Importer::writesHistory() const
+{
+    const auto &credentials = m_session.access().credentials;
+    return options().isBackup && (!credentials || credentials->rights->isUnlimited);
+}
+
+bool Importer::isWanted(const QByteArray &key) const
+{
+    if (!base::api::isHidden(key))
+        return key.startsWith(options().prefix);
+    return writesHistory() &&
+           key.sliced(base::api::kHiddenPrefix.size()).startsWith(options().prefix);
 }
 
 void Importer::start()
@@ -178,6 +195,10 @@ bool Importer::restoreSettings(const base::api::ClusterStatus &status)
             return false;
     }
     const bool keepsOwn = options().isModeNamed && options().mode == ImportMode::OnlyMissing;
+    for (const auto &[prefix, keep] : header.history) {
+        if (!keepsOwn && !succeeded(m_session.ask(client::keepRequest(prefix, keep))))
+            return false;
+    }
     if (header.copies == 0 || header.copies == status.placement.copies || keepsOwn)
         return true;
     const QByteArray copies = QByteArray::number(header.copies);
@@ -360,7 +381,7 @@ void Importer::readSome()
             m_writer->stop(withFileName(record.error().message));
         } else if (!*record) {
             m_isRead = true;
-        } else if (!(*record)->key.startsWith(options().prefix)) {
+        } else if (!isWanted((*record)->key)) {
             m_writer->skip();
         } else {
             m_writer->add(*std::move(*record), m_source->line());
@@ -412,6 +433,11 @@ void Importer::finish()
         print(withFileName(countText(m_source->leases(), "key") +
                            " had a lease in etcd and will not expire here"));
     const ImportCounts &counts = m_writer->counts();
+    if (counts.entries > 0)
+        print(withFileName("restored " + countText(counts.entries, "version") + " of the history"));
+    else if (m_plan && m_plan->entries > 0 && !writesHistory())
+        print(withFileName("its history was left out; `dynakv restore` with an unlimited token "
+                           "writes it"));
     const auto number = [](qint64 count) { return QByteArray::number(count); };
     const double seconds = static_cast<double>(elapsedMs()) / 1000;
     end(counts.failed > 0 ? ExitCode::SomeRefused : ExitCode::Done,

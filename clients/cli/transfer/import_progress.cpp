@@ -17,12 +17,13 @@ using Mode = base::FileSystem::OpenMode;
 
 constexpr qint64 kFileBytesMax = 4096;
 constexpr qint64 kForm = 1;
-constexpr std::array<std::pair<const char *, qint64 ImportCounts::*>, 5> kCounts{{
+constexpr std::array<std::pair<const char *, qint64 ImportCounts::*>, 6> kCounts{{
     {"written", &ImportCounts::written},
     {"existing", &ImportCounts::existing},
     {"expired", &ImportCounts::expired},
     {"failed", &ImportCounts::failed},
     {"other_prefix", &ImportCounts::otherPrefix},
+    {"entries", &ImportCounts::entries},
 }};
 
 } // namespace

@@ -18,7 +18,8 @@ struct ImportCounts
     qint64 existing = 0;    ///< Skipped, because the key exists.
     qint64 expired = 0;     ///< Skipped, because they have expired.
     qint64 failed = 0;      ///< Rejected by the node.
-    qint64 otherPrefix = 0; ///< Skipped, because a restore is limited to a prefix.
+    qint64 otherPrefix = 0; ///< Skipped: of another prefix, or unwanted history entries.
+    qint64 entries = 0;     ///< History entries that were written or existed.
     bool operator==(const ImportCounts &) const = default;
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "clients/cli/transfer/import_writer.h"
 
+#include "shared/base/api/hidden_keys.h"
 #include "shared/base/limits.h"
 #include "shared/client/answer_reader.h"
 
@@ -234,6 +235,8 @@ void ImportWriter::sendAgain()
 void ImportWriter::close(qint64 number, Result result)
 {
     Slot &closed = slot(number);
+    if (base::api::isHidden(closed.record.key) && result != &ImportCounts::failed)
+        result = &ImportCounts::entries;
     m_bytesInFlight -= closed.record.value.size();
     m_openKeys.remove(closed.record.key);
     closed = {{}, closed.line, result};

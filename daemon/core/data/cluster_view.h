@@ -205,6 +205,7 @@ struct ClusterView
     quint64 heldUpTo = 0;    ///< This node has every change of all members up to this clock.
     qint64 purgedUpToMs = 0; ///< Keys deleted before this are purged. Unix ms, 0: none yet.
     std::vector<RevokedToken> revokedTokens = {}; ///< Sorted by id.
+    HistoryRules history = {};
     ClusterCounts counts = {};
     PlacementView placement = {};
     ReadLease lease = {};

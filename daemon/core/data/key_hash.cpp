@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "daemon/core/data/key_hash.h"
 
+#include "daemon/core/data/history.h"
+
 #include <QtEndian>
 
 #include <array>
@@ -42,7 +44,7 @@ quint64 hashJoined(QByteArrayView first, QByteArrayView second, QByteArrayView t
 
 KeySlot slotOf(QByteArrayView key)
 {
-    const quint64 hash = hashOf(key, 0);
+    const quint64 hash = hashOf(ownerOf(key), 0);
     return {static_cast<quint8>(hash >> 56), static_cast<quint8>(hash >> 48)};
 }
 

@@ -19,7 +19,8 @@ quint64 hashBytes(QByteArrayView bytes, quint64 seed);
 /// Returns the hash of the three in a row, with seed 0. Allocates nothing.
 quint64 hashJoined(QByteArrayView first, QByteArrayView second, QByteArrayView third);
 
-/// Partition = top 8 bits of XXH3-64(key); leaf of the partition's hash tree = the next 8.
+/// Partition = top 8 bits of XXH3-64(key); leaf of the partition's hash tree = the next 8. A
+/// history entry has the slot of the key that it belongs to.
 struct KeySlot
 {
     quint8 partition = 0;

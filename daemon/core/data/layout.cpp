@@ -34,7 +34,7 @@ bool Layout::merge(const Layout &other)
         std::tie(other.copiesClock, other.copies) > std::tie(copiesClock, copies);
     if (hasCopies)
         std::tie(copiesClock, copies) = std::tie(other.copiesClock, other.copies);
-    return hasGroups || hasCopies;
+    return mergeRules(history, other.history) || hasGroups || hasCopies;
 }
 
 } // namespace dynakv::core

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "daemon/core/data/history.h"
 #include "daemon/core/data/key_hash.h"
 #include "daemon/core/data/version.h"
 
@@ -59,10 +60,11 @@ struct Layout
     quint64 step = 0;     ///< Counts the layouts that were written after all members had confirmed.
     quint64 revision = 0; ///< Counts the layouts since then. These only change learners.
     NodeId writer = 0;
-    Groups groups = {}; ///< Empty: only the number of copies is known.
+    Groups groups = {}; ///< Empty: only the settings are known.
     /// How many copies an operator wants of each key, and the clock of that command. 0: not set.
     int copies = 0;
     quint64 copiesClock = 0;
+    HistoryRules history = {}; ///< The other setting of the cluster.
 
     /// The greater one wins.
     [[nodiscard]] auto number() const { return std::tuple(step, revision, writer); }

@@ -38,6 +38,7 @@ struct ListQuery
     /// Tombstones and expired records are listed too, for MajorityLister. Needs no delimiter and
     /// the ascending order.
     bool hasDead = false;
+    bool hasHidden = false; ///< The entries of histories are listed too. Needs no delimiter.
 
     /// Returns where the walk begins, or nothing if no key can be listed.
     [[nodiscard]] std::optional<Bound> start() const;

@@ -2,10 +2,12 @@
 #pragma once
 
 #include "daemon/core/data/key_hash.h"
+#include "daemon/core/data/listing.h"
 #include "daemon/core/data/record.h"
 
 #include <array>
 #include <bitset>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -53,6 +55,9 @@ struct SliceBounds
     qsizetype bytes = 0; ///< Keys and values. The last record may exceed it.
 };
 
+/// Is told the key of a record, and whether the record is a value.
+using KeyVisitor = std::function<void(QByteArrayView key, bool isValue)>;
+
 /// The table as core sees it. Implemented by table::Table and by tests. It contains tombstones and
 /// expired records too; Record::isLive() tells them apart.
 class RecordSource
@@ -77,12 +82,16 @@ public:
     [[nodiscard]] virtual RecordSlice records(quint8 partition, const LeafSet &leaves,
                                               QByteArrayView after,
                                               const SliceBounds &bounds) const = 0;
+    /// Visits the first \a visits records of \a partition that begin with \a prefix, in \a order.
+    /// \a visit must not call this source.
+    virtual void visitPrefix(quint8 partition, const QByteArray &prefix, Order order, int visits,
+                             const KeyVisitor &visit) const = 0;
     /// Returns the greatest clock of all records, except those that are just being applied.
     [[nodiscard]] virtual quint64 newestClock() const = 0;
     /// Returns the number of records, tombstones included.
     [[nodiscard]] virtual qint64 recordCount() const = 0;
-    /// Returns the number of keys: records without tombstones, and without values that had expired
-    /// a moment ago.
+    /// Returns the number of keys: records without tombstones, history entries, and values that had
+    /// expired a moment ago.
     [[nodiscard]] virtual qint64 liveCount() const = 0;
     /// Returns the bytes of all keys and values.
     [[nodiscard]] virtual qint64 byteCount() const = 0;

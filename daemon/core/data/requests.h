@@ -83,6 +83,7 @@ struct WriteRequest
     std::optional<Version> origin = {};
     bool wantsRecord = false; ///< See WriteOutcome::records. Not for clients.
     qint64 expiresAtMs = 0;   ///< For a put without `ttlMs`: Unix ms. 0: never.
+    Author author = {};       ///< For the history of the key.
 
     /// Returns when the value expires if it is written at \a wallMs. 0: never.
     [[nodiscard]] qint64 expiryAt(qint64 wallMs) const
@@ -267,17 +268,19 @@ struct OperatorRequest
 {
     using Outcome = struct OperatorOutcome;
     enum class Kind : quint8 {
-        Forget, ///< Removes `member`, which is down, for ever. 0: all members that are down.
-        Repair, ///< Compares the records with those of every linked member now.
-        Leave,  ///< This node hands over its data and leaves for ever.
-        Revoke, ///< All members refuse `token` from now on, see Revocations.
-        Copies, ///< The cluster keeps `copies` copies of each key from now on.
+        Forget,  ///< Removes `member`, which is down, for ever. 0: all members that are down.
+        Repair,  ///< Compares the records with those of every linked member now.
+        Leave,   ///< This node hands over its data and leaves for ever.
+        Revoke,  ///< All members refuse `token` from now on, see Revocations.
+        Copies,  ///< The cluster keeps `copies` copies of each key from now on.
+        History, ///< The keys of a prefix keep as many versions as `history` says.
     };
     Kind kind = Kind::Repair;
     NodeId member = 0;
     RevokedToken token = {};
-    bool isForced = false; ///< Forget: also if this node reaches no majority, or keys are lost.
-    int copies = 0;        ///< From kCopiesMin to limits::kMembersMax.
+    bool isForced = false;    ///< Forget: also if this node reaches no majority, or keys are lost.
+    int copies = 0;           ///< From kCopiesMin to limits::kMembersMax.
+    HistoryRule history = {}; ///< Without a clock.
     bool operator==(const OperatorRequest &) const = default;
 };
 

@@ -25,7 +25,7 @@ bool Mover::adopt(const Layout &layout, const Turn &turn)
     for (const LinkId link : m_node.links.established())
         introduce(link, turn);
     if (placement.hash() == before)
-        return true; // Only the number of copies is new.
+        return true; // Only a setting is new.
     const auto moving = std::ranges::count_if(placement.layout().groups, &Group::isMoving);
     const auto places = placement.partitionsOf(m_node.state.node, Role::Learner).count();
     turn.info("layout " + QByteArray::number(layout.step) + ": this node has " +
@@ -226,13 +226,36 @@ bool Mover::awaitsPlaces() const
            std::ranges::none_of(m_node.members.all(), isDown);
 }
 
+/// Returns why this node cannot change a setting of the cluster. Empty: it can.
+QByteArray Mover::obstacleToSetting() const
+{
+    if (m_node.readiness != Readiness::Ready)
+        return "this node is not ready: " + m_node.detail;
+    if (m_saver.isFailing() || !m_node.disk.broken().isEmpty())
+        return "this node cannot write to its data file; ask another member";
+    return {};
+}
+
+OperatorOutcome Mover::setHistory(HistoryRule rule, const Turn &turn)
+{
+    using Status = OperatorOutcome::Status;
+    if (const QByteArray obstacle = obstacleToSetting(); !obstacle.isEmpty())
+        return {Status::Conflict, obstacle};
+    const HistoryRules &rules = m_node.placement.layout().history;
+    const auto old = std::ranges::find(rules, rule.prefix, &HistoryRule::prefix);
+    if (old == rules.end() && rules.size() == base::limits::kHistoryRulesMax)
+        return {Status::Conflict, "256 prefixes have a history setting, and no more are possible; "
+                                  "change the setting of one of them"};
+    rule.clock = m_clock.next(turn.now, old == rules.end() ? 0 : old->clock);
+    adopt({.history = {std::move(rule)}}, turn);
+    return {};
+}
+
 OperatorOutcome Mover::setCopies(int copies, const Turn &turn)
 {
     using Status = OperatorOutcome::Status;
-    if (m_node.readiness != Readiness::Ready)
-        return {Status::Conflict, "this node is not ready: " + m_node.detail};
-    if (m_saver.isFailing() || !m_node.disk.broken().isEmpty())
-        return {Status::Conflict, "this node cannot write to its data file; ask another member"};
+    if (const QByteArray obstacle = obstacleToSetting(); !obstacle.isEmpty())
+        return {Status::Conflict, obstacle};
     if (copies > m_node.placement.copies() && !Room(m_node).fits(copies)) {
         return {Status::Conflict,
                 "the members have too little memory or disk for so many copies; add "
@@ -254,6 +277,7 @@ void Mover::show(ClusterView &view, qint64 nowMs) const
 {
     const Placement &placement = m_node.placement;
     PlacementView &shown = view.placement;
+    view.history = placement.layout().history;
     shown.copies = placement.copies();
     shown.step = placement.layout().step;
     shown.groups = placement.layout().groups;

@@ -43,6 +43,8 @@ public:
     /// Returns false if \a event does not answer the drop of a partition.
     bool committed(const Committed &event, const Turn &turn);
     OperatorOutcome setCopies(int copies, const Turn &turn);
+    /// Sets how many versions the keys of a prefix keep, for all members.
+    OperatorOutcome setHistory(HistoryRule rule, const Turn &turn);
     /// Returns the value of Heartbeat::confirmed.
     [[nodiscard]] quint64 confirmed() const { return m_isConfirmed ? m_epoch : 0; }
     /// Whether a confirmation waits for comparisons.
@@ -63,6 +65,7 @@ public:
     void show(ClusterView &view, qint64 nowMs) const;
 
 private:
+    [[nodiscard]] QByteArray obstacleToSetting() const;
     void followEpoch();
     void confirm(const Turn &turn);
     [[nodiscard]] bool hasGivenEnough() const;

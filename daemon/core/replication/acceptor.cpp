@@ -211,6 +211,13 @@ KeyState Acceptor::stateOnTheWay(const QByteArray &key) const
     return flying == m_inFlight.end() ? KeyState{} : flying->second.state;
 }
 
+void Acceptor::visitOnTheWay(const QByteArray &prefix, int visits, const KeyVisitor &visit) const
+{
+    for (auto at = m_inFlight.lower_bound(prefix);
+         visits-- > 0 && at != m_inFlight.end() && at->first.startsWith(prefix); ++at)
+        visit(at->first, at->second.state.isLive);
+}
+
 Version Acceptor::newestTagOf(const QByteArray &key) const
 {
     const auto held = m_node.records.find(key);

@@ -59,6 +59,8 @@ public:
     /// Returns the newest state of \a key, in the table or on its way there.
     [[nodiscard]] KeyState stateOf(const QByteArray &key, qint64 wallMs) const;
     [[nodiscard]] KeyState stateOnTheWay(const QByteArray &key) const;
+    /// Visits the first \a visits keys on their way to the table that begin with \a prefix.
+    void visitOnTheWay(const QByteArray &prefix, int visits, const KeyVisitor &visit) const;
     /// Returns the tag of the record that stateOf() describes.
     [[nodiscard]] Version newestTagOf(const QByteArray &key) const;
     /// Returns whether this node accepts \a version of \a key now, or has accepted it before.

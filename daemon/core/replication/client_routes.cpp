@@ -95,6 +95,9 @@ void ClientRequests::handle(Asked<WriteGroup> &group, const Turn &turn)
 void ClientRequests::route(Job<WriteGroup> group, Origin origin, const Turn &turn)
 {
     const auto linkOf = [&](const WriteRequest &write, std::size_t) {
+        // A restored entry has a version of another cluster. Later writes must get greater ones.
+        if (const auto entry = HistoryEntry::fromRecordKey(write.key))
+            m_clock.observe(entry->version.clock, turn.now);
         const Link *const link = standInFor(write, origin == Origin::Peer, turn.now.monoMs);
         return link != nullptr ? link->id : kOwnLink;
     };

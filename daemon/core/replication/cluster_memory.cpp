@@ -47,7 +47,8 @@ std::optional<QByteArray> ClusterMemory::refusalOf(const WriteRequest &write) co
     record.key = write.key;
     record.contentType = write.contentType;
     record.value = write.value;
-    if (m_node.ownMemory.hasRoomFor(record))
+    const bool hasHistory = keepOf(m_node.placement.layout().history, write.key) > 0;
+    if (m_node.ownMemory.hasRoomFor(record, hasHistory ? write.value.size() : 0))
         return std::nullopt;
     return "the memory of this node has no room for a value of " +
            QByteArray::number(write.value.size()) +

@@ -73,10 +73,11 @@ Version Replicator::newVersion(const QByteArray &key, Time now)
     return newBallot(now);
 }
 
-bool Replicator::propose(const Job<WriteGroup> &write, Record record, const Version &judged,
-                         bool keepsValue, const Turn &turn)
+bool Replicator::propose(const Job<WriteGroup> &write, Record record,
+                         const std::optional<Record> &judged, bool keepsValue,
+                         std::span<const Revision> revisions, const Turn &turn)
 {
-    if (judged < m_acceptor.stateOf(record.key, 0).version)
+    if ((judged ? judged->version : Version{}) < m_acceptor.stateOf(record.key, 0).version)
         return false;
     if (!m_acceptor.accepts(record.key, record.version) || record.version.clock <= m_purgePromise)
         return false;
@@ -88,6 +89,8 @@ bool Replicator::propose(const Job<WriteGroup> &write, Record record, const Vers
     constexpr qsizetype kSmallBytes = 4096;
     const bool mayUseReserve = keepsValue && record.value.size() <= kSmallBytes;
     m_acceptor.enter(pending.records.emplace_back(std::move(record)));
+    if (!revisions.empty())
+        m_history.add(revisions, judged ? &*judged : nullptr, pending.history, turn);
     append(std::move(pending), mayUseReserve, turn);
     return true;
 }
@@ -100,6 +103,7 @@ Replicator::Pending Replicator::begin(Job<WriteGroup>::Answer answer, const Writ
         m_node.placement.isStrong(first.concern, m_node.placement.replicasOf(first.key)) &&
             !first.asOfClock};
     pending.partition = slotOf(first.key).partition;
+    pending.author = first.author;
     pending.sinceMs = turn.now.monoMs;
     pending.deadlineMs = turn.now.monoMs + first.timeoutMs;
     updateReplicas(pending);
@@ -142,6 +146,7 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
             "this key was written by a clock at the end of time; nothing newer can be written");
 
     const auto asOfClock = asked.asOfClock;
+    const Author author = std::move(asked.author);
     if (asOfClock)
         m_asOfUntilMs[*asOfClock] = now.monoMs + kAsOfMs;
     outcome.existed = newest.isLive;
@@ -157,12 +162,24 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
     if (record.isCopy)
         pending.outbidAt[pending.records.size() - 1].insert(m_node.state.node);
     m_acceptor.enter(record);
+    if (keepOf(m_node.placement.layout().history, record.key) == 0)
+        return;
+    // Only with the lease does this node know which value the write replaces.
+    const bool hasLease = m_leases.lease().covers(slotOf(record.key).partition, now.monoMs);
+    if (hasLease && record.kind == RecordKind::Tombstone && !newest.isLive)
+        return; // Deletes of nothing must not push the values out of the history.
+    const auto replaced = hasLease ? m_node.records.find(record.key) : std::nullopt;
+    const Revision revision{record, author};
+    m_history.add({&revision, 1}, replaced ? &*replaced : nullptr, pending.history, turn);
 }
 
 void Replicator::append(Pending pending, bool mayUseReserve, const Turn &turn)
 {
     if (pending.records.empty())
         return answer(pending, WriteOutcome::Status::Done, {}, turn);
+    pending.writeCount = pending.records.size();
+    for (Record &record : std::exchange(pending.history, {}))
+        pending.records.push_back(std::move(record));
     const Ticket ticket = ++m_node.ids;
     turn.out.push_back(Append{ticket, pending.records, mayUseReserve, pending.durability});
     if (pending.durability)
@@ -255,7 +272,7 @@ void Replicator::acknowledged(LinkId link, const PushAck &ack, bool isSound, con
     Share &share = at->second;
     share.durability = std::min(share.durability, ack.durability);
     for (const quint64 index : ack.outbid) {
-        if (index < pending.records.size() - firstRecord)
+        if (index < pending.writeCount && firstRecord + index < pending.writeCount)
             pending.outbidAt[firstRecord + index].insert(share.member);
     }
     if (ack.isStored && --share.pushes > 0)
@@ -370,6 +387,7 @@ void Replicator::handOver(Pending &pending, const Turn &turn)
         write.concern = pending.concern;
         write.durability = pending.durability;
         write.asOfClock = pending.asOfClock;
+        write.author = pending.author;
         group.places.push_back(place);
     }
     m_outbid.push_back(std::move(group));

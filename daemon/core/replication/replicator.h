@@ -2,6 +2,7 @@
 #pragma once
 
 #include "daemon/core/replication/acceptor.h"
+#include "daemon/core/replication/history_writer.h"
 #include "daemon/core/replication/leases.h"
 
 #include <QVarLengthArray>
@@ -76,11 +77,12 @@ public:
     Version newBallot(Time now) { return {m_clock.next(now, 0), m_node.config.bootId}; }
     /// The same for a write of \a key.
     Version newVersion(const QByteArray &key, Time now);
-    /// Writes \a record, whose version a majority has promised, in place of the version \a judged.
+    /// Writes \a record, whose version a majority has promised, in place of the record \a judged.
     /// \a write has the options. Returns false and stores nothing if this node has seen a newer
     /// record or promise since. \a keepsValue: the judged record has the same value.
-    bool propose(const Job<WriteGroup> &write, Record record, const Version &judged,
-                 bool keepsValue, const Turn &turn);
+    /// \a revisions are for the history of the key.
+    bool propose(const Job<WriteGroup> &write, Record record, const std::optional<Record> &judged,
+                 bool keepsValue, std::span<const Revision> revisions, const Turn &turn);
     /// Pushes what is now stored here to \a recipients. Returns the pushes, or nothing if \a event
     /// does not answer an Append of this replicator.
     std::optional<std::vector<SentPush>>
@@ -147,7 +149,11 @@ private:
         qint64 sinceMs = 0;                    ///< When it began to wait for the disk.
         std::optional<qint64> majorityMs = {}; ///< When a majority had stored it.
         qint64 deadlineMs = 0;
+        Author author = {};
         std::vector<Record> records = {};
+        /// The records of their histories. append() moves them to the end of `records`.
+        std::vector<Record> history = {};
+        std::size_t writeCount = 0; ///< The size of `records` before that.
         /// Version and existence of each write; one that was refused has its whole outcome.
         std::vector<WriteOutcome> outcomes = {};
         WriteOutcome shared = {}; ///< The other fields, which are the same for all writes.
@@ -190,6 +196,7 @@ private:
     HybridClock &m_clock;
     Acceptor &m_acceptor;
     Leases &m_leases;
+    HistoryWriter m_history{m_node, m_clock, m_acceptor};
     Writes m_pending;
     std::vector<Outbid> m_outbid;
     std::map<quint64, Awaited> m_awaited;    ///< Pushes that a write waits for.

@@ -117,6 +117,8 @@ bool UpdateJudge::runRound(Queues::iterator at, std::size_t size, const Found &f
                                .replicas = found.outcome.replicas};
     UpdateRound round(old, ballot, size, turn.wallMs());
     bool keepsValue = !round.hasChanged();
+    const bool hasHistory = keepOf(m_node.placement.layout().history, at->first) > 0;
+    std::vector<Revision> revisions;
     for (; size > 0 && !round.isFull() && (mayPropose || queue.proposed.empty()); --size) {
         Update &update = queue.waiting.front();
         UpdateRound::Step step = round.run(update.what, m_node.config.functions);
@@ -140,6 +142,9 @@ bool UpdateJudge::runRound(Queues::iterator at, std::size_t size, const Found &f
             update.outcome = std::move(step.outcome);
             update.isChange = step.next.has_value();
             keepsValue &= !step.next || step.keepsValue;
+            if (hasHistory && step.next && !step.keepsValue &&
+                (update.outcome.existed || step.next->kind == RecordKind::Value))
+                revisions.push_back({*step.next, update.what.author});
             if (step.next)
                 round.apply(*std::move(step.next));
             queue.proposed.push_back(std::move(update));
@@ -160,7 +165,7 @@ bool UpdateJudge::runRound(Queues::iterator at, std::size_t size, const Found &f
         finishRound(at, stored, later);
     };
     if (mayPropose && !queue.proposed.empty() &&
-        m_replicator.propose(groupOf(options, then), std::move(record), oldVersion, keepsValue,
+        m_replicator.propose(groupOf(options, then), std::move(record), old, keepsValue, revisions,
                              turn))
         return true;
     putBack(queue);

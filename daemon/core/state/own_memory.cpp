@@ -33,9 +33,9 @@ quint32 OwnMemory::usedPermille() const
     return static_cast<quint32>(std::clamp<qint64>(permille, 0, kShownMax));
 }
 
-bool OwnMemory::hasRoomFor(const Record &record) const
+bool OwnMemory::hasRoomFor(const Record &record, qint64 extraBytes) const
 {
-    const qint64 after = m_records.memoryBytes() + m_aheadBytes + bytesOf(record);
+    const qint64 after = m_records.memoryBytes() + m_aheadBytes + bytesOf(record) + extraBytes;
     if (m_limitBytes <= 0 || after <= m_limitBytes)
         return true;
     const auto held = m_records.find(record.key);

@@ -30,8 +30,9 @@ public:
     /// Returns the used part of the limit, rounded up, with records on their way to the disk. 0 if
     /// there is no limit.
     [[nodiscard]] quint32 usedPermille() const;
-    /// Returns whether the limit still holds if \a record replaces the current one of its key.
-    [[nodiscard]] bool hasRoomFor(const Record &record) const;
+    /// Returns whether the limit still holds if \a record replaces the current one of its key,
+    /// and \a extraBytes are stored too.
+    [[nodiscard]] bool hasRoomFor(const Record &record, qint64 extraBytes = 0) const;
     /// Removes the records that would exceed the reserve, and returns how many. A record stays if
     /// it does not need more memory than the one it replaces, like the delete of a value.
     std::size_t dropUnfit(std::vector<Record> &records) const;

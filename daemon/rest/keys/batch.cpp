@@ -79,24 +79,36 @@ std::optional<HttpReply> refusedLines(const HttpRequest &request)
                             " lines; nothing was changed.");
 }
 
+KeyUse useOf(const BatchLine &line)
+{
+    using Op = BatchLine::Op;
+    if (line.op == Op::Get || line.op == Op::Delete)
+        return line.op == Op::Get ? KeyUse::Read : KeyUse::Delete;
+    return line.op == Op::Put && !line.ttlMs && line.expiresAtMs == 0 ? KeyUse::Put
+                                                                      : KeyUse::Change;
+}
+
 /// Returns \a line, with a fault if the client may not do it.
-BatchLine checked(BatchLine line, const security::Rights &rights)
+BatchLine checked(BatchLine line, const security::Rights &rights, const ApiContext &context)
 {
     const bool isRead = line.op == BatchLine::Op::Get;
     if (!line.fault && !(isRead ? rights.mayRead(line.key) : rights.mayWrite(line.key)))
         line.fault = Failure{403, "forbidden", allowedKeysText(rights, !isRead)};
+    if (!line.fault)
+        line.fault = historyFaultOf(line.key, useOf(line), rights, context);
     return line;
 }
 
 /// Returns whether a line is forbidden.
-bool addLines(Batch &batch, QByteArrayView body, qsizetype valueBytesMax,
-              const security::Rights &rights)
+bool addLines(Batch &batch, QByteArrayView body, const security::Rights &rights,
+              const ApiContext &context)
 {
+    const qsizetype valueBytesMax = context.settings.valueBytesMax;
     bool isForbidden = false;
     while (!body.isEmpty()) {
         const qsizetype end = body.indexOf('\n');
-        auto line =
-            checked(parseBatchLine(end < 0 ? body : body.first(end), valueBytesMax), rights);
+        auto line = checked(parseBatchLine(end < 0 ? body : body.first(end), valueBytesMax), rights,
+                            context);
         isForbidden |= line.fault && line.fault->status == 403;
         batch.add(std::move(line));
         body = end < 0 ? QByteArrayView() : body.sliced(end + 1);
@@ -367,15 +379,14 @@ Answer postBatch(const HttpRequest &request, const Query &query, const ApiContex
     if (auto refused = refusedLines(request))
         return *std::move(refused);
     core::WriteRequest options;
-    if (auto refused = readWriteOptions(query, context, options))
+    if (auto refused = readWriteOptions(request, query, context, options))
         return *std::move(refused);
     const auto view = context.coordinator.clusterView();
     if (auto refused = view->hasStandIn ? std::nullopt : refusedUntilCaughtUp(context))
         return *std::move(refused);
 
     const auto batch = std::make_shared<Batch>();
-    const bool hasForbiddenLines =
-        addLines(*batch, request.body, context.settings.valueBytesMax, *request.rights);
+    const bool hasForbiddenLines = addLines(*batch, request.body, *request.rights, context);
     Answer answer = runBatch(batch, *concern, options, context);
     answer.hasForbiddenLines = hasForbiddenLines;
     return answer;

@@ -100,12 +100,30 @@ std::optional<HttpReply> readWrite(const HttpRequest &request, const Query &quer
         return problemReply(400, "bad_key", key.error().message);
     write.key = *std::move(key);
     write.condition = *std::move(condition);
-    return readWriteOptions(query, context, write);
+    return readWriteOptions(request, query, context, write);
+}
+
+std::optional<HttpReply> refusedByHistory(const HttpRequest &request, const QByteArray &key,
+                                          KeyUse use, const ApiContext &context)
+{
+    const auto fault = historyFaultOf(key, use, *request.rights, context);
+    return fault ? std::optional(problemReply(fault->status, fault->code, fault->detail))
+                 : std::nullopt;
+}
+
+KeyUse useOf(const core::WriteRequest &write)
+{
+    if (write.kind == core::RecordKind::Tombstone)
+        return KeyUse::Delete;
+    return write.function.isEmpty() && !write.ttlMs && write.expiresAtMs == 0 ? KeyUse::Put
+                                                                              : KeyUse::Change;
 }
 
 Answer pending(const HttpRequest &request, core::WriteRequest write, const ApiContext &context,
                decltype(putReply) *toReply)
 {
+    if (auto refused = refusedByHistory(request, write.key, useOf(write), context))
+        return *std::move(refused);
     auto reply = [key = write.key, &coordinator = context.coordinator, toReply,
                   isWeak = hasWeakMatch(request)](const core::WriteOutcome &outcome) {
         if (isWeak && outcome.existed &&
@@ -215,6 +233,8 @@ Answer getKey(const HttpRequest &request, const Query &query, const ApiContext &
     auto key = keyOf(request, query);
     if (!key)
         return problemReply(400, "bad_key", key.error().message);
+    if (auto refused = refusedByHistory(request, *key, KeyUse::Read, context))
+        return *std::move(refused);
     auto read = readOptionsFrom(request, query, context);
     if (!read)
         return problemReply(400, "bad_parameter", read.error().message);
@@ -306,6 +326,8 @@ Answer getKeyReplicas(const HttpRequest &request, const Query &query, const ApiC
     const auto key = keyOf(request, query);
     if (!key)
         return problemReply(400, "bad_key", key.error().message);
+    if (auto refused = refusedByHistory(request, *key, KeyUse::Read, context))
+        return *std::move(refused);
     return Pending<core::ReplicaQuestion>{
         {*key, *timeoutMs},
         [key = *key, wallMs = context.wallMs](const std::vector<core::ReplicaView> &replicas) {

@@ -53,7 +53,13 @@ base::Result<ListRequest> readListRequest(const Query &query)
     const auto isMajority = query.flag("majority");
     if (!isMajority)
         return isMajority.error();
+    const auto hasHistory = query.flag("history");
+    if (!hasHistory)
+        return hasHistory.error();
+    if (*hasHistory && !*isMajority)
+        return {base::ErrorCode::Invalid, "'history' is for backups, and needs 'majority'."};
     ListRequest asked;
+    asked.list.hasHidden = *hasHistory;
     asked.hasValues = *hasValues;
     asked.list.hasDead = *isMajority;
     asked.list.limit = static_cast<int>(*limit);
@@ -92,6 +98,8 @@ QByteArray linkToNext(const ListRequest &asked, const QByteArray &next)
         link += "values=true&";
     if (asked.list.hasDead)
         link += "majority=true&";
+    if (asked.list.hasHidden)
+        link += "history=true&";
     return link + "limit=" + QByteArray::number(asked.list.limit) + "&after=" + next +
            ">; rel=\"next\"";
 }
@@ -140,15 +148,6 @@ HttpReply listedReply(const ListRequest &asked, core::ListedPage page, const Eve
     }
     return pageReply(asked, page.listing, asked.hasValues ? readFrom(page.values) : ReadLive(),
                      eventId, search.searched());
-}
-
-HttpReply notListedReply(const core::ListingOutcome &outcome, const core::ClusterView &cluster)
-{
-    if (cluster.readiness == core::Readiness::Ready)
-        return unavailableReply(cluster.placement.copiesUp == 0 ? "too_few_replicas" : "overload",
-                                outcome.detail);
-    return unavailableReply(readinessCode(cluster.readiness),
-                            readinessDetail(cluster) + "; " + outcome.detail);
 }
 
 /// Lists \a list from a majority of each partition.
@@ -270,11 +269,13 @@ Answer firstStep(const table::Listing &listing, PrefixDeletions::Order order,
 
 } // namespace
 
-Answer getKeys(const HttpRequest &, const Query &query, const ApiContext &context)
+Answer getKeys(const HttpRequest &request, const Query &query, const ApiContext &context)
 {
     auto asked = readListRequest(query);
     if (!asked)
         return problemReply(400, "bad_parameter", asked.error().message);
+    if (asked->list.hasHidden && !request.rights->isUnlimited)
+        return problemReply(403, "forbidden", "Only an unlimited token can back up the history.");
     table::ListQuery list = asked->list;
     if (!asked->search.isEmpty())
         list.limit = base::limits::kPageKeysMax;
@@ -377,7 +378,7 @@ Answer deleteKeys(const HttpRequest &request, const Query &query, const ApiConte
         return problemReply(400, "bad_parameter", isDryRun.error().message);
     core::WriteRequest options;
     options.kind = core::RecordKind::Tombstone;
-    if (auto refused = readWriteOptions(query, context, options))
+    if (auto refused = readWriteOptions(request, query, context, options))
         return *std::move(refused);
     if (auto refused = refusedUntilCaughtUp(context))
         return *std::move(refused);

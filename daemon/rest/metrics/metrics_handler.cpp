@@ -152,7 +152,7 @@ void addTable(MetricsText &text, const ApiContext &context)
     const table::TableStats stats = context.table.stats();
     text.gauge("store_keys",
                "Keys with a value on this node, including expired ones that it still holds.",
-               stats.records - stats.tombstones);
+               stats.keys());
     text.gauge("store_tombstones", "Deleted keys that are still remembered.", stats.tombstones);
     text.counter("store_purged_total", "Deleted keys and expired values that were purged.",
                  stats.purged);

@@ -5,6 +5,7 @@
 #include "daemon/rest/http_names.h"
 #include "daemon/table/table.h"
 #include "shared/base/api/cluster_status.h"
+#include "shared/base/api/key_text.h"
 #include "shared/base/limits.h"
 
 #include <QJsonArray>
@@ -154,6 +155,13 @@ Pending<OperatorRequest> operate(OperatorRequest wanted, Describe describe)
     return Pending<OperatorRequest>{wanted, toReply};
 }
 
+QJsonObject ruleToJson(const core::HistoryRule &rule)
+{
+    QJsonObject object{{QStringLiteral("keep"), rule.keep}};
+    base::api::putBytes(object, QLatin1String("prefix"), rule.prefix);
+    return object;
+}
+
 } // namespace
 
 base::api::ClusterStatus statusOf(const core::ClusterView &view, const ApiContext &context)
@@ -205,6 +213,30 @@ Answer postCopies(const HttpRequest &, const Query &query, const ApiContext &)
                        return QJsonObject{{QStringLiteral("copies"), copies},
                                           {QStringLiteral("members"), outcome.members}};
                    });
+}
+
+Answer getHistoryRules(const HttpRequest &, const Query &, const ApiContext &context)
+{
+    if (auto refused = refusedUntilCaughtUp(context))
+        return *std::move(refused);
+    const auto view = context.coordinator.clusterView();
+    QJsonArray rules;
+    for (const core::HistoryRule &rule : view->history)
+        rules.append(ruleToJson(rule));
+    return jsonReply({{QStringLiteral("prefixes"), rules}});
+}
+
+Answer postHistoryRule(const HttpRequest &, const Query &query, const ApiContext &)
+{
+    const auto keep = query.number("keep", -1, 0, base::limits::kHistoryKeepMax);
+    const auto prefix = query.value("prefix");
+    if (!keep || *keep < 0 || !prefix || prefix->size() > base::limits::kHistoryPrefixBytesMax)
+        return problemReply(400, "bad_parameter",
+                            "Name a 'prefix' of at most 255 bytes, and in 'keep' the number of "
+                            "versions: 1 to 100, or 0 to turn the history off.");
+    const core::HistoryRule rule{*prefix, static_cast<int>(*keep)};
+    return operate({.kind = OperatorRequest::Kind::History, .history = rule},
+                   [rule](const OperatorOutcome &) { return ruleToJson(rule); });
 }
 
 Answer postForget(const HttpRequest &, const Query &query, const ApiContext &)

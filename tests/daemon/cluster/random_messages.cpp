@@ -107,6 +107,7 @@ core::ForwardedWrite RandomMessages::forwardedWrite()
     for (core::WriteRequest &write : result.writes) {
         write.isForHome = coin();
         write.wantsRecord = coin();
+        write.author = {number(), coin() ? "deploy" : ""};
         write.expiresAtMs = static_cast<qint64>(any() >> 1);
         if (coin()) {
             write.function = "add";
@@ -164,6 +165,8 @@ std::vector<core::RevokedToken> RandomMessages::revokedTokens()
 core::Layout RandomMessages::layout()
 {
     core::Layout result{number(), number(), number(), {}, m_random.bounded(1025), number()};
+    if (coin())
+        result.history = {{bytes(0, 255), m_random.bounded(101), number()}};
     result.groups.resize(coin() ? core::kPartitionCount : 0);
     for (core::Group &group : result.groups) {
         for (core::NodeId id = 1; id <= 4; ++id) {

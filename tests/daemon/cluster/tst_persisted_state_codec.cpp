@@ -103,9 +103,9 @@ void TestPersistedStateCodec::stateMatchesGoldenBytes()
     state.mayLack = true;
     state.runs = {9};
     QCOMPARE(encodeState(state).toHex(),
-             QByteArray("b81a0118a102030305040705f5068007f508f409000af40b81090c000d000e800f00"
-                        "1000110012001340140015001600170018180018195820") +
-                 QByteArray(64, '0') + "181a80");
+             QByteArray("b81b0118a102030305040705f5068007f508f409000af40b81090c000d000e800f00"
+                        "1000110012001340140015001680170018180018195820") +
+                 QByteArray(64, '0') + "181a80181b00");
 }
 
 void TestPersistedStateCodec::unsortedMembersAreRefused()

@@ -256,7 +256,8 @@ void TestReplicator::conditionalWriteNeedsMajority()
         const auto propose = [&](Version ballot, Version judged) {
             return bench.run([&](const Turn &turn) {
                 return bench.replicator.propose(bench.jobOf({.concern = concern}),
-                                                record("k", ballot), judged, false, turn);
+                                                record("k", ballot), record("k", judged), false, {},
+                                                turn);
             });
         };
         bench.records.apply(record("k", {5, 5}));

@@ -201,7 +201,7 @@ private Q_SLOTS:
         {
             AuditLog audit;
             for (int i = 0; i < 3; ++i)
-                audit.refused(QHostAddress(quint32(1)), 0, 401, 1000);
+                audit.refused(QHostAddress(quint32(1)), nullptr, 401, 1000);
         }
         QCOMPARE(lines().last().text, "0.0.0.1 was refused 3 times within a minute");
     }
@@ -211,9 +211,9 @@ private Q_SLOTS:
         AuditLog audit;
         const Log kept;
         for (int i = 0; i < 1000; ++i) {
-            audit.refused(QHostAddress(quint32(1)), 0, 401, 1000 + i);
+            audit.refused(QHostAddress(quint32(1)), nullptr, 401, 1000 + i);
             // An attacker with many addresses must not fill the log.
-            audit.refused(QHostAddress(quint32(2 + i)), 0, 401, 1000 + i);
+            audit.refused(QHostAddress(quint32(2 + i)), nullptr, 401, 1000 + i);
         }
         QCOMPARE(lines().size(), 20);
         QCOMPARE(lines()[0].text, "0.0.0.1 was refused: 401");
@@ -223,8 +223,9 @@ private Q_SLOTS:
         QCOMPARE(lines().size(), 22);
         QCOMPARE(lines()[20].text, "0.0.0.1 was refused 1000 times within a minute");
         QCOMPARE(lines()[21].text, "more addresses were refused, 981 times within a minute");
-        audit.refused(QHostAddress(quint32(1)), 0x2a, 403, 70'000);
-        QCOMPARE(lines().last().text, "0.0.0.1 with token 000000000000002a was refused: 403");
+        const security::Rights token{.id = 0x2a, .name = "ci"};
+        audit.refused(QHostAddress(quint32(1)), &token, 403, 70'000);
+        QCOMPARE(lines().last().text, "0.0.0.1 with token 000000000000002a (ci) was refused: 403");
     }
 };
 

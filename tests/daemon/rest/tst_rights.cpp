@@ -60,6 +60,13 @@ const std::map<QByteArray, Row> kTable{
     {"POST /v1/admin/repair", {"", "/v1/admin/repair"}},
     {"POST /v1/admin/leave", {"", "/v1/admin/leave"}},
     {"POST /v1/admin/revoke", {"", "/v1/admin/revoke"}},
+    {"GET /v1/history",
+     {"rw",
+      "/v1/history?key=a/1",
+      {"/v1/history?key=b", "/v1/history?prefix=a", "/v1/history?prefix="}}},
+    {"DELETE /v1/history", {"", "/v1/history?key=a/1"}},
+    {"GET /v1/admin/history", {"", "/v1/admin/history"}},
+    {"POST /v1/admin/history", {"", "/v1/admin/history"}},
     {"GET /v1/revoked-tokens", {"", "/v1/revoked-tokens"}},
 };
 

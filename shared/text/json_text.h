@@ -7,7 +7,7 @@
 
 /// Functions for JSON as text. They never convert it, so numbers keep their digits and objects
 /// their order.
-namespace dynakv::admin {
+namespace dynakv::text {
 
 /// Returns the position after the string that begins at \a at.
 qsizetype afterString(QByteArrayView text, qsizetype at);
@@ -28,4 +28,4 @@ std::optional<JsonSpaces> spacesOf(const QByteArray &validText);
 /// Returns the length of the longest line in bytes.
 qsizetype longestLine(QByteArrayView text);
 
-} // namespace dynakv::admin
+} // namespace dynakv::text

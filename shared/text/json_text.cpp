@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/json_text.h"
+#include "shared/text/json_text.h"
 
 #include <algorithm>
 
-namespace dynakv::admin {
+namespace dynakv::text {
 namespace {
 
 constexpr int kIndentSpaces = 2;
@@ -108,4 +108,4 @@ qsizetype longestLine(QByteArrayView text)
     return longest;
 }
 
-} // namespace dynakv::admin
+} // namespace dynakv::text

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "admin-gui/values/line_diff.h"
+#include "shared/text/line_diff.h"
 
 #include <algorithm>
 #include <optional>
 
-namespace dynakv::admin {
+namespace dynakv::text {
 namespace {
 
 /// Maximum number of removed and added lines. Time and memory grow with its square.
@@ -79,4 +79,22 @@ std::vector<Difference> differencesOf(const QByteArrayList &left, const QByteArr
     return found;
 }
 
-} // namespace dynakv::admin
+QByteArrayList markedLines(const QByteArrayList &left, const QByteArrayList &right)
+{
+    QByteArrayList lines;
+    const auto add = [&lines](char mark, const QByteArrayList &some) {
+        for (const QByteArray &line : some)
+            lines += mark + line;
+    };
+    qsizetype done = 0;
+    for (const Difference &each : differencesOf(left, right)) {
+        add(' ', right.mid(done, each.right - done));
+        add('-', left.mid(each.left, each.leftCount));
+        add('+', right.mid(each.right, each.rightCount));
+        done = each.right + each.rightCount;
+    }
+    add(' ', right.mid(done));
+    return lines;
+}
+
+} // namespace dynakv::text

@@ -5,7 +5,7 @@
 
 #include <vector>
 
-namespace dynakv::admin {
+namespace dynakv::text {
 
 /// A place where two texts differ. The lines of the left text are replaced by those of the right.
 struct Difference
@@ -21,4 +21,9 @@ struct Difference
 /// difference that covers all of them, to limit the time.
 std::vector<Difference> differencesOf(const QByteArrayList &left, const QByteArrayList &right);
 
-} // namespace dynakv::admin
+/// Returns all lines of both texts in one list. Each begins with a mark: `-` if only \a left has
+/// it,
+/// `+` if only \a right has it, and a space otherwise.
+QByteArrayList markedLines(const QByteArrayList &left, const QByteArrayList &right);
+
+} // namespace dynakv::text

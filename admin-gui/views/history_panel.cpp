@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "admin-gui/views/history_panel.h"
+
+#include "admin-gui/dialogs/question_dialog.h"
+#include "admin-gui/models/display_text.h"
+#include "admin-gui/session/session.h"
+#include "admin-gui/values/difference_view.h"
+#include "admin-gui/widgets/icon.h"
+#include "admin-gui/widgets/parts.h"
+#include "admin-gui/widgets/text_label.h"
+#include "shared/client/answer_reader.h"
+
+#include <QCheckBox>
+#include <QHeaderView>
+#include <QLabel>
+#include <QPushButton>
+#include <QSet>
+#include <QToolButton>
+#include <QTreeWidget>
+
+namespace dynakv::admin {
+namespace {
+
+enum HistoryColumn { EntryKeyColumn, WhenColumn, ChangeColumn, WhoColumn };
+
+constexpr int kKeepAtFirst = 10;
+constexpr int kHistoryReloadMs = 4000;
+constexpr std::size_t kEntriesMax = 20'000; ///< A larger folder is read only in part.
+constexpr int kHistoryRowsMax = 500;
+
+QByteArray idOf(const client::HistoryEntry &entry)
+{
+    return entry.version + entry.key;
+}
+
+/// Returns the page in \a exchange, or why there is none.
+base::Result<client::HistoryPage> historyIn(const client::Exchange &exchange)
+{
+    if (exchange.status != 200)
+        return {base::ErrorCode::Unavailable, exchange.failure.message};
+    return client::readHistoryPage(exchange);
+}
+
+} // namespace
+
+HistoryPanel::HistoryPanel(Session &session, QWidget *parent)
+    : QWidget(parent)
+    , m_session(session)
+    , m_title(named(new TextLabel(this), "historyTitle", "title"))
+    , m_state(named(newHelpLabel({}, this), "historyState", "muted"))
+    , m_turnOn(named(new QPushButton(this), "historyTurnOn", "primary"))
+    , m_onlyDeleted(named(new QCheckBox(tr("Only deleted keys"), this), "historyOnlyDeleted"))
+    , m_list(newList("historyList", {tr("Key"), tr("When"), tr("Change"), tr("Who")}, this))
+    , m_difference(newDifferenceView("historyDifference", this))
+    , m_open(named(new QPushButton(tr("Open key"), this), "historyOpen"))
+    , m_restore(named(new QPushButton(this), "historyRestore"))
+{
+    setObjectName(QStringLiteral("historyPanel"));
+    setAttribute(Qt::WA_StyledBackground);
+    m_list->setAccessibleName(tr("Versions"));
+    m_list->setFrameShape(QFrame::NoFrame);
+    for (const int column : {WhenColumn, ChangeColumn, WhoColumn})
+        m_list->header()->setSectionResizeMode(column, QHeaderView::ResizeToContents);
+    auto *all = newTool("historyAll", icon("folders"), tr("Show the changes of all keys"), this);
+    auto *close = newTool("historyClose", icon("close"), tr("Close the history"), this);
+    auto *header = setRole(new QFrame(this), "panelHeader");
+    fillBox(new QVBoxLayout(header), {space::kLarge, space::kMedium, space::kMedium, space::kSmall},
+            space::kSmall,
+            {fillBox(new QHBoxLayout, {}, space::kSmall, {BoxPart(m_title, 1), all, close}),
+             m_state, m_turnOn, m_onlyDeleted});
+    auto *footer = setRole(new QFrame(this), "panelFooter");
+    fillBox(new QHBoxLayout(footer), {space::kLarge, space::kSmall, space::kMedium, space::kSmall},
+            space::kSmall, {spring(1), m_open, m_restore});
+    fillBox(new QVBoxLayout(this), {}, 0,
+            {header, BoxPart(m_list, 1), BoxPart(m_difference, 1), footer});
+
+    const auto open = [this] {
+        if (const auto *entry = currentEntry())
+            Q_EMIT keyRequested(QByteArray(entry->key));
+    };
+    connect(m_open, &QPushButton::clicked, this, open);
+    connect(m_list, &QTreeWidget::itemActivated, this, open);
+    connect(m_restore, &QPushButton::clicked, this, [this] {
+        if (const auto *entry = currentEntry(); entry && m_restorable)
+            Q_EMIT restoreRequested(entry->key, *m_restorable);
+    });
+    connect(all, &QToolButton::clicked, this, &HistoryPanel::showAll);
+    connect(close, &QToolButton::clicked, this, &HistoryPanel::closeRequested);
+    connect(m_turnOn, &QPushButton::clicked, this, &HistoryPanel::turnOn);
+    connect(m_onlyDeleted, &QCheckBox::toggled, this, &HistoryPanel::showRows);
+    connect(m_list, &QTreeWidget::currentItemChanged, this, &HistoryPanel::selectionChanged);
+    connect(&m_timer, &QTimer::timeout, this, [this] {
+        if (!m_listing)
+            reload();
+    });
+    m_timer.start(kHistoryReloadMs);
+}
+
+void HistoryPanel::showKey(const QByteArray &key, const QByteArray &folder)
+{
+    if (m_query.isPrefix || key != m_query.name)
+        setSubject({key}, folder);
+}
+
+void HistoryPanel::showFolder(const QByteArray &prefix)
+{
+    setSubject({prefix, true}, prefix);
+}
+
+void HistoryPanel::showAll()
+{
+    const security::Rights &rights = m_session.rights();
+    showFolder(rights.mayRead("") ? QByteArray() : rights.firstPrefix());
+}
+
+void HistoryPanel::setSubject(const client::HistoryQuery &query, const QByteArray &folder)
+{
+    m_query = query;
+    m_folder = folder;
+    m_entries.clear();
+    m_title->setFullText(query.name.isEmpty() ? tr("History of all keys")
+                                              : tr("History of %1").arg(displayKey(query.name)));
+    m_onlyDeleted->setVisible(query.isPrefix);
+    m_open->setVisible(query.isPrefix);
+    m_list->setColumnHidden(EntryKeyColumn, !query.isPrefix);
+    m_list->header()->setStretchLastSection(!query.isPrefix);
+    showState(tr("Loading…"));
+    showRows();
+    reload();
+}
+
+void HistoryPanel::showEvent(QShowEvent *)
+{
+    reload();
+}
+
+void HistoryPanel::reload()
+{
+    m_listing.reset();
+    if (!isVisible() || !m_session.isOpen())
+        return;
+    m_listing = std::make_unique<QObject>();
+    loadPage(m_query, {});
+}
+
+void HistoryPanel::loadPage(client::HistoryQuery query, Entries entries)
+{
+    const auto then = [this, query, entries](const client::Exchange &exchange) mutable {
+        const auto page = historyIn(exchange);
+        if (page) {
+            entries.insert(entries.end(), page->entries.begin(), page->entries.end());
+            query.after = page->next;
+        }
+        if (page && !page->next.isEmpty() && entries.size() < kEntriesMax)
+            return loadPage(query, std::move(entries));
+        m_listing.release()->deleteLater();
+        if (!page)
+            return showState(displaySentence(page.error().message));
+        QString text = page->keep > 0 ? displayCount(page->keep, tr("The last version is kept."),
+                                                     tr("The last %1 versions are kept."))
+                       : !query.isPrefix || entries.empty() ? tr("History is off.")
+                                                            : tr("Only some keys have a history.");
+        if (page->keep > 0 && entries.empty())
+            text += u' ' + tr("The history begins with the next change.");
+        if (!page->next.isEmpty())
+            text += u' ' + tr("Only the first keys are shown. Choose a smaller folder.");
+        if (exchange.isStale)
+            text += u' ' + tr("Too few nodes answer, so recent versions may be missing.");
+        showState(text, page->keep == 0);
+        client::sortByTime(entries);
+        m_entries = std::move(entries);
+        showRows();
+    };
+    m_session.client()->ask(client::historyRequest(query), m_listing.get(), then);
+}
+
+void HistoryPanel::showState(const QString &text, bool mayTurnOn)
+{
+    m_state->setText(text);
+    const QString keys = fontMetrics().elidedText(displayKey(m_folder), Qt::ElideMiddle, 160);
+    m_turnOn->setText(tr("Turn on for %1*").arg(keys).replace(u'&', QLatin1String("&&")));
+    m_turnOn->setToolTip(tr("Keep the last %1 versions of each of these keys.\n"
+                            "Sessions, locks and counters change too often for that.")
+                             .arg(kKeepAtFirst));
+    m_turnOn->setVisible(mayTurnOn && !m_folder.isEmpty() && m_session.rights().isUnlimited);
+}
+
+/// Changes the rows in place, so that the list keeps its position.
+void HistoryPanel::showRows()
+{
+    const bool wantsDeleted = m_query.isPrefix && m_onlyDeleted->isChecked();
+    QSignalBlocker blocker(m_list);
+    QTreeWidgetItem *chosen = nullptr;
+    QSet<QByteArray> seen;
+    int rows = 0;
+    for (std::size_t i = 0; i < m_entries.size() && rows < kHistoryRowsMax; ++i) {
+        const client::HistoryEntry &entry = m_entries[i];
+        const bool isNewest = !seen.contains(entry.key);
+        seen.insert(entry.key);
+        if (wantsDeleted && !(isNewest && entry.isDelete))
+            continue;
+        QTreeWidgetItem *row = m_list->topLevelItem(rows++);
+        row = row ? row : new QTreeWidgetItem(m_list);
+        row->setData(0, Qt::UserRole, QVariant::fromValue(i));
+        row->setText(EntryKeyColumn, displayKey(entry.key.mid(m_query.name.size())));
+        row->setToolTip(EntryKeyColumn, toolTipOf(displayKey(entry.key)));
+        row->setText(WhenColumn, displayAge(entry.updatedAtMs, m_session.nowMs()));
+        row->setToolTip(WhenColumn, displayTime(entry.updatedAtMs));
+        row->setText(ChangeColumn, entry.isDelete ? tr("Deleted") : tr("Written"));
+        const QByteArray &who = entry.name.isEmpty() ? entry.token : entry.name;
+        row->setText(WhoColumn, who.isEmpty() ? QStringLiteral("–") : displayKey(who));
+        row->setToolTip(WhoColumn, entry.token.isEmpty()
+                                       ? tr("Written without a token, or before the history began")
+                                       : tr("Token %1").arg(displayKey(entry.token)));
+        chosen = idOf(entry) == m_shownId ? row : chosen;
+    }
+    while (m_list->topLevelItemCount() > rows)
+        delete m_list->topLevelItem(rows);
+    chosen = chosen ? chosen : m_list->topLevelItem(0);
+    if (chosen != m_list->currentItem())
+        m_list->setCurrentItem(chosen);
+    blocker.unblock();
+    selectionChanged();
+}
+
+const client::HistoryEntry *HistoryPanel::currentEntry() const
+{
+    const QTreeWidgetItem *const row = m_list->currentItem();
+    return row ? &m_entries.at(row->data(0, Qt::UserRole).value<std::size_t>()) : nullptr;
+}
+
+void HistoryPanel::selectionChanged()
+{
+    const client::HistoryEntry *const entry = currentEntry();
+    if (entry && idOf(*entry) == m_shownId)
+        return;
+    m_shownId = entry ? idOf(*entry) : QByteArray();
+    m_restorable.reset();
+    m_difference->clear();
+    m_open->setEnabled(entry != nullptr);
+    m_restore->setEnabled(false);
+    m_restore->setText(entry && entry->isDelete ? tr("Bring it back…") : tr("Restore this value…"));
+    m_reading = std::make_unique<QObject>();
+    if (entry && m_session.isOpen())
+        loadValues({.name = entry->key, .hasValues = true}, entry->version, {});
+}
+
+/// Reads the entries of a key until it has \a found that of \a version and the one before.
+void HistoryPanel::loadValues(client::HistoryQuery query, const QByteArray &version, Entries found)
+{
+    const auto then = [=, this](const client::Exchange &exchange) mutable {
+        const auto page = historyIn(exchange);
+        if (!page) {
+            m_shownId.clear(); // The next reload tries again.
+            return m_difference->setPlainText(displaySentence(page.error().message));
+        }
+        for (const client::HistoryEntry &entry : page->entries) {
+            if (found.empty() ? entry.version == version : found.size() == 1)
+                found.push_back(entry);
+        }
+        query.after = page->next;
+        if (found.size() < 2 && !page->next.isEmpty())
+            return loadValues(query, version, found);
+        found.resize(2);
+        const auto textOf = [](const client::HistoryEntry &entry) {
+            return entry.value ? comparedTextOf(*entry.value) : QString();
+        };
+        showDifference(*m_difference, textOf(found[1]), textOf(found[0]));
+        m_restorable = found[found[0].isDelete ? 1 : 0].value;
+        m_restore->setEnabled(m_restorable && m_session.rights().mayWrite(query.name));
+    };
+    m_session.client()->ask(client::historyRequest(query), m_reading.get(), then);
+}
+
+void HistoryPanel::turnOn()
+{
+    m_session.client()->ask(client::keepRequest(m_folder, kKeepAtFirst), this,
+                            [this](const client::Exchange &exchange) {
+                                if (exchange.status != 200)
+                                    showText(this, tr("History was not turned on"),
+                                             displaySentence(exchange.failure.message));
+                                reload();
+                            });
+}
+
+} // namespace dynakv::admin

@@ -1,0 +1,321 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "clients/cli/command.h"
+
+#include "clients/cli/keys/key_history.h"
+#include "clients/cli/keys/key_options.h"
+#include "clients/cli/output.h"
+#include "shared/client/answer_reader.h"
+#include "shared/text/field_text.h"
+#include "shared/text/strict_json.h"
+
+#include <algorithm>
+#include <memory>
+
+namespace dynakv::cli {
+namespace {
+
+using client::HistoryEntry;
+using client::HistoryPage;
+
+struct HistoryOptions
+{
+    std::optional<QByteArray> key = {};
+    std::optional<QByteArray> prefix = {};
+    qint64 keep = -1; ///< -1: the setting stays.
+    qint64 limit = 0; ///< 0: none.
+    bool erases = false;
+    bool isConfirmed = false;
+    WriteOptions write = {};
+    bool isJson = false;
+};
+
+base::Result<qint64> parseKeep(const QByteArray &text)
+{
+    const auto keep = text::decimalFrom(text);
+    if (!keep || *keep > base::limits::kHistoryKeepMax)
+        return {base::ErrorCode::Invalid, "'" + text + "' is not a number from 0 to 100"};
+    return *keep;
+}
+
+QByteArray keysOfPrefix(const QByteArray &prefix)
+{
+    return prefix.isEmpty() ? QByteArray("all keys") : "keys that begin with " + safe(prefix);
+}
+
+/// Returns who has written \a entry. Empty if that is not known.
+QByteArray authorOf(const HistoryEntry &entry)
+{
+    if (entry.token.isEmpty())
+        return entry.name.isEmpty() ? QByteArray() : "the " + safe(entry.name);
+    const QByteArray token = "token " + safe(entry.token);
+    return entry.name.isEmpty() ? token : safe(entry.name) + " (" + token + ')';
+}
+
+ExitCode showRules(Session &session, bool isJson)
+{
+    const Exchange exchange = session.ask(request(Method::Get, "/v1/admin/history"));
+    if (!isDone(exchange))
+        return fail(exchange);
+    const auto rules = client::readHistoryRules(exchange);
+    if (!rules)
+        return failToRead(exchange, rules.error());
+    if (isJson)
+        return print(exchange.body + '\n');
+    if (rules->empty())
+        return print("History is off. To turn it on, run: dynakv history --keep 10 PREFIX\n");
+    std::vector<Row> rows{{"PREFIX", "KEEPS"}};
+    for (const auto &[prefix, keep] : *rules)
+        rows.push_back({prefix.isEmpty() ? "(all keys)" : safe(prefix),
+                        keep == 0 ? "nothing" : countText(keep, "version")});
+    return print(table(rows));
+}
+
+ExitCode setRule(Session &session, const QByteArray &prefix, qint64 keep)
+{
+    const Exchange exchange = session.ask(client::keepRequest(prefix, keep));
+    if (!isDone(exchange))
+        return fail(exchange);
+    if (keep == 0)
+        return print("History is off for " + keysOfPrefix(prefix) +
+                     ". Their stored versions stay until you run `dynakv history --erase`.\n");
+    return print("From now on, " + keysOfPrefix(prefix) + " keep their last " +
+                 countText(keep, "version") + ".\n");
+}
+
+ExitCode eraseHistory(Session &session, client::HistoryQuery query, const HistoryOptions &options)
+{
+    const QByteArray keys = query.isPrefix ? keysOfPrefix(query.name) : safe(query.name);
+    if (!options.isConfirmed &&
+        !isConfirmed("Erase all earlier versions of " + keys + " for ever?", "--yes"))
+        return ExitCode::Usage;
+    qint64 erased = 0;
+    do {
+        client::Request erase = client::eraseRequest(query);
+        applyTo(erase, options.write);
+        const Exchange exchange = session.ask(erase);
+        if (!isDone(exchange) && erased > 0)
+            printNote("erased only " + countText(erased, "version") + "; repeat the command");
+        if (!isDone(exchange))
+            return fail(exchange);
+        const QJsonObject answer = objectIn(exchange);
+        erased += answer[u"erased"].toInteger();
+        query.after = answer[u"next"].toString().toUtf8();
+    } while (!query.after.isEmpty());
+    return print("Erased " + countText(erased, "version") + " of " + keys +
+                 ". Current values stay.\nThe data files have the bytes until you run `dynakv "
+                 "compact` for each node. Older backups keep them.\n");
+}
+
+QByteArray changeTable(const std::vector<HistoryEntry> &entries)
+{
+    std::vector<Row> rows{{"TIME", "KEY", "CHANGE", "BY", "VERSION"}};
+    for (const HistoryEntry &entry : entries) {
+        const QByteArray author = entry.name.isEmpty() ? entry.token : entry.name;
+        rows.push_back({timeText(entry.updatedAtMs), safe(entry.key),
+                        entry.isDelete ? "deleted" : "written",
+                        author.isEmpty() ? "-" : safe(author), safe(entry.version)});
+    }
+    return table(rows);
+}
+
+/// Prints the first \a count of the \a entries of one key, each with its difference.
+ExitCode printLog(Session &session, const std::vector<HistoryEntry> &entries, std::size_t count)
+{
+    const auto read = readCurrent(session, entries.front().key, false);
+    if (const auto *const code = std::get_if<ExitCode>(&read))
+        return *code;
+    const auto &current = std::get<std::optional<client::Value>>(read);
+    if (current ? current->version > entries.front().version : !entries.front().isDelete)
+        printNote(current ? "the current value is not in the history"
+                          : "the key has no value now, for example because it has expired");
+    for (std::size_t i = 0; i < count; ++i) {
+        const HistoryEntry &entry = entries[i];
+        const bool isCurrent = current && current->version == entry.version;
+        const QByteArray author = authorOf(entry);
+        const auto before = i + 1 < entries.size() ? entries[i + 1].value : std::nullopt;
+        print((i > 0 ? "\nversion " : "version ") + safe(entry.version) +
+              (isCurrent ? " (current)\n" : "\n") + (entry.isDelete ? "deleted " : "written ") +
+              timeText(entry.updatedAtMs) + (author.isEmpty() ? author : " by " + author) + '\n' +
+              (before || entry.value ? '\n' + differenceText(before, entry.value) : QByteArray()));
+    }
+    return ExitCode::Done;
+}
+
+ExitCode showHistory(Session &session, client::HistoryQuery query, const HistoryOptions &options)
+{
+    query.hasValues = !query.isPrefix || options.isJson;
+    auto history = readHistory(session, query);
+    if (const auto *const code = std::get_if<ExitCode>(&history))
+        return *code;
+    auto &[keep, entries, next] = std::get<HistoryPage>(history);
+    if (entries.empty())
+        return failWithoutVersion(query.name.isEmpty() ? "all keys" : query.name, "version", keep);
+    client::sortByTime(entries);
+    const auto limit = static_cast<std::size_t>(options.limit);
+    const std::size_t count = limit > 0 ? std::min(limit, entries.size()) : entries.size();
+    if (query.hasValues && !options.isJson)
+        return printLog(session, entries, count);
+    entries.resize(count);
+    if (!options.isJson)
+        return print(changeTable(entries));
+    for (const HistoryEntry &entry : entries)
+        print(text::toJsonLine(entry.json) + '\n');
+    return ExitCode::Done;
+}
+
+ExitCode runHistory(Session &session, const HistoryOptions &options)
+{
+    const bool setsRule = options.keep >= 0;
+    if ((options.key && options.prefix) || (setsRule && options.erases))
+        return fail(ExitCode::Usage, setsRule && options.erases
+                                         ? "write either --keep or --erase, not both"
+                                         : "write either a KEY or --prefix, not both");
+    if (!options.key && !options.prefix) {
+        return setsRule || options.erases
+                   ? fail(ExitCode::Usage, setsRule ? "name a PREFIX, such as config/"
+                                                    : "name a KEY, or a prefix with --prefix")
+                   : showRules(session, options.isJson);
+    }
+    const QByteArray name = options.key ? *options.key : *options.prefix;
+    if (setsRule)
+        return setRule(session, name, options.keep);
+    if (options.erases)
+        return eraseHistory(session, {name, options.prefix.has_value()}, options);
+    return showHistory(session, {name, options.prefix || name.isEmpty() || name.endsWith('/')},
+                       options);
+}
+
+struct RevertOptions
+{
+    QByteArray key = {};
+    std::optional<Moment> to = {};
+    WriteOptions write = {};
+    bool isConfirmed = false;
+};
+
+bool isSameValue(const client::Value &one, const client::Value &other)
+{
+    return one.bytes == other.bytes && one.contentType == other.contentType;
+}
+
+/// Returns the last entry of \a key that is older than \a current, and has another value.
+OrExit<HistoryEntry> previousEntry(Session &session, const QByteArray &key,
+                                   const std::optional<client::Value> &current)
+{
+    const auto history = readHistory(session, {.name = key, .hasValues = true});
+    if (const auto *const code = std::get_if<ExitCode>(&history))
+        return *code;
+    const HistoryPage &page = std::get<HistoryPage>(history);
+    for (const HistoryEntry &entry : page.entries) {
+        if (entry.value && (!current || (entry.version < current->version &&
+                                         !isSameValue(*entry.value, *current))))
+            return entry;
+    }
+    return failWithoutVersion(key, "earlier value", page.keep);
+}
+
+ExitCode runRevert(Session &session, RevertOptions options)
+{
+    const QByteArray &key = options.key;
+    const auto read = readCurrent(session, key, true);
+    if (const auto *const code = std::get_if<ExitCode>(&read))
+        return *code;
+    const auto &current = std::get<std::optional<client::Value>>(read);
+    const QByteArray version = current ? current->version : QByteArray();
+    if (!options.write.version.isEmpty() && options.write.version != version)
+        return fail(ExitCode::Conflict, key + " has another version by now; nothing was changed");
+    const auto chosen =
+        options.to ? entryAt(session, key, *options.to) : previousEntry(session, key, current);
+    if (const auto *const code = std::get_if<ExitCode>(&chosen))
+        return *code;
+    const HistoryEntry &entry = std::get<HistoryEntry>(chosen);
+    client::Value value = *entry.value;
+    if (current && isSameValue(value, *current))
+        return print(safe(key) + " has this value already; nothing was changed\n");
+
+    print(differenceText(current, value));
+    if (!options.isConfirmed && console::isTerminal(stdin) &&
+        !isConfirmed("Store this in " + key + '?', "--yes"))
+        return ExitCode::Usage;
+    // The condition makes sure that the write replaces only the value that was printed.
+    value.keepsExpiry = current.has_value();
+    client::Request put = client::putRequest(key, value);
+    options.write.version = version;
+    applyTo(put, options.write);
+    if (!current)
+        put.ifNoneMatch = "*";
+    const Exchange written = session.ask(put);
+    if (written.status == 412)
+        return fail(ExitCode::Conflict, key + " was changed meanwhile; nothing was reverted");
+    if (!isDone(written))
+        return fail(written);
+    return print("reverted " + safe(key) + " to its value of " + timeText(entry.updatedAtMs) +
+                 '\n');
+}
+
+} // namespace
+
+Command historyCommand()
+{
+    const auto options = std::make_shared<HistoryOptions>();
+    const auto intoName = [](std::optional<QByteArray> &name) {
+        return into(name, console::asBytes);
+    };
+    return {.name = "history",
+            .summary = "show the earlier versions of a key, and who wrote them",
+            .details =
+                "History is off until --keep turns it on for a prefix. It needs memory for each "
+                "version, so leave\nout sessions, locks and counters. Without arguments, the "
+                "command lists the settings.",
+            .options = {{.name = "key",
+                         .form = Option::Word,
+                         .store = intoName(options->key),
+                         .canBeEmpty = true,
+                         .help = "a key, or a folder such as config/. With --keep, a prefix"},
+                        {.name = "prefix",
+                         .store = intoName(options->prefix),
+                         .canBeEmpty = true,
+                         .value = "PREFIX",
+                         .help = "all keys that begin with PREFIX, also deleted ones"},
+                        option("keep", "N", into(options->keep, parseKeep),
+                               "keep the last N versions of each key, at most 100. 0 turns history "
+                               "off. The longest prefix with a setting decides"),
+                        option("limit", "N", into(options->limit, parseCount),
+                               "show only the newest N versions"),
+                        toggle("erase", options->erases,
+                               "remove all versions except the current value, from all members"),
+                        writeReplicasOption(options->write),
+                        yesOption(options->isConfirmed),
+                        toggle("json", options->isJson, "print one line of JSON for each version")},
+            .examples = {{"history --keep 10 config/", "turn history on"},
+                         {"history config/shop", "show each change of a key"},
+                         {"history config/ --limit 20", "list the last changes in a folder"},
+                         {"history config/shop --erase", "remove a secret that you have replaced"}},
+            .synonyms = {"versions", "diff", "blame"},
+            .run = [options](Session &session) { return runHistory(session, *options); }};
+}
+
+Command revertCommand()
+{
+    const auto options = std::make_shared<RevertOptions>();
+    return {.name = "revert",
+            .summary = "give a key an earlier value, or bring a deleted key back",
+            .details = "Prints the difference, and asks if it runs in a terminal. If somebody else "
+                       "changes the key\nmeanwhile, nothing is reverted. The key keeps its expiry. "
+                       "A deleted key returns without one.",
+            .options = {keyOption(options->key),
+                        {.name = "to",
+                         .form = Option::Word,
+                         .store = into(options->to, parseMoment),
+                         .value = "VERSION",
+                         .help = "a version from `dynakv history`, or a time as for `get --at` "
+                                 "(default: the value before the current one)"},
+                        ifVersionOption(options->write),
+                        toggle("yes", options->isConfirmed, "do it without a question")},
+            .examples = {{"revert flags/beta", "take the last change back"},
+                         {"revert config/shop --to 2h", "go back to the value of two hours ago"}},
+            .synonyms = {"undo", "rollback", "undelete"},
+            .run = [options](Session &session) { return runRevert(session, *options); }};
+}
+
+} // namespace dynakv::cli

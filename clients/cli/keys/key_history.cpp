@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "clients/cli/keys/key_history.h"
+
+#include "clients/cli/keys/key_options.h"
+#include "clients/cli/keys/value_text.h"
+#include "clients/cli/output.h"
+#include "shared/client/answer_reader.h"
+#include "shared/text/line_diff.h"
+
+#include <QDateTime>
+#include <QRegularExpression>
+
+#include <algorithm>
+
+namespace dynakv::cli {
+namespace {
+
+QByteArrayList comparableLines(const std::optional<client::Value> &value)
+{
+    if (!value)
+        return {};
+    const auto text = client::comparableText(*value);
+    if (!text)
+        return {'(' + sizeText(value->bytes.size()) + " of " + kindOf(*value) + ')'};
+    return text->chopped(text->endsWith('\n') ? 1 : 0).split('\n');
+}
+
+} // namespace
+
+base::Result<Moment> parseMoment(const QByteArray &text)
+{
+    static const QRegularExpression version(QStringLiteral("^[0-9a-f]{16}-[0-9a-f]{16}$"));
+    const QString typed = QString::fromUtf8(text);
+    if (version.match(typed).hasMatch())
+        return Moment{text};
+    if (const auto seconds = parseDuration(text))
+        return Moment{{}, QDateTime::currentMSecsSinceEpoch() - *seconds * 1000};
+    if (const QDateTime time = QDateTime::fromString(typed, Qt::ISODateWithMs); time.isValid()) {
+        // `dynakv history` prints whole seconds. Such a time names the end of its second.
+        return Moment{{}, time.toMSecsSinceEpoch() + (text.contains('.') ? 0 : 999)};
+    }
+    return {base::ErrorCode::Invalid,
+            "'" + text +
+                "' is not a version, a time ago such as 15m, 1h or 7d, or a date such as "
+                "'2027-01-31 14:30'"};
+}
+
+OrExit<client::HistoryPage> readHistory(Session &session, client::HistoryQuery query)
+{
+    client::HistoryPage all;
+    bool isStale = false;
+    do {
+        const Exchange exchange = session.ask(client::historyRequest(query));
+        if (!isDone(exchange))
+            return fail(exchange);
+        const auto page = client::readHistoryPage(exchange);
+        if (!page)
+            return failToRead(exchange, page.error());
+        isStale |= exchange.isStale;
+        all.keep = page->keep;
+        all.entries.insert(all.entries.end(), page->entries.begin(), page->entries.end());
+        query.after = page->next;
+    } while (!query.after.isEmpty());
+    if (isStale)
+        warnOfStaleAnswer();
+    return all;
+}
+
+OrExit<std::optional<client::Value>> readCurrent(Session &session, const QByteArray &key,
+                                                 bool isSettled)
+{
+    client::Request get = request(Method::Get, client::keyTarget(key));
+    addParameter(get.target, "meta", "true");
+    addParameter(get.target, "r", isSettled ? "quorum" : "");
+    const Exchange exchange = session.ask(get);
+    if (exchange.status == 404)
+        return std::nullopt;
+    if (!isDone(exchange))
+        return fail(exchange);
+    const auto value = client::readValue(exchange);
+    if (!value)
+        return failToRead(exchange, value.error());
+    return std::optional(*value);
+}
+
+OrExit<client::HistoryEntry> entryAt(Session &session, const QByteArray &key, const Moment &moment)
+{
+    const auto history = readHistory(session, {.name = key, .hasValues = true});
+    if (const auto *const code = std::get_if<ExitCode>(&history))
+        return *code;
+    const auto &[keep, entries, next] = std::get<client::HistoryPage>(history);
+    const auto found = std::ranges::find_if(entries, [&](const client::HistoryEntry &each) {
+        return moment.version.isEmpty() ? each.updatedAtMs <= moment.unixMs
+                                        : each.version == moment.version;
+    });
+    if (found == entries.end()) {
+        return failWithoutVersion(key,
+                                  moment.version.isEmpty()
+                                      ? "version of " + timeText(moment.unixMs) + " or earlier"
+                                      : "version " + moment.version,
+                                  keep);
+    }
+    if (!found->value)
+        return fail(ExitCode::NotFound,
+                    key + " had no value then: it was deleted at " + timeText(found->updatedAtMs));
+    return *found;
+}
+
+ExitCode failWithoutVersion(const QByteArray &key, const QByteArray &what, int keep)
+{
+    if (keep > 0)
+        return fail(ExitCode::NotFound, "the history of " + key + " has no " + what);
+    const QByteArray folder = key.left(key.indexOf('/') + 1);
+    const std::vector<QByteArray> command{"dynakv", "history", "--keep", "10",
+                                          folder.isEmpty() ? key : folder};
+    return fail(ExitCode::NotFound, "there is no " + what + ", and history is off for " + key +
+                                        "; to turn it on, run: " + console::quoted(command));
+}
+
+QByteArray differenceText(const std::optional<client::Value> &before,
+                          const std::optional<client::Value> &after)
+{
+    constexpr qsizetype kContextLines = 3;
+    const QByteArrayList lines = text::markedLines(comparableLines(before), comparableLines(after));
+    const auto isChanged = [](const QByteArray &line) { return !line.startsWith(' '); };
+    if (std::ranges::none_of(lines, isChanged)) {
+        const bool isSame = before && after && before->bytes == after->bytes;
+        return isSame ? "  (the same value)\n" : "  (other bytes that look the same)\n";
+    }
+    QByteArray text;
+    bool isSkipping = false;
+    for (qsizetype at = 0; at < lines.size(); ++at) {
+        const auto around = lines.mid(at - kContextLines, 2 * kContextLines + 1);
+        const bool isShown = std::ranges::any_of(around, isChanged);
+        if (isShown)
+            text += lines[at].left(1) + ' ' + lines[at].mid(1) + '\n';
+        else if (!isSkipping)
+            text += "  ...\n";
+        isSkipping = !isShown;
+    }
+    return text;
+}
+
+} // namespace dynakv::cli

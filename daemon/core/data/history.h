@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/core/data/version.h"
+#include "shared/base/api/hidden_keys.h"
+#include "shared/base/limits.h"
+
+#include <vector>
+
+/// The history of keys: its setting and its entries. See docs/decisions/0039-history.md.
+namespace dynakv::core {
+
+using base::api::isHidden;
+
+/// Says how many versions the keys of a prefix keep.
+struct HistoryRule
+{
+    QByteArray prefix = {};
+    int keep = 0;      ///< 0: history is off.
+    quint64 clock = 0; ///< Of the operator's command. For each prefix the greatest one wins.
+    bool operator==(const HistoryRule &) const = default;
+};
+using HistoryRules = std::vector<HistoryRule>; ///< Sorted by prefix.
+
+/// Returns how many versions \a key keeps. The rule with the longest prefix decides.
+int keepOf(const HistoryRules &rules, QByteArrayView key);
+/// Takes the rules of \a other that are newer. Returns whether \a rules have changed.
+bool mergeRules(HistoryRules &rules, const HistoryRules &other);
+
+/// The token with which a client writes.
+struct Author
+{
+    quint64 token = 0;    ///< 0: no token that can be revoked.
+    QByteArray name = {}; ///< At most limits::kTokenNameBytesMax, without a zero byte.
+    bool operator==(const Author &) const = default;
+};
+
+/// One version of a key. It is stored as a hidden record with the written value. All other fields
+/// are in the key of that record, so two writes never share a record. The records are ordered by
+/// `key`, and the newest version of each comes first.
+struct HistoryEntry
+{
+    enum class Kind : quint8 {
+        Put,
+        Delete,
+        Found, ///< A value that had no entry when a write replaced it. It has no author.
+    };
+    /// The bytes after the key: a zero, inverted version, kind, time, token and name.
+    static constexpr qsizetype kTrailerBytes =
+        1 + 16 + 1 + 8 + 8 + base::limits::kTokenNameBytesMax;
+
+    QByteArray key = {};  ///< 1 to limits::kHistoryKeyBytesMax bytes.
+    Version version = {}; ///< As clients see it, see tagOf().
+    Kind kind = Kind::Put;
+    qint64 updatedAtMs = 0; ///< Unix ms.
+    Author author = {};
+
+    [[nodiscard]] QByteArray recordKey() const;
+    /// Reads the result of recordKey(). Returns nothing for any other key.
+    static std::optional<HistoryEntry> fromRecordKey(QByteArrayView recordKey);
+    bool operator==(const HistoryEntry &) const = default;
+};
+
+/// Returns what the record keys of all entries of \a key begin with.
+QByteArray entryPrefixOf(QByteArrayView key);
+/// Returns the part of an entry's \a recordKey that names key and version. One version can have
+/// a second entry, of the kind Found. That one comes last.
+inline QByteArrayView versionPartOf(QByteArrayView recordKey)
+{
+    return recordKey.chopped(HistoryEntry::kTrailerBytes - 17);
+}
+/// Returns the key that \a recordKey is an entry of, or \a recordKey itself if it is none.
+inline QByteArrayView ownerOf(QByteArrayView recordKey)
+{
+    constexpr qsizetype kHeadBytes = base::api::kHiddenPrefix.size();
+    return recordKey.size() > kHeadBytes + HistoryEntry::kTrailerBytes && isHidden(recordKey)
+               ? recordKey.sliced(kHeadBytes).chopped(HistoryEntry::kTrailerBytes)
+               : recordKey;
+}
+
+} // namespace dynakv::core

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "daemon/rest/handlers.h"
+
+#include "daemon/rest/handler_checks.h"
+#include "daemon/rest/keys/key_reply.h"
+#include "daemon/rest/keys/list_page.h"
+#include "daemon/rest/request_options.h"
+#include "shared/base/api/timestamp.h"
+#include "shared/text/strict_json.h"
+
+#include <algorithm>
+#include <map>
+
+/// Reads and erases the history of keys. Both list the hidden records of its entries.
+namespace dynakv::rest {
+namespace {
+
+using core::HistoryEntry;
+
+/// The key or the prefix that a request names.
+struct HistoryRange
+{
+    QByteArray name = {};
+    bool isOneKey = false;
+    core::ListQuery list = {};
+
+    /// Returns the entry in \a recordKey if it is in this range. The listing can have others,
+    /// because a key can contain the bytes that follow a shorter key in its entries.
+    [[nodiscard]] std::optional<HistoryEntry> entryOf(const QByteArray &recordKey) const
+    {
+        auto entry = HistoryEntry::fromRecordKey(recordKey);
+        const bool isInside =
+            entry && (isOneKey ? entry->key == name : entry->key.startsWith(name));
+        return isInside ? entry : std::nullopt;
+    }
+    /// Returns the JSON member with the cursor of the page behind \a recordKey.
+    [[nodiscard]] QByteArray nextMember(const QByteArray &recordKey) const
+    {
+        return ",\"next\":\"" + PageCursor{recordKey}.toText(list.prefix) + '"';
+    }
+};
+
+base::Result<HistoryRange> historyRangeOf(const Query &query)
+{
+    const auto key = query.value("key");
+    const auto prefix = query.value("prefix");
+    if (key && (prefix || key->isEmpty()))
+        return {base::ErrorCode::Invalid, "Name either a 'key' or a 'prefix'."};
+    HistoryRange range{key ? *key : prefix.value_or(QByteArray()), key.has_value(), {.hasHidden = true}};
+    if (range.name.size() > base::limits::kHistoryKeyBytesMax)
+        return {base::ErrorCode::Invalid, "A key with a history has at most 950 bytes."};
+    range.list.prefix = core::entryPrefixOf(range.name).chopped(key ? 0 : 1);
+    if (key)
+        range.list.partitions.reset().set(core::slotOf(*key).partition);
+    if (const auto after = query.value("after")) {
+        const auto cursor = PageCursor::fromText(*after, range.list.prefix);
+        if (!cursor)
+            return {base::ErrorCode::Invalid,
+                    "'after' takes only the 'next' of an answer to the same request."};
+        range.list.after = cursor->lastKey;
+    }
+    return range;
+}
+
+/// \a record is null if the client wants no values.
+void appendEntry(QByteArray &json, const HistoryEntry &entry, qint64 valueBytes,
+                 const core::Record *record)
+{
+    const bool isDelete = entry.kind == HistoryEntry::Kind::Delete;
+    appendKey(json.append(json.isEmpty() ? "{" : ",{"), entry.key);
+    json += ",\"version\":\"" + entry.version.toString() + "\",\"updated_at\":\"" +
+            base::api::toTimestamp(entry.updatedAtMs) +
+            "\",\"deleted\":" + (isDelete ? "true" : "false") +
+            ",\"size\":" + QByteArray::number(isDelete ? 0 : valueBytes);
+    if (entry.author.token != 0)
+        json += ",\"token\":\"" + security::tokenIdText(entry.author.token) + '"';
+    if (security::isTokenName(entry.author.name))
+        json += ",\"name\":" + text::toJsonString(entry.author.name);
+    if (record != nullptr && !isDelete)
+        appendValue(json.append(','), *record);
+    json.append('}');
+}
+
+QByteArray historyPageOf(const HistoryRange &range, const core::ListedPage &page, bool hasValues)
+{
+    QByteArray entries;
+    QByteArray previous = range.list.after.value_or(QByteArray());
+    auto value = page.values.begin();
+    for (const core::ListedKey &row : page.listing.keys) {
+        const bool hasValue = value != page.values.end() && value->key == row.key;
+        const core::Record *const record = hasValue ? &*value++ : nullptr;
+        const auto entry = range.entryOf(row.key);
+        if (!entry || hasValues != hasValue) // An entry without its value was just removed.
+            continue;
+        if (!previous.startsWith(core::versionPartOf(row.key)))
+            appendEntry(entries, *entry, row.valueBytes, record);
+        previous = row.key;
+    }
+    return "\"entries\":[" + entries + ']' +
+           (page.listing.hasMore ? range.nextMember(page.listing.keys.back().key) : QByteArray());
+}
+
+/// Erases the entries of one listed page.
+struct Erasure
+{
+    HistoryRange range = {};
+    core::WriteRequest options = {};
+    core::Listing listing = {};
+
+    /// Reads the current values of the keys, whose entries stay.
+    [[nodiscard]] Answer readKeys(const ApiContext &context) const;
+    [[nodiscard]] Answer erase(const std::vector<QByteArray> &keys,
+                               const core::ReadGroup::Outcome &found,
+                               const ApiContext &context) const;
+};
+
+Answer Erasure::readKeys(const ApiContext &context) const
+{
+    core::ReadGroup reads{.timeoutMs = options.timeoutMs};
+    for (const core::ListedKey &row : listing.keys) {
+        const auto entry = range.entryOf(row.key);
+        if (entry && (reads.keys.empty() || reads.keys.back() != entry->key))
+            reads.keys.push_back(entry->key);
+    }
+    if (reads.keys.empty())
+        return erase({}, {}, context);
+    reads.memory = std::make_shared<core::RequestMemory>(context.memory);
+    return Pending<core::ReadGroup>{
+        reads, [self = *this, reads, &context](const core::ReadGroup::Outcome &found) {
+            return self.erase(reads.keys, found, context);
+        }};
+}
+
+Answer Erasure::erase(const std::vector<QByteArray> &keys, const core::ReadGroup::Outcome &found,
+                      const ApiContext &context) const
+{
+    std::map<QByteArray, core::Version> current;
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+        if (found[i].status != core::ReadOutcome::Status::Done || found[i].isStale)
+            break; // For example, a group of reads ends at 16 MiB. The next page goes on here.
+        const auto &record = found[i].record;
+        current[keys[i]] =
+            record && record->isLive(context.wallMs()) ? tagOf(*record) : core::Version{};
+    }
+    if (current.empty() && !keys.empty())
+        return unavailableReply("too_few_replicas",
+                                "The current value cannot be read; nothing was changed.");
+    Pending<core::WriteGroup> group;
+    QByteArray last;
+    bool hasMore = listing.hasMore;
+    for (const core::ListedKey &row : listing.keys) {
+        const auto entry = range.entryOf(row.key);
+        if (entry && !current.contains(entry->key)) {
+            hasMore = true;
+            break;
+        }
+        if (entry && entry->version != current[entry->key])
+            group.request.writes.emplace_back(options).key = row.key;
+        last = row.key;
+    }
+    const QByteArray body = "{\"erased\":" + QByteArray::number(group.request.writes.size()) +
+                            (hasMore ? range.nextMember(last) : QByteArray()) + '}';
+    if (group.request.writes.empty())
+        return jsonReply(body);
+    group.toReply = [body, &context](const core::WriteGroup::Outcome &outcomes) {
+        const auto isDone = [](const auto &each) {
+            return each.status == core::WriteOutcome::Status::Done;
+        };
+        const auto failed = std::ranges::find_if_not(outcomes, isDone);
+        if (failed == outcomes.end())
+            return jsonReply(body);
+        if (std::ranges::any_of(outcomes, isDone))
+            return http::unknownOutcomeReply("too_few_replicas",
+                                             "Only some entries were erased. Repeat the request.");
+        return failureReply(*failed, context.coordinator.clusterView()->readiness);
+    };
+    return group;
+}
+
+} // namespace
+
+Answer getHistory(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    auto range = historyRangeOf(query);
+    if (!range)
+        return problemReply(400, "bad_parameter", range.error().message);
+    if (!request.rights->mayRead(range->name))
+        return problemReply(403, "forbidden", allowedKeysText(*request.rights, false));
+    const auto hasValues = query.flag("values");
+    const auto limit =
+        query.number("limit", base::limits::kPageKeysDefault, 1, base::limits::kPageKeysMax);
+    if (!hasValues || !limit)
+        return problemReply(400, "bad_parameter",
+                            (hasValues ? limit.error() : hasValues.error()).message);
+    range->list.limit = static_cast<int>(*limit);
+    const auto toReply = [range = *range, hasValues = *hasValues,
+                          &context](const core::ListingOutcome &outcome) {
+        const auto view = context.coordinator.clusterView();
+        if (!outcome.page)
+            return notListedReply(outcome, *view);
+        HttpReply reply =
+            jsonReply("{\"keep\":" + QByteArray::number(core::keepOf(view->history, range.name)) +
+                      ',' + historyPageOf(range, *outcome.page, hasValues) + '}');
+        markStale(reply, outcome.isStale);
+        return reply;
+    };
+    return Pending<core::ListingRequest>{
+        {range->list, *hasValues, base::limits::kRequestTimeoutMsDefault}, toReply};
+}
+
+Answer deleteHistory(const HttpRequest &request, const Query &query, const ApiContext &context)
+{
+    if (auto refused = refusedBody(request))
+        return *std::move(refused);
+    if (!query.has("key") && !query.has("prefix"))
+        return problemReply(400, "bad_parameter", "Name a 'key' or a 'prefix'; nothing was changed.");
+    auto range = historyRangeOf(query);
+    if (!range)
+        return problemReply(400, "bad_parameter", range.error().message);
+    core::WriteRequest options{.kind = core::RecordKind::Tombstone};
+    if (auto refused = readWriteOptions(request, query, context, options))
+        return *std::move(refused);
+    if (!query.has("w")) // Otherwise the answer would say "erased" while a member has the value.
+        options.concern = {core::WriteConcern::Kind::All};
+    range->list.limit = base::limits::kPageKeysMax;
+    const auto then = [range = *range, options,
+                       &context](const core::ListingOutcome &outcome) -> Answer {
+        if (!outcome.page)
+            return notListedReply(outcome, *context.coordinator.clusterView());
+        if (outcome.isStale)
+            return unavailableReply("too_few_replicas",
+                                    "No member is sure to know all entries; nothing was changed.");
+        return Erasure{range, options, outcome.page->listing}.readKeys(context);
+    };
+    return Pending<core::ListingRequest>{{range->list, false, options.timeoutMs}, then};
+}
+
+} // namespace dynakv::rest

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/client/history.h"
+
+#include "shared/text/json_text.h"
+#include "shared/text/strict_json.h"
+
+#include <algorithm>
+
+namespace dynakv::client {
+namespace {
+
+QByteArray historyTarget(const HistoryQuery &query)
+{
+    QByteArray target = (query.isPrefix ? "/v1/history?prefix=" : "/v1/history?key=") +
+                        query.name.toPercentEncoding();
+    addParameter(target, "after", query.after);
+    return target;
+}
+
+} // namespace
+
+Request historyRequest(const HistoryQuery &query)
+{
+    return {.target =
+                historyTarget(query) + "&limit=1000" + (query.hasValues ? "&values=true" : ""),
+            .answerBytesMax = 2 * base::limits::kValueBytesMax,
+            .isPoor = isStaleAnswer};
+}
+
+Request eraseRequest(const HistoryQuery &query)
+{
+    return {.method = Method::Delete, .target = historyTarget(query)};
+}
+
+Request keepRequest(const QByteArray &prefix, qint64 keep)
+{
+    return {.method = Method::Post,
+            .target = "/v1/admin/history?prefix=" + prefix.toPercentEncoding() +
+                      "&keep=" + QByteArray::number(keep)};
+}
+
+void sortByTime(std::vector<HistoryEntry> &entries)
+{
+    std::ranges::stable_sort(entries, std::greater(), &HistoryEntry::version);
+}
+
+std::optional<QByteArray> comparableText(const Value &value)
+{
+    if (value.isRaw)
+        return value.bytes.isValidUtf8() ? std::optional(value.bytes) : std::nullopt;
+    // A string of one line keeps its quotes. Otherwise "1" and 1 would look the same.
+    const auto plain = text::fromJsonString(value.bytes);
+    return plain && plain->contains('\n') ? *plain : text::prettyJson(value.bytes);
+}
+
+} // namespace dynakv::client

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/client/request.h"
+
+/// The history of keys: `/v1/history` and its setting.
+namespace dynakv::client {
+
+/// One version of a key.
+struct HistoryEntry
+{
+    QByteArray key = {};
+    QByteArray version = {}; ///< A later version has a greater text.
+    qint64 updatedAtMs = 0;  ///< Unix ms.
+    bool isDelete = false;
+    QByteArray token = {};           ///< Id of the token that wrote. Empty: none, or not known.
+    QByteArray name = {};            ///< Name of that token, or `secret`. Can be empty.
+    std::optional<Value> value = {}; ///< Only of a put, and only if values were asked for.
+    QByteArray json = {};            ///< The entry as the node has sent it.
+    bool operator==(const HistoryEntry &) const = default;
+};
+
+struct HistoryQuery
+{
+    QByteArray name = {}; ///< A key, or a prefix.
+    bool isPrefix = false;
+    bool hasValues = false;
+    QByteArray after = {}; ///< The `next` of the previous page; empty for the first page.
+};
+
+/// Entries by key, and for each key the newest first. Even an empty page can have a `next`.
+struct HistoryPage
+{
+    int keep = 0; ///< The number of versions that the key or prefix keeps. 0: history is off.
+    std::vector<HistoryEntry> entries = {};
+    QByteArray next = {};
+};
+
+Request historyRequest(const HistoryQuery &query);
+/// Erases one page of entries. The answer has `erased`, and `next` if there are more.
+Request eraseRequest(const HistoryQuery &query);
+/// Lets the keys of \a prefix keep so many versions.
+Request keepRequest(const QByteArray &prefix, qint64 keep);
+
+/// Sorts entries of several keys, the newest first.
+void sortByTime(std::vector<HistoryEntry> &entries);
+
+/// Returns the text in which people compare versions of \a value: JSON with one member in each
+/// line, and a JSON string with several lines without its escapes. Nothing if the bytes are no
+/// text.
+std::optional<QByteArray> comparableText(const Value &value);
+
+} // namespace dynakv::client
