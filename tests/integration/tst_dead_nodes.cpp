@@ -99,9 +99,11 @@ void TestDeadNodes::forgottenNodeIsNotCountedAndCannotReturn()
     // The other node learns this shortly after the answer.
     QVERIFY(test::waitUntil(
         [&] { return cluster.rest(1).get("/v1/cluster").body.contains("\"left\""); }, 30'000));
-    // Now w=all waits for two nodes.
-    const test::HttpAnswer all = cluster.rest(1).put("/key/k?w=all", R"({"value":1})");
-    QCOMPARE(all.status, 200);
+    // With the next layout, w=all waits for two nodes.
+    test::HttpAnswer all;
+    QVERIFY(test::waitUntil(
+        [&] { return (all = cluster.rest(1).put("/key/k?w=all", R"({"value":1})")).status == 200; },
+        30'000));
     QCOMPARE(all.headers.at("dynakv-durability"), "sync; replicas=2/2");
     // The forgotten node must say why it is refused.
     QVERIFY(cluster.node(2).restart());

@@ -209,9 +209,10 @@ private:
     /// Returns whether a key may have \a record after \a write. A delete may have been purged.
     [[nodiscard]] bool mayHold(const std::optional<Record> &record, const WriteResult &write) const
     {
-        if (record)
-            return errorOf(*record, write).isEmpty() ||
-                   (record->kind == RecordKind::Tombstone && write.kind == RecordKind::Tombstone);
+        const bool isAsNew = record && errorOf(*record, write).isEmpty();
+        // A truncated disk can bring an older tombstone back. A client sees no value then either.
+        if (isAsNew || (record && record->kind == RecordKind::Value))
+            return isAsNew;
         return write.key.isEmpty() ||
                std::ranges::any_of(m_cluster.allWrites(), [&](const WriteResult &each) {
                    const Version &version = each.outcome.version;

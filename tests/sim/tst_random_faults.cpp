@@ -98,7 +98,9 @@ public:
             return "the members did not become equal in time: " + m_cluster.difference();
         equalMs = m_cluster.nowMs() - startMs;
         // A node that gave up leaving, or had a full disk, has to get its places again.
-        if (!becomesBalanced(m_cluster, 120'000, kNodes))
+        // Another one may go on leaving after its operator's request has timed out.
+        if (!m_cluster.runUntil(120'000,
+                                [&] { return isSettled() && isBalanced(m_cluster, kNodes); }))
             return "some members have no places";
         m_cluster.checkStores();
         m_clients.checkEverywhere();
