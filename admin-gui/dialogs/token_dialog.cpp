@@ -123,9 +123,9 @@ void TokenDialog::createToken(const security::ClusterSecrets &secrets)
     const auto check = [=](const Question::Verdict &verdict) {
         const bool isEmpty = prefixesIn(read).empty() && prefixesIn(write).empty();
         const bool isNameBad =
-            !name->text().isEmpty() && !security::isTokenName(name->text().toUtf8());
+            !name->text().isEmpty() && !security::isNewTokenName(name->text().toUtf8());
         verdict(isEmpty     ? tr("Type a prefix to read or to write.")
-                : isNameBad ? tr("A name has at most 32 bytes.")
+                : isNameBad ? tr("A name has at most 32 bytes, and is not “secret”.")
                             : QString());
     };
     const Question question{Tone::Accent,

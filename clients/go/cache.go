@@ -167,7 +167,8 @@ func (c *Cache) ask(ctx context.Context, at node, r request) (answer, error) {
 func (c *Cache) problemOf(ctx context.Context, at node) error {
 	_, err := c.ask(ctx, at, request{target: "/readyz?reads&current"})
 	if err == nil {
-		_, err = c.ask(ctx, at, request{target: target("/v1/keys", "prefix", c.prefix, "limit", "1")})
+		firstKey := target("/v1/keys", "prefix", c.prefix, "limit", "1")
+		_, err = c.ask(ctx, at, request{target: firstKey, refusesStale: true})
 	}
 	return err
 }

@@ -593,7 +593,7 @@ class Cache {
   async #problemOf(node) {
     try {
       await this.#ask(node, "/readyz?reads&current");
-      await this.#ask(node, target("/v1/keys", { prefix: this.#prefix, limit: 1 }));
+      await this.#ask(node, target("/v1/keys", { prefix: this.#prefix, limit: 1 }), { acceptStale: false });
     } catch (error) {
       return error;
     }

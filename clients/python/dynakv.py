@@ -621,7 +621,7 @@ class Cache:
         """Returns why a node may lack recent writes, or None."""
         try:
             self._ask(node, "/readyz?reads&current")
-            self._ask(node, _target("/v1/keys", prefix=self._prefix, limit=1))
+            self._ask(node, _target("/v1/keys", prefix=self._prefix, limit=1), accepts_stale=False)
         except Error as error:
             return error
 

@@ -141,7 +141,7 @@ bool Node::Impl::isLostToOtherCluster() const
 /// Takes the next step towards a new cluster, at each tick.
 void Node::Impl::proceedFounding()
 {
-    constexpr qint64 kPatienceMs = 2000;
+    constexpr qint64 kQuietStartMs = 2000;
     m_founding.forgetOldHellos(m_now.monoMs);
     chooseCluster();
     if (m_node.state.clusterId != 0 || m_identity != Identity::Settled)
@@ -154,7 +154,7 @@ void Node::Impl::proceedFounding()
         m_node.saver.edit().founders = m_founding.founders();
     if (m_founding.hasNews(agreed))
         m_node.dialer.hurry(m_now.monoMs);
-    if (m_now.monoMs - m_started.monoMs >= kPatienceMs && m_founding.hasNewDetail())
+    if (m_now.monoMs - m_started.monoMs >= kQuietStartMs && m_founding.hasNewDetail())
         info(m_founding.detail());
 }
 

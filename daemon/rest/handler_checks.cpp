@@ -75,7 +75,8 @@ std::optional<Failure> historyFaultOf(const QByteArray &key, KeyUse use,
     } else if (key.size() > base::limits::kHistoryKeyBytesMax &&
                (use == KeyUse::Put || use == KeyUse::Change) &&
                core::keepOf(context.coordinator.clusterView()->history, key) > 0) {
-        return Failure{400, "bad_key", "A key with a history has at most 950 bytes."};
+        return Failure{400, "bad_key",
+                       "Where history is on, the name of a key has at most 950 bytes."};
     }
     return std::nullopt;
 }

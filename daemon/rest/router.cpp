@@ -23,7 +23,7 @@ constexpr ParameterNames kListNames{"prefix",   "delimiter", "from",   "after",
                                     "limit",    "reverse",   "values", "search",
                                     "majority", "history",   "node"};
 constexpr ParameterNames kHistoryNames{"key", "prefix", "values", "limit", "after", "node"};
-constexpr ParameterNames kEraseNames{"key", "prefix", "after", "w", "timeout", "node"};
+constexpr ParameterNames kEraseNames{"key", "prefix", "after", "timeout", "node"};
 constexpr ParameterNames kDeleteAllNames{"prefix",     "all",     "dry_run", "w",
                                          "durability", "timeout", "node"};
 

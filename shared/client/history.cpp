@@ -29,7 +29,7 @@ Request historyRequest(const HistoryQuery &query)
 
 Request eraseRequest(const HistoryQuery &query)
 {
-    return {.method = Method::Delete, .target = historyTarget(query)};
+    return {.method = Method::Delete, .target = historyTarget(query), .isOneRound = true};
 }
 
 Request keepRequest(const QByteArray &prefix, qint64 keep)

@@ -147,7 +147,7 @@ bool isTokenName(const QByteArray &name)
 QByteArray tokenNameFor(const QString &file)
 {
     const QByteArray name = QFileInfo(file).completeBaseName().toUtf8();
-    return isTokenName(name) ? name : QByteArray();
+    return isNewTokenName(name) ? name : QByteArray();
 }
 
 QByteArray tokenIdText(quint64 id)

@@ -46,6 +46,11 @@ QByteArray issueToken(const ClusterSecret &secret, const Rights &rights);
 /// Returns whether \a name is UTF-8 of 1 to limits::kTokenNameBytesMax bytes, with only printable
 /// characters.
 bool isTokenName(const QByteArray &name);
+/// Returns whether a new token may have \a name. It must not look like the secret.
+inline bool isNewTokenName(const QByteArray &name)
+{
+    return isTokenName(name) && name != kSecretName;
+}
 /// Returns the name that a token gets from its \a file if the user gives none. Can be empty.
 QByteArray tokenNameFor(const QString &file);
 

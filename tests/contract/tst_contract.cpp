@@ -30,12 +30,9 @@ constexpr const char *kLines = "Content-Type: application/x-ndjson\r\n";
 const QSet<QByteArray> &untestedAnswers()
 {
     static const QSet<QByteArray> all{
-        "compact 503",        // A full disk (see tst_full_disk).
-        "forgetMember 503",   // Thousands of waiting requests.
-        "setHistory 409",     // A node that is not ready, or has 256 prefixes.
-        "repair 503",         // Thousands of waiting requests.
-        "getKeyReplicas 503", // A node that is stopping.
-        "getKeyReplicasByBase64 503",
+        "compact 503",      // A full disk (see tst_full_disk).
+        "forgetMember 503", // Thousands of waiting requests.
+        "repair 503",       // Thousands of waiting requests.
     };
     return all;
 }

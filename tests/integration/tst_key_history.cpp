@@ -169,7 +169,10 @@ void TestKeyHistory::erasedSecretLeavesTheFiles()
     QCOMPARE(cluster.node(2).terminate(), 0);
     QVERIFY(!run(cluster.node(0), "history c/a --erase", 2).isEmpty());
     QCOMPARE(cluster.rest(0).del("/v1/history?key=c/a").status, 503);
-    QVERIFY(cluster.node(2).restart() && cluster.waitForAll() && cluster.waitForLinks());
+    // Another request may have erased it at the other members.
+    QCOMPARE(cluster.rest(0).del("/v1/history?key=c/nothing").status, 503);
+    QVERIFY(cluster.node(2).restart() && cluster.waitForAll());
+    QVERIFY(!run(cluster.node(0), "status --wait 2m").isEmpty());
     QVERIFY(run(cluster.node(0), "history c/a --erase --yes").contains("Erased 1 version"));
     for (int node = 0; node < 3; ++node) {
         QCOMPARE(historyAt(cluster.rest(node), "prefix=c/"), "public 1 1");
@@ -178,6 +181,9 @@ void TestKeyHistory::erasedSecretLeavesTheFiles()
         QVERIFY(!run(cluster.node(node), "compact").isEmpty());
         QVERIFY(!test::readFile(file).contains("hunter2"));
     }
+    QVERIFY(keep(cluster, "c/", 0));
+    QVERIFY(run(cluster.node(0), "history c/ --erase --yes").contains("Erased 3 versions"));
+    QCOMPARE(cluster.rest(1).value("c/a"), "\"public\"");
 }
 
 void TestKeyHistory::tokensReadOnlyTheirHistoryAndForgeNothing()

@@ -53,8 +53,8 @@ bool isAllPurged(const SimCluster &cluster)
 
 /// Erases as the REST API does: lists the entries, reads the value, and deletes the other entries.
 /// Returns the versions before that value that are erased now. \a tried gets all it has sent.
-std::set<Version> erase(SimCluster &cluster, int node, const QByteArray &key, WriteConcern concern,
-                        std::set<Version> *tried = nullptr)
+std::set<Version> erase(SimCluster &cluster, int node, const QByteArray &key,
+                        std::set<Version> &tried)
 {
     const auto listing = cluster.list(node, {{.prefix = entryPrefixOf(key), .hasHidden = true}});
     cluster.runUntil(4000, [&] { return cluster.listingResult(listing).isAnswered; });
@@ -69,9 +69,8 @@ std::set<Version> erase(SimCluster &cluster, int node, const QByteArray &key, Wr
         const Version version = HistoryEntry::fromRecordKey(row.key)->version;
         if (version == current && read.record->kind == RecordKind::Value)
             continue;
-        group.writes.push_back({.key = row.key, .kind = RecordKind::Tombstone, .concern = concern});
-        if (tried != nullptr)
-            tried->insert(version);
+        group.writes.push_back({.key = row.key, .kind = RecordKind::Tombstone, .concern = kAll});
+        tried.insert(version);
         if (version < current)
             older.insert(version);
     }
@@ -156,7 +155,7 @@ private:
         if (kind < 8)
             return strike(node);
         if (kind < 12 && m_cluster.isRunning(node)) {
-            const std::set<Version> versions = erase(m_cluster, node, key, kAll, &m_tried[key]);
+            const std::set<Version> versions = erase(m_cluster, node, key, m_tried[key]);
             m_erased[key].insert(versions.begin(), versions.end());
             erased += static_cast<int>(versions.size());
         } else if (kind < 22) {
@@ -278,7 +277,7 @@ private Q_SLOTS:
     void firstChangeCanBeUndone();
     void updatesOfOneRoundHaveEntries();
     void renewalsAndDeletesOfNothingHaveNone();
-    void cutOffNodeDoesNotBringBackErasedValue();
+    void nodeWithOldValueDoesNotBringItBack();
     void lateEntryOfBusyKeyIsTrimmed();
     void fullClusterStillDeletes();
     void settingsOfTwoOperatorsBothStay();
@@ -315,8 +314,13 @@ void TestHistory::firstChangeCanBeUndone()
     QVERIFY(succeeds(cluster, cluster.put(0, "kk", "1", kAll)));
     keep(cluster, 1, "k");
     cluster.run(100);
-    QVERIFY(succeeds(cluster, cluster.put(2, "k", "2", kDefaultWriteConcern)));
     QVERIFY(succeeds(cluster, cluster.write(2, additionOf("kk"))));
+    // The rule also holds on a node that has no lease.
+    isolate(cluster, 2);
+    cluster.run(10'000);
+    QVERIFY(cluster.view(2).isBehind);
+    QVERIFY(succeeds(cluster, cluster.put(2, "k", "2", kDefaultWriteConcern)));
+    isolate(cluster, 2, false);
     QVERIFY(converges(cluster));
     QCOMPARE(historyOn(cluster, 0), "2 1");
     QCOMPARE(historyOn(cluster, 0, "kk"), "2 1");
@@ -345,17 +349,16 @@ void TestHistory::renewalsAndDeletesOfNothingHaveNone()
     QCOMPARE(historyOn(cluster, 0, "kk"), "- 1");
 }
 
-/// The secret is older than the history, so the node that is cut off has no entry for it.
-void TestHistory::cutOffNodeDoesNotBringBackErasedValue()
+/// Node 2 has stored the erasure, but not yet the value that has replaced the secret.
+void TestHistory::nodeWithOldValueDoesNotBringItBack()
 {
     SimCluster cluster(5);
-    formWithHistory(cluster, "elsewhere");
+    formWithHistory(cluster);
     QVERIFY(succeeds(cluster, cluster.put(0, "k", "secret", kAll)));
-    keep(cluster, 0, "k");
-    cluster.run(100);
+    const QByteArray entry = cluster.records(0).all().lower_bound(entryPrefixOf("k"))->first;
+    QVERIFY(succeeds(cluster, cluster.remove(0, entry, kAll)));
     isolate(cluster, 2);
     QVERIFY(succeeds(cluster, cluster.put(0, "k", "2", kQuorum)));
-    QCOMPARE(erase(cluster, 0, "k", kQuorum).size(), 1U);
     QVERIFY(succeeds(cluster, cluster.put(2, "k", "3")));
     cluster.healAll();
     QVERIFY(converges(cluster));

@@ -108,7 +108,7 @@ private Q_SLOTS:
         QCOMPARE(cluster.fill(1000, QByteArray(1000, 'x')), 1000);
         cluster.setMemoryMax(cluster.addNode({0}), 500'000);
         cluster.start(2);
-        cluster.run(10'000);
+        cluster.run(60'000); // Partitions differ in size, so the first plan may overfill the node.
         QVERIFY(isReady(cluster, 2) && cluster.placesOf(2) > 50);
         QVERIFY(cluster.view(2).ownProblem(ProblemKind::CopiesMissing));
     }

@@ -68,8 +68,9 @@ struct TokenOptions
 
 base::Result<QByteArray> parseTokenName(const QByteArray &text)
 {
-    if (!security::isTokenName(text))
-        return {base::ErrorCode::Invalid, "a name is a printable text of at most 32 bytes"};
+    if (!security::isNewTokenName(text))
+        return {base::ErrorCode::Invalid,
+                "a name is a printable text of at most 32 bytes, and not 'secret'"};
     return text;
 }
 

@@ -25,7 +25,6 @@ struct HistoryOptions
     qint64 limit = 0; ///< 0: none.
     bool erases = false;
     bool isConfirmed = false;
-    WriteOptions write = {};
     bool isJson = false;
 };
 
@@ -77,7 +76,10 @@ ExitCode setRule(Session &session, const QByteArray &prefix, qint64 keep)
         return fail(exchange);
     if (keep == 0)
         return print("History is off for " + keysOfPrefix(prefix) +
-                     ". Their stored versions stay until you run `dynakv history --erase`.\n");
+                     ". To remove their stored versions, run: " +
+                     safe(console::quoted(std::vector<QByteArray>{"dynakv", "history", "--erase",
+                                                                  "--prefix", prefix})) +
+                     '\n');
     return print("From now on, " + keysOfPrefix(prefix) + " keep their last " +
                  countText(keep, "version") + ".\n");
 }
@@ -90,9 +92,7 @@ ExitCode eraseHistory(Session &session, client::HistoryQuery query, const Histor
         return ExitCode::Usage;
     qint64 erased = 0;
     do {
-        client::Request erase = client::eraseRequest(query);
-        applyTo(erase, options.write);
-        const Exchange exchange = session.ask(erase);
+        const Exchange exchange = session.ask(client::eraseRequest(query));
         if (!isDone(exchange) && erased > 0)
             printNote("erased only " + countText(erased, "version") + "; repeat the command");
         if (!isDone(exchange))
@@ -101,6 +101,8 @@ ExitCode eraseHistory(Session &session, client::HistoryQuery query, const Histor
         erased += answer[u"erased"].toInteger();
         query.after = answer[u"next"].toString().toUtf8();
     } while (!query.after.isEmpty());
+    if (erased == 0)
+        return print("There is no earlier version of " + keys + ", so nothing was erased.\n");
     return print("Erased " + countText(erased, "version") + " of " + keys +
                  ". Current values stay.\nThe data files have the bytes until you run `dynakv "
                  "compact` for each node. Older backups keep them.\n");
@@ -179,10 +181,9 @@ ExitCode runHistory(Session &session, const HistoryOptions &options)
     const QByteArray name = options.key ? *options.key : *options.prefix;
     if (setsRule)
         return setRule(session, name, options.keep);
-    if (options.erases)
-        return eraseHistory(session, {name, options.prefix.has_value()}, options);
-    return showHistory(session, {name, options.prefix || name.isEmpty() || name.endsWith('/')},
-                       options);
+    const client::HistoryQuery query{name, options.prefix || name.isEmpty() || name.endsWith('/')};
+    return options.erases ? eraseHistory(session, query, options)
+                          : showHistory(session, query, options);
 }
 
 struct RevertOptions
@@ -249,6 +250,9 @@ ExitCode runRevert(Session &session, RevertOptions options)
         return fail(ExitCode::Conflict, key + " was changed meanwhile; nothing was reverted");
     if (!isDone(written))
         return fail(written);
+    if (current && current->ttlSeconds > 0)
+        printNote("the key still expires in " + durationText(current->ttlSeconds * 1000) +
+                  "; `dynakv put` stores a value without an expiry");
     return print("reverted " + safe(key) + " to its value of " + timeText(entry.updatedAtMs) +
                  '\n');
 }
@@ -284,8 +288,8 @@ Command historyCommand()
                                "show only the newest N versions"),
                         toggle("erase", options->erases,
                                "remove all versions except the current value, from all members"),
-                        writeReplicasOption(options->write),
-                        yesOption(options->isConfirmed),
+                        toggle("yes", options->isConfirmed,
+                               "erase without a question; scripts need this"),
                         toggle("json", options->isJson, "print one line of JSON for each version")},
             .examples = {{"history --keep 10 config/", "turn history on"},
                          {"history config/shop", "show each change of a key"},

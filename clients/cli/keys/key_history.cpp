@@ -109,8 +109,10 @@ OrExit<client::HistoryEntry> entryAt(Session &session, const QByteArray &key, co
 ExitCode failWithoutVersion(const QByteArray &key, const QByteArray &what, int keep)
 {
     if (keep > 0)
-        return fail(ExitCode::NotFound, "the history of " + key + " has no " + what);
-    const QByteArray folder = key.left(key.indexOf('/') + 1);
+        return fail(ExitCode::NotFound,
+                    "the history of " + key + " has no " + what +
+                        "; it begins with the first change after it was turned on");
+    const QByteArray folder = key.left(key.lastIndexOf('/') + 1);
     const std::vector<QByteArray> command{"dynakv", "history", "--keep", "10",
                                           folder.isEmpty() ? key : folder};
     return fail(ExitCode::NotFound, "there is no " + what + ", and history is off for " + key +
@@ -125,7 +127,7 @@ QByteArray differenceText(const std::optional<client::Value> &before,
     const auto isChanged = [](const QByteArray &line) { return !line.startsWith(' '); };
     if (std::ranges::none_of(lines, isChanged)) {
         const bool isSame = before && after && before->bytes == after->bytes;
-        return isSame ? "  (the same value)\n" : "  (other bytes that look the same)\n";
+        return isSame ? "  (the same value)\n" : "  (other bytes, which this text does not show)\n";
     }
     QByteArray text;
     bool isSkipping = false;

@@ -238,14 +238,14 @@ QByteArray Mover::obstacleToSetting() const
 
 OperatorOutcome Mover::setHistory(HistoryRule rule, const Turn &turn)
 {
-    using Status = OperatorOutcome::Status;
     if (const QByteArray obstacle = obstacleToSetting(); !obstacle.isEmpty())
-        return {Status::Conflict, obstacle};
+        return {OperatorOutcome::Status::Conflict, obstacle};
     const HistoryRules &rules = m_node.placement.layout().history;
     const auto old = std::ranges::find(rules, rule.prefix, &HistoryRule::prefix);
     if (old == rules.end() && rules.size() == base::limits::kHistoryRulesMax)
-        return {Status::Conflict, "256 prefixes have a history setting, and no more are possible; "
-                                  "change the setting of one of them"};
+        return {OperatorOutcome::Status::Conflict,
+                "256 prefixes have a history setting, and no more are possible; "
+                "change the setting of one of them"};
     rule.clock = m_clock.next(turn.now, old == rules.end() ? 0 : old->clock);
     adopt({.history = {std::move(rule)}}, turn);
     return {};
@@ -253,11 +253,10 @@ OperatorOutcome Mover::setHistory(HistoryRule rule, const Turn &turn)
 
 OperatorOutcome Mover::setCopies(int copies, const Turn &turn)
 {
-    using Status = OperatorOutcome::Status;
     if (const QByteArray obstacle = obstacleToSetting(); !obstacle.isEmpty())
-        return {Status::Conflict, obstacle};
+        return {OperatorOutcome::Status::Conflict, obstacle};
     if (copies > m_node.placement.copies() && !Room(m_node).fits(copies)) {
-        return {Status::Conflict,
+        return {OperatorOutcome::Status::Conflict,
                 "the members have too little memory or disk for so many copies; add "
                 "machines, or raise --max-memory"};
     }

@@ -29,8 +29,7 @@ public:
 
     /// Appends the records for \a revisions to \a records, and enters them at the acceptor.
     /// \a revisions are of one key that has history, oldest first. There is at least one.
-    /// \a replaced is the key's record before them. It must be null unless it is known to be
-    /// current: an older value could be one that was erased.
+    /// \a replaced is the key's record before them, or null.
     void add(std::span<const Revision> revisions, const Record *replaced,
              std::vector<Record> &records, const Turn &turn);
 

@@ -164,11 +164,12 @@ void Replicator::stamp(Pending &pending, WriteRequest &&asked, bool isAlone, con
     m_acceptor.enter(record);
     if (keepOf(m_node.placement.layout().history, record.key) == 0)
         return;
-    // Only with the lease does this node know which value the write replaces.
-    const bool hasLease = m_leases.lease().covers(slotOf(record.key).partition, now.monoMs);
-    if (hasLease && record.kind == RecordKind::Tombstone && !newest.isLive)
-        return; // Deletes of nothing must not push the values out of the history.
-    const auto replaced = hasLease ? m_node.records.find(record.key) : std::nullopt;
+    // Deletes of nothing must not push the values out of the history. Only with the lease does this
+    // node know that the key has no value.
+    if (record.kind == RecordKind::Tombstone && !newest.isLive &&
+        m_leases.lease().covers(slotOf(record.key).partition, now.monoMs))
+        return;
+    const auto replaced = m_node.records.find(record.key);
     const Revision revision{record, author};
     m_history.add({&revision, 1}, replaced ? &*replaced : nullptr, pending.history, turn);
 }

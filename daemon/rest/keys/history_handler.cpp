@@ -5,6 +5,7 @@
 #include "daemon/rest/keys/key_reply.h"
 #include "daemon/rest/keys/list_page.h"
 #include "daemon/rest/request_options.h"
+#include "shared/base/api/data_safety.h"
 #include "shared/base/api/timestamp.h"
 #include "shared/text/strict_json.h"
 
@@ -46,9 +47,11 @@ base::Result<HistoryRange> historyRangeOf(const Query &query)
     const auto prefix = query.value("prefix");
     if (key && (prefix || key->isEmpty()))
         return {base::ErrorCode::Invalid, "Name either a 'key' or a 'prefix'."};
-    HistoryRange range{key ? *key : prefix.value_or(QByteArray()), key.has_value(), {.hasHidden = true}};
+    HistoryRange range{
+        key ? *key : prefix.value_or(QByteArray()), key.has_value(), {.hasHidden = true}};
     if (range.name.size() > base::limits::kHistoryKeyBytesMax)
-        return {base::ErrorCode::Invalid, "A key with a history has at most 950 bytes."};
+        return {base::ErrorCode::Invalid,
+                "Where history is on, the name of a key has at most 950 bytes."};
     range.list.prefix = core::entryPrefixOf(range.name).chopped(key ? 0 : 1);
     if (key)
         range.list.partitions.reset().set(core::slotOf(*key).partition);
@@ -139,8 +142,10 @@ Answer Erasure::erase(const std::vector<QByteArray> &keys, const core::ReadGroup
         if (found[i].status != core::ReadOutcome::Status::Done || found[i].isStale)
             break; // For example, a group of reads ends at 16 MiB. The next page goes on here.
         const auto &record = found[i].record;
-        current[keys[i]] =
-            record && record->isLive(context.wallMs()) ? tagOf(*record) : core::Version{};
+        // Where history is off, no later write would remove the entry of the current value.
+        const bool stays = record && record->isLive(context.wallMs()) &&
+                           core::keepOf(context.coordinator.clusterView()->history, keys[i]) > 0;
+        current[keys[i]] = stays ? tagOf(*record) : core::Version{};
     }
     if (current.empty() && !keys.empty())
         return unavailableReply("too_few_replicas",
@@ -213,15 +218,22 @@ Answer deleteHistory(const HttpRequest &request, const Query &query, const ApiCo
     if (auto refused = refusedBody(request))
         return *std::move(refused);
     if (!query.has("key") && !query.has("prefix"))
-        return problemReply(400, "bad_parameter", "Name a 'key' or a 'prefix'; nothing was changed.");
+        return problemReply(400, "bad_parameter",
+                            "Name a 'key' or a 'prefix'; nothing was changed.");
     auto range = historyRangeOf(query);
     if (!range)
         return problemReply(400, "bad_parameter", range.error().message);
     core::WriteRequest options{.kind = core::RecordKind::Tombstone};
     if (auto refused = readWriteOptions(request, query, context, options))
         return *std::move(refused);
-    if (!query.has("w")) // Otherwise the answer would say "erased" while a member has the value.
-        options.concern = {core::WriteConcern::Kind::All};
+    // A member that misses the erasure would keep the value, and could give it an entry again. This
+    // check also covers a repeated request, which finds nothing to delete.
+    const QByteArray missing =
+        base::api::whyCopiesAreMissing(statusOf(*context.coordinator.clusterView(), context));
+    if (!missing.isEmpty())
+        return unavailableReply("too_few_replicas",
+                                "Erasing needs all copies, so nothing was changed. " + missing);
+    options.concern = {core::WriteConcern::Kind::All};
     range->list.limit = base::limits::kPageKeysMax;
     const auto then = [range = *range, options,
                        &context](const core::ListingOutcome &outcome) -> Answer {
