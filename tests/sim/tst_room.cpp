@@ -341,14 +341,14 @@ private Q_SLOTS:
         QVERIFY(cluster.operate(0, settingCopies(3)).detail.contains("cannot write"));
     }
 
-    void allMembersStayIfAllAreAskedToLeave_data()
+    void clusterStaysIfAllAreAskedToLeave_data()
     {
         QTest::addColumn<int>("nodes");
         QTest::newRow("three nodes") << 3;
         QTest::newRow("five nodes") << 5;
     }
 
-    void allMembersStayIfAllAreAskedToLeave()
+    void clusterStaysIfAllAreAskedToLeave()
     {
         QFETCH(const int, nodes);
         Split cluster;
@@ -358,9 +358,19 @@ private Q_SLOTS:
             cluster.beginOperation(node, {OperatorRequest::Kind::Leave});
         // The writer of the layout may let one member go before it hears of the others.
         QVERIFY(!cluster.runUntil(10'000, [&] { return cluster.recordsInAll() < 2 * kKeys; }));
-        for (std::size_t node = 0; node < static_cast<std::size_t>(nodes); ++node)
-            QCOMPARE(cluster.operationOutcome(node).value().status, OperatorStatus::Conflict);
+        int left = 0;
+        for (int node = 0; node < nodes; ++node) {
+            const auto status =
+                cluster.operationOutcome(static_cast<std::size_t>(node)).value().status;
+            QVERIFY(status == OperatorStatus::Conflict || status == OperatorStatus::Done);
+            if (status == OperatorStatus::Done) {
+                cluster.crash(node);
+                ++left;
+            }
+        }
+        QVERIFY(left <= 1);
         QVERIFY(becomesBalanced(cluster));
+        QCOMPARE(cluster.recordsInAll(), std::min(nodes - left, 3) * kKeys);
     }
 
     /// Each leave finds enough room, because it does not know of the others yet.
