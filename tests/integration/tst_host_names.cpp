@@ -34,8 +34,8 @@ private Q_SLOTS:
     void temporaryAddressIsNotListed_data();
     void temporaryAddressIsNotListed();
     void nameWithDeadAddressIsReached();
-    void sharedNameMayHideACluster_data();
-    void sharedNameMayHideACluster();
+    void silentAddressesOfSharedNameDoNotPreventFounding_data();
+    void silentAddressesOfSharedNameDoNotPreventFounding();
     void deadNameServerIsNamed();
     void namesMayHaveSeveralAddresses_data();
     void namesMayHaveSeveralAddresses();
@@ -257,23 +257,21 @@ void TestHostNames::nameWithDeadAddressIsReached()
     QTRY_COMPARE_WITH_TIMEOUT(membersAt(0, "127.0.0.1").size(), kMachines, 30'000);
 }
 
-void TestHostNames::sharedNameMayHideACluster_data()
+void TestHostNames::silentAddressesOfSharedNameDoNotPreventFounding_data()
 {
     QTest::addColumn<QByteArray>("listen");
     QTest::addColumn<QByteArray>("silent");
-    QTest::addColumn<bool>("isFounded");
     const QByteArray v6 = "fd89::7 all\nfd89::8 all\nfd89::9 all\n";
     const QByteArray v4 = "10.89.0.7 all\n10.89.0.8 all\n10.89.0.9 all\n";
-    QTest::newRow("three machines are down") << QByteArray("::") << v4 + v6 << false;
-    QTest::newRow("they have only IPv4") << QByteArray("::") << v4 << false;
-    QTest::newRow("IPv6 is not used") << QByteArray("0.0.0.0") << v6 << true;
+    QTest::newRow("three machines are down") << QByteArray("::") << v4 + v6;
+    QTest::newRow("they have only IPv4") << QByteArray("::") << v4;
+    QTest::newRow("IPv6 is not used") << QByteArray("0.0.0.0") << v6;
 }
 
-void TestHostNames::sharedNameMayHideACluster()
+void TestHostNames::silentAddressesOfSharedNameDoNotPreventFounding()
 {
     QFETCH(const QByteArray, listen);
     QFETCH(const QByteArray, silent);
-    QFETCH(const bool, isFounded);
     for (int machine = 0; machine < kMachines; ++machine) {
         writeHosts(machine, silent + "fd89::1 all\nfd89::2 all\nfd89::3 all\n"
                                      "10.89.0.1 all\n10.89.0.2 all\n10.89.0.3 all\n");
@@ -285,11 +283,7 @@ void TestHostNames::sharedNameMayHideACluster()
     for (int machine = 0; machine < kMachines; ++machine)
         QVERIFY(launch(machine, listen, {"all:6660"}));
     const auto isReady = [this] { return m_cluster->ask(0, "GET", "/readyz").status == 200; };
-    // 20 s are enough to try all addresses.
-    QCOMPARE(test::waitUntil(isReady, isFounded ? 90'000 : 20'000), isFounded);
-    if (!isFounded)
-        QTRY_VERIFY_WITH_TIMEOUT(m_cluster->node(0).log().contains("a cluster may be there"),
-                                 60'000);
+    QVERIFY(test::waitUntil(isReady, 90'000));
 }
 
 void TestHostNames::deadNameServerIsNamed()

@@ -269,15 +269,20 @@ void TestNamespaces::disconnectedPairStaysInCluster()
     QVERIFY(expected.put(0, "from0", "0"));
     QVERIFY(expected.put(1, "from1", "1"));
     bool isComplete = true;
+    // The pair has no leases and reads through other members, so only its metrics show its copies.
+    const auto storesBoth = [this](int machine) {
+        return m_cluster->ask(machine, "GET", "/metrics").body.contains("\ndynakv_store_keys 2\n");
+    };
     const bool isEqual = test::waitUntil(
         [&] {
             isComplete = isComplete && othersListEachOther(-1);
-            return m_cluster->waitForEqual(kAll, 0);
+            return std::ranges::all_of(kAll, storesBoth);
         },
         30'000);
     QVERIFY(isComplete);
     QVERIFY(isEqual);
     QCOMPARE(m_cluster->contentOf(0), expected.content());
+    QCOMPARE(m_cluster->contentOf(1), expected.content());
 
     // Conditional writes go through another member, and every node says what is wrong.
     for (int i = 0; i < 20; ++i) {
@@ -398,16 +403,15 @@ void TestNamespaces::copiedDirectoryIsRefused()
     QVERIFY(m_cluster->startNode(first));
     QVERIFY(m_cluster->waitForMembers(members, members));
     QVERIFY(m_cluster->startNode(second));
-    const auto hasLoggedCopy = [&](int machine) {
-        return m_cluster->node(machine).log().contains("one data directory is a copy of the other");
+    const auto hasLogged = [&](int machine, const char *text) {
+        return m_cluster->node(machine).log().contains(text);
     };
-    QVERIFY(test::waitUntil([&] { return hasLoggedCopy(second); }, 30'000));
+    const auto hasRefused = [&](int machine) { return hasLogged(machine, "refused the link"); };
+    QVERIFY(
+        test::waitUntil([&] { return hasLogged(second, "a copy of that of a member"); }, 30'000));
     // At least one member must have noticed it. The refused node may not contact the others.
     QVERIFY(test::waitUntil(
-        [&] {
-            return hasLoggedCopy(0) || hasLoggedCopy(1) || hasLoggedCopy(2) || hasLoggedCopy(3);
-        },
-        30'000));
+        [&] { return hasRefused(0) || hasRefused(1) || hasRefused(2) || hasRefused(3); }, 30'000));
     QVERIFY(m_cluster->waitForLinks({first}));
     QVERIFY(m_cluster->waitForMembers(members, members));
     QCOMPARE(m_cluster->ask(second, "PUT", "/key/k2?w=2&timeout=300", R"({"value":1})").status,
