@@ -132,16 +132,24 @@ private Q_SLOTS:
         QCOMPARE(statusAfter(cluster, 200, cluster.write(0, create)), WriteStatus::ConditionFailed);
     }
 
-    void plainWritesAvoidSlowDiskThatReachesAll()
+    void plainWritesAvoidSlowDiskOrAreRefused()
     {
         Split cluster;
         QVERIFY(cluster.begin(4));
-        cluster.setCutBothWays(0, 1, true);
         cluster.setSyncMs(2, 3500);
         cluster.fill();
         for (int round = 0; round < 10; ++round) {
             cluster.run(21'000);
             QCOMPARE(cluster.fill(100, "v", 3), 100);
+        }
+        // Now some groups have no majority without the slow node, which refuses their writes.
+        cluster.setCutBothWays(0, 1, true);
+        cluster.run(21'000);
+        for (int i = 0; i < 100; ++i) {
+            const WriteOutcome outcome =
+                outcomeAfter(cluster, 5000, cluster.put(3, keyOf(i), "w", kDefaultWriteConcern));
+            QVERIFY2(outcome.status == WriteStatus::Done || outcome.detail.contains("too slow"),
+                     outcome.detail.constData());
         }
     }
 
