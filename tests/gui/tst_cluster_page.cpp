@@ -93,7 +93,10 @@ void ClusterPageTest::newNodeGetsPartitionsAndKeysAreFound()
     QCOMPARE(words.size(), 3);
     QCOMPARE(words[0] + ' ' + words[2], "dynakvd " + address(0));
 
-    // A move has several steps, and each waits for a heartbeat. So the window sees it.
+    // An empty cluster moves its partitions between two polls. So there is much data to copy.
+    const QByteArray large = '"' + QByteArray(500'000, 'x') + '"';
+    for (int i = 0; i < 100; ++i)
+        QVERIFY(rest().putValue("large" + QByteArray::number(i), large));
     m_cluster->add().setOptions({QStringLiteral("--zone=east")});
     bool hasSeenMove = false;
     QObject context;

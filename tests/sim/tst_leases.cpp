@@ -197,18 +197,22 @@ private Q_SLOTS:
     /// Node 1 has given node 2 a grant, and forgets that in a quick restart.
     void restartedVoterKeepsToItsGrants()
     {
-        Leased cluster;
-        QVERIFY(cluster.begin());
-        cluster.setCutBothWays(0, 2, true);
-        cluster.run(10'000);
-        isolate(cluster, 2);
-        cluster.powerOff(1);
-        cluster.start(1);
-        QVERIFY(cluster.runUntil(300, [&] { return cluster.aliveSeenBy(1).size() > 1; }));
-        // An old exclusion by node 0 leaves only the grant of node 1 in the way.
-        while (cluster.store(0, "1").acked < 2)
-            cluster.run(10);
-        QVERIFY(!cluster.readsAlone(2, "k"));
+        // The grant must be fresh, so the restart comes at each point between two renewals.
+        for (int offsetMs = 0; offsetMs < 200; offsetMs += 20) {
+            Leased cluster;
+            QVERIFY(cluster.begin());
+            cluster.setCutBothWays(0, 2, true);
+            cluster.run(10'000 + offsetMs);
+            QVERIFY(cluster.readsAlone(2, "k"));
+            isolate(cluster, 2);
+            cluster.crash(1);
+            cluster.start(1);
+            QVERIFY(cluster.runUntil(300, [&] { return cluster.aliveSeenBy(1).size() > 1; }));
+            // Node 0 has given no grant, so only the grant of node 1 is in the way.
+            while (cluster.store(0, "1").acked < 2)
+                cluster.run(10);
+            QVERIFY(!cluster.readsAlone(2, "k"));
+        }
     }
 
     /// Node 2 hears nothing of the first write, whose clock is far ahead.
