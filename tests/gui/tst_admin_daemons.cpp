@@ -419,7 +419,11 @@ void AdminDaemonsTest::folderShowsItsDeletedKeys()
     m_driver->press("historyRestore");
     confirm("Restore");
     QVERIFY(m_cluster->waitForValue("a/gone", "1"));
-    COMPARE_SOON(list.topLevelItemCount(), 0);
+    // The window opens the restored key, and the panel follows.
+    QVERIFY(m_driver->waitForValue("1"));
+    COMPARE_SOON(list.topLevelItemCount(), 3);
+    QCOMPARE(list.topLevelItem(0)->text(2), u"Written");
+    QCOMPARE(list.topLevelItem(1)->text(2), u"Deleted");
 }
 
 void AdminDaemonsTest::actionsWithoutRightsAreDisabled()
