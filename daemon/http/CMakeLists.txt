@@ -2,6 +2,7 @@
 dynakv_library(dynakv_http
     SOURCES
         audit_log.h audit_log.cpp
+        client.h client.cpp
         client_socket.h client_socket.cpp
         connection.h connection.cpp connection_streams.cpp
         door_metrics.h

@@ -48,9 +48,20 @@ QByteArray AuditLog::lineFor(const QByteArray &path, const HttpRequest &request,
     return line + (isSafe ? query : "?...");
 }
 
+QByteArray AuditLog::lineFor(const QByteArray &command, const security::Rights *token,
+                             const QHostAddress &client)
+{
+    return nameOf(client, token) + ": " + command;
+}
+
+void AuditLog::operated(const QByteArray &line, const QByteArray &result)
+{
+    qCInfo(lcAudit, "%s: %s", line.constData(), result.constData());
+}
+
 void AuditLog::operated(const QByteArray &line, int status)
 {
-    qCInfo(lcAudit, "%s: %d", line.constData(), status);
+    operated(line, QByteArray::number(status));
 }
 
 void AuditLog::interrupted(const QByteArray &line)
@@ -61,6 +72,12 @@ void AuditLog::interrupted(const QByteArray &line)
 void AuditLog::refused(const QHostAddress &client, const security::Rights *token, int status,
                        qint64 nowMs)
 {
+    refused(client, token, QByteArray::number(status), nowMs);
+}
+
+void AuditLog::refused(const QHostAddress &client, const security::Rights *token,
+                       const QByteArray &why, qint64 nowMs)
+{
     tick(nowMs);
     if (m_refused.isEmpty())
         m_minuteEndMs = nowMs + kMinuteMs;
@@ -69,7 +86,7 @@ void AuditLog::refused(const QHostAddress &client, const security::Rights *token
         return;
     }
     if (++m_refused[client] == 1)
-        qCInfo(lcAudit, "%s was refused: %d", nameOf(client, token).constData(), status);
+        qCInfo(lcAudit, "%s was refused: %s", nameOf(client, token).constData(), why.constData());
 }
 
 void AuditLog::tick(qint64 nowMs)

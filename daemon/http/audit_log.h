@@ -22,6 +22,10 @@ public:
     /// Returns the line for an operation, without its result. \a path: as it may be logged.
     static QByteArray lineFor(const QByteArray &path, const HttpRequest &request,
                               const QHostAddress &client);
+    /// The same for a \a command of another protocol.
+    static QByteArray lineFor(const QByteArray &command, const security::Rights *token,
+                              const QHostAddress &client);
+    static void operated(const QByteArray &line, const QByteArray &result);
     static void operated(const QByteArray &line, int status);
     /// Logs an operation that had no result yet when the node stopped.
     static void interrupted(const QByteArray &line);
@@ -29,6 +33,8 @@ public:
     /// Logs that a client had no valid token, or that its token does not allow the request. Logs
     /// the first time in a minute at once, and the others as a sum.
     void refused(const QHostAddress &client, const security::Rights *token, int status,
+                 qint64 nowMs);
+    void refused(const QHostAddress &client, const security::Rights *token, const QByteArray &why,
                  qint64 nowMs);
     /// Logs the sums when the minute is over.
     void tick(qint64 nowMs);

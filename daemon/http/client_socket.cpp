@@ -13,7 +13,8 @@ constexpr qsizetype kKeptCapacity = 8 * 1024;
 
 } // namespace
 
-ClientSocket::ClientSocket(qintptr descriptor, SocketPoller &poller, TlsIdentity *tls)
+ClientSocket::ClientSocket(qintptr descriptor, SocketPoller &poller, TlsIdentity *tls,
+                           QByteArrayView plainRefusal)
     : m_descriptor(descriptor)
     , m_poller(poller)
 {
@@ -22,7 +23,7 @@ ClientSocket::ClientSocket(qintptr descriptor, SocketPoller &poller, TlsIdentity
         return;
     }
     if (tls)
-        m_tls.emplace(tls->context(), m_descriptor);
+        m_tls.emplace(tls->context(), m_descriptor, plainRefusal);
     await({true, false});
 }
 

@@ -21,7 +21,9 @@ class ClientSocket final : public QObject, private PolledSocket
     Q_OBJECT
 public:
     /// Owns \a descriptor from now on. \a poller outlives the socket. \a tls can be null.
-    ClientSocket(qintptr descriptor, SocketPoller &poller, TlsIdentity *tls);
+    /// See TlsSession for \a plainRefusal.
+    ClientSocket(qintptr descriptor, SocketPoller &poller, TlsIdentity *tls,
+                 QByteArrayView plainRefusal = {});
     ~ClientSocket() override;
 
     /// False if the system refused the descriptor, and after close().

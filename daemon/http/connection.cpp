@@ -20,8 +20,6 @@ Q_LOGGING_CATEGORY(lcConnection, "dynakv.http.connection", QtInfoMsg)
 constexpr qsizetype kAheadBytesMax = 64 * 1024;
 /// Number of pipelined requests that are handled before other clients get their turn.
 constexpr int kRequestsPerTurn = 16;
-/// Turns that a new client needs until its token has arrived: for the handshake and the request.
-constexpr int kFirstTurns = 4;
 /// A larger answer needs room among the unsent bytes of all connections.
 constexpr qsizetype kLargeBytes = 64 * 1024;
 
@@ -45,8 +43,7 @@ constexpr Refusal kNotDispatched{500, "internal", "The server lost this request.
 
 Connection::Connection(qintptr descriptor, FrontDoor &door)
     : VirtualSocket(&door)
-    , m_door(door)
-    , m_client(descriptor, door.poller(), door.config().tls.get())
+    , Client(descriptor, door)
     , m_reader(door.config(), [&door] { return door.nextRequestId(); })
 {
     if (!m_client.isOpen()) {
@@ -54,9 +51,6 @@ Connection::Connection(qintptr descriptor, FrontDoor &door)
         m_phase = Phase::Closed;
         return;
     }
-    // Otherwise the watch of a machine that has vanished keeps its connection for 15 minutes.
-    constexpr int kGraceMs = 30'000;
-    net::limitDeliveryTime(descriptor, door.config().writeStallMs + kGraceMs);
     const net::Ends ends = m_client.ends();
     setPeerAddress(ends.peer);
     setPeerPort(ends.peerPort);
@@ -68,20 +62,17 @@ Connection::Connection(qintptr descriptor, FrontDoor &door)
     connect(&m_client, &ClientSocket::written, this, &Connection::onWritten);
     connect(&m_client, &ClientSocket::gone, this, &Connection::leave);
     expectRequest();
-    m_strangerSinceMs = door.nowMs();
     // Otherwise a client that never begins TLS could stay for the whole idle time-out.
     if (door.config().tls)
-        m_deadlineMs = m_strangerSinceMs + door.config().headTimeoutMs;
+        m_deadlineMs = door.nowMs() + door.config().headTimeoutMs;
 }
 
 Connection::~Connection()
 {
     m_client.disconnect(this);
     // A closed connection has left the door already, and the door may have been destroyed since.
-    if (m_phase != Phase::Closed) {
-        returnBodyBytes();
-        m_door.forget(this);
-    }
+    if (m_phase != Phase::Closed)
+        checkOut();
     setSocketState(UnconnectedState); // Otherwise the base class would close a system socket.
 }
 
@@ -112,13 +103,10 @@ void Connection::onReadable()
 
 void Connection::pump()
 {
-    if (m_firstTurns < kFirstTurns) {
-        ++m_firstTurns;
-        m_strangerSinceMs = m_door.nowMs();
-    }
+    countTurn();
     for (int requests = 0; m_phase == Phase::Reading && !isBackedUp();) {
         // A client without a token gets one answer in each turn, and only if it reads them.
-        if (requests > 0 && !m_isKnown && (m_reader.unreadBytes() > 0 || m_hasInput))
+        if (requests > 0 && !isKnown() && (m_reader.unreadBytes() > 0 || m_hasInput))
             return m_client.awaitTurn();
         if (std::exchange(m_hasSentLarge, false) || requests == kRequestsPerTurn) {
             QMetaObject::invokeMethod(this, &Connection::pump, Qt::QueuedConnection);
@@ -136,12 +124,12 @@ void Connection::pump()
         else
             deliver(*std::get<HttpRequest *>(result));
     }
-    flush();
+    sendAnswers();
 }
 
 qsizetype Connection::backlogBytesMax() const
 {
-    return m_isKnown ? m_door.config().backlogBytesMax : 0;
+    return isKnown() ? m_door.config().backlogBytesMax : 0;
 }
 
 /// Returns whether the client must read its answers before its next request is handled. Then
@@ -151,7 +139,7 @@ bool Connection::isBackedUp()
     const qsizetype bytesMax = backlogBytesMax();
     if (m_reader.hasHead() || m_client.bytesToWrite() <= bytesMax)
         return false;
-    flush(); // Only bytes that the system does not take now count.
+    sendAnswers(); // Only bytes that the system does not take now count.
     if (m_client.bytesToWrite() <= bytesMax)
         return false;
     m_door.metrics().backlogPauses.add();
@@ -172,12 +160,8 @@ RequestReader::Result Connection::readRequest()
         m_door.metrics().heads.add();
     if (std::holds_alternative<Refusal>(result))
         return result;
-    const qsizetype bodyBytes = m_reader.bodyBytes();
-    if (bodyBytes > m_accountedBody) {
-        if (!m_door.takeBodyBytes(bodyBytes - m_accountedBody, m_accountedBody))
-            return kOverloaded;
-        m_accountedBody = bodyBytes;
-    }
+    if (!holdInput(m_reader.bodyBytes()))
+        return kOverloaded;
     if (std::holds_alternative<NeedMore>(result)) {
         if (!hadHead) {
             m_deadlineMs = m_door.nowMs() + m_door.config().bodyGraceMs;
@@ -229,25 +213,10 @@ bool Connection::readMore()
     return true;
 }
 
-/// Counts the connection for \a token. Returns false if the token has too many: one client must not
-/// take all. It may use more than it may keep, so that its idle connections lock nobody out.
-bool Connection::countFor(quint64 token)
-{
-    const int count = m_door.changeToken(std::exchange(m_token, token), token);
-    const int all = m_door.config().connectionsMax;
-    m_isSurplus = count > std::max(all / 2, 1);
-    if (m_isSurplus)
-        m_door.config().whenFull();
-    if (!m_isSurplus || count <= all * 3 / 4)
-        return true;
-    m_door.changeToken(std::exchange(m_token, 0), 0);
-    return false;
-}
-
 /// Returns whether the connection takes another request after the current answer.
 bool Connection::staysOpen() const
 {
-    return m_reader.exchange().keepsAlive && !m_isSurplus && m_door.keepsConnection(m_isKnown);
+    return m_reader.exchange().keepsAlive && !m_isSurplus && m_door.keepsConnection(isKnown());
 }
 
 void Connection::deliver(HttpRequest &request)
@@ -259,15 +228,13 @@ void Connection::deliver(HttpRequest &request)
     const quint64 token = request.rights ? request.rights->id : 0;
     if (token != (m_rights ? m_rights->id : 0))
         m_rights = request.rights;
-    if (token != m_token && !countFor(token))
+    if (!countFor(token))
         return refuse(kTokenBusy);
     m_phase = Phase::Answering;
     m_deadlineMs = m_door.beginDelivery(*this) / 1000 + m_door.config().answerTimeoutMs;
     m_untaken = &request;
     m_isRead = request.method == Method::Get;
-    if (request.rights && !std::exchange(m_isKnown, true))
-        m_door.countKnown(1);
-    m_client.setOthersFirst(!m_isKnown);
+    setKnown(isKnown() || request.rights);
     m_tokenEndsMs =
         request.rights && request.rights->untilSeconds > 0
             ? m_door.nowMs() + request.rights->untilSeconds * 1000 - m_door.config().wallMs()
@@ -324,7 +291,7 @@ void Connection::goOnAfterAnswer()
 {
     if (m_phase != Phase::Reading)
         return;
-    flush();
+    sendAnswers();
     if (m_reader.unreadBytes() > 0 || m_hasInput || m_hasInputEnded)
         QMetaObject::invokeMethod(this, &Connection::pump, Qt::QueuedConnection);
 }
@@ -359,18 +326,14 @@ void Connection::refuse(const Refusal &refusal)
     qCDebug(lcConnection, "refused %s: %d %s", qPrintable(peerAddress().toString()), refusal.status,
             refusal.code);
     const bool closes = refusal.endsConnection || !staysOpen();
-    if (refusal.isForToken && std::exchange(m_isKnown, false)) {
-        m_door.countKnown(-1);
-        m_strangerSinceMs = m_door.nowMs(); // Its token was valid before.
-    }
+    setKnown(isKnown() && !refusal.isForToken);
     if (refusal.isForToken && refusal.status != 401) // queueReply() logs each 401.
         m_door.audit().refused(peerAddress(), m_rights.get(), refusal.status, m_door.nowMs());
-    m_client.setOthersFirst(!m_isKnown);
     queueReply(replyFor(refusal), id, closes);
     closes ? linger() : expectRequest();
 }
 
-/// Appends an answer to the send buffer. flush() sends it.
+/// Appends an answer to the send buffer. sendAnswers() sends it.
 void Connection::queueReply(const HttpReply &reply, QByteArrayView requestId, bool closes)
 {
     if (reply.status == 401 || reply.status == 403)
@@ -391,25 +354,20 @@ void Connection::queueReply(const HttpReply &reply, QByteArrayView requestId, bo
 void Connection::expectRequest()
 {
     m_phase = Phase::Reading;
-    returnBodyBytes();
+    (void)holdInput(0);
     m_reader.startNext();
     m_isPipelined = !m_reader.isIdle();
     m_deadlineMs = m_door.nowMs() + (m_reader.isIdle() ? m_door.config().idleTimeoutMs
                                                        : m_door.config().headTimeoutMs);
 }
 
-void Connection::returnBodyBytes()
-{
-    m_door.returnBodyBytes(std::exchange(m_accountedBody, 0));
-}
-
 void Connection::linger()
 {
     m_phase = Phase::Lingering;
     m_reader.clear(); // It may hold a large body that was refused.
-    returnBodyBytes();
+    (void)holdInput(0);
     m_deadlineMs = m_door.nowMs() + m_door.config().lingerMs;
-    flush();
+    sendAnswers();
     m_client.closeWriting();
     m_client.setReading(true);
     if (m_hasInputEnded)
@@ -420,38 +378,13 @@ void Connection::sendNow(QByteArrayView wire)
 {
     m_client.write(wire);
     m_door.metrics().bytesSent.add(wire.size());
-    flush();
-}
-
-void Connection::flush()
-{
-    m_client.flush();
-    if (m_client.bytesToWrite() > 0 && m_writeDeadlineMs == 0)
-        m_writeDeadlineMs = m_door.nowMs() + m_door.config().writeStallMs;
-    accountUnsent();
-}
-
-/// Tells the door how much is unsent. Closes the connection if all connections have too many unsent
-/// bytes and this one has more than its share. Otherwise many clients that ask for large values and
-/// do not read them could fill the memory.
-void Connection::accountUnsent()
-{
-    const qsizetype unsent = m_client.bytesToWrite();
-    const qsizetype change = unsent - std::exchange(m_accountedUnsent, unsent);
-    if (change == 0 || !m_door.holdsTooMuch(change, unsent) || change < 0)
-        return;
-    m_door.metrics().addCut(Cut::Unsent);
-    m_client.cut();
-    accountUnsent();
-    // Queued, because the caller still uses the connection.
-    QMetaObject::invokeMethod(this, &Connection::leave, Qt::QueuedConnection);
+    sendAnswers();
 }
 
 void Connection::onWritten()
 {
     const qsizetype unsent = m_client.bytesToWrite();
-    m_writeDeadlineMs = unsent > 0 ? m_door.nowMs() + m_door.config().writeStallMs : 0;
-    accountUnsent();
+    noteWritten();
     if (m_phase == Phase::Lingering && unsent == 0 && m_hasInputEnded)
         leave();
     else if (m_phase == Phase::Lingering)
@@ -465,7 +398,7 @@ void Connection::onWritten()
 /// Closes the connection when all answers have been sent. The client may still read them.
 void Connection::leaveOnceSent()
 {
-    flush();
+    sendAnswers();
     m_client.closeWriting();
     m_client.setReading(false);
     if (m_client.bytesToWrite() == 0)
@@ -478,12 +411,8 @@ void Connection::leave()
     if (m_phase == Phase::Closed)
         return;
     m_phase = Phase::Closed;
-    m_client.close();
-    accountUnsent();
     m_stream.reset();
-    returnBodyBytes();
-    m_door.changeToken(std::exchange(m_token, 0), 0);
-    m_door.forget(this);
+    checkOut();
     setSocketState(UnconnectedState);
     Q_EMIT disconnected();
 }
@@ -492,15 +421,7 @@ qint64 Connection::strangerMs(qint64 nowMs) const
 {
     // A client that is sending a body has sent its token.
     const bool isSendingBody = m_phase == Phase::Reading && m_reader.hasHead();
-    const bool isWaiting = m_firstTurns < kFirstTurns && m_client.hasInput();
-    return m_isKnown || isSendingBody || isWaiting ? 0 : nowMs - m_strangerSinceMs;
-}
-
-void Connection::cutStranger()
-{
-    m_door.metrics().addCut(Cut::Stranger);
-    m_client.cut();
-    leave();
+    return isSendingBody ? 0 : Client::strangerMs(nowMs);
 }
 
 qint64 Connection::idleMs(qint64 nowMs) const
@@ -512,13 +433,8 @@ qint64 Connection::idleMs(qint64 nowMs) const
 
 void Connection::sweep(qint64 nowMs)
 {
-    if (m_writeDeadlineMs != 0 && nowMs >= m_writeDeadlineMs) {
-        if (m_client.sendMore())
-            return onWritten();
-        m_door.metrics().addCut(Cut::WriteTimeout);
-        m_client.cut();
-        return leave();
-    }
+    if (sweepWrites(nowMs))
+        return;
     if (m_phase == Phase::Streaming && m_token != 0 && m_door.config().isRevoked(m_token))
         return leave();
     // While a client still reads earlier answers, only the write deadline applies.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "daemon/http/client_socket.h"
+#include "daemon/http/client.h"
 #include "daemon/http/http_message.h"
 #include "daemon/http/qt_router.h"
 #include "daemon/http/request_reader.h"
@@ -10,8 +10,6 @@
 #include <optional>
 
 namespace dynakv::http {
-
-class FrontDoor;
 
 /// Produces a body in parts that it passes to Connection::sendPart(). The
 /// connection owns it, and destroys it when the client leaves or the node stops.
@@ -29,14 +27,14 @@ public:
     virtual void onSent() = 0;
 };
 
-/// The connection of one client. It owns the system socket, reads requests from it and writes the
+/// The connection of one client. It reads HTTP requests and writes the
 /// answers. For Qt's HTTP server it is a VirtualSocket, which Qt uses only to route each request.
 ///
 /// It handles one request at a time, so that pipelined requests are answered in order. When the
 /// client leaves, it emits disconnected(), and Qt deletes it.
 ///
 /// Thread: the front door's.
-class Connection final : public VirtualSocket
+class Connection final : public VirtualSocket, public Client
 {
     Q_OBJECT
 public:
@@ -46,18 +44,13 @@ public:
     ~Connection() override;
 
     /// Refuses the request or closes the connection if a deadline has passed.
-    void sweep(qint64 nowMs);
-    /// Returns for how long the client has had no valid token. 0: it has one, is sending a body, or
-    /// is new and waits for this node.
-    [[nodiscard]] qint64 strangerMs(qint64 nowMs) const;
-    [[nodiscard]] bool isKnown() const { return m_isKnown; }
-    void cutStranger();
+    void sweep(qint64 nowMs) override;
+    [[nodiscard]] qint64 strangerMs(qint64 nowMs) const override;
     /// Returns for how long the client has sent no request and got no answer. 0: it is busy.
-    [[nodiscard]] qint64 idleMs(qint64 nowMs) const;
+    [[nodiscard]] qint64 idleMs(qint64 nowMs) const override;
     /// Closes the connection after its current answer. An idle one closes now, or after
     /// FrontDoorConfig::lastRequestMs if it was used lately.
-    void drain();
-    /// Closes the connection now, even if answers have not been sent yet.
+    void drain() override;
     void leave() override;
 
     // For handlers.
@@ -98,7 +91,6 @@ private:
     [[nodiscard]] RequestReader::Result readRequest();
     [[nodiscard]] bool takeInput();
     [[nodiscard]] bool readMore();
-    [[nodiscard]] bool countFor(quint64 token);
     [[nodiscard]] bool staysOpen() const;
     void deliver(HttpRequest &request);
     void goOnAfterAnswer();
@@ -111,14 +103,9 @@ private:
     void linger();
     void queueReply(const HttpReply &reply, QByteArrayView requestId, bool closes);
     void sendNow(QByteArrayView wire);
-    void flush();
-    void onWritten();
-    void accountUnsent();
-    void returnBodyBytes();
+    void onWritten() override;
     void leaveOnceSent();
 
-    FrontDoor &m_door;
-    ClientSocket m_client;
     RequestReader m_reader;
     Phase m_phase = Phase::Reading;
     bool m_hasSentLarge = false;  ///< A large answer takes time to make, so it ends the turn.
@@ -127,20 +114,12 @@ private:
     bool m_isPipelined = false;   ///< The current request began before the last one was answered.
     bool m_hasInputEnded = false; ///< The client has closed its side.
     qint64 m_deadlineMs = 0;
-    qint64 m_writeDeadlineMs = 0; ///< 0 while nothing waits to be sent.
-    bool m_isKnown = false;       ///< The client has sent a request with a valid token, if needed.
-    qint64 m_strangerSinceMs = 0; ///< Since when it could have become known, but is not.
-    int m_firstTurns = 0;         ///< How often this node has read from it, up to kFirstTurns.
-    quint64 m_token = 0;          ///< Id of the client's token. 0: it has none that can be revoked.
-    std::shared_ptr<const security::Rights> m_rights; ///< Of that token, for the audit log.
-    bool m_isSurplus = false;         ///< Half of all connections had that token already.
+    std::shared_ptr<const security::Rights> m_rights; ///< Of its token, for the audit log.
     qint64 m_tokenEndsMs = 0;         ///< When that token expires. A stream ends then.
     qint64 m_timedBody = 0;           ///< Body bytes that m_deadlineMs already takes into account.
-    qsizetype m_accountedBody = 0;    ///< Body bytes that the door has counted.
     HttpRequest *m_untaken = nullptr; ///< The request, until the handler takes it.
     std::optional<HttpReply> m_reply = {}; ///< The answer, until it can be sent.
     std::unique_ptr<BodyStream> m_stream = {};
-    qsizetype m_accountedUnsent = 0; ///< Unsent bytes that the door has counted.
 };
 
 } // namespace dynakv::http

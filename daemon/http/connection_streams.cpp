@@ -25,7 +25,7 @@ void Connection::beginStream()
     m_client.setReading(true);
     // Otherwise the system would buffer megabytes for each client that does not read.
     m_client.limitSendBuffer(kStreamSystemBytes);
-    flush();
+    sendAnswers();
     if (m_hasInputEnded)
         leave();
     else if (m_door.isDraining())

@@ -33,6 +33,25 @@ int sweepIntervalMs(const FrontDoorConfig &config)
 
 } // namespace
 
+class FrontDoor::SecondListener final : public QTcpServer
+{
+public:
+    explicit SecondListener(FrontDoor &door)
+        : QTcpServer(&door)
+        , m_door(door)
+    {
+        setListenBacklogSize(door.listenBacklogSize());
+    }
+
+private:
+    void incomingConnection(qintptr descriptor) override
+    {
+        m_door.accept(descriptor, Port::Second);
+    }
+
+    FrontDoor &m_door;
+};
+
 int DoorCommons::changeToken(quint64 from, quint64 to)
 {
     const std::scoped_lock lock(m_mutex);
@@ -63,12 +82,10 @@ FrontDoor::~FrontDoor()
     abortAll();
 }
 
-void FrontDoor::incomingConnection(qintptr descriptor)
+void FrontDoor::accept(qintptr descriptor, Port port)
 {
     const int count = ++m_commons.connections;
-    m_commons.handOver(descriptor);
-    // pauseAccepting() does not work here: QTcpServer resumes as soon as nextPendingConnection() is
-    // called. It does respect a maximum of 0.
+    m_commons.handOver(descriptor, port);
     if (count >= m_config.connectionsMax) {
         m_metrics.atConnectionLimit.add();
         if (m_limitLines.admit(nowMs()))
@@ -76,27 +93,34 @@ void FrontDoor::incomingConnection(qintptr descriptor)
                       "all %d connections are in use, so new clients have to wait; raise "
                       "--max-connections and the limit on open files if this persists",
                       m_config.connectionsMax);
-        setMaxPendingConnections(0);
+        setAccepting(false);
     } else if (net::isShortOfDescriptors(descriptor, m_config.descriptorsSpare)) {
         m_metrics.descriptorPauses.add();
         qCWarning(lcDoor) << "fewer than" << m_config.descriptorsSpare
                           << "descriptors are left: no further connection is accepted until there "
                              "are more; raise the limit on open files if this persists";
-        setMaxPendingConnections(0);
+        setAccepting(false);
         m_acceptTimer.start(kAcceptRetryMs);
     }
+}
+
+bool FrontDoor::admit(Client &client)
+{
+    if (!client.hasSocket()) {
+        releaseSlot();
+        return false;
+    }
+    m_metrics.accepted.add();
+    m_metrics.open.add();
+    m_connections.insert(&client);
+    return !m_isDraining;
 }
 
 void FrontDoor::adopt(qintptr descriptor)
 {
     auto connection = std::make_unique<Connection>(descriptor, *this);
-    if (connection->state() != QAbstractSocket::ConnectedState)
-        return releaseSlot();
-    m_metrics.accepted.add();
-    m_metrics.open.add();
-    m_connections.insert(connection.get());
-    if (m_isDraining)
-        return; // Too late; the connection is destroyed here.
+    if (!admit(*connection))
+        return;
     m_adopted = connection.release();
     // By name, because this signal of QTcpServer is private.
     QMetaObject::invokeMethod(this, "pendingConnectionAvailable", Qt::DirectConnection);
@@ -107,12 +131,12 @@ QTcpSocket *FrontDoor::nextPendingConnection()
     return std::exchange(m_adopted, nullptr);
 }
 
-void FrontDoor::forget(Connection *connection)
+void FrontDoor::forget(Client *client)
 {
-    if (m_connections.erase(connection) == 0)
+    if (m_connections.erase(client) == 0)
         return;
     m_metrics.open.add(-1);
-    if (connection->isKnown())
+    if (client->isKnown())
         countKnown(-1);
     releaseSlot();
     if (m_isDraining && m_connections.empty())
@@ -131,21 +155,45 @@ void FrontDoor::resume()
         return;
     if (net::isShortOfDescriptors(m_config.descriptorsSpare))
         return m_acceptTimer.start(kAcceptRetryMs);
-    setMaxPendingConnections(kPendingMax);
-    resumeAccepting();
+    setAccepting(true);
+}
+
+void FrontDoor::setAccepting(bool isOn)
+{
+    // pauseAccepting() does not work here: QTcpServer resumes as soon as nextPendingConnection() is
+    // called. It does respect a maximum of 0.
+    for (QTcpServer *const listener : m_listeners) {
+        listener->setMaxPendingConnections(isOn ? kPendingMax : 0);
+        if (isOn)
+            listener->resumeAccepting();
+    }
 }
 
 bool FrontDoor::open(const QHostAddress &address, quint16 port)
 {
     if (!listen(address, port))
         return false;
-    base::AcceptErrors::watch(*this, [this] {
+    addListener(*this);
+    return true;
+}
+
+const QTcpServer &FrontDoor::openSecond()
+{
+    auto *const listener = new SecondListener(*this);
+    if (listener->listen(serverAddress(), m_config.secondPort.port))
+        addListener(*listener);
+    return *listener;
+}
+
+void FrontDoor::addListener(QTcpServer &listener)
+{
+    m_listeners.push_back(&listener);
+    base::AcceptErrors::watch(listener, [this] {
         m_metrics.acceptFailures.add();
         if (m_limitLines.admit(nowMs()))
             qCWarning(lcDoor, "the API port %s", base::AcceptErrors::kText);
         m_acceptTimer.start(kAcceptRetryMs);
     });
-    return true;
 }
 
 void FrontDoor::sweep()
@@ -153,7 +201,7 @@ void FrontDoor::sweep()
     const qint64 now = nowMs();
     if (m_commons.connections >= m_config.connectionsMax || m_acceptTimer.isActive())
         m_config.whenFull();
-    const auto isStranger = [now](const Connection *each) { return each->strangerMs(now) > 0; };
+    const auto isStranger = [now](const Client *each) { return each->strangerMs(now) > 0; };
     m_hasManyStrangers =
         std::ranges::count_if(m_connections, isStranger) > std::ssize(m_connections) / 8;
     // In a flood, strangers have to lose their connections as fast as they come.
@@ -162,22 +210,22 @@ void FrontDoor::sweep()
     m_sweepTimer.setInterval(
         std::min(sweepIntervalMs(m_config), isFlood ? kFloodSweepMs : INT_MAX));
     makeRoom(now);
-    for (Connection *connection : connections())
+    for (Client *connection : connections())
         connection->sweep(now);
     m_audit.tick(now);
 }
 
 /// Returns up to \a count connections with an \a age of at least \a ageMin, the oldest first.
-std::vector<Connection *> FrontDoor::oldest(int count, qint64 ageMin, const Age &age) const
+std::vector<Client *> FrontDoor::oldest(int count, qint64 ageMin, const Age &age) const
 {
-    std::vector<std::pair<qint64, Connection *>> found;
-    for (Connection *connection : m_connections) {
+    std::vector<std::pair<qint64, Client *>> found;
+    for (Client *connection : m_connections) {
         if (const qint64 each = age(*connection); each >= ageMin)
             found.emplace_back(each, connection);
     }
     std::ranges::sort(found, std::greater());
     found.resize(std::min(found.size(), static_cast<std::size_t>(count)));
-    std::vector<Connection *> oldest;
+    std::vector<Client *> oldest;
     for (const auto &[each, connection] : found)
         oldest.push_back(connection);
     return oldest;
@@ -191,32 +239,33 @@ void FrontDoor::makeRoom(qint64 nowMs)
         return;
     // Clients without a token must not use up the connections, whatever they do. The oldest lose
     // theirs first. A new client has time to send its token.
-    const auto strangerAge = [nowMs](const Connection &each) { return each.strangerMs(nowMs); };
+    const auto strangerAge = [nowMs](const Client &each) { return each.strangerMs(nowMs); };
     const bool areThereStrangers = !oldest(1, 1, strangerAge).empty();
     const int tokenWaitMs = m_config.strangerMsMax / (m_hasManyStrangers ? 4 : 1);
     const int ageMin = m_config.rightsOf ? tokenWaitMs : m_config.firstRequestMs;
-    for (Connection *connection : oldest(most / 4 + 1, ageMin, strangerAge))
+    for (Client *connection : oldest(most / 4 + 1, ageMin, strangerAge))
         connection->cutStranger();
     // Clients with a pool of kept connections open a new one when they need it. They do not lose
     // theirs to strangers.
     if (areThereStrangers || hasManyUnknown())
         return;
-    const auto idleAge = [nowMs](const Connection &each) { return each.idleMs(nowMs); };
-    for (Connection *connection : oldest(std::max(most / 16, 1), m_config.crowdedIdleMs, idleAge))
+    const auto idleAge = [nowMs](const Client &each) { return each.idleMs(nowMs); };
+    for (Client *connection : oldest(std::max(most / 16, 1), m_config.crowdedIdleMs, idleAge))
         connection->leave();
 }
 
 void FrontDoor::drain()
 {
     m_isDraining = true;
-    close();
-    for (Connection *connection : connections())
+    for (QTcpServer *const listener : std::exchange(m_listeners, {}))
+        listener->close();
+    for (Client *connection : connections())
         connection->drain();
 }
 
 void FrontDoor::abortAll()
 {
-    for (Connection *connection : connections())
+    for (Client *connection : connections())
         connection->leave();
 }
 

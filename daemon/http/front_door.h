@@ -22,7 +22,11 @@
 
 namespace dynakv::http {
 
+class Client;
 class Connection;
+
+/// The port at which a client has arrived.
+enum class Port : quint8 { Http, Second };
 
 /// The common limits of the front doors of all HTTP threads, and functions to reach another door.
 /// One door listens and hands out the clients in turn.
@@ -39,7 +43,7 @@ struct DoorCommons
     std::atomic<qsizetype> bodyBytes = 0;
     std::atomic<qsizetype> unsentBytes = 0;
     /// Passes a client to the adopt() of the next door.
-    std::function<void(qintptr descriptor)> handOver = {};
+    std::function<void(qintptr descriptor, Port port)> handOver = {};
     /// Makes the listening door accept again.
     std::function<void()> resume = {};
 
@@ -77,8 +81,13 @@ public:
 
     /// Makes this the listening door. If that fails, serverError() says why.
     [[nodiscard]] bool open(const QHostAddress &address, quint16 port);
-    /// Serves a client that the listening door has accepted.
+    /// Makes the listening door accept clients at FrontDoorConfig::secondPort too. If that fails,
+    /// the server that it returns does not listen, and says why.
+    [[nodiscard]] const QTcpServer &openSecond();
+    /// Serves an HTTP client that the listening door has accepted.
     void adopt(qintptr descriptor);
+    /// Counts a new \a client. Returns false if the client cannot be served.
+    [[nodiscard]] bool admit(Client &client);
     /// Accepts again after the connection limit was reached. Only for the listening door.
     void resume();
     /// Gives Qt's HTTP server the client that was adopted last.
@@ -123,17 +132,22 @@ public:
     [[nodiscard]] bool holdsTooMuch(qsizetype change, qsizetype held);
     /// See DoorCommons::changeToken().
     int changeToken(quint64 from, quint64 to) { return m_commons.changeToken(from, to); }
-    void forget(Connection *connection);
+    void forget(Client *client);
 Q_SIGNALS:
     /// The last connection closed after drain().
     void drained();
 
 protected:
-    void incomingConnection(qintptr descriptor) override;
+    void incomingConnection(qintptr descriptor) override { accept(descriptor, Port::Http); }
 
 private:
+    class SecondListener;
+
+    void accept(qintptr descriptor, Port port);
+    void addListener(QTcpServer &listener);
+    void setAccepting(bool isOn);
     /// A copy, because connections can end while they are visited.
-    [[nodiscard]] std::vector<Connection *> connections() const
+    [[nodiscard]] std::vector<Client *> connections() const
     {
         return {m_connections.begin(), m_connections.end()};
     }
@@ -144,8 +158,8 @@ private:
         return m_commons.connections - m_commons.known > m_config.connectionsMax / 8 + 1;
     }
     void sweep();
-    using Age = std::function<qint64(const Connection &)>;
-    [[nodiscard]] std::vector<Connection *> oldest(int count, qint64 ageMin, const Age &age) const;
+    using Age = std::function<qint64(const Client &)>;
+    [[nodiscard]] std::vector<Client *> oldest(int count, qint64 ageMin, const Age &age) const;
     void makeRoom(qint64 nowMs);
     void releaseSlot();
 
@@ -155,7 +169,8 @@ private:
     AuditLog m_audit = {};
     base::LogThrottle m_limitLines{60'000};
     const std::unique_ptr<SocketPoller> m_poller = makeSocketPoller();
-    std::set<Connection *> m_connections = {};
+    std::vector<QTcpServer *> m_listeners = {}; ///< This door, and the child for the second port.
+    std::set<Client *> m_connections = {};
     std::vector<char> m_readBuffer = std::vector<char>(64 * 1024);
     Connection *m_adopted = nullptr; ///< The newest one, until Qt's HTTP server takes it.
     QElapsedTimer m_clock = {};

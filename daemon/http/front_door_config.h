@@ -4,6 +4,7 @@
 #include "daemon/http/head_parser.h"
 #include "daemon/http/host_rule.h"
 #include "daemon/http/tls_identity.h"
+#include "shared/base/return_path.h"
 #include "shared/security/access_token.h"
 
 #include <QByteArray>
@@ -23,10 +24,23 @@ struct BodyLimit
     QByteArray excess = "The body is too large."; ///< What a client with a larger one is told.
 };
 
+class FrontDoor;
+
+/// A port for another protocol. Its clients share threads, TLS, tokens and limits with HTTP.
+struct SecondPort
+{
+    quint16 port = 0; ///< 0: there is none.
+    /// Makes a Client of \a door for \a descriptor, and passes it to FrontDoor::admit(). \a path
+    /// posts tasks to the thread of that door.
+    std::function<void(qintptr descriptor, FrontDoor &door, std::shared_ptr<base::ReturnPath> path)>
+        serve = {};
+};
+
 /// The limits of a front door. Everything that a client can make this node store or wait for has
 /// one.
 struct FrontDoorConfig
 {
+    SecondPort secondPort = {};
     HeadLimits head = {};
     HostRule hosts = {};
     std::shared_ptr<TlsIdentity> tls = {}; ///< Encrypts all connections; null for plain HTTP.

@@ -86,6 +86,10 @@ base::Result<quint16> Server::Worker::open(Server &server, const QHostAddress &a
     auto door = std::make_unique<FrontDoor>(server.m_config, *metrics, server.m_commons);
     if (!address.isNull() && !door->open(address, port))
         return listenError(*door, address, port);
+    if (const quint16 second = door->config().secondPort.port; !address.isNull() && second != 0) {
+        if (const QTcpServer &listener = door->openSecond(); !listener.isListening())
+            return listenError(listener, address, second);
+    }
     parts->door = door.get();
     parts->service = makeService(*door, path);
     Service &service = *parts->service;
@@ -128,13 +132,15 @@ void Server::Worker::close()
 Server::Server(FrontDoorConfig config)
     : m_config(std::move(config))
 {
-    m_commons.handOver = [this](qintptr descriptor) {
+    m_commons.handOver = [this](qintptr descriptor, Port port) {
         Worker &next = *m_workers[m_turn++ % m_workers.size()];
-        next.mailbox.post([&next, descriptor] {
-            if (next.parts)
+        next.mailbox.post([this, &next, descriptor, port] {
+            if (!next.parts)
+                net::close(descriptor);
+            else if (port == Port::Http)
                 next.parts->door->adopt(descriptor);
             else
-                net::close(descriptor);
+                m_config.secondPort.serve(descriptor, *next.parts->door, next.path);
         });
     };
     m_commons.resume = [this] {

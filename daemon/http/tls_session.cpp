@@ -12,7 +12,7 @@ namespace {
 using net::Outcome;
 using net::Transfer;
 
-/// Unencrypted answer to a client that uses plain HTTP.
+/// Unencrypted answer to a client that does not use TLS.
 constexpr QByteArrayView kNotEncrypted =
     "HTTP/1.1 400 Bad Request\r\nContent-Type: application/problem+json\r\n"
     "X-Request-Id: none\r\nConnection: close\r\n\r\n"
@@ -146,9 +146,10 @@ bool HelloGuard::allows(QByteArrayView bytes)
     });
 }
 
-TlsSession::TlsSession(const TlsContext &context, qintptr descriptor)
+TlsSession::TlsSession(const TlsContext &context, qintptr descriptor, QByteArrayView plainRefusal)
     : m_tls(SSL_new(context.get()), &SSL_free)
     , m_wire(std::make_unique<Wire>(Wire{descriptor, 0}))
+    , m_plainRefusal(plainRefusal)
 {
     if (!m_tls)
         qFatal("OpenSSL cannot serve a connection: out of memory");
@@ -226,8 +227,11 @@ Transfer TlsSession::failure(int result)
     default:
         break;
     }
-    if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST) {
-        (void)net::send(m_wire->descriptor, kNotEncrypted);
+    const bool isHttp = ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST;
+    const bool isPlain =
+        m_wire->guard && ERR_GET_REASON(ERR_peek_error()) == SSL_R_WRONG_VERSION_NUMBER;
+    if (isHttp || (isPlain && !m_plainRefusal.isEmpty())) {
+        (void)net::send(m_wire->descriptor, isHttp ? kNotEncrypted : m_plainRefusal);
         net::closeWriting(m_wire->descriptor);
         m_isRefused = true;
         return {Outcome::WouldBlock, 0};

@@ -53,7 +53,9 @@ public:
         std::optional<HelloGuard> guard = HelloGuard(); ///< Until the server accepts a hello.
     };
 
-    TlsSession(const TlsContext &context, qintptr descriptor);
+    /// A client that does not speak TLS gets \a plainRefusal, which must outlive the session. If
+    /// that is empty, only an HTTP client gets an answer.
+    TlsSession(const TlsContext &context, qintptr descriptor, QByteArrayView plainRefusal = {});
 
     /// Whether the TLS handshake has not been completed yet.
     [[nodiscard]] bool isHandshaking() const;
@@ -67,6 +69,7 @@ private:
 
     std::unique_ptr<ssl_st, void (*)(ssl_st *)> m_tls;
     std::unique_ptr<Wire> m_wire;
+    QByteArrayView m_plainRefusal;
     bool m_isRefused = false; ///< The client does not use TLS, and has been told.
 };
 

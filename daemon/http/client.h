@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "daemon/http/client_socket.h"
+
+namespace dynakv::http {
+
+class FrontDoor;
+
+/// One client of a front door, whatever its protocol. It owns the socket, and counts against the
+/// limits of all clients: connections, connections of one token, input and unsent answers.
+///
+/// Thread: the front door's.
+class Client
+{
+public:
+    Q_DISABLE_COPY_MOVE(Client)
+
+    /// Acts on the deadlines that have passed.
+    virtual void sweep(qint64 nowMs) = 0;
+    /// Returns for how long the client has had no valid token. 0: it has one, or is new and waits
+    /// for this node.
+    [[nodiscard]] virtual qint64 strangerMs(qint64 nowMs) const;
+    /// Returns for how long the connection has been unused. 0: it must stay open.
+    [[nodiscard]] virtual qint64 idleMs(qint64 nowMs) const = 0;
+    /// Closes the connection when it has answered the requests that it has begun.
+    virtual void drain() = 0;
+    /// Closes the connection now, even if answers have not been sent yet.
+    virtual void leave() = 0;
+
+    [[nodiscard]] bool hasSocket() const { return m_client.isOpen(); }
+    [[nodiscard]] bool isKnown() const { return m_isKnown; }
+    void cutStranger();
+
+protected:
+    /// Owns \a descriptor from now on. \a door outlives the client. See TlsSession for
+    /// \a plainRefusal.
+    Client(qintptr descriptor, FrontDoor &door, QByteArrayView plainRefusal = {});
+    ~Client() = default;
+
+    /// Called when the system has taken a part of the send buffer. It must call noteWritten().
+    virtual void onWritten() = 0;
+
+    /// Call it at the start of each turn in which the input is read.
+    void countTurn();
+    /// Sets whether the client has sent a valid token. Without a secret, any request counts.
+    void setKnown(bool isKnown);
+    /// Counts the connection for \a token. Returns false if the token has too many: one client must
+    /// not take all. It may use more than it may keep, so that its idle connections lock nobody
+    /// out.
+    [[nodiscard]] bool countFor(quint64 token);
+    /// Counts \a bytes of input in place of those before. Returns false if there is no room.
+    [[nodiscard]] bool holdInput(qsizetype bytes);
+    /// Sends the send buffer. \a heldBytes are answers that cannot be put into it yet.
+    void sendAnswers(qsizetype heldBytes = 0);
+    void noteWritten();
+    /// Cuts the connection if the client has read nothing for too long. Returns false if the write
+    /// deadline has not passed.
+    bool sweepWrites(qint64 nowMs);
+    /// Closes the socket, and gives everything back to the door. Call it once.
+    void checkOut();
+
+    FrontDoor &m_door;
+    ClientSocket m_client;
+    quint64 m_token = 0;      ///< Id of the client's token. 0: it has none that can be revoked.
+    bool m_isSurplus = false; ///< Half of all connections had that token already.
+
+private:
+    void accountUnsent();
+
+    bool m_isKnown = false;
+    qint64 m_strangerSinceMs = 0;    ///< Since when it could have become known, but is not.
+    int m_firstTurns = 0;            ///< How often this node has read from it, up to kFirstTurns.
+    qint64 m_writeDeadlineMs = 0;    ///< 0 while nothing waits to be sent.
+    qsizetype m_heldBytes = 0;       ///< See sendAnswers().
+    qsizetype m_accountedInput = 0;  ///< Bytes of input that the door has counted.
+    qsizetype m_accountedUnsent = 0; ///< Unsent bytes that the door has counted.
+};
+
+} // namespace dynakv::http
